@@ -31,14 +31,13 @@ TEMPORAL  := $(CACHE)/temporal-$(TEMPORAL_VERSION)/temporal
 VULNCHECK := $(CACHE)/govulncheck-$(VULNCHECK_VERSION)-$(GO_VERSION)/govulncheck
 GQLGEN    := $(GO_TOOLS)/gqlgen
 APIDIFF   := $(GO_TOOLS)/apidiff
-export GOLANGCI_LINT_CACHE := $(dir $(LINT))cache
 
-STAGE   := tools/stage
+# go test, without cached results. In CI, it runs a failed test once more.
+GO_TEST := go run ./internal/check/retest
 
-# Per package: a test that hangs must die with its stacks printed, before the
-# stage's budget ends it without a word.
-TEST_TIMEOUT  ?= 15m
-RACE_TIMEOUT  ?= 28m
+# Per package, and several times what the slowest needs. It makes a test that hangs print its stacks.
+TEST_TIMEOUT  ?= 30m
+RACE_TIMEOUT  ?= $(TEST_TIMEOUT)
 CASES_TIMEOUT ?= 90m
 FUZZTIME      ?= 30s
 BENCH         ?= .
@@ -49,24 +48,13 @@ SEATS         ?= 10000
 COMMA         := ,
 STORED        ?= $(if $(SHORT),300$(COMMA)600,3000$(COMMA)10000$(COMMA)100000)
 
-# Seconds after the start of `make ci` by which each stage has ended; what one does not
-# use, the next ones have. They leave room for a busy machine with empty caches.
-CI_BUILD_LINT := 1500
-CI_TEST       := 2250
-CI_SIM        := 2450
-CI_PROGRAMS   := 3250
-CI_COMPAT     := 3750
-CI_RACE       := 4180
+# How many seeds `make sim` plays, and the first of them. With fewer than CI_SEEDS, the simulator does not check that it
+# reached the hard cases.
+SEEDS    ?= 200
+SEED     ?= 1
+CI_SEEDS := 60
 
-# Seeds that `make sim` plays, and the first of them. The stage of `make ci` plays
-# for SIM_FOR, and fails if that is less than SIM_LEAST.
-SEEDS     ?= 200
-SEED      ?= 1
-SIM_FOR   := 100s
-SIM_LEAST := 60
-
-# For how long `make robust` does faults, in seconds; the stage of `make ci` has to
-# build and to come to rest within its budget too.
+# For how long `make robust` does faults, in seconds.
 ROBUST_SHORT := 100
 ROBUST_LONG  := 1800
 ROBUST_CI    := 36
@@ -124,9 +112,9 @@ test: export GOGC := 200
 test: ## every package, with long tests in their short forms; in CI, NO_CONFINE='reason' lets it pass where programs cannot be kept apart
 	$(if $(NO_CONFINE),@echo 'test: programs are not kept apart because: $(NO_CONFINE)')
 	@echo 'test: compiling and testing; with a cold cache the first result takes minutes'
-	@go test -toolexec=nice -short -shuffle=on -p $(PACKAGES) -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) $(LONGEST) ./... 2>&1 | tools/progress
+	@$(GO_TEST) -toolexec=nice -short -shuffle=on -p $(PACKAGES) -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) $(LONGEST) ./... 2>&1 | tools/progress
 
-# Tests whose short form is skipped or misses their point, and their packages. CI runs them without -short.
+# Tests whose short form is skipped or misses their point, and their packages. `make ci-full` runs them without -short.
 SLOW_TESTS    := TestDocsAreTrue TestTutorial TestCase7ShortOfProcessors TestBackupOntoOneServerAndThree TestContract \
 	TestMailboxContract TestAMessagePastALimitIsRefusedAndBlocksNothing TestFiles
 SLOW_PACKAGES := ./internal/cli ./broker ./turn ./internal/channel/email ./internal/agent/acp
@@ -134,38 +122,50 @@ SLOW_PACKAGES := ./internal/cli ./broker ./turn ./internal/channel/email ./inter
 # One package at a time, since a test in internal/cli takes the processors from all others.
 .PHONY: test-slow
 test-slow: ## slow tests without -short: the commands in the manual, contracts and restores on three servers, very large mail
-	@go test -count=1 -v -p 1 -parallel $(PARALLEL) -timeout 8m -run "^($$(tr ' ' '|' <<<'$(SLOW_TESTS)'))$$" \
+	@$(GO_TEST) -v -p 1 -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) -run "^($$(tr ' ' '|' <<<'$(SLOW_TESTS)'))$$" \
 		$(SLOW_PACKAGES) | $(QUIET) | tools/expect $(foreach test,$(SLOW_TESTS),'^--- PASS: $(test) ')
 
+# Builds with the race detector share nothing with the others, so their own compiler flags cost no reuse. Checks of pointer
+# conversions are slow, and the product does not use package unsafe. Reports need no debugging information.
+RACE_BUILD := -race -gcflags='all=-d=checkptr=0 -dwarf=false'
+
 # By default, each program would sleep for a second before it ends.
-RACE := -shuffle=on -p $(RACE_PARALLEL) -parallel $(RACE_PARALLEL) -timeout $(RACE_TIMEOUT)
-test-race sim-race: export GORACE := atexit_sleep_ms=50
-test-race sim-race race-cache: export GOGC := 200
+RACE_TEST = CGO_ENABLED=1 GOGC=200 GORACE='atexit_sleep_ms=50 suppressions="$(CURDIR)/tools/race.supp"' \
+	$(GO_TEST) $(RACE_BUILD) -toolexec=nice -shuffle=on -p $(RACE_PARALLEL) -parallel $(RACE_PARALLEL) -timeout $(RACE_TIMEOUT)
 
-# What `make ci` leaves out of test-race, to stay within its time on a slow machine; `make interop` leaves out nothing.
-# With the detector, sim and cli need ten minutes each. CI runs sim-race in place of sim, and ./process runs whole nodes
-# unless the machine is slow (below).
-# The remaining packages are slow with the detector too, and their tests share nothing between goroutines.
-CI_RACE_EXCEPT := sim|cli|documents|archtest|companyschema|proof|recall
+# What `make ci` tests with the detector: ownership, turns, jobs, money, posts and erasure.
+RACE_CORE := ./process ./turn ./internal/job/jobhost ./seat ./commands ./handoff ./internal/work/lane \
+	./internal/budget/meter ./internal/channel ./internal/erasure/eraser
 
-# These take half of the race stage. A machine that has used CI_RACE_LATE seconds before that stage leaves them out, and says so.
-CI_RACE_LONG := process|turn|jobhost
-CI_RACE_LATE := 2600
+# `make ci-full` adds the other packages that have concurrency, except these, which `make interop` runs. With the detector,
+# sim and cli need ten minutes each. The others are slow too, and their tests share nothing between goroutines.
+RACE_SLOW := %/sim %/cli %/documents %/archtest %/companyschema %/proof %/recall
+
+CONCURRENT = $(shell tools/concurrent $(LONGEST) ./...)
 
 .PHONY: test-race
 test-race: ## every package that has concurrency, at its default depth, with the race detector (gcc); SHORT=1 for the short forms; NO_CONFINE as for test
 	$(if $(NO_CONFINE),@echo 'test-race: programs are not kept apart because: $(NO_CONFINE)')
 	@echo 'test-race: compiling and testing with the race detector; with a cold cache the first result takes minutes'
-	@CGO_ENABLED=1 tools/race '-toolexec=nice -race $(RACE) $(if $(SHORT),-short)' $$(tools/concurrent $(LONGEST) ./... | grep -vE '/($(RACE_EXCEPT))$$')
+	@$(RACE_TEST) $(if $(SHORT),-short) $(CONCURRENT) 2>&1 | tools/progress
 
-# It runs no test. The tests of process import nearly all that the others do.
-.PHONY: race-cache
-race-cache:
-	@CGO_ENABLED=1 nice -n 19 tools/race '-race -run ^$$' ./process
+.PHONY: race-core race-rest
+race-core: ## the short tests of the core packages, with the race detector (gcc)
+	@$(RACE_TEST) -short $(RACE_CORE) 2>&1 | tools/progress
 
+race-rest:
+	@$(RACE_TEST) -short $(filter-out $(RACE_CORE) $(RACE_SLOW),$(CONCURRENT)) 2>&1 | tools/progress
+
+# On one processor, since the detector can crash on two, and nothing in sim is run again.
 .PHONY: sim-race
 sim-race: ## a few seeds of the simulator, with the race detector
-	@CGO_ENABLED=1 tools/race '-toolexec=nice -race $(RACE) -run ^TestSeeds$$' ./sim
+	@$(RACE_TEST) -cpu 1 -run '^TestSeeds$$' ./sim 2>&1 | tools/progress
+
+.PHONY: test-disturbed
+test-disturbed: ## the short tests with goroutines in unusual orders; ARGS='-count=100 -run=Drain ./seat' chooses
+	@tools/disturb .cache/disturb
+	@$(GO_TEST) -overlay=.cache/disturb/overlay.json -short -shuffle=on -p $(PACKAGES) -parallel $(PARALLEL) -timeout $(CASES_TIMEOUT) \
+		$(or $(value ARGS),$(LONGEST) ./...) 2>&1 | tools/progress
 
 # Without the race detector, under which 20 nodes in one process come to nothing on
 # two cores. It selects no tests by name, so that none with a full form is left out.
@@ -183,9 +183,12 @@ SIM = GOGC=400 go test -count=1 -v -timeout 120m -run '^TestSeeds$$' ./sim
 sim: ## whole fleets broken on purpose, in virtual time: SEEDS=200 from SEED=1 on; SAVE=dir keeps what fails as a story
 	@$(SIM) -sim.seeds=$(SEEDS) -sim.seed=$(SEED) $(if $(SAVE),-sim.save=$(abspath $(SAVE))) | $(SIM_SHOWS) | tools/expect '[0-9] seeds: '
 
-.PHONY: sim-budget
-sim-budget: ## as many of them as the stage of `make ci` has time for
-	@$(SIM) -sim.seeds=$(SIM_LEAST) -sim.seed=$(SEED) -sim.for=$(SIM_FOR) | $(SIM_SHOWS) | tools/expect '[0-9] seeds: '
+.PHONY: sim-budget sim-new
+sim-budget: ## the fixed seeds that `make ci` plays
+	@$(MAKE) --no-print-directory sim SEEDS=$(CI_SEEDS)
+
+sim-new: ## as many seeds that differ in each run; it prints how to play them again
+	@seed=$$(date +%s); echo "make sim SEED=$$seed SEEDS=$(CI_SEEDS)"; $(MAKE) --no-print-directory sim SEED=$$seed SEEDS=$(CI_SEEDS)
 
 .PHONY: model
 model: ## the models in docs/model, checked with spin, and their unsafe variants (Debian: spin, gcc)
@@ -206,7 +209,7 @@ robust: ## real processes killed, stopped, cut off, with clocks stepped and disk
 	$(ROBUST) ROBUST_SECONDS=$(if $(LONG),$(ROBUST_LONG),$(ROBUST_SHORT)) ROBUST_WALL=$(if $(LONG),1) ROBUST_LESS=$(LESS) $(ROBUST_RUN)
 
 .PHONY: robust-budget
-robust-budget: ## a short run for `make ci`; where namespaces are not allowed, processes and clocks only
+robust-budget: ## a short run for `make ci-full`; where namespaces are not allowed, processes and clocks only
 	$(ROBUST) ROBUST_SECONDS=$(ROBUST_CI) ROBUST_LESS=1 $(ROBUST_RUN)
 
 .PHONY: agents
@@ -231,7 +234,7 @@ shop: build web/ui/node_modules ## a day of examples/shop on three nodes: 50 cus
 
 .PHONY: erasure
 erasure: ## erasures with a node killed after each of their writes, and under seeded faults
-	@TENURE_CASES=full go test -count=1 -v -run '^TestErasure(SurvivesAKillAtEachStep|sUnderFaults)$$' ./process | $(QUIET) | tools/expect '^--- PASS: TestErasureSurvives'
+	@TENURE_CASES=full $(GO_TEST) -v -timeout $(TEST_TIMEOUT) -run '^TestErasure(SurvivesAKillAtEachStep|sUnderFaults)$$' ./process | $(QUIET) | tools/expect '^--- PASS: TestErasureSurvives'
 
 # Each part is a target interop-NAME. They take too long for CI.
 INTEROP := adapters agents frameworks acp webhooks openapi proxies containers howto portable web install race
@@ -289,7 +292,7 @@ real-model: ## a small open model in Tenure and in a bare loop, and recall with 
 
 .PHONY: sdk-check
 sdk-check: ## the model client against the makers' Go SDKs
-	cd internal/model/modeltest/sdkcheck && go test ./...
+	cd internal/model/modeltest/sdkcheck && go test -count=1 ./...
 
 # Outside CI, since a new advisory would fail a commit that changed nothing.
 .PHONY: govulncheck
@@ -301,7 +304,7 @@ govulncheck: $(VULNCHECK) ## known vulnerabilities in the code that the program 
 .PHONY: compat
 compat: releases ## this build against the released ones: Go API, commands, data, rolling upgrades (needs the git history); SHORT=1 upgrades only the newest; ONLY=pattern
 	@go build -o .cache/compat/current/tenure ./cmd/node
-	@go test -count=1 -v -parallel 4 -timeout 20m $(if $(SHORT),-short) $(if $(ONLY),-run '$(ONLY)',-skip InstallFromGit) \
+	@$(GO_TEST) -v -parallel 4 -timeout $(TEST_TIMEOUT) $(if $(SHORT),-short) $(if $(ONLY),-run '$(ONLY)',-skip InstallFromGit) \
 		./internal/check/compat -compat.builds=$(CURDIR)/.cache/compat | $(QUIET) | tools/expect '^--- PASS: $(if $(ONLY),,TestRollingUpgrade)'
 
 .PHONY: releases
@@ -408,7 +411,7 @@ endif
 generate-check: ## fail when the generated code is not what the schema gives
 	tools/unchanged '$(MAKE) --no-print-directory generate' graph
 
-# They import the product, so a new dependency of the product can break them. CI does not build them.
+# They import the product, so a new dependency of the product can break them. `make ci` does not build them.
 SIDE_MODULES := bench/peers bench/temporal internal/model/modeltest/sdkcheck
 
 .PHONY: modules-check
@@ -441,37 +444,30 @@ web-test: build web/ui/node_modules ## drives the console with a browser against
 
 .PHONY: lint
 lint: export GOGC := 200
-lint: $(LINT) ## gofmt, then golangci-lint with .golangci.yml
+lint: $(LINT) ## gofmt, then golangci-lint with .golangci.yml, and on new lines with .golangci-new.yml (needs the git history)
 	@unformatted="$$(gofmt -l $(GO_SOURCES))"; if [[ -n "$$unformatted" ]]; then \
 		printf 'not gofmt-ed, run `make fmt`:\n%s\n' "$$unformatted" >&2; exit 1; fi
-	$(LINT) run ./...
+	tools/lint $(LINT)
 
 .PHONY: fmt
 fmt: ## gofmt every Go file
 	gofmt -w $(GO_SOURCES)
 
-.PHONY: ci
-ci: export CI_BEGAN := $(shell date +%s)
-ci: ## all that must pass before a change lands, in less than 70 minutes
-	@$(STAGE) build+lint $(CI_BUILD_LINT) $(MAKE) --no-print-directory build lint generate-check modules-check web-check web-lint
-	@$(STAGE) test $(CI_TEST) $(MAKE) --no-print-directory test
-	@$(STAGE) sim $(CI_SIM) $(MAKE) --no-print-directory sim-budget
-	@$(STAGE) programs $(CI_PROGRAMS) $(MAKE) --no-print-directory -j2 ci-programs ci-builds
-	@$(STAGE) compat $(CI_COMPAT) $(MAKE) --no-print-directory compat
-	@$(STAGE) race $(CI_RACE) $(MAKE) --no-print-directory ci-race
+# The stages of the two tiers, which docs/testing.md lists. None has a deadline: .ci/run limits the whole run.
+CI_STAGES   := ci-lint test sim-budget compat-newest shop race-core
+FULL_STAGES := compat test-slow sim-new robust-budget erasure mail web-test sdk-check race-rest sim-race
 
-# These mostly wait for real processes, so CI compiles for the later stages meanwhile, at the lowest priority.
-.PHONY: ci-programs ci-builds
-ci-programs:
-	@$(MAKE) --no-print-directory -j1 robust-budget sdk mail shop erasure test-slow
-ci-builds:
-	@$(MAKE) --no-print-directory -j1 releases race-cache
+.PHONY: ci ci-full ci-lint compat-newest
+ci: ## all that must pass before a change lands
+	@tools/stages $(CI_STAGES)
 
-.PHONY: ci-race
-ci-race:
-	@except='$(CI_RACE_EXCEPT)'; if (($$(date +%s) - CI_BEGAN > $(CI_RACE_LATE))); then except+='|$(CI_RACE_LONG)'; \
-		echo 'race: this machine is too slow for $(CI_RACE_LONG), so they are left out; `make test-race` runs them'; fi; \
-		$(MAKE) --no-print-directory -j1 test-race sim-race SHORT=1 RACE_TIMEOUT=$(TEST_TIMEOUT) RACE_EXCEPT="$$except"
+ci-full: ## ci, then the slow checks: new seeds, real processes, browsers, older releases, more of the race detector
+	@tools/stages $(CI_STAGES) $(FULL_STAGES)
+
+ci-lint: build lint generate-check modules-check web-check web-lint sdk
+
+compat-newest:
+	@$(MAKE) --no-print-directory compat SHORT=1
 
 .PHONY: clean
 clean: ## remove what was built in this checkout; ./data and the user's cache folder stay

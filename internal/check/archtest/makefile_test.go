@@ -2,39 +2,43 @@ package archtest_test
 
 import (
 	"os"
-	"regexp"
+	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 )
 
-// recipe returns the words of the commands of a target in the Makefile.
-func recipe(t *testing.T, target string) []string {
-	t.Helper()
-	text, err := os.ReadFile("Makefile")
-	if err != nil {
-		t.Fatal(err)
-	}
-	m := regexp.MustCompile(`(?m)^` + target + `:.*\n((?:\t.*\n)+)`).FindSubmatch(text)
-	if m == nil {
-		t.Fatalf("the Makefile has no recipe for %s", target)
-	}
-	return strings.Fields(string(m[1]))
+// withOwnMake prepares a command that runs make, free of the make that may have started this test.
+func withOwnMake(t *testing.T, name string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(t.Context(), name, args...)
+	cmd.Env = append(os.Environ(), "MAKEFLAGS=", "MAKELEVEL=", "SHORT=")
+
+	return cmd
 }
 
-// TestMakeSelectsEveryTest proves that the three depths run every package and choose no
-// tests by name, so that a new test cannot be forgotten, and that CI runs the first two.
-// The second leaves out packages without concurrency. In CI it also leaves out those of CI_RACE_EXCEPT
-// (on a slow machine, CI_RACE_LONG too), and SHORT=1 adds -short, so CI must run test-slow too.
-// `make interop` runs all of the second depth.
+// recipe returns the words of the commands that make would run for a target.
+func recipe(t *testing.T, target string) []string {
+	t.Helper()
+
+	out, err := withOwnMake(t, "make", "--dry-run", target).Output()
+	if err != nil {
+		t.Fatalf("make --dry-run %s: %v", target, err)
+	}
+
+	return strings.Fields(string(out))
+}
+
+// TestMakeSelectsEveryTest proves that the three depths choose no tests by name, so that a new test cannot be forgotten,
+// and that the tiers of CI keep their main checks.
 func TestMakeSelectsEveryTest(t *testing.T) {
 	for target, c := range map[string]struct{ has, lacks []string }{
-		"test":        {[]string{"./...", "-short"}, []string{"-run", "-skip", "-race"}},
-		"test-race":   {[]string{"./...", "-race"}, []string{"-run", "-skip", "-short"}},
-		"cases":       {[]string{"./...", "TENURE_CASES=full"}, []string{"-run", "-skip", "-short"}},
-		"ci":          {[]string{"test", "ci-programs", "ci-race"}, nil},
-		"ci-race":     {[]string{"test-race"}, nil},
-		"ci-programs": {[]string{"test-slow"}, nil},
+		"test":      {[]string{"./...", "-short"}, []string{"-run", "-skip", "-race"}},
+		"test-race": {[]string{"./sim", "./watchdog", "-race"}, []string{"-run", "-skip", "-short"}},
+		"cases":     {[]string{"./...", "TENURE_CASES=full"}, []string{"-run", "-skip", "-short"}},
+		"race-core": {[]string{"./process", "./turn", "./internal/job/jobhost", "-race"}, []string{"-run", "-skip"}},
+		"ci":        {[]string{"ci-lint", "test", "sim-budget", "compat-newest", "shop", "race-core"}, nil},
+		"ci-full":   {[]string{"test", "race-core", "race-rest", "test-slow", "sim-new", "compat", "web-test"}, nil},
 	} {
 		words := recipe(t, target)
 		for _, word := range c.has {
@@ -47,5 +51,43 @@ func TestMakeSelectsEveryTest(t *testing.T) {
 				t.Errorf("make %s must not pass %s", target, flag)
 			}
 		}
+	}
+}
+
+func TestManualNamesTheTierOfEachStage(t *testing.T) {
+	page, err := os.ReadFile("docs/testing.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	quick := recipe(t, "ci")
+	for _, stage := range recipe(t, "ci-full")[1:] {
+		tier := "ci-full"
+		if slices.Contains(quick, stage) {
+			tier = "ci"
+		}
+
+		if row := "| `" + tier + "` | `" + stage + "` |"; !strings.Contains(string(page), row) {
+			t.Errorf("docs/testing.md lacks a row that begins with %s", row)
+		}
+	}
+}
+
+func TestFailedStageEndsCIWithTheRepeatedTests(t *testing.T) {
+	stages, err := filepath.Abs("tools/stages")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	cmd := withOwnMake(t, stages, "flaky", "broken", "unreached")
+	cmd.Dir = t.TempDir()
+	os.WriteFile(filepath.Join(cmd.Dir, "Makefile"), []byte("flaky:; @echo TestFlaky >>$$RETEST_LOG\nbroken:; false\nunreached:\n"), 0o600)
+
+	out, err := cmd.Output()
+	if err == nil || strings.Contains(string(out), "unreached") {
+		t.Errorf("got the error %v, want a failure at the second stage:\n%s", err, out)
+	}
+	if !strings.HasSuffix(string(out), "\nTestFlaky\n") {
+		t.Errorf("the repeated test is not the last line:\n%s", out)
 	}
 }

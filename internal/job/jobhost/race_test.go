@@ -4,5 +4,6 @@ package jobhost_test
 
 import "runtime"
 
-// These tests fire so many timers in bubbles that the race detector often crashes on two processors. See tools/race.
+// These tests fire so many timers in bubbles that the race detector often crashes on two processors.
+// See detectorCrash in internal/check/retest.
 func init() { runtime.GOMAXPROCS(1) }
