@@ -50,9 +50,17 @@ func TestOneCopyMayBecomeThree(t *testing.T) {
 		_, err := store.Stream(events.StreamWork).Last(t.Context(), "crewlet.work.ada.none")
 		return err
 	}
-	if err := absent(); !errors.Is(err, events.ErrNotFound) {
-		t.Errorf("what is not there: %v", err)
-	}
+
+	// The cluster's leader may not know the new stream yet.
+	answered(t, func() error {
+		err := absent()
+		if errors.Is(err, events.ErrNotFound) {
+			return nil
+		}
+
+		return errors.Join(errors.New("want ErrNotFound for what is not there"), err)
+	})
+
 	restore, err := b.Server(0).Redirect("$JS.API.STREAM.INFO.CREWLET_WORK", "nowhere")
 	if err != nil {
 		t.Fatal(err)

@@ -25,6 +25,8 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/check/launcher"
 	"github.com/seat-tenure/tenure/internal/check/poll"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/fleet/streams"
 )
 
 // Leaks are goroutines that nats-server itself leaves behind now and then, when
@@ -179,7 +181,7 @@ func (b *Brokers) Conn(i int) *broker.Conn {
 }
 
 // Store opens the fleet's streams over a connection to server i, creating them
-// the first time. It closes with the test.
+// the first time. It then waits until every running server has them. It closes with the test.
 func (b *Brokers) Store(i int) *broker.JetStream {
 	b.tb.Helper()
 	return b.StoreWith(i, b.Config())
@@ -190,12 +192,51 @@ func (b *Brokers) StoreWith(i int, cfg broker.Config) *broker.JetStream {
 	b.tb.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), ready)
 	defer cancel()
+
+	founding := !b.stores(i, cfg.Prefix, events.StreamFleet)
 	store, err := broker.Open(ctx, b.Conn(i), cfg)
 	if err != nil {
 		b.tb.Fatalf("open the store on server %d: %v", i, err)
 	}
 	b.tb.Cleanup(func() { _ = store.Close() })
+
+	if founding && b.Len() > 1 && cfg.Replicas == b.Len() {
+		b.awaitStreams(cfg.Prefix)
+	}
+
 	return store
+}
+
+// awaitStreams waits until every running server has created the streams of a new fleet. Open returns once a majority
+// has. If the cluster's leader is not among those, it answers reads with "stream not found", and its answer can arrive
+// before the right one. A node asks again, but most tests ask only once.
+func (b *Brokers) awaitStreams(prefix string) {
+	b.tb.Helper()
+
+	for i, server := range b.servers {
+		if server == nil {
+			continue
+		}
+
+		for _, st := range streams.At(level.Base) {
+			what := fmt.Sprintf("server %d has the stream %s", i, st)
+			poll.Until(b.tb, ready, 10*time.Millisecond, what, func() bool { return b.stores(i, prefix, st) })
+		}
+	}
+}
+
+// stores reports whether server i has created a stream. It looks at the disk, because a client cannot choose which
+// server answers a request.
+func (b *Brokers) stores(i int, prefix string, st events.Stream) bool {
+	b.tb.Helper()
+
+	pattern := "jetstream/*/streams/" + streamName(b.tb, prefix, st) + "/meta.inf"
+	found, err := fs.Glob(os.DirFS(b.configs[i].StoreDir), pattern)
+	if err != nil {
+		b.tb.Fatal(err)
+	}
+
+	return len(found) > 0
 }
 
 // Recreate deletes a stream and makes it anew, empty, as an operator might by
@@ -222,13 +263,13 @@ func (b *Brokers) Delete(tb testing.TB, cfg broker.Config) {
 	tb.Helper()
 	b.keepStreamDirs(tb)
 	b.admin(tb, func(ctx context.Context, js jetstream.JetStream) error {
-		streams := js.StreamNames(ctx, jetstream.WithStreamListSubject(cfg.Prefix+".>"))
-		for name := range streams.Name() {
+		names := js.StreamNames(ctx, jetstream.WithStreamListSubject(cfg.Prefix+".>"))
+		for name := range names.Name() {
 			if err := js.DeleteStream(ctx, name); err != nil {
 				return err
 			}
 		}
-		return streams.Err()
+		return names.Err()
 	})
 }
 
