@@ -92,6 +92,10 @@ func (w Effects) InOrder() (all []Effect) {
 	if err != nil {
 		w.t.Fatal(err)
 	}
+
+	// A read can see the first part of a write that is under way, such as one that crosses a page of the file.
+	text = text[:bytes.LastIndexByte(text, '\n')+1]
+
 	for in := bufio.NewScanner(bytes.NewReader(text)); in.Scan(); {
 		var e Effect
 		if err := json.Unmarshal(in.Bytes(), &e); err != nil {
