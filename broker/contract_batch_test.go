@@ -179,7 +179,7 @@ func contractOneWinner(t *testing.T, f fleet) {
 		won(claims[1].Seq, claimErrs[1], true)
 		won(renewals[1].Seq, renewals[1].Err, false)
 		if winners != 1 {
-			t.Fatalf("round %d: %d winners: claims %v %v, renewal %v", round, winners, claimErrs[0], claimErrs[1], renewals[1].Err)
+			t.Fatalf("VIOLATION: round %d: %d winners: claims %v %v, renewal %v", round, winners, claimErrs[0], claimErrs[1], renewals[1].Err)
 		}
 		if renewals[0].Err != nil {
 			t.Fatalf("round %d: the bystander's renewal: %v", round, renewals[0].Err)

@@ -57,7 +57,7 @@ func TestRetirementsPassTheAudit(t *testing.T) {
 		time.Sleep(2 * ttl)
 		c.run() // dev is taken over, and runs
 		if r := w.audited(nil); r.ViolationCount > 0 {
-			t.Fatalf("violations in a legal history: %v", r.Violations)
+			t.Fatalf("VIOLATION in a legal history: %v", r.Violations)
 		}
 		for name, change := range map[string]func(events.RetirementBody) events.RetirementBody{
 			"early":        func(b events.RetirementBody) events.RetirementBody { b.Grace *= 2; b.Now = false; return b },

@@ -95,7 +95,7 @@ func TestSchedule10RetiredByAnOperator(t *testing.T) {
 					t.Errorf("record %v", box.State)
 				}
 				if r := w.audited(nil); r.ViolationCount > 0 {
-					t.Errorf("violations: %v", r.Violations)
+					t.Errorf("VIOLATION: %v", r.Violations)
 				}
 			})
 		})

@@ -32,13 +32,13 @@ func turnsWithin(t *testing.T, tenures map[string][]*fleettest.Tenure, logs ...*
 			epoch, _ := strconv.Atoi(m[2])
 			known := tenures[m[1]]
 			if epoch < 1 || epoch > len(known) {
-				t.Errorf("a turn outside any tenure: %s", line)
+				t.Errorf("VIOLATION: a turn outside any tenure: %s", line)
 				continue
 			}
 			span, at := known[epoch-1], fleettest.TimeOf(t, line)
 			// The log's times are cut to milliseconds.
 			if at.Before(span.Claimed.Truncate(time.Millisecond)) || !span.Superseded.IsZero() && at.After(span.Superseded) {
-				t.Errorf("a turn outside its tenure, which was claimed at %v and superseded at %v: %s", span.Claimed, span.Superseded, line)
+				t.Errorf("VIOLATION: a turn outside its tenure, which was claimed at %v and superseded at %v: %s", span.Claimed, span.Superseded, line)
 			}
 		}
 	}
@@ -77,7 +77,7 @@ func TestCase36NodesComeAndGo(t *testing.T) {
 		flow.answered(t, steady, time.Minute)
 		tenures, overlaps := fleettest.Tenures(f.History(events.StreamFleet), ttl)
 		for _, overlap := range overlaps {
-			t.Error(overlap)
+			t.Errorf("VIOLATION: %s", overlap)
 		}
 		claimed := 0
 		for _, known := range tenures {

@@ -77,8 +77,12 @@ func (s *sagaShop) strike(rng *rand.Rand, id string) {
 func (s *sagaShop) expectLegal() {
 	s.t.Helper()
 	report, err := audit.Check(strings.NewReader(strings.TrimPrefix(s.export("a"), "200 ") + "\n"))
-	if err != nil || len(report.Violations) > 0 {
-		s.t.Errorf("the audit says %+v, %v", report.Violations, err)
+	if err != nil {
+		s.t.Errorf("audit: %v", err)
+	}
+
+	if len(report.Violations) > 0 {
+		s.t.Errorf("VIOLATION: the audit says %+v", report.Violations)
 	}
 }
 

@@ -78,7 +78,7 @@ func TestDutyAndManualPassesNeverOverlap(t *testing.T) {
 		slow := integrateWith(func(ctx context.Context, _ uint64) ([]events.PassFinding, error) {
 			defer running.Add(-1)
 			if running.Add(1) > 1 {
-				t.Error("two passes overlap")
+				t.Error("VIOLATION: two passes overlap")
 			}
 			select {
 			case <-ctx.Done():

@@ -325,7 +325,7 @@ func TestRetirementEndsJobsInEveryState(t *testing.T) {
 			})
 		}
 		if report := auditor.Finish(); !report.OK() {
-			t.Errorf("audit: %v", report.Violations)
+			t.Errorf("VIOLATION: the audit says %v", report.Violations)
 		}
 	})
 }

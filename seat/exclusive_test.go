@@ -191,14 +191,14 @@ func TestExclusive(t *testing.T) {
 				n.Stop() // all that was asked is answered
 			}
 			if err := j.verdict(!uncounted); err != nil {
-				t.Error(err)
+				t.Errorf("VIOLATION: %v", err)
 			}
 			for _, handle := range all {
 				f.Tenures(handle)
 			}
 			h.handedOver(f)
 			if got := porcupine.CheckOperationsTimeout(leases.ToModel(), h.all(), time.Minute); got != porcupine.Ok {
-				t.Errorf("what was told of leases has no order in which it is true: %v", got)
+				t.Errorf("VIOLATION: what was told of leases has no order in which it is true: %v", got)
 			}
 		})
 	})

@@ -47,7 +47,7 @@ func TestCase28LeaselessMoment(t *testing.T) {
 		}
 		for _, handle := range all {
 			if holders := seattest.Holders(handle, nodes...); len(holders) != 1 {
-				t.Errorf("%s is held by %v", handle, holders)
+				t.Errorf("VIOLATION: %s is held by %v", handle, holders)
 			}
 			if claims := f.Tenures(handle); len(claims) != 2 { // fails itself when an epoch does not rise by one
 				t.Errorf("%s was claimed %d times, want once before the cut and once after", handle, len(claims))

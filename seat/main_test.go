@@ -125,11 +125,11 @@ func onlyOne(t *testing.T, all []string, nodes ...*seattest.Node) {
 	t.Helper()
 	for _, handle := range all {
 		if h := seattest.Holders(handle, nodes...); len(h) > 1 {
-			t.Fatalf("%s is held by %v", handle, h)
+			t.Fatalf("VIOLATION: %s is held by %v", handle, h)
 		}
 		for _, n := range nodes {
 			if admitted(n, handle) && !slices.Contains(n.Host.Held(), handle) {
-				t.Fatalf("%s admits turns on %s and does not hold it", n.ID, handle)
+				t.Fatalf("VIOLATION: %s admits turns on %s and does not hold it", n.ID, handle)
 			}
 		}
 	}

@@ -60,7 +60,7 @@ func (w *wide) run(ctx context.Context, req turn.Request, calls turn.Calls) (tur
 	}
 	w.mu.Lock()
 	if w.running[key] {
-		w.t.Errorf("two turns of %s at once", key)
+		w.t.Errorf("VIOLATION: two turns of %s at once", key)
 	}
 	w.running[key], w.turns = true, append(w.turns, strings.Join(ids, "+"))
 	w.most = max(w.most, len(w.running))

@@ -170,7 +170,7 @@ func (f *fleet) backup() []byte {
 	}
 	f.check(create(f.t.Context(), &file, "ada"))
 	if report := verified(file.Bytes()).Audit; !report.OK() {
-		f.t.Errorf("audit: %v", report.Violations)
+		f.t.Errorf("VIOLATION: the audit says %v", report.Violations)
 	}
 	return file.Bytes()
 }

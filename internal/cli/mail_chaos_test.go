@@ -102,7 +102,7 @@ func TestMailUnderChaos(t *testing.T) {
 	}
 	tenures, overlaps := fleettest.Tenures(fleettest.History(t, store, events.StreamFleet), f.ttl)
 	for _, overlap := range overlaps {
-		t.Error(overlap)
+		t.Errorf("VIOLATION: %s", overlap)
 	}
 	f.checkCrashes(tenures)
 	j := chaosJudge{f: f, tenures: tenures, effects: work.Done(), reported: f.reported(), done: map[string][]events.TurnCompleted{}}
@@ -202,7 +202,7 @@ func (f *chaosFleet) checkCrashes(tenures map[string][]*fleettest.Tenure) {
 				return x.killed && x.to.Add(time.Second).After(span.Claimed) && x.from.Before(span.Superseded)
 			}
 			if span.Crashed && !slices.ContainsFunc(faults[span.Owner.NodeID()], killed) {
-				f.t.Errorf("%s was taken from %s as after a crash, but that process was not killed", handle, span.Owner)
+				f.t.Errorf("VIOLATION: %s was taken from %s as after a crash, but that process was not killed", handle, span.Owner)
 			}
 		}
 	}
@@ -238,31 +238,31 @@ type chaosJudge struct {
 func (j *chaosJudge) judge(id, handle string) {
 	t, all, done := j.f.t, j.effects[id], j.done[id]
 	if len(done) != 1 {
-		t.Errorf("%s to %s has %d completions", id, handle, len(done))
+		t.Errorf("VIOLATION: %s to %s has %d completions", id, handle, len(done))
 		return
 	}
 	slices.SortFunc(all, func(a, b fleettest.Effect) int { return int(a.Epoch) - int(b.Epoch) })
 	if len(all) == 0 {
-		t.Errorf("%s to %s is completed, and its effect is not there: %+v", id, handle, done[0])
+		t.Errorf("VIOLATION: %s to %s is completed, and its effect is not there: %+v", id, handle, done[0])
 		return
 	}
 	for i, e := range all[1:] {
 		before := all[i]
 		switch {
 		case e.WorkKey != before.WorkKey:
-			t.Errorf("%s has two work keys: %+v", id, all)
+			t.Errorf("VIOLATION: %s has two work keys: %+v", id, all)
 		case e.Epoch == before.Epoch:
-			t.Errorf("%s was done twice in one tenure: %+v", id, all)
+			t.Errorf("VIOLATION: %s was done twice in one tenure: %+v", id, all)
 		case !j.cut(handle, before.Epoch):
-			t.Errorf("%s was done again after a tenure in which its node was neither killed nor stopped: %+v", id, all)
+			t.Errorf("VIOLATION: %s was done again after a tenure in which its node was neither killed nor stopped: %+v", id, all)
 		case !j.reported[id]:
-			t.Errorf("%s was done again, and nobody logged it: %+v", id, all)
+			t.Errorf("VIOLATION: %s was done again, and nobody logged it: %+v", id, all)
 		}
 	}
 	// A node that goes on after its time may still write what it had done: then the
 	// completion is the earlier tenure's.
 	if last := all[len(all)-1]; len(all) > 1 && done[0].Attempts < 2 && done[0].Epoch == last.Epoch {
-		t.Errorf("%s was done %d times, and its completion says %d attempts", id, len(all), done[0].Attempts)
+		t.Errorf("VIOLATION: %s was done %d times, and its completion says %d attempts", id, len(all), done[0].Attempts)
 	}
 	if len(all) > 2 {
 		t.Logf("%s was cut between effect and ledger %d times: %+v", id, len(all)-1, all)
@@ -273,7 +273,7 @@ func (j *chaosJudge) judge(id, handle string) {
 func (j *chaosJudge) cut(handle string, epoch uint64) bool {
 	known := j.tenures[handle]
 	if epoch < 1 || epoch > uint64(len(known)) {
-		j.f.t.Errorf("an effect of %s at epoch %d, of %d", handle, epoch, len(known))
+		j.f.t.Errorf("VIOLATION: an effect of %s at epoch %d, of %d", handle, epoch, len(known))
 		return false
 	}
 	span := known[epoch-1]

@@ -137,7 +137,7 @@ func TestCase27MemoryWhileAllNodesRestart(t *testing.T) {
 
 	tenures, overlaps := fleettest.Tenures(fleettest.History(t, brokers.Store(0), events.StreamFleet), 45*time.Second)
 	if len(overlaps) > 0 {
-		t.Errorf("%q", overlaps)
+		t.Errorf("VIOLATION: %q", overlaps)
 	}
 	for _, told := range q.told {
 		if told.rows == 0 {

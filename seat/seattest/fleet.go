@@ -155,7 +155,7 @@ func (f *Fleet) Tenures(handle string) []events.LeaseClaimed {
 	for _, r := range f.History(events.StreamFleet, f.Subjects.Tenure(events.SeatLease(handle))) {
 		if c, ok := r.Event.(events.LeaseClaimed); ok && c.Lease == events.SeatLease(handle) {
 			if want := uint64(len(claims) + 1); c.Epoch != want {
-				f.tb.Fatalf("claim %d of %s has epoch %d", want, handle, c.Epoch)
+				f.tb.Fatalf("VIOLATION: claim %d of %s has epoch %d", want, handle, c.Epoch)
 			}
 			claims = append(claims, c)
 		}

@@ -200,7 +200,7 @@ func (s *story) check() {
 			want = len(s.mail)
 		}
 		if len(ids) > want || len(ids) < want && s.kind == neverApproved {
-			s.t.Errorf("%s happened %d times, want %d; turns: %v", effect, len(ids), want, s.ran())
+			s.t.Errorf("VIOLATION: %s happened %d times, want %d; turns: %v", effect, len(ids), want, s.ran())
 		}
 	}
 	if s.kind == neverApproved && len(effects) != 2*len(s.mail)+2 || s.kind == insistent && !slices.ContainsFunc(s.jobs(), func(j job.Record) bool { return j.Approved }) {

@@ -236,7 +236,7 @@ func (d *day) nothingMoreCame() {
 		d.t.Error(problems)
 	}
 	if got, want := d.ordersWith("refund"), []string{d.first.order, d.refunded.order}; !slices.Equal(got, want) {
-		d.t.Errorf("the shop has refunded %q, want %q", got, want)
+		d.t.Errorf("VIOLATION: the shop has refunded %q, want %q", got, want)
 	}
 	if got, want := slices.Compact(d.ordersWith("photo")), []string{d.refunded.order}; !slices.Equal(got, want) {
 		d.t.Errorf("the model has seen the photo with %q, want %q", got, want)
