@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
 // A result is what go test printed about a package that failed.
@@ -82,9 +84,5 @@ func parsePackage(pkg string, lines []string) result {
 
 // excerpt shortens a line for a summary.
 func excerpt(line string) string {
-	const maxBytes = 300
-
-	line = strings.TrimSpace(line)
-
-	return strings.ToValidUTF8(line[:min(len(line), maxBytes)], "")
+	return shorten.FitBytes(strings.TrimSpace(line), 300)
 }
