@@ -1,0 +1,46 @@
+package replay_test
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// The shop's history is recorded again whenever the events change, so it cannot show that old exports still open. These
+// histories can, for as long as they stay as the nodes of earlier builds wrote them. If a test fails on one of them,
+// mend the code: never edit the file, or record it again.
+func TestReleasedHistoriesAreFrozen(t *testing.T) {
+	digests := map[string]string{
+		"552f964a":        "53fa420e4067847bd06214988610fc8784e5a7bfc5cf80358acc8a46e121913b",
+		"changed-company": "e5d0df01de0cfd921c7fbdd074db6c4f204f466d75af2382447945fc1e5850af",
+		"killed-node":     "b579859bacf5f3b12c01208f1873432dbd9bbc9a5ec5bdf2ae6ac245aaeac728",
+	}
+
+	all := histories(t)
+	for name, want := range digests {
+		if got := fmt.Sprintf("%x", sha256.Sum256(all[name])); got != want {
+			t.Errorf("%s.jsonl has changed (SHA-256 %s): restore it from git", name, got)
+		}
+	}
+}
+
+// Three nodes of release 0.4.0 wrote this history. The node that held the seat quick was killed, the seat ops used up
+// a rule's total, a document was synced twice, and a conversation was left with ada.
+func TestHistoryOfTheFifthRelease(t *testing.T) {
+	url := serve(t, histories(t)["552f964a"])
+
+	for _, c := range []struct{ query, want string }{
+		{`{ fleet { level } }`, `"level":4`},
+		{`{ tenures(handle: "quick") { edges { node { end } } } }`, `"end":"LAPSED"`},
+		{`{ calls(handle: "ops") { edges { node { tool } } } }`, `"tool":"shop__order"`},
+		{`{ page(path: "help/alpha.md") { text } }`, "glossy paper"},
+		{`{ findConversations(handle: "chat") { edges { node { taking { person } } } } }`, `"person":"ada"`},
+		{`{ findConversations(search: "alpha", first: 1) { edges { node { messages { text } } } } }`, "personal-alpha"},
+	} {
+		answer := ask(t, url, c.query)
+		if strings.Contains(answer, `"errors"`) || !strings.Contains(answer, c.want) {
+			t.Errorf("%s\ngot %s, want %s", c.query, answer, c.want)
+		}
+	}
+}
