@@ -20,6 +20,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/check/launcher"
+	"github.com/seat-tenure/tenure/internal/check/poll"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
@@ -152,6 +153,41 @@ func (f *mixedFleet) said(id, pattern string) (all, most int) {
 	return all, most
 }
 
+// absentMailbox is what a node shows of a removed seat's mailbox.
+type absentMailbox struct {
+	State     string
+	Pending   *int
+	RetiresAt time.Time
+}
+
+// awaitAbsent waits until a node shows that the removal of a seat is recorded, and counts the seat's mail. The view of
+// a node that has just started can be behind, and a node leaves the count out while the broker is slow. The node log is
+// no substitute: it lacks seat_mailbox_absent if the write was stored but its answer came too late.
+func (f *mixedFleet) awaitAbsent(id, handle string) (box absentMailbox) {
+	f.t.Helper()
+
+	poll.UntilNil(f.t, fleettest.Patiently(fleetLimit), 50*time.Millisecond, id+" shows the absent mailbox", func() error {
+		out, errs, code := f.nodes[id].tenure("mailbox", "show", handle, "-o", "json")
+		if code != 0 {
+			return fmt.Errorf("exit %d: %s", code, errs)
+		}
+
+		var shown struct{ Mailbox absentMailbox }
+		if err := json.Unmarshal([]byte(out), &shown); err != nil {
+			return err
+		}
+
+		box = shown.Mailbox
+		if box.State != "ABSENT" || box.RetiresAt.IsZero() || box.Pending == nil {
+			return fmt.Errorf("got %s", out)
+		}
+
+		return nil
+	})
+
+	return box
+}
+
 // sendTold sends mail with that data.
 func sendTold(ctx context.Context, shell *commands.Shell, handle, id, data string) error {
 	_, err := shell.Send(ctx, events.Mail{
@@ -179,7 +215,7 @@ func TestCase22RestartsWithOtherSettings(t *testing.T) {
 	f.nodes["a"].must(nil, "send", gone, "--id", "warm", "--wait=2m")
 	watch := watchStreams(t, url, store) // by now the fleet has created the streams of its level
 	f.nodes["a"].must(nil, "company", "apply", work.Company(seats), "--reason", "one seat less")
-	f.nodes["a"].await(20*time.Second, `msg=seat_mailbox_absent .*seat=`+gone)
+	f.awaitAbsent("a", gone)
 	f.start("b") // no sooner: on a busy machine the duty can move to it, and its grace would then be the recorded one
 	sent := map[string]string{}
 	send := func(handle, id, data string) {
@@ -246,7 +282,7 @@ func TestCase22RestartsWithOtherSettings(t *testing.T) {
 	delayed, done := 0, work.Done()
 	for id := range sent {
 		if count[id] != 1 || len(done[id]) == 0 {
-			t.Errorf("%s has %d completions and %d effects", id, count[id], len(done[id]))
+			t.Errorf("VIOLATION: %s has %d completions and %d effects", id, count[id], len(done[id]))
 		}
 		if strings.HasPrefix(id, "fails-") && len(done[id]) > 0 && done[id][0].Attempt > 1 {
 			delayed++
@@ -272,23 +308,13 @@ func (f *mixedFleet) judgeSettings(watch *streamWatch, before map[events.Stream]
 	if all, most := f.said("b", `msg=seat_mailbox_grace_differs `); all == 0 || most != 1 {
 		t.Errorf("its runs said %d times that the grace is another, one of them %d times", all, most)
 	}
-	var m struct {
-		Mailbox struct {
-			State     string
-			Pending   *int
-			RetiresAt *time.Time
-		}
-	}
-	// It may just have started, and leaves the count out while the broker is slow.
-	fleettest.Eventually(t, fleetLimit, "b counts the removed seat's mail", func() bool {
-		out, _, code := f.nodes["b"].tenure("mailbox", "show", gone, "-o", "json")
-		return code == 0 && json.Unmarshal([]byte(out), &m) == nil && m.Mailbox.Pending != nil
-	})
+
 	// The count can include mail that is not purged yet, and notices to the reflect mailbox, which lost leases can add.
-	pending := *m.Mailbox.Pending
-	if at := m.Mailbox.RetiresAt; m.Mailbox.State != "ABSENT" || pending < 1 || at == nil || time.Until(*at) < 47*time.Hour {
-		t.Errorf("the removed seat's mailbox is %+v with %d pending; want its mail kept for the longer grace", m.Mailbox, pending)
+	box := f.awaitAbsent("b", gone)
+	if *box.Pending < 1 || time.Until(box.RetiresAt) < 47*time.Hour {
+		t.Errorf("the removed seat's mailbox retires at %v with %d pending; want its mail kept for the longer grace", box.RetiresAt, *box.Pending)
 	}
+
 	subjects := watch.store.Subjects()
 	last, err := watch.store.Stream(events.StreamMail).Last(t.Context(), subjects.Mail(gone, events.Inbox))
 	if mail, _ := events.DecodeMail(subjects, last); mail.ID != "kept" {
