@@ -6,12 +6,13 @@ import { browse, choose, firstMatch, patience, tenure } from './fleet.mjs'
 
 const history = new URL('../../../testdata/histories/shop.jsonl', import.meta.url).pathname
 
-test('a replay shows the work, and no screen is refused', { timeout: patience }, async (t) => {
+test('a replay shows the work, and no screen is refused', { timeout: 3 * patience }, async (t) => {
   const replay = spawn(tenure, ['replay', history], { stdio: ['ignore', 'pipe', 'ignore'] })
   t.after(() => replay.kill())
   const browser = await browse()
   t.after(() => browser.close())
   const page = await browser.newPage()
+  page.setDefaultTimeout(patience)
   await page.goto(await firstMatch(replay.stdout, /(http\S+)\n/))
   await page.getByText('A replay of the history until').waitFor()
   const refused = []

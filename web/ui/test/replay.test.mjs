@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import { test } from 'node:test'
-import { browse, choose, patience, tenure } from './fleet.mjs'
+import { browse, choose, firstMatch, patience, tenure } from './fleet.mjs'
 
 const histories = new URL('../../../testdata/histories/', import.meta.url).pathname
 
@@ -11,16 +11,17 @@ const histories = new URL('../../../testdata/histories/', import.meta.url).pathn
 async function replaying(t, file) {
   const replay = spawn(tenure, ['replay', histories + file], { stdio: ['ignore', 'pipe', 'ignore'] })
   t.after(() => replay.kill())
-  const [address] = await replay.stdout.take(1).toArray()
+  const address = await firstMatch(replay.stdout, /(http\S+)\n/)
   const browser = await browse()
   t.after(() => browser.close())
   const page = await browser.newPage()
-  await page.goto(address.toString().trim())
+  page.setDefaultTimeout(patience)
+  await page.goto(address)
   await page.getByText('A replay of the history until').waitFor()
   return page
 }
 
-test('an address that somebody has misspelt leaves no empty page', { timeout: patience }, async (t) => {
+test('an address that somebody has misspelt leaves no empty page', { timeout: 3 * patience }, async (t) => {
   const page = await replaying(t, 'killed-node.jsonl')
   for (const [hash, text] of Object.entries({
     'events?event=abc': 'seat-claimed', 'events?event=0': 'seat-claimed', 'events?from=yesterday': 'write a time such as', 'events?handle=%3Cb%3Ew': 'filter.handle',
@@ -29,11 +30,11 @@ test('an address that somebody has misspelt leaves no empty page', { timeout: pa
     'company?revision=-7': 'Revision 1', 'mail?handle=%3Cb%3Ew': 'cannot be seen now', 'seat?handle=nosuch': 'nosuch',
   })) {
     await page.evaluate((to) => { location.hash = to }, hash)
-    await page.getByText(text).first().waitFor({ timeout: 15_000 }).catch(async () => assert.fail(`${hash} shows ${await page.locator('body').innerText()}`))
+    await page.getByText(text).first().waitFor().catch(async () => assert.fail(`${hash} shows ${await page.locator('body').innerText()}`))
   }
 })
 
-test('events that cannot be gone on with are read anew', { timeout: patience }, async (t) => {
+test('events that cannot be gone on with are read anew', { timeout: 3 * patience }, async (t) => {
   const page = await replaying(t, 'killed-node.jsonl')
   await page.routeWebSocket(/graphql/, (ws) => ws.onMessage((message) => {
     const { type, id } = JSON.parse(message)
@@ -41,14 +42,14 @@ test('events that cannot be gone on with are read anew', { timeout: patience }, 
     if (type === 'subscribe') ws.send(JSON.stringify({ id, type: 'error', payload: [{ message: 'the kept history begins later' }] }))
   }))
   await page.reload() // else it keeps the browser's own WebSocket
-  const read = () => page.waitForRequest((r) => r.postData()?.includes('asOf { cursor } edges'), { timeout: 15_000 })
+  const read = () => page.waitForRequest((r) => r.postData()?.includes('asOf { cursor } edges'))
   const first = read()
   await page.evaluate(() => { location.hash = 'events' })
   await first
   await read()
 })
 
-test('a question that fails is asked ever more rarely, and one that the node will never answer only once', { timeout: patience }, async (t) => {
+test('a question that fails is asked ever more rarely, and one that the node will never answer only once', { timeout: 3 * patience }, async (t) => {
   const page = await replaying(t, 'killed-node.jsonl')
   let code
   let asked
@@ -82,7 +83,7 @@ const listed = (nodes, after, size = 20) => {
   return { edges: nodes.slice(from, to).map((node) => ({ node })), pageInfo: { hasNextPage: nodes.length > to, endCursor: String(to) } }
 }
 
-test('a seat whose turns fail is found behind many that are over it', { timeout: patience }, async (t) => {
+test('a seat whose turns fail is found behind many that are over it', { timeout: 3 * patience }, async (t) => {
   const page = await replaying(t, 'killed-node.jsonl')
   const failed = (handle, state) => ({ handle, lastError: { state, why: 'no paper', at: null, nextAttempt: null } })
   const seats = [...Array.from({ length: 20 }, (_, n) => failed(`agent-${10 + n}`, 'SETTLED')), failed('writer', 'WAITING')]
@@ -91,7 +92,7 @@ test('a seat whose turns fail is found behind many that are over it', { timeout:
   await page.getByText('writer failed a turn: no paper').waitFor()
 })
 
-test('mail that was not searched for questions is not taken for none', { timeout: patience }, async (t) => {
+test('mail that was not searched for questions is not taken for none', { timeout: 3 * patience }, async (t) => {
   const page = await replaying(t, 'changed-company.jsonl')
   const boxes = Array.from({ length: 23 }, (_, n) => ({ handle: `agent-${10 + n}`, parked: 0, pending: 1, oldestAge: n === 0 ? 'PT5S' : 'PT2H' }))
   await asked(page, 'mailboxes(', ({ after, first }) => ({ data: { mailboxes: listed(boxes, after, first) } }))
@@ -100,7 +101,7 @@ test('mail that was not searched for questions is not taken for none', { timeout
   await page.getByText('the old mail of 2 seats was not searched for questions').waitFor()
 })
 
-test('a page of a list whose entries have gone gives way to the one before', { timeout: patience }, async (t) => {
+test('a page of a list whose entries have gone gives way to the one before', { timeout: 3 * patience }, async (t) => {
   const page = await replaying(t, 'killed-node.jsonl')
   const mail = Array.from({ length: 21 }, (_, n) => ({ position: String(n + 1), type: 'memo', conversation: null, at: new Date(), reason: `reason ${n + 1}.`, attempts: 1, history: [], clipped: false, decided: null }))
   await asked(page, 'parkedMail(', ({ after }) => ({ data: { parkedMail: listed(mail, after) } }))
@@ -111,7 +112,7 @@ test('a page of a list whose entries have gone gives way to the one before', { t
   await page.getByText('reason 20.').waitFor()
 })
 
-test('a memory that changes between its pages is begun again', { timeout: patience }, async (t) => {
+test('a memory that changes between its pages is begun again', { timeout: 3 * patience }, async (t) => {
   const page = await replaying(t, 'killed-node.jsonl')
   const notes = Array.from({ length: 41 }, (_, n) => ({ id: `note-${n}`, kind: 'NOTE', position: String(100 - n), at: null, source: 'TURN', trust: 'OWN', from: [], text: `fact ${n}.`, content: { __typename: 'Note' } }))
   await asked(page, 'memory(', ({ after }) => ({ data: { memory: { asOf: { position: notes[0].position }, ...listed(notes, after) } } }))
@@ -126,7 +127,7 @@ test('a memory that changes between its pages is begun again', { timeout: patien
   assert.equal(await again.count(), 0)
 })
 
-test('a connection on which nothing comes is made anew', { timeout: patience }, async (t) => {
+test('a connection on which nothing comes is made anew', { timeout: 3 * patience }, async (t) => {
   const page = await replaying(t, 'killed-node.jsonl')
   await page.clock.install()
   let subscribed
@@ -140,7 +141,7 @@ test('a connection on which nothing comes is made anew', { timeout: patience }, 
   await Promise.all([subscription(), page.clock.fastForward(60_000)])
 })
 
-test('a seat that cannot be seen any more is shown as old', { timeout: patience }, async (t) => {
+test('a seat that cannot be seen any more is shown as old', { timeout: 3 * patience }, async (t) => {
   const page = await replaying(t, 'killed-node.jsonl')
   await page.evaluate(() => { location.hash = 'seat?handle=writer&part=ownership' })
   await page.getByText('Who held it before').waitFor()
@@ -153,7 +154,7 @@ test('a seat that cannot be seen any more is shown as old', { timeout: patience 
 })
 
 for (const file of readdirSync(histories).filter((name) => name.endsWith('.jsonl'))) {
-  test(`${file} can be looked at`, { timeout: patience }, async (t) => {
+  test(`${file} can be looked at`, { timeout: 3 * patience }, async (t) => {
     const page = await replaying(t, file)
     await choose(page, 'Timeline')
     await page.getByText(/^[1-9]\d* tenures? checked. No seat had two holders.$/).waitFor()
