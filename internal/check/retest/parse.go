@@ -24,7 +24,10 @@ var (
 	message    = regexp.MustCompile(`^\s+\w+\.go:\d+: `)
 
 	// finding matches a fault that is real however rarely it shows. It is not anchored, since it may be in a node's log.
-	finding = regexp.MustCompile(`DATA RACE|race detected|\bpanic: |\bpanic serving |fatal error: |goleak: |VIOLATION`)
+	finding = regexp.MustCompile(`DATA RACE|race detected|goleak: ` +
+		`|\bpanic: |\bpanic serving |panicked|fatal error: ` +
+		`|\.go:\d+ \+0x` + // a stack, whose first line may have been cut from the log
+		`|VIOLATION|history is (?i:not) legal|ViolationCount:[1-9]`)
 
 	// Before Go 1.27, all timers of a synctest bubble share one of the race detector's contexts, which breaks when two
 	// threads fire timers at once (Go issue 78156). A segmentation fault in Go code would be a panic.

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/seat-tenure/tenure/audit"
 )
 
 // planted is a package whose test does what PLANT says in its first run, and passes in the second.
@@ -119,6 +121,9 @@ var plans = map[string]struct{ output, want string }{
 	"race in a node":          {failure("m/a", "log of n1:\n        WARNING: DATA RACE"), "[]"},
 	"panic in a node":         {failure("m/a", "log of n1:\n        panic: nil map"), "[]"},
 	"fatal error in a node":   {failure("m/a", "log of n1:\n        fatal error: concurrent map writes"), "[]"},
+	"recovered panic":         {failure("m/a", "log of n1:\n        msg=api_panicked"), "[]"},
+	"end of a stack":          {failure("m/a", "log of n1:\n        \tm/turn/worker.go:12 +0x1d"), "[]"},
+	"tenure audit":            {failure("m/a", "the history is not legal; violations: 1"), "[]"},
 	"simulator":               {flake + failure("m/sim", "two holders"), "[]"},
 	"recorder":                {failure("m/sim/recorder", "two holders"), "[]"},
 	"audit":                   {failure("m/audit", "two holders"), "[]"},
@@ -133,6 +138,20 @@ func TestPlan(t *testing.T) {
 	for name, c := range plans {
 		if got, err := plan(parse(c.output), true); fmt.Sprint(got) != c.want {
 			t.Errorf("%s: got %v (%v), want %s", name, got, err, c.want)
+		}
+	}
+}
+
+func TestReportOfTheAuditIsAFinding(t *testing.T) {
+	for violations := range 2 {
+		var text strings.Builder
+		report := audit.Report{ViolationCount: violations}
+		report.WriteText(&text)
+
+		for form, printed := range map[string]string{"text": text.String(), "struct": fmt.Sprintf("%+v", report)} {
+			if _, err := plan(parse(failure("m/a", printed)), true); (err == nil) != report.OK() {
+				t.Errorf("%d violations as a %s: got the error %v", violations, form, err)
+			}
 		}
 	}
 }
