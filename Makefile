@@ -39,6 +39,7 @@ GO_TEST := go run ./internal/check/retest
 TEST_TIMEOUT  ?= 30m
 RACE_TIMEOUT  ?= $(TEST_TIMEOUT)
 CASES_TIMEOUT ?= 90m
+SIM_TIMEOUT   ?= 120m
 FUZZTIME      ?= 30s
 BENCH         ?= .
 BENCHTIME     ?= 1s
@@ -69,6 +70,9 @@ GO_SOURCES     = $$(find . \( -name '.?*' -o -name node_modules -o -path ./data 
 help: ## this list
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
+# The compiler spends less time collecting garbage. What it writes stays the same.
+build releases generate sdk-check: export GOGC := 400
+
 .PHONY: build
 build: ## the program, into bin/tenure
 	go build -ldflags '-X main.version=$(VERSION)' -o bin/tenure ./cmd/tenure
@@ -91,7 +95,7 @@ package-test: ## as root, on a machine without Tenure: installs the package, use
 .PHONY: portable
 portable: ## compiles for macOS, and tests its process handling here
 	GOOS=darwin GOARCH=arm64 go build -o /dev/null ./cmd/tenure
-	go test -tags tenure_portable -timeout 2m -v -run Portable ./child | tools/expect '^--- PASS: TestPortableEnds'
+	go test -count=1 -tags tenure_portable -timeout 2m -v -run Portable ./child | tools/expect '^--- PASS: TestPortableEnds'
 
 .PHONY: run
 run: build ## build, then one node on this machine with its data in ./data
@@ -177,17 +181,18 @@ cases: ## every package, with field cases, schedules and fleets at their full co
 # sim-race` plays a few seeds with it. Of -v only the sum and what failed is shown.
 # A panic in a fleet ends them all: then it is one of the last seeds that began.
 SIM_SHOWS = awk '/^=== RUN/ {began[n++ % 2] = $$3; next} /^(=== |    --- PASS)/ {next} {print} /^panic:/ {print "in one of", began[0], began[1]}'
-SIM = GOGC=400 go test -count=1 -v -timeout 120m -run '^TestSeeds$$' ./sim
+SIM = GOGC=400 go test -count=1 -v -timeout $(SIM_TIMEOUT) -run '^TestSeeds$$' ./sim
 
 .PHONY: sim
 sim: ## whole fleets broken on purpose, in virtual time: SEEDS=200 from SEED=1 on; SAVE=dir keeps what fails as a story
 	@$(SIM) -sim.seeds=$(SEEDS) -sim.seed=$(SEED) $(if $(SAVE),-sim.save=$(abspath $(SAVE))) | $(SIM_SHOWS) | tools/expect '[0-9] seeds: '
 
 .PHONY: sim-budget sim-new
+sim-budget sim-new: export SIM_TIMEOUT := $(TEST_TIMEOUT)
 sim-budget: ## the fixed seeds that `make ci` plays
 	@$(MAKE) --no-print-directory sim SEEDS=$(CI_SEEDS)
 
-sim-new: ## as many seeds that differ in each run; it prints how to play them again
+sim-new: ## 60 new seeds; it prints how to play them again
 	@seed=$$(date +%s); echo "make sim SEED=$$seed SEEDS=$(CI_SEEDS)"; $(MAKE) --no-print-directory sim SEED=$$seed SEEDS=$(CI_SEEDS)
 
 .PHONY: model
@@ -236,7 +241,7 @@ shop: build web/ui/node_modules ## a day of examples/shop on three nodes: 50 cus
 erasure: ## erasures with a node killed after each of their writes, and under seeded faults
 	@TENURE_CASES=full $(GO_TEST) -v -timeout $(TEST_TIMEOUT) -run '^TestErasure(SurvivesAKillAtEachStep|sUnderFaults)$$' ./process | $(QUIET) | tools/expect '^--- PASS: TestErasureSurvives'
 
-# Each part is a target interop-NAME. They take too long for CI.
+# Each part is a target interop-NAME. They take too long for `make ci`.
 INTEROP := adapters agents frameworks acp webhooks openapi proxies containers howto portable web install race
 
 .PHONY: interop
@@ -440,7 +445,7 @@ web-lint: web/ui/node_modules ## oxlint on TypeScript and JavaScript, with .oxli
 
 .PHONY: web-test
 web-test: build web/ui/node_modules ## drives the console with a browser against three real nodes (Debian: nodejs, npm, chromium)
-	cd web/ui && node --test --test-timeout=600000 --test-concurrency=3 --test-reporter=spec test/*.test.mjs
+	cd web/ui && node --test --test-timeout=600000 --test-concurrency=2 --test-reporter=spec test/*.test.mjs
 
 .PHONY: lint
 lint: export GOGC := 200
@@ -462,7 +467,7 @@ ci: ## all that must pass before a change lands
 	@tools/stages $(CI_STAGES)
 
 ci-full: ## ci, then the slow checks: new seeds, real processes, browsers, older releases, more of the race detector
-	@tools/stages $(CI_STAGES) $(FULL_STAGES)
+	@tools/stages $(filter-out compat-newest,$(CI_STAGES)) $(FULL_STAGES)
 
 ci-lint: build lint generate-check modules-check web-check web-lint sdk
 

@@ -66,7 +66,7 @@ func launchProgram(t *testing.T, program, dir string, env []string, args ...stri
 	t.Helper()
 	cmd := exec.Command(program, args...)
 	cmd.Dir = dir
-	cmd.Env = append(append(os.Environ(), asTenure+"=1", "GORACE=atexit_sleep_ms=0", "TMPDIR="+t.TempDir()), env...)
+	cmd.Env = append(append(os.Environ(), asTenure+"=1", "GORACE="+os.Getenv("GORACE")+" atexit_sleep_ms=0", "TMPDIR="+t.TempDir()), env...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Stdout = io.Discard
 	return &running{Process: launcher.Run(t, cmd, launcher.WholeLog), t: t}

@@ -61,7 +61,7 @@ func TestManualNamesTheTierOfEachStage(t *testing.T) {
 	}
 
 	quick := recipe(t, "ci")
-	for _, stage := range recipe(t, "ci-full")[1:] {
+	for _, stage := range slices.Concat(quick[1:], recipe(t, "ci-full")[1:]) {
 		tier := "ci-full"
 		if slices.Contains(quick, stage) {
 			tier = "ci"
