@@ -7,6 +7,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/seat-tenure/tenure/events"
 )
 
 // tolerated matches the reports of apidiff that are no broken promise. The three packages exported nothing.
@@ -24,12 +26,33 @@ func onlyMoved(report string) bool {
 	return changed && before == after
 }
 
-// incompatible lists the changes between two copies of the module that can break a program.
+func apidiff() string { return filepath.Join(*builds, "apidiff") }
+
+// exportedAPI returns the API of a copy of the module, in apidiff's format.
+func exportedAPI(t *testing.T, dir string) string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "api")
+	must(t, dir, apidiff(), "-m", "-w", file, module)
+	return readFile(t, file)
+}
+
+func readFile(t *testing.T, file string) string {
+	t.Helper()
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// incompatible lists the changes between two results of exportedAPI that can break a program.
 func incompatible(t *testing.T, before, after string) (changes []string) {
 	t.Helper()
-	apidiff, api := filepath.Join(*builds, "apidiff"), filepath.Join(t.TempDir(), "api")
-	must(t, before, apidiff, "-m", "-w", api, module)
-	for line := range strings.Lines(must(t, after, apidiff, "-m", "-incompatible", api, module)) {
+	s := site{t, t.TempDir()}
+	s.write("before", before)
+	s.write("after", after)
+
+	for line := range strings.Lines(must(t, s.dir, apidiff(), "-m", "-incompatible", "before", "after")) {
 		if !tolerated.MatchString(line) && !onlyMoved(line) {
 			changes = append(changes, strings.TrimSpace(line))
 		}
@@ -38,24 +61,35 @@ func incompatible(t *testing.T, before, after string) (changes []string) {
 }
 
 func TestGoAPI(t *testing.T) {
-	eachRelease(t, func(t *testing.T, release build) {
-		for _, change := range incompatible(t, release.dir(), root) {
-			t.Error(change)
-		}
-	})
+	needBuilds(t)
+	t.Parallel()
+
+	now := exportedAPI(t, root)
+	question := "apidiff " + events.DigestAll(readFile(t, apidiff())) // another version may have another format
+
+	for _, release := range promised {
+		t.Run(string(release), func(t *testing.T) {
+			before := release.answer(t, question, func() string { return exportedAPI(t, release.dir()) })
+			for _, change := range incompatible(t, before, now) {
+				t.Error(change)
+			}
+		})
+	}
 }
 
 func TestGoAPIGuardCanFail(t *testing.T) {
 	needBuilds(t)
-	moduleOf := func(source string) string {
+	t.Parallel()
+
+	apiOf := func(source string) string {
 		s := site{t, t.TempDir()}
 		s.write("go.mod", "module "+module)
 		s.write("a.go", "package tenure;"+source)
-		return s.dir
+		return exportedAPI(t, s.dir)
 	}
 	got := incompatible(t,
-		moduleOf(`func Old() {}; const C = 1; var A [1]int; type I interface{ M() }; type S struct{}; func F() {}`),
-		moduleOf(`func New() {}; const C = 2; var A [2]int; type I interface{ M(); N() }; type S struct{ X []int }; func F(int) {}`))
+		apiOf(`func Old() {}; const C = 1; var A [1]int; type I interface{ M() }; type S struct{}; func F() {}`),
+		apiOf(`func New() {}; const C = 2; var A [2]int; type I interface{ M(); N() }; type S struct{ X []int }; func F(int) {}`))
 	if len(got) != 6 {
 		t.Errorf("got %q, want 6 changes", got)
 	}

@@ -119,6 +119,8 @@ func (c *cluster) upgradeUnderApprovals(release build, file string, mixed func(*
 // The level rises from 2.
 func TestRollingUpgradeUnderApprovals(t *testing.T) {
 	needBuilds(t)
+	skipOlderIfShort(t, third)
+
 	c := relaySite(t, deskRoles()).cluster(third)
 	c.write("newest.yaml", strings.Join(c.lines("newer.yaml"), "\n")+"\n"+levelThreeRole)
 	c.upgradeUnderApprovals(third, "newest.yaml", func(n *node) {

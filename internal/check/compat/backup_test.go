@@ -52,7 +52,7 @@ func (n *node) backUpAndRestore() {
 }
 
 func TestBackupOfLaterReleases(t *testing.T) {
-	eachOf(t, []build{third, fourth}, func(t *testing.T, release build) {
+	eachOf(t, []build{third, fourth, fifth}, func(t *testing.T, release build) {
 		n := newSite(t, companies[release]).node("n").start(release).ready()
 		n.storeOffice("saved")
 		n.storeMail()

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"net/http/httptest"
 	"os"
 	"regexp"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/model/modeltest"
 )
 
 var (
@@ -40,7 +42,10 @@ func helps(t *testing.T, b build) map[string]string {
 
 // helpsBelow returns the help of a command and all below it, by command.
 func helpsBelow(t *testing.T, b build, command ...string) map[string]string {
-	help := must(t, "", slices.Concat([]string{b.program()}, command, []string{"--help"})...)
+	help := b.answer(t, "help "+strings.Join(command, " "), func() string {
+		return must(t, "", slices.Concat([]string{b.program()}, command, []string{"--help"})...)
+	})
+
 	all := map[string]string{strings.Join(command, " "): help}
 	for _, list := range subcommands.FindAllStringSubmatch(help, -1) {
 		for line := range strings.Lines(list[1]) {
@@ -229,16 +234,56 @@ turn explain keeper fact
 turn ls
 turn show keeper fact`
 
+// fifthCalls has the commands that the fifth release added.
+const fifthCalls = `call check ops shop__order
+conversation flag writer draft --note wrong
+conversation ls
+conversation ls --flagged
+conversation reply chat $chat --text again --id again
+conversation return chat $chat --dry-run
+conversation show chat $chat
+conversation take chat $chat --for ada
+conversation unflag writer draft
+page sync help --to help/
+rehearse writer
+sender block chat:spam
+sender export chat:ada --file ada.zip
+sender ls
+sender show chat:spam
+sender unblock chat:spam`
+
 var releasedCalls = map[build]string{
 	second: secondCalls,
 	third:  secondCalls + "\n" + thirdCalls,
 	fourth: secondCalls + "\n" + thirdCalls + "\n" + fourthCalls,
+	fifth:  secondCalls + "\n" + thirdCalls + "\n" + fourthCalls + "\n" + fifthCalls,
 }
 
 // uncalled are the released commands that send no GraphQL.
 var uncalled = []string{
 	"backup restore", "company schema", "config check", "config print", "dev", "event export", "event tail", "init", "mcp", "open",
-	"provider check", "replay", "run", "slack manifest", "version",
+	"company import-openapi", "provider check", "ready", "replay", "run", "slack manifest", "version",
+}
+
+// startForCalls starts a node of the release. From level 4 on, it stores what fifthCalls ask about, and returns its ids.
+func startForCalls(t *testing.T, release build) (*node, map[string]string) {
+	if levels[release] < level.Four {
+		return newSite(t, companies[release]).node("n").start(release).ready(), map[string]string{}
+	}
+
+	// Only a model's turns can be rehearsed.
+	model := httptest.NewServer(modeltest.New("", func(modeltest.Request) modeltest.Answer { return modeltest.Answer{Text: "Noted."} }))
+	t.Cleanup(model.Close)
+	writer := fmt.Sprintf(`  - {handle: writer, runner: {model: {prompt: Help., provider: local, name: m}}}
+providers: {local: {api: openai-chat, url: "%s/v1/chat/completions"}}
+`, model.URL)
+
+	s := newSupport(newSite(t, companies[release]+supportRoles(2)+writer).node("n"))
+	s.start(release).ready()
+	s.store("taken")
+	s.do(`send writer --id draft --conversation c --data '{"text":"Hello."}' --wait`)
+
+	return s.node, map[string]string{"chat": s.conversation("taken")}
 }
 
 // Released commands work with the program and the node of either build, and keep their JSON keys.
@@ -249,7 +294,7 @@ func TestReleasedCommandsAcrossBuilds(t *testing.T) {
 				t.Errorf("releasedCalls lacks %s", command)
 			}
 		}
-		n, ids := newSite(t, companies[release]).node("n").start(release).ready(), map[string]string{}
+		n, ids := startForCalls(t, release)
 		if levels[release] >= level.Two {
 			ids["ended"] = n.openJob("clerk", "denied")
 			n.do("job deny " + ids["ended"] + " --reason r")
@@ -272,6 +317,12 @@ func TestReleasedCommandsAcrossBuilds(t *testing.T) {
 			n.do("send " + seat + " --id order --wait")
 		}
 		n.await("seat show idle -o json", `"HELD"`)
+		if levels[release] >= level.Four {
+			n.await("conversation ls chat -o json", ids["chat"]) // until its index is ready
+			for _, seat := range []string{"ops", "chat", "writer"} {
+				n.await("seat show "+seat+" -o json", `"HELD"`)
+			}
+		}
 		n.compare(release, calls)
 	})
 }

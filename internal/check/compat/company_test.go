@@ -1,8 +1,10 @@
 package compat_test
 
 import (
+	"errors"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path"
 	"regexp"
 	"slices"
@@ -37,6 +39,8 @@ func documents() (all []string) {
 		program + "concurrency: %", program + "seat_tools: %", "runner: {agent: codex, prompt: p, session: conversation, session_size: %}",
 		program + "memory: {scope: sender}, budget: {turns: {day: 9}}, web: {limits: {visitor: %}}",
 		program + "email_account: {address: a@b.example, imap: 'imaps://b.example', smtp: 'smtps://b.example', password: p, allow: [%]}",
+		program + "lease_ttl: %", program + "allowance: {jobs: %}", program + "language: %", program + "confine: bwrap, network: %",
+		program + "rules: [{tool: send, when: %, then: deny}]", program + "rules: [{tool: send, total: {per: seat, day: %}, then: deny}]",
 	} {
 		docs = append(docs, "roles: [{handle: a, "+keys+"}]")
 	}
@@ -47,6 +51,7 @@ func documents() (all []string) {
 	} {
 		docs = append(docs, "roles: [{handle: a, runner: {echo: {}}}]\n"+keys)
 	}
+	docs = append(docs, "estate: {}\nroles: [{handle: a, "+program+"documents: %}]")
 	for _, doc := range append(docs, "roles: %", "roles: []\nservers: %") {
 		for _, value := range []string{"x", "8", "1.5", "true", "null", "{}", "[]", "{A: b}", "90s", "1d", "2 minutes", "100KB", "1.5 GiB", "2G", "'~/x'"} {
 			all = append(all, "company: {name: Acme}\n"+strings.Replace(doc, "%", value, 1)+"\n")
@@ -80,19 +85,36 @@ func publishedDocuments(t *testing.T, release build) (all []string) {
 	return all
 }
 
+const valid = "valid"
+
+// validate returns why a build refuses a company file, or valid.
+func (s site) validate(b build, text string) string {
+	s.write("company.yaml", text)
+	_, err := run(s.t.Context(), s.dir, b.program(), "company", "validate", "company.yaml")
+	if err == nil {
+		return valid
+	}
+
+	// A program that could not start, or was killed, has said nothing about the file.
+	var exit *exec.ExitError
+	if !errors.As(err, &exit) || !exit.Exited() {
+		s.t.Fatal(err)
+	}
+	return err.Error()
+}
+
 // A document passes at a release's level exactly if the release reads it. Declared keys do not show that:
 // an old key may have gained a new spelling.
 func TestDocumentsOfEachLevel(t *testing.T) {
 	eachRelease(t, func(t *testing.T, release build) {
 		s := site{t, t.TempDir()}
 		for _, text := range append(publishedDocuments(t, release), documents()...) {
-			s.write("company.yaml", text)
-			_, before := run(t.Context(), s.dir, release.program(), "company", "validate", "company.yaml")
+			before := release.answer(t, "company validate\n"+text, func() string { return s.validate(release, text) })
 			_, now := company.Parse("company.yaml", []byte(text))
 			if now == nil {
 				now = company.CheckLevel([]byte(text), levels[release])
 			}
-			if (before == nil) != (now == nil) {
+			if (before == valid) != (now == nil) {
 				t.Errorf("%sthe release: %v\nthis build: %v", text, before, now)
 			}
 		}

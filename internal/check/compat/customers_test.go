@@ -138,9 +138,11 @@ func (c *customers) wantWorkedOnce(names ...string) {
 }
 
 // The release and this build take turns on one data directory, and then the level rises.
-func TestCustomersOfTheFourthRelease(t *testing.T) {
-	needBuilds(t)
-	t.Parallel()
+func TestCustomersOfLaterReleases(t *testing.T) {
+	eachOf(t, []build{fourth, fifth}, takeTurnsWithCustomers)
+}
+
+func takeTurnsWithCustomers(t *testing.T, release build) {
 	c := newCustomers(t)
 	restart := func(b build) {
 		c.stop(syscall.SIGTERM)
@@ -149,12 +151,12 @@ func TestCustomersOfTheFourthRelease(t *testing.T) {
 		}
 		c.start(b).ready()
 	}
-	c.start(fourth).ready()
+	c.start(release).ready()
 	c.store("alpha")
 	restart(current)
 	c.finish("alpha")
 	c.store("bravo")
-	restart(fourth)
+	restart(release)
 	c.finish("bravo")
 	c.store("charlie")
 	restart(current)
@@ -163,11 +165,13 @@ func TestCustomersOfTheFourthRelease(t *testing.T) {
 	c.wantWorkedOnce("alpha", "bravo", "charlie")
 }
 
-func TestCustomersInABackupOfTheFourthRelease(t *testing.T) {
-	needBuilds(t)
-	t.Parallel()
+func TestCustomersInABackupOfLaterReleases(t *testing.T) {
+	eachOf(t, []build{fourth, fifth}, restoreCustomers)
+}
+
+func restoreCustomers(t *testing.T, release build) {
 	c := newCustomers(t)
-	c.start(fourth).ready()
+	c.start(release).ready()
 	c.store("saved")
 	c.backUpAndRestore()
 	c.finish("saved")

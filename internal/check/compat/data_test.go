@@ -27,8 +27,8 @@ const (
 )
 
 // companies has a company for each release that uses what the release brought. What the fourth brought needs mail
-// servers, and is in customers_test.go.
-var companies = map[build]string{second: secondCompany, third: thirdCompany, fourth: thirdCompany}
+// servers, and is in customers_test.go. What the fifth brought is in support_test.go.
+var companies = map[build]string{second: secondCompany, third: thirdCompany, fourth: thirdCompany, fifth: thirdCompany}
 
 // storeMail leaves the seat idle paused, with completed, parked and waiting mail.
 func (n *node) storeMail() {

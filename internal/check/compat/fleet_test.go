@@ -152,6 +152,8 @@ func (n *node) awaitWork() {
 // Three nodes go to this build one at a time under mail, back, and forward again. Then the level rises from 1.
 func TestRollingUpgradeUnderMail(t *testing.T) {
 	needBuilds(t)
+	skipOlderIfShort(t, second)
+
 	c := relaySite(t, "").cluster(second)
 	finishMail := c.sendMail()
 	for _, b := range []build{current, second, current} {
@@ -166,6 +168,8 @@ func TestRollingUpgradeUnderMail(t *testing.T) {
 func TestOldNodesKeepNoSeat(t *testing.T) { eachRelease(t, oldNodesKeepNoSeat) }
 
 func oldNodesKeepNoSeat(t *testing.T, release build) {
+	skipOlderIfShort(t, release)
+
 	s := relaySite(t, "")
 	flags := []string{"--stream-type", "external", "--stream-urls", natstest.R1(t).Server(0).NodeURL(),
 		"--coordination-type", "embedded-kv", "--coordination-lease-ttl-seconds", "6"}

@@ -144,8 +144,11 @@ func (f *front) transcript(v *visitor) (texts map[string][]string) {
 			if lines.Text() == "event: ready" {
 				return nil
 			}
-			var m struct{ From, Text string }
+			var m struct{ From, By, Text string }
 			if data, ok := strings.CutPrefix(lines.Text(), "data:"); ok && json.Unmarshal([]byte(data), &m) == nil {
+				if m.By != "" { // the chat shows a person's reply on the agent's side
+					m.From = "person"
+				}
 				texts[m.From] = append(texts[m.From], m.Text)
 			}
 		}
@@ -236,17 +239,27 @@ func (c *cluster) serveCustomers(f *front) (finish func()) {
 }
 
 // Three nodes go to this build one at a time under web chat, e-mail and approvals, back, and forward again. Then the
-// level rises from 3.
+// level rises from 3 or 4.
 func TestRollingUpgradeUnderCustomers(t *testing.T) {
 	needBuilds(t)
 	t.Parallel()
+
+	// One after the other, because two busy clusters would starve a small machine.
+	for _, release := range []build{fourth, fifth} {
+		t.Run(string(release), func(t *testing.T) { upgradeUnderCustomers(t, release) })
+	}
+}
+
+func upgradeUnderCustomers(t *testing.T, release build) {
+	skipOlderIfShort(t, release)
+
 	f, roles := newFront(t)
 	f.site = relaySite(t, roles+deskRoles())
 	f.storePassword()
-	c := f.cluster(fourth, "--secrets-dir", "secrets")
+	c := f.cluster(release, "--secrets-dir", "secrets")
 	f.nodes = c.nodes
 	finish := c.serveCustomers(f)
-	c.upgradeUnderApprovals(fourth, "newer.yaml", func(n *node) { n.do("company apply newer.yaml --reason r") })
+	c.upgradeUnderApprovals(release, "newer.yaml", func(n *node) { n.do("company apply newer.yaml --reason r") })
 	finish()
 	c.wantLegalHistory()
 }

@@ -17,6 +17,8 @@ import (
 // A conversation that the release began goes on with what it knew: before the level rises, after it, and on the way back.
 func TestConversationOfTheThirdRelease(t *testing.T) {
 	needBuilds(t)
+	t.Parallel()
+
 	model := modeltest.New("", func(modeltest.Request) modeltest.Answer { return modeltest.Answer{Text: "Noted, thank you."} })
 	endpoint := httptest.NewServer(model)
 	defer endpoint.Close()
@@ -53,7 +55,7 @@ func TestConversationOfTheThirdRelease(t *testing.T) {
 
 // The release has stored a conversation and a call that waits. Then the role changes to the style chat.
 func TestAChatGoesOnFromWhatTheReleaseStored(t *testing.T) {
-	eachOf(t, []build{third, fourth}, goOnInChatStyle)
+	eachOf(t, []build{third, fourth, fifth}, goOnInChatStyle)
 }
 
 func goOnInChatStyle(t *testing.T, release build) {

@@ -31,7 +31,10 @@ const (
 	second  build = "b510d6b4"
 	third   build = "630c4d3c"
 	fourth  build = "bbfdbda0"
+	fifth   build = "552f964a"
 	current build = "current"
+
+	newestRelease = fifth
 
 	module = "github.com/seat-tenure/tenure"
 	root   = "../../.."
@@ -41,12 +44,15 @@ const (
 )
 
 // levels has the highest feature level of each build.
-var levels = map[build]int{first: level.Base, second: level.Base, third: level.Two, fourth: level.Three, current: level.Max}
+var levels = map[build]int{first: level.Base, second: level.Base, third: level.Two, fourth: level.Three, fifth: level.Four, current: level.Max}
 
-// eachRelease runs a parallel subtest for each release whose interfaces are promised to stay.
+// promised lists the releases whose interfaces are promised to stay.
+var promised = []build{second, third, fourth, fifth}
+
+// eachRelease runs a parallel subtest for each promised release.
 func eachRelease(t *testing.T, test func(t *testing.T, release build)) {
 	t.Helper()
-	eachOf(t, []build{second, third, fourth}, test)
+	eachOf(t, promised, test)
 }
 
 func eachOf(t *testing.T, releases []build, test func(t *testing.T, release build)) {
@@ -77,6 +83,14 @@ func needBuilds(t *testing.T) {
 	t.Helper()
 	if *builds == "" {
 		t.Skip("run make compat")
+	}
+}
+
+// skipOlderIfShort skips a test of a mixed fleet under -short, unless its old nodes run the newest release.
+func skipOlderIfShort(t *testing.T, release build) {
+	t.Helper()
+	if testing.Short() && release != newestRelease {
+		t.Skip("-short mixes this build only with the newest release")
 	}
 }
 
