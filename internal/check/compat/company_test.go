@@ -95,9 +95,10 @@ func (s site) validate(b build, text string) string {
 		return valid
 	}
 
-	// A program that could not start, or was killed, has said nothing about the file.
+	// A program that crashed or could not start has said nothing about the file.
+	const refused = 78
 	var exit *exec.ExitError
-	if !errors.As(err, &exit) || !exit.Exited() {
+	if !errors.As(err, &exit) || exit.ExitCode() != refused {
 		s.t.Fatal(err)
 	}
 	return err.Error()
