@@ -21,7 +21,7 @@ import (
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
-var builds = flag.String("compat.builds", "", "folder in which tools/compat has put the builds")
+var builds = flag.String("compat.builds", "", "folder in which make compat has put the builds")
 
 // A build is named after its folder in -compat.builds.
 type build string

@@ -28,6 +28,12 @@ func wantOnce(t *testing.T, what string, seen, want []string) {
 	if wrong := miscounted(seen, want); len(wrong) > 0 || len(want) == 0 {
 		t.Errorf("want each of %d %s once, but got %q", len(want), what, wrong)
 	}
+
+	// What is missing may only be late. What is there too often is wrong on a machine of any speed.
+	distinct := slices.Compact(slices.Sorted(slices.Values(seen)))
+	if len(distinct) < len(seen) || len(missing(seen, want)) > 0 {
+		t.Errorf("VIOLATION: some %s are doubled or unexpected", what)
+	}
 }
 
 // awaitOnce waits until a witness has seen all that is wanted, and checks that it has seen each once.
