@@ -111,7 +111,10 @@ func EnvName(path string) string {
 }
 
 // FlagName is the flag that sets path, without dashes: api-listen.
-func FlagName(path string) string { return strings.NewReplacer(".", "-", "_", "-").Replace(path) }
+func FlagName(path string) string { return dashes.Replace(path) }
+
+// dashes is built once, because every command names each flag of a node several times.
+var dashes = strings.NewReplacer(".", "-", "_", "-")
 
 // Bounds of what one value may hold.
 const (
