@@ -45,10 +45,17 @@ type textFile struct {
 	generated bool
 }
 
+// loadedTree saves each test seconds of parsing. The tests only read it, and none runs in parallel.
+var loadedTree *tree
+
 // loadTree reads the packages that go list finds and the source files around
 // them.
 func loadTree(t *testing.T) tree {
 	t.Helper()
+	if loadedTree != nil {
+		return *loadedTree
+	}
+
 	root, err := os.Getwd()
 	if err != nil {
 		t.Fatal(err)
@@ -74,6 +81,8 @@ func loadTree(t *testing.T) tree {
 		whole.packages = append(whole.packages, pkg)
 	}
 	whole.texts = walkTexts(t, root)
+	loadedTree = &whole
+
 	return whole
 }
 
