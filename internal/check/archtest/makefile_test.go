@@ -67,7 +67,7 @@ func TestManualNamesTheTierOfEachStage(t *testing.T) {
 			tier = "ci"
 		}
 
-		if row := "| `" + tier + "` | `" + stage + "` |"; !strings.Contains(string(page), row) {
+		if row := "| `make " + stage + "` | " + tier + " |"; !strings.Contains(string(page), row) {
 			t.Errorf("docs/testing.md lacks a row that begins with %s", row)
 		}
 	}

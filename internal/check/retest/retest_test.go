@@ -143,7 +143,7 @@ func TestPlan(t *testing.T) {
 }
 
 func TestReportOfTheAuditIsAFinding(t *testing.T) {
-	for violations := range 2 {
+	for violations := range uint64(2) {
 		var text strings.Builder
 		report := audit.Report{ViolationCount: violations}
 		report.WriteText(&text)
