@@ -27,6 +27,7 @@ func (b build) answer(t *testing.T, question string, ask func() string) string {
 	if err := writeAtomically(file, answer); err != nil {
 		t.Fatal(err)
 	}
+
 	return answer
 }
 
@@ -46,5 +47,6 @@ func writeAtomically(file, text string) error {
 	if _, err := draft.WriteString(text); err != nil {
 		return err
 	}
+
 	return os.Rename(draft.Name(), file)
 }

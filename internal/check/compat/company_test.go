@@ -101,6 +101,7 @@ func (s site) validate(b build, text string) string {
 	if !errors.As(err, &exit) || exit.ExitCode() != refused {
 		s.t.Fatal(err)
 	}
+
 	return err.Error()
 }
 
