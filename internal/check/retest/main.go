@@ -52,8 +52,8 @@ func run(ctx context.Context, out io.Writer, log string, args []string) error {
 
 		verdict := "passed the second time"
 		if output, err := goTest(ctx, out, r.args(args)); err != nil || !r.passed(output) {
-			verdict = "FAILED twice"
-			errs = append(errs, fmt.Errorf("%s failed twice", r))
+			verdict = "did NOT pass the second time"
+			errs = append(errs, fmt.Errorf("%s did not pass the second time", r))
 		}
 
 		if log != "" {

@@ -20,8 +20,10 @@ type result struct {
 
 var (
 	packageEnd = regexp.MustCompile(`^(ok  |FAIL|\?   )\t(\S+)`)
-	testHeader = regexp.MustCompile(`^(?:--- (FAIL|PASS|SKIP):|=== (?:RUN|CONT|NAME)) +([^/\s]+)`)
-	message    = regexp.MustCompile(`^\s+\w+\.go:\d+: `)
+	message    = regexp.MustCompile(` {4}\w+\.go:\d+: `)
+
+	// testHeader is not anchored, since a test may have printed a line without ending it.
+	testHeader = regexp.MustCompile(`(?:--- (FAIL|PASS|SKIP):|=== (?:RUN|CONT|NAME)) +([^/\s]+)`)
 
 	// finding matches a fault that is real however rarely it shows. It is not anchored, since it may be in a node's log.
 	finding = regexp.MustCompile(`DATA RACE|race detected|goleak: ` +

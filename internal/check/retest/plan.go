@@ -87,5 +87,5 @@ func (r repeat) args(first []string) []string {
 
 // passed reports whether r passed in a go test that succeeded. That also succeeds if it skips the test or cannot find it.
 func (r repeat) passed(output string) bool {
-	return r.test == "" || strings.Contains(output, "\n--- PASS: "+r.test+" ")
+	return r.test == "" || strings.Contains(output, "--- PASS: "+r.test+" ")
 }

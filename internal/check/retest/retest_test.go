@@ -57,8 +57,8 @@ func TestRunWithGo(t *testing.T) {
 	}{
 		{plant: "flake", pass: true, logged: "passed the second time"},
 		{plant: "verbose", flag: "-v", pass: true, logged: "passed the second time"},
-		{plant: "always", logged: "FAILED twice"},
-		{plant: "skip", logged: "FAILED twice"},
+		{plant: "always", logged: "did NOT pass the second time"},
+		{plant: "skip", logged: "did NOT pass the second time"},
 		{plant: "local", local: true},
 		{plant: "panic"},
 		{plant: "exit"},
@@ -113,6 +113,7 @@ var flake = failure("m/a", "too slow")
 
 var plans = map[string]struct{ output, want string }{
 	"two packages":            {flake + "ok  \tm/c\t1s\n" + failure("m/simple", "late") + "FAIL\n", "[m/a TestA m/simple TestA]"},
+	"unfinished line":         {"partial--- FAIL: TestB (0.00s)\n" + flake, "[m/a TestB m/a TestA]"},
 	"word in a passed one":    {"VIOLATION\nok  \tm/c\t1s\n" + flake, "[m/a TestA]"},
 	"crash of the detector":   {flake + crashed, "[m/a TestA m/b]"},
 	"crash after a failure":   {"--- FAIL: TestB (0.00s)\n" + crashed, "[]"},
