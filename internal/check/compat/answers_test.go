@@ -47,6 +47,9 @@ func writeAtomically(file, text string) error {
 	if _, err := draft.WriteString(text); err != nil {
 		return err
 	}
+	if err := draft.Sync(); err != nil {
+		return err
+	}
 
 	return os.Rename(draft.Name(), file)
 }
