@@ -375,7 +375,7 @@ func contractMailDedupe(t *testing.T, f fleet) {
 	w.Header.Set("Nats-Msg-Id", "ada.inbox.e1.1")
 	first, again := mustAppend(t, s, w), mustAppend(t, s, w)
 	if first != again {
-		t.Errorf("sent twice under one id: sequences %d and %d", first, again)
+		t.Errorf("VIOLATION: sent twice under one id: sequences %d and %d", first, again)
 	}
 	m, err := s.Get(t.Context(), first)
 	if err != nil || m.Header.Get("Nats-Msg-Id") != "ada.inbox.e1.1" {

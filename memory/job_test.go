@@ -39,7 +39,7 @@ func TestW3SeatIsIntroducedOnce(t *testing.T) {
 			t.Error("the seat was not told its place before a turn was done")
 		}
 		if works(a, "w3", events.OutcomeDone) {
-			t.Error("the seat was told twice")
+			t.Error("VIOLATION: the seat was told twice")
 		}
 		a.down(part.Voluntary)
 		b := on("b")

@@ -122,7 +122,7 @@ func killErasure(t *testing.T, victim string, step int64) (steps int64) {
 	s.expectKept(his, "boris")
 	s.expectLegal()
 	if n := s.runs(sagaID("zelda", "hang")); n != 1 {
-		t.Errorf("her running mail ran %d times", n)
+		t.Errorf("VIOLATION: her running mail ran %d times", n)
 	}
 	return steps
 }

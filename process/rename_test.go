@@ -143,7 +143,7 @@ func TestCompanyIsRenamed(t *testing.T) {
 		}
 		for id := range done {
 			if n := len(work.on(id)); n != 1 {
-				t.Errorf("%s was done %d times", id, n)
+				t.Errorf("VIOLATION: %s was done %d times", id, n)
 			}
 		}
 		for id, handle := range map[string]string{"before": paused, "after": fleettest.SeatName(1)} {

@@ -116,7 +116,7 @@ func TestDataOfLaterReleases(t *testing.T) {
 		}
 		n.do("send sink --id last --wait")
 		if orders, mail := n.lines("orders"), n.lines("sink"); len(orders) != 1 || len(mail) != 4 {
-			t.Errorf("the cut turn acted twice: orders %q, mail %q", orders, mail)
+			t.Errorf("VIOLATION: the cut turn acted twice: orders %q, mail %q", orders, mail)
 		}
 		// The release reads what this build has added.
 		n.do("send keeper --from chat:ada --conversation c --wait")
