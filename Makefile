@@ -49,8 +49,8 @@ SEATS         ?= 10000
 COMMA         := ,
 STORED        ?= $(if $(SHORT),300$(COMMA)600,3000$(COMMA)10000$(COMMA)100000)
 
-# How many seeds `make sim` plays, and the first of them. With fewer than CI_SEEDS, the simulator does not check that it
-# reached the hard cases.
+# How many seeds `make sim` plays, and the first of them. From seed 1 on, CI_SEEDS is the fewest with which the simulator
+# checks that it reached the hard cases.
 SEEDS    ?= 200
 SEED     ?= 1
 CI_SEEDS := 60

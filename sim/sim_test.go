@@ -137,14 +137,21 @@ type sum struct {
 	longest time.Duration
 }
 
-// enough is how many seeds have some of everything.
-const enough = 60
+// enough returns how many seeds have some of everything. The first 60 are known to. They use up a cap only about five
+// times, so 60 others could miss that by chance.
+func enough() int {
+	if *seed == 1 {
+		return 60
+	}
+
+	return 200
+}
 
 // missing lists what did not happen in any seed, though it should have.
 func (s *sum) missing() (all []string) {
 	seen := map[string]int{"turn": s.tally.Turns, "call or effect of a turn": s.tally.Deeds - s.tally.Turns, "mail": s.tally.Mails}
 	seen["question"] = s.tally.Questions
-	if s.seeds >= enough {
+	if s.seeds >= enough() {
 		seen["backup"] = s.granted["backup"]
 		seen["quick failover of a short lease"] = s.granted[sim.Lease]
 		seen["turn beside another"] = s.tally.Overlaps
