@@ -49,8 +49,8 @@ SEATS         ?= 10000
 COMMA         := ,
 STORED        ?= $(if $(SHORT),300$(COMMA)600,3000$(COMMA)10000$(COMMA)100000)
 
-# How many seeds `make sim` plays, and the first of them. From seed 1 on, CI_SEEDS is the fewest with which the simulator
-# checks that it reached the hard cases.
+# How many seeds `make sim` plays, and the first of them. To check that it reached the hard cases, the simulator needs
+# CI_SEEDS seeds if SEED is 1, and 200 otherwise.
 SEEDS    ?= 200
 SEED     ?= 1
 CI_SEEDS := 60
