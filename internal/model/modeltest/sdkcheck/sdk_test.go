@@ -135,11 +135,12 @@ func completion(t *testing.T, base string, request []byte) (a answer) {
 func response(t *testing.T, base string, request []byte) (a answer) {
 	var params responses.ResponseNewParams
 	check(t, json.Unmarshal(request, &params))
-	// The SDK decodes every message as an input message, so answers are given their type here.
+	// The SDK decodes every message as an input message, so a model's answers are given their type here.
+	// An answer that no model wrote is sent as plain text, and is an input message.
 	var raw struct{ Input []json.RawMessage }
 	check(t, json.Unmarshal(request, &raw))
 	for i, item := range raw.Input {
-		if bytes.Contains(item, []byte(`"role":"assistant"`)) {
+		if bytes.Contains(item, []byte(`"type":"output_text"`)) {
 			var output responses.ResponseOutputMessageParam
 			check(t, json.Unmarshal(item, &output))
 			params.Input.OfInputItemList[i] = responses.ResponseInputItemUnionParam{OfOutputMessage: &output}
