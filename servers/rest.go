@@ -178,10 +178,16 @@ func (s *server) exchange(r *http.Request, safe bool) (*http.Response, error) {
 // withinAPI follows a redirect only to below the server's URL: the request's credentials go along.
 func (s *server) withinAPI(next *http.Request, via []*http.Request) error {
 	base, err := url.Parse(s.URL)
-	if err != nil || next.URL.Scheme != base.Scheme || next.URL.Host != base.Host || len(via) > maxRedirects ||
-		!strings.HasPrefix(path.Clean(next.URL.Path)+"/", strings.TrimRight(base.Path, "/")+"/") {
+	if err != nil || len(via) > maxRedirects {
 		return http.ErrUseLastResponse
 	}
+
+	sameOrigin := next.URL.Scheme == base.Scheme && next.URL.Host == base.Host
+	below := strings.HasPrefix(path.Clean(next.URL.Path)+"/", strings.TrimRight(base.Path, "/")+"/")
+	if !sameOrigin || !below || rest.Climbs(next.URL.Path) {
+		return http.ErrUseLastResponse
+	}
+
 	return nil
 }
 

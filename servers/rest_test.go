@@ -90,6 +90,8 @@ func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 	case "above":
 		http.Redirect(w, r, "/admin", http.StatusFound)
+	case "climbs":
+		http.Redirect(w, r, "/api/..;/200", http.StatusFound)
 	case "bmw":
 		w.Header().Set("Content-Type", "text/plain")
 		io.WriteString(w, "BMW 320d")
@@ -154,6 +156,7 @@ func TestRESTOutcomes(t *testing.T) {
 		{"get", "503", "failed", "body of 503", 1},
 		{"get", "307", "made", "body of 200", 2},
 		{"get", "above", "failed", "Location: /admin", 1},
+		{"get", "climbs", "failed", "302 Found", 1},
 		{"get", "bmw", "made", "BMW 320d", 1},
 		{"get", "away", "failed", "302 Found", 1},
 		{"get", "echo", "made", `{{"token":"[secret]","auth":""}} {Link: </2>; rel=next}`, 1},

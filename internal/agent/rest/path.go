@@ -40,15 +40,15 @@ func checkPath(key, path string) error {
 		return wrong(key, "write a secret into the server's headers, and an argument as {name}", "%q has ${…}, which is not filled in here", path)
 	case strings.Contains(fixed, "/:"):
 		return wrong(key, example, "%q names an argument with a colon", path)
-	case err != nil || strings.ContainsAny(fixed, `{}<>\`) || strings.ContainsFunc(decoded, unicode.IsControl) || climbs(decoded):
+	case err != nil || strings.ContainsAny(fixed, `{}<>\`) || strings.ContainsFunc(decoded, unicode.IsControl) || Climbs(decoded):
 		return wrong(key, example, "%q is not a path", path)
 	}
 	return nil
 }
 
-// climbs reports whether a decoded path has a segment that servers resolve instead of reading it. Some trim it first, or
+// Climbs reports whether a decoded path has a segment that servers resolve instead of reading it. Some trim it first, or
 // drop what follows a semicolon.
-func climbs(path string) bool {
+func Climbs(path string) bool {
 	for segment := range strings.FieldsFuncSeq(path, func(r rune) bool { return r == '/' || r == '\\' }) {
 		segment, _, _ = strings.Cut(segment, ";")
 		if segment = strings.TrimSpace(segment); segment == "." || segment == ".." {
@@ -63,7 +63,7 @@ func climbs(path string) bool {
 func (e *Endpoint) expand(args map[string]any, others []string) (string, error) {
 	values := map[string]string{}
 	for _, name := range PathArguments(e.Path) {
-		value, err := joined(args[name], ",")
+		value, err := joined(args[name], ",", maxHead)
 		switch {
 		case args[name] == nil || err == nil && strings.TrimSpace(value) == "":
 			return "", fmt.Errorf("%s is needed, and cannot be empty", name)
@@ -78,17 +78,68 @@ func (e *Endpoint) expand(args map[string]any, others []string) (string, error) 
 	}
 	path := fill(e.Path, func(name string) string { return escape(values[name]) })
 	decoded, _ := url.PathUnescape(path) // checkPath has tried the fixed parts
-	if climbs(decoded) {
+	if Climbs(decoded) {
 		return "", fmt.Errorf("the arguments make the path %q, which has a . or .. in it", decoded)
 	}
-	deeper := len(segments(decoded)) > len(segments(e.Path)) // with the style slashes
-	bare := strings.TrimSuffix(decoded, gopath.Ext(decoded)) // Rails takes an extension for the format of the answer
-	for _, other := range others {
-		if (deeper || shadows(other, e.Path)) && (matches(other, decoded) || matches(other, bare)) {
-			return "", fmt.Errorf("the arguments make the path %q, which is another operation", decoded)
+	if e.mayReach(others, decoded) {
+		return "", fmt.Errorf("the arguments make the path %q, which is another operation", decoded)
+	}
+
+	return path, nil
+}
+
+var (
+	slashRun      = regexp.MustCompile(`[/\\]+`)
+	pathParameter = regexp.MustCompile(`;[^/]*`)
+)
+
+// mayReach reports whether some server would route a decoded path of the operation to one of the other paths, or a
+// change to a path above its own.
+func (o Operation) mayReach(others []string, decoded string) bool {
+	merge := func(path string) string { return strings.TrimRight(slashRun.ReplaceAllString(path, "/"), "/") }
+	own, _ := url.PathUnescape(placeholder.ReplaceAllString(o.Path, "x")) // checkPath has tried it
+	depth := strings.Count(merge(own), "/")
+
+	for _, path := range []string{merge(decoded), merge(pathParameter.ReplaceAllString(decoded, ""))} {
+		if strings.Count(path, "/") < depth && !o.Reads() { // nothing is left of a value
+			return true
+		}
+
+		deeper := strings.Count(path, "/") > depth         // with the style slashes
+		bare := strings.TrimSuffix(path, gopath.Ext(path)) // Rails takes an extension for the format of the answer
+		for _, other := range others {
+			if (deeper || shadows(other, o.Path)) && (o.routes(other, path) || o.routes(other, bare)) {
+				return true
+			}
 		}
 	}
-	return path, nil
+
+	return false
+}
+
+// routes is matches for an API in which an argument with slashes has them in longer paths too. There /files/a/b/purge
+// belongs to /files/{name}/purge.
+func (o Operation) routes(other, path string) bool {
+	ours := segments(o.Path)
+	given := segments(path)
+	extra := len(given) - len(segments(other))
+	if extra <= 0 || len(segments(other)) <= len(ours) {
+		return matches(other, path)
+	}
+
+	for i, our := range ours {
+		asOne := strings.Join(given[i:i+extra+1], "%2F")
+		if o.hasSlashes(our) && matches(other, strings.Join(slices.Concat(given[:i], []string{asOne}, given[i+extra+1:]), "/")) {
+			return true
+		}
+	}
+
+	return false
+}
+
+// hasSlashes reports whether a segment of the operation's path has an argument with that style.
+func (o Operation) hasSlashes(segment string) bool {
+	return slices.ContainsFunc(PathArguments(segment), func(name string) bool { return o.Style[name] == Slashes })
 }
 
 // fill replaces each placeholder of a path, and escapes what a URL cannot have in the fixed parts.
@@ -113,8 +164,7 @@ func escape(value string) string { return strings.ReplaceAll(url.QueryEscape(val
 func (o Operation) CanSpell(other string) bool {
 	ours, theirs := segments(o.Path), segments(other)
 	for i, our := range ours {
-		hasSlashes := slices.ContainsFunc(PathArguments(our), func(name string) bool { return o.Style[name] == Slashes })
-		if hasSlashes && len(theirs) > len(ours) {
+		if o.hasSlashes(our) && len(theirs) > len(ours) {
 			return true
 		}
 		if i == len(theirs) || !placeholder.MatchString(our+theirs[i]) && !strings.EqualFold(our, theirs[i]) {

@@ -13,7 +13,6 @@ import (
 	"net/url"
 	"reflect"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode"
 
@@ -27,10 +26,16 @@ const maxHead = 64 << 10
 // Request returns the request that makes a call, without the server's own headers. base is the server's URL, and all are
 // its operations. An error tells the agent what is wrong with its arguments.
 func (e *Endpoint) Request(ctx context.Context, base string, all []Operation, raw json.RawMessage) (*http.Request, error) {
-	args, err := e.schema.read(raw)
+	written, err := e.schema.read(raw)
 	if err != nil {
 		return nil, err
 	}
+
+	args := e.Sent(written)
+	if err := e.checkOmissions(written, args); err != nil {
+		return nil, err
+	}
+
 	address, err := e.address(base, all, args)
 	if err != nil {
 		return nil, err
@@ -39,6 +44,7 @@ func (e *Endpoint) Request(ctx context.Context, base string, all []Operation, ra
 	if err != nil {
 		return nil, err
 	}
+
 	r, err := http.NewRequestWithContext(ctx, e.Method, address, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
@@ -51,8 +57,8 @@ func (e *Endpoint) Request(ctx context.Context, base string, all []Operation, ra
 		if args[name] == nil {
 			continue
 		}
-		value, err := joined(args[name], ",")
-		if err != nil || len(value) > maxHead || strings.ContainsFunc(value, unicode.IsControl) || value != strings.TrimSpace(value) { // net/http would trim it after the rules have seen it
+		value, err := joined(args[name], ",", maxHead)
+		if err != nil || strings.ContainsFunc(value, unicode.IsControl) || value != strings.TrimSpace(value) { // net/http would trim it after the rules have seen it
 			return nil, fmt.Errorf("%s must be one line of text without blanks around it, of at most %d bytes", name, maxHead)
 		}
 		r.Header.Set(name, value)
@@ -71,7 +77,8 @@ func (e *Endpoint) address(base string, all []Operation, args map[string]any) (s
 	if err != nil {
 		return "", err
 	}
-	query, err := e.form(e.placed[InQuery], args)
+
+	query, err := e.form(e.placed[InQuery], args, maxHead)
 	if err != nil {
 		return "", err
 	}
@@ -95,93 +102,44 @@ func (e *Endpoint) body(args map[string]any) ([]byte, error) {
 	case !e.hasBody():
 		return nil, nil
 	case e.ContentType == Form:
-		form, err := e.form(e.placed[InBody], args)
+		form, err := e.form(e.placed[InBody], args, maxForm)
 		return []byte(form), err
 	case len(whole) > 0:
-		return wholeBody(whole[0], args)
+		return e.wholeBody(whole[0], args)
 	}
 	fields := maps.Clone(args)
 	maps.DeleteFunc(fields, func(name string, _ any) bool { return !slices.Contains(e.placed[InBody], name) })
 	return plainjson.Marshal(fields)
 }
 
-// wholeBody refuses a field that has the name of an argument and another value: rules and bindings know only the argument.
-func wholeBody(name string, args map[string]any) ([]byte, error) {
+// wholeBody refuses a field that has the name of an argument and another value, also if that argument is left out: rules and
+// bindings know only the argument.
+func (e *Endpoint) wholeBody(name string, args map[string]any) ([]byte, error) {
 	body, given := args[name]
 	if !given {
 		return nil, nil
 	}
+
+	others := map[string][]string{} // by expr.Fold
+	for _, other := range e.schema.names {
+		if other != name {
+			others[expr.Fold(other)] = append(others[expr.Fold(other)], other)
+		}
+	}
+
 	fields, _ := body.(map[string]any)
-	for other, value := range args {
-		for field, inBody := range fields {
-			if other != name && expr.Fold(field) == expr.Fold(other) && !reflect.DeepEqual(value, inBody) {
+	for field, inBody := range fields {
+		if Reserved(InBody, field) {
+			return nil, fmt.Errorf("%s.%s could change the request's method, and must be left out", name, field)
+		}
+		for _, other := range others[expr.Fold(field)] {
+			if value, given := args[other]; !given || !reflect.DeepEqual(value, inBody) {
 				return nil, fmt.Errorf("%s.%.80s must have the same value as the argument %s, or be left out", name, field, other)
 			}
 		}
 	}
+
 	return plainjson.Marshal(body)
-}
-
-var separators = map[string]string{Comma: ",", Space: " ", Pipe: "|"}
-
-// form encodes arguments as a query or a form. It leaves out those that are null.
-func (e *Endpoint) form(names []string, args map[string]any) (string, error) {
-	var pairs []string
-	for _, name := range names {
-		value := args[name]
-		if separator, joins := separators[e.Style[name]]; joins && value != nil {
-			list, err := joined(value, separator)
-			if err != nil {
-				return "", fmt.Errorf("%s: %w", name, err)
-			}
-			value = list
-		}
-		if list, isList := value.([]any); isList && e.Style[name] != Brackets && !slices.ContainsFunc(list, nested) {
-			for _, one := range list {
-				pairs = appendPairs(pairs, name, one)
-			}
-			continue
-		}
-		if hasBracketedKey(value) {
-			return "", fmt.Errorf("%s has a key with a bracket", name)
-		}
-		pairs = appendPairs(pairs, name, value)
-	}
-	return strings.Join(pairs, "&"), nil
-}
-
-// appendPairs puts the keys of an object in brackets after its name. As names of their own, they could replace other
-// arguments.
-func appendPairs(pairs []string, name string, value any) []string {
-	switch v := value.(type) {
-	case nil:
-	case []any:
-		for i, one := range v {
-			pairs = appendPairs(pairs, name+"["+strconv.Itoa(i)+"]", one)
-		}
-	case map[string]any:
-		for _, key := range slices.Sorted(maps.Keys(v)) {
-			pairs = appendPairs(pairs, name+"["+key+"]", v[key])
-		}
-	default:
-		pairs = append(pairs, escape(name)+"="+escape(text(v)))
-	}
-	return pairs
-}
-
-// hasBracketedKey reports whether a key could pose as a nested value, which the schema and the rules have not seen.
-func hasBracketedKey(value any) bool {
-	switch v := value.(type) {
-	case []any:
-		return slices.ContainsFunc(v, hasBracketedKey)
-	case map[string]any:
-		for key, inner := range v {
-			if strings.ContainsAny(key, "[]") || hasBracketedKey(inner) {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 func nested(value any) bool {
@@ -192,13 +150,15 @@ func nested(value any) bool {
 	return false
 }
 
-// joined returns a single value, or a list of them, as one text.
-func joined(value any, separator string) (string, error) {
+// joined returns a single value, or a list of them, as one text of at most limit bytes.
+func joined(value any, separator string, limit int) (string, error) {
 	list, isList := value.([]any)
 	if !isList {
 		list = []any{value}
 	}
+
 	texts := make([]string, len(list))
+	size := -len(separator)
 	for i, one := range list {
 		if one == nil || nested(one) {
 			return "", errors.New("write a single value, or a list of them")
@@ -207,7 +167,13 @@ func joined(value any, separator string) (string, error) {
 		if isList && strings.Contains(texts[i], separator) {
 			return "", fmt.Errorf("an item has %q, which separates the items", separator)
 		}
+
+		size += len(separator) + len(texts[i])
+		if size > limit { // 1e999 has a thousand digits
+			return "", tooLong(limit)
+		}
 	}
+
 	return strings.Join(texts, separator), nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -14,6 +15,8 @@ import (
 )
 
 const base = "https://shop.example/api/"
+
+const files = `POST /f/{id} "style":{"id":"slashes"},"except_paths":["/f/{id}","/f/{id}/purge"],"args":{"properties":{"id":{}}}`
 
 // operation reads one such as `GET /a/{id} "in":{…}`. Unless it has args, it has some that take any value.
 func operation(t testing.TB, text string) rest.Operation {
@@ -52,6 +55,10 @@ func TestArgumentsGoToTheirPlaces(t *testing.T) {
 		{`GET /o "style":{"a":"pipe","b":"brackets"}`, `{"a":[1,2],"b":[3]}`, "o?a=1%7C2&b%5B0%5D=3"},
 		{`GET /p/{id} "style":{"id":"slashes"}`, `{"id":"team/site"}`, "p/team%2Fsite"},
 		{"GET /o", `null`, "o"},
+		{"GET /o", `{"a":[1,null],"b":[]}`, "o?a=1"},
+		{`DELETE /o "style":{"a":"comma"}`, `{"a":[]}`, "o?a="},
+		{`GET /o "args":{"properties":{"a":{}},"required":["a"]}`, `{"a":null}`, "o"},
+		{files, `{"id":"https://purge/a"}`, "f/https%3A%2F%2Fpurge%2Fa"},
 		{"DELETE /o/{id}", `{"id":1,"a":2}`, "o/1?a=2"},
 		{"POST /o/{id}", `{"id":1,"a":"<ü>","b":null}`, `o/1 application/json {"a":"<ü>","b":null}`},
 		{"POST /o/{id}", `{"id":1,"a":1,"a":9007199254740993}`, `o/1 application/json {"a":9007199254740993}`},
@@ -76,6 +83,7 @@ func TestTheServersQueryStays(t *testing.T) {
 }
 
 func TestArgumentsAreRefused(t *testing.T) {
+	const whole = `PUT /o/{id} "in":{"a":["whole_body"],"b":["query"]}`
 	const typed = `POST /o "args":{"properties":{"a":{"type":"integer","maximum":50}},"required":["a"],"additionalProperties":true}`
 	for _, c := range [][3]string{
 		{"GET /o/{id}", `{}`, "id is needed"},
@@ -107,6 +115,21 @@ func TestArgumentsAreRefused(t *testing.T) {
 		{typed, `{"a":"1"}`, "at '/a': got string, want integer"},
 		{typed, `{"a":51}`, "maximum"},
 		{typed, `{}`, "missing property 'a'"},
+		{whole, `{"id":1,"a":{"_Method":"DELETE"}}`, "the request's method"},
+		{whole, `{"id":1,"a":{"b":90}}`, "same value as the argument b"},
+		{whole, `{"id":1,"a":{"b":null},"b":null}`, "same value as the argument b"},
+		{"DELETE /o", `{"a":[]}`, "empty list"},
+		{"DELETE /o", `{"a":{"ids":[null],"state":"open"}}`, "empty list"},
+		{`GET /o "args":{"properties":{"a":{}},"required":["a"]}`, `{"a":[]}`, "missing property 'a'"},
+		{`POST /o "in":{"a":["query","body"]}`, `{"a":null}`, "several places"},
+		{files, `{"id":"a//purge"}`, "another operation"},
+		{files, `{"id":"a\\purge"}`, "another operation"},
+		{files, `{"id":"a/b/purge.json/"}`, "another operation"},
+		{files, `{"id":"a/purge;x"}`, "another operation"},
+		{"GET /o", `{"a":[{},{"n":2}]}`, "take its place"},
+		{`POST /o "content_type":"` + rest.Form + `"`, `{"a":[]}`, "empty list"},
+		{"DELETE /o/{id}", `{"id":";x"}`, "another operation"},
+		{files, `{"id":"/"}`, "another operation"},
 	} {
 		if got := request(t, c[0], c[1]); !strings.HasPrefix(got, "refused") || !strings.Contains(got, c[2]) {
 			t.Errorf("%s with %.80s: got %.200s, want a refusal with %q", c[0], c[1], got, c[2])
@@ -191,6 +214,25 @@ func TestWhichPathsAnOperationCanSpell(t *testing.T) {
 	} {
 		if got := operation(t, c[0]).CanSpell(c[1]); got != want {
 			t.Errorf("%s: got %t", c, got)
+		}
+	}
+}
+
+func TestArgumentsThatExpandAreRefusedEarly(t *testing.T) {
+	repeatsKey := `{"a":{"` + strings.Repeat("k", 20_000) + `":[0` + strings.Repeat(",0", 10_000) + `]}}`
+	for text, args := range map[string]string{
+		"GET /o": repeatsKey,
+		`POST /o "content_type":"` + rest.Form + `"`:                                               repeatsKey,
+		`POST /o "args":{"properties":{"a":{"additionalProperties":{"items":{"type":"string"}}}}}`: repeatsKey,
+		"GET /o/{id}": `{"id":[0` + strings.Repeat(",1e999", 50_000) + `]}`,
+	} {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		got := request(t, text, args)
+		runtime.ReadMemStats(&after)
+
+		if took := after.TotalAlloc - before.TotalAlloc; !strings.HasPrefix(got, "refused") || took > 100<<20 {
+			t.Errorf("%s: %.80s, after %d MiB", text, got, took>>20)
 		}
 	}
 }

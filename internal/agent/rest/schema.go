@@ -20,7 +20,11 @@ const (
 	MaxDepth  = 48        // levels of lists and objects
 )
 
-const maxProblems = 1 << 10 // bytes that are said about a schema, or about the arguments of a call
+// Limits of what is said about a schema, or about the arguments of a call.
+const (
+	maxProblems = 1 << 10 // bytes
+	maxCauses   = 32
+)
 
 // A schema describes an operation's arguments.
 type schema struct {
@@ -110,6 +114,10 @@ func (s schema) read(raw json.RawMessage) (map[string]any, error) {
 
 // problems returns an error of the validator in one line, without the heading that names the schema.
 func problems(err error) string {
+	if invalid, ok := errors.AsType[*jsonschema.ValidationError](err); ok {
+		keepCauses(invalid, maxCauses)
+	}
+
 	lines := strings.Split(err.Error(), "\n")
 	if len(lines) > 1 {
 		lines = slices.DeleteFunc(lines[1:], func(line string) bool { return strings.HasSuffix(line, "'allOf' failed") }) // the next says why
@@ -118,6 +126,19 @@ func problems(err error) string {
 		lines[i] = strings.TrimPrefix(strings.TrimLeft(line, " -"), "at '': ")
 	}
 	return shorten.Bytes(strings.Join(lines, "; "), maxProblems, shorten.Ellipsis)
+}
+
+// keepCauses drops all but the first n causes of an error, at any depth, and returns how many of the n are unused. The text of
+// each cause repeats the keys above its value.
+func keepCauses(e *jsonschema.ValidationError, n int) int {
+	for i, cause := range e.Causes {
+		if n == 0 {
+			e.Causes = e.Causes[:i]
+			break
+		}
+		n = keepCauses(cause, n-1)
+	}
+	return n
 }
 
 // decodeObject keeps the digits of numbers.
