@@ -88,12 +88,22 @@ func (r *revisions) at(t time.Time) uint64 {
 	return r.all[i-1].number
 }
 
+func (r *revisions) find(number uint64) (i int, found bool) {
+	return slices.BinarySearchFunc(r.all, number, func(v revision, n uint64) int { return cmp.Compare(v.number, n) })
+}
+
+// levelOf returns the feature level of a revision that the history has.
+func (r *revisions) levelOf(number uint64) int {
+	i, _ := r.find(number)
+	return r.all[i].level
+}
+
 // read returns a revision's company, or nil if the history has none that this build can read.
 func (r *revisions) read(number uint64) *company.Company {
 	if c, cached := r.parsed[number]; cached {
 		return c
 	}
-	i, found := slices.BinarySearchFunc(r.all, number, func(v revision, n uint64) int { return cmp.Compare(v.number, n) })
+	i, found := r.find(number)
 	if !found {
 		return nil
 	}

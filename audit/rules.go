@@ -5,6 +5,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/job/approval"
 	"github.com/seat-tenure/tenure/internal/job/rules"
 	"github.com/seat-tenure/tenure/tool"
@@ -19,7 +20,11 @@ func (a *Auditor) forbiddenStep(rec events.Recorded, e events.TurnRecorded, r *r
 	// free reports whether one of some revisions may have let the call pass.
 	free := func(from, to uint64) bool {
 		for number := from; number <= to; number++ {
-			if c := a.company.read(number); c == nil || objection(*c, e.Handle, r.requester, s) == "" {
+			c := a.company.read(number)
+			if c == nil || objection(*c, e.Handle, r.requester, s, false) == "" {
+				return true
+			}
+			if a.company.levelOf(number) < level.Five && objection(*c, e.Handle, r.requester, s, true) == "" { // 0.4.0 may have made it
 				return true
 			}
 		}
@@ -35,7 +40,7 @@ func (a *Auditor) forbiddenStep(rec events.Recorded, e events.TurnRecorded, r *r
 	case !s.Approved && s.Outcome == string(events.CallMade) && e.Attempt > 1 && free(1, started):
 		a.note(name, NoteEvidence, "the run %q has a result of %s without an approval; an attempt whose steps are lost may have got it before that was needed", e.Run, s.Tool)
 	default:
-		a.violation(name, RuleApproval, "the run %q called %s %s that revision %d requires", e.Run, s.Tool, objection(*a.company.read(started), e.Handle, r.requester, s), started)
+		a.violation(name, RuleApproval, "the run %q called %s %s that revision %d requires", e.Run, s.Tool, objection(*a.company.read(started), e.Handle, r.requester, s, false), started)
 	}
 }
 
@@ -46,8 +51,8 @@ func mayHaveReached(s events.TurnStep) bool {
 }
 
 // objection returns what is wrong with a call by the revision c, or "". It takes all totals for empty, because the history
-// keeps only their last versions, and applies no rules to arguments that were cut or had a secret.
-func objection(c company.Company, handle string, requester events.Requester, s events.TurnStep) string {
+// keeps only their last versions, and applies no rules to arguments that were cut or had a secret. unguarded is as in rules.Call.
+func objection(c company.Company, handle string, requester events.Requester, s events.TurnStep, unguarded bool) string {
 	role, known := c.Role(handle)
 	if !s.Approved && approval.Possible(s.Tool) && (!known || approval.Needed(c, role, s.Tool, s.Input)) {
 		return "without the approval"
@@ -55,7 +60,7 @@ func objection(c company.Company, handle string, requester events.Requester, s e
 	if s.Redacted || !bytes.HasPrefix(s.Input, []byte("{")) {
 		return ""
 	}
-	switch v := rules.Check(c, role, rules.Call{Tool: s.Tool, Args: s.Input, Requester: requester, Approved: s.Approved}); {
+	switch v := rules.Check(c, role, rules.Call{Tool: s.Tool, Args: s.Input, Requester: requester, Approved: s.Approved, Unguarded: unguarded}); {
 	case v.Then == company.Deny:
 		return "without the refusal (" + v.Rule + ")"
 	case v.Then == company.RequireApproval:

@@ -1,6 +1,8 @@
 package audit_test
 
 import (
+	"testing"
+
 	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
 )
@@ -53,4 +55,19 @@ var ruleForgeries = []forgery{
 		s.epoch--
 		s.by(alpha, events.TotalCounted{Handle: "dev", Key: events.RowKey("total")})
 	}},
+}
+
+func TestACallIsJudgedByTheRulesOfItsFeatureLevel(t *testing.T) {
+	for level, violations := range map[int]int{4: 0, 5: 1} {
+		s := newShop()
+		s.revision++
+		revision := revisionOf(s.revision, "approve: [shop__refund]", `rules: [{tool: shop__refund, when: "int(args.eur) > 50", then: deny}]`)
+		revision.Level = level
+		s.put(revision)
+		s.add(s.attempt("r", "m1", refundStep(`{"eur":9.5}`, false)))
+
+		if got := s.check().Violations; len(got) != violations {
+			t.Errorf("at level %d: %q", level, got)
+		}
+	}
 }

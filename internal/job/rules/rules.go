@@ -30,6 +30,8 @@ type Call struct {
 	Schema any
 	// Approved: a person has seen these arguments. Only rules that deny can stop the call, and no binding may change it.
 	Approved bool
+	// Unguarded asks for the verdict of release 0.4.0, whose rules let more calls pass. Only an audit may set it.
+	Unguarded bool
 
 	// Total returns the newest record of a total, which is zero if there is none. If it is nil, all totals are empty.
 	Total func(key string) events.TotalCounted
@@ -89,13 +91,18 @@ func Check(c company.Company, role company.Role, call Call) Verdict {
 	if !approval.Covered(c, role, call.Tool, v.Args) {
 		return v
 	}
-	in, entry := expr.NewInput(args, fieldsOf(call.Requester)), approval.Entry(call.Tool)
+
+	in, written := inputsOf(role, call, args)
+	entry := approval.Entry(call.Tool)
 	for i, rule := range role.Rules {
 		if !rule.Covers(entry) {
 			continue
 		}
 		binds := rule.Then == company.Deny || !call.Approved
 		matches, why := holds(rule.When, in)
+		if !matches && written != nil { // a rule may forbid the very null that is left out
+			matches, _ = expr.Bool(rule.When, *written)
+		}
 		if matches && rule.Total != nil {
 			var unknown error
 			matches, unknown = v.charge(c, rule, call, in, binds)

@@ -1,7 +1,8 @@
 // Package expr evaluates the CEL expressions of a company's rules. They see the arguments of a call as args, and who
 // asked for it as requester.
 //
-// An expression fails wherever a tool could read the arguments in another way than it does: see input.go and literals.go.
+// An expression fails wherever a tool could read the arguments in another way than it does: see input.go, literals.go
+// and doubts.go.
 package expr
 
 import (
@@ -32,7 +33,7 @@ const (
 var RequesterFields = []string{"sender", "channel", "user", "issuer"}
 
 var environment = sync.OnceValues(func() (*cel.Env, error) {
-	return cel.NewEnv(append(typeChecks(),
+	return cel.NewEnv(append(slices.Concat(typeChecks(), guards()),
 		cel.Variable("args", cel.MapType(cel.StringType, cel.DynType)),
 		cel.Variable("requester", cel.MapType(cel.StringType, cel.StringType)),
 		cel.CrossTypeNumericComparisons(true),
@@ -47,15 +48,22 @@ type program struct {
 	result types.Kind // DynKind if it depends on the arguments
 }
 
-var programs, _ = lru.New[string, program](maxPrograms) // the size is valid
+type programKey struct {
+	source  string
+	guarded bool
+}
 
-func compile(source string) (program, error) {
-	if p, ok := programs.Get(source); ok {
+var programs, _ = lru.New[programKey, program](maxPrograms) // the size is valid
+
+func compile(source string, guarded bool) (program, error) {
+	key := programKey{source, guarded}
+	if p, ok := programs.Get(key); ok {
 		return p, nil
 	}
 	if len(source) > MaxSource {
 		return program{}, fmt.Errorf("it is %d bytes long, and at most %d are allowed", len(source), MaxSource)
 	}
+
 	env, err := environment()
 	if err != nil {
 		return program{}, err
@@ -67,7 +75,12 @@ func compile(source string) (program, error) {
 	if err := cmp.Or(checkRequester(parsed.NativeRep().Expr()), checkOrderings(parsed.NativeRep().Expr())); err != nil {
 		return program{}, err
 	}
+
 	adaptLiterals(parsed.NativeRep())
+	if guarded {
+		addGuards(parsed.NativeRep())
+	}
+
 	checked, issues := env.Check(parsed)
 	if issues.Err() != nil {
 		return program{}, first(issues)
@@ -76,7 +89,8 @@ func compile(source string) (program, error) {
 	if p.Program, err = env.Program(checked, cel.CostLimit(maxCost)); err != nil {
 		return program{}, err
 	}
-	programs.Add(source, p)
+	programs.Add(key, p)
+
 	return p, nil
 }
 
@@ -114,7 +128,7 @@ func CheckNumber(source string) error {
 }
 
 func check(source string, otherwise error, kinds ...types.Kind) error {
-	p, err := compile(source)
+	p, err := compile(source, false) // guards would blur the types and positions in its errors
 	if err == nil && p.result != types.DynKind && !slices.Contains(kinds, p.result) {
 		return otherwise
 	}
@@ -152,7 +166,7 @@ func Number(source string, in Input) (float64, error) {
 }
 
 func evaluate(source string, in Input) (ref.Val, error) {
-	p, err := compile(source)
+	p, err := compile(source, in.guarded)
 	if err != nil {
 		return nil, err
 	}

@@ -13,26 +13,47 @@ import (
 )
 
 // An Input is what expressions see of one call.
-type Input struct{ variables map[string]any }
-
-// NewInput takes arguments that were decoded with json.Number, and the fields that the requester has.
-func NewInput(args map[string]any, requester map[string]string) Input {
-	return Input{map[string]any{"args": valueOf(args), "requester": types.NewStringStringMap(types.DefaultTypeAdapter, requester)}}
+type Input struct {
+	variables map[string]any
+	guarded   bool // see doubts.go
 }
 
-func valueOf(v any) ref.Val {
+// NewInput takes arguments that were decoded with json.Number, and the fields that the requester has. An error in place of
+// a value fails the expressions that read it.
+func NewInput(args map[string]any, requester map[string]string) Input {
+	return newInput(args, requester, true)
+}
+
+// NewUnguardedInput is NewInput for expressions as release 0.4.0 evaluates them, without the guards of doubts.go.
+func NewUnguardedInput(args map[string]any, requester map[string]string) Input {
+	return newInput(args, requester, false)
+}
+
+func newInput(args map[string]any, requester map[string]string, guarded bool) Input {
+	in := Input{guarded: guarded}
+	in.variables = map[string]any{"args": in.valueOf(args), "requester": types.NewStringStringMap(types.DefaultTypeAdapter, requester)}
+	return in
+}
+
+func (in Input) valueOf(v any) ref.Val {
 	switch v := v.(type) {
+	case error:
+		return types.WrapErr(v)
 	case map[string]any:
-		fields, spellings := make(map[ref.Val]ref.Val, len(v)), make(map[string]int, len(v))
+		o := object{spellings: make(map[string]int, len(v)), guarded: in.guarded}
+		fields := make(map[ref.Val]ref.Val, len(v))
 		for key, field := range v {
-			fields[types.String(key)] = valueOf(field)
-			spellings[Fold(key)]++
+			fields[types.String(key)] = in.valueOf(field)
+			o.spellings[Fold(key)]++
+			o.numbered = o.numbered || strings.Trim(key, "0123456789") == ""
 		}
-		return object{types.NewRefValMap(types.DefaultTypeAdapter, fields), spellings}
+
+		o.Mapper = types.NewRefValMap(types.DefaultTypeAdapter, fields)
+		return o
 	case []any:
 		items := make([]ref.Val, len(v))
 		for i, item := range v {
-			items[i] = valueOf(item)
+			items[i] = in.valueOf(item)
 		}
 		return types.NewRefValList(types.DefaultTypeAdapter, items)
 	case json.Number:
@@ -68,6 +89,8 @@ func Fold(key string) string {
 type object struct {
 	traits.Mapper
 	spellings map[string]int // how many keys it has, by Fold
+	numbered  bool           // a key is a number, or empty as in tags[]=a
+	guarded   bool
 }
 
 func (o object) Find(key ref.Val) (ref.Val, bool) {
@@ -86,10 +109,15 @@ func (o object) Get(key ref.Val) ref.Val {
 	return o.Mapper.Get(key) // its error
 }
 
+// Contains fails for a key whose value is null. Some tools take that for a value, and others for none.
 func (o object) Contains(key ref.Val) ref.Val {
 	value, found := o.Find(key)
 	if !found && types.IsError(value) {
 		return value
 	}
+	if found && o.guarded && value.Type() == types.NullType {
+		return types.NewErr("%.80q is null: leave it out, or give it a value", key.Value())
+	}
+
 	return types.Bool(found)
 }

@@ -70,7 +70,7 @@ func checkFor(e ast.Expr) (typeCheck, bool) {
 // adaptLiterals rewrites a parsed expression. Comparing an argument with a literal of another type becomes an error, and a
 // whole number in arithmetic with an argument becomes a double.
 func adaptLiterals(tree *ast.AST) {
-	factory, nextID := ast.NewExprFactory(), ast.MaxID(tree)
+	r := newRewriter(tree)
 	ast.PostOrderVisit(tree.Expr(), ast.NewExprVisitor(func(e ast.Expr) {
 		operator, operands := e.AsCall().FunctionName(), values(e.AsCall())
 		if len(operands) != 2 {
@@ -84,16 +84,33 @@ func adaptLiterals(tree *ast.AST) {
 			case !isArgument(operand):
 			case slices.Contains(arithmetic, operator):
 				for _, whole := range wholes(other) {
-					whole.SetKindCase(factory.NewLiteral(whole.ID(), types.Double(whole.AsLiteral().(types.Int))))
+					whole.SetKindCase(r.NewLiteral(whole.ID(), types.Double(whole.AsLiteral().(types.Int))))
 				}
 			case known && (compares && other.Kind() != ast.ListKind || operator == operators.In && i == 0):
-				inner := factory.NewUnspecifiedExpr(nextID)
-				nextID++
-				inner.SetKindCase(operand)
-				operand.SetKindCase(factory.NewCall(operand.ID(), check.name, inner))
+				r.wrap(operand, check.name)
 			}
 		}
 	}))
+}
+
+// A rewriter adds nodes to an expression, each with an id of its own.
+type rewriter struct {
+	ast.ExprFactory
+	lastID int64
+}
+
+func newRewriter(tree *ast.AST) *rewriter { return &rewriter{ast.NewExprFactory(), ast.MaxID(tree)} }
+
+func (r *rewriter) newID() int64 {
+	r.lastID++
+	return r.lastID
+}
+
+// wrap turns e into a call of the function with e.
+func (r *rewriter) wrap(e ast.Expr, function string) {
+	inner := r.NewUnspecifiedExpr(r.newID())
+	inner.SetKindCase(e)
+	e.SetKindCase(r.NewCall(e.ID(), function, inner))
 }
 
 // values returns the operands that a call's result is made from: of has(args.tip) ? args.tip : 0, the last two.
