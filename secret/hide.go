@@ -2,26 +2,24 @@ package secret
 
 import (
 	"encoding/json"
+	"hash/maphash"
 	"slices"
-	"strconv"
 	"strings"
-	"unicode/utf16"
-	"unicode/utf8"
 )
 
 const (
 	// minHidden is the shortest text that Hide removes: shorter ones are in any text by chance.
 	minHidden = 8
-	// maxNested is how deep Hide looks into JSON that is a text in other JSON. Agents quote the results of
-	// their tools so.
+	// maxNested is how many layers of escapes Hide looks through. Agents quote the results of their tools as JSON in
+	// JSON, and those may have a URL in a page.
 	maxNested = 4
-	// neverEscaped has what no language escapes. Most secrets have nothing else, and are found faster.
+	// neverEscaped has what no language escapes in JSON. Most secrets have nothing else, and are found faster.
 	neverEscaped = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_."
 )
 
 // Hide returns what replaces the secrets in a text: each line of theirs by itself, and the credentials within a line,
-// such as the password of a URL. Languages escape different characters when they write JSON, so a secret is also found
-// in what the text says when it is read as JSON. JSON with a secret that is a number stays JSON.
+// such as the password of a URL. A secret is also found behind the escapes of JSON, URLs and HTML.
+// JSON with a secret that is a number stays JSON.
 func Hide(values ...string) func(text string) string {
 	n := needlesOf(values)
 	return func(text string) string { return without(text, n.find(text)) }
@@ -39,6 +37,8 @@ func needlesOf(values []string) (n needles) {
 				case len(text) < minHidden:
 				case strings.Trim(text, neverEscaped) == "":
 					n.simple = append(n.simple, text)
+				case strings.Contains(text, " "): // a query has a plus for it
+					n.escapable = append(n.escapable, text, strings.ReplaceAll(text, " ", "+"))
 				default:
 					n.escapable = append(n.escapable, text)
 				}
@@ -49,7 +49,54 @@ func needlesOf(values []string) (n needles) {
 }
 
 func (n needles) find(text string) []span {
-	return append(find(n.simple, text, 0), find(n.escapable, text, maxNested)...)
+	all := slices.Concat(n.simple, n.escapable)
+	hasWebEscapes := strings.Contains(text, "%") || strings.Contains(text, "&") || strings.Contains(text, `\u0026`)
+	if !hasWebEscapes || len(all) == 0 {
+		return append(find(n.simple, text, 0, nil), find(n.escapable, text, maxNested, nil)...)
+	}
+
+	// Each combination of escapings costs a copy of the text, so it is searched in the smallest pieces that can hold a secret.
+	separators := " \n"
+	if slices.ContainsFunc(all, func(secret string) bool { return strings.Contains(secret, " ") }) {
+		separators = "\n"
+	}
+
+	found := find(all, text, 0, nil)
+	for end := 0; ; {
+		mark := strings.IndexAny(text[end:], `\%&`)
+		if mark < 0 {
+			return found
+		}
+
+		from := strings.LastIndexAny(text[:end+mark], separators) + 1
+		end = len(text)
+		if i := strings.IndexAny(text[from:], separators); i >= 0 {
+			end = from + i
+		}
+
+		for _, s := range find(all, text[from:end], maxNested, searched{}) {
+			found = append(found, span{from: from + s.from, to: from + s.to})
+		}
+	}
+}
+
+// searched has the hashes of the texts that a search has reached, each with the layers that were left. Most orders of undoing
+// two escapings give the same text. If it is nil, nothing is noted.
+type searched map[uint64]int
+
+var searchSeed = maphash.MakeSeed()
+
+// add reports whether the text has yet to be searched so deeply.
+func (s searched) add(text string, nested int) bool {
+	if s == nil {
+		return true
+	}
+
+	hash := maphash.String(searchSeed, text)
+	before, seen := s[hash]
+	s[hash] = max(before, nested)
+
+	return !seen || before < nested
 }
 
 // span is a part of a text.
@@ -59,7 +106,11 @@ type span struct {
 }
 
 // find returns where the secrets are in a text, and in the texts that it quotes.
-func find(secrets []string, text string, nested int) (found []span) {
+func find(secrets []string, text string, nested int, seen searched) (found []span) {
+	if len(text) < minHidden || !seen.add(text, nested) {
+		return nil
+	}
+
 	for _, secret := range secrets {
 		for from := 0; ; {
 			i := strings.Index(text[from:], secret)
@@ -70,85 +121,26 @@ func find(secrets []string, text string, nested int) (found []span) {
 			from += i + len(secret)
 		}
 	}
-	if nested == 0 || len(secrets) == 0 || !strings.Contains(text, `\`) {
+	if nested == 0 || len(secrets) == 0 {
 		return found
 	}
-	quoted := find(secrets, unescape(text), nested-1)
-	slices.SortFunc(quoted, func(a, b span) int { return a.from - b.from })
-	var begin place
-	for _, s := range quoted {
-		begin = begin.ahead(text, s.from)
-		found = append(found, span{from: begin.text, to: begin.ahead(text, s.to).text})
+
+	for _, e := range escapings {
+		if !e.mayHide(secrets, text) {
+			continue
+		}
+
+		quoted := find(secrets, e.undo(text), nested-1, seen)
+		slices.SortFunc(quoted, func(a, b span) int { return a.from - b.from })
+
+		var begin place
+		for _, s := range slices.Compact(quoted) {
+			begin = e.ahead(begin, text, s.from)
+			found = append(found, span{from: begin.text, to: e.ahead(begin, text, s.to).text})
+		}
 	}
+
 	return found
-}
-
-// unescape resolves the escapes of JSON.
-func unescape(text string) string {
-	var plain strings.Builder
-	plain.Grow(len(text))
-	for {
-		i := strings.IndexByte(text, '\\')
-		if i < 0 {
-			plain.WriteString(text)
-			return plain.String()
-		}
-		r, size := escaped(text[i:])
-		plain.WriteString(text[:i])
-		plain.WriteRune(r)
-		text = text[i+size:]
-	}
-}
-
-// place is where a character begins in a text, and in what unescape makes of it. Places are searched for when a secret
-// is found, because a list of all of them takes many times the memory of the text.
-type place struct{ text, plain int }
-
-// ahead returns the place of a later byte of the unescaped text.
-func (p place) ahead(text string, plain int) place {
-	for p.plain < plain {
-		rest := text[p.text:]
-		i := strings.IndexByte(rest[:min(len(rest), plain-p.plain)], '\\')
-		if i < 0 {
-			return place{p.text + plain - p.plain, plain}
-		}
-		r, size := escaped(rest[i:])
-		width := len(string(r))
-		if p = (place{p.text + i, p.plain + i}); p.plain+width > plain {
-			return p
-		}
-		p = place{p.text + size, p.plain + width}
-	}
-	return p
-}
-
-// escaped returns the character that a text begins with, and its size there. The text begins with a backslash.
-func escaped(text string) (r rune, size int) {
-	if len(text) < 2 {
-		return '\\', 1
-	}
-	if i := strings.IndexByte(`"\/bfnrt`, text[1]); i >= 0 {
-		return rune("\"\\/\b\f\n\r\t"[i]), 2
-	}
-	r, ok := unit(text)
-	if !ok {
-		return '\\', 1
-	}
-	if low, ok := unit(text[6:]); ok {
-		if both := utf16.DecodeRune(r, low); both != utf8.RuneError {
-			return both, 12
-		}
-	}
-	return r, 6
-}
-
-// unit reads one \uXXXX. Characters beyond U+FFFF take two of them, a surrogate pair.
-func unit(text string) (rune, bool) {
-	if len(text) < 6 || text[:2] != `\u` {
-		return 0, false
-	}
-	n, err := strconv.ParseUint(text[2:6], 16, 16)
-	return rune(n), err == nil
 }
 
 func without(text string, secrets []span) string {

@@ -64,12 +64,15 @@ func BenchmarkHide(b *testing.B) {
 
 // TestHideTakesLittleMemory: agents and servers write long texts, and many at once.
 func TestHideTakesLittleMemory(t *testing.T) {
-	hide, text := secret.Hide("another/secret"), strings.Repeat(`{\"text\":\"a line\\\\nand \\\"another\\\"\"}`, 1<<15)
-	var before, after runtime.MemStats
-	runtime.ReadMemStats(&before)
-	hide(text)
-	runtime.ReadMemStats(&after)
-	if took := after.TotalAlloc - before.TotalAlloc; took > 5*uint64(len(text)) {
-		t.Errorf("it took %d bytes for %d", took, len(text))
+	hide := secret.Hide("another/secret")
+	quoting := strings.Repeat(`{\"text\":\"a line\\\\nand \\\"another\\\"\"}`, 1<<15)
+	for _, text := range []string{quoting, quoting + " %25252525 &amp;amp;amp;amp;"} {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		hide(text)
+		runtime.ReadMemStats(&after)
+		if took := after.TotalAlloc - before.TotalAlloc; took > 5*uint64(len(text)) {
+			t.Errorf("it took %d bytes for %d", took, len(text))
+		}
 	}
 }

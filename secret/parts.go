@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 )
 
 // minUserToken is the length from which the user of an HTTP URL is taken for a token, as in https://TOKEN@host.
@@ -23,24 +24,36 @@ var (
 // parts returns the credentials within a line of a secret. Programs take a URL or a connection string apart, and
 // their errors quote its password alone.
 func parts(line string) []string {
-	found := userinfo(line)
+	found := append(userinfo(line), basic(line)...)
 	for _, match := range namedPart.FindAllStringSubmatch(line, -1) {
 		found = append(found, match[1]+match[2]+match[3])
 	}
 	if match := authorization.FindStringSubmatch(line); match != nil {
 		found = append(found, match[1])
-		if pair, err := base64.StdEncoding.DecodeString(match[1]); err == nil {
-			_, password, _ := strings.Cut(string(pair), ":")
-			found = append(found, password)
-		}
+		found = append(found, basic(match[1])...)
 	}
 	for _, part := range found {
 		inPath, _ := url.PathUnescape(part) // "" if it is not percent-encoded
 		inQuery, _ := url.QueryUnescape(part)
-		found = append(found, inPath, inQuery, unescape(part))
+		found = append(found, inPath, inQuery, inJSON.undo(part))
 	}
 	slices.Sort(found)
 	return slices.DeleteFunc(slices.Compact(found), func(part string) bool { return slices.Contains(stockPasswords, part) })
+}
+
+// basic returns the credentials in the base64 of user:password. Some APIs take their key as the user, with a dummy password.
+func basic(encoded string) []string {
+	pair, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(encoded, "="))
+	user, password, isPair := strings.Cut(string(pair), ":")
+
+	switch {
+	case err != nil || !isPair || !utf8.Valid(pair): // most keys are valid base64 by chance
+		return nil
+	case len(user) >= minUserToken && !strings.Contains(user, "@"):
+		return []string{user, password}
+	}
+
+	return []string{password}
 }
 
 // userinfo returns the credentials in [scheme://]user:password@host. url.Parse would refuse lists of hosts, and

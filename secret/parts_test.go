@@ -24,6 +24,8 @@ func TestHideCredentialsWithinASecret(t *testing.T) {
 		{`{"project": "accounting", "client_secret": "hunter2\/hunter2"}`, "hunter2/hunter2", "accounting"},
 		{"Bearer hunter2hunter2", "hunter2hunter2", ""},
 		{"Basic YXBwOmh1bnRlcjJodW50ZXIy", "YXBwOmh1bnRlcjJodW50ZXIy hunter2hunter2", ""},
+		{"YXBwOmh1bnRlcjJodW50ZXIy", "hunter2hunter2", ""},
+		{"a2V5XzAxMjM0NTY3ODlhYmNkZWZnaGlqOlg=", "key_0123456789abcdefghij", ""},
 		{"postgres://postgres:password@localhost/shop", "", "postgres password"},
 	} {
 		hide := secret.Hide(c.value)

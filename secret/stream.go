@@ -1,6 +1,7 @@
 package secret
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -10,7 +11,7 @@ const (
 	// headLength is how many bytes of a secret decide whether text is held back. Were it all of them, somebody who makes
 	// an agent repeat guesses could read a secret, letter by letter, from where the text stalls.
 	headLength = 2
-	// maxEscaped is how many bytes a byte may take in JSON.
+	// maxEscaped is how many bytes a byte may take as an escape.
 	maxEscaped = len(`\u0000`)
 )
 
@@ -55,7 +56,7 @@ func (r *Redactor) undecided(text string) int {
 	for i, secret := range slices.Concat(r.needles.simple, r.needles.escapable) {
 		escapable, from := i >= len(r.needles.simple), 0
 		longest := (len(secret) + 63) &^ 63 // rounded, so that a stall does not tell the length
-		if escapable {
+		if escapable || strings.ContainsAny(text[word:], "%&") {
 			longest *= maxEscaped
 		}
 		if !strings.ContainsFunc(secret, unicode.IsSpace) {
@@ -74,8 +75,15 @@ func (r *Redactor) undecided(text string) int {
 func begins(text, secret string, escapable bool) bool {
 	for i := range min(headLength, len(text)) {
 		if text[i] != secret[i] {
-			return escapable && text[i] == '\\'
+			return escapable && text[i] == '\\' || beginsWebEscape(text[i:])
 		}
 	}
 	return true
 }
+
+// beginsWebEscape reports whether a text may begin with an escape of a URL or of HTML.
+func beginsWebEscape(text string) bool {
+	return (text[0] == '%' || text[0] == '&') && webEscape.MatchString(text)
+}
+
+var webEscape = regexp.MustCompile(`^(%([[:xdigit:]]{2}|[[:xdigit:]]?$)|&(#|\w*(;|$)))`)

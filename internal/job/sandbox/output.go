@@ -22,7 +22,7 @@ type redactor struct {
 func newRedactor(secrets []string) redactor {
 	r := redactor{hide: secret.Hide(secrets...)}
 	for _, s := range secrets {
-		r.margin = max(r.margin, 2*len(s))
+		r.margin = max(r.margin, len("&#x2B;")*len(s))
 	}
 	return r
 }
