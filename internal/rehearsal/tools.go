@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/rest"
 	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/refusal"
@@ -77,6 +78,10 @@ func (s *standIns) send(_ context.Context, m events.Mail) error {
 // answering returns t with its calls answered by the results, or by the live tool if that has a better answer.
 func (s *standIns) answering(t tool.Tool) tool.Tool {
 	return tool.OfServer(t, func(ctx context.Context, args json.RawMessage) (json.RawMessage, error) {
+		if err := s.checkRequest(ctx, t.Name, args); err != nil {
+			return nil, err
+		}
+
 		r, ok := s.result(t.Name, args)
 		if live, reads := s.reader(t); reads && (!ok || r.Fate == OtherArguments) {
 			r, ok = s.read(ctx, live, args), true
@@ -87,6 +92,26 @@ func (s *standIns) answering(t tool.Tool) tool.Tool {
 		s.note(t.Name, args, r.Fate)
 		return r.Value, r.Err
 	})
+}
+
+// checkRequest returns the refusal that a node would give a call of a REST operation. It sends nothing.
+func (s *standIns) checkRequest(ctx context.Context, name string, args json.RawMessage) error {
+	for _, server := range s.seat.Role.Servers {
+		operation, found := server.Operation(name)
+		if !found {
+			continue
+		}
+
+		endpoint, err := rest.Compile(operation)
+		if err != nil {
+			return err
+		}
+		if _, err := endpoint.Request(ctx, server.URL, server.Operations, args); err != nil {
+			return tool.Refuse(operation.Name, "%w", err)
+		}
+	}
+
+	return nil
 }
 
 // simulating returns a built-in tool that writes, with calls that succeed. A result of the record has the right shape.

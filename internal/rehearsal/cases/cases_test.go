@@ -475,3 +475,44 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestAReplyIsComparedAsItIsRead(t *testing.T) {
+	for phrase, reply := range map[string]string{
+		"we'll": "We’ll", "we’ll": "We'll", "full refund": "A **full** [refund](https://shop.example)", "café": "cafe\u0301", "cafe\u0301": "café",
+		"3-5 days": "3–5\u202fdays", "refund": "re\u00adfund", "'**'": "**a**", "{pattern: 'a full\\b'}": "a _full_ one",
+	} {
+		c := parseCase(t, "cases: [{name: a, say: b, expect: {reply_lacks: "+phrase+"}}]")
+		if len(c.Judge([]rehearsal.Report{{State: rehearsal.Done, After: &rehearsal.Run{Reply: reply}}})) != 1 {
+			t.Errorf("%q is not found in %q", phrase, reply)
+		}
+	}
+}
+
+func TestACallThatANodeWouldRefuseIsNotMade(t *testing.T) {
+	c, err := company.Parse("shop", []byte(`company: {name: Shop}
+servers:
+  shop: {url: "https://shop.example", operations: {pay: {method: POST, path: "/{id}", args: {properties: {id: {}, eur: {maximum: 100}}}}}}
+roles: [{handle: a, runner: {model: {prompt: Help., style: chat}}, servers: [shop]}]`))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for args, made := range map[string]bool{`{"id":"7"}`: true, `{}`: false, `{"id":"7","usd":1}`: false, `{"id":"7","eur":500}`: false, `{"id":"7/8"}`: false} {
+		model := modeltest.New("", func(r modeltest.Request) modeltest.Answer {
+			if r.Last().Role == openai.Tool {
+				return modeltest.Answer{Text: "Done."}
+			}
+			return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__pay", Args: args}}}
+		})
+		file, _ := cases.Parse("f", []byte(`results: {tool: shop__pay, result: ok}
+cases: [{name: a, say: b, expect: {calls: {tool: shop__pay, made: true}, reply_lacks: {pattern: "\bno\b"}}}]`))
+		seat, warnings, err := file.Fit(t.Context(), process.RehearsedSeat(c, c.Roles[0], &provider.Pool{Chat: model.Chat("m")}))
+		if err != nil || !strings.Contains(fmt.Sprint(warnings), "backspace") {
+			t.Fatalf("%q, %v", warnings, err)
+		}
+
+		if played := file.Cases[0].Play(t.Context(), seat); (len(played.Failures) == 0) != made {
+			t.Errorf("%s: %v", args, played.Failures)
+		}
+	}
+}

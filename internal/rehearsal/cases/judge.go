@@ -142,7 +142,7 @@ func (e ExpectedCall) String() string {
 }
 
 func (p Phrase) in(runs []rehearsal.Run) bool {
-	return slices.ContainsFunc(runs, func(run rehearsal.Run) bool { return p.pattern.MatchString(run.Reply) })
+	return slices.ContainsFunc(runs, func(run rehearsal.Run) bool { return slices.ContainsFunc(readings(run.Reply), p.pattern.MatchString) })
 }
 
 func (p Phrase) String() string {

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 
+	"golang.org/x/text/unicode/norm"
+
 	"github.com/seat-tenure/tenure/company/strictyaml"
 )
 
@@ -169,9 +171,13 @@ func (p *parser) readPhrase(n strictyaml.Place) (phrase Phrase) {
 		n.Refuse(fmt.Sprintf("is %d bytes, and at most %d are read", len(phrase.Text), maxPhrase), "shorten it")
 		return phrase
 	}
-	source := phrase.Text
+	if strings.ContainsFunc(phrase.Text, isStrayControl) {
+		n.Warn("has a control character, so it will match no reply", `write it in single quotes: in double quotes, \b is a backspace`)
+	}
+
+	source := norm.NFC.String(phrase.Text)
 	if !phrase.IsPattern { // a model may break a line between any two words
-		source = strings.Join(strings.Fields(regexp.QuoteMeta(source)), `[\s\p{Z}]+`)
+		source = strings.Join(strings.Fields(regexp.QuoteMeta(asTyped(source))), `[\s\p{Z}]+`)
 	}
 	pattern, err := regexp.Compile("(?i)" + source)
 	if err != nil {
