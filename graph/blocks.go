@@ -112,12 +112,25 @@ func (m mutationResolver) BlockSender(ctx context.Context, id string) (*model.Se
 	if role, _ := c.Role(id); role.Kind == company.Agent {
 		return nil, model.Badf("id", "it is a seat, which `tenure seat pause` stops; name the sender as her mail does, such as email:ada@example.org")
 	}
-	return m.setBlock(ctx, id, true)
+	if err := line("id", id, maxConversation); err != nil {
+		return nil, err
+	}
+
+	sender, err := erasure.PastedSender(id)
+	if err != nil {
+		return nil, model.Badf("id", "%v", err)
+	}
+
+	return m.setBlock(ctx, sender, true)
 }
 
-// UnblockSender ends a block.
+// UnblockSender ends a block. Release 0.4.0 could store one for each spelling of a sender, so it ends them all.
 func (m mutationResolver) UnblockSender(ctx context.Context, id string) (*model.SenderBlock, error) {
-	return m.setBlock(ctx, id, false)
+	state, err := m.setBlock(ctx, id, false)
+	for more := len(erasure.Spellings(id)) - 1; more > 0 && err == nil; more-- {
+		_, err = m.setBlock(ctx, id, false)
+	}
+	return state, err
 }
 
 func (m mutationResolver) setBlock(ctx context.Context, id string, blocked bool) (*model.SenderBlock, error) {

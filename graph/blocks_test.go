@@ -56,6 +56,8 @@ func TestBlocksAnswer(t *testing.T) {
 		`mutation { blockSender(id: "old") { blocked } }`:                  "NEEDS_UPGRADE",
 		`mutation { blockSender(id: "ada") { blocked } }`:                  "it is a seat",
 		`mutation { blockSender(id: "zoe") { digest } }`:                   events.RowKey("zoe"),
+		`mutation { blockSender(id: "Zoe <z@example.net>") { digest } }`:   events.RowKey("z@example.net"),
+		`mutation { blockSender(id: "@example.net") { blocked } }`:         "only a part",
 		`mutation { blockSender(id: "broken") { blocked } }`:               "INTERNAL",
 		`mutation { unblockSender(id: "lost") { blocked } }`:               `"outcome":"unknown"`,
 	} {

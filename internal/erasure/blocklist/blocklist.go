@@ -43,11 +43,35 @@ func (l *List) Has(ctx context.Context, sender string) (blocked bool, _ error) {
 	if unread == nil && len(some) == 0 {
 		return false, nil
 	}
-	digest, err := l.Digest(ctx, sender)
-	if err != nil {
-		return false, err
+
+	_, blocked, err := l.find(ctx, sender)
+
+	return blocked, err
+}
+
+// find returns the digest under which a sender is blocked, in any spelling, or else the one for a new block.
+func (l *List) find(ctx context.Context, sender string) (digest string, blocked bool, _ error) {
+	if err := l.Shell.Require(ctx, level.Four, "blocking a sender"); err != nil {
+		return "", false, err
 	}
-	unread = l.Views.View(func(v projections.View) (err error) {
+	key, err := l.Key.Get(ctx)
+	if err != nil {
+		return "", false, fmt.Errorf("read the key of the blocked senders: %w", err)
+	}
+
+	names := erasure.Spellings(sender)
+	for _, name := range names {
+		digest = erasure.Key(key).Blocked(name)
+		if blocked, err := l.hasDigest(ctx, digest); blocked || err != nil {
+			return digest, blocked, err
+		}
+	}
+
+	return erasure.Key(key).Blocked(names[0]), false, nil
+}
+
+func (l *List) hasDigest(ctx context.Context, digest string) (blocked bool, _ error) {
+	unread := l.Views.View(func(v projections.View) (err error) {
 		_, blocked, err = v.SenderBlock(digest)
 		return err
 	})
@@ -64,14 +88,8 @@ func (l *List) Has(ctx context.Context, sender string) (blocked bool, _ error) {
 
 // Digest returns what stands for a sender in the event log. It needs feature level 4.
 func (l *List) Digest(ctx context.Context, sender string) (string, error) {
-	if err := l.Shell.Require(ctx, level.Four, "blocking a sender"); err != nil {
-		return "", err
-	}
-	key, err := l.Key.Get(ctx)
-	if err != nil {
-		return "", fmt.Errorf("read the key of the blocked senders: %w", err)
-	}
-	return erasure.Key(key).Blocked(sender), nil
+	digest, _, err := l.find(ctx, sender)
+	return digest, err
 }
 
 // Set blocks or unblocks the sender with that digest, and returns once this node's view has the change. It is safe to

@@ -29,7 +29,7 @@ func TestTheEventLogAnswersForABrokenView(t *testing.T) {
 			t.Errorf("before the upgrade: got %v, want a refusal", err)
 		}
 		leveltest.Raise(t, f.Conn)
-		digest, err := l.Digest(ctx, "Spam@Example.net")
+		digest, err := l.Digest(ctx, "Spam@Müller.example")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -37,8 +37,10 @@ func TestTheEventLogAnswersForABrokenView(t *testing.T) {
 			if err := l.Set(ctx, digest, want, "ada"); err != nil {
 				t.Fatal(err)
 			}
-			if got, err := l.Has(ctx, "email:spam@example.net"); got != want || err != nil {
-				t.Errorf("blocked is %t (%v), want %t", got, err, want)
+			for _, sender := range []string{"email:spam@müller.example", "email:spam@xn--mller-kva.example"} {
+				if got, err := l.Has(ctx, sender); got != want || err != nil {
+					t.Errorf("%s is blocked: %t (%v), want %t", sender, got, err, want)
+				}
 			}
 		}
 	})

@@ -1,0 +1,43 @@
+package erasure_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/seat-tenure/tenure/internal/erasure"
+)
+
+func TestPastedSender(t *testing.T) {
+	for _, text := range []string{
+		"a@example.net", "Email:A@Example.net", "Spam <a@example.net>", `"Spam, Inc." <a@example.net>;`, "From: Spam <a@example.net>", "a@example.net,",
+		"mailto:a%40example.net?subject=Re:Hi", "From:a@example[.]net", "[a@example.net](mailto:a@example.net)", "'a@example.net'.", "\u200ba@example.net\u00a0(Spam)",
+	} {
+		if got, err := erasure.PastedSender(text); got != "a@example.net" || err != nil {
+			t.Errorf("%q: got %q, %v", text, got, err)
+		}
+	}
+
+	for _, text := range []string{"slack:U0456", "web:shop:user:Ada@example.org", "@ada", "@ada:example.org", "@ada@example.org", "Ada L", "o'neil+a@example.net"} {
+		if got, err := erasure.PastedSender(text); got != text || err != nil {
+			t.Errorf("%q: got %q, %v", text, got, err)
+		}
+	}
+
+	for _, text := range []string{"a@example.net, b@example.net", "email:a@example.net email:b@example.net", "@example.net", "*@example.net", "a@"} {
+		if got, err := erasure.PastedSender(text); err == nil {
+			t.Errorf("%q is taken for %q", text, got)
+		}
+	}
+}
+
+// A block that an earlier release has stored is for the name as it was typed.
+func FuzzSpellingsKeepStoredBlocks(f *testing.F) {
+	f.Add("Spam <a@müller.example>")
+	f.Add("email:A@example.net")
+	f.Fuzz(func(t *testing.T, sender string) {
+		key := erasure.Key("key")
+		if names := erasure.Spellings(sender); !slices.ContainsFunc(names, func(name string) bool { return key.Blocked(name) == key.Blocked(sender) }) {
+			t.Errorf("%q has only %q", sender, names)
+		}
+	})
+}
