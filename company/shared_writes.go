@@ -41,24 +41,46 @@ func (c Company) exposes(r Role) bool {
 // warnOfSharedWrites warns of seats that strangers reach, and whose agent can write what other conversations read. A
 // stranger can talk it into storing instructions there, or another customer's details.
 func warnOfSharedWrites(root strictyaml.Place, c Company) {
+	relay := c.relayForStrangers()
+
 	root.EachText(func(n strictyaml.Place, handle string) {
 		if _, key, _ := strings.Cut(n.Path(), "."); key != "handle" {
 			return
 		}
 		role, _ := c.Role(handle)
-		if !c.exposes(role) || !role.Runner.Traits().Tools {
+		if role.Kind != Agent || !role.Runner.Traits().Tools || !c.exposes(role) && relay == "" {
 			return
 		}
+
+		reach := "strangers can reach " + handle
+		if !c.exposes(role) {
+			reach += " through " + relay
+		}
+
 		if tools := c.pageWriters(role); len(tools) > 0 {
 			names := strings.Join(tools, " and ")
-			n.Warn("strangers can reach "+handle+", and have it write shared pages or files, which every seat reads",
+			n.Warn(reach+", and have it write shared pages or files, which every seat reads",
 				"list the tools that it needs in seat_tools, without "+names+", such as seat_tools: [ask, remember, recall]")
 		}
 		if role.writesShared("skill") && c.Offers(role, "skill") {
-			n.Warn("strangers can reach "+handle+", and have it write skills, which it follows in every conversation",
+			n.Warn(reach+", and have it write skills, which it follows in every conversation",
 				"write memory: {scope: conversation} or {scope: sender}, or list its tools in seat_tools, without skill")
 		}
 	})
+}
+
+// relayForStrangers returns a seat that strangers reach and that can give work to any other agent, or "". It leaves out seats that need
+// a person's approval for that.
+func (c Company) relayForStrangers() string {
+	for _, r := range c.Roles {
+		if !r.Runner.Traits().Tools || !c.exposes(r) || r.NeedsApproval("send") {
+			continue
+		}
+		if slices.ContainsFunc([]string{"ask", "send", "add_task", "update_task"}, func(tool string) bool { return c.Offers(r, tool) }) {
+			return r.Handle
+		}
+	}
+	return ""
 }
 
 // pageWriters returns the tools with which the role's agent can write pages and files.

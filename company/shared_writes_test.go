@@ -64,3 +64,15 @@ func TestMemoryIsSharedOnlyIfTheFileSaysSo(t *testing.T) {
 		}
 	}
 }
+
+func TestAColleagueThatStrangersReachIsWarnedOf(t *testing.T) {
+	for keys, want := range map[string]bool{"title: Desk": true, "seat_tools: [add_task]": true, "seat_tools: [recall]": false, "approve: ['*']": false} {
+		doc := named("estate: {}\nroles: [{handle: office, runner: {exec: [a]}}, {handle: desk, " + chatStyle + chat + "web: {}, " + keys + "}]")
+		if _, err := company.Parse("", doc); err != nil {
+			t.Fatal(err)
+		}
+		if got := company.Warnings("", doc).Error(); strings.Contains(got, "reach office through desk, and have it write shared pages") != want {
+			t.Errorf("with %s: %s", keys, got)
+		}
+	}
+}
