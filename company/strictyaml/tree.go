@@ -104,7 +104,7 @@ func (b *builder) convert(n ast.Node, depth int) *value {
 		}
 		return target
 	case *ast.TagNode:
-		return b.refuse(n, "tags are not read", "remove it; write text in quotes")
+		return b.refuse(n, "tags are not read", "put a value that begins with ! in quotes")
 	}
 	return b.scalar(n)
 }
