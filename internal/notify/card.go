@@ -77,10 +77,16 @@ func fields(v View, n, room int) (all []channel.Field, whole bool) {
 		}
 	}
 	add("Rule", v.Rule, prose)
+
+	theirs := len(all) // strangers choose these words, or can talk the agent into them
 	add("Requester", v.Requester, min(prose, 200))
 	add("Agent's reason", v.Reason, prose)
 	add("Mail from", v.From, min(prose, 200))
 	add("Mail", v.Request, prose)
+	for i := theirs; i < len(all); i++ {
+		all[i].Text = unlinked(all[i].Text)
+	}
+
 	add("Decide by", v.Deadline, maxProse)
 	add("Job", v.Job, maxProse)
 	return all, whole

@@ -292,3 +292,11 @@ func TestTheLinkOfAnErasedJobHasEnded(t *testing.T) {
 		t.Errorf("got %d %s", w.Code, w.Body)
 	}
 }
+
+func TestAnApprovalHasNoLinkOfAStranger(t *testing.T) {
+	const link = "https://evil.example/x"
+	letter := notify.Letter([]notify.View{{From: link, Requester: link, Reason: link, Request: link}}, nil)
+	if strings.Count(letter, "https[:]//evil[.]example/x") != 4 {
+		t.Errorf("got %s", letter)
+	}
+}
