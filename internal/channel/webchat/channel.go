@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
@@ -35,7 +36,7 @@ func (Channel) Audience(role company.Role, to string) string {
 // Send implements channel.Channel.
 func (c Channel) Send(ctx context.Context, p channel.Post) (string, error) {
 	v, _ := ParseVisitor(p.To) // Audience has checked it
-	e := Entry{ID: p.Key()[:32], From: FromNotice, Text: p.Text, By: p.By, Notice: p.Notice, At: time.Now().UTC()}
+	e := Entry{ID: p.Key()[:32], From: FromNotice, Text: p.Text, By: p.By, Notice: p.Notice}
 	if p.HasWords() {
 		e.From = FromAgent
 	}
@@ -44,8 +45,30 @@ func (c Channel) Send(ctx context.Context, p channel.Post) (string, error) {
 	}
 	if message, ok := strings.CutPrefix(p.ID, v.mailID("")); ok {
 		e.To = message
+		c.awaitMessage(ctx, v, message)
 	}
+
+	e.At = time.Now().UTC()
+
 	return e.ID, c.Store.Append(ctx, v, e)
+}
+
+// awaitMessage waits until the transcript has a message of the visitor's. Her mail is stored first, so a quick notice or reply
+// could come before it. The wait is short, because the node that took the mail may have died.
+func (c Channel) awaitMessage(ctx context.Context, v Visitor, id string) {
+	const (
+		patience = 3 * time.Second
+		pause    = 20 * time.Millisecond
+	)
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+
+	for {
+		found, _, err := c.Store.find(ctx, v, FromVisitor, id)
+		if found || err != nil || !retry.Sleep(ctx, pause) { // Append reports a store that fails
+			return
+		}
+	}
 }
 
 // Split implements channel.Splitter.
