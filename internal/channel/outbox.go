@@ -33,7 +33,8 @@ type Outbox struct {
 
 	mu       sync.Mutex // guards what follows
 	closed   bool
-	posting  map[string]*task // by Post.Key
+	posting  map[string]*task        // by Post.Key
+	unrouted map[string]unroutedPost // by Post.Key
 	nextPost map[paceKey]time.Time
 }
 
@@ -50,7 +51,7 @@ type paceKey struct{ seat, scheme, key string }
 
 // NewOutbox returns an outbox. The caller must call Run.
 func NewOutbox(journal Journal, log *slog.Logger) *Outbox {
-	return &Outbox{journal: journal, log: log, posting: map[string]*task{}, nextPost: map[paceKey]time.Time{}}
+	return &Outbox{journal: journal, log: log, posting: map[string]*task{}, unrouted: map[string]unroutedPost{}, nextPost: map[paceKey]time.Time{}}
 }
 
 // Run waits until ctx ends, then stops the posts under way. The seats' next holders finish them.

@@ -176,3 +176,16 @@ func TestPostWithoutAChannelWaitsForTheNewestRevision(t *testing.T) {
 		})
 	}
 }
+
+func TestANodeThatStaysBehindGivesThePostUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRouter(t, webOnly{newFake(channel.SameID)})
+		began := time.Now()
+		r.Behind = func(context.Context) bool { return time.Since(began) < 2*channel.GiveUpAfter }
+
+		err := post(t, r, channel.Post{Seat: "desk", ID: "m", To: "fake:ada", Text: "hi"})
+		if waited := time.Since(began); err == nil || waited.Round(time.Minute) != channel.GiveUpAfter {
+			t.Errorf("after %v: %v", waited, err)
+		}
+	})
+}

@@ -171,7 +171,7 @@ func kindOf(d turn.Delivery) string {
 func (r *Router) Post(ctx context.Context, p Post) (again time.Time, failed error) {
 	switch c, known := r.route(ctx, &p); {
 	case !known:
-		return time.Now().Add(maxRecheck), nil
+		return r.Outbox.awaitRoute(ctx, r.of(p.To), p)
 	case c != nil:
 		return r.Outbox.Deliver(ctx, c, p)
 	}
