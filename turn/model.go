@@ -88,8 +88,12 @@ func (m Model) Run(ctx context.Context, req Request, calls Calls) (Reply, error)
 	if err != nil && errors.Is(context.Cause(ctx), errTimeout) {
 		err = fmt.Errorf("%s was not done within %v: %w", m, limit, err)
 	}
+
 	if errors.As(err, new(*openai.LaterError)) {
 		meter.From(ctx).Unserved()
+	}
+	if isRetry := req.Attempt > 1 || run.resumed; isRetry && run.outage && !run.begun { // a turn that has called tools spends no attempts
+		meter.From(ctx).Excuse()
 	}
 	if run.outage && run.called {
 		return reply, awaitProvider(err)

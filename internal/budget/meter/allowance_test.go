@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -14,8 +15,10 @@ import (
 	"github.com/seat-tenure/tenure/internal/budget/allowance"
 	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/model/modeltest"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/seat/seattest"
+	"github.com/seat-tenure/tenure/turn"
 )
 
 const allowing = `
@@ -257,6 +260,46 @@ func TestUnservedTurnCountsOnlyIfItMayHaveBeenBilled(t *testing.T) {
 					t.Errorf("her allowance had %d turns left", left)
 				}
 			})
+		})
+	}
+}
+
+// hanging is a provider that never answers, and the calls of a turn that makes none.
+type hanging struct{ turn.Calls }
+
+func (hanging) Fence() error { return nil }
+
+func (hanging) RoundTrip(r *http.Request) (*http.Response, error) {
+	<-r.Context().Done()
+	return nil, r.Context().Err()
+}
+
+func TestSomeRetriesAtAProviderThatHangsCountForAllButTheirParty(t *testing.T) {
+	for attempts, left := range map[int]int{1: 9, 11: 9, 13: 7} {
+		synctest.Test(t, func(t *testing.T) {
+			r := startWith(t, level.Two, allowing)
+			model := turn.Model{Chat: modeltest.New("", nil).Chat("m"), Timeout: 2 * time.Second}
+			model.Chat.Client.Transport = hanging{}
+
+			for n := range attempts {
+				r.used(t) // waits until the meter has read the stream
+				a, err := r.StartFor(t.Context(), "desk", "", address("ada"))
+				if err != nil {
+					t.Fatal(err)
+				}
+				_, _ = model.Run(a.Into(t.Context()), turn.Request{Attempt: n + 1}, hanging{})
+				a.End(t.Context())
+			}
+
+			if used := r.used(t); used.Turns != int64(attempts) {
+				t.Errorf("after %d attempts the seat has used %+v", attempts, used)
+			}
+			if got := r.burst(t, "desk", address("ada")); got != left {
+				t.Errorf("after %d attempts she had %d turns left, want %d", attempts, got, left)
+			}
+			if others := r.burst(t, "desk", address("bo")) + r.burst(t, "desk", address("cy")); attempts+left+others != 30 {
+				t.Errorf("after %d attempts other strangers got %d turns", attempts, others)
+			}
 		})
 	}
 }
