@@ -22,7 +22,7 @@ type OutsideCall struct {
 	Repeats *CallRepeat `json:"repeats,omitempty"`
 	// Wait is how long the call may still be under way after its tenure has ended. Only seats with lease_ttl set it.
 	Wait Millis `json:"wait_ms,omitempty"`
-	// Thread is the TurnToken of the conversation that waits meanwhile. Only a call with a Wait has it.
+	// Thread is the TurnToken of the call's conversation. Below feature level 5, only a call with a Wait has it.
 	Thread string `json:"thread,omitempty"`
 	// Totals are what the call adds to the totals of its seat's rules.
 	Totals []TotalCharge `json:"totals,omitempty"`

@@ -13,6 +13,7 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/knowledge"
 	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
@@ -27,6 +28,11 @@ func (m *Memories) Calling(ctx context.Context, t *turn.Turn, c events.OutsideCa
 	if here {
 		c.Node = s.fence.Tenure.Owner.NodeID()
 	}
+	// Release 0.4.0 waits only for the last call of a thread, so there a call without a Wait must have none.
+	if c.Thread == "" && t.Conversation() != "" && m.Shell.Level() >= level.Five {
+		c.Thread = events.TurnToken(t.Conversation())
+	}
+
 	e := events.CallBegun{RowBody: events.RowBody{Handle: t.Seat, Origin: origin(t.Caller())}, OutsideCall: c}
 	_, e.Key, _ = c.ID().Split()
 	s.waits(t, c.ID(), true)

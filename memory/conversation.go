@@ -1,6 +1,8 @@
 package memory
 
 import (
+	"slices"
+
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/knowledge"
 	"github.com/seat-tenure/tenure/tool"
@@ -27,6 +29,21 @@ func (m *Memories) CallsFor(handle string, mail []string) (calls []tool.Past) {
 		s.ask(func(k *knowledge.Seat) { calls = s.before(k, mail) })
 	}
 	return calls
+}
+
+// MailWithCalls returns the mail of a conversation for which a seat on this node has calls on record. Below feature level 5, it
+// finds only the calls that have a Wait.
+func (m *Memories) MailWithCalls(handle, conversation string) (mail []string) {
+	if s := m.of(handle); s != nil {
+		s.ask(func(k *knowledge.Seat) {
+			for _, c := range k.CallsIn(events.TurnToken(conversation), nil) {
+				mail = append(mail, c.EventIDs...)
+			}
+		})
+	}
+	slices.Sort(mail)
+
+	return slices.Compact(mail)
 }
 
 // Epoch returns that of the tenure in which this node has a seat's memory, or 0.

@@ -3,6 +3,7 @@ package memory
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
@@ -72,8 +73,10 @@ func (m *Memories) Unreturned(ctx context.Context, tenure commands.Tenure, threa
 	}
 	var last knowledge.Called
 	s.ask(func(k *knowledge.Seat) {
-		if calls := k.CallsIn(thread, mail); len(calls) > 0 {
-			last = calls[len(calls)-1]
+		for _, c := range k.CallsIn(thread, mail) {
+			if c.Wait > 0 || slices.ContainsFunc(c.EventIDs, func(id string) bool { return slices.Contains(mail, id) }) {
+				last = c
+			}
 		}
 	})
 	epoch = last.Row.Epoch

@@ -86,3 +86,22 @@ func TestLateResultBringsNothingErasedBack(t *testing.T) {
 		}
 	})
 }
+
+func TestACallWithoutAWaitHidesNoEarlierOneOfItsThread(t *testing.T) {
+	t.Parallel()
+	play(t, func(t *testing.T, f *seattest.Fleet) {
+		a := deskOf(t, f, "a").up()
+		turn, first := a.begins(45_000)
+		second := first.OutsideCall
+		second.Number++
+		second.Wait = 0
+		if _, err := a.Calling(t.Context(), turn, second, false); err != nil {
+			t.Fatal(err)
+		}
+
+		b := deskOf(t, f, "b").up()
+		if _, _, waits := b.Unreturned(t.Context(), b.tenure, "ines", []string{"e-thanks"}); !waits {
+			t.Error("the conversation does not wait")
+		}
+	})
+}

@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/openai"
+	"github.com/seat-tenure/tenure/tool"
 )
 
 // Limits of an earlier turn in the history, in bytes.
@@ -88,7 +89,40 @@ func pastAnswer(text string) openai.ChatMessage {
 	return openai.ChatMessage{Role: openai.Assistant, Content: text}
 }
 
-// pastMail is a turn line with the mail alone.
+// cutOffCalls returns the calls of earlier attempts that belong into the history. The event with which a job resumes has its
+// approved call. Of a call that may also have been for another customer, only the tool and the outcome are kept, because her erasure
+// would not find the copy.
+func cutOffCalls(req Request) (calls []tool.Past) {
+	isOther := func(id string) bool {
+		return !slices.ContainsFunc(req.Events, func(e TriggerEvent) bool { return e.ID == id })
+	}
+
+	for _, c := range req.Before {
+		switch {
+		case c.Approved:
+		case slices.ContainsFunc(c.Mail, isOther):
+			calls = append(calls, tool.Past{Tool: c.Tool, At: c.At, Outcome: c.Outcome})
+		default:
+			calls = append(calls, c)
+		}
+	}
+
+	return calls
+}
+
+// pastCalls returns calls as the history keeps them, with about limit bytes of data.
+func pastCalls(before []tool.Past, limit int) []tool.Past {
+	calls := tool.Shown(before)
+	for i, c := range calls {
+		each := max(minPastText, limit/len(calls)/2)
+		calls[i].Args = shortJSON(c.Args, min(each, maxPastArgs))
+		calls[i].Value = shortJSON(c.Value, min(each, maxPastResult))
+		calls[i].Why = steps.Shorten(c.Why, min(each, maxPastResult))
+	}
+	return calls
+}
+
+// pastMail is a turn line with only the mail, and the calls that earlier attempts made for it.
 func pastMail(req Request, limit int) openai.ChatMessage {
 	mail := slices.Clone(req.shown().Events)
 	for i, e := range mail {
@@ -98,7 +132,8 @@ func pastMail(req Request, limit int) openai.ChatMessage {
 		Type   string         `json:"type"`
 		Now    string         `json:"now,omitempty"`
 		Events []TriggerEvent `json:"events"`
-	}{"turn", req.Briefing.Now, mail})
+		Before []tool.Past    `json:"before,omitempty"`
+	}{"turn", req.Briefing.Now, mail, pastCalls(cutOffCalls(req), limit)})
 }
 
 func userLine(v any) openai.ChatMessage {

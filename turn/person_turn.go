@@ -20,6 +20,8 @@ type PersonTurn struct {
 	Person string
 	// AnsweredBy is the id of the reply to the mail. If it is "", the mail is completed as stopped.
 	AnsweredBy string
+	// Retired says that the seat was removed. Mail without a reply is then completed as failed, like the seat's jobs.
+	Retired bool
 }
 
 func (p PersonTurn) isReply() bool { return p.Mail.Type == events.PersonReplied }
@@ -73,16 +75,27 @@ func (p PersonTurn) completion(tenure commands.Tenure, t *Turn) events.TurnCompl
 	if t.recording != nil {
 		c.Detail.Name = m.SenderName
 	}
-	if p.AnsweredBy == "" {
+
+	switch {
+	case p.AnsweredBy != "":
+	case p.Retired:
+		c.Outcome = events.OutcomeFailed
+		c.Why = events.NoAnswerFrom(m.Handle)
+	default:
 		c.Outcome, c.Why = events.OutcomeStopped, ErrStoppedByPerson.Error()
 	}
+
 	return c
 }
 
 func (p PersonTurn) lastStep(c events.TurnCompleted) events.TurnStep {
-	end := events.TurnStep{Outcome: string(EndCompleted), Output: c.Reply}
-	if c.Outcome == events.OutcomeStopped {
-		end.Outcome, end.Error = string(EndStopped), c.Why
+	end := events.TurnStep{Outcome: string(EndCompleted), Output: c.Reply, Error: c.Why}
+	switch c.Outcome {
+	case events.OutcomeStopped:
+		end.Outcome = string(EndStopped)
+	case events.OutcomeFailed:
+		end.Outcome = string(EndBroke)
+	default:
 	}
 	return end
 }
@@ -99,15 +112,11 @@ func (p PersonTurn) note() string {
 func (p PersonTurn) exchange(t *Turn) events.ExchangeKept {
 	mail := t.shown().Events
 	mail[0].Data = shortJSON(mail[0].Data, maxPastText)
-	calls := tool.Shown(t.Before)
-	for i := range calls {
-		calls[i].Args, calls[i].Value = shortJSON(calls[i].Args, maxPastArgs), shortJSON(calls[i].Value, maxPastResult)
-	}
 	line := userLine(struct {
 		Type   string         `json:"type"`
 		Events []TriggerEvent `json:"events"`
 		Before []tool.Past    `json:"before,omitempty"`
-	}{"turn", mail, calls})
+	}{"turn", mail, pastCalls(t.Before, maxPastText)})
 	return events.ExchangeKept{Messages: encodePast([]openai.ChatMessage{line, pastAnswer(p.note())}), Knew: t.Knew}
 }
 

@@ -30,3 +30,27 @@ func (s *seat) wakeDeferred(conversation string) {
 		}
 	}
 }
+
+// wakeBeforeMail returns once each job of a conversation that is due has its control mail, which a seat reads before its inbox.
+// Kept mail is sent only then, or the agent would answer it as if an approved call still waited.
+func (s *seat) wakeBeforeMail(ctx context.Context, conversation string) error {
+	jobs := s.jobs()
+	if conversation == "" || taking(jobs, conversation) != nil { // the mail is only kept again
+		return nil
+	}
+
+	for _, j := range jobs {
+		if j.Conversation != conversation || j.State != events.JobReady || j.Claim != 0 {
+			continue
+		}
+		if j.Deferred {
+			s.wakeDeferred(conversation)
+			return errOvertaken
+		}
+		if err := s.Perform(ctx, s.tenure, *j, job.Effect{Kind: job.Wake, N: j.Round}); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}

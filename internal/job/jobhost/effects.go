@@ -99,7 +99,7 @@ func (s *seat) insist(ctx context.Context, key string, e job.Effect) {
 		if err == nil || errors.Is(err, turn.ErrFenced) || !retry.Sleep(ctx, pauses.NextBackOff()) {
 			return
 		}
-		if first {
+		if first && !errors.Is(err, errOvertaken) {
 			s.log(j).Warn("job_effect_delayed", "effect", e.Kind, "err", err)
 		}
 	}
@@ -117,8 +117,14 @@ func (s *seat) performed(ctx context.Context, then job.Record, e job.Effect) err
 	return err
 }
 
-// perform is Perform with a bound on the stops under way.
+// perform is Perform with a bound on the stops under way, and with the results of jobs ahead of kept mail.
 func (s *seat) perform(ctx context.Context, j job.Record, e job.Effect) error {
+	if e.Kind == job.Resend {
+		if err := s.wakeBeforeMail(ctx, j.Conversation); err != nil {
+			return err
+		}
+	}
+
 	if e.Kind == job.Stop {
 		select {
 		case <-ctx.Done():

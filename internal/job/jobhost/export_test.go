@@ -36,3 +36,10 @@ func (h *Host) CreateInTurn(ctx context.Context, j job.Record) error {
 func (h *Host) Restore(ctx context.Context, j job.Record) error {
 	return (&attempt{seat: h.of(j.Handle), turn: &turn.Turn{}}).restore(ctx, j)
 }
+
+// SuspendAndResume returns the errors of a turn that asks for j, and of one that resumes from it.
+func (h *Host) SuspendAndResume(ctx context.Context, j job.Record) (suspending, resuming error) {
+	a := &attempt{seat: h.of(j.Handle), requested: &j, turn: &turn.Turn{Request: turn.Request{Seat: j.Handle, Events: []turn.TriggerEvent{{}}}}}
+	_, resuming = a.outcome(ctx, j)
+	return a.suspend(ctx, turn.TurnEnd{}), resuming
+}

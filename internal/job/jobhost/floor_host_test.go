@@ -146,6 +146,8 @@ func (h *floorHost) CallsFor(_ string, mail []string) []tool.Past {
 	return slices.DeleteFunc(slices.Clone(h.calls), func(c tool.Past) bool { return !slices.Contains(mail, c.Mail[0]) })
 }
 
+func (*floorHost) MailWithCalls(string, string) []string { return nil }
+
 type floorStore struct {
 	broker.Store
 	h *floorHost

@@ -148,7 +148,9 @@ func (d *Deps) performMessage(ctx context.Context, t commands.Tenure, j job.Reco
 		if err := d.answerWaiters(ctx, t, j, kept, m); err != nil {
 			return err
 		}
-		return d.Worker.Transcribe(ctx, t, turn.PersonTurn{Mail: m, At: kept.At, Person: cmp.Or(kept.By, j.To), AnsweredBy: kept.AnsweredBy})
+		return d.Worker.Transcribe(ctx, t, turn.PersonTurn{
+			Mail: m, At: kept.At, Person: cmp.Or(kept.By, j.To), AnsweredBy: kept.AnsweredBy, Retired: j.End == events.JobSeatRemoved,
+		})
 	}
 }
 
@@ -192,10 +194,14 @@ func (d *Deps) answerWaiters(ctx context.Context, t commands.Tenure, j job.Recor
 		return nil
 	}
 	send := func(m events.Mail, _ events.OpenQuestion) error { return d.Worker.Send(ctx, m) }
+	if job.Unanswered(kept) && j.End == events.JobSeatRemoved {
+		return turn.Answer(j.Handle, m.Answers(), m.Baggage, events.TurnCompleted{Why: events.NoAnswerFrom(j.Handle)}, send)
+	}
 	if !kept.IsReply() {
 		said, _ := json.Marshal(map[string]string{"text": cmp.Or(kept.By, j.To) + ", a person, has taken this conversation over."}) // strings always encode
 		return turn.Answer(j.Handle, m.Answers(), m.Baggage, events.TurnCompleted{Reply: said}, send)
 	}
+
 	if len(j.Mail) == 0 || j.Taking.Answer.ID == "" {
 		return nil
 	}

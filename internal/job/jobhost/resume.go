@@ -243,7 +243,7 @@ func (a *attempt) outcome(ctx context.Context, j job.Record) (_ json.RawMessage,
 		data["question"], data["reply"], data["by"] = string(load(x.Question)), string(load(x.Answer)), j.By
 	case events.JobConversation:
 		data["note"] = returnedNote
-	default:
+	case events.JobApproval:
 		data["tool"], data["args"], data["by"] = j.Tool, load(j.Args), j.By
 		if !j.Requested.IsZero() {
 			data["requested_args"], data["note"] = load(j.Requested), changedNote
@@ -251,6 +251,8 @@ func (a *attempt) outcome(ctx context.Context, j job.Record) (_ json.RawMessage,
 		if !j.Result.IsZero() {
 			data["value"] = load(j.Result)
 		}
+	default:
+		return nil, unknownKind(j)
 	}
 	if err != nil {
 		return nil, err

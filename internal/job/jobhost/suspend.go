@@ -3,6 +3,7 @@ package jobhost
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/seat-tenure/tenure/events"
@@ -72,15 +73,21 @@ func (a *attempt) suspend(ctx context.Context, e turn.TurnEnd) error {
 	case events.JobConversation:
 		j.Brief = job.Text(a.text)
 		j = job.Escalate(j, j.Created)
-	default:
+	case events.JobApproval:
 		j.Args, j.Why = job.Text(a.text), a.madeBefore(j.Tool, e)
 		j = job.Wait(j, j.Created)
+	default:
+		return unknownKind(j)
 	}
 	a.releases = append(a.releases, a.occupy(j.Key))
 	if err := a.createInTurn(ctx, j); err != nil {
 		return err
 	}
 	return a.endPrevious(ctx, j)
+}
+
+func unknownKind(j job.Record) error {
+	return fmt.Errorf("%s is of the kind %q, for which no turn of this build can wait", j.ID(), j.Kind)
 }
 
 // createInTurn creates the job of a turn. A launch is not recorded after a person has taken the conversation, but waits.

@@ -116,7 +116,7 @@ func TestRetirementEndsTheMailThatWasKept(t *testing.T) {
 		id := r.jobs()[0].ID()
 		r.removeDev()
 		r.must(r.operate(retireDev))
-		if c := r.completion("kept"); c.Outcome != events.OutcomeStopped {
+		if c := r.completion("kept"); c.Outcome != events.OutcomeFailed || c.Why != events.NoAnswerFrom("dev") {
 			r.t.Errorf("whoever waits for the mail gets %+v", c)
 		}
 		if j := r.job(id); j.End != events.JobSeatRemoved || strings.Contains(string(asJSON(j)), "zelda") {
@@ -126,5 +126,18 @@ func TestRetirementEndsTheMailThatWasKept(t *testing.T) {
 		r.holds(r.node())
 		r.chat(zelda, "back")
 		r.wantRan("hello", "back")
+	})
+}
+
+func TestASeatWhoseQuestionWasKeptHearsOfTheRetirement(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.must(r.intervene(job.Intervention{Verb: job.Take, Conversation: "c", Customer: &job.Customer{}}))
+		r.ask("q")
+		r.removeDev()
+		r.must(r.operate(retireDev))
+
+		if answers, _ := r.atBank(); len(answers) == 0 || strings.Contains(string(answers[0].Data), "a person") {
+			r.t.Errorf("bank got %+v", answers)
+		}
 	})
 }

@@ -3,6 +3,7 @@ package jobhost
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
@@ -15,6 +16,8 @@ type Turns interface {
 	Episodes(handle, conversation string) []events.EpisodeRecorded
 	// CallsFor returns the recorded calls of unfinished work on some mail.
 	CallsFor(handle string, mail []string) []tool.Past
+	// MailWithCalls returns the mail of a conversation that has recorded calls. Some of it may have been completed just now.
+	MailWithCalls(handle, conversation string) []string
 	// StopTaken is turn.Inboxes.StopTaken.
 	StopTaken(ctx context.Context, handle, conversation string) (mail []string, runs bool)
 }
@@ -23,7 +26,9 @@ type Turns interface {
 func (s *seat) stopAgent(ctx context.Context, conversation string) (all []job.UnderWay) {
 	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
+
 	mail, runs := s.Turns.StopTaken(ctx, s.handle(), conversation)
+	mail = append(mail, s.unfinishedMail(ctx, conversation)...)
 	if runs {
 		all = append(all, job.UnderWay{Kind: "TURN", Text: "The agent's turn was told to end, and has not ended yet."})
 	}
@@ -55,4 +60,13 @@ func (s *seat) stopAgent(ctx context.Context, conversation string) (all []job.Un
 		}
 	}
 	return all
+}
+
+// unfinishedMail returns the mail of a conversation that has calls and no completion. It goes by the calls, so it does not matter
+// where the mail waits: between two attempts, behind a pause or a cap, or parked.
+func (s *seat) unfinishedMail(ctx context.Context, conversation string) []string {
+	return slices.DeleteFunc(s.Turns.MailWithCalls(s.handle(), conversation), func(id string) bool {
+		_, done, err := s.Worker.Ledger.Completed(ctx, s.handle(), id)
+		return done && err == nil // in doubt, the person hears of the call
+	})
 }

@@ -1,0 +1,56 @@
+package jobhost_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/job"
+)
+
+func TestATakingNamesTheCallsOfMailThatWaits(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.apply(strings.Replace(chatCompany(), "approve: [send]", "approve: []", 1))
+		r.Advance(r.TTL)
+		r.chat(zelda, "done", callPay)
+		r.wantUnderWay(r.take())
+		r.giveBack()
+
+		r.stall(callPay)
+		r.chat(zelda, "pay", callPay)
+		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+		r.takeOver()
+		r.wantUnderWay(r.take(), "COLLEAGUE The agent has written to bank")
+
+		elsewhere, err := r.intervene(job.Intervention{Verb: job.Take, Conversation: boris, Customer: &job.Customer{}})
+		r.must(nil, err)
+		r.wantUnderWay(elsewhere.UnderWay)
+	})
+}
+
+func TestAResultGoesBeforeKeptMail(t *testing.T) {
+	inChat(t, func(r *rig) {
+		r.chat(zelda, "pay", callPay)
+		r.Advance(time.Second)
+		id := r.jobs()[0].ID()
+		r.take()
+		r.must(r.decide(id, job.Approve))
+		r.chat(zelda, "news")
+		r.wantRan("pay")
+
+		r.node().Conn.Faults.Slow(events.StreamMail, r.Subjects.Mail("dev", events.Control), 2, time.Second)
+		r.giveBack()
+		r.wantRan("pay", "pay+", "news")
+	})
+}
+
+func TestAnUnknownKindOfJobIsNoApproval(t *testing.T) {
+	withJobs(t, "", func(h *floorHost) {
+		suspending, resuming := h.SuspendAndResume(h.t.Context(), job.Record{Handle: "dev", Key: events.RowKey("new"), Kind: "timer"})
+		if suspending == nil || resuming == nil || h.writes.Load() > 0 {
+			h.t.Errorf("got %v and %v, after %d writes", suspending, resuming, h.writes.Load())
+		}
+	})
+}
