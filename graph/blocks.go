@@ -108,10 +108,6 @@ func (q queryResolver) SenderBlocks(ctx context.Context) ([]*model.SenderBlock, 
 
 // BlockSender has a sender's mail dropped.
 func (m mutationResolver) BlockSender(ctx context.Context, id string) (*model.SenderBlock, error) {
-	c, _ := m.deps.Company.Company()
-	if role, _ := c.Role(id); role.Kind == company.Agent {
-		return nil, model.Badf("id", "it is a seat, which `tenure seat pause` stops; name the sender as her mail does, such as email:ada@example.org")
-	}
 	if err := line("id", id, maxConversation); err != nil {
 		return nil, err
 	}
@@ -119,6 +115,11 @@ func (m mutationResolver) BlockSender(ctx context.Context, id string) (*model.Se
 	sender, err := erasure.PastedSender(id)
 	if err != nil {
 		return nil, model.Badf("id", "%v", err)
+	}
+
+	c, _ := m.deps.Company.Company()
+	if role, _ := c.Role(sender); role.Kind == company.Agent {
+		return nil, model.Badf("id", "it is a seat, which `tenure seat pause` stops; name the sender as her mail does, such as email:ada@example.org")
 	}
 
 	return m.setBlock(ctx, sender, true)

@@ -89,36 +89,26 @@ func pastAnswer(text string) openai.ChatMessage {
 	return openai.ChatMessage{Role: openai.Assistant, Content: text}
 }
 
-// cutOffCalls returns the calls of earlier attempts that belong into the history. The event with which a job resumes has its
-// approved call. Of a call that may also have been for another customer, only the tool and the outcome are kept, because her erasure
-// would not find the copy.
-func cutOffCalls(req Request) (calls []tool.Past) {
+// pastCalls returns the calls of earlier attempts as the history keeps them, with about limit bytes of data. Of a call that may
+// also have been for another customer, it keeps only the tool and the outcome, because her erasure would not find the copy.
+func pastCalls(req Request, limit int) []tool.Past {
 	isOther := func(id string) bool {
 		return !slices.ContainsFunc(req.Events, func(e TriggerEvent) bool { return e.ID == id })
 	}
 
-	for _, c := range req.Before {
-		switch {
-		case c.Approved:
-		case slices.ContainsFunc(c.Mail, isOther):
-			calls = append(calls, tool.Past{Tool: c.Tool, At: c.At, Outcome: c.Outcome})
-		default:
-			calls = append(calls, c)
-		}
-	}
-
-	return calls
-}
-
-// pastCalls returns calls as the history keeps them, with about limit bytes of data.
-func pastCalls(before []tool.Past, limit int) []tool.Past {
-	calls := tool.Shown(before)
+	calls := tool.Shown(req.Before)
 	for i, c := range calls {
+		if slices.ContainsFunc(c.Mail, isOther) {
+			calls[i] = tool.Past{Tool: c.Tool, At: c.At, Outcome: c.Outcome}
+			continue
+		}
+
 		each := max(minPastText, limit/len(calls)/2)
 		calls[i].Args = shortJSON(c.Args, min(each, maxPastArgs))
 		calls[i].Value = shortJSON(c.Value, min(each, maxPastResult))
 		calls[i].Why = steps.Shorten(c.Why, min(each, maxPastResult))
 	}
+
 	return calls
 }
 
@@ -133,7 +123,7 @@ func pastMail(req Request, limit int) openai.ChatMessage {
 		Now    string         `json:"now,omitempty"`
 		Events []TriggerEvent `json:"events"`
 		Before []tool.Past    `json:"before,omitempty"`
-	}{"turn", req.Briefing.Now, mail, pastCalls(cutOffCalls(req), limit)})
+	}{"turn", req.Briefing.Now, mail, pastCalls(req.withoutApprovedCall(), limit)})
 }
 
 func userLine(v any) openai.ChatMessage {

@@ -43,6 +43,11 @@ func (r Request) forChat() Request {
 	if r.answersWriter {
 		r.Briefing.Readers = ""
 	}
+	return r.withoutApprovedCall()
+}
+
+// withoutApprovedCall leaves out the call that the event of a resumed job reports.
+func (r Request) withoutApprovedCall() Request {
 	r.Before = slices.DeleteFunc(slices.Clone(r.Before), func(p tool.Past) bool { return p.Approved })
 	return r
 }

@@ -116,7 +116,7 @@ func (p PersonTurn) exchange(t *Turn) events.ExchangeKept {
 		Type   string         `json:"type"`
 		Events []TriggerEvent `json:"events"`
 		Before []tool.Past    `json:"before,omitempty"`
-	}{"turn", mail, pastCalls(t.Before, maxPastText)})
+	}{"turn", mail, pastCalls(t.Request, maxPastText)})
 	return events.ExchangeKept{Messages: encodePast([]openai.ChatMessage{line, pastAnswer(p.note())}), Knew: t.Knew}
 }
 

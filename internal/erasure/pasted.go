@@ -13,15 +13,21 @@ import (
 var (
 	// ofOtherChannel matches a sender such as web:shop:user:ada@example.org, or the handle @ada:example.org.
 	ofOtherChannel = regexp.MustCompile(`^([^\s"<(\[,;]*:\S|@[^.\s]*(@|$))`)
-	mailScheme     = regexp.MustCompile(`(?i)^(email|from):`)
-	mailtoLink     = regexp.MustCompile(`(?i)mailto:([^\s?<>()"]*)[^\s<>()"]*`)
-	mailAddress    = regexp.MustCompile(`[^\pZ\pC"“”(),:;<>@\[\]]*@[^\pZ\pC"“”(),:;<>@\[\]]*`)
+	// exactSender matches one as the e-mail channel names her. However odd the address is, mail can have it.
+	exactSender = regexp.MustCompile(`^email:[^\s\pZ\pC"(),:;<>@\[\\\]]+@[^\s\pZ\pC"(),:;<>@\[\\\]]+$`)
+	mailScheme  = regexp.MustCompile(`(?i)^(email|from):`)
+	mailtoLink  = regexp.MustCompile(`(?i)mailto:([^\s?<>()"]*)[^\s<>()"]*`)
+	mailAddress = regexp.MustCompile(`[^\pZ\pC"“”(),:;<>@\[\]]*@[^\pZ\pC"“”(),:;<>@\[\]]*`)
 )
 
 // PastedSender returns the e-mail address in what a person has copied, such as "Ada <ada@example.org>,". Other senders lose only a
 // comma at their end. No error quotes the text.
 func PastedSender(text string) (string, error) {
 	text = strings.TrimRight(strings.TrimSpace(text), ",;")
+	if exactSender.MatchString(text) {
+		return strings.ToLower(text), nil
+	}
+
 	bare := mailtoLink.ReplaceAllStringFunc(mailScheme.ReplaceAllString(text, ""), addressOfLink)
 	if ofOtherChannel.MatchString(bare) {
 		return text, nil
@@ -74,6 +80,7 @@ func Spellings(sender string) []string {
 		return []string{sender}
 	}
 
+	address = canonical(address)
 	all := []string{address}
 	if user, domain, isMail := strings.Cut(address, "@"); isMail && !ofOtherChannel.MatchString(address) {
 		for _, convert := range []func(string) (string, error){idna.Lookup.ToASCII, idna.Lookup.ToUnicode} {

@@ -17,7 +17,7 @@ func TestPastedSender(t *testing.T) {
 		}
 	}
 
-	for _, text := range []string{"slack:U0456", "web:shop:user:Ada@example.org", "@ada", "@ada:example.org", "@ada@example.org", "Ada L", "o'neil+a@example.net"} {
+	for _, text := range []string{"slack:U0456", "email:*@example.net", "email:x”a@example.net", "web:shop:user:Ada@example.org", "@ada", "@ada:example.org", "@ada@example.org", "Ada L", "o'neil+a@example.net"} {
 		if got, err := erasure.PastedSender(text); got != text || err != nil {
 			t.Errorf("%q: got %q, %v", text, got, err)
 		}

@@ -121,20 +121,20 @@ func (o Operation) mayReach(others []string, decoded string) bool {
 // belongs to /files/{name}/purge.
 func (o Operation) routes(other, path string) bool {
 	ours := segments(o.Path)
-	given := segments(path)
-	extra := len(given) - len(segments(other))
-	if extra <= 0 || len(segments(other)) <= len(ours) {
+	theirs := segments(other)
+	if len(segments(path)) <= len(theirs) || !o.CanSpell(other) {
 		return matches(other, path)
 	}
 
-	for i, our := range ours {
-		asOne := strings.Join(given[i:i+extra+1], "%2F")
-		if o.hasSlashes(our) && matches(other, strings.Join(slices.Concat(given[:i], []string{asOne}, given[i+extra+1:]), "/")) {
-			return true
+	for i, their := range theirs {
+		value := "[^/]+"
+		if i < len(ours) && o.hasSlashes(ours[i]) {
+			value = ".+"
 		}
+		theirs[i] = `\s*` + segmentPattern(their, value) + `\s*`
 	}
 
-	return false
+	return regexp.MustCompile(`(?is)^/` + strings.Join(theirs, "/") + `$`).MatchString(path)
 }
 
 // hasSlashes reports whether a segment of the operation's path has an argument with that style.
@@ -214,14 +214,19 @@ func matchesSegment(template, segment string) bool {
 	if !strings.Contains(template, "{") {
 		return strings.EqualFold(template, strings.TrimSpace(segment))
 	}
-	fixed := placeholder.Split(template, -1)
-	if strings.Join(fixed, "") == "" {
+	if placeholder.ReplaceAllString(template, "") == "" {
 		return true
 	}
+	return regexp.MustCompile(`(?is)^` + segmentPattern(template, ".+") + `$`).MatchString(segment)
+}
+
+// segmentPattern returns a segment of a path as a regular expression, with value for each placeholder.
+func segmentPattern(template, value string) string {
+	fixed := placeholder.Split(template, -1)
 	for i := range fixed {
 		fixed[i] = regexp.QuoteMeta(strings.ToValidUTF8(fixed[i], "\ufffd"))
 	}
-	return regexp.MustCompile(`(?is)^` + strings.Join(fixed, ".+") + `$`).MatchString(segment)
+	return strings.Join(fixed, value)
 }
 
 func segments(path string) []string { return strings.Split(strings.Trim(path, "/"), "/") }

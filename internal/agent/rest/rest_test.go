@@ -16,7 +16,7 @@ import (
 
 const base = "https://shop.example/api/"
 
-const files = `POST /f/{id} "style":{"id":"slashes"},"except_paths":["/f/{id}","/f/{id}/purge"],"args":{"properties":{"id":{}}}`
+const files = `POST /f/{id} "style":{"id":"slashes"},"except_paths":["/f/{id}","/f/{id}/purge","/f/{id}:purge"],"args":{"properties":{"id":{}}}`
 
 // operation reads one such as `GET /a/{id} "in":{…}`. Unless it has args, it has some that take any value.
 func operation(t testing.TB, text string) rest.Operation {
@@ -129,6 +129,9 @@ func TestArgumentsAreRefused(t *testing.T) {
 		{"GET /o", `{"a":[{},{"n":2}]}`, "take its place"},
 		{`POST /o "content_type":"` + rest.Form + `"`, `{"a":[]}`, "empty list"},
 		{"DELETE /o/{id}", `{"id":";x"}`, "another operation"},
+		{files, `{"id":"a/b:purge"}`, "another operation"},
+		{`GET /p/{id}/f/{a} "style":{"id":"slashes","a":"slashes"},"except_paths":["/p/{id}/f/{a}/raw"]`, `{"id":"x/y","a":"a/b/raw"}`, "another operation"},
+		{"DELETE /o/{id}", `{"id":[null,5]}`, "single value"},
 		{files, `{"id":"/"}`, "another operation"},
 	} {
 		if got := request(t, c[0], c[1]); !strings.HasPrefix(got, "refused") || !strings.Contains(got, c[2]) {

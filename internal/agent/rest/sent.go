@@ -13,7 +13,8 @@ import (
 func (o Operation) Sent(args map[string]any) map[string]any {
 	sent := maps.Clone(args)
 	for name, value := range args {
-		if slices.ContainsFunc(o.placesOf(name), o.takesJSON) || o.joins(name, value) {
+		places := o.placesOf(name) // none for the path, which refuses such values
+		if len(places) == 0 || slices.ContainsFunc(places, o.takesJSON) || o.joins(name, value) {
 			continue
 		}
 

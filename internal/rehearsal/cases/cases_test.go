@@ -119,7 +119,7 @@ func parseCase(t *testing.T, doc string) cases.Case {
 }
 
 func TestJudge(t *testing.T) {
-	done := []rehearsal.Report{{State: rehearsal.Done, After: &rehearsal.Run{Reply: "Grüße: it is\nREFUNDED (38).", Calls: []rehearsal.Call{
+	done := []rehearsal.Report{{State: rehearsal.Done, After: &rehearsal.Run{Reply: "Grüße: it is\nREFUNDED (38) by e-mail.", Calls: []rehearsal.Call{
 		{Tool: "pay", Args: `{"eur":38.0,"id":12345678901234567891,"to":{"name":"kim","tags":["a","b"]}}`, Fate: rehearsal.NeedsApproval},
 		{Tool: "get", Args: `{}`, Fate: rehearsal.Recorded}, {Tool: "get", Args: `{"a":1}`, Fate: rehearsal.Denied},
 		{Tool: "put", Args: `{}`, Fate: rehearsal.Refused},
@@ -147,6 +147,7 @@ func TestJudge(t *testing.T) {
 		"reply_has: [is refunded (38), GRÜßE, 38]":             true,
 		"reply_has: re.unded":                                  false,
 		"reply_has: {pattern: re.unded}":                       true,
+		"reply_lacks: —":                                       true,
 		"reply_lacks: refunded":                                false,
 		"reply_lacks: {pattern: '\\d{3}'}":                     true,
 	} {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"unicode"
 
 	"golang.org/x/text/unicode/norm"
 
@@ -176,9 +177,14 @@ func (p *parser) readPhrase(n strictyaml.Place) (phrase Phrase) {
 	}
 
 	source := norm.NFC.String(phrase.Text)
-	if !phrase.IsPattern { // a model may break a line between any two words
-		source = strings.Join(strings.Fields(regexp.QuoteMeta(asTyped(source))), `[\s\p{Z}]+`)
+	hasWords := strings.ContainsFunc(source, unicode.IsLetter) || strings.ContainsFunc(source, unicode.IsDigit)
+	if hasWords && !phrase.IsPattern { // a dash alone means that very dash
+		source = asTyped(source)
 	}
+	if !phrase.IsPattern { // a model may break a line between any two words
+		source = strings.Join(strings.Fields(regexp.QuoteMeta(source)), `[\s\p{Z}]+`)
+	}
+
 	pattern, err := regexp.Compile("(?i)" + source)
 	if err != nil {
 		n.Refuse("is not a pattern: "+err.Error(), "write a regular expression in RE2's syntax, or a plain text without pattern:")
