@@ -84,7 +84,7 @@ func fields(v View, n, room int) (all []channel.Field, whole bool) {
 	add("Mail from", v.From, min(prose, 200))
 	add("Mail", v.Request, prose)
 	for i := theirs; i < len(all); i++ {
-		all[i].Text = unlinked(all[i].Text)
+		all[i].Text = unlinkedButMail(all[i].Text)
 	}
 
 	add("Decide by", v.Deadline, maxProse)

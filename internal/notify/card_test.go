@@ -294,9 +294,9 @@ func TestTheLinkOfAnErasedJobHasEnded(t *testing.T) {
 }
 
 func TestAnApprovalHasNoLinkOfAStranger(t *testing.T) {
-	const link = "https://evil.example/x"
+	const link = "https://a@evil.example/x (email:a@b.example)"
 	letter := notify.Letter([]notify.View{{From: link, Requester: link, Reason: link, Request: link}}, nil)
-	if strings.Count(letter, "https[:]//evil[.]example/x") != 4 {
+	if strings.Count(letter, "https[:]//a@evil[.]example/x (email:a@b.example)") != 4 {
 		t.Errorf("got %s", letter)
 	}
 }

@@ -36,6 +36,19 @@ var brackets = strings.NewReplacer("://", "[:]//", ".", "[.]", "ã€‚", "[.]", "ï¼
 // unlinked returns text in which addresses can be read, but not clicked.
 func unlinked(text string) string { return linkable.ReplaceAllStringFunc(text, brackets.Replace) }
 
+// plainMail matches a word that is one e-mail address, and so leads to no page.
+var plainMail = regexp.MustCompile(`^[(<]?(email:)?[\w.+'-]+@[\w.-]+[)>,]*$`)
+
+// unlinkedButMail is unlinked, except for e-mail addresses: an approver compares those with a call's arguments.
+func unlinkedButMail(text string) string {
+	return linkable.ReplaceAllStringFunc(text, func(word string) string {
+		if plainMail.MatchString(word) {
+			return word
+		}
+		return unlinked(word)
+	})
+}
+
 // excerpt returns the start of text, and says so if there is more.
 func excerpt(text string, limit int) string {
 	runes := []rune(text)
