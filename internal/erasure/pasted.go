@@ -13,8 +13,8 @@ import (
 var (
 	// ofOtherChannel matches a sender such as web:shop:user:ada@example.org, or the handle @ada:example.org.
 	ofOtherChannel = regexp.MustCompile(`^([^\s"<(\[,;]*:\S|@[^.\s]*(@|$))`)
-	// exactSender matches one as the e-mail channel names her. However odd the address is, mail can have it.
-	exactSender = regexp.MustCompile(`^email:[^\s\pZ\pC"(),:;<>@\[\\\]]+@[^\s\pZ\pC"(),:;<>@\[\\\]]+$`)
+	// exactSender matches a sender such as email:ada@example.org, which stays as it is. However odd the address is, mail can have it.
+	exactSender = regexp.MustCompile(`^email:[^\s\pZ\pC"(),:;<>@\[\\\]]+@[\pL\pM\pN._-]*[\pL\pM\pN]$`)
 	mailScheme  = regexp.MustCompile(`(?i)^(email|from):`)
 	mailtoLink  = regexp.MustCompile(`(?i)mailto:([^\s?<>()"]*)[^\s<>()"]*`)
 	mailAddress = regexp.MustCompile(`[^\pZ\pC"“”(),:;<>@\[\]]*@[^\pZ\pC"“”(),:;<>@\[\]]*`)

@@ -9,7 +9,7 @@ import (
 
 func TestPastedSender(t *testing.T) {
 	for _, text := range []string{
-		"a@example.net", "Email:A@Example.net", "Spam <a@example.net>", `"Spam, Inc." <a@example.net>;`, "From: Spam <a@example.net>", "a@example.net,",
+		"a@example.net", "Email:A@Example.net", "Spam <a@example.net>", `"Spam, Inc." <a@example.net>;`, "From: Spam <a@example.net>", "a@example.net,", "email:a@example.net.",
 		"mailto:a%40example.net?subject=Re:Hi", "From:a@example[.]net", "[a@example.net](mailto:a@example.net)", "'a@example.net'.", "\u200ba@example.net\u00a0(Spam)",
 	} {
 		if got, err := erasure.PastedSender(text); got != "a@example.net" || err != nil {

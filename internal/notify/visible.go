@@ -37,7 +37,7 @@ var brackets = strings.NewReplacer("://", "[:]//", ".", "[.]", "ã€‚", "[.]", "ï¼
 func unlinked(text string) string { return linkable.ReplaceAllStringFunc(text, brackets.Replace) }
 
 // plainMail matches a word that is one e-mail address, and so leads to no page.
-var plainMail = regexp.MustCompile(`^[(<]?(email:)?[\w.+'-]+@[\w.-]+[)>,]*$`)
+var plainMail = regexp.MustCompile(`^[(<"]?(email:)?[\w.+'-]+@[\w-]+(\.[\w-]+)+[)>"',.;:!?]*$`)
 
 // unlinkedButMail is unlinked, except for e-mail addresses: an approver compares those with a call's arguments.
 func unlinkedButMail(text string) string {
