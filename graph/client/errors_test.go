@@ -3,6 +3,7 @@ package client_test
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -45,6 +46,16 @@ func TestBrokenUpload(t *testing.T) {
 	var lost *client.LostError
 	if !errors.As(err, &lost) {
 		t.Errorf("got %T %v, want a LostError", err, err)
+	}
+}
+
+// Reading and writing race, and the first to fail closes the connection under the other.
+func TestAConnectionThatWasClosedHere(t *testing.T) {
+	for _, closed := range []error{net.ErrClosed, io.ErrClosedPipe} {
+		err := askOver(t, func() (net.Conn, error) { return nil, &net.OpError{Op: "read", Err: closed} })
+		if !errors.As(err, new(*client.LostError)) {
+			t.Errorf("got %T %v, want a LostError", err, err)
+		}
 	}
 }
 
