@@ -92,7 +92,7 @@ func (e escaping) ahead(p place, text string, target int) place {
 		if p.plain+len(plain) > target {
 			return p
 		}
-		p = place{p.text + max(size, 1), p.plain + max(len(plain), 1)} // a mark without an escape stands for itself
+		p = place{p.text + max(size, 1), p.plain + max(len(plain), 1)} // a mark that begins no escape is one ordinary byte
 	}
 
 	return p

@@ -13,8 +13,8 @@ import (
 var (
 	// ofOtherChannel matches a sender such as web:shop:user:ada@example.org, or the handle @ada:example.org.
 	ofOtherChannel = regexp.MustCompile(`^([^\s"<(\[,;]*:\S|@[^.\s]*(@|$))`)
-	// exactSender matches a sender such as email:ada@example.org, which stays as it is. However odd the address is, mail can have it.
-	exactSender = regexp.MustCompile(`^email:[^\s\pZ\pC"(),:;<>@\[\\\]]+@[\pL\pM\pN._-]*[\pL\pM\pN]$`)
+	// exactSender matches a sender such as email:ada@example.org. However odd the address is, mail can have it.
+	exactSender = regexp.MustCompile(`^email:[^\s\pZ\pC"(),:;<>@\[\\\]]+@[^\s\pZ\pC"(),:;<>@\[\\\]]+$`)
 	mailScheme  = regexp.MustCompile(`(?i)^(email|from):`)
 	mailtoLink  = regexp.MustCompile(`(?i)mailto:([^\s?<>()"]*)[^\s<>()"]*`)
 	mailAddress = regexp.MustCompile(`[^\pZ\pC"“”(),:;<>@\[\]]*@[^\pZ\pC"“”(),:;<>@\[\]]*`)
@@ -25,6 +25,9 @@ var (
 func PastedSender(text string) (string, error) {
 	text = strings.TrimRight(strings.TrimSpace(text), ",;")
 	if exactSender.MatchString(text) {
+		if trimmed := "email:" + withoutPunctuation(strings.TrimPrefix(text, "email:")); exactSender.MatchString(trimmed) {
+			text = trimmed
+		}
 		return strings.ToLower(text), nil
 	}
 
@@ -61,15 +64,22 @@ func addressOfLink(link string) string {
 func addressesIn(text string) []string {
 	found := mailAddress.FindAllString(strings.ToLower(text), -1)
 	for i, address := range found {
-		address = strings.TrimRight(address, ".!?")
-		if strings.TrimRight(address, "'`") != address { // an address may begin with a quote, but not end with one
-			address = strings.Trim(address, "'`")
-		}
-		found[i] = address
+		found[i] = withoutPunctuation(address)
 	}
 	slices.Sort(found)
 
 	return slices.Compact(found)
+}
+
+// withoutPunctuation removes the end of a sentence, and quotes around an address.
+func withoutPunctuation(address string) string {
+	const quotes = "'`“”"
+
+	address = strings.TrimRight(address, ".!?")
+	if strings.TrimRight(address, quotes) != address { // an address may begin with a quote, but not end with one
+		return strings.Trim(address, quotes)
+	}
+	return address
 }
 
 // Spellings returns the names under which a sender may have been blocked. The first is the one for a new block. A domain such as

@@ -9,7 +9,7 @@ import (
 
 func TestPastedSender(t *testing.T) {
 	for _, text := range []string{
-		"a@example.net", "Email:A@Example.net", "Spam <a@example.net>", `"Spam, Inc." <a@example.net>;`, "From: Spam <a@example.net>", "a@example.net,", "email:a@example.net.",
+		"a@example.net", "Email:A@Example.net", "Spam <a@example.net>", `"Spam, Inc." <a@example.net>;`, "From: Spam <a@example.net>", "a@example.net,",
 		"mailto:a%40example.net?subject=Re:Hi", "From:a@example[.]net", "[a@example.net](mailto:a@example.net)", "'a@example.net'.", "\u200ba@example.net\u00a0(Spam)",
 	} {
 		if got, err := erasure.PastedSender(text); got != "a@example.net" || err != nil {
@@ -26,6 +26,16 @@ func TestPastedSender(t *testing.T) {
 	for _, text := range []string{"a@example.net, b@example.net", "email:a@example.net email:b@example.net", "@example.net", "*@example.net", "a@"} {
 		if got, err := erasure.PastedSender(text); err == nil {
 			t.Errorf("%q is taken for %q", text, got)
+		}
+	}
+}
+
+func TestAnOddAddressIsNotTakenForAnother(t *testing.T) {
+	for _, address := range []string{"a@example.net", "x”a@example.net", "a@ex*ample.net", "*@example.net"} {
+		for _, pasted := range []string{address + ".", "'" + address + "'", "`" + address + "`", "“" + address + "”."} {
+			if got := erasure.Spellings("email:" + pasted)[0]; got != address {
+				t.Errorf("%s is blocked as %s", pasted, got)
+			}
 		}
 	}
 }

@@ -62,7 +62,7 @@ func (s *seat) stopAgent(ctx context.Context, conversation string) (all []job.Un
 	return all
 }
 
-// unfinishedMail returns the mail of a conversation that has calls and no completion. It goes by the calls, so it does not matter
+// unfinishedMail returns the mail of a conversation that has calls and no completion. It searches the calls, so it does not matter
 // where the mail waits: between two attempts, behind a pause or a cap, or parked.
 func (s *seat) unfinishedMail(ctx context.Context, conversation string) []string {
 	return slices.DeleteFunc(s.Turns.MailWithCalls(s.handle(), conversation), func(id string) bool {
