@@ -105,13 +105,17 @@ func (a *Auditor) mailboxChanged(rec events.Recorded, handle string) {
 	}
 }
 
-// erasing judges an event of an erasure, which hides work: it is requested once, and nothing follows its completion.
+// erasing judges an event of an erasure, which hides work: it is requested once, and only the searches for late
+// writes follow its completion. Those name no further mail or chains.
 func (a *Auditor) erasing(rec events.Recorded, id string) {
 	_, requests := rec.Event.(events.ErasureRequested)
 	_, completes := rec.Event.(events.ErasureCompleted)
 	completed, requested := a.duties.erasures[id]
+	found, finds := rec.Event.(events.ErasureFound)
+	searchesAgain := finds && len(found.Mail) == 0 && len(found.Chains) == 0
+
 	switch {
-	case completed:
+	case completed && !searchesAgain:
 		a.violation(nobody, RuleErasure, "the erasure %s goes on after its completion", id)
 	case requests && requested:
 		a.violation(nobody, RuleErasure, "the erasure %s was requested a second time", id)

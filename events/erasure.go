@@ -32,6 +32,9 @@ type ErasureRequested struct {
 
 // ErasureFound names work of the customer before any of it is removed. From here on that work does not run, and what
 // cannot be removed of it is masked. The lists add to those of earlier events.
+//
+// From feature level 5 it can also follow ErasureCompleted. It then names writes that arrived late or, without Seats, says
+// that a search for those has ended.
 type ErasureFound struct {
 	ID     string   `json:"-"`
 	Chains []string `json:"chains,omitempty"` // see ChainToken

@@ -81,6 +81,11 @@ func (x erasing) EraseGroup(ctx context.Context, group []byte) error {
 	return x.n.blobs().Erase(ctx, g)
 }
 
+// EraseOrphans implements eraser.Files.
+func (x erasing) EraseOrphans(ctx context.Context, seat string) error {
+	return x.n.blobs().EraseOrphans(ctx, seat)
+}
+
 // Nodes implements eraser.Fleet.
 func (x erasing) Nodes(ctx context.Context) (alive []events.Incarnation, err error) {
 	var fleet projections.Fleet

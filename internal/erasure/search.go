@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
@@ -29,6 +30,10 @@ type Search struct {
 	found      []*candidate // since the last Take
 	units      map[[2]string]bool
 	counts     map[string]int
+
+	late      bool // see OnlyLateWrites
+	completed time.Time
+	reused    map[link]bool // by work that began after completed
 
 	// Name is that of the sender or conversation, once a message has shown it.
 	Name string
@@ -67,7 +72,9 @@ func (s *Search) is(kind events.ErasureKind, name string) bool {
 	if kind != s.kind || name == "" || s.key.Digest(kind, name) != s.subject {
 		return false
 	}
-	s.Name = name
+	if !s.late {
+		s.Name = name
+	}
 	return true
 }
 
@@ -84,13 +91,17 @@ func (s *Search) classify(t Trace) *candidate {
 	}
 	c.own = inScope || c.named && !t.merged || s.is(events.EraseSender, t.about) || s.is(events.EraseConversation, t.Conversation) ||
 		s.is(events.EraseSender, t.asker)
+	named := c.own || c.named
+	c.own = c.own && !s.late
+
 	if c.own && len(t.kept) > 0 {
 		c.Chains = s.ownChains(t)
 	}
 	if s.kind != events.EraseSender || s.subject == "" {
 		return c
 	}
-	c.foreign = !c.own && !c.named && !t.merged && (stranger && !t.several || scopeKind == string(events.EraseSender))
+	ofOther := stranger && !t.several || scopeKind == string(events.EraseSender)
+	c.foreign = !named && !t.merged && ofOther
 	if stranger {
 		s.strangers[s.hash(scopeLink(t.Scope))], s.strangers[s.hash(scopeLink(conversationScope(t.Conversation)))] = true, true
 		s.share(t)
@@ -119,7 +130,7 @@ func (t Trace) allLinks() []link {
 
 // Add takes in a message.
 func (s *Search) Add(t Trace) {
-	if t.Seat == "" {
+	if t.Seat == "" || s.spares(t) {
 		return
 	}
 	var links []link
@@ -162,7 +173,7 @@ func (s *Search) Wanted() (wanted []Ref) {
 
 // accept takes the candidates that belong to the customer, and reports whether there were any.
 func (s *Search) accept() (more bool) {
-	unknown := func(l link) bool { return !s.known[l] }
+	unknown := func(l link) bool { return !s.knows(l) }
 	for _, c := range s.candidates {
 		derived := len(c.sources) > 0 && !slices.ContainsFunc(c.sources, unknown)
 		if c.taken || !c.own && !derived && !s.knowsAny(c.allLinks()) {
@@ -192,8 +203,10 @@ func (s *Search) accept() (more bool) {
 }
 
 func (s *Search) knowsAny(links []link) bool {
-	return slices.ContainsFunc(links, func(l link) bool { return s.known[l] })
+	return slices.ContainsFunc(links, s.knows)
 }
+
+func (s *Search) knows(l link) bool { return s.known[l] && !s.reused[l] }
 
 // adopt makes the chains of the customer's own message hers, and its conversation's scope if nobody else has written
 // there. A colleague's turn may be in the chains of two customers, so those are not followed further.

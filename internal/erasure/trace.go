@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
@@ -48,6 +49,10 @@ type Trace struct {
 	links   []link   // it belongs to whom any of these does
 	sources []link   // it belongs to whom all of these do
 	work    []string // keys of the rows, jobs and work that belong to whom it does
+
+	stored   time.Time
+	written  string // the time by its writer's clock, if it says that
+	reusable bool   // it has no chain, and a customer who comes back gives it the same links
 
 	kept  []keptMail // of a taking
 	first string     // the sender with whose mail a taking began
@@ -111,6 +116,9 @@ func Filter(s events.Subjects, st events.Stream) []string {
 // TraceOf reads a message of one of streams.Searched. The trace has no Seat if the message is about no customer.
 func (s Set) TraceOf(subjects events.Subjects, m events.Message) (Trace, error) {
 	t, tokens := Trace{Ref: Ref{m.Stream, m.Seq}, Unit: m.Subject, key: s.key}, strings.Split(m.Subject, ".")
+	t.stored = m.At
+	t.written = m.Header.Get(events.HeaderTime)
+
 	switch {
 	case len(tokens) < 4 || tokens[2] == "_log":
 		return t, nil
@@ -120,6 +128,9 @@ func (s Set) TraceOf(subjects events.Subjects, m events.Message) (Trace, error) 
 		return t, nil
 	case m.Stream == events.StreamBlobs:
 		return t, t.group(m.Data)
+	case m.Stream == streams.Chats && len(tokens) == 5 && tokens[3] == "log":
+		t.Seat = tokens[2]
+		return t, t.entry(tokens[4], m.Data)
 	case m.Stream == streams.Chats:
 		t.Seat = tokens[2]
 		return t, t.flag(m.Data)
@@ -190,13 +201,15 @@ func (t *Trace) group(data []byte) error {
 // each of them.
 func (t *Trace) flag(data []byte) error {
 	var f struct {
-		Conversation, Mail string
-		Senders            []string
+		Conversation, Mail, At string
+		Senders                []string
 	}
 	if err := json.Unmarshal(data, &f); err != nil {
 		return err
 	}
 	t.Place, t.Senders, t.Conversation, t.several = streams.Flags, f.Senders, f.Conversation, true
+	t.written = f.At
+	t.reusable = true
 	t.linkMail(f.Mail)
 	if f.Conversation != "" {
 		t.links = append(t.links, threadLink(t.Seat, f.Conversation))
@@ -307,6 +320,7 @@ func (t *Trace) row(e events.MemoryEvent) {
 		}
 	case events.RowForgotten:
 		t.Place = ""
+		t.reusable = true
 		t.linkWork(e.Key)
 		t.origin(body.Origin)
 	default:

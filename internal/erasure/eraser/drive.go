@@ -172,29 +172,3 @@ func (s *scan) purge(ctx context.Context, traces []erasure.Trace) error {
 	}
 	return nil
 }
-
-// catchUp removes what this process has written for an erasure's work while it could not be told to stop. It does not
-// search by name: the customer may have come back since.
-func (e *Eraser) catchUp(ctx context.Context, id string) error {
-	set, err := e.recorded(ctx, id)
-	if err == nil {
-		err = e.Here.Stop(ctx)
-	}
-	if err != nil {
-		return err
-	}
-	s := e.newScan(set, e.state(id).Kind, "", "")
-	traces, found, err := s.next(ctx)
-	if err == nil {
-		// An earlier attempt may have removed rows of which it could not tell the holders.
-		late := append(slices.DeleteFunc(found.Work, set.HasWork), e.late[id]...)
-		slices.Sort(late)
-		e.late[id] = slices.Compact(late)
-		err = s.remove(ctx, id, traces, e.late[id])
-	}
-	if err == nil {
-		delete(e.late, id)
-		e.caughtUp(id)
-	}
-	return err
-}

@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/erasure"
 	"github.com/seat-tenure/tenure/internal/erasure/eraser"
 	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
 	"github.com/seat-tenure/tenure/seat/seattest"
 )
@@ -37,6 +38,7 @@ func (*alone) IsSeat(string) bool                                         { retu
 func (*alone) Stop(context.Context) error                                 { return nil }
 func (a *alone) Forget(context.Context, erasure.Set) error                { return a.keeps }
 func (*alone) HasVisitor(context.Context, string) (bool, error)           { return false, nil }
+func (*alone) EraseOrphans(context.Context, string) error                 { return nil }
 func (*alone) EraseVisitor(context.Context, string) error                 { return nil }
 func (*alone) AwaitPosition(context.Context, events.Stream, uint64) error { return nil }
 
@@ -53,8 +55,13 @@ func (a *alone) Reread(_ context.Context, seat string, _ uint64, set erasure.Set
 // erasing returns a fleet in which the erasure era-1 of a sender is requested.
 func erasing(t *testing.T) (*seattest.Fleet, *alone, *eraser.Eraser) {
 	t.Helper()
+	return erasingAt(t, level.Max)
+}
+
+func erasingAt(t *testing.T, featureLevel int) (*seattest.Fleet, *alone, *eraser.Eraser) {
+	t.Helper()
 	f := seattest.New(t, 15*time.Second)
-	leveltest.Raise(t, f.Conn)
+	leveltest.RaiseTo(t, f.Conn, featureLevel)
 	node := &alone{self: f.Boot("a"), rows: map[string]bool{}}
 	key := &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: f.Conn, Name: "erasure-key"}}
 	e := eraser.New(eraser.Deps{Key: key, Store: f.Conn, Shell: f.Op, Self: node.self, Views: node, Files: node, Fleet: node, Here: node, Log: slog.New(slog.DiscardHandler)})

@@ -3,6 +3,7 @@
 //   - eraser.go: a request begins a saga, and a loop on every node follows the sagas and drives its own.
 //   - ledger.go: what every node knows of all erasures.
 //   - drive.go, scan.go, calls.go and jobs.go: the steps of one erasure.
+//   - late.go: the searches for writes that arrive after its end.
 //   - nodes.go: the steps that other nodes take.
 //   - find.go: the same search, for the export of a sender.
 //   - masked.go: the ledger of completions as turns may read it.
@@ -52,6 +53,8 @@ type Views interface {
 type Files interface {
 	// EraseGroup erases the blobs that a message of BLOBS names.
 	EraseGroup(ctx context.Context, group []byte) error
+	// EraseOrphans erases the seat's blobs that no such message names.
+	EraseOrphans(ctx context.Context, seat string) error
 	HasVisitor(ctx context.Context, name string) (bool, error)
 	EraseVisitor(ctx context.Context, name string) error
 }
@@ -75,7 +78,7 @@ type Eraser struct {
 	Deps
 	ledger
 	wake  chan struct{}       // one slot
-	late  map[string][]string // by id, the tokens of rows that catchUp has found; Run's alone
+	late  map[string][]string // by id, the tokens of rows that findLate has found; Run's alone
 	names sync.Map            // by id, of the erasures that were requested here and are not complete
 }
 
@@ -211,11 +214,17 @@ func (e *Eraser) Run(ctx context.Context) error {
 		if pending := e.look(ctx); pending {
 			again = time.After(retryEvery)
 		}
+		var searchDue <-chan time.Time
+		if next := e.searchAgain(ctx); !next.IsZero() {
+			searchDue = time.After(time.Until(next))
+		}
+
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-e.wake:
 		case <-again:
+		case <-searchDue:
 		case <-changed:
 			select {
 			case <-ctx.Done():
@@ -255,15 +264,20 @@ func (e *Eraser) look(ctx context.Context) (pending bool) {
 
 // attempt calls do, unless it is backing off from a failure.
 func (e *Eraser) attempt(ctx context.Context, id string, do func() error) {
-	last := e.failures[id]
-	if time.Since(last.at) < last.backoff {
+	if e.backingOff(id) {
 		return
 	}
+	last := e.failures[id]
 	err := do()
 	if delete(e.failures, id); err != nil && ctx.Err() == nil && !errors.Is(err, errSuperseded) {
 		e.failures[id] = failure{time.Now(), timing.Double(last.backoff, retryEvery, maxBackoff)}
 		e.delayed(id, err)
 	}
+}
+
+func (e *Eraser) backingOff(id string) bool {
+	last := e.failures[id]
+	return time.Since(last.at) < last.backoff
 }
 
 func (e *Eraser) delayed(id string, err error) {

@@ -12,7 +12,10 @@ const MaskFor = maskFor
 func (e *Eraser) Load(ctx context.Context) error               { return e.load(ctx) }
 func (e *Eraser) CatchUp(ctx context.Context, id string) error { return e.catchUp(ctx, id) }
 
-var BlankJobs = (*Eraser).blankJobs
+var (
+	BlankJobs   = (*Eraser).blankJobs
+	SearchAgain = (*Eraser).searchAgain
+)
 
 // Remove takes the steps of one round.
 func (e *Eraser) Remove(ctx context.Context, id string, traces []erasure.Trace) error {

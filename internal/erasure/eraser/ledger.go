@@ -31,6 +31,9 @@ type ledger struct {
 	waiting map[uint64]bool
 	mail    map[string]string // tokens of mail, with their erasure until that ends: ids may be used again
 	changed chan struct{}     // closed and replaced at every change
+
+	aftercare map[string]erasure.Aftercare // of the erasures that are complete
+	owing     map[string]bool              // those of them that may still owe a search for late writes
 }
 
 type failure struct {
@@ -41,6 +44,8 @@ type failure struct {
 func (l *ledger) init(store broker.Store) {
 	l.store, l.loading, l.failures, l.changed = store, semaphore.NewWeighted(1), map[string]failure{}, make(chan struct{})
 	l.mail = map[string]string{}
+	l.aftercare = map[string]erasure.Aftercare{}
+	l.owing = map[string]bool{}
 	l.running, l.states, l.chains, l.waiting = map[string]bool{}, map[string]erasure.State{}, map[string]bool{}, map[uint64]bool{}
 }
 
@@ -70,6 +75,14 @@ func (l *ledger) apply(r events.Recorded) {
 	defer l.mu.Unlock()
 	id := erasure.IDOf(r.Event)
 	l.upTo, l.states[id] = r.Seq, erasure.Evolve(l.states[id], r)
+	state := l.states[id]
+	if state.Done() {
+		l.aftercare[id] = l.aftercare[id].Evolve(r)
+		if len(state.Seats) > 0 || len(state.Counts) > 0 {
+			l.owing[id] = true
+		}
+	}
+
 	switch e := r.Event.(type) {
 	case events.ErasureRequested:
 		l.running[id] = false
@@ -83,7 +96,9 @@ func (l *ledger) apply(r events.Recorded) {
 		for _, token := range e.Mail {
 			l.mail[token] = id
 		}
-		l.running[id] = false
+		if !state.Done() {
+			l.running[id] = false
+		}
 	case events.ErasureCompleted:
 		maps.DeleteFunc(l.mail, func(_, of string) bool { return of == id })
 		if l.running[id] || len(l.states[id].Seats) == 0 {
@@ -184,4 +199,39 @@ func (l *ledger) caughtUp(id string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.running, id)
+}
+
+func (l *ledger) aftercareOf(id string) erasure.Aftercare {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	return l.aftercare[id]
+}
+
+// searched notes the end of a search for late writes, of which no event tells below feature level 5.
+func (l *ledger) searched(id string, end time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.aftercare[id] = l.aftercare[id].SearchedAt(end)
+}
+
+// searchesDue lists the erasures that owe a search for late writes now, and were completed at most limit ago. next is when
+// another will, or zero.
+func (l *ledger) searchesDue(now time.Time, limit time.Duration) (due []erasure.State, next time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, id := range slices.Sorted(maps.Keys(l.owing)) {
+		at, owed := l.aftercare[id].Next()
+		age := now.Sub(l.aftercare[id].Completed)
+		switch {
+		case !owed || age > owedFor:
+			delete(l.owing, id)
+		case age > limit: // the limit grows with the feature level
+		case !at.After(now):
+			due = append(due, l.states[id])
+		case next.IsZero() || at.Before(next):
+			next = at
+		}
+	}
+
+	return due, next
 }

@@ -49,6 +49,10 @@ func (s *scan) next(ctx context.Context) ([]erasure.Trace, events.ErasureFound, 
 	}
 	found, e := s.Take()
 	e.WorkUpTo = s.read[events.StreamWork]
+	if s.Name != "" { // even without a transcript, whose first entry may be on its way
+		e.Work = append(e.Work, s.set.TranscriptToken(s.Name))
+	}
+
 	return found, e, err
 }
 
@@ -59,7 +63,7 @@ func (s *scan) follow(ctx context.Context, st events.Stream) error {
 		return err
 	}
 	last := info.Last
-	span := follow.Span{From: s.read[st] + 1, To: last, Filters: erasure.Filter(s.Store.Subjects(), st)}
+	span := follow.Span{From: s.read[st] + 1, To: last, Filters: s.Filter(s.Store.Subjects(), st)}
 	if streams.Of(st).Compacted { // a message that is replaced meanwhile is found only after the old end
 		span.To = follow.End
 	}

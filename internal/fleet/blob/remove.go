@@ -44,6 +44,43 @@ func (s *Store) Erase(ctx context.Context, g Group) error {
 	return nil
 }
 
+// EraseOrphans erases those of a seat's blobs whose group is gone. A write leaves one if it reaches the broker after its
+// group was removed. Nothing says whose it is, and it would never expire.
+func (s *Store) EraseOrphans(ctx context.Context, seat string) error {
+	if events.ValidHandle(seat) != nil {
+		return nil
+	}
+	counts, err := s.stream().Subjects(ctx, s.root()+"*."+seat+".*.*.>")
+	if err != nil {
+		return err
+	}
+
+	for subject := range counts {
+		tokens := strings.Split(strings.TrimPrefix(subject, s.root()), ".")
+		used := s.root() + strings.Join(tokens[:4], ".") + ".used"
+		if counts[used] > 0 {
+			continue
+		}
+		if err := s.eraseOrphan(ctx, subject, used); ignoreNotFound(err) != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// eraseOrphan reads the message before it asks for the group again, so that it spares a group that is being written.
+func (s *Store) eraseOrphan(ctx context.Context, subject, used string) error {
+	m, err := s.last(ctx, subject)
+	if err != nil {
+		return err
+	}
+	if _, err := s.last(ctx, used); !errors.Is(err, events.ErrNotFound) {
+		return err
+	}
+	return s.stream().Erase(ctx, m.Seq)
+}
+
 func (s *Store) removeAll(ctx context.Context, filter string) error {
 	info, err := s.info(ctx)
 	if err != nil {
