@@ -21,6 +21,7 @@ type gate struct {
 	flights  []*flight              // the turns under way, from their first step, the oldest first
 	paused   paused                 // the newest pause that was told here
 	awaiting map[lane.Key]time.Time // the conversations that wait for a former holder's call, and until when that is known
+	stalled  map[uint64]stall       // by the position of the mail
 
 	opened time.Time  // when the tenure came up
 	late   *lateCalls // the node's

@@ -82,6 +82,8 @@ func (w *Worker) awaitCall(ctx context.Context, a *attempt) (pause time.Duration
 	if left <= 0 {
 		return 0
 	}
+
+	a.stalls(time.Now().Add(left))
 	if !g.hasAwaited(a.lane()) {
 		a.log.Warn(logAwaitsCall, "tool", call.Tool, "called_at_epoch", epoch, "at_most", left.Round(time.Second),
 			"do", "nothing: the conversation goes on when the result is recorded or the time is over, and the others go on now")

@@ -22,6 +22,9 @@ func (a *attempt) interrupt() {
 	} else if wait.Until.IsZero() {
 		wait.Until = time.Now().Add(aggregates.Backoff(a.cuts + 1))
 	}
+	if wait.alone {
+		a.stalls(wait.Until)
+	}
 	if wait.alone || wait.yields {
 		b.yield(a.todo, wait.Until)
 	}

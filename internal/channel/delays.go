@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -23,6 +25,7 @@ type Inboxes interface {
 	DelayedSeats() []string
 	Delayed(handle string) (until time.Time, delayed bool)
 	NextWaiting(ctx context.Context, handle string, after uint64) (_ *events.Mail, seq uint64, _ error)
+	Stalled(long time.Duration) []events.Mail
 }
 
 var errNotDelayed = errors.New("the seat works again, or has moved")
@@ -42,7 +45,10 @@ func (d *delay) isLong(until, now time.Time) bool {
 // TellOfDelays sends a notice to each conversation whose mail waits long for a seat on this node, until ctx ends. The
 // notice has the id of the conversation's first waiting mail, so the seat's next holder does not repeat it.
 func (r *Router) TellOfDelays(ctx context.Context, inboxes Inboxes) error {
+	var stalls stalls
 	for delays := map[string]*delay{}; retry.Sleep(ctx, delayTick); {
+		r.tellOfStalls(ctx, &stalls, inboxes.Stalled(longDelay))
+
 		before := delays
 		delays = map[string]*delay{}
 		for _, seat := range inboxes.DelayedSeats() {
@@ -71,16 +77,56 @@ func (r *Router) tell(ctx context.Context, inboxes Inboxes, seat string, d *dela
 		if err != nil {
 			return
 		}
-		// Nobody waits in the place where a schedule or a hook posts.
-		if m != nil && (r.Received(m.ID) || r.Received(m.Sender)) {
-			key := cmp.Or(m.Conversation, m.Baggage.ReplyTo)
-			p := Post{Seat: seat, Kind: KindDelayed, ID: m.ID, To: m.Baggage.ReplyTo, Conversation: m.Conversation, Fence: fence}
-			p.erased = r.erased(m.ChainAt(seq))
-			if !d.told[key] && !r.notify(ctx, p) {
+		if m != nil && r.awaited(*m) {
+			key := waiterOf(*m)
+			if !d.told[key] && !r.notify(ctx, r.delayNotice(seat, *m, m.ChainAt(seq), fence)) {
 				return
 			}
 			d.told[key] = true
 		}
 		d.read = seq
 	}
+}
+
+// awaited reports whether somebody waits for the answer to m. Nobody does in the place where a schedule or a hook posts.
+func (r *Router) awaited(m events.Mail) bool { return r.Received(m.ID) || r.Received(m.Sender) }
+
+func waiterOf(m events.Mail) string { return cmp.Or(m.Conversation, m.Baggage.ReplyTo) }
+
+func (r *Router) delayNotice(seat string, m events.Mail, chain string, fence func() error) Post {
+	return Post{Seat: seat, Kind: KindDelayed, ID: m.ID, To: m.Baggage.ReplyTo, Conversation: m.Conversation, Fence: fence, erased: r.erased(chain)}
+}
+
+// stalls has the conversations that wait long while their seats serve others.
+type stalls struct {
+	waiting atomic.Pointer[map[waiter]events.Mail] // with the first mail of each; the fences of notices read it
+	told    map[waiter]bool
+}
+
+type waiter struct{ seat, key string }
+
+// tellOfStalls sends one notice to each conversation of that mail. What fails is tried again at the next tick.
+func (r *Router) tellOfStalls(ctx context.Context, s *stalls, mail []events.Mail) {
+	ctx, cancel := context.WithTimeout(ctx, delayedWait)
+	defer cancel()
+
+	waiting := map[waiter]events.Mail{}
+	for _, m := range slices.Backward(mail) {
+		if r.awaited(m) {
+			waiting[waiter{m.Handle, waiterOf(m)}] = m
+		}
+	}
+	s.waiting.Store(&waiting)
+
+	told := map[waiter]bool{}
+	for w, m := range waiting {
+		fence := func() error {
+			if _, waits := (*s.waiting.Load())[w]; !waits {
+				return errNotDelayed
+			}
+			return nil
+		}
+		told[w] = s.told[w] || r.notify(ctx, r.delayNotice(w.seat, m, m.Baggage.Chain, fence))
+	}
+	s.told = told
 }

@@ -99,6 +99,8 @@ type stalled struct {
 	mail  []*events.Mail
 }
 
+func (stalled) Stalled(time.Duration) []events.Mail { return nil }
+
 func (stalled) DelayedSeats() []string { return []string{"desk"} }
 
 func (s stalled) Delayed(string) (time.Time, bool) { return s.until, true }
