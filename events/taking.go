@@ -13,7 +13,7 @@ type JobTaking struct {
 	Count     int  `json:"count,omitempty"`     // of all messages so far, also those that the list has dropped
 	// Messages are in the order in which the job got them.
 	Messages []JobMessage `json:"messages,omitempty"`
-	// Answer is the newest reply that stands in for the agent's. It is zero before the first.
+	// Answer is the newest delivered reply that stands in for the agent's. It is zero before the first.
 	Answer JobAnswer `json:"answer,omitzero"`
 	// Resent is a position in MAIL behind all mail that the job has sent to the inbox again.
 	Resent uint64 `json:"resent,omitempty"`
@@ -53,6 +53,11 @@ type JobMessage struct {
 	// A reply.
 	Token  string `json:"token,omitempty"`  // a digest of the id by which its writer may repeat it
 	Posted bool   `json:"posted,omitempty"` // the outbox has delivered it, or given up
+
+	// A reply, from feature level 5. Below that, it has answered its mail as soon as it is stored.
+	Answers bool   `json:"answers,omitempty"`  // it becomes the taking's Answer when it is delivered
+	MailEnd uint64 `json:"mail_end,omitempty"` // of that answer
+	Failed  bool   `json:"failed,omitempty"`   // the outbox has given it up
 }
 
 // IsReply reports whether a person wrote m.

@@ -1,11 +1,16 @@
 package memory
 
 import (
+	"context"
+	"errors"
 	"slices"
+	"time"
 
+	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/knowledge"
 	"github.com/seat-tenure/tenure/tool"
+	"github.com/seat-tenure/tenure/turn"
 )
 
 // maxEpisodes is how many turns Episodes returns.
@@ -21,6 +26,37 @@ func (m *Memories) Episodes(handle, conversation string) (all []events.EpisodeRe
 		})
 	}
 	return all
+}
+
+// NoteUndelivered adds an episode that says that the reply to some mail has not reached the customer. It directly follows that
+// turn's episode, and has its scope, people and mail, so an erasure finds both. It is safe to repeat.
+func (m *Memories) NoteUndelivered(ctx context.Context, t commands.Tenure, conversation, mail string) error {
+	s := m.in(t)
+	all := m.Episodes(t.Lease.ID, conversation)
+	i := slices.IndexFunc(all, func(e events.EpisodeRecorded) bool { return slices.Contains(e.EventIDs, mail) })
+	if s == nil || i < 0 || all[i].Answered == undeliveredNote {
+		return nil
+	}
+
+	if err := s.keepEpisode(ctx, undelivered(all[i])); !errors.Is(err, events.ErrConflict) {
+		return err
+	}
+
+	return nil
+}
+
+const undeliveredNote = "(My last reply was not delivered, so the customer has probably not read it.)"
+
+func undelivered(of events.EpisodeRecorded) events.EpisodeRecorded {
+	e := events.EpisodeRecorded{
+		RowBody: events.RowBody{Handle: of.Handle, Origin: of.Origin}, Answered: undeliveredNote, Outcome: events.OutcomeDone,
+		People: of.People, Conversation: of.Conversation, EventIDs: of.EventIDs, Chains: of.Chains, ReplyTo: of.ReplyTo, ReplyFor: of.ReplyFor,
+		Began: of.Began.Add(time.Nanosecond), Ended: of.Ended.Add(time.Nanosecond), Knew: of.Knew,
+	}
+	e.Origin.WorkKey = turn.WorkKey([]string{of.Work(), "undelivered"})
+	e.Key = events.RowKey(e.Work())
+	e.Account = knowledge.Account(e)
+	return e
 }
 
 // CallsFor returns the calls that a seat on this node has on record for any of that mail.

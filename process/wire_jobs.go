@@ -16,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/operate"
 	"github.com/seat-tenure/tenure/part"
+	"github.com/seat-tenure/tenure/turn"
 )
 
 // wireJobs lets the worker's turns suspend on jobs, counts what their sandboxes use, and ends the waits that last
@@ -66,6 +67,10 @@ type seatTurns struct {
 
 func (t seatTurns) StopTaken(ctx context.Context, handle, conversation string) (mail []string, runs bool) {
 	return t.n.inboxes.StopTaken(ctx, handle, conversation)
+}
+
+func (t seatTurns) InheritedPosts(ctx context.Context, handle string, found func(turn.Delivery, uint64)) error {
+	return t.n.inboxes.InheritedPosts(ctx, handle, found)
 }
 
 // jobReader reads the fleet's jobs from the log, whichever node holds their seats. Its index is empty until it is asked.

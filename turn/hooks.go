@@ -39,6 +39,11 @@ type Delivery struct {
 	Notice     bool   // the work waits for a person, and has no reply yet
 	Escalated  bool   // it does so because a person is to answer the customer herself
 	Person     string // who wrote the reply; "" for the agent
+
+	// Clear, if not nil, orders the post with the others of its conversation: it may be sent only while that returns nil. It
+	// does not block. Written is since when it has had its place.
+	Clear   func() error
+	Written time.Time
 }
 
 // Waiting returns why a seat on this node starts no turn for now, or nil.

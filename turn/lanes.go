@@ -173,8 +173,9 @@ func (l *lanes) keep(key lane.Key, s laneState) {
 		return
 	}
 	l.idle[key] = s
-	if p := (&outbox{posts: s.posts}).nextPost(); p != nil {
-		l.table.SetPost(key, p.due)
+	box := &outbox{posts: s.posts}
+	if p := box.nextPost(); p != nil {
+		l.table.SetPost(key, p.due, box.heldMail()...)
 	}
 }
 

@@ -22,6 +22,8 @@ type PersonTurn struct {
 	AnsweredBy string
 	// Retired says that the seat was removed. Mail without a reply is then completed as failed, like the seat's jobs.
 	Retired bool
+	// Undelivered says that the reply has not reached the customer.
+	Undelivered bool
 }
 
 func (p PersonTurn) isReply() bool { return p.Mail.Type == events.PersonReplied }
@@ -102,6 +104,9 @@ func (p PersonTurn) lastStep(c events.TurnCompleted) events.TurnStep {
 
 // note is what stands in the history in place of the agent's answer.
 func (p PersonTurn) note() string {
+	if p.Undelivered {
+		return fmt.Sprintf("(%s, a person of the company, wrote this in my place, but it was not delivered. The customer has probably not read it.)", p.Person)
+	}
 	if p.isReply() {
 		return fmt.Sprintf("(%s, a person of the company, wrote this to the customer in my place.)", p.Person)
 	}

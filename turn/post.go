@@ -2,6 +2,7 @@ package turn
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"sync/atomic"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
 )
 
 // post is a reply that is yet to be delivered. Its mail stays open meanwhile, so a successor delivers it if
@@ -17,6 +19,7 @@ type post struct {
 	Delivery
 	seqs []uint64
 	due  time.Time
+	held bool // a person has its conversation, whose later mail must reach her meanwhile
 }
 
 // outbox holds the posts of a mailbox.
@@ -44,12 +47,35 @@ func (w *Worker) posts(mail events.Mail, c events.TurnCompleted) bool {
 func (b *mailbox) enqueue(t trigger, d Delivery) {
 	i := slices.IndexFunc(b.posts, func(p *post) bool { return slices.Equal(p.Completion.EventIDs, d.Completion.EventIDs) })
 	if i < 0 {
-		d.Tenure, d.ReplyTo, d.For, d.Conversation = b.m.Tenure, t.mail.Baggage.ReplyTo, t.mail.Baggage.ReplyFor, t.mail.Conversation
-		d.Chain = t.mail.Baggage.Chain
+		d = b.address(d, t.mail)
+		if queues, ok := b.worker.Jobs.(postQueues); ok {
+			d = queues.Enqueue(d, t.seq)
+		}
 		i, b.posts = len(b.posts), append(b.posts, &post{Delivery: d, due: time.Now()})
 	}
 	b.posts[i].seqs = append(b.posts[i].seqs, t.seq)
 	b.block(b.posts[i], t.seq)
+}
+
+// address returns d as the reply to mail.
+func (b *mailbox) address(d Delivery, mail events.Mail) Delivery {
+	d.Tenure = b.m.Tenure
+	d.ReplyTo = mail.Baggage.ReplyTo
+	d.For = mail.Baggage.ReplyFor
+	d.Conversation = mail.Conversation
+	d.Chain = mail.Baggage.Chain
+	return d
+}
+
+// heldMail returns the mail of the posts if all of them are held, and else nil.
+func (o *outbox) heldMail() (seqs []uint64) {
+	for _, p := range o.posts {
+		if !p.held {
+			return nil
+		}
+		seqs = append(seqs, p.seqs...)
+	}
+	return seqs
 }
 
 func (o *outbox) block(p *post, seqs ...uint64) {
@@ -65,6 +91,7 @@ func (o *outbox) block(p *post, seqs ...uint64) {
 func (o *outbox) behindPost(todo []trigger) bool {
 	i := slices.IndexFunc(o.posts, func(p *post) bool { return p.Conversation != "" && p.Conversation == todo[0].mail.Conversation })
 	if i >= 0 {
+		o.posts[i].held = false // no taking has kept the triggers
 		o.block(o.posts[i], seqsOf(todo)...)
 	}
 	return i >= 0
@@ -91,8 +118,20 @@ func (b *mailbox) deliver(ctx context.Context) disposition {
 	retry, failed := w.Deliver(ctx, p.Delivery)
 	if failed == nil && !retry.IsZero() {
 		p.due = retry
+		p.held = w.taken(b.seat(), p.Conversation)
+		if p.held {
+			maps.DeleteFunc(b.blocked, func(seq uint64, q *post) bool { return q == p && !slices.Contains(p.seqs, seq) })
+		}
 		return held
 	}
+
+	if queues, ok := w.Jobs.(postQueues); ok {
+		queues.Dequeue(ctx, p.Delivery, failed)
+	}
+	if errors.Is(failed, job.ErrTaken) { // that is no failure of the seat
+		failed = nil
+	}
+
 	v := acked
 	if failed != nil { // the cursor keeps it as the seat's last error
 		v = w.record(ctx, b.m, commands.Settlement{Nak: p.seqs, Why: failed.Error(), Undelivered: true}, acked)

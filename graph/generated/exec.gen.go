@@ -9902,6 +9902,8 @@ enum UnderWayKind {
   APPROVAL
   "The stopped turn, whose program has not ended yet."
   TURN
+  "A reply of the agent's that is not delivered yet. It is sent after the return, unless a person replies."
+  REPLY
 }
 
 "What one seat, or several together, are working on."

@@ -3771,6 +3771,8 @@ const (
 	UnderWayKindApproval UnderWayKind = "APPROVAL"
 	// The stopped turn, whose program has not ended yet.
 	UnderWayKindTurn UnderWayKind = "TURN"
+	// A reply of the agent's that is not delivered yet. It is sent after the return, unless a person replies.
+	UnderWayKindReply UnderWayKind = "REPLY"
 )
 
 var AllUnderWayKind = []UnderWayKind{
@@ -3779,11 +3781,12 @@ var AllUnderWayKind = []UnderWayKind{
 	UnderWayKindColleague,
 	UnderWayKindApproval,
 	UnderWayKindTurn,
+	UnderWayKindReply,
 }
 
 func (e UnderWayKind) IsValid() bool {
 	switch e {
-	case UnderWayKindCall, UnderWayKindSandbox, UnderWayKindColleague, UnderWayKindApproval, UnderWayKindTurn:
+	case UnderWayKindCall, UnderWayKindSandbox, UnderWayKindColleague, UnderWayKindApproval, UnderWayKindTurn, UnderWayKindReply:
 		return true
 	}
 	return false

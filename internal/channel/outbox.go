@@ -2,6 +2,7 @@ package channel
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
@@ -45,6 +47,8 @@ type task struct {
 	cancel context.CancelFunc
 	done   chan struct{}
 	delay  atomic.Pointer[string] // why the last attempt failed; nil if none has
+
+	sending atomic.Bool // from before an attempt is recorded until it has returned
 }
 
 type paceKey struct{ seat, scheme, key string }
@@ -74,6 +78,10 @@ func (o *Outbox) Deliver(ctx context.Context, c Channel, p Post) (again time.Tim
 	if ended, failed := o.ended(ctx, c, all); ended {
 		return time.Time{}, failed
 	}
+	if err := p.clearance(); err != nil && !errors.Is(err, job.ErrTaken) { // it must not use up the room of the post that it waits for
+		return recheck(p.written), nil
+	}
+
 	task, started := o.start(ctx, c, p, all)
 	if task == nil {
 		return time.Now().Add(maxRecheck), nil
@@ -87,7 +95,7 @@ func (o *Outbox) Deliver(ctx context.Context, c Channel, p Post) (again time.Tim
 		case <-time.After(quickPost):
 		}
 	}
-	return time.Now().Add(min(max(time.Since(task.began)/8, quickPost), maxRecheck)), nil
+	return recheck(task.began), nil
 }
 
 // Delayed says, for each seat with a post that is being retried, why the oldest of them failed last.
@@ -132,6 +140,8 @@ func (o *Outbox) ended(ctx context.Context, c Channel, parts []Post) (ended bool
 		switch end, ended := last.(events.ReplyPosted); {
 		case !ended:
 			return false, nil
+		case end.Why == WhyTaken && part.clear != nil: // its queue has to know
+			return true, job.ErrTaken
 		case end.Why == WhyTaken:
 			return true, nil
 		case end.Why != "":

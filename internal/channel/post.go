@@ -57,6 +57,9 @@ type Post struct {
 	erased func() bool // nil unless it is about some work
 	// unlessTaken guards the record of each attempt. It is nil unless the post speaks for the agent in a conversation.
 	unlessTaken func(ctx context.Context, begin func() error) error
+
+	clear   func() error // see turn.Delivery
+	written time.Time
 }
 
 // WhyTaken is why a post of the agent's is given up when a person has taken its conversation. That is no failure.

@@ -91,6 +91,8 @@ func (p *posting) run(ctx context.Context) bool {
 		case done:
 			return p.why == ""
 		case err == nil:
+		case errors.Is(err, job.ErrNotYet):
+			retry.Sleep(ctx, quickPost)
 		case failureOf(err).permanent:
 			p.ended, p.why = true, err.Error()
 		case ctx.Err() != nil || p.fence() != nil || errors.Is(err, ErrOutdated):
@@ -103,7 +105,7 @@ func (p *posting) run(ctx context.Context) bool {
 			if p.next(p.traits.Resend, time.Now()) == actSettle {
 				wait -= p.traits.settleTime() // which follows
 			}
-			retry.Sleep(ctx, wait)
+			p.backOff(ctx, wait)
 		}
 	}
 	return false
@@ -180,6 +182,10 @@ func (p *posting) search(ctx context.Context) (err error) {
 }
 
 func (p *posting) post(ctx context.Context) (err error) {
+	if err := p.awaitClearance(ctx); err != nil {
+		return err
+	}
+
 	if preparer, ok := p.channel.(Preparer); ok {
 		err = preparer.Prepare(ctx, p.Post)
 	}
@@ -189,6 +195,9 @@ func (p *posting) post(ctx context.Context) (err error) {
 	if err := p.current(ctx); err != nil {
 		return err
 	}
+
+	p.task.sending.Store(true)
+	defer p.task.sending.Store(false)
 	if err := p.claim(ctx); err != nil {
 		return err
 	}
@@ -229,12 +238,18 @@ func (p *posting) claim(ctx context.Context) error {
 // begin records the next attempt, unless the post speaks for an agent whose conversation a person has taken.
 func (p *posting) begin(ctx context.Context) error {
 	record := func() error {
+		if p.clearance() != nil { // it has changed since awaitClearance
+			return job.ErrNotYet
+		}
 		return p.outbox.journal.RecordReplyStep(ctx, events.ReplyAttempted{ReplyBody: p.step(p.attempts + 1), Since: p.since})
 	}
 	if p.unlessTaken == nil {
 		return record()
 	}
 	err := p.unlessTaken(ctx, record)
+	if errors.Is(err, job.ErrTaken) && p.clear != nil {
+		return job.ErrNotYet
+	}
 	if errors.Is(err, job.ErrTaken) {
 		return Permanent(job.ErrTaken)
 	}

@@ -114,6 +114,9 @@ func (r *Router) Deliver(ctx context.Context, d turn.Delivery) (again time.Time,
 		p.ID = threader.Waking(ids)
 	}
 	p.By = d.Person
+	p.clear = d.Clear
+	p.written = d.Written
+
 	if p.HasWords() {
 		text, readable := outcome.Text(d.Completion.Reply)
 		p.Text = text
@@ -174,6 +177,8 @@ func (r *Router) Post(ctx context.Context, p Post) (again time.Time, failed erro
 		return r.Outbox.awaitRoute(ctx, r.of(p.To), p)
 	case c != nil:
 		return r.Outbox.Deliver(ctx, c, p)
+	case p.Kind == KindPerson:
+		return time.Time{}, errors.New("a person's reply could not be posted, because the seat no longer has its channel")
 	}
 	return time.Time{}, nil
 }

@@ -206,7 +206,11 @@ func Erase(j Record, now time.Time) (_ Record, changed bool) {
 	changed = j.State != events.JobEnded || j.Conversation != "" || j.Post != "" || len(j.Questions.Owed) > 0 || !j.Reply.IsZero()
 	for _, e := range owedMessages(j) {
 		if e.Kind == PostReply {
-			j, changed = performedMessage(j, e), true
+			var reply *events.JobMessage
+			j, reply = editMessage(j, e.N)
+			reply.Posted = true
+			reply.Failed = reply.Answers // which says that the feature level allows it
+			changed = true
 		}
 	}
 	j.Sender, j.Baggage.Requester = "", events.Requester{}

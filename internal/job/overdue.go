@@ -9,7 +9,7 @@ import (
 // Overdue reports whether j has waited for a person as long as it may. A limit of 0 is none. Of takings, only an
 // escalation without a reply has one, even if somebody has taken it up.
 func Overdue(j Record, limit time.Duration, now time.Time) bool {
-	if j.Taking != nil && !unheard(j) {
+	if j.Taking != nil && !unattended(j) {
 		return false
 	}
 	return limit > 0 && Open(j) && j.State == events.JobWaiting && now.Sub(j.Since) >= limit

@@ -48,7 +48,8 @@ func post(j Record, id string) Record {
 	return j
 }
 
-// Owed lists the effects that j still owes. They may be performed one after another, or as Due allows.
+// Owed lists the effects that j still owes. They may be performed one after another, or as Due allows. More may be owed
+// once a person's reply has ended.
 func Owed(j Record) (owed []Effect) {
 	if j.Kind == events.JobContinuation {
 		return nil
@@ -58,13 +59,16 @@ func Owed(j Record) (owed []Effect) {
 			owed = append(owed, Effect{Kind: Complete, N: i, ID: cmp.Or(m.EventIDs...)})
 		}
 	}
-	if j.State == events.JobReady && j.Claim == 0 && !j.Deferred {
+
+	// What is left of an escalation depends on its replies, and the first that arrives completes its work.
+	replying := slices.ContainsFunc(Messages(j), func(m events.JobMessage) bool { return m.IsReply() && !finished(m) })
+	if j.State == events.JobReady && j.Claim == 0 && !j.Deferred && !replying {
 		owed = append(owed, Effect{Kind: Wake, N: j.Round})
 	}
-	if j.State == events.JobEnded && !j.Closed {
+	if j.State == events.JobEnded && !j.Closed && !replying {
 		owed = append(owed, Effect{Kind: Close})
 	}
-	if j.Post != "" {
+	if j.Post != "" && (Open(j) || !Answering(j)) {
 		owed = append(owed, Effect{Kind: Post, ID: j.Post})
 	}
 	for _, s := range j.Stop {

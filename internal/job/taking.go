@@ -53,11 +53,22 @@ func NewTaking(handle, key, conversation string, c Customer, to, by string, now 
 	return j
 }
 
-// Successor returns a taking that goes on where j is, for another of its customers. It has none of the messages of j.
-func Successor(j Record, c Customer, now time.Time) Record {
-	next := NewTaking(j.Handle, events.RowKey("after/"+j.Key), j.Conversation, c, j.To, j.To, now)
+// SuccessorKey returns the key of the Successor of the taking with that key.
+func SuccessorKey(key string) string { return events.RowKey("after/" + key) }
+
+// Successor returns a taking that goes on where j is, for another of its customers. Of the messages of j, it has only the spared.
+func Successor(j Record, c Customer, now time.Time, spared ...events.JobMessage) Record {
+	next := NewTaking(j.Handle, SuccessorKey(j.Key), j.Conversation, c, j.To, j.To, now)
 	next.By, next.Since = j.By, j.Since
-	next.Taking = &events.JobTaking{Escalated: j.Taking.Escalated, Answer: j.Taking.Answer}
+	next.Taking = &events.JobTaking{Escalated: j.Taking.Escalated && Taken(j), Answer: j.Taking.Answer}
+	for _, m := range spared {
+		_ = add(next.Taking, m) // they have fitted j
+	}
+
+	if !Taken(j) {
+		return End(next, events.JobCompleted, "", now)
+	}
+
 	return next
 }
 
@@ -73,6 +84,12 @@ func edit(j Record) (Record, *events.JobTaking) {
 	t.Messages = slices.Clone(t.Messages)
 	j.Taking = &t
 	return j, &t
+}
+
+// editMessage is edit for the nth message.
+func editMessage(j Record, n int) (Record, *events.JobMessage) {
+	j, t := edit(j)
+	return j, &t.Messages[slices.IndexFunc(t.Messages, func(m events.JobMessage) bool { return m.N == n })]
 }
 
 // Messages returns the mail and the replies that j keeps. The caller must not change them.
@@ -111,11 +128,9 @@ func add(t *events.JobTaking, m events.JobMessage) error {
 	return nil
 }
 
-func answers(a events.JobAnswer, m events.JobMessage) bool { return m.Seq <= a.MailEnd }
-
 // Untranscribed reports whether the seat's history still lacks a message of j.
 func Untranscribed(j Record) bool {
-	return slices.ContainsFunc(owedMessages(j), func(e Effect) bool { return e.Kind == Transcribe })
+	return slices.ContainsFunc(owedMessages(j), func(e Effect) bool { return e.Kind != Resend })
 }
 
 // HasReply reports whether one of the takings has the reply with that token.
@@ -166,51 +181,18 @@ func IsReplyID(id string) bool {
 	return isJob && strings.HasSuffix(id, replySuffix)
 }
 
-// AddReply adds a person's reply. In a conversation that she has, it answers the mail up to the position mailEnd.
-func AddReply(j Record, reply events.JobMessage, mailEnd uint64) (Record, error) {
-	for _, m := range j.Taking.Messages {
-		reply.At = timing.Later(reply.At, m.At.Add(time.Millisecond)) // the history is ordered by time, and mail has the broker's
-	}
-	if Taken(j) {
-		j = answered(j, events.JobAnswer{ID: reply.ID, By: reply.By, At: reply.At, MailEnd: mailEnd})
-	}
-	j, t := edit(j)
-	return j, add(t, reply)
-}
-
-func answered(j Record, a events.JobAnswer) Record {
-	j, t := edit(j)
-	t.Answer = a
-	for i, m := range t.Messages {
-		if Unanswered(m) && m.Seq <= a.MailEnd {
-			t.Messages[i].AnsweredBy, t.Messages[i].By = a.ID, a.By
-		}
-	}
-	return j
-}
-
-// AnswerEarlier applies a reply to an earlier taking of its conversation. That may be an escalation that has lapsed, and whose
-// agent has not had its turn yet.
-func AnswerEarlier(j Record, a events.JobAnswer, now time.Time) (_ Record, changed bool) {
-	if j.Taking == nil || j.Taking.Answer == a || !Open(j) && !slices.ContainsFunc(j.Taking.Messages, Unanswered) {
-		return j, false
-	}
-	j = answered(j, a)
-	if j.State == events.JobReady || j.State == events.JobStuck {
-		j = End(j, events.JobCompleted, "", now)
-	}
-	return j, true
-}
-
 // Counts reports whether j uses room that is for open jobs. A conversation that a person has answered, or has taken herself,
 // stays open until she gives it back, and has a limit of its own.
-func Counts(j Record) bool { return Open(j) && (j.Taking == nil || unheard(j)) }
+func Counts(j Record) bool { return Open(j) && (j.Taking == nil || unattended(j)) }
 
 // unheard reports whether the customer of j has asked for a person, and has had no reply.
 func unheard(j Record) bool { return j.Taking != nil && j.Taking.Escalated && j.Taking.Answer.ID == "" }
 
+// unattended reports whether j is unheard, and has no reply on its way either.
+func unattended(j Record) bool { return unheard(j) && !Answering(j) }
+
 // AskedByButton reports whether j is an unanswered escalation that no turn asked for.
-func AskedByButton(j Record) bool { return Open(j) && unheard(j) && len(j.Mail) == 0 }
+func AskedByButton(j Record) bool { return Open(j) && unattended(j) && len(j.Mail) == 0 }
 
 // Return gives the conversation back to the agent. If an escalation has had no reply, the agent resumes and reads why.
 func Return(j Record, why string, now time.Time) Record {
@@ -224,10 +206,10 @@ func Return(j Record, why string, now time.Time) Record {
 // endsQuietly reports whether the customer hears nothing of the end of j: a person had the last word.
 func endsQuietly(j Record) bool { return j.Taking != nil && !unheard(j) }
 
-// Defer puts off the resume or the launch of j while a person has its conversation. An earlier escalation ends instead,
-// because its agent would later say that nobody came.
+// Defer puts off the resume or the launch of j while a person has its conversation. An earlier escalation that she has
+// answered ends instead, because its agent would later say that nobody came.
 func Defer(j Record, now time.Time) Record {
-	if j.Kind == events.JobConversation {
+	if endsQuietly(j) {
 		j = End(j, events.JobCancelled, "a person has taken the conversation since", now)
 		j.Post = ""
 		return j
@@ -239,21 +221,26 @@ func Defer(j Record, now time.Time) Record {
 
 // owedMessages lists what the messages of j owe, in order. All that goes into the history comes before the first mail
 // goes to the inbox, and that waits for the turn which tells the agent that it has the conversation again.
+// Both wait for earlier replies, because the history says whether those have arrived.
 func owedMessages(j Record) (owed []Effect) {
 	var resend []Effect
-	over := j.State == events.JobEnded || j.State == events.JobStuck
+	over := j.State == events.JobEnded || j.State == events.JobStuck || j.Deferred
+	over = over && !slices.ContainsFunc(Messages(j), Unposted)
+
+	posting := false
 	for _, m := range Messages(j) {
 		switch {
-		case m.Done, Unanswered(m) && !over:
+		case Unposted(m):
+			posting = true
+			owed = append(owed, Effect{Kind: PostReply, N: m.N})
+		case posting, m.Done, Unanswered(m) && !over:
 		case runsAgain(j, m):
 			resend = append(resend, Effect{Kind: Resend, N: m.N})
 		default:
 			owed = append(owed, Effect{Kind: Transcribe, N: m.N})
 		}
-		if m.IsReply() && !m.Posted {
-			owed = append(owed, Effect{Kind: PostReply, N: m.N})
-		}
 	}
+
 	// The mail of a stopped turn may have been kept after newer mail.
 	slices.SortStableFunc(resend, func(a, b Effect) int { return cmp.Compare(place(Message(j, a.N)), place(Message(j, b.N))) })
 	return append(owed, resend...)
@@ -261,13 +248,18 @@ func owedMessages(j Record) (owed []Effect) {
 
 // performedMessage records an effect of owedMessages.
 func performedMessage(j Record, e Effect) Record {
-	j, t := edit(j)
-	m := &t.Messages[slices.IndexFunc(t.Messages, func(m events.JobMessage) bool { return m.N == e.N })]
-	if e.Kind == PostReply {
-		m.Posted = true
-	} else {
-		m.Done, m.Behind = true, t.Resent
+	j, m := editMessage(j, e.N)
+	if e.Kind != PostReply {
+		m.Done = true
+		m.Behind = j.Taking.Resent
+		return j
 	}
+
+	m.Posted = true
+	if m.Answers {
+		return heard(j, AnswerOf(*m), j.Since)
+	}
+
 	return j
 }
 
@@ -287,6 +279,8 @@ func summarizeTaking(j Record) *TakingSummary {
 	if j.Taking == nil {
 		return nil
 	}
+
+	j = IfDelivered(j)
 	s := &TakingSummary{By: j.By, Escalated: j.Taking.Escalated, Unheard: unheard(j), At: j.Created}
 	if Taken(j) && j.Taking.Answer.ID == "" && j.By != j.To { // whoever takes a conversation for herself knows of it
 		s.WaitingSince = j.Created

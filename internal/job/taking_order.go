@@ -14,7 +14,7 @@ import (
 // taking keeps the first copy, that has Seq 9 and Place 5, so it still goes before mail that first had the position 7.
 
 // Reach returns the highest position in MAIL up to which the taking j claims mail.
-func Reach(j Record) uint64 { return max(j.Taking.Answer.MailEnd, j.Taking.Resent) }
+func Reach(j Record) uint64 { return max(IfDelivered(j).Taking.Answer.MailEnd, j.Taking.Resent) }
 
 // Rewind makes j forget its positions if MAIL ends before them. That stream has then begun anew, and j would claim mail that
 // no person has seen.
@@ -26,6 +26,7 @@ func Rewind(j Record, mailEnd uint64) (_ Record, changed bool) {
 	t.Answer.MailEnd, t.Resent = 0, 0
 	for i := range t.Messages {
 		t.Messages[i].Behind = 0
+		t.Messages[i].MailEnd = 0
 	}
 	return j, true
 }
@@ -45,7 +46,7 @@ func Claimant(takings []*Record, m events.JobMessage, stopped bool) *Record {
 	if j := find(func(j Record) bool { return has(j, m) }); j != nil {
 		return j
 	}
-	if j := find(func(j Record) bool { return answers(j.Taking.Answer, m) }); j != nil {
+	if j := find(func(j Record) bool { return answers(IfDelivered(j).Taking.Answer, m) }); j != nil {
 		return j
 	}
 	if j := find(func(j Record) bool { return Taken(j) || stopped }); j != nil {

@@ -83,10 +83,32 @@ func (p *play) reply() {
 	if err != nil {
 		p.fail("reply: %v", err)
 	}
-	*p.takings[0], p.answeredUpTo = j, fmt.Sprintf("m%03d", p.end)
-	for _, other := range p.takings {
-		*other, _ = job.AnswerEarlier(*other, j.Taking.Answer, p.now())
+	*p.takings[0] = j
+}
+
+// post ends a reply that is next in its queue. One in three is given up.
+func (p *play) post(j *job.Record, e job.Effect) {
+	if job.QueueOf(p.takings, "c", nil).Clear(job.OutgoingOf(*j, e), p.now()) != nil {
+		return
 	}
+
+	a := job.AnswerOf(job.Message(*j, e.N))
+	if p.draw.IntN(3) == 0 {
+		p.tell("%s is given up", a.ID)
+		*j, _ = job.GivenUp(*j, e)
+		return
+	}
+
+	p.tell("%s arrives", a.ID)
+	p.answeredUpTo = fmt.Sprintf("m%03d", a.MailEnd)
+	*j, _ = job.Performed(*j, e)
+	for _, other := range p.takings {
+		*other, _ = job.AnswerEarlier(*other, a, p.now())
+	}
+}
+
+func (p *play) answering() bool {
+	return slices.ContainsFunc(p.takings, func(j *job.Record) bool { return job.Answering(*j) })
 }
 
 func (p *play) giveBack() {
@@ -140,7 +162,8 @@ func (p *play) serve() {
 		p.fail("%s runs, although it is a person's", m.ID)
 	}
 	p.tell("%s at %d runs", m.ID, m.Seq)
-	p.turn, p.stopped = &m, false
+	p.turn = &m
+	p.stopped = p.answering()
 }
 
 // resend takes one step of a Resend. A holder that dies in between begins it again.
@@ -164,6 +187,10 @@ func (p *play) work(j *job.Record) {
 		p.resend(j, s)
 		return
 	}
+	if j.Deferred && job.Open(*j) && !p.taken() && !p.answering() {
+		*j = job.Ready(*j, p.now())
+	}
+
 	due := job.Due(*j)
 	if len(due) == 0 {
 		return
@@ -171,7 +198,9 @@ func (p *play) work(j *job.Record) {
 	switch e := due[p.draw.IntN(len(due))]; {
 	case e.Kind == job.Resend:
 		p.sending[j] = &resending{then: *j, e: e}
-	case e.Kind == job.Wake && p.taken():
+	case e.Kind == job.PostReply:
+		p.post(j, e)
+	case e.Kind == job.Wake && (p.taken() || p.answering()):
 		*j = job.Defer(*j, p.now())
 	case e.Kind == job.Wake:
 		*j = job.End(*j, events.JobCompleted, "", p.now())

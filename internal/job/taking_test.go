@@ -39,7 +39,20 @@ func keeping(j job.Record, mail ...events.JobMessage) job.Record {
 	return j
 }
 
+// replied returns j with a reply that is delivered.
 func replied(j job.Record, mailEnd uint64) job.Record {
+	j = replying(j, mailEnd)
+	j, _ = job.Performed(j, job.Effect{Kind: job.PostReply, N: j.Taking.Count})
+	return j
+}
+
+// refused returns j with its newest reply given up.
+func refused(j job.Record) job.Record {
+	j, _ = job.GivenUp(j, job.Effect{Kind: job.PostReply, N: j.Taking.Count})
+	return j
+}
+
+func replying(j job.Record, mailEnd uint64) job.Record {
 	j, _ = job.AddReply(j, events.JobMessage{ID: job.NextReplyID(j), By: "ada", At: now}, mailEnd)
 	return j
 }
@@ -70,7 +83,7 @@ func listed(effects []job.Effect) string {
 func TestWhatATakingOwes(t *testing.T) {
 	acted := mailAt(1)
 	acted.Acted = true
-	talk := keeping(replied(replied(keeping(takenBy("ada"), mailAt(1)), 1), 1), mailAt(2), mailAt(3))
+	talk := keeping(replying(replying(keeping(takenBy("ada"), mailAt(1)), 1), 1), mailAt(2), mailAt(3))
 	lapsed := job.Lapse(keeping(settled(takenBy("")), mailAt(1)), "1h", now)
 	stuck := job.Stick(lapsed, "", now)
 	for name, c := range map[string]struct {
@@ -79,23 +92,28 @@ func TestWhatATakingOwes(t *testing.T) {
 	}{
 		"mail waits for the person":           {keeping(takenBy("ada"), mailAt(1)), "", ""},
 		"an escalation tells the customer":    {takenBy(""), "post0", "post0"},
-		"replies leave in order":              {talk, "transcribe1 transcribe2 reply2 transcribe3 reply3", "transcribe1 reply2"},
-		"the history comes before the inbox":  {returned(keeping(replied(keeping(takenBy("ada"), mailAt(5)), 4), mailAt(3))), "transcribe2 reply2 transcribe3 resend1", "transcribe2 reply2"},
+		"replies leave in order":              {talk, "reply2 reply3", "reply2"},
+		"mail waits for them after a return":  {returned(talk), "reply2 reply3", "reply2"},
+		"a refused reply answers nothing":     {returned(refused(replying(keeping(takenBy("ada"), mailAt(1)), 1))), "transcribe2 resend1", "transcribe2"},
+		"an escalation waits for its reply":   {returned(replying(settled(takenBy("")), 0)), "reply1", "reply1"},
+		"and resumes if that is refused":      {settled(refused(returned(replying(settled(takenBy("")), 0)))), "wake1", "wake1"},
+		"and else ends":                       {settled(settled(returned(replying(settled(takenBy("")), 0)))), "", ""},
+		"the history comes before the inbox":  {returned(keeping(replied(keeping(takenBy("ada"), mailAt(5)), 4), mailAt(3))), "transcribe2 transcribe3 resend1", "transcribe2"},
 		"a stopped turn's mail goes first":    {returned(keeping(takenBy("ada"), mailAt(2), mailAt(1))), "resend2 resend1", "resend2"},
 		"mail that may have acted never runs": {returned(keeping(takenBy("ada"), acted)), "transcribe1", "transcribe1"},
 		"nor does that of a removed seat":     {job.End(keeping(takenBy("ada"), mailAt(1)), events.JobSeatRemoved, "", now), "transcribe1", "transcribe1"},
 		"a lapse is told before its mail":     {lapsed, "wake1", "wake1"},
 		"unless that is stuck":                {stuck, "post0 resend1", "post0 resend1"},
 		"a quiet end":                         {returned(settled(replied(takenBy(""), 0))), "", ""},
-		"an erased customer gets no reply":    {erased(talk), "transcribe1 transcribe2 transcribe3 resend4 resend5", "transcribe1"},
+		"an erased customer gets no reply":    {erased(talk), "transcribe2 transcribe3 resend1 resend4 resend5", "transcribe2"},
 		"a deferred job is not woken":         {job.Defer(job.Record{Kind: events.JobApproval}, now), "", ""},
 		"until it is ready again":             {job.Ready(job.Defer(job.Record{Kind: events.JobApproval}, now), now), "wake2", "wake2"},
-		"a deferred escalation ends unsaid":   {job.Defer(lapsed, now), "close0 resend1", "close0 resend1"},
+		"a deferred escalation lets mail go":  {job.Defer(lapsed, now), "resend1", "resend1"},
 	} {
 		if owed, due := listed(job.Owed(c.j)), listed(job.Due(c.j)); owed != c.owed || due != c.due {
 			t.Errorf("%s: owes %q, of which %q is due; want %q and %q", name, owed, due, c.owed, c.due)
 		}
-		if got := job.Untranscribed(c.j); got != strings.Contains(c.owed, "transcribe") {
+		if got := job.Untranscribed(c.j); got != (strings.Contains(c.owed, "transcribe") || strings.Contains(c.owed, "reply")) {
 			t.Errorf("%s: Untranscribed is %t", name, got)
 		}
 	}
@@ -107,7 +125,7 @@ func erased(j job.Record) job.Record {
 }
 
 func TestErasingAnEndedTakingWithdrawsItsReply(t *testing.T) {
-	j := returned(replied(takenBy("ada"), 0))
+	j := returned(replying(takenBy("ada"), 0))
 	j.Conversation = ""
 	j, changed := job.Erase(j, now)
 	if _, again := job.Erase(j, now); !changed || again || listed(job.Owed(j)) != "transcribe1" {
@@ -245,6 +263,8 @@ func TestOnlyAnUnansweredEscalationLapsesAndCounts(t *testing.T) {
 		"the button":       {takenBy(""), true, true, true},
 		"the agent's tool": {byTool, true, false, true},
 		"answered":         {j: replied(takenBy(""), 0)},
+		"being answered":   {j: replying(takenBy(""), 0), resumes: true},
+		"a refused reply":  {refused(replying(takenBy(""), 0)), true, true, true},
 		"given to her":     {j: takenBy("bob")},
 		"taken":            {j: takenBy("ada")},
 		"cancelled":        {j: job.End(takenBy(""), events.JobCancelled, "", now)},

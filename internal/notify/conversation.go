@@ -38,6 +38,7 @@ func (c Conversation) heading(seat string) string {
 
 // outcomeOfTaking is outcomeOf for a conversation.
 func outcomeOfTaking(c company.Company, person string, w events.NoticeJob, j job.Record) string {
+	j = job.IfDelivered(j)
 	replier := j.Taking.Answer.By
 	if m := job.Message(j, w.Launch); m.N > 0 {
 		replier = m.By
@@ -65,7 +66,7 @@ func (s *Service) viewOfTaking(ctx context.Context, c company.Company, explainer
 	if c.URL != "" {
 		v.Conversation.URL = c.URL + "/#conversations?" + url.Values{"handle": {j.Handle}, "conversation": {j.Conversation}}.Encode()
 	}
-	if j.By != j.To && j.Taking.Answer.ID == "" {
+	if j.By != j.To && job.IfDelivered(j).Taking.Answer.ID == "" {
 		v.Conversation.GivenBy = j.By
 	}
 	if role, _ := c.Role(j.Handle); v.Conversation.Unheard {

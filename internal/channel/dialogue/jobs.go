@@ -17,7 +17,7 @@ func (c *composer) job(j Job) {
 	for n := max(j.Sandbox.Launch-maxLaunches, 0) + 1; n <= j.Sandbox.Launch; n++ {
 		c.notice(channel.KindNotice, j.Created, "", job.WaitingID(j.ID(), strconv.Itoa(n)))
 	}
-	for _, kept := range job.Messages(j.Record) {
+	for _, kept := range job.Messages(job.IfDelivered(j.Record)) {
 		switch m, read := j.Said[kept.N]; {
 		case !read:
 		case kept.IsReply():

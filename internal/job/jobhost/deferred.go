@@ -39,6 +39,10 @@ func (s *seat) wakeBeforeMail(ctx context.Context, conversation string) error {
 		return nil
 	}
 
+	if slices.ContainsFunc(takingsOf(jobs, conversation), func(j *job.Record) bool { return job.Untranscribed(*j) }) {
+		return errOvertaken
+	}
+
 	for _, j := range jobs {
 		if j.Conversation != conversation || j.State != events.JobReady || j.Claim != 0 {
 			continue

@@ -93,8 +93,8 @@ func (s *seat) insist(ctx context.Context, key string, e job.Effect) {
 			return
 		}
 		err := s.perform(ctx, j, e)
-		if err == nil {
-			err = s.performed(ctx, j, e)
+		if err == nil || errors.Is(err, errGivenUp) {
+			err = s.performed(ctx, j, e, err)
 		}
 		if err == nil || errors.Is(err, turn.ErrFenced) || !retry.Sleep(ctx, pauses.NextBackOff()) {
 			return
@@ -106,19 +106,29 @@ func (s *seat) insist(ctx context.Context, key string, e job.Effect) {
 }
 
 // performed records an effect that was performed from the record then. After an error it is performed again.
-func (s *seat) performed(ctx context.Context, then job.Record, e job.Effect) error {
+func (s *seat) performed(ctx context.Context, then job.Record, e job.Effect, result error) error {
 	if e.Kind == job.Resend {
 		return s.resent(ctx, then, e)
 	}
-	_, err := s.update(ctx, then.Key, func(j job.Record) (job.Record, bool, error) {
-		j, changed := job.Performed(j, e)
-		return j, changed, nil
-	})
+
+	// First the other takings, so that a crash in between repeats it.
+	if e.Kind == job.PostReply && result == nil && job.Message(then, e.N).Answers {
+		if err := s.answerEarlier(ctx, then, job.AnswerOf(job.Message(s.get(then.Key), e.N))); err != nil {
+			return err
+		}
+	}
+
+	_, err := s.update(ctx, then.Key, func(j job.Record) (job.Record, bool, error) { return s.after(j, e, result) })
+
 	return err
 }
 
-// perform is Perform with a bound on the stops under way, and with the results of jobs ahead of kept mail.
+// perform is Perform with a bound on the stops under way, with posts in order, and with the results of jobs ahead of kept mail.
 func (s *seat) perform(ctx context.Context, j job.Record, e job.Effect) error {
+	if e.Kind == job.Post || e.Kind == job.PostReply {
+		return s.postInOrder(ctx, j, e)
+	}
+
 	if e.Kind == job.Resend {
 		if err := s.wakeBeforeMail(ctx, j.Conversation); err != nil {
 			return err
@@ -159,9 +169,9 @@ func (d *Deps) Perform(ctx context.Context, t commands.Tenure, j job.Record, e j
 		return err
 	case job.Close:
 		return d.close(ctx, t, j)
-	case job.Post:
-		return d.post(ctx, t, j, e)
-	case job.Transcribe, job.Resend, job.PostReply:
+	case job.Post, job.PostReply:
+		return d.post(ctx, t, j, e, d.Worker.Deliver)
+	case job.Transcribe, job.Resend:
 		return d.performMessage(ctx, t, j, e)
 	default:
 		d.chargeCancelled(ctx, t, j, e.Sandbox)
@@ -235,30 +245,4 @@ func (d *Deps) close(ctx context.Context, t commands.Tenure, j job.Record) error
 		}
 	}
 	return err
-}
-
-// post delivers a message to the job's reply address.
-func (d *Deps) post(ctx context.Context, t commands.Tenure, j job.Record, e job.Effect) (err error) {
-	delivery := turn.Delivery{Tenure: t, ReplyTo: j.Baggage.ReplyTo, For: j.Baggage.ReplyFor, Conversation: j.Conversation, Chain: j.Baggage.Chain, Notice: e.Notice()}
-	delivery.Escalated = e.Notice() && j.Taking != nil
-	if delivery.Completion, err = d.result(ctx, t, j, e.ID); err != nil {
-		return err
-	}
-	return d.deliver(ctx, delivery)
-}
-
-// deliver returns when a post has ended. The deliverer bounds the retries, and logs a final failure.
-func (d *Deps) deliver(ctx context.Context, delivery turn.Delivery) error {
-	if d.Worker.Deliver == nil {
-		return nil
-	}
-	for {
-		again, failed := d.Worker.Deliver(ctx, delivery)
-		if failed != nil && d.Undelivered != nil {
-			d.Undelivered(delivery.Tenure.Lease.ID, failed)
-		}
-		if failed != nil || again.IsZero() || !retry.Sleep(ctx, time.Until(again)) {
-			return context.Cause(ctx)
-		}
-	}
 }

@@ -83,7 +83,7 @@ func (d *Deps) dropUnfinished(ctx context.Context, t commands.Tenure, needed fun
 	})
 }
 
-// EraseUnheld is Erase on a borrowed lease, except that it stores no record. shell must write as the lease's owner.
+// EraseUnheld is Erase on a borrowed lease, except that it stores only successors. shell must write as the lease's owner.
 func (h *Host) EraseUnheld(ctx context.Context, shell *commands.Shell, t commands.Tenure, erased func(key string) bool) error {
 	x, err := (&Retirer{host: h, shell: shell}).open(ctx, t)
 	if err != nil {
@@ -101,19 +101,32 @@ func (h *Host) EraseUnheld(ctx context.Context, shell *commands.Shell, t command
 	}
 	for _, j := range jobs {
 		if err == nil {
-			err = x.deps.tellOthers(ctx, t, j)
-		}
-		j, _ = job.Erase(j, utcNow())
-		for _, e := range job.Owed(j) {
-			if err == nil {
-				err = x.deps.Perform(ctx, t, j, e)
-			}
-		}
-		if err == nil { // the erasure itself finds only the versions that have her mail, and would revive an earlier one
-			err = eraseJob(ctx, h.Store, j.Handle, j.Key)
+			err = x.erase(ctx, j, stored)
 		}
 	}
 	return err
+}
+
+// erase ends and removes one of the stored jobs.
+func (x *retiring) erase(ctx context.Context, j job.Record, stored map[string]job.Record) error {
+	next, err := x.takeForOthers(ctx, j, stored)
+	if err != nil {
+		return err
+	}
+	if err := x.deps.tellOthers(ctx, x.tenure, j); err != nil {
+		return err
+	}
+
+	j, _ = job.Erase(job.Moved(j, next), utcNow())
+	for len(job.Owed(j)) > 0 {
+		e := job.Owed(j)[0]
+		if j, _, err = x.deps.after(j, e, x.deps.Perform(ctx, x.tenure, j, e)); err != nil {
+			return err
+		}
+	}
+
+	// The erasure itself finds only the versions that have her mail, and would revive an earlier one.
+	return eraseJob(ctx, x.deps.Store, j.Handle, j.Key)
 }
 
 // Erase ends a job whose resume may not run, because it is in an erased customer's work.
@@ -129,37 +142,10 @@ func (s *seat) endErased(ctx context.Context, key string) error {
 		return err
 	}
 	_, err := s.update(ctx, key, func(j job.Record) (job.Record, bool, error) {
-		j, changed := job.Erase(j, utcNow())
-		return j, changed, nil
+		next, changed := job.Erase(job.Moved(j, s.get(job.SuccessorKey(key))), utcNow())
+		return next, changed || len(job.Owed(next)) < len(job.Owed(j)), nil
 	})
 	return err
-}
-
-// takeForOthers leaves a shared conversation with its person when one of its customers is erased. A new taking then keeps the
-// mail that j sends to the inbox again. Otherwise that would start a turn which reads what the erasure has yet to remove.
-func (s *seat) takeForOthers(ctx context.Context, key string) error {
-	c := s.Company()
-	ofOther := func(m events.JobMessage) bool {
-		_, ofCompany := c.Role(m.Sender)
-		return m.Sender != "" && !ofCompany && !s.erased(events.Mail{Handle: s.handle(), ID: m.ID, Baggage: events.Baggage{Chain: m.Chain}})
-	}
-	return s.floors.with(ctx, s.get(key).Conversation, wholeFloor, func() error {
-		j := s.get(key)
-		for _, m := range slices.Backward(job.Messages(j)) {
-			if !job.Taken(j) || !ofOther(m) {
-				continue
-			}
-			said, err := Reader{s.Store}.Said(ctx, j, m)
-			if errors.Is(err, events.ErrNotFound) {
-				continue
-			}
-			if err != nil {
-				return err
-			}
-			return s.create(ctx, job.Successor(j, job.CustomerOf(said, m.At), utcNow()))
-		}
-		return nil
-	})
 }
 
 // tellOthers tells those who wait for an erased job on behalf of other customers. It is safe to repeat.
@@ -211,7 +197,7 @@ func (d *Deps) postToOthers(ctx context.Context, t commands.Tenure, j job.Record
 	posting, cancel := context.WithTimeout(ctx, tellFor)
 	defer cancel()
 	// An open job has no reply to load, so this fails only when time is up.
-	_ = d.post(posting, t, j, job.Effect{Kind: job.Post, ID: job.FinishedID(j.ID())})
+	_ = d.post(posting, t, j, job.Effect{Kind: job.Post, ID: job.FinishedID(j.ID())}, d.Worker.Deliver)
 	return context.Cause(ctx)
 }
 

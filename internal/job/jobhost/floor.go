@@ -53,9 +53,12 @@ func (all *floors) with(ctx context.Context, conversation string, share int64, f
 	return fn()
 }
 
-// Taken reports whether a person has a conversation of a seat that this node holds.
+// Taken reports whether a person has a conversation of a seat that this node holds. For the agent, that lasts until her
+// replies have been delivered or given up.
 func (h *Host) Taken(handle, conversation string) bool {
-	return taking(h.Records.Jobs(handle), conversation) != nil
+	return slices.ContainsFunc(h.Records.Jobs(handle), func(j *job.Record) bool {
+		return j.Taking != nil && j.Conversation == conversation && (job.Taken(*j) || job.Answering(*j))
+	})
 }
 
 // WasTaken reports whether a conversation of a seat that this node holds has a taking, also one that has ended.

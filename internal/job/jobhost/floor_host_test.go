@@ -148,6 +148,12 @@ func (h *floorHost) CallsFor(_ string, mail []string) []tool.Past {
 
 func (*floorHost) MailWithCalls(string, string) []string { return nil }
 
+func (*floorHost) InheritedPosts(context.Context, string, func(turn.Delivery, uint64)) error {
+	return nil
+}
+
+func (*floorHost) NoteUndelivered(context.Context, commands.Tenure, string, string) error { return nil }
+
 type floorStore struct {
 	broker.Store
 	h *floorHost

@@ -96,6 +96,7 @@ type seat struct {
 	// that finds its part stored relies on it.
 	writes *semaphore.Weighted
 	floors floors
+	posts  begunPosts
 
 	mu      sync.Mutex // guards what follows
 	tracked map[string]*tracked
@@ -295,6 +296,10 @@ func (s *seat) update(ctx context.Context, key string, decide func(job.Record) (
 			position = 0
 			return err
 		}
+		if j.Post != "" && j.Post != old.Post { // Since is when the post was written
+			j.Since = s.queue(j.Conversation).NextTime(j.Since)
+		}
+
 		position, err = s.store(ctx, j, old.Change)
 		if err == nil && j.State != old.State && j.Kind != events.JobContinuation {
 			s.logState(j)

@@ -109,24 +109,26 @@ func (s *seat) intervene(ctx context.Context, in job.Intervention) (position uin
 		}
 		return j, changed, err
 	})
-	if err == nil && in.Verb == job.Write {
-		s.answerEarlier(ctx, all, s.get(open.Key))
+	if err == nil && in.Verb == job.Write && s.Shell.Level() < level.Five {
+		if j := s.get(open.Key); job.Taken(j) {
+			_ = s.answerEarlier(ctx, j, j.Taking.Answer) // if that fails, their mail goes to the agent later
+		}
 	}
 	return position, err
 }
 
-// answerEarlier applies the newest reply of j to the other takings of its conversation. If that fails, their mail goes to the
-// agent later, so nothing is lost.
-func (s *seat) answerEarlier(ctx context.Context, all []*job.Record, j job.Record) {
-	if !job.Taken(j) {
-		return
-	}
-	for _, other := range all {
-		_, _ = s.update(ctx, other.Key, func(other job.Record) (job.Record, bool, error) {
-			other, changed := job.AnswerEarlier(other, j.Taking.Answer, utcNow())
-			return other, changed, nil
+// answerEarlier applies an answer of j to the other takings of its conversation.
+func (s *seat) answerEarlier(ctx context.Context, j job.Record, a events.JobAnswer) error {
+	for _, other := range takingsOf(s.jobs(), j.Conversation) {
+		_, err := s.update(ctx, other.Key, func(other job.Record) (job.Record, bool, error) {
+			next, changed := job.AnswerEarlier(other, a, utcNow())
+			return next, changed && other.Key != j.Key, nil
 		})
+		if err != nil {
+			return err
+		}
 	}
+	return nil
 }
 
 // giveBack ends the takings of a conversation. There are two only if the agent escalated while a person took it.
@@ -178,7 +180,7 @@ func (s *seat) newTaking(ctx context.Context, c company.Company, in job.Interven
 	if s.count(job.Taken) >= job.MaxOpen && !in.KeepAgent {
 		return job.Record{}, refusal.New(refusal.WrongState, "people have %d conversations of seat %q, which is the limit; give some back first", job.MaxOpen, s.handle())
 	}
-	j := job.NewTaking(s.handle(), events.RowKey(rand.Text()), in.Conversation, customer, to, by, utcNow())
+	j := job.NewTaking(s.handle(), events.RowKey(rand.Text()), in.Conversation, customer, to, by, s.nextTime(in.Conversation))
 	if in.KeepAgent {
 		j = job.End(j, events.JobCompleted, "", j.Created)
 	}
@@ -220,13 +222,16 @@ func (s *seat) addReply(ctx context.Context, j job.Record, in job.Intervention) 
 	m, err := s.messageOf(events.Mail{
 		Handle: j.Handle, Mailbox: events.Inbox, ID: job.NextReplyID(j), Type: events.PersonReplied, Time: utcNow(),
 		Conversation: j.Conversation, Actor: in.By, Data: data, Baggage: b,
-	}, utcNow())
+	}, s.nextTime(j.Conversation))
 	if err != nil {
 		return j, err
 	}
 	m.By, m.Token = in.By, in.Token()
 	if j, err = job.AddReply(j, m, mailEnd); errors.Is(err, job.ErrFull) {
 		err = refusal.New(refusal.WrongState, "nothing was sent, because too many earlier replies are not delivered yet")
+	}
+	if s.Shell.Level() < level.Five {
+		j = job.IfDelivered(j)
 	}
 	return j, err
 }

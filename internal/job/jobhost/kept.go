@@ -12,7 +12,6 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -136,20 +135,13 @@ func (d *Deps) performMessage(ctx context.Context, t commands.Tenure, j job.Reco
 	switch e.Kind {
 	case job.Resend:
 		return d.resend(ctx, t, m)
-	case job.PostReply:
-		c := completion(t, []string{m.ID}, 1)
-		c.Reply = m.Data
-		b, name := m.Baggage, kept.By
-		if identity.Unnamed(name) { // it would mean nothing to a customer
-			name = cmp.Or(d.Company().Name, name)
-		}
-		return d.deliver(ctx, turn.Delivery{Tenure: t, ReplyTo: b.ReplyTo, For: b.ReplyFor, Conversation: m.Conversation, Chain: b.Chain, Completion: c, Person: name})
 	default:
 		if err := d.answerWaiters(ctx, t, j, kept, m); err != nil {
 			return err
 		}
 		return d.Worker.Transcribe(ctx, t, turn.PersonTurn{
 			Mail: m, At: kept.At, Person: cmp.Or(kept.By, j.To), AnsweredBy: kept.AnsweredBy, Retired: j.End == events.JobSeatRemoved,
+			Undelivered: kept.Failed,
 		})
 	}
 }
@@ -187,7 +179,7 @@ func (d *Deps) erased(m events.Mail) bool {
 	return e != nil && (e.HasMail(m.Handle, m.ID) || e.HasChain(m.Baggage.Chain))
 }
 
-// answerWaiters gives a person's reply to the seats that wait for the answer to some mail. Her first reply also ends the
+// answerWaiters gives a person's reply to the seats that wait for the answer to some mail. Her first delivered reply also ends the
 // work of the turn that escalated.
 func (d *Deps) answerWaiters(ctx context.Context, t commands.Tenure, j job.Record, kept events.JobMessage, m events.Mail) error {
 	if d.erased(m) {
@@ -202,7 +194,7 @@ func (d *Deps) answerWaiters(ctx context.Context, t commands.Tenure, j job.Recor
 		return turn.Answer(j.Handle, m.Answers(), m.Baggage, events.TurnCompleted{Reply: said}, send)
 	}
 
-	if len(j.Mail) == 0 || j.Taking.Answer.ID == "" {
+	if len(j.Mail) == 0 || j.Taking.Answer.ID == "" || kept.Failed {
 		return nil
 	}
 	if err := turn.Answer(j.Handle, j.Questions, j.Baggage, events.TurnCompleted{Reply: m.Data}, send); err != nil {

@@ -164,14 +164,14 @@ func (x *retiring) endAll(ctx context.Context) (map[string]job.Record, error) {
 // windUp performs what an ended job owes, and then erases it. Of a job that the retirement ended, a record without
 // contents stays, so that the loss can be seen.
 func (x *retiring) windUp(ctx context.Context, j job.Record) (err error) {
-	for _, e := range job.Owed(j) {
+	for len(job.Owed(j)) > 0 {
+		e := job.Owed(j)[0]
 		if e.Kind == job.Stop {
 			err = x.stop(ctx, Ref(j, e.Sandbox))
 		} else {
 			err = x.deps.Perform(ctx, x.tenure, j, e)
 		}
-		if err == nil {
-			j, _ = job.Performed(j, e)
+		if j, _, err = x.deps.after(j, e, err); err == nil {
 			err = x.store(ctx, j)
 		}
 		if err != nil {

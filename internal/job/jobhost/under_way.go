@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/tool"
+	"github.com/seat-tenure/tenure/turn"
 )
 
 // Turns is what a Host needs of the turns of the seats that this node holds.
@@ -20,6 +22,10 @@ type Turns interface {
 	MailWithCalls(handle, conversation string) []string
 	// StopTaken is turn.Inboxes.StopTaken.
 	StopTaken(ctx context.Context, handle, conversation string) (mail []string, runs bool)
+	// InheritedPosts is turn.Inboxes.InheritedPosts.
+	InheritedPosts(ctx context.Context, handle string, found func(d turn.Delivery, seq uint64)) error
+	// NoteUndelivered adds to a conversation's history that the reply to some mail has not reached the customer.
+	NoteUndelivered(ctx context.Context, t commands.Tenure, conversation, mail string) error
 }
 
 // stopAgent ends the turn in a conversation that a person has, and lists what the agent has begun there and not finished.
@@ -59,7 +65,22 @@ func (s *seat) stopAgent(ctx context.Context, conversation string) (all []job.Un
 			all = append(all, job.UnderWay{Kind: "CALL", Text: fmt.Sprintf("The call of %s was made, and the customer has not been told.", c.Tool)})
 		}
 	}
-	return all
+
+	return append(all, s.heldReply(ctx, conversation)...)
+}
+
+// heldReply describes the reply that the agent wrote before its conversation was taken, unless that has ended.
+func (s *seat) heldReply(ctx context.Context, conversation string) []job.UnderWay {
+	if s.inherit(ctx) != nil {
+		return []job.UnderWay{{Kind: "REPLY", Text: "It is not known whether the agent's last reply was delivered."}}
+	}
+
+	s.offerInboxPosts(ctx, conversation)
+	if !s.queue(conversation).Holds(utcNow()) {
+		return nil
+	}
+
+	return []job.UnderWay{{Kind: "REPLY", Text: "The agent's last reply is not delivered yet. It is sent after the return, unless a person replies."}}
 }
 
 // unfinishedMail returns the mail of a conversation that has calls and no completion. It searches the calls, so it does not matter

@@ -83,6 +83,7 @@ type lane struct {
 	mail    []*Mail // ascending
 	holder  string
 	post    time.Time // when a reply is to be delivered; zero for none
+	held    []uint64  // see Table.SetPost
 	after   time.Time // no post or inbox mail runs before: the end of its last turn, or of a backoff
 	run     *Run      // under way
 	waiters []*lane   // that wait for it
@@ -97,6 +98,10 @@ type lane struct {
 
 // serves reports whether a run of that kind may take the message.
 func (l *lane) serves(kind Kind, m *Mail) bool {
+	if slices.Contains(l.held, m.Seq) {
+		return false
+	}
+
 	switch kind {
 	case Resume:
 		return m.Job == l.holder
@@ -111,9 +116,21 @@ func (l *lane) serves(kind Kind, m *Mail) bool {
 
 // wants returns what the lane is to do next, and from when. ok is false if it has nothing to do.
 func (l *lane) wants() (kind Kind, at time.Time, ok bool) {
-	if !l.post.IsZero() {
-		return Post, timing.Later(l.post, l.after), true
+	if l.post.IsZero() {
+		return l.wantsForMail()
 	}
+
+	post := timing.Later(l.post, l.after)
+	if len(l.held) > 0 {
+		if kind, at, ok = l.wantsForMail(); ok && at.Before(post) {
+			return kind, at, true
+		}
+	}
+
+	return Post, post, true
+}
+
+func (l *lane) wantsForMail() (kind Kind, at time.Time, ok bool) {
 	choices := []Kind{Decided, Turn}
 	if l.holder != "" {
 		choices = []Kind{Resume, Examine}
@@ -146,7 +163,7 @@ func (l *lane) next(now time.Time) *Run {
 		return r
 	}
 	waiting, most := l.mail, MaxBatch
-	if l.kind != Turn {
+	if l.kind != Turn || len(l.held) > 0 {
 		waiting, most = slices.DeleteFunc(slices.Clone(l.mail), func(m *Mail) bool { return !l.serves(l.kind, m) }), 1
 	}
 	order := Order(waiting, now)

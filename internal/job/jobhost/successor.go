@@ -1,0 +1,92 @@
+package jobhost
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+)
+
+// successorOf returns the taking that follows j when one customer of a shared conversation is erased, or the zero value if the
+// others need none. It has the replies that they have yet to get. If a person has the conversation, it also keeps the mail that j
+// sends to the inbox again, which would otherwise start a turn that reads what the erasure has yet to remove.
+func (d *Deps) successorOf(ctx context.Context, j job.Record) (job.Record, error) {
+	erased := func(m events.JobMessage) bool {
+		return d.erased(events.Mail{Handle: j.Handle, ID: m.ID, Baggage: events.Baggage{Chain: m.Chain}})
+	}
+	spared, err := d.withBodies(ctx, j, job.Spared(j, erased))
+	if err != nil || len(spared) == 0 && !job.Taken(j) {
+		return job.Record{}, err
+	}
+
+	c := d.Company()
+	ofOthers := slices.DeleteFunc(slices.Clone(job.Messages(j)), func(m events.JobMessage) bool {
+		_, ofCompany := c.Role(m.Sender)
+		return m.Sender == "" || ofCompany || erased(m)
+	})
+
+	for _, m := range slices.Backward(slices.Concat(spared, ofOthers)) {
+		said, err := Reader{d.Store}.Said(ctx, j, m)
+		if errors.Is(err, events.ErrNotFound) {
+			continue
+		}
+		if err != nil {
+			return job.Record{}, err
+		}
+		return job.Successor(j, job.CustomerOf(said, m.At), utcNow(), spared...), nil
+	}
+
+	return job.Record{}, nil
+}
+
+// withBodies returns those messages of j whose bodies are still stored, in a form that another job can store.
+func (d *Deps) withBodies(ctx context.Context, j job.Record, messages []events.JobMessage) (whole []events.JobMessage, _ error) {
+	for _, m := range messages {
+		data, err := Load(ctx, d.Store, j, m.Body)
+		if errors.Is(err, events.ErrNotFound) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+
+		m.Body = events.JobData{Bytes: data}
+		whole = append(whole, m)
+	}
+
+	return whole, nil
+}
+
+// takeForOthers stores the successor of a job that is to be erased, if it needs one.
+func (s *seat) takeForOthers(ctx context.Context, key string) error {
+	return s.floors.with(ctx, s.get(key).Conversation, wholeFloor, func() error {
+		next, err := s.successorOf(ctx, s.get(key))
+		if err != nil || next.Kind == "" {
+			return err
+		}
+		return s.create(ctx, next)
+	})
+}
+
+// takeForOthers is that of a seat, on a borrowed lease. It returns the successor, which stored may have already.
+func (x *retiring) takeForOthers(ctx context.Context, j job.Record, stored map[string]job.Record) (job.Record, error) {
+	if next, found := stored[job.SuccessorKey(j.Key)]; found {
+		return next, nil
+	}
+
+	next, err := x.deps.successorOf(ctx, j)
+	if err != nil || next.Kind == "" {
+		return next, err
+	}
+
+	next, parts := job.Split(next)
+	for _, p := range parts {
+		if err := x.shell.StoreJobPart(ctx, x.tenure, p); err != nil {
+			return next, err
+		}
+	}
+
+	return next, x.store(ctx, next)
+}

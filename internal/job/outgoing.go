@@ -1,0 +1,181 @@
+package job
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/timing"
+)
+
+// This file decides when a post may leave. The posts of a conversation leave in the order in which they were written, whoever
+// wrote them (ADR 0126).
+
+// HoldFor is for how long the agent's reply waits for a person to give its conversation back. A post is tried for as long.
+const HoldFor = 24 * time.Hour
+
+// ErrNotYet means that a post waits for an earlier one, or for a person.
+var ErrNotYet = errors.New("the post has to wait")
+
+// A Voice says for whom a post speaks, and so what a taking does to it.
+type Voice int
+
+// The voices of posts.
+const (
+	AgentNotice      Voice = iota // is given up by a taking
+	AgentReply                    // or the apology for work that failed; is held during a taking
+	EscalationNotice              // says that a person will answer
+	PersonReply
+)
+
+// An Outgoing is a post that is neither delivered nor given up.
+type Outgoing struct {
+	ID      string
+	Voice   Voice
+	Written time.Time // see NextTime
+	Seq     uint64    // the position in MAIL of the inbox mail that it answers; 0 for a job's post
+}
+
+// OutgoingOf returns the post of an effect of the kind Post or PostReply.
+func OutgoingOf(j Record, e Effect) Outgoing {
+	if e.Kind == PostReply {
+		m := Message(j, e.N)
+		return Outgoing{ID: m.ID, Voice: PersonReply, Written: m.At}
+	}
+
+	p := Outgoing{ID: e.ID, Voice: AgentReply, Written: j.Since}
+	switch {
+	case e.Notice() && j.Taking != nil:
+		p.Voice = EscalationNotice
+		p.Written = j.Created
+	case e.Notice() || j.End == events.JobCancelled:
+		p.Voice = AgentNotice
+	}
+
+	return p
+}
+
+// A Queue has the posts of one conversation.
+type Queue struct {
+	Posts   []Outgoing
+	takings []*Record
+}
+
+// QueueOf returns the posts that the holder has begun in a conversation, with those that the jobs there still owe.
+func QueueOf(jobs []*Record, conversation string, begun []Outgoing) Queue {
+	q := Queue{Posts: begun}
+	for _, j := range jobs {
+		if j.Conversation != conversation {
+			continue
+		}
+		if j.Taking != nil {
+			q.takings = append(q.takings, j)
+		}
+
+		for _, e := range Owed(*j) {
+			if e.Kind == Post || e.Kind == PostReply {
+				q.add(OutgoingOf(*j, e))
+			}
+		}
+	}
+
+	return q
+}
+
+func (q *Queue) add(p Outgoing) {
+	if !slices.ContainsFunc(q.Posts, func(other Outgoing) bool { return other.ID == p.ID }) {
+		q.Posts = append(q.Posts, p)
+	}
+}
+
+// NextTime returns now, or the first time after all that is written in the conversation if that is later. So the order does not
+// depend on the clocks of the seat's holders.
+func (q Queue) NextTime(now time.Time) time.Time {
+	var newest time.Time
+	for _, p := range q.Posts {
+		newest = timing.Later(newest, p.Written)
+	}
+	for _, j := range q.takings {
+		newest = timing.Later(newest, timing.Later(j.Created, j.Taking.Answer.At))
+	}
+	return timing.Later(now, newest.Add(time.Nanosecond))
+}
+
+// Clear returns nil if p may be sent now, ErrNotYet if it has to wait, and ErrTaken if it is to be given up.
+func (q Queue) Clear(p Outgoing, now time.Time) error {
+	switch q.standing(p, now) {
+	case dropped:
+		return ErrTaken
+	case held, challenged:
+		return ErrNotYet
+	case free:
+	}
+
+	if slices.ContainsFunc(q.Posts, func(other Outgoing) bool { return q.waitsFor(p, other, now) }) {
+		return ErrNotYet
+	}
+
+	return nil
+}
+
+// Holds reports whether a reply of the agent's waits for what the person in its conversation does.
+func (q Queue) Holds(now time.Time) bool {
+	return slices.ContainsFunc(q.Posts, func(p Outgoing) bool {
+		s := q.standing(p, now)
+		return s == held || s == challenged
+	})
+}
+
+// standing is what the takings of a conversation make of a post.
+type standing int
+
+const (
+	free       standing = iota
+	held                // until the return
+	challenged          // a person's reply is on its way, and replaces the post if it arrives
+	dropped
+)
+
+func (q Queue) standing(p Outgoing, now time.Time) (s standing) {
+	if p.Voice == PersonReply || p.Voice == EscalationNotice {
+		return free
+	}
+
+	for _, j := range q.takings {
+		switch {
+		case replaces(j.Taking.Answer, p):
+			return dropped
+		case slices.ContainsFunc(Messages(*j), func(m events.JobMessage) bool { return pendingAnswer(m) && replaces(AnswerOf(m), p) }):
+			s = challenged
+		case Taken(*j):
+			s = max(s, held)
+		}
+	}
+	if s != free && (p.Voice == AgentNotice || now.Sub(p.Written) >= HoldFor) {
+		return dropped
+	}
+
+	return s
+}
+
+// replaces reports whether a person's reply makes an earlier post of the agent's stale.
+func replaces(a events.JobAnswer, p Outgoing) bool {
+	if p.Seq != 0 {
+		return p.Seq <= a.MailEnd
+	}
+	return p.Written.Before(a.At)
+}
+
+// waitsFor only ever names an earlier post, so no posts wait for each other.
+func (q Queue) waitsFor(p, other Outgoing, now time.Time) bool {
+	earlier := cmp.Or(other.Written.Compare(p.Written), cmp.Compare(other.Seq, p.Seq)) < 0
+	ofInbox := p.Seq != 0 && other.Seq != 0 // which orders its own posts
+	if !earlier || ofInbox || other.ID == p.ID {
+		return false
+	}
+
+	s := q.standing(other, now)
+	return s == free || s == held && p.Voice != EscalationNotice
+}
