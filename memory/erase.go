@@ -25,6 +25,20 @@ func (m *Memories) Reread(ctx context.Context, handle string, epoch uint64, eras
 	if s == nil || s.fence.Tenure.Epoch != epoch || !s.isWhole() {
 		return refusal.New(refusal.HolderUnavailable, "this node has not read the memory of seat %q yet, or has just released the seat", handle)
 	}
+	if err := s.dropErased(ctx, erased); err != nil { // first, so that the changes that wait build on none of them
+		return err
+	}
+	s.flush(ctx) // so that the erasure's next search sees what was decided before
+	if err := m.Settle(ctx, handle); err != nil {
+		return err
+	}
+
+	// The writer may have heard only now of a row that was stored, and erased, while it waited for the answer.
+	return s.dropErased(ctx, erased)
+}
+
+// dropErased replaces the rows with some keys by what the log has left of them.
+func (s *seat) dropErased(ctx context.Context, erased func(key string) bool) error {
 	var had map[events.RowID]uint64
 	s.ask(func(k *knowledge.Seat) { had = k.Positions() })
 	left := map[events.RowID]events.Recorded{}
@@ -32,7 +46,7 @@ func (m *Memories) Reread(ctx context.Context, handle string, epoch uint64, eras
 		if _, key, _ := id.Split(); !erased(key) {
 			continue
 		}
-		row, _, err := s.Shell.Row(ctx, handle, id)
+		row, _, err := s.Shell.Row(ctx, s.handle, id)
 		if err != nil {
 			return err
 		}
@@ -51,8 +65,8 @@ func (m *Memories) Reread(ctx context.Context, handle string, epoch uint64, eras
 			}
 		}
 	})
-	s.flush(ctx) // so that the erasure's next search sees what was decided before
-	return m.Settle(ctx, handle)
+
+	return nil
 }
 
 // Settle returns once no copy of an earlier fenced change can still reach the log, where it would bring back a row or a

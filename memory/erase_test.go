@@ -1,10 +1,13 @@
 package memory_test
 
 import (
+	"context"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/seat/seattest"
@@ -90,5 +93,30 @@ func TestReflectionOnAnErasedTurnStoresNothing(t *testing.T) {
 		if n := found(t, f, "Ada Street"); n > 0 || err != nil {
 			t.Errorf("%d messages say it, and the reflection ended with %v", n, err)
 		}
+	})
+}
+
+// slowAnswers stores a note at once, and says so only after the agent has stopped waiting.
+type slowAnswers struct{ commands.Log }
+
+func (l slowAnswers) Append(ctx context.Context, st events.Stream, w events.Write) (events.Receipt, error) {
+	receipt, err := l.Log.Append(ctx, st, w)
+	if strings.Contains(w.Subject, ".note.") {
+		<-time.After(2500 * time.Millisecond)
+	}
+	return receipt, err
+}
+
+func TestRereadDropsARowThatWasErasedBeforeItsWriterHeardOfIt(t *testing.T) {
+	t.Parallel()
+	play(t, func(t *testing.T, f *seattest.Fleet) {
+		a := deskOf(t, f, "a")
+		a.Shell = commands.New(slowAnswers{seattest.NewLog(a.conn)}, a.conn.Subjects(), a.shell.Self())
+		a.up().says("remember", args(`{"text":%q}`, friday), `"pending"`)
+		eraseRows(t, f, "note.*")
+		if err := a.Reread(t.Context(), "dev", a.tenure.Epoch, anyKey); err != nil {
+			t.Fatal(err)
+		}
+		a.says("recall", `{"query":"deploys"}`, "!Friday")
 	})
 }
