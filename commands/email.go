@@ -16,5 +16,5 @@ func (s *Shell) LastEmailRead(ctx context.Context, handle string) (events.EmailR
 // RecordEmailRead appends a position. It fails with *aggregates.EndedError once the tenure is over.
 func (s *Shell) RecordEmailRead(ctx context.Context, t Tenure, e events.EmailRead) error {
 	e.Handle = t.Lease.ID
-	return s.onTenure(ctx, t, e)
+	return s.replaceOnTenure(ctx, t, e)
 }

@@ -14,5 +14,5 @@ func (s *Shell) Integration(ctx context.Context, kind string) (r events.Recorded
 // RecordIntegration stores the result of a pass. It is refused once t has ended.
 func (s *Shell) RecordIntegration(ctx context.Context, t Tenure, e events.IntegrationJudged) error {
 	e.Epoch, e.Owner = t.Epoch, t.Owner
-	return s.onTenure(ctx, t, e)
+	return s.replaceOnTenure(ctx, t, e)
 }
