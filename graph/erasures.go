@@ -27,6 +27,11 @@ type eraser interface {
 	Erase(ctx context.Context, r erasure.Request) (erasure.State, error)
 }
 
+// copyKeeper is an eraser that still knows what its recent erasures have left with others.
+type copyKeeper interface {
+	Copies(id string) *erasure.Copies
+}
+
 // erasureReader is not part of projections.Reader, which cannot gain methods.
 type erasureReader interface {
 	Erasure(id string) (s erasure.State, found bool, err error)
@@ -110,6 +115,9 @@ func (q queryResolver) Erasure(ctx context.Context, id string) (out *model.Erasu
 	}
 	err = q.readErasures(ctx, "erasure", func(r erasureReader) error {
 		s, found, err := r.Erasure(id)
+		if keeper, ok := q.deps.Eraser.(copyKeeper); ok {
+			s.Copies = keeper.Copies(id)
+		}
 		if found {
 			out = erasureOf(s)
 		}
@@ -147,7 +155,7 @@ func erasureOf(s erasure.State) *model.Erasure {
 	out := &model.Erasure{
 		ID: text(s.ID), Kind: string(s.Kind), Subject: s.Subject, By: s.By, Reason: s.Reason, Done: s.ID == "" || s.Done(),
 		Seats: listed(s.Seats), Found: []*model.ErasedCount{}, Shared: []*model.SharedRow{},
-		Masked: remnants(streams.Masked), Unreached: remnants(streams.Unreached),
+		Masked: remnants(streams.Masked), Unreached: remnants(streams.Unreached), Copies: erasureCopiesOf(s.Copies),
 	}
 	if s.ID != "" {
 		out.Requested, out.Completed = stamped(s.Requested), stamped(s.Completed)
@@ -164,6 +172,21 @@ func erasureOf(s erasure.State) *model.Erasure {
 	if out.Completed != nil && s.Counts[streams.Completions] > 0 {
 		out.MaskedUntil = new(s.Completed.Add(streams.CompletionDays * 24 * time.Hour))
 	}
+	return out
+}
+
+func erasureCopiesOf(copies *erasure.Copies) *model.ErasureCopies {
+	if copies == nil {
+		return nil
+	}
+	out := &model.ErasureCopies{Conversations: []*model.ErasureCopy{}, More: copies.More}
+	for _, c := range copies.Conversations {
+		quoted := "'" + strings.ReplaceAll(c.Conversation, "'", `'"'"'`) + "'" // a customer may have chosen the name
+		out.Conversations = append(out.Conversations, &model.ErasureCopy{
+			Handle: c.Seat, Conversation: c.Conversation, Shared: c.Shared, Jobs: listed(c.Jobs), Command: "tenure erase --conversation " + quoted,
+		})
+	}
+
 	return out
 }
 

@@ -141,6 +141,9 @@ func (s *sagaShop) Run(ctx context.Context, req turn.Request, calls turn.Calls) 
 		call("shop__refund", `{"Order":%q}`, rest+strings.Repeat(".", 40<<10)) // so long that it is stored in parts
 	case "meet":
 		call("person", `{"platform":"email","id":%q,"learned":%q}`, strings.TrimPrefix(req.Events[0].Sender, "email:"), rest)
+	case "recall":
+		call("recall", `{"query":"apples"}`)
+		call("shop__refund", `{"Order":"7"}`)
 	case "fail":
 		return turn.Reply{}, fmt.Errorf("cannot do %s", rest)
 	case "hang":

@@ -335,6 +335,7 @@ type ComplexityRoot struct {
 	Erasure struct {
 		By          func(childComplexity int) int
 		Completed   func(childComplexity int) int
+		Copies      func(childComplexity int) int
 		Done        func(childComplexity int) int
 		Found       func(childComplexity int) int
 		ID          func(childComplexity int) int
@@ -352,6 +353,19 @@ type ComplexityRoot struct {
 	ErasureConnection struct {
 		Edges    func(childComplexity int) int
 		PageInfo func(childComplexity int) int
+	}
+
+	ErasureCopies struct {
+		Conversations func(childComplexity int) int
+		More          func(childComplexity int) int
+	}
+
+	ErasureCopy struct {
+		Command      func(childComplexity int) int
+		Conversation func(childComplexity int) int
+		Handle       func(childComplexity int) int
+		Jobs         func(childComplexity int) int
+		Shared       func(childComplexity int) int
 	}
 
 	ErasureEdge struct {
@@ -2887,6 +2901,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Erasure.Completed(childComplexity), true
+	case "Erasure.copies":
+		if e.ComplexityRoot.Erasure.Copies == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Erasure.Copies(childComplexity), true
 	case "Erasure.done":
 		if e.ComplexityRoot.Erasure.Done == nil {
 			break
@@ -2972,6 +2992,50 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ErasureConnection.PageInfo(childComplexity), true
+
+	case "ErasureCopies.conversations":
+		if e.ComplexityRoot.ErasureCopies.Conversations == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ErasureCopies.Conversations(childComplexity), true
+	case "ErasureCopies.more":
+		if e.ComplexityRoot.ErasureCopies.More == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ErasureCopies.More(childComplexity), true
+
+	case "ErasureCopy.command":
+		if e.ComplexityRoot.ErasureCopy.Command == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ErasureCopy.Command(childComplexity), true
+	case "ErasureCopy.conversation":
+		if e.ComplexityRoot.ErasureCopy.Conversation == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ErasureCopy.Conversation(childComplexity), true
+	case "ErasureCopy.handle":
+		if e.ComplexityRoot.ErasureCopy.Handle == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ErasureCopy.Handle(childComplexity), true
+	case "ErasureCopy.jobs":
+		if e.ComplexityRoot.ErasureCopy.Jobs == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ErasureCopy.Jobs(childComplexity), true
+	case "ErasureCopy.shared":
+		if e.ComplexityRoot.ErasureCopy.Shared == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ErasureCopy.Shared(childComplexity), true
 
 	case "ErasureEdge.cursor":
 		if e.ComplexityRoot.ErasureEdge.Cursor == nil {
@@ -9068,6 +9132,11 @@ type Erasure {
   found: [ErasedCount!]!
   "Rows of memory that the customer's turns went into, and that were kept because others need them."
   shared: [SharedRow!]!
+  """
+  Where the work of others may repeat what is erased. Names of conversations are not stored, so this is null except in a dry
+  run, and in erase and erasure on the node that began the erasure, until ten minutes after its end.
+  """
+  copies: ErasureCopies
   "When the last masked completion expires; null until the erasure has ended, and if it masked none."
   maskedUntil: Time
   "What no answer, export or new backup shows any more, although it is still on the nodes' disks."
@@ -9084,6 +9153,28 @@ type ErasedCount {
   count: Int!
   "What is counted, for people."
   what: String!
+}
+
+"The conversations that an erasure leaves, although they may repeat what it removes."
+type ErasureCopies {
+  "At most 500, those with open jobs first."
+  conversations: [ErasureCopy!]!
+  "How many more there are."
+  more: Int!
+}
+
+"A conversation that may hold a copy of an erased customer's data."
+type ErasureCopy {
+  "The seat."
+  handle: ID!
+  "The conversation."
+  conversation: String!
+  "Whether the customer took part in it. If not, its agent has read rows of memory that were hers."
+  shared: Boolean!
+  "Its open jobs, which go on from what the agent had read."
+  jobs: [ID!]!
+  "The shell command that erases the conversation and its jobs, for everybody in it. Add --reason."
+  command: String!
 }
 
 "A row of a seat's memory."
@@ -12898,6 +12989,8 @@ func (ec *executionContext) childFields_Erasure(ctx context.Context, field graph
 		return ec.fieldContext_Erasure_found(ctx, field)
 	case "shared":
 		return ec.fieldContext_Erasure_shared(ctx, field)
+	case "copies":
+		return ec.fieldContext_Erasure_copies(ctx, field)
 	case "maskedUntil":
 		return ec.fieldContext_Erasure_maskedUntil(ctx, field)
 	case "masked":
@@ -12916,6 +13009,32 @@ func (ec *executionContext) childFields_ErasureConnection(ctx context.Context, f
 		return ec.fieldContext_ErasureConnection_pageInfo(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type ErasureConnection", field.Name)
+}
+
+func (ec *executionContext) childFields_ErasureCopies(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "conversations":
+		return ec.fieldContext_ErasureCopies_conversations(ctx, field)
+	case "more":
+		return ec.fieldContext_ErasureCopies_more(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type ErasureCopies", field.Name)
+}
+
+func (ec *executionContext) childFields_ErasureCopy(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "handle":
+		return ec.fieldContext_ErasureCopy_handle(ctx, field)
+	case "conversation":
+		return ec.fieldContext_ErasureCopy_conversation(ctx, field)
+	case "shared":
+		return ec.fieldContext_ErasureCopy_shared(ctx, field)
+	case "jobs":
+		return ec.fieldContext_ErasureCopy_jobs(ctx, field)
+	case "command":
+		return ec.fieldContext_ErasureCopy_command(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type ErasureCopy", field.Name)
 }
 
 func (ec *executionContext) childFields_ErasureEdge(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -23689,6 +23808,38 @@ func (ec *executionContext) fieldContext_Erasure_shared(_ context.Context, field
 	return fc, nil
 }
 
+func (ec *executionContext) _Erasure_copies(ctx context.Context, field graphql.CollectedField, obj *model.Erasure) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Erasure_copies(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Copies, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.ErasureCopies) graphql.Marshaler {
+			return ec.marshalOErasureCopies2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐErasureCopies(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Erasure_copies(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Erasure",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_ErasureCopies(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Erasure_maskedUntil(ctx context.Context, field graphql.CollectedField, obj *model.Erasure) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -23838,6 +23989,176 @@ func (ec *executionContext) fieldContext_ErasureConnection_pageInfo(_ context.Co
 		},
 	}
 	return fc, nil
+}
+
+func (ec *executionContext) _ErasureCopies_conversations(ctx context.Context, field graphql.CollectedField, obj *model.ErasureCopies) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ErasureCopies_conversations(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Conversations, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.ErasureCopy) graphql.Marshaler {
+			return ec.marshalNErasureCopy2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐErasureCopyᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ErasureCopies_conversations(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "ErasureCopies",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_ErasureCopy(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _ErasureCopies_more(ctx context.Context, field graphql.CollectedField, obj *model.ErasureCopies) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ErasureCopies_more(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.More, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ErasureCopies_more(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ErasureCopies", field, false, false, "Int")
+}
+
+func (ec *executionContext) _ErasureCopy_handle(ctx context.Context, field graphql.CollectedField, obj *model.ErasureCopy) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ErasureCopy_handle(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Handle, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ErasureCopy_handle(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ErasureCopy", field, false, false, "ID")
+}
+
+func (ec *executionContext) _ErasureCopy_conversation(ctx context.Context, field graphql.CollectedField, obj *model.ErasureCopy) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ErasureCopy_conversation(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Conversation, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ErasureCopy_conversation(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ErasureCopy", field, false, false, "String")
+}
+
+func (ec *executionContext) _ErasureCopy_shared(ctx context.Context, field graphql.CollectedField, obj *model.ErasureCopy) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ErasureCopy_shared(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Shared, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ErasureCopy_shared(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ErasureCopy", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _ErasureCopy_jobs(ctx context.Context, field graphql.CollectedField, obj *model.ErasureCopy) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ErasureCopy_jobs(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Jobs, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []string) graphql.Marshaler {
+			return ec.marshalNID2ᚕstringᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ErasureCopy_jobs(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ErasureCopy", field, false, false, "ID")
+}
+
+func (ec *executionContext) _ErasureCopy_command(ctx context.Context, field graphql.CollectedField, obj *model.ErasureCopy) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ErasureCopy_command(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Command, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ErasureCopy_command(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ErasureCopy", field, false, false, "String")
 }
 
 func (ec *executionContext) _ErasureEdge_cursor(ctx context.Context, field graphql.CollectedField, obj *model.ErasureEdge) (ret graphql.Marshaler) {
@@ -48626,6 +48947,11 @@ func (ec *executionContext) _Erasure(ctx context.Context, sel ast.SelectionSet, 
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
+		case "copies":
+			out.Values[i] = ec._Erasure_copies(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		case "maskedUntil":
 			out.Values[i] = ec._Erasure_maskedUntil(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
@@ -48676,6 +49002,97 @@ func (ec *executionContext) _ErasureConnection(ctx context.Context, sel ast.Sele
 			}
 		case "pageInfo":
 			out.Values[i] = ec._ErasureConnection_pageInfo(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var erasureCopiesImplementors = []string{"ErasureCopies"}
+
+func (ec *executionContext) _ErasureCopies(ctx context.Context, sel ast.SelectionSet, obj *model.ErasureCopies) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, erasureCopiesImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("ErasureCopies")
+		case "conversations":
+			out.Values[i] = ec._ErasureCopies_conversations(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "more":
+			out.Values[i] = ec._ErasureCopies_more(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var erasureCopyImplementors = []string{"ErasureCopy"}
+
+func (ec *executionContext) _ErasureCopy(ctx context.Context, sel ast.SelectionSet, obj *model.ErasureCopy) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, erasureCopyImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("ErasureCopy")
+		case "handle":
+			out.Values[i] = ec._ErasureCopy_handle(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "conversation":
+			out.Values[i] = ec._ErasureCopy_conversation(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "shared":
+			out.Values[i] = ec._ErasureCopy_shared(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "jobs":
+			out.Values[i] = ec._ErasureCopy_jobs(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "command":
+			out.Values[i] = ec._ErasureCopy_command(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
@@ -57078,6 +57495,30 @@ func (ec *executionContext) marshalNErasureConnection2ᚖgithubᚗcomᚋseatᚑt
 	return ec._ErasureConnection(ctx, sel, v)
 }
 
+func (ec *executionContext) marshalNErasureCopy2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐErasureCopyᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.ErasureCopy) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNErasureCopy2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐErasureCopy(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNErasureCopy2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐErasureCopy(ctx context.Context, sel ast.SelectionSet, v *model.ErasureCopy) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "ErasureCopy!")
+		return graphql.Null
+	}
+	return ec._ErasureCopy(ctx, sel, v)
+}
+
 func (ec *executionContext) marshalNErasureEdge2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐErasureEdgeᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.ErasureEdge) graphql.Marshaler {
 	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
 		fc := graphql.GetFieldContext(ctx)
@@ -59155,6 +59596,13 @@ func (ec *executionContext) marshalOErasure2ᚖgithubᚗcomᚋseatᚑtenureᚋte
 		return graphql.Null
 	}
 	return ec._Erasure(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalOErasureCopies2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐErasureCopies(ctx context.Context, sel ast.SelectionSet, v *model.ErasureCopies) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._ErasureCopies(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalOEstate2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐEstate(ctx context.Context, sel ast.SelectionSet, v *model.Estate) graphql.Marshaler {

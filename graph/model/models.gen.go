@@ -540,6 +540,9 @@ type Erasure struct {
 	Found []*ErasedCount `json:"found"`
 	// Rows of memory that the customer's turns went into, and that were kept because others need them.
 	Shared []*SharedRow `json:"shared"`
+	// Where the work of others may repeat what is erased. Names of conversations are not stored, so this is null except in a dry
+	// run, and in erase and erasure on the node that began the erasure, until ten minutes after its end.
+	Copies *ErasureCopies `json:"copies,omitempty"`
 	// When the last masked completion expires; null until the erasure has ended, and if it masked none.
 	MaskedUntil *time.Time `json:"maskedUntil,omitempty"`
 	// What no answer, export or new backup shows any more, although it is still on the nodes' disks.
@@ -554,6 +557,28 @@ type ErasureConnection struct {
 	Edges []*ErasureEdge `json:"edges"`
 	// Where this page is in the list.
 	PageInfo *PageInfo `json:"pageInfo"`
+}
+
+// The conversations that an erasure leaves, although they may repeat what it removes.
+type ErasureCopies struct {
+	// At most 500, those with open jobs first.
+	Conversations []*ErasureCopy `json:"conversations"`
+	// How many more there are.
+	More int `json:"more"`
+}
+
+// A conversation that may hold a copy of an erased customer's data.
+type ErasureCopy struct {
+	// The seat.
+	Handle string `json:"handle"`
+	// The conversation.
+	Conversation string `json:"conversation"`
+	// Whether the customer took part in it. If not, its agent has read rows of memory that were hers.
+	Shared bool `json:"shared"`
+	// Its open jobs, which go on from what the agent had read.
+	Jobs []string `json:"jobs"`
+	// The shell command that erases the conversation and its jobs, for everybody in it. Add --reason.
+	Command string `json:"command"`
 }
 
 // An erasure and its place in the list.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -19,6 +20,8 @@ import (
 const (
 	erasureFields = `id kind subject by reason requested completed done seats found { place count what } shared { handle id }
 		maskedUntil masked { place what stays } unreached { place what stays }`
+	receiptFields = erasureFields + ` copies { conversations { handle conversation shared jobs command } more }`
+
 	erasurePoll = time.Second
 	erasureWait = 10 * time.Minute // after which the command ends, and the erasure goes on
 )
@@ -79,7 +82,7 @@ func (c *cli) erase(cmd *cobra.Command, f *eraseFlags) error {
 	}
 	erase := func(dryRun bool, reason string) (model.Erasure, error) {
 		got, err := ask[struct{ Erase model.Erasure }](cmd.Context(), cl,
-			`mutation($name: String, $dryRun: Boolean, $reason: String!) { erase(`+kind+`: $name, dryRun: $dryRun, reason: $reason) { `+erasureFields+` } }`,
+			`mutation($name: String, $dryRun: Boolean, $reason: String!) { erase(`+kind+`: $name, dryRun: $dryRun, reason: $reason) { `+receiptFields+` } }`,
 			map[string]any{"name": name, "dryRun": dryRun, "reason": reason})
 		return got.Erase, err
 	}
@@ -94,7 +97,9 @@ func (c *cli) erase(cmd *cobra.Command, f *eraseFlags) error {
 			return err
 		}
 		if e, err = erase(false, f.reason); err == nil && !e.Done {
+			begun := e
 			e, err = awaitErasure(cmd, cl, *e.ID)
+			e.Copies = cmp.Or(e.Copies, begun.Copies) // only the node that began it knows them
 		}
 		if err != nil {
 			return err
@@ -131,7 +136,7 @@ func awaitErasure(cmd *cobra.Command, cl *client.Client, id string) (model.Erasu
 }
 
 func readErasure(ctx context.Context, cl *client.Client, id string) (*model.Erasure, error) {
-	got, err := ask[struct{ Erasure *model.Erasure }](ctx, cl, `query($id: ID!) { erasure(id: $id) { `+erasureFields+` } }`, map[string]any{"id": id})
+	got, err := ask[struct{ Erasure *model.Erasure }](ctx, cl, `query($id: ID!) { erasure(id: $id) { `+receiptFields+` } }`, map[string]any{"id": id})
 	return got.Erasure, err
 }
 
@@ -188,6 +193,7 @@ func (o output) receipt(e model.Erasure) error {
 	add("kept", eachAsLine(e.Shared, func(r *model.SharedRow) string {
 		return "a shared row of memory; read it, then: tenure memory forget " + r.Handle + " " + r.ID
 	})...)
+	add("copies", copyLines(e.Copies)...)
 	add("masked on disk", eachAsLine(e.Masked, func(r *model.Remnant) string {
 		if r.Place == "WORK" && e.MaskedUntil != nil {
 			return r.What + ": until " + utc(e.MaskedUntil)
@@ -196,6 +202,28 @@ func (o output) receipt(e model.Erasure) error {
 	})...)
 	add("cannot reach", eachAsLine(e.Unreached, func(r *model.Remnant) string { return r.What + ": " + r.Stays })...)
 	return o.table(nil, rows)
+}
+
+// copyLines tells the operator which conversations to look at next.
+func copyLines(copies *model.ErasureCopies) (lines []string) {
+	if copies == nil {
+		return []string{"not known: only the node that began the erasure lists the conversations that may quote the customer, and only for ten minutes"}
+	}
+	for _, c := range copies.Conversations {
+		line := c.Handle + " recalled the customer in another conversation"
+		if c.Shared {
+			line = c.Handle + " has a conversation that the customer shared with others"
+		}
+		if len(c.Jobs) > 0 {
+			line += " (still open: " + strings.Join(c.Jobs, ", ") + ")"
+		}
+		lines = append(lines, line+"; read it, then: "+c.Command+" --reason REASON")
+	}
+	if copies.More > 0 {
+		lines = append(lines, fmt.Sprintf("and %d more", copies.More))
+	}
+
+	return lines
 }
 
 func eachAsLine[T any](list []T, line func(T) string) []string {

@@ -11,8 +11,9 @@ import (
 func TestEraseAsksAndWaits(t *testing.T) {
 	const (
 		found   = `"kind":"sender","seats":["desk"],"found":[{"place":"memory","count":22,"what":"rows"}],"shared":[{"handle":"desk","id":"note-1"}]`
+		copies  = `"copies":{"conversations":[{"handle":"desk","jobs":["job-1"],"command":"tenure erase --conversation 'c'"}]},`
 		dry     = `{"data":{"erase":{"done":true,` + found + `}}}`
-		running = `{"data":{"erase":{"id":"e1","done":false,` + found + `}}}`
+		running = `{"data":{"erase":{"id":"e1","done":false,` + copies + found + `}}}`
 		done    = `{"data":{"erasure":{"id":"e1","done":true,"completed":"2030-01-02T03:04:05Z",` + found + `}}}`
 	)
 	for name, tc := range map[string]struct {
@@ -22,6 +23,8 @@ func TestEraseAsksAndWaits(t *testing.T) {
 		want       string
 	}{
 		"confirmed":   {"--sender ada --reason r", "y\n", []string{dry, running, done}, exit.Fine, "tenure memory forget desk note-1"},
+		"copies":      {"--sender ada --reason r --yes", "", []string{running, done}, exit.Fine, "job-1); read it, then: tenure erase --conversation 'c'"},
+		"older node":  {"--sender ada --dry-run", "", []string{dry}, exit.Fine, "not known"},
 		"declined":    {"--sender ada --reason r", "n\n", []string{dry}, exit.Failed, "erase sender ada for good (found memory 22)? [y/N]"},
 		"dry run":     {"--sender ada --dry-run --yes", "", []string{dry}, exit.Fine, "dry run: nothing was changed"},
 		"a lost node": {"--sender ada --reason r --yes", "", []string{running, `{}`}, exit.Failed, "the erasure goes on, and `tenure erasure show e1`"},

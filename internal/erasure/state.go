@@ -35,6 +35,7 @@ type State struct {
 	Seats     []string  // on which something was found; sorted
 	Counts    map[string]int
 	Shared    []string // see events.ErasureCompleted
+	Copies    *Copies  `json:"-"` // no event has them; nil if they are not known
 
 	Last   uint64             // the position of its newest event
 	Driver events.Incarnation // which wrote that event

@@ -31,6 +31,9 @@ func (e *Eraser) drive(ctx context.Context, id string) error {
 	s := e.newScan(set, before.Kind, before.Subject, name)
 	for round := range maxRounds {
 		traces, found, err := s.next(ctx)
+		if err == nil {
+			err = s.keepCopies(ctx, id, traces)
+		}
 		switch {
 		case err != nil:
 			return err

@@ -4,6 +4,7 @@
 //   - ledger.go: what every node knows of all erasures.
 //   - drive.go, scan.go, calls.go and jobs.go: the steps of one erasure.
 //   - late.go: the searches for writes that arrive after its end.
+//   - copies.go: what it leaves in the work of others.
 //   - nodes.go: the steps that other nodes take.
 //   - find.go: the same search, for the export of a sender.
 //   - masked.go: the ledger of completions as turns may read it.
@@ -80,6 +81,8 @@ type Eraser struct {
 	wake  chan struct{}       // one slot
 	late  map[string][]string // by id, the tokens of rows that findLate has found; Run's alone
 	names sync.Map            // by id, of the erasures that were requested here and are not complete
+
+	copies sync.Map // by id; see Copies
 }
 
 // New returns an Eraser that knows no erasure yet.
@@ -159,6 +162,7 @@ func (e *Eraser) await(ctx context.Context, id string) (erasure.State, error) {
 	for {
 		changed := e.changes()
 		s := e.state(id)
+		s.Copies = e.Copies(id)
 		if s.Done() {
 			_ = e.Views.AwaitPosition(ctx, events.StreamFleet, s.Last) // so that the next query agrees
 			return s, nil
@@ -259,7 +263,8 @@ func (e *Eraser) look(ctx context.Context) (pending bool) {
 		pending = true
 		e.attempt(ctx, id, func() error { return e.catchUp(ctx, id) })
 	}
-	return pending
+
+	return e.expireCopies() || pending
 }
 
 // attempt calls do, unless it is backing off from a failure.

@@ -126,6 +126,12 @@ func (e *Eraser) recorded(ctx context.Context, id string, found ...events.Erasur
 // count is a dry run.
 func (e *Eraser) count(ctx context.Context, key erasure.Key, r events.ErasureRequested, name string) (erasure.State, error) {
 	s := e.newScan(erasure.NewSet(key, nil), r.Kind, r.Subject, name)
-	_, found, err := s.next(ctx)
-	return erasure.State{Kind: r.Kind, Subject: r.Subject, By: r.By, Reason: r.Reason, Seats: found.Seats, Counts: found.Counts, Shared: s.Shared()}, err
+	traces, found, err := s.next(ctx)
+	if err != nil {
+		return erasure.State{}, err
+	}
+	copies, err := s.findCopies(ctx, traces)
+	return erasure.State{
+		Kind: r.Kind, Subject: r.Subject, By: r.By, Reason: r.Reason, Seats: found.Seats, Counts: found.Counts, Shared: s.Shared(), Copies: copies,
+	}, err
 }

@@ -1,0 +1,158 @@
+package erasure
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/streams"
+	"github.com/seat-tenure/tenure/internal/job"
+)
+
+// Copies says where the work of others may repeat what an erasure removes. The name of a conversation can identify a
+// customer, so it is never stored or logged.
+type Copies struct {
+	Conversations []Copy // those with open jobs first
+	More          int    // conversations that are not listed
+}
+
+// A Copy is a conversation that an erasure leaves.
+type Copy struct {
+	Seat, Conversation string
+	Shared             bool     // the customer took part in it; otherwise its agent has read rows of hers
+	Jobs               []string // the ids of its open jobs, which go on from what the agent had read
+}
+
+const maxCopies = 500
+
+type thread struct{ seat, conversation string }
+
+// A CopySearch finds the Copies of what a Search has found. A node gives an agent each row with its id, so the ids show who
+// has read one. Give it the messages under Filters, in the order of each stream, and none that the Search has not seen.
+type CopySearch struct {
+	set     Set // empty; it reads traces
+	erased  map[Ref]bool
+	rows    map[string]map[string]bool // the keys of her rows, for each seat on which anything was found
+	hers    map[thread]bool
+	holding map[thread]bool
+	open    map[string]thread // jobs, by id
+	readers map[string]bool   // ids of the jobs that have kept a row of hers
+}
+
+// CopiesOf begins to look for copies of what Take has returned.
+func (s *Search) CopiesOf(found []Trace) *CopySearch {
+	c := &CopySearch{
+		set: Set{key: s.key}, erased: map[Ref]bool{}, rows: map[string]map[string]bool{}, hers: map[thread]bool{}, holding: map[thread]bool{},
+		open: map[string]thread{}, readers: map[string]bool{},
+	}
+	for _, t := range found {
+		c.erased[t.Ref] = true
+		if c.rows[t.Seat] == nil {
+			c.rows[t.Seat] = map[string]bool{}
+		}
+		if t.Place == streams.Memory {
+			c.rows[t.Seat][t.work[0]] = true
+		}
+
+		in := thread{t.Seat, t.Conversation}
+		c.hers[in] = true
+		if s.strangers[s.hash(scopeLink(conversationScope(t.Conversation)))] {
+			c.holding[in] = true
+		}
+	}
+
+	return c
+}
+
+// Filters returns the subjects to read in MEMORIES or TURNS. If there are none, there is nothing to read.
+func (c *CopySearch) Filters(subjects events.Subjects, st events.Stream) (filters []string) {
+	root := subjects.Prefix() + "." + strings.ToLower(string(st)) + "."
+	for _, seat := range slices.Sorted(maps.Keys(c.rows)) {
+		if events.ValidHandle(seat) != nil { // a sender on plain NATS can make up a mailbox
+			continue
+		}
+		filters = append(filters, root+seat+".>")
+		if st == events.StreamMemories {
+			filters = append(filters, root+"_jobs."+seat+".>")
+		}
+	}
+	return filters
+}
+
+// Add takes in a message.
+func (c *CopySearch) Add(subjects events.Subjects, m events.Message) {
+	t, err := c.set.TraceOf(subjects, m)
+	if err != nil || c.erased[t.Ref] { // the search has counted what cannot be read
+		return
+	}
+	if t.Place == streams.Jobs || strings.Contains(m.Subject, "._jobs.") {
+		r, _ := events.Decode(subjects, m)
+		c.addJob(r.Event)
+		return
+	}
+
+	in := thread{t.Seat, t.Conversation}
+	if c.hers[in] || c.namesRow(t.Seat, m.Data) {
+		c.holding[in] = true
+	}
+}
+
+func (c *CopySearch) addJob(e events.Event) {
+	switch e := e.(type) {
+	case events.JobPartStored:
+		if c.namesRow(e.Handle, e.Data) {
+			c.readers[events.JobRecorded{Key: e.Key}.ID()] = true
+		}
+	case events.JobRecorded:
+		delete(c.open, e.ID())
+		if job.Open(e) {
+			c.open[e.ID()] = thread{e.Handle, e.Conversation}
+		}
+		for _, kept := range job.Contexts(&e) {
+			if c.namesRow(e.Handle, kept.Bytes) {
+				c.readers[e.ID()] = true
+			}
+		}
+	default:
+	}
+}
+
+var rowKeyLength = len(events.RowKey(""))
+
+// namesRow reports whether data has the id of one of her rows, which is KIND-KEY.
+func (c *CopySearch) namesRow(seat string, data []byte) bool {
+	keys := c.rows[seat]
+	for part := range bytes.SplitSeq(data, []byte("-")) {
+		if len(part) >= rowKeyLength && keys[string(part[:rowKeyLength])] {
+			return true
+		}
+	}
+	return false
+}
+
+// Copies returns what was found.
+func (c *CopySearch) Copies() *Copies {
+	jobs := map[thread][]string{}
+	for id, in := range c.open {
+		jobs[in] = append(jobs[in], id)
+		if c.readers[id] {
+			c.holding[in] = true
+		}
+	}
+
+	var all []Copy
+	for in := range c.holding {
+		if in.conversation != "" {
+			all = append(all, Copy{Seat: in.seat, Conversation: in.conversation, Shared: c.hers[in], Jobs: distinct(jobs[in])})
+		}
+	}
+	slices.SortFunc(all, func(a, b Copy) int {
+		return cmp.Or(len(b.Jobs)-len(a.Jobs), cmp.Compare(a.Seat, b.Seat), cmp.Compare(a.Conversation, b.Conversation))
+	})
+	listed := min(len(all), maxCopies)
+
+	return &Copies{Conversations: all[:listed], More: len(all) - listed}
+}
