@@ -11,8 +11,9 @@ func (s *Shell) Integration(ctx context.Context, kind string) (r events.Recorded
 	return s.newest(ctx, events.StreamFleet, s.subjects.Integration(kind))
 }
 
-// RecordIntegration stores the result of a pass. It is refused once t has ended.
+// RecordIntegration stores the result of a pass. It is refused once t has ended. A copy that arrives late can replace a
+// newer result, but only until the next pass, which compares its own result with the newest record.
 func (s *Shell) RecordIntegration(ctx context.Context, t Tenure, e events.IntegrationJudged) error {
 	e.Epoch, e.Owner = t.Epoch, t.Owner
-	return s.replaceOnTenure(ctx, t, e)
+	return s.onTenure(ctx, t, e)
 }
