@@ -67,8 +67,12 @@ func (s *Search) CopiesOf(found []Trace) *CopySearch {
 	return c
 }
 
-// Filters returns the subjects to read in MEMORIES or TURNS. If there are none, there is nothing to read.
+// Filters returns the subjects to read in a stream. If there are none, there is nothing to read.
 func (c *CopySearch) Filters(subjects events.Subjects, st events.Stream) (filters []string) {
+	if st != events.StreamMemories && st != events.StreamTurns {
+		return nil
+	}
+
 	root := subjects.Prefix() + "." + strings.ToLower(string(st)) + "."
 	for _, seat := range slices.Sorted(maps.Keys(c.rows)) {
 		if events.ValidHandle(seat) != nil { // a sender on plain NATS can make up a mailbox
@@ -79,6 +83,7 @@ func (c *CopySearch) Filters(subjects events.Subjects, st events.Stream) (filter
 			filters = append(filters, root+"_jobs."+seat+".>")
 		}
 	}
+
 	return filters
 }
 

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
 	"github.com/seat-tenure/tenure/internal/fleet/follow"
+	"github.com/seat-tenure/tenure/internal/fleet/streams"
 )
 
 // copiesKeptFor is how long after an erasure's end a client can still ask for its Copies. They may name customers.
@@ -48,7 +48,7 @@ func (e *Eraser) expireCopies() (left bool) {
 // findCopies reads the memory and the records of her seats once more, now that her rows are known.
 func (s *scan) findCopies(ctx context.Context, found []erasure.Trace) (*erasure.Copies, error) {
 	search := s.CopiesOf(found)
-	for _, st := range []events.Stream{events.StreamMemories, events.StreamTurns} {
+	for _, st := range streams.Searched() {
 		span := follow.Span{From: 1, To: s.read[st], Filters: search.Filters(s.Store.Subjects(), st)}
 		if span.To == 0 || len(span.Filters) == 0 {
 			continue
