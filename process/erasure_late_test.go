@@ -75,6 +75,10 @@ func TestSearchForLateWritesSparesAReusedID(t *testing.T) {
 		s.mutate("a", eraseZelda)
 
 		s.write("zelda", "support", "meet", "meet pears")
+		files := blob.Group{Kind: blob.Attachments, Seat: "support", ID: sagaID("zelda", "meet")}
+		if err := (&blob.Store{Broker: s.Conn}).Put(t.Context(), files, "file", []byte("pears")); err != nil {
+			t.Fatal(err)
+		}
 		pears := s.holding("pears")
 		if s.runs(sagaID("zelda", "meet")) != 2 {
 			t.Fatal("her new mail did not run")
