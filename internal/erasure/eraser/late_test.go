@@ -73,3 +73,22 @@ func TestErasureSearchesAgainAfterAMinuteAndAnHour(t *testing.T) {
 		})
 	}
 }
+
+// The node that removed a late row died before it told the seat's holder, so no search finds the row again.
+func TestAnotherNodeFinishesTheRemovalOfALateWrite(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, node, e := erasing(t)
+		e.Fleet = &searching{alone: node}
+		store(t, f, events.ErasureCompleted{ID: "era-1"})
+		store(t, f, events.ErasureFound{ID: "era-1", Seats: []string{"dev"}})
+		if err := e.Load(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+
+		f.Advance(time.Minute)
+		eraser.SearchAgain(e, t.Context())
+		if node.calls != 1 {
+			t.Errorf("the holder was told %d times", node.calls)
+		}
+	})
+}
