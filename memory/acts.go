@@ -44,6 +44,9 @@ func (m *Memories) Forget(ctx context.Context, w Wish, id events.RowID) (positio
 			copies = append(copies, k.Copies(id)...)
 			row, _ = k.Row(id)
 		})
+		if err := m.forgetUndelivered(ctx, s, w, row); err != nil {
+			return 0, nil, err
+		}
 	}
 	position, err = m.onRow(ctx, w, id, string(id), func(k *knowledge.Seat) (knowledge.Change, bool, error) {
 		c, known, err := k.Forget(w.Handle, id, w.By, w.Why, events.Origin{By: events.ByPerson, Who: w.By, Trust: events.TrustOwn})

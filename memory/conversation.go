@@ -28,35 +28,55 @@ func (m *Memories) Episodes(handle, conversation string) (all []events.EpisodeRe
 	return all
 }
 
-// NoteUndelivered adds an episode that says that the reply to some mail has not reached the customer. It directly follows that
-// turn's episode, and has its scope, people and mail, so an erasure finds both. It is safe to repeat.
+// NoteUndelivered remembers that the reply to some mail has not reached the customer. An episode is written only once, so this is
+// another, which directly follows that of the turn. It is safe to repeat.
 func (m *Memories) NoteUndelivered(ctx context.Context, t commands.Tenure, conversation, mail string) error {
 	s := m.in(t)
 	all := m.Episodes(t.Lease.ID, conversation)
 	i := slices.IndexFunc(all, func(e events.EpisodeRecorded) bool { return slices.Contains(e.EventIDs, mail) })
-	if s == nil || i < 0 || all[i].Answered == undeliveredNote {
+	if s == nil || i < 0 {
 		return nil
 	}
 
-	if err := s.keepEpisode(ctx, undelivered(all[i])); !errors.Is(err, events.ErrConflict) {
+	note := undelivered(all[i])
+	switch err := s.keepEpisode(ctx, note); {
+	case errors.Is(err, events.ErrConflict):
+		return nil
+	case silent(err):
+		return s.recordLater(note)
+	default:
 		return err
 	}
-
-	return nil
 }
 
-const undeliveredNote = "(My last reply was not delivered, so the customer has probably not read it.)"
-
+// undelivered returns that note. It has the turn's scope, people and chains, so an erasure finds both.
 func undelivered(of events.EpisodeRecorded) events.EpisodeRecorded {
 	e := events.EpisodeRecorded{
-		RowBody: events.RowBody{Handle: of.Handle, Origin: of.Origin}, Answered: undeliveredNote, Outcome: events.OutcomeDone,
-		People: of.People, Conversation: of.Conversation, EventIDs: of.EventIDs, Chains: of.Chains, ReplyTo: of.ReplyTo, ReplyFor: of.ReplyFor,
+		RowBody: events.RowBody{Handle: of.Handle, Origin: of.Origin}, Outcome: events.OutcomeDone, EventIDs: []string{of.Key + ".undelivered"},
+		Asked: "(A report on delivery, and no message of the customer's.)", Answered: "(My last reply was not delivered, so the customer has probably not read it.)",
+		People: of.People, Conversation: of.Conversation, Chains: of.Chains,
 		Began: of.Began.Add(time.Nanosecond), Ended: of.Ended.Add(time.Nanosecond), Knew: of.Knew,
 	}
-	e.Origin.WorkKey = turn.WorkKey([]string{of.Work(), "undelivered"})
+	e.Origin.WorkKey = turn.WorkKey(e.EventIDs)
 	e.Key = events.RowKey(e.Work())
-	e.Account = knowledge.Account(e)
 	return e
+}
+
+// forgetUndelivered forgets that note, if the row is a turn that has one.
+func (m *Memories) forgetUndelivered(ctx context.Context, s *seat, w Wish, row knowledge.Row) (err error) {
+	e, isTurn := row.Event.(events.EpisodeRecorded)
+	if !isTurn {
+		return nil
+	}
+
+	id := events.IDOf(undelivered(e))
+	noted := false
+	s.ask(func(k *knowledge.Seat) { _, noted = k.Row(id) })
+	if noted {
+		_, _, err = m.Forget(ctx, w, id)
+	}
+
+	return err
 }
 
 // CallsFor returns the calls that a seat on this node has on record for any of that mail.

@@ -40,10 +40,10 @@ type Delivery struct {
 	Escalated  bool   // it does so because a person is to answer the customer herself
 	Person     string // who wrote the reply; "" for the agent
 
-	// Clear, if not nil, orders the post with the others of its conversation: it may be sent only while that returns nil. It
-	// does not block. Written is since when it has had its place.
-	Clear   func() error
-	Written time.Time
+	// Clear, if not nil, orders the post with the others of its conversation: it may be sent only while the error is nil. The
+	// post's time limit counts from since at the earliest. Clear does not block.
+	Clear   func() (since time.Time, _ error)
+	Written time.Time // set with Clear
 }
 
 // Waiting returns why a seat on this node starts no turn for now, or nil.

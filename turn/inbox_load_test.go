@@ -267,10 +267,15 @@ func TestTheSameIDAgain(t *testing.T) {
 // sayIn stores mail of a conversation for dev.
 func sayIn(t *testing.T, f *seattest.Fleet, conversation, id string) {
 	t.Helper()
-	_, err := f.Op.Send(t.Context(), events.Mail{
+	m := events.Mail{
 		Handle: "dev", Mailbox: events.Inbox, ID: id, Type: events.TaskAssigned, Conversation: conversation, Time: time.Now(), Data: json.RawMessage(`{}`),
-	})
-	if err != nil {
+	}
+	if strings.HasPrefix(conversation, "web:") {
+		m.Sender = conversation
+		m.Baggage.ReplyTo = conversation
+	}
+
+	if _, err := f.Op.Send(t.Context(), m); err != nil {
 		t.Fatal(err)
 	}
 }

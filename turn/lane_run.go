@@ -183,7 +183,7 @@ func (l *lanes) finish(r *laneRun) {
 	case r.v == postponed || r.v == unasked:
 		after = now.Add(readAgain)
 	case r.Kind != lane.Examine && (r.v == acked || r.v == nakked || r.v == aborted || len(r.box.posts) > 0):
-		after = now
+		after = timing.Later(after, now)
 	}
 	for _, m := range r.Mail {
 		l.recent.add(m.ID, now)

@@ -175,7 +175,7 @@ func (l *lanes) keep(key lane.Key, s laneState) {
 	l.idle[key] = s
 	box := &outbox{posts: s.posts}
 	if p := box.nextPost(); p != nil {
-		l.table.SetPost(key, p.due, box.heldMail()...)
+		l.table.SetPost(key, p.due, box.withheld()...)
 	}
 }
 

@@ -17,9 +17,9 @@ import (
 // this node does not.
 type post struct {
 	Delivery
-	seqs []uint64
-	due  time.Time
-	held bool // a person has its conversation, whose later mail must reach her meanwhile
+	seqs  []uint64
+	due   time.Time
+	taken bool // a person has its conversation, whose later mail must reach her meanwhile
 }
 
 // outbox holds the posts of a mailbox.
@@ -45,6 +45,8 @@ func (w *Worker) posts(mail events.Mail, c events.TurnCompleted) bool {
 
 // enqueue adds the reply to a trigger. The triggers of one turn share a post.
 func (b *mailbox) enqueue(t trigger, d Delivery) {
+	b.gate.endStall(t.seq)
+
 	i := slices.IndexFunc(b.posts, func(p *post) bool { return slices.Equal(p.Completion.EventIDs, d.Completion.EventIDs) })
 	if i < 0 {
 		d = b.address(d, t.mail)
@@ -67,10 +69,10 @@ func (b *mailbox) address(d Delivery, mail events.Mail) Delivery {
 	return d
 }
 
-// heldMail returns the mail of the posts if all of them are held, and else nil.
-func (o *outbox) heldMail() (seqs []uint64) {
+// withheld returns the mail of the posts if a person has their conversation, and else nil.
+func (o *outbox) withheld() (seqs []uint64) {
 	for _, p := range o.posts {
-		if !p.held {
+		if !p.taken {
 			return nil
 		}
 		seqs = append(seqs, p.seqs...)
@@ -91,7 +93,7 @@ func (o *outbox) block(p *post, seqs ...uint64) {
 func (o *outbox) behindPost(todo []trigger) bool {
 	i := slices.IndexFunc(o.posts, func(p *post) bool { return p.Conversation != "" && p.Conversation == todo[0].mail.Conversation })
 	if i >= 0 {
-		o.posts[i].held = false // no taking has kept the triggers
+		o.posts[i].taken = false // no taking has kept the triggers
 		o.block(o.posts[i], seqsOf(todo)...)
 	}
 	return i >= 0
@@ -118,8 +120,8 @@ func (b *mailbox) deliver(ctx context.Context) disposition {
 	retry, failed := w.Deliver(ctx, p.Delivery)
 	if failed == nil && !retry.IsZero() {
 		p.due = retry
-		p.held = w.taken(b.seat(), p.Conversation)
-		if p.held {
+		p.taken = w.taken(b.seat(), p.Conversation)
+		if p.taken {
 			maps.DeleteFunc(b.blocked, func(seq uint64, q *post) bool { return q == p && !slices.Contains(p.seqs, seq) })
 		}
 		return held

@@ -1,6 +1,7 @@
 package turn
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,8 +32,8 @@ func (x *Inboxes) InheritedPosts(ctx context.Context, handle string, found func(
 		}
 
 		d, owed, err := b.main.owedPost(ctx, o.Seq)
-		if err != nil {
-			return err
+		if silent(err) || ctx.Err() != nil { // a record that cannot be read must not stop the posts of all conversations
+			return cmp.Or(err, context.Cause(ctx))
 		}
 		if owed {
 			found(d, o.Seq)

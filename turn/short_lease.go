@@ -41,7 +41,11 @@ func (a *attempt) repeatable() bool {
 func (w *Worker) takeUp(ctx context.Context, a *attempt) disposition {
 	// Check for a call even without lease_ttl: the tenure that made it may have had the key.
 	pause := w.awaitCall(ctx, a)
+	if pause == 0 && a.box.gate.hasAwaited(a.lane()) {
+		a.box.gate.endStall(a.todo[0].seq)
+	}
 	a.box.gate.awaits(a.lane(), pause)
+
 	if pause > 0 {
 		a.box.yield(a.todo, time.Now().Add(pause))
 		return w.record(ctx, a.box.m, commands.Settlement{Seen: slices.Concat(seqsOf(a.todo), a.batch.seen)}, held)

@@ -39,6 +39,13 @@ func (a *attempt) stalls(until time.Time) {
 	g.stalled[first.seq] = s
 }
 
+// endStall notes that the mail at seq waits no longer.
+func (g *gate) endStall(seq uint64) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	delete(g.stalled, seq)
+}
+
 // Stalled returns the mail whose conversation has waited for that long, or is expected to, while its seat is not Delayed. It
 // waits for a former holder's call, or for its provider. The mail of each seat is in order, and has no data.
 func (x *Inboxes) Stalled(long time.Duration) (mail []events.Mail) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/support/timing"
 )
 
 // This file makes a post wait as its conversation asks. job.Queue decides.
@@ -14,12 +15,23 @@ import (
 // clearEvery is how often a posting that waits asks whether it may go on. That reads nothing from the broker.
 const clearEvery = time.Second
 
-// clearance is turn.Delivery.Clear, and nil for a post that is in no queue.
+// clearance returns nil if p may be sent now, or is in no queue.
 func (p Post) clearance() error {
 	if p.clear == nil {
 		return nil
 	}
-	return p.clear()
+	_, err := p.clear()
+	return err
+}
+
+// nextAction decides what to do now. The time for which the post was held does not count towards GiveUpAfter.
+func (p *posting) nextAction() action {
+	known := p.progress
+	if p.clear != nil {
+		since, _ := p.clear() // awaitClearance heeds the error
+		known.since = timing.Later(known.since, since)
+	}
+	return known.next(p.traits.Resend, time.Now())
 }
 
 // recheck returns when to ask again about a post that has been waiting since then.
@@ -37,8 +49,12 @@ func (p *posting) awaitClearance(ctx context.Context) error {
 			return nil
 		case errors.Is(err, job.ErrTaken):
 			return Permanent(err)
-		case err != nil && !errors.Is(err, job.ErrNotYet), p.fence() != nil, !retry.Sleep(ctx, clearEvery):
+		case err != nil && !errors.Is(err, job.ErrNotYet), p.fence() != nil:
 			return ErrOutdated
+		}
+
+		if !retry.Sleep(ctx, clearEvery) {
+			return context.Cause(ctx)
 		}
 	}
 }

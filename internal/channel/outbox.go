@@ -78,7 +78,7 @@ func (o *Outbox) Deliver(ctx context.Context, c Channel, p Post) (again time.Tim
 	if ended, failed := o.ended(ctx, c, all); ended {
 		return time.Time{}, failed
 	}
-	if err := p.clearance(); err != nil && !errors.Is(err, job.ErrTaken) { // it must not use up the room of the post that it waits for
+	if err := p.clearance(); err != nil && !errors.Is(err, job.ErrTaken) { // or posts that wait could take all of maxPosting
 		return recheck(p.written), nil
 	}
 

@@ -58,7 +58,7 @@ type Post struct {
 	// unlessTaken guards the record of each attempt. It is nil unless the post speaks for the agent in a conversation.
 	unlessTaken func(ctx context.Context, begin func() error) error
 
-	clear   func() error // see turn.Delivery
+	clear   func() (time.Time, error) // see turn.Delivery
 	written time.Time
 }
 

@@ -102,7 +102,7 @@ func (p *posting) run(ctx context.Context) bool {
 			p.lastErr = err
 			p.task.delay.Store(new(fmt.Sprintf("%s cannot post to %s, and keeps trying: %v", p.Seat, p.traits.Name, err)))
 			p.outbox.log.Warn("chat_reply_delayed", "seat", p.Seat, "event", p.ID, "err", err)
-			if p.next(p.traits.Resend, time.Now()) == actSettle {
+			if p.nextAction() == actSettle {
 				wait -= p.traits.settleTime() // which follows
 			}
 			p.backOff(ctx, wait)
@@ -126,7 +126,7 @@ func (p *posting) advance(ctx context.Context) (done bool, _ error) {
 		p.attempts, p.since = attempt.Step(), attempt.Since
 	}
 	p.Since = p.since
-	switch p.next(p.traits.Resend, time.Now()) {
+	switch p.nextAction() {
 	case actRecord:
 		err = p.record(brief)
 		return err == nil, err

@@ -177,7 +177,10 @@ func (r *Router) Post(ctx context.Context, p Post) (again time.Time, failed erro
 		return r.Outbox.awaitRoute(ctx, r.of(p.To), p)
 	case c != nil:
 		return r.Outbox.Deliver(ctx, c, p)
-	case p.Kind == KindPerson:
+	case p.Kind == KindPerson && r.of(p.To) != nil:
+		if ended, failed := r.Outbox.ended(ctx, r.of(p.To), []Post{p}); ended {
+			return time.Time{}, failed
+		}
 		return time.Time{}, errors.New("a person's reply could not be posted, because the seat no longer has its channel")
 	}
 	return time.Time{}, nil

@@ -73,11 +73,11 @@ func addressesIn(text string) []string {
 
 // withoutPunctuation removes the end of a sentence, and quotes around an address.
 func withoutPunctuation(address string) string {
-	const quotes = "'`“”"
+	const quotes = "'`“”‘’«»"
 
 	address = strings.TrimRight(address, ".!?")
 	if strings.TrimRight(address, quotes) != address { // an address may begin with a quote, but not end with one
-		return strings.Trim(address, quotes)
+		return strings.TrimRight(strings.Trim(address, quotes), ".!?")
 	}
 	return address
 }

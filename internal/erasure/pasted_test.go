@@ -32,7 +32,7 @@ func TestPastedSender(t *testing.T) {
 
 func TestAnOddAddressIsNotTakenForAnother(t *testing.T) {
 	for _, address := range []string{"a@example.net", "x”a@example.net", "a@ex*ample.net", "*@example.net"} {
-		for _, pasted := range []string{address + ".", "'" + address + "'", "`" + address + "`", "“" + address + "”."} {
+		for _, pasted := range []string{address + ".", "'" + address + "'", "`" + address + "`", "“" + address + "”.", "‘" + address + ".’", "«" + address + "»"} {
 			if got := erasure.Spellings("email:" + pasted)[0]; got != address {
 				t.Errorf("%s is blocked as %s", pasted, got)
 			}

@@ -70,6 +70,8 @@ func answered(j Record, a events.JobAnswer) Record {
 func heard(j Record, a events.JobAnswer, now time.Time) Record {
 	j = answered(j, a)
 	if j.State == events.JobReady || j.State == events.JobStuck {
+		j.Outcome = ""
+		j.Why = ""
 		return End(j, events.JobCompleted, "", now)
 	}
 	if j.State == events.JobEnded && j.Reply.IsZero() {
@@ -90,7 +92,7 @@ func AnswerEarlier(j Record, a events.JobAnswer, now time.Time) (_ Record, chang
 	return heard(j, a, now), true
 }
 
-// GivenUp is Performed for a reply that has not reached the customer. It answers nothing.
+// GivenUp records that the reply of e has not reached the customer. It answers nothing.
 func GivenUp(j Record, e Effect) (_ Record, changed bool) {
 	if !slices.Contains(Owed(j), e) {
 		return j, false

@@ -209,7 +209,7 @@ func Erase(j Record, now time.Time) (_ Record, changed bool) {
 			var reply *events.JobMessage
 			j, reply = editMessage(j, e.N)
 			reply.Posted = true
-			reply.Failed = reply.Answers // which says that the feature level allows it
+			reply.Failed = reply.Answers // Answers is set only from level 5, which allows Failed too
 			changed = true
 		}
 	}

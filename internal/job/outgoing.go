@@ -13,8 +13,9 @@ import (
 // This file decides when a post may leave. The posts of a conversation leave in the order in which they were written, whoever
 // wrote them (ADR 0126).
 
-// HoldFor is for how long the agent's reply waits for a person to give its conversation back. A post is tried for as long.
-const HoldFor = 24 * time.Hour
+// HoldFor is for how long the agent's reply waits for a person to give its conversation back. The ledger has the reply for 7 days,
+// and mail that is open for longer would run again.
+const HoldFor = 6 * 24 * time.Hour
 
 // ErrNotYet means that a post waits for an earlier one, or for a person.
 var ErrNotYet = errors.New("the post has to wait")
@@ -24,9 +25,9 @@ type Voice int
 
 // The voices of posts.
 const (
-	AgentNotice      Voice = iota // is given up by a taking
-	AgentReply                    // or the apology for work that failed; is held during a taking
-	EscalationNotice              // says that a person will answer
+	AgentNotice      Voice = iota // a fixed text, which a taking gives up
+	AgentReply                    // a reply or an apology, which waits during a taking
+	EscalationNotice              // the notice that a person will answer
 	PersonReply
 )
 
@@ -120,6 +121,23 @@ func (q Queue) Clear(p Outgoing, now time.Time) error {
 	return nil
 }
 
+// Since returns from when the attempts at p count towards its time limit. The time for which it is held does not.
+func (q Queue) Since(p Outgoing, now time.Time) time.Time {
+	if p.Voice != AgentReply {
+		return p.Written
+	}
+	if q.standing(p, now) != free {
+		return now
+	}
+
+	since := p.Written
+	for _, j := range q.takings {
+		since = timing.Later(since, j.Since)
+	}
+
+	return since
+}
+
 // Holds reports whether a reply of the agent's waits for what the person in its conversation does.
 func (q Queue) Holds(now time.Time) bool {
 	return slices.ContainsFunc(q.Posts, func(p Outgoing) bool {
@@ -168,7 +186,7 @@ func replaces(a events.JobAnswer, p Outgoing) bool {
 	return p.Written.Before(a.At)
 }
 
-// waitsFor only ever names an earlier post, so no posts wait for each other.
+// waitsFor reports whether p leaves after other. That is always an earlier post, so no posts wait for each other.
 func (q Queue) waitsFor(p, other Outgoing, now time.Time) bool {
 	earlier := cmp.Or(other.Written.Compare(p.Written), cmp.Compare(other.Seq, p.Seq)) < 0
 	ofInbox := p.Seq != 0 && other.Seq != 0 // which orders its own posts
@@ -178,4 +196,26 @@ func (q Queue) waitsFor(p, other Outgoing, now time.Time) bool {
 
 	s := q.standing(other, now)
 	return s == free || s == held && p.Voice != EscalationNotice
+}
+
+// InPostingOrder groups the jobs of a seat that has no holder, and so no Queue. Those that owe posts in one conversation share a
+// group, in the order of their first posts. Every other job is alone.
+func InPostingOrder(jobs []Record) (groups [][]Record) {
+	first := map[string]time.Time{}
+	posting := map[string][]Record{}
+	for _, j := range jobs {
+		if posts := QueueOf([]*Record{&j}, j.Conversation, nil).Posts; len(posts) > 0 {
+			first[j.Key] = posts[0].Written
+			posting[j.Conversation] = append(posting[j.Conversation], j)
+		} else {
+			groups = append(groups, []Record{j})
+		}
+	}
+
+	for _, group := range posting {
+		slices.SortFunc(group, func(a, b Record) int { return first[a.Key].Compare(first[b.Key]) })
+		groups = append(groups, group)
+	}
+
+	return groups
 }

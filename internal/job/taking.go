@@ -199,6 +199,9 @@ func Return(j Record, why string, now time.Time) Record {
 	if !unheard(j) {
 		return End(j, events.JobCompleted, "", now)
 	}
+	if slices.ContainsFunc(Messages(j), events.JobMessage.IsReply) {
+		why = "a person has replied, but that has not reached the customer"
+	}
 	j.Outcome, j.Why, j.Post = events.JobFailed, why, ""
 	return Ready(j, now)
 }
@@ -272,6 +275,7 @@ type TakingSummary struct {
 	WaitingSince time.Time
 	Newest       int       // the number of the newest mail that waits for her; 0 for none
 	Kept         []string  // the ids of all such mail
+	Undelivered  int       // the number of her last reply, if that was given up; else 0
 	At           time.Time // of the newest message, or of the taking
 }
 
@@ -295,7 +299,22 @@ func summarizeTaking(j Record) *TakingSummary {
 			s.WaitingSince = m.At
 		}
 	}
+
+	if reply := lastReply(j); reply.Failed && Taken(j) {
+		s.Undelivered = reply.N
+		s.WaitingSince = cmp.Or(s.WaitingSince, reply.At)
+	}
+
 	return s
+}
+
+func lastReply(j Record) events.JobMessage {
+	for _, m := range slices.Backward(Messages(j)) {
+		if m.IsReply() {
+			return m
+		}
+	}
+	return events.JobMessage{}
 }
 
 // Taken reports whether the job's conversation is with a person.

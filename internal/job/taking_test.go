@@ -319,13 +319,13 @@ func TestOnlyFinishedMessagesMakeRoom(t *testing.T) {
 	j, err := takenBy("ada"), error(nil)
 	for n := 0; err == nil && n < 1000; n++ {
 		j, err = job.AddReply(j, events.JobMessage{}, 0)
-		j, _ = job.Performed(j, job.Effect{Kind: job.Transcribe, N: j.Taking.Count})
 	}
 	if !errors.Is(err, job.ErrFull) || job.Message(j, 1).N != 1 {
 		t.Fatalf("%d replies wait to be posted; %v", j.Taking.Count, err)
 	}
 	j.Taking.Messages[0].Done, j.Taking.Messages[0].Posted = false, true // the history lacks it
 	j, _ = job.Performed(j, job.Effect{Kind: job.PostReply, N: 2})
+	j, _ = job.Performed(j, job.Effect{Kind: job.Transcribe, N: 2})
 	if j, err = job.AddReply(j, events.JobMessage{}, 0); err != nil || job.Message(j, 1).N != 1 || job.Message(j, 2).N != 0 {
 		t.Errorf("the posted reply has not made room: %v", err)
 	}
@@ -442,7 +442,7 @@ func TestATakingForgetsThePositionsOfAnEarlierMAIL(t *testing.T) {
 	for end, stale := range map[uint64]bool{49: true, 50: false} {
 		got, changed := job.Rewind(j, end)
 		got, _, _ = job.Keep(got, events.JobMessage{ID: "m", Seq: 3})
-		if changed != stale || job.Unanswered(job.Message(got, 2)) != stale {
+		if changed != stale || job.Unanswered(job.Message(settled(got), 2)) != stale {
 			t.Errorf("with MAIL at %d, changed is %t and it has %+v", end, changed, got.Taking)
 		}
 	}

@@ -22,12 +22,16 @@ type Conversation struct {
 	URL     string // in the console, which asks her to sign in; "" if the company has no url
 	Unheard bool   // it is escalated, and nobody has replied
 	GivenBy string // "" unless the view tells of that
+
+	Undelivered bool // the last reply of a person was given up
 }
 
 func (c Conversation) heading(seat string) string {
 	switch {
 	case c.Key == "":
 		return "A conversation of " + seat
+	case c.Undelivered:
+		return "A reply to a customer of " + seat + " was not delivered"
 	case c.GivenBy != "":
 		return fmt.Sprintf("%s has given you a conversation of %s", oneLine(c.GivenBy), seat)
 	case c.Unheard:
@@ -48,6 +52,8 @@ func outcomeOfTaking(c company.Company, person string, w events.NoticeJob, j job
 		return gone
 	case waits && now.covers(w) && mayDecide(c, person, approval.Rights(c, j)):
 		return ""
+	case job.Message(j, w.Launch).Failed, job.Summarize(j, "").Taking.Undelivered > 0:
+		return "A reply was not delivered."
 	case replier != "":
 		return oneLine(replier) + " has replied."
 	case !job.Taken(j):
@@ -63,6 +69,8 @@ func (s *Service) viewOfTaking(ctx context.Context, c company.Company, explainer
 		return v, nil
 	}
 	v.Conversation.Key, v.Conversation.Unheard = j.Conversation, job.Summarize(j, "").Taking.Unheard
+	v.Conversation.Undelivered = job.Summarize(j, "").Taking.Undelivered > 0
+
 	if c.URL != "" {
 		v.Conversation.URL = c.URL + "/#conversations?" + url.Values{"handle": {j.Handle}, "conversation": {j.Conversation}}.Encode()
 	}

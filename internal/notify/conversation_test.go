@@ -108,6 +108,17 @@ func TestAConversationIsToldOfUntilItReturns(t *testing.T) {
 	}
 }
 
+func TestAPersonHearsThatHerReplyWasGivenUp(t *testing.T) {
+	withOffice(t, company.ViaEmail, func(o *office) {
+		o.job = written(t, taking("ada", time.Now()), "Hello?", time.Now())
+		o.expect(`sent.*has written to you.*\n`)
+		o.job = answered(t, o.job, time.Now())
+		o.expect(``)
+		o.job, _ = job.GivenUp(o.job, job.Effect{Kind: job.PostReply, N: 2})
+		o.expect(`sent.*A reply to a customer of desk was not delivered.*\n`)
+	})
+}
+
 func TestWhatEndsTheWaitInAConversation(t *testing.T) {
 	erase := func(o *office) { o.job, _ = job.Erase(o.job, time.Now()) }
 	for name, c := range map[string]struct {

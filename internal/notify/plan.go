@@ -51,6 +51,11 @@ func waitOf(s *job.Summary) (w Wait, since time.Time, waits bool) {
 	if t.WaitingSince.Equal(s.Created) {
 		w.Earlier = t.Newest // back to the taking itself, which has the number 0
 	}
+	if t.Undelivered > 0 { // a new wait: the notices before it say that she has replied
+		w.Launch = max(t.Newest, t.Undelivered)
+		w.Earlier = w.Launch - t.Undelivered
+	}
+
 	return w, t.WaitingSince, !t.WaitingSince.IsZero()
 }
 

@@ -28,6 +28,7 @@ const (
 func (s *seat) reconcile(key string) {
 	s.startEffects(key)
 	if j := s.get(key); j.Taking != nil || j.Deferred {
+		s.releaseHeld(j)
 		s.wakeDeferred(j.Conversation)
 	}
 }

@@ -143,7 +143,8 @@ func (s *seat) endErased(ctx context.Context, key string) error {
 	}
 	_, err := s.update(ctx, key, func(j job.Record) (job.Record, bool, error) {
 		next, changed := job.Erase(job.Moved(j, s.get(job.SuccessorKey(key))), utcNow())
-		return next, changed || len(job.Owed(next)) < len(job.Owed(j)), nil
+		moved := len(job.Owed(next)) < len(job.Owed(j))
+		return next, changed || moved, nil
 	})
 	return err
 }

@@ -132,18 +132,17 @@ func (d *Deps) performMessage(ctx context.Context, t commands.Tenure, j job.Reco
 	if err != nil {
 		return err
 	}
-	switch e.Kind {
-	case job.Resend:
+	if e.Kind == job.Resend {
 		return d.resend(ctx, t, m)
-	default:
-		if err := d.answerWaiters(ctx, t, j, kept, m); err != nil {
-			return err
-		}
-		return d.Worker.Transcribe(ctx, t, turn.PersonTurn{
-			Mail: m, At: kept.At, Person: cmp.Or(kept.By, j.To), AnsweredBy: kept.AnsweredBy, Retired: j.End == events.JobSeatRemoved,
-			Undelivered: kept.Failed,
-		})
 	}
+	if err := d.answerWaiters(ctx, t, j, kept, m); err != nil {
+		return err
+	}
+
+	return d.Worker.Transcribe(ctx, t, turn.PersonTurn{
+		Mail: m, At: kept.At, Person: cmp.Or(kept.By, j.To), AnsweredBy: kept.AnsweredBy,
+		Retired: j.End == events.JobSeatRemoved, Undelivered: kept.Failed,
+	})
 }
 
 // resend puts kept mail into the inbox again. It has no completion yet, so it runs under its own id, which its files, the

@@ -83,12 +83,13 @@ func (s *seat) nextTime(conversation string) time.Time {
 // enqueue returns d with its place among the posts of its conversation.
 func (s *seat) enqueue(d turn.Delivery, p job.Outgoing) turn.Delivery {
 	d.Written = p.Written
-	d.Clear = func() error {
-		err := s.queue(d.Conversation).Clear(p, utcNow())
+	d.Clear = func() (time.Time, error) {
+		q := s.queue(d.Conversation)
+		now := utcNow()
 		if s.life.Err() != nil { // the jobs may have been missing because the memory is down
-			return changingHands(s.handle())
+			return now, changingHands(s.handle())
 		}
-		return err
+		return q.Since(p, now), q.Clear(p, now)
 	}
 	return s.posts.add(begunPost{p, d}).delivery
 }
@@ -181,7 +182,15 @@ func (s *seat) offerInboxPosts(ctx context.Context, conversation string) {
 	}
 }
 
-// postInOrder is Perform for a post of a seat that is up.
+// releaseHeld starts the reply that the taking j may have held, once j is over. The seat's loop does not while it is paused.
+func (s *seat) releaseHeld(j job.Record) {
+	over := j.Taking != nil && !job.Taken(j) && !job.Answering(j)
+	if over && len(s.posts.of(j.Conversation)) > 0 {
+		s.spawn(func(ctx context.Context) { s.offerInboxPosts(ctx, j.Conversation) })
+	}
+}
+
+// postInOrder sends a job's post when its conversation's queue allows, and returns when the post has ended.
 func (s *seat) postInOrder(ctx context.Context, j job.Record, e job.Effect) error {
 	if err := s.inherit(ctx); err != nil {
 		return err
@@ -194,7 +203,7 @@ func (s *seat) postInOrder(ctx context.Context, j job.Record, e job.Effect) erro
 		}
 
 		d = s.enqueue(d, job.OutgoingOf(j, e))
-		if errors.Is(d.Clear(), job.ErrNotYet) {
+		if _, err := d.Clear(); errors.Is(err, job.ErrNotYet) {
 			s.offerInboxPosts(ctx, d.Conversation)
 		}
 

@@ -104,9 +104,17 @@ func (r *Retirer) EndJobs(ctx context.Context, t commands.Tenure) error {
 	}
 	var g errgroup.Group
 	g.SetLimit(maxRetiring)
-	for _, j := range jobs {
-		g.Go(func() error { return x.windUp(ctx, j) })
+	for _, group := range job.InPostingOrder(slices.Collect(maps.Values(jobs))) {
+		g.Go(func() error {
+			for _, j := range group {
+				if err := x.windUp(ctx, j); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
 	}
+
 	return g.Wait()
 }
 

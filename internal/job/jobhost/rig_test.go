@@ -19,6 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/check/poll"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
@@ -71,9 +72,14 @@ type rig struct {
 
 func withRig(t *testing.T, ttl time.Duration, test func(*rig)) {
 	t.Helper()
+	withRigAt(t, ttl, level.Max, test)
+}
+
+func withRigAt(t *testing.T, ttl time.Duration, featureLevel int, test func(*rig)) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		r := &rig{Fleet: seattest.New(t, ttl), t: t}
-		leveltest.Raise(t, r.Conn)
+		leveltest.RaiseTo(t, r.Conn, featureLevel)
 		r.apply(rigCompany)
 		defer func() {
 			for _, n := range r.nodes {
@@ -185,6 +191,9 @@ func (n *rigNode) Stop(ctx context.Context, ref sandbox.Ref) error {
 	return n.Provider.Stop(ctx, ref)
 }
 
+// sayDone ends a plan with a reply that a chat can show.
+const sayDone = "done"
+
 // Run is the agent. Its mail, and then its state, lists the calls that are left. Without any it replies with the
 // data of its event.
 func (n *rigNode) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
@@ -206,6 +215,9 @@ func (n *rigNode) Run(ctx context.Context, req turn.Request, calls turn.Calls) (
 	}
 	if len(plan) == 0 {
 		return turn.Reply{JSON: req.Events[0].Data}, nil
+	}
+	if plan[0] == sayDone {
+		return turn.Reply{JSON: asJSON("Done.")}, nil
 	}
 	if err := makeCall(ctx, calls, plan[0]); errors.Is(err, turn.ErrFenced) {
 		return turn.Reply{}, err

@@ -70,7 +70,7 @@ func (s *seat) takeForOthers(ctx context.Context, key string) error {
 	})
 }
 
-// takeForOthers is that of a seat, on a borrowed lease. It returns the successor, which stored may have already.
+// takeForOthers stores the successor of j on a borrowed lease, unless stored has it already, and returns it.
 func (x *retiring) takeForOthers(ctx context.Context, j job.Record, stored map[string]job.Record) (job.Record, error) {
 	if next, found := stored[job.SuccessorKey(j.Key)]; found {
 		return next, nil

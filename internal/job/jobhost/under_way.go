@@ -2,8 +2,11 @@ package jobhost
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
@@ -11,6 +14,9 @@ import (
 	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
 )
+
+// listTimeout bounds the reads for what is under way.
+const listTimeout = time.Second
 
 // Turns is what a Host needs of the turns of the seats that this node holds.
 type Turns interface {
@@ -30,43 +36,101 @@ type Turns interface {
 
 // stopAgent ends the turn in a conversation that a person has, and lists what the agent has begun there and not finished.
 func (s *seat) stopAgent(ctx context.Context, conversation string) (all []job.UnderWay) {
-	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
+	stopping, stopped := context.WithTimeout(ctx, stopTimeout)
+	mail, runs := s.Turns.StopTaken(stopping, s.handle(), conversation)
+	stopped()
+
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 
-	mail, runs := s.Turns.StopTaken(ctx, s.handle(), conversation)
-	mail = append(mail, s.unfinishedMail(ctx, conversation)...)
 	if runs {
 		all = append(all, job.UnderWay{Kind: "TURN", Text: "The agent's turn was told to end, and has not ended yet."})
 	}
 	for _, j := range s.jobs() {
+		if u, is := job.UnderWayOf(*j); is && j.Conversation == conversation {
+			all = append(all, u)
+		}
+	}
+
+	calls, err := s.unfinishedCalls(ctx, conversation, mail)
+	if err != nil {
+		all = append(all, job.UnderWay{Kind: "CALL", Text: "Some calls of the agent could not be read. Look at its turns before you act."})
+	}
+	for _, c := range calls {
+		if u, is := underWayOfCall(c); is {
+			all = append(all, u)
+		}
+	}
+
+	return append(all, s.heldReply(ctx, conversation)...)
+}
+
+func underWayOfCall(c tool.Past) (_ job.UnderWay, is bool) {
+	switch to := (events.OutsideCall{Tool: c.Tool, Args: c.Args}).Recipient(); {
+	case c.Outcome == events.CallUnknown:
+		return job.UnderWay{Kind: "CALL", Text: fmt.Sprintf("The call of %s has begun, and may still take effect.", c.Tool)}, true
+	case c.Outcome != events.CallMade:
+		return job.UnderWay{}, false
+	case to != "":
+		return job.UnderWay{Kind: "COLLEAGUE", Text: fmt.Sprintf("The agent has written to %s, who may be working on it.", to)}, true
+	}
+	return job.UnderWay{Kind: "CALL", Text: fmt.Sprintf("The call of %s was made, and the customer has not been told.", c.Tool)}, true
+}
+
+// unfinishedCalls returns the outside calls of all work in a conversation that has no reply yet, from any attempt. A call has its
+// own record until its turn ends, and is then in the context of the job that the work waits for. running is the mail of the turn
+// that was just stopped. After an error, it returns those that it could read.
+func (s *seat) unfinishedCalls(ctx context.Context, conversation string, running []string) (calls []tool.Past, failed error) {
+	mail := slices.Concat(running, s.unfinishedMail(ctx, conversation))
+	var suspended []string
+
+	for _, j := range s.jobs() {
 		if j.Conversation != conversation {
 			continue
-		}
-		if u, is := job.UnderWayOf(*j); is {
-			all = append(all, u)
 		}
 		for _, m := range job.Messages(*j) {
 			if job.Unanswered(m) {
 				mail = append(mail, m.ID)
 			}
 		}
-		if job.Open(*j) {
-			mail = append(mail, job.FinishedID(j.ID()))
+		if j.State == events.JobEnded {
+			continue
 		}
-	}
-	for _, c := range s.Turns.CallsFor(s.handle(), mail) {
-		switch to := (events.OutsideCall{Tool: c.Tool, Args: c.Args}).Recipient(); {
-		case c.Outcome == events.CallUnknown:
-			all = append(all, job.UnderWay{Kind: "CALL", Text: fmt.Sprintf("The call of %s has begun, and may still take effect.", c.Tool)})
-		case c.Outcome != events.CallMade:
-		case to != "":
-			all = append(all, job.UnderWay{Kind: "COLLEAGUE", Text: fmt.Sprintf("The agent has written to %s, who may be working on it.", to)})
-		default:
-			all = append(all, job.UnderWay{Kind: "CALL", Text: fmt.Sprintf("The call of %s was made, and the customer has not been told.", c.Tool)})
+
+		kept, err := s.callsKeptBy(ctx, *j)
+		failed = errors.Join(failed, err)
+		calls = append(calls, kept...)
+		mail = append(mail, job.FinishedID(j.ID()))
+		for _, m := range j.Mail {
+			suspended = append(suspended, m.EventIDs...)
 		}
 	}
 
-	return append(all, s.heldReply(ctx, conversation)...)
+	mail = slices.DeleteFunc(mail, func(id string) bool { return slices.Contains(suspended, id) })
+
+	return append(calls, s.Turns.CallsFor(s.handle(), mail)...), failed
+}
+
+// callsKeptBy returns the calls of the turns that wait for j.
+func (s *seat) callsKeptBy(ctx context.Context, j job.Record) (calls []tool.Past, _ error) {
+	for _, v := range job.Contexts(&j) {
+		if v.IsZero() {
+			continue
+		}
+
+		var kept joiners // the job's own context has its calls under the same key
+		data, err := Load(ctx, s.Store, j, *v)
+		if err == nil {
+			err = json.Unmarshal(data, &kept)
+		}
+		if err != nil {
+			return calls, err
+		}
+		calls = append(calls, kept.Calls...)
+	}
+
+	// A question is answered, or else job.UnderWayOf describes it.
+	return slices.DeleteFunc(calls, func(c tool.Past) bool { return c.Tool == tool.NameAsk }), nil
 }
 
 // heldReply describes the reply that the agent wrote before its conversation was taken, unless that has ended.
@@ -80,7 +144,7 @@ func (s *seat) heldReply(ctx context.Context, conversation string) []job.UnderWa
 		return nil
 	}
 
-	return []job.UnderWay{{Kind: "REPLY", Text: "The agent's last reply is not delivered yet. It is sent after the return, unless a person replies."}}
+	return []job.UnderWay{{Kind: "REPLY", Text: "The agent's last reply is not delivered yet. It is sent if the conversation returns within 6 days without a person's reply."}}
 }
 
 // unfinishedMail returns the mail of a conversation that has calls and no completion. It searches the calls, so it does not matter

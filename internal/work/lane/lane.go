@@ -59,7 +59,7 @@ type Kind int
 
 // The kinds of runs, in the order in which they start.
 const (
-	Post    Kind = iota // delivers a reply; the conversation waits until then
+	Post    Kind = iota // delivers a reply; see Table.SetPost for what waits until then
 	Examine             // looks at mail behind a sandbox, which may answer another job's question
 	Resume              // is a turn in the place that its job holds
 	Decided             // launches or resumes a job, in a free place
@@ -79,14 +79,14 @@ type Run struct {
 func (k Kind) Places() bool { return k >= Resume }
 
 type lane struct {
-	key     Key
-	mail    []*Mail // ascending
-	holder  string
-	post    time.Time // when a reply is to be delivered; zero for none
-	held    []uint64  // see Table.SetPost
-	after   time.Time // no post or inbox mail runs before: the end of its last turn, or of a backoff
-	run     *Run      // under way
-	waiters []*lane   // that wait for it
+	key      Key
+	mail     []*Mail // ascending
+	holder   string
+	post     time.Time // when a reply is to be delivered; zero for none
+	withheld []uint64  // see Table.SetPost
+	after    time.Time // no post or inbox mail runs before: the end of its last turn, or of a backoff
+	run      *Run      // under way
+	waiters  []*lane   // that wait for it
 
 	// Its place in a queue.
 	queued bool
@@ -98,7 +98,7 @@ type lane struct {
 
 // serves reports whether a run of that kind may take the message.
 func (l *lane) serves(kind Kind, m *Mail) bool {
-	if slices.Contains(l.held, m.Seq) {
+	if slices.Contains(l.withheld, m.Seq) {
 		return false
 	}
 
@@ -121,7 +121,7 @@ func (l *lane) wants() (kind Kind, at time.Time, ok bool) {
 	}
 
 	post := timing.Later(l.post, l.after)
-	if len(l.held) > 0 {
+	if len(l.withheld) > 0 {
 		if kind, at, ok = l.wantsForMail(); ok && at.Before(post) {
 			return kind, at, true
 		}
@@ -163,7 +163,7 @@ func (l *lane) next(now time.Time) *Run {
 		return r
 	}
 	waiting, most := l.mail, MaxBatch
-	if l.kind != Turn || len(l.held) > 0 {
+	if l.kind != Turn || len(l.withheld) > 0 {
 		waiting, most = slices.DeleteFunc(slices.Clone(l.mail), func(m *Mail) bool { return !l.serves(l.kind, m) }), 1
 	}
 	order := Order(waiting, now)

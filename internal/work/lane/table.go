@@ -69,14 +69,14 @@ func (t *Table) rest(l *lane, m *Mail) {
 	}
 }
 
-// SetPost says when the lane is to deliver a reply; the zero time if it has none. If the reply is held, held lists its mail, and
+// SetPost says when the lane is to deliver a reply; the zero time if it has none. If the reply waits for a person, withheld lists its mail, and
 // the lane's other mail does not wait for it.
-func (t *Table) SetPost(key Key, due time.Time, held ...uint64) {
+func (t *Table) SetPost(key Key, due time.Time, withheld ...uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	l := t.lane(key)
 	l.post = due
-	l.held = held
+	l.withheld = withheld
 	t.update(l)
 }
 
