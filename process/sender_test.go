@@ -224,12 +224,16 @@ func TestAReplyToOneCustomerOutlastsTheErasureOfAnother(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := newSagaShop(t, 1, "conversation")
+		s.nodes["a"].apply(t, []byte(strings.Replace(s.doc+sagaArchive, "approve:", "web: {origins: [https://shop.example]}, budget: {turns: {day: 50}}, approve:", 1)))
+		s.Advance(s.TTL)
+
 		s.write("zelda", "support", "1", "before", func(m *events.Mail) { m.Conversation = "thread" })
 		s.take()
 		s.write("zelda", "support", "2", "waiting", inThread)
-		s.write("boris", "support", "2", "waiting", inThread)
+		s.write("boris", "support", "2", "waiting", inThread, func(m *events.Mail) { m.Baggage.ReplyTo = "web:support:visitor:boris" })
 		s.expectAnswer("a", `mutation { replyToConversation(handle: "support", conversation: "thread", text: "Dear boris") { __typename } }`, "Accepted")
 		s.Advance(time.Second)
+
 		s.mutate("a", `erase(sender: "zelda@c.example", `+sagaReceipt)
 		s.Until(s.erased)
 		s.Advance(time.Minute)

@@ -64,8 +64,8 @@ func outcomeOf(r result) outcome {
 		giveUp = []step{stepFail, stepRemember, stepCommit, stepComplete, stepReport, stepSettle}
 	}
 	switch {
-	case r.Erased: // nothing of it is kept; that mail is skipped when it is read again
-		return outcome{Ending: EndStopped, Steps: []step{stepRefund}}
+	case r.Erased: // nothing of it is kept; that mail is skipped when it is read again, and the other keeps its place
+		return outcome{Ending: EndStopped, Steps: []step{stepSuspend}}
 	case r.Obsolete:
 		return outcome{Ending: EndStopped, Steps: []step{stepSettle}}
 	case r.Suspended:

@@ -105,19 +105,20 @@ func GivenUp(j Record, e Effect) (_ Record, changed bool) {
 	return j, true
 }
 
-// Spared lists what an erasure moves from j to its Successor: the unposted replies to other customers, and their mail that
-// those are to answer. erased tells the messages of the erased customer.
-func Spared(j Record, erased func(events.JobMessage) bool) (spared []events.JobMessage) {
-	ofOther := func(m events.JobMessage) bool { return m.Chain != "" && !erased(m) }
-	moves := func(reply events.JobMessage) bool { return Unposted(reply) && ofOther(reply) }
-
+// Spared lists what an erasure moves from j to its Successor: the unposted replies to other customers, and their unanswered
+// mail. Mail that is in the inbox again goes with those, because its copy keeps its place only while a taking lists it.
+func Spared(j Record, ofOther func(events.JobMessage) bool) (spared []events.JobMessage) {
+	owed := false
 	for _, m := range Messages(j) {
-		answersIt := func(reply events.JobMessage) bool { return moves(reply) && answers(AnswerOf(reply), m) }
-		if moves(m) || Unanswered(m) && ofOther(m) && slices.ContainsFunc(Messages(j), answersIt) {
+		open := Unposted(m) || Unanswered(m)
+		if ofOther(m) && (open || runsAgain(j, m)) {
 			spared = append(spared, m)
+			owed = owed || open
 		}
 	}
-
+	if !owed {
+		return nil
+	}
 	return spared
 }
 

@@ -14,8 +14,8 @@ import (
 // wrote them (ADR 0126).
 
 // HoldFor is for how long the agent's reply waits for a person to give its conversation back. The ledger has the reply for 7 days,
-// and mail that is open for longer would run again.
-const HoldFor = 6 * 24 * time.Hour
+// and mail that is open for longer would run again. The attempts after the return can take two more days.
+const HoldFor = 4 * 24 * time.Hour
 
 // ErrNotYet means that a post waits for an earlier one, or for a person.
 var ErrNotYet = errors.New("the post has to wait")
@@ -27,6 +27,7 @@ type Voice int
 const (
 	AgentNotice      Voice = iota // a fixed text, which a taking gives up
 	AgentReply                    // a reply or an apology, which waits during a taking
+	AgentStopped                  // the apology for work that a person has stopped, which she may have explained herself
 	EscalationNotice              // the notice that a person will answer
 	PersonReply
 )
@@ -51,8 +52,10 @@ func OutgoingOf(j Record, e Effect) Outgoing {
 	case e.Notice() && j.Taking != nil:
 		p.Voice = EscalationNotice
 		p.Written = j.Created
-	case e.Notice() || j.End == events.JobCancelled:
+	case e.Notice():
 		p.Voice = AgentNotice
+	case j.End == events.JobCancelled:
+		p.Voice = AgentStopped
 	}
 
 	return p
@@ -123,7 +126,7 @@ func (q Queue) Clear(p Outgoing, now time.Time) error {
 
 // Since returns from when the attempts at p count towards its time limit. The time for which it is held does not.
 func (q Queue) Since(p Outgoing, now time.Time) time.Time {
-	if p.Voice != AgentReply {
+	if p.Voice != AgentReply && p.Voice != AgentStopped {
 		return p.Written
 	}
 	if q.standing(p, now) != free {
@@ -163,7 +166,7 @@ func (q Queue) standing(p Outgoing, now time.Time) (s standing) {
 
 	for _, j := range q.takings {
 		switch {
-		case replaces(j.Taking.Answer, p):
+		case replaces(j.Taking.Answer, p), p.Voice == AgentStopped && Taken(*j) && j.Taking.Answer.ID != "":
 			return dropped
 		case slices.ContainsFunc(Messages(*j), func(m events.JobMessage) bool { return pendingAnswer(m) && replaces(AnswerOf(m), p) }):
 			s = challenged

@@ -32,6 +32,8 @@ func TestWhenAPostMayLeave(t *testing.T) {
 		"a job's, after her reply":          {returned(replied(taken, 5)), later(job.AgentReply), nil},
 		"a job's, behind an earlier one":    {returned(taken), later(job.AgentReply), job.ErrNotYet},
 		"a notice of the agent's":           {taken, later(job.AgentNotice), job.ErrTaken},
+		"an apology for cancelled work":     {taken, later(job.AgentStopped), job.ErrNotYet},
+		"unless she has replied":            {replied(taken, 5), later(job.AgentStopped), job.ErrTaken},
 		"that a person will answer":         {taken, later(job.EscalationNotice), nil},
 		"a note behind a reply that's held": {taken, later(job.PersonReply), job.ErrNotYet},
 	} {

@@ -58,9 +58,9 @@ func SuccessorKey(key string) string { return events.RowKey("after/" + key) }
 
 // Successor returns a taking that goes on where j is, for another of its customers. Of the messages of j, it has only the spared.
 func Successor(j Record, c Customer, now time.Time, spared ...events.JobMessage) Record {
-	next := NewTaking(j.Handle, SuccessorKey(j.Key), j.Conversation, c, j.To, j.To, now)
+	next := NewTaking(j.Handle, SuccessorKey(j.Key), j.Conversation, c, j.To, j.To, j.Created.Add(time.Nanosecond))
 	next.By, next.Since = j.By, j.Since
-	next.Taking = &events.JobTaking{Escalated: j.Taking.Escalated && Taken(j), Answer: j.Taking.Answer}
+	next.Taking = &events.JobTaking{Escalated: j.Taking.Escalated && Taken(j), Answer: j.Taking.Answer, Resent: j.Taking.Resent}
 	for _, m := range spared {
 		_ = add(next.Taking, m) // they have fitted j
 	}

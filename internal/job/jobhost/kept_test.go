@@ -206,13 +206,16 @@ func TestAfterAnErasureThePersonKeepsTheNewestOtherCustomer(t *testing.T) {
 			j := h.keeping(takenBy("ada"), arrival("eve", 1), arrival("lee", 2), note, arrival("gone", 4), arrival("kim", 5))
 			want := []string{"site:lee"}
 			if over {
-				j, want = returned(j), nil
+				j = returned(j)
 			}
 			h.put(j)
 			err := h.Erase(h.t.Context(), "dev", 1, func(key string) bool { return key == j.Key })
 			var with []string
 			for _, left := range h.Jobs("dev") {
 				with = append(with, left.Sender)
+				if job.Taken(*left) == over {
+					h.t.Errorf("the next taking is %s", left.State)
+				}
 			}
 			if err != nil || !slices.Equal(with, want) {
 				h.t.Errorf("it leaves takings with %q; %v", with, err)

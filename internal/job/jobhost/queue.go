@@ -133,7 +133,7 @@ func (s *seat) enqueueReply(d turn.Delivery, seq uint64) turn.Delivery {
 
 	p := job.Outgoing{ID: postID(d), Voice: job.AgentReply, Written: s.writtenAt(d), Seq: seq}
 	if c.Outcome == events.OutcomeStopped {
-		p.Voice = job.AgentNotice
+		p.Voice = job.AgentStopped
 	}
 
 	return s.enqueue(d, p)

@@ -10,23 +10,22 @@ import (
 )
 
 // successorOf returns the taking that follows j when one customer of a shared conversation is erased, or the zero value if the
-// others need none. It has the replies that they have yet to get. If a person has the conversation, it also keeps the mail that j
-// sends to the inbox again, which would otherwise start a turn that reads what the erasure has yet to remove.
+// others need none. It has their unanswered mail, and the replies that they have yet to get. If a person has the conversation, it
+// stays with her, so no turn starts that reads what the erasure has yet to remove.
 func (d *Deps) successorOf(ctx context.Context, j job.Record) (job.Record, error) {
-	erased := func(m events.JobMessage) bool {
-		return d.erased(events.Mail{Handle: j.Handle, ID: m.ID, Baggage: events.Baggage{Chain: m.Chain}})
+	c := d.Company()
+	ofOther := func(m events.JobMessage) bool {
+		_, ofCompany := c.Role(m.Sender)
+		ofCustomer := m.Sender != "" && !ofCompany || m.IsReply() && m.Chain != ""
+		return ofCustomer && !d.erased(events.Mail{Handle: j.Handle, ID: m.ID, Baggage: events.Baggage{Chain: m.Chain}})
 	}
-	spared, err := d.withBodies(ctx, j, job.Spared(j, erased))
+
+	spared, err := d.withBodies(ctx, j, job.Spared(j, ofOther))
 	if err != nil || len(spared) == 0 && !job.Taken(j) {
 		return job.Record{}, err
 	}
 
-	c := d.Company()
-	ofOthers := slices.DeleteFunc(slices.Clone(job.Messages(j)), func(m events.JobMessage) bool {
-		_, ofCompany := c.Role(m.Sender)
-		return m.Sender == "" || ofCompany || erased(m)
-	})
-
+	ofOthers := slices.DeleteFunc(slices.Clone(job.Messages(j)), func(m events.JobMessage) bool { return m.IsReply() || !ofOther(m) })
 	for _, m := range slices.Backward(slices.Concat(spared, ofOthers)) {
 		said, err := Reader{d.Store}.Said(ctx, j, m)
 		if errors.Is(err, events.ErrNotFound) {

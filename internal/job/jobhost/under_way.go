@@ -144,7 +144,7 @@ func (s *seat) heldReply(ctx context.Context, conversation string) []job.UnderWa
 		return nil
 	}
 
-	return []job.UnderWay{{Kind: "REPLY", Text: "The agent's last reply is not delivered yet. It is sent if the conversation returns within 6 days without a person's reply."}}
+	return []job.UnderWay{{Kind: "REPLY", Text: "The agent's last reply is not delivered yet. It is sent if the conversation returns within 4 days without a person's reply."}}
 }
 
 // unfinishedMail returns the mail of a conversation that has calls and no completion. It searches the calls, so it does not matter
