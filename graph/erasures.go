@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -181,13 +182,32 @@ func erasureCopiesOf(copies *erasure.Copies) *model.ErasureCopies {
 	}
 	out := &model.ErasureCopies{Conversations: []*model.ErasureCopy{}, More: copies.More}
 	for _, c := range copies.Conversations {
-		quoted := "'" + strings.ReplaceAll(c.Conversation, "'", `'"'"'`) + "'" // a customer may have chosen the name
 		out.Conversations = append(out.Conversations, &model.ErasureCopy{
-			Handle: c.Seat, Conversation: c.Conversation, Shared: c.Shared, Jobs: listed(c.Jobs), Command: "tenure erase --conversation " + quoted,
+			Handle: c.Seat, Conversation: c.Conversation, Shared: c.Shared, Jobs: listed(c.Jobs), Command: "tenure erase --conversation " + shellWord(c.Conversation),
 		})
 	}
 
 	return out
+}
+
+// shellWord quotes a name that a customer may have chosen. The word has no space and nothing invisible, so a client can wrap and
+// print it without changing what a shell reads.
+func shellWord(name string) string {
+	odd := func(r rune) bool { return r <= ' ' || r > '~' || r == '\'' || r == '\\' }
+	if !strings.ContainsFunc(name, odd) {
+		return "'" + name + "'"
+	}
+
+	var escaped strings.Builder
+	for _, b := range []byte(name) {
+		if odd(rune(b)) {
+			fmt.Fprintf(&escaped, `\%03o`, b)
+		} else {
+			escaped.WriteByte(b)
+		}
+	}
+
+	return "$'" + escaped.String() + "'"
 }
 
 func remnants(fate streams.Fate) (list []*model.Remnant) {

@@ -31,11 +31,12 @@ const maxCopies = 500
 type thread struct{ seat, conversation string }
 
 // A CopySearch finds the Copies of what a Search has found. A node gives an agent each row with its id, so the ids show who
-// has read one. Give it the messages under Filters, in the order of each stream, and none that the Search has not seen.
+// has read one. Give it the messages under Filters, in the order of each stream.
 type CopySearch struct {
 	set     Set // empty; it reads traces
 	erased  map[Ref]bool
 	rows    map[string]map[string]bool // the keys of her rows, for each seat on which anything was found
+	herJobs map[string]bool            // by key
 	hers    map[thread]bool
 	holding map[thread]bool
 	open    map[string]thread // jobs, by id
@@ -46,7 +47,7 @@ type CopySearch struct {
 func (s *Search) CopiesOf(found []Trace) *CopySearch {
 	c := &CopySearch{
 		set: Set{key: s.key}, erased: map[Ref]bool{}, rows: map[string]map[string]bool{}, hers: map[thread]bool{}, holding: map[thread]bool{},
-		open: map[string]thread{}, readers: map[string]bool{},
+		open: map[string]thread{}, readers: map[string]bool{}, herJobs: map[string]bool{},
 	}
 	for _, t := range found {
 		c.erased[t.Ref] = true
@@ -55,6 +56,9 @@ func (s *Search) CopiesOf(found []Trace) *CopySearch {
 		}
 		if t.Place == streams.Memory {
 			c.rows[t.Seat][t.work[0]] = true
+		}
+		if t.Place == streams.Jobs {
+			c.herJobs[t.work[0]] = true
 		}
 
 		in := thread{t.Seat, t.Conversation}
@@ -87,8 +91,8 @@ func (c *CopySearch) Filters(subjects events.Subjects, st events.Stream) (filter
 	return filters
 }
 
-// Add takes in a message.
-func (c *CopySearch) Add(subjects events.Subjects, m events.Message) {
+// Add takes in a message. If it is newer than the Search, it may be the customer's own, and counts only if it is another's job.
+func (c *CopySearch) Add(subjects events.Subjects, m events.Message, newer bool) {
 	t, err := c.set.TraceOf(subjects, m)
 	if err != nil || c.erased[t.Ref] { // the search has counted what cannot be read
 		return
@@ -100,7 +104,7 @@ func (c *CopySearch) Add(subjects events.Subjects, m events.Message) {
 	}
 
 	in := thread{t.Seat, t.Conversation}
-	if c.hers[in] || c.namesRow(t.Seat, m.Data) {
+	if !newer && (c.hers[in] || c.namesRow(t.Seat, m.Data)) {
 		c.holding[in] = true
 	}
 }
@@ -113,7 +117,7 @@ func (c *CopySearch) addJob(e events.Event) {
 		}
 	case events.JobRecorded:
 		delete(c.open, e.ID())
-		if job.Open(e) {
+		if job.Open(e) && !c.herJobs[e.Key] {
 			c.open[e.ID()] = thread{e.Handle, e.Conversation}
 		}
 		for _, kept := range job.Contexts(&e) {

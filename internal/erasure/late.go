@@ -45,7 +45,7 @@ func (a Aftercare) SearchedAt(end time.Time) Aftercare {
 	return a
 }
 
-// Next returns when the next search is due. One search stands for all that were due before it.
+// Next returns when the next search is due. One search is enough for all that were due before it.
 func (a Aftercare) Next() (due time.Time, owed bool) {
 	if a.Removing {
 		return a.Completed, true
@@ -97,6 +97,17 @@ func (t Trace) made() time.Time {
 		return t.stored
 	}
 	return written
+}
+
+// Streams lists the streams to read, in order. A search for late writes reads files and sessions first: only the mail or the turn
+// that it reads afterwards shows that one of them is new.
+func (s *Search) Streams() []events.Stream {
+	all := streams.Searched()
+	if !s.late {
+		return all
+	}
+	others := slices.DeleteFunc(slices.Clone(all), func(st events.Stream) bool { return st == events.StreamBlobs })
+	return append([]events.Stream{events.StreamBlobs}, others...)
 }
 
 // Filter is the function Filter, except that a search for late writes reads the transcripts of web chats too. It may not

@@ -30,6 +30,14 @@ func (m Mark) Join(other Mark) Mark {
 	return m
 }
 
+// coversPost reports whether the step of a post is masked. One that was written during the erasure may be stored long after it.
+func (m Mark) coversPost(r events.Recorded) bool {
+	const stoppedWithin = time.Minute
+
+	written := r.Meta.Time
+	return r.Seq <= m.Work || m.Fleet > 0 && !written.IsZero() && written.Before(m.At.Add(stoppedWithin))
+}
+
 // The prefixes of marks' keys.
 const (
 	ofMail    = "mail/"
@@ -132,11 +140,11 @@ func (m Mask) Event(r events.Recorded) (_ events.Recorded, masked bool) {
 	case events.TurnCompleted:
 		r.Event, masked = m.Completion(e, r.Seq)
 	case events.ReplyAttempted:
-		masked = r.Seq <= m.mail(e.Handle, e.EventID).Work
+		masked = m.mail(e.Handle, e.EventID).coversPost(r)
 		e.To = Gone
 		r.Event = e
 	case events.ReplyPosted:
-		masked = r.Seq <= m.mail(e.Handle, e.EventID).Work
+		masked = m.mail(e.Handle, e.EventID).coversPost(r)
 		e.To, e.Message, e.Why = Gone, hide(e.Message), hide(e.Why)
 		r.Event = e
 	case events.TriggerSkipped:

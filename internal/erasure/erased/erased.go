@@ -52,7 +52,10 @@ func (t *Turns) Read(ctx context.Context) (due uint64, err error) {
 		t.marks.Add(r)
 		switch e := r.Event.(type) {
 		case events.ErasureFound:
-			t.found, t.due = append(t.found, e), r.Seq
+			if len(e.Seats)+len(e.Chains)+len(e.Mail)+len(e.Work) > 0 { // a search for late writes ends with an empty one
+				t.found = append(t.found, e)
+				t.due = r.Seq
+			}
 		case events.ErasureRequested: // it cannot find a record that has expired, of which a copy may be left
 			t.due = r.Seq
 		default:

@@ -53,11 +53,15 @@ func (s *scan) findCopies(ctx context.Context, found []erasure.Trace) (*erasure.
 		if span.To == 0 || len(span.Filters) == 0 {
 			continue
 		}
+		if streams.Of(st).Compacted { // the record of a job may have been replaced since
+			span.To = follow.End
+		}
+
 		for m, err := range follow.Read(ctx, s.Store.Stream(st), span) {
 			if err != nil {
 				return nil, fmt.Errorf("search %s for copies: %w", st, err)
 			}
-			search.Add(s.Store.Subjects(), m)
+			search.Add(s.Store.Subjects(), m, m.Seq > s.read[st])
 		}
 	}
 

@@ -33,7 +33,7 @@ func (e *Eraser) newScan(set erasure.Set, kind events.ErasureKind, subject, name
 
 // next reads what is new in the streams, and returns what was not found before.
 func (s *scan) next(ctx context.Context) ([]erasure.Trace, events.ErasureFound, error) {
-	for _, st := range streams.Searched() {
+	for _, st := range s.Streams() {
 		if err := s.follow(ctx, st); err != nil {
 			return nil, events.ErasureFound{}, fmt.Errorf("search %s: %w", st, err)
 		}

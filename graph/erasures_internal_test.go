@@ -1,0 +1,15 @@
+package graph
+
+import "testing"
+
+func TestShellWord(t *testing.T) {
+	for name, want := range map[string]string{
+		"ticket-7":          `'ticket-7'`,
+		`$(id)"`:            `'$(id)"'`,
+		"a'$(id)' \\\u00a0": `$'a\047$(id)\047\040\134\302\240'`,
+	} {
+		if got := shellWord(name); got != want {
+			t.Errorf("%q is quoted as %s, want %s", name, got, want)
+		}
+	}
+}
