@@ -35,6 +35,7 @@ func (a agent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tur
 	}
 	if !a.p.dead.Load() {
 		a.knew(req)
+		a.briefed(req)
 	}
 	a.p.gate.wait()
 	d := a.deed(req)
@@ -45,13 +46,17 @@ func (a agent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tur
 	}
 	a.p.w.judge.Did(began)
 	defer a.p.w.judge.Ended(began)
-	defer a.watchStop(ctx, began)()
+	defer a.watchStop(ctx, began, req.Events...)()
 	defer a.checkPause(began)()
 	ctx = context.WithValue(ctx, turnKey{}, &deeds{Deed: d, sent: map[string]bool{}})
 	plan := a.p.w.plans.take(req.Seat)
 	draw := drawFor(a.p.w.script.Seed, req.Seat, d.Mails[0], req.Attempt)
 	learning := drawFor(a.p.w.script.Seed, "memory", req.Seat, d.Mails[0], req.Attempt)
 	if err := pass(ctx, shortest); err != nil {
+		return turn.Reply{}, err
+	}
+
+	if err := a.noteGuest(ctx, req, calls); err != nil {
 		return turn.Reply{}, err
 	}
 	if err := a.order(ctx, req, calls); err != nil {
@@ -94,7 +99,8 @@ func (a agent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tur
 	if err := a.maybeAsk(ctx, req, calls); err != nil {
 		return turn.Reply{}, err
 	}
-	return turn.Reply{JSON: json.RawMessage(`{"text":"done"}`)}, nil
+
+	return turn.Reply{JSON: fmt.Appendf(nil, `{"text":%q}`, a.answer(req))}, nil
 }
 
 // punctual reports whether a story expects something of the seat at a set time. Such a seat draws no long turns and no

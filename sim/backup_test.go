@@ -55,6 +55,11 @@ func (w *world) planBackup() {
 	})
 }
 
+type position struct {
+	stream events.Stream
+	seq    uint64
+}
+
 // checkBackup compares a backup with what a power cut at MAIL's marker would have left.
 func (w *world) checkBackup(file []byte) {
 	f, err := backup.Verify(bytes.NewReader(file))
@@ -64,10 +69,6 @@ func (w *world) checkBackup(file []byte) {
 	}
 	for _, v := range f.Audit.Violations {
 		w.fault("audit of the backup: %v", v)
-	}
-	type position struct {
-		stream events.Stream
-		seq    uint64
 	}
 	has, last := map[position]bool{}, map[events.Stream]uint64{}
 	text, _ := gzip.NewReader(bytes.NewReader(file))
@@ -92,7 +93,8 @@ func (w *world) checkBackup(file []byte) {
 		if m.Stream == events.StreamMail { // only a later cursor can have settled it
 			needed = m.Seq > settled[m.Subject]
 		}
-		if needed && !has[position{m.Stream, m.Seq}] {
+		_, erased := w.erased.Load(position{m.Stream, m.Seq})
+		if needed && !erased && !has[position{m.Stream, m.Seq}] {
 			w.fault("the backup lacks %s at %s sequence %d (%s)", kind, m.Stream, m.Seq, m.Subject)
 		}
 	}

@@ -93,7 +93,7 @@ func (w *world) interrupt(seat string) {
 	}
 	d := turns[i]
 	w.conversations.interrupted.Store(seat+" "+d.Conversation, true)
-	w.ask(sim.Interrupt, graph.StopConversation{Handle: seat, Conversation: d.Conversation}, func() {
+	w.ask(sim.Interrupt, graph.StopConversation{Handle: seat, Conversation: d.Conversation}, func(graph.Done) {
 		if w.judge.Superseded(d) {
 			return // the stop goes to the holder, and a former one does not learn of it
 		}
@@ -104,12 +104,12 @@ func (w *world) interrupt(seat string) {
 }
 
 // watchStop tells the judge when the turn is interrupted, and checks that a person's stop was meant for it.
-func (a agent) watchStop(ctx context.Context, d sim.Deed) (done func() bool) {
+func (a agent) watchStop(ctx context.Context, d sim.Deed, mail ...turn.TriggerEvent) (done func() bool) {
 	w := a.p.w
 	return context.AfterFunc(ctx, func() {
 		w.judge.Interrupted(d)
 		_, asked := w.conversations.interrupted.Load(d.Seat + " " + d.Conversation)
-		if errors.Is(context.Cause(ctx), turn.ErrStoppedByPerson) && !asked && !w.has(sim.Pause, d.Seat) {
+		if errors.Is(context.Cause(ctx), turn.ErrStoppedByPerson) && !asked && !w.has(sim.Pause, d.Seat) && !w.service.mayStop(d.Seat, mail) {
 			w.fault("%v, and was stopped, although nobody had asked for that", d)
 		}
 	})
@@ -137,7 +137,7 @@ func (p *process) orderTool() tool.Tool {
 		if p.dead.Load() {
 			return nil, errNobody
 		}
-		p.w.judge.Called(c.Seat, o.Mail, time.Now())
+		p.w.called(c.Seat, o.Mail)
 		_ = pass(ctx, 150*time.Millisecond)
 		p.gate.wait()
 		return "ordered", nil

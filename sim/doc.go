@@ -6,7 +6,8 @@
 // testing/synctest bubble, so that minutes of its life take a moment. A Script
 // says what befalls it, and when: nodes are killed, stopped and cut off, answers
 // are lost, writes land late, clocks jump, nodes join and leave, operators and
-// companies want things, people take conversations, hooks and agents fail.
+// companies want things, people take conversations, customers are erased,
+// channels, hooks and agents fail.
 // Mail is sent all along. A Judge hears of everything that was done, from
 // witnesses that no node can reach, and says what should not have been.
 //

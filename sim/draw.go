@@ -70,8 +70,17 @@ func Draw(seed uint64) Script {
 	}
 	if seed%11 >= 7 {
 		s.Steps = append(s.Steps, d.takings(s)...)
+		s.Steps = append(s.Steps, d.outages(s)...)
 	}
+
+	if seed%11 >= 9 {
+		// An erasure tells a late write from a returning customer's by their times, so it needs clocks that agree.
+		s.Steps = slices.DeleteFunc(s.Steps, func(step Step) bool { return step.Do == Wall })
+		s.Steps = append(s.Steps, d.erasures(s)...)
+	}
+	s.Steps = append(s.Steps, d.lateWrites(s)...)
 	slices.SortStableFunc(s.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
+
 	return s
 }
 

@@ -11,7 +11,6 @@ import (
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	node "github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/seat/seattest"
 	"github.com/seat-tenure/tenure/sim"
 )
@@ -20,7 +19,7 @@ import (
 func (w *world) happen(s sim.Step) {
 	p := w.nodes[s.Node]
 	switch s.Do {
-	case sim.Write, sim.Take, sim.Reply:
+	case sim.Write, sim.Take, sim.Reply, sim.Outage, sim.Erase:
 		w.stepIn(s)
 	case sim.Build:
 		w.builds.old[s.Node] = s.How == "old"
@@ -123,7 +122,7 @@ func (w *world) befall(p *process, s sim.Step) {
 			faults.DropAnswer(events.Stream(s.Stream), every, s.Times)
 		}
 	case sim.Late:
-		faults.LandLate(events.Stream(s.Stream), every, s.Times, s.For)
+		faults.LandLate(events.Stream(s.Stream), ">", s.Times, s.For)
 	case sim.Busy:
 		faults.Refuse(events.Stream(s.Stream), every, s.Times, events.ErrBusy)
 	case sim.Up, sim.Down:
@@ -178,27 +177,37 @@ func (w *world) intrude(s sim.Step) {
 
 // ask lets an operator want something of the fleet, by way of any node. It may take its time,
 // or be refused.
-func (w *world) ask(verb sim.Verb, op graph.Operation, onSuccess ...func()) {
-	var asked []*node.Node
-	for _, id := range slices.Sorted(maps.Keys(w.nodes)) {
-		if n := w.nodes[id].Up(); n != nil && w.nodes[id].running() {
-			asked = append(asked, n)
-		}
-	}
-	if len(asked) > 0 {
-		w.asked++
-		by := asked[w.asked%len(asked)].Operator()
+func (w *world) ask(verb sim.Verb, op graph.Operation, onSuccess ...func(graph.Done)) {
+	if p := w.nextAsked(); p != nil {
+		by := p.Up().Operator()
 		w.acts.Go(func() {
-			_, err := by.Operate(w.ctx, byScript, op)
+			done, err := by.Operate(w.ctx, byScript, op)
 			w.answered(verb, err)
 			if err != nil {
 				return
 			}
 			for _, f := range onSuccess {
-				f()
+				f(done)
 			}
 		})
 	}
+}
+
+// nextAsked returns the running processes in turn, or nil if there is none.
+func (w *world) nextAsked() *process {
+	var up []*process
+	for _, id := range slices.Sorted(maps.Keys(w.nodes)) {
+		if p := w.nodes[id]; p.Up() != nil && p.running() {
+			up = append(up, p)
+		}
+	}
+	if len(up) == 0 {
+		return nil
+	}
+
+	w.asked++
+
+	return up[w.asked%len(up)]
 }
 
 // answered counts what operators asked for and got.
@@ -344,7 +353,7 @@ func (w *world) note(text string) { w.notes = append(w.notes, line{time.Now(), t
 
 // story is what happened and what the processes logged, in order.
 func (w *world) story() []string {
-	lines := slices.Clone(w.notes)
+	lines := slices.Concat(w.notes, w.service.lines)
 	for _, p := range w.all {
 		for _, r := range p.Log.All("") {
 			var text strings.Builder

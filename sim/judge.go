@@ -98,6 +98,7 @@ type Judge struct {
 	drops     map[uint64]time.Time // by position in MAIL: when a node confirmed the drop; zero until then
 
 	takings takings
+	erased  erased
 
 	overlaps      []overlap            // not judged yet
 	arrivals      map[uint64]time.Time // by position in MAIL
@@ -174,6 +175,7 @@ func NewJudge(ttl time.Duration) *Judge {
 		arrivals: map[uint64]time.Time{}, mails: map[uint64]letter{}, failed: map[letter]bool{}, conversations: map[letter][]Deed{},
 		calls: map[letter]time.Time{}, caps: map[string]*turnCap{},
 		concurrency: map[uint64]map[string]int{}, adoptions: map[events.Incarnation][]adoption{}, takings: newTakings(),
+		erased: erased{tokens: map[string]bool{}, chains: map[letter]string{}, episodes: map[letter]bool{}},
 	}
 }
 

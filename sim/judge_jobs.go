@@ -13,6 +13,7 @@ type jobHistory struct {
 	events.JobRecorded           // the newest
 	created, changed   time.Time // when the first record landed, and the first in this state
 	caller             string    // the run that recorded the approved call
+	gone               bool      // the newest record was erased
 }
 
 // resumedJob returns the job that a mail id resumes, or nil.
@@ -38,7 +39,11 @@ func (j *Judge) jobRecorded(e events.JobRecorded, at time.Time) {
 			j.fault("at %s epoch %d changed %s, although epoch %d had the seat", clockOf(at), e.Epoch, e.ID(), epoch)
 		}
 	}
-	if h.End != "" && e.End != h.End || h.Outcome != "" && e.Outcome != h.Outcome || h.Approved && !e.Approved {
+
+	heard := e.Taking != nil && e.Taking.Answer.ID != "" // a reply that arrives after an escalation has lapsed still answers it
+	otherOutcome := h.Outcome != "" && e.Outcome != h.Outcome && !heard
+	otherEnd := h.End != "" && e.End != h.End
+	if otherEnd || otherOutcome || h.Approved && !e.Approved {
 		j.fault("at %s %s went back on what was decided: from %+v to %+v", clockOf(at), e.ID(), h.JobRecorded, e)
 	}
 	if e.Sandbox.Launch > h.Sandbox.Launch {
@@ -51,6 +56,7 @@ func (j *Judge) jobRecorded(e events.JobRecorded, at time.Time) {
 		h.changed = at
 	}
 	h.JobRecorded = e
+	h.gone = false
 }
 
 // callBegun checks that a call which needs approval has one, and that no other run has used it.
@@ -105,7 +111,7 @@ func (j *Judge) OpenJobs() (open []events.JobRecorded) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for _, h := range j.jobs {
-		if !h.Closed || len(h.Stop) > 0 || owesMessages(h.JobRecorded) {
+		if !h.gone && (!h.Closed || len(h.Stop) > 0 || owesMessages(h.JobRecorded)) {
 			open = append(open, h.JobRecorded)
 		}
 	}

@@ -46,6 +46,8 @@ func (j *Judge) Logged(r events.Recorded, at time.Time) {
 		if j.hadTurn(e) {
 			j.works[l] = e.WorkKey
 		}
+	case events.ErasureFound:
+		j.erasureFound(e)
 	case events.ReplyAttempted:
 		j.takings.attempts[r.Seq] = at
 	case events.MailParked:
@@ -76,7 +78,9 @@ func (j *Judge) Logged(r events.Recorded, at time.Time) {
 // which a person had the last word have none.
 func (j *Judge) hadTurn(e events.TurnCompleted) bool {
 	l := letter{e.Handle, e.EventID}
-	if job := j.resumedJob(e.EventID); job != nil && (j.stopped[l] || job.Taking != nil && (e.Attempts == 0 || !j.takings.byAgent[l])) {
+	silent := e.Outcome == events.OutcomeDone && len(e.Reply) == 0 && e.Next == "" // a taking had stopped its resume
+	byPerson := e.Attempts == 0 || !j.takings.byAgent[l] || silent
+	if job := j.resumedJob(e.EventID); job != nil && (j.stopped[l] || job.Taking != nil && byPerson) {
 		return false
 	}
 	return e.WorkKey != "" && (e.Attempts > 0 || e.Next == "")

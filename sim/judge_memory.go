@@ -23,6 +23,7 @@ type Knew struct {
 type memory struct {
 	opened map[uint64]uint64 // where each epoch took it over first
 	rows   map[events.RowID][]version
+	erased map[uint64]bool // by position
 }
 
 // version is what a row says from a position on.
@@ -44,7 +45,7 @@ func (j *Judge) Remembers(k Knew) {
 func (j *Judge) memoryOf(seat string) *memory {
 	m := j.memories[seat]
 	if m == nil {
-		m = &memory{opened: map[uint64]uint64{}, rows: map[events.RowID][]version{}}
+		m = &memory{opened: map[uint64]uint64{}, rows: map[events.RowID][]version{}, erased: map[uint64]bool{}}
 		j.memories[seat] = m
 	}
 	return m
@@ -61,7 +62,7 @@ func (j *Judge) remembered(r events.Recorded, at time.Time) {
 		return
 	case events.EpisodeRecorded:
 		work := letter{e.Handle, e.Key}
-		if j.episodes[work] {
+		if j.episodes[work] && !j.erased.episodes[work] {
 			j.fault("at %s %s remembered work %s of %s a second time", clockOf(at), r.Meta.Source, e.Origin.WorkKey, e.Handle)
 		}
 		j.episodes[work] = true
@@ -92,7 +93,10 @@ func (j *Judge) recalled(k Knew) {
 	for id, versions := range m.rows {
 		may := []string{""}
 		for _, v := range versions {
-			if v.seq < opened || v.epoch == k.Epoch && !v.told.IsZero() && v.told.Before(k.At) {
+			certain := v.seq < opened || v.epoch == k.Epoch && !v.told.IsZero() && v.told.Before(k.At)
+			if m.erased[v.seq] { // the row has an earlier version again, or none
+				may = append(may, "")
+			} else if certain {
 				may = may[:0]
 			}
 			if !v.at.After(k.At) {
@@ -128,7 +132,7 @@ func (j *Judge) stored(k Knew) {
 // could not be.
 func (j *Judge) forgotten() {
 	for l, work := range j.works {
-		if !j.episodes[letter{l.seat, events.RowKey(work)}] && !j.excused[Forgotten+" "+l.seat+" "+l.id] {
+		if !j.episodes[letter{l.seat, events.RowKey(work)}] && !j.excused[Forgotten+" "+l.seat+" "+l.id] && !j.erased.has(l) {
 			j.fault("mail %s to %s is done, and the seat does not remember it", l.id, l.seat)
 		}
 	}

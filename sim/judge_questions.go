@@ -14,7 +14,7 @@ type question struct {
 	asker, text string
 	// answers holds the ids of its answers. Copies under one id are harmless: the asker's ledger lets one through.
 	answers map[string]bool
-	// excused is set if the company lacked the asker while it waited, so that an answer had nowhere to go.
+	// excused is set if the company lacked the asker while it waited, so that an answer had nowhere to go, or if it was erased.
 	excused bool
 }
 
@@ -29,6 +29,8 @@ func (j *Judge) Mailed(m events.Mail, seq uint64, at time.Time) {
 	if l := j.mails[seq]; j.takings.first[l] == 0 {
 		j.takings.first[l], j.takings.in[l] = seq, m.Conversation
 	}
+	j.erased.chains[j.mails[seq]] = m.ChainAt(seq)
+
 	var data struct{ Question string }
 	if json.Unmarshal(m.Data, &data) != nil || data.Question == "" {
 		return
@@ -37,7 +39,7 @@ func (j *Judge) Mailed(m events.Mail, seq uint64, at time.Time) {
 	case events.A2ARequest:
 		if l := (letter{m.Handle, m.ID}); j.questions[l] == nil {
 			j.tally.Questions++
-			j.questions[l] = &question{asker: m.Source, text: data.Question, answers: map[string]bool{}, excused: !j.hasSeat(m.Source)}
+			j.questions[l] = &question{asker: m.Source, text: data.Question, answers: map[string]bool{}, excused: !j.hasSeat(m.Source) || j.erased.has(l)}
 		}
 	case events.A2AMessage:
 		for l, q := range j.questions {

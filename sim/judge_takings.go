@@ -111,6 +111,7 @@ func (j *Judge) takingRecorded(before, e events.JobRecorded, at time.Time) {
 			tally.Replies++
 		}
 		j.takings.kept[l] = true
+		j.erased.chains[l] = m.Chain
 		if m.AnsweredBy != "" && j.takings.answered[l].IsZero() {
 			j.takings.answered[l] = at
 			j.checkWrittenBefore(l, m.AnsweredBy)
@@ -209,7 +210,7 @@ func (j *Judge) beganBesideTakings(d Deed) {
 // checkAnsweredOnce checks that no mail was answered by both a person and the agent.
 func (j *Judge) checkAnsweredOnce() {
 	for l, at := range j.takings.answered {
-		if j.takings.byAgent[l] && !j.unrecorded(l) {
+		if j.takings.byAgent[l] && !j.unrecorded(l) && !j.erased.has(l) {
 			j.fault("a person answered mail %s to %s at %s, and the agent completed it at %s", l.id, l.seat, clockOf(at), clockOf(j.done[l]))
 		}
 	}

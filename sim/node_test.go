@@ -26,6 +26,7 @@ type process struct {
 	gate *gate // shut while it stands still
 	wire *wire
 	log  *ears
+	api  *pipes // nil unless the script erases
 	dead atomic.Bool
 	pauses
 
@@ -63,6 +64,8 @@ func (w *world) boot(id string) {
 		g.Log, g.Store, g.Prune = slog.New(p.log), p.wire, pruneEvery
 		p.inherit(w.nodes[id], g)
 		p.connectSlack(g)
+		p.serveAPI(g)
+
 		g.Sandboxes, g.Tools = &w.boxes, []tool.Tool{p.orderTool(), p.serverTool()}
 		if w.script.Seed%3 == 1 { // so short that timeouts race with turns, moves and crashes
 			g.Config.Mailbox.AskTimeout, g.Config.Mailbox.Tick = time.Second, 2*time.Second

@@ -82,7 +82,7 @@ func (a agent) reflect(ctx context.Context, req turn.Request, calls turn.Calls) 
 func (w *world) drop(s sim.Step) {
 	for range s.Times {
 		if seat, seq := w.judge.ChooseDrop(); seq != 0 {
-			w.ask(s.Do, graph.DropWaiting{Handle: seat, Positions: []uint64{seq}}, func() { w.judge.Dropped(seq, time.Now()) })
+			w.ask(s.Do, graph.DropWaiting{Handle: seat, Positions: []uint64{seq}}, func(graph.Done) { w.judge.Dropped(seq, time.Now()) })
 		}
 	}
 }

@@ -84,13 +84,16 @@ const (
 
 	Lease Verb = "lease" // a revision gives seat a lease_ttl of for, or without for the fleet's
 
-	Write Verb = "write" // a customer writes times mails to seat, in a conversation
+	Write Verb = "write" // a customer writes times mails to seat, in a conversation; how=guest: its second customer does
 	Take  Verb = "take"  // a person takes that conversation, and returns it after for; how=escalate: the customer asks for her
 	Reply Verb = "reply" // she replies there, which takes it unless how=keep-agent, and returns it after for
+
+	Outage Verb = "outage" // that conversation's channel is down for that long; how=refuse: it refuses the next times replies for good
+	Erase  Verb = "erase"  // an operator erases the guest of that conversation; how=conversation: the whole conversation
 )
 
 var verbs = []Verb{
-	Unreadable, Concurrency, Cap, Burst, Interrupt, Runs, Lease, Write, Take, Reply,
+	Unreadable, Concurrency, Cap, Burst, Interrupt, Runs, Lease, Write, Take, Reply, Outage, Erase,
 	Crash, Stop, Cut, Slow, Lose, Late, Busy, Stale, Behind, Foreign, Wall, Join, Leave, Build, Upgrade, Move,
 	Release, Fence, Pause, Drop, Lull, Cordon, Drain, Remove, Place, Up, Down, Holds, Turns,
 }

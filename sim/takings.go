@@ -59,3 +59,21 @@ func (d drawing) holderFault(at time.Duration, seat string) Step {
 	}
 	return s
 }
+
+// outages draws faults of the channel, each just before a person steps in, so that posts are waiting then.
+func (d drawing) outages(s Script) (steps []Step) {
+	for _, step := range s.Steps {
+		if step.Do != Take && step.Do != Reply {
+			continue
+		}
+
+		switch d.r.IntN(8) {
+		case 0, 1:
+			steps = append(steps, Step{At: step.At - d.ms(1, 3000), Do: Outage, Seat: step.Seat, In: step.In, For: d.ms(2000, 20_000)})
+		case 2:
+			steps = append(steps, Step{At: step.At, Do: Outage, Seat: step.Seat, In: step.In, How: "refuse", Times: 1})
+		}
+	}
+
+	return steps
+}

@@ -2,12 +2,11 @@ package sim_test
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -31,16 +30,16 @@ func (d desk) customer() job.Customer {
 
 // people is what the world keeps of customers, and of the person who steps into their conversations.
 type people struct {
-	desks   []desk // that the script names
-	replies int    // how many she has written; the driver's
+	desks     []desk // that the script names
+	replies   int    // how many she has written; the driver's
+	connected bool   // the company gives the seats their Slack apps, which takes an upgraded fleet; the driver's
 
-	mu       sync.Mutex
-	accepted map[string]desk // her replies that a node accepted, by text; guarded by mu
+	answers   atomic.Int32 // how many agents have written
+	workspace *workspace
 }
 
 // openDesks finds the script's conversations with customers, and has Slack misbehave in them.
 func (w *world) openDesks() {
-	w.people.accepted = map[string]desk{}
 	for _, s := range w.script.Steps {
 		if d := (desk{s.Seat, s.In}); s.In != "" && !slices.Contains(w.people.desks, d) {
 			w.people.desks = append(w.people.desks, d)
@@ -60,33 +59,47 @@ func (w *world) takingKeys(seat string) string {
 
 // stepIn does the steps of customers and of the person.
 func (w *world) stepIn(s sim.Step) {
+	if !w.people.connected && w.upgraded() {
+		w.apply()
+	}
+
 	d := desk{s.Seat, s.In}
 	switch {
-	case !w.upgraded(): // the seat has no Slack app yet
+	case !w.people.connected: // the seat has no Slack app yet
 	case s.Do == sim.Write:
 		for range s.Times {
-			w.write(d)
+			w.write(d, s.How == "guest")
 		}
+	case s.Do == sim.Outage:
+		w.people.workspace.fail(d.channel(), s)
+	case s.Do == sim.Erase:
+		w.erase(d, s.How)
 	case s.Do == sim.Reply:
 		w.reply(d, s.How == "keep-agent")
 	case s.How == "escalate":
 		w.intervene(sim.Take, d, job.Intervention{Verb: job.AskForPerson})
 	default:
-		w.intervene(sim.Take, d, job.Intervention{Verb: job.Take})
+		asked := time.Now()
+		w.intervene(sim.Take, d, job.Intervention{Verb: job.Take}, func(done graph.Done) { w.service.briefed(briefOfPerson(d, asked, done)) })
 	}
-	if s.For > 0 {
+	if s.For > 0 && s.Do != sim.Outage {
 		w.after(s.For, func() { w.giveBack(d) })
 	}
 }
 
 // write sends a customer's mail, now and then twice.
-func (w *world) write(d desk) {
+func (w *world) write(d desk, guest bool) {
 	w.letters++
 	c := d.customer()
 	m := events.Mail{
-		Handle: d.seat, Mailbox: events.Inbox, ID: fmt.Sprint("w", w.letters), Type: events.TaskAssigned, Time: time.Now(), Data: []byte(`{"text":"Help!"}`),
+		Handle: d.seat, Mailbox: events.Inbox, ID: fmt.Sprint("w", w.letters), Type: events.TaskAssigned, Time: time.Now(),
 		Conversation: d.conversation, Sender: c.Sender, Baggage: c.Baggage,
 	}
+	m.Data = fmt.Appendf(nil, `{"text":"Help! %s"}`, markerOf(d.seat, m.ID))
+	if guest {
+		m.Sender = d.guest()
+	}
+
 	w.store(m)
 	if drawFor(w.script.Seed, "twice", m.ID).IntN(12) == 0 {
 		w.store(m)
@@ -96,13 +109,9 @@ func (w *world) write(d desk) {
 // reply has the person write to a customer. Now and then she sends the same reply again, by way of another node.
 func (w *world) reply(d desk, keepAgent bool) {
 	w.people.replies++
-	text := fmt.Sprintf("This is reply %d.", w.people.replies)
+	text := w.service.compose(d, "reply", w.people.replies, time.Now())
 	send := func() {
-		w.intervene(sim.Reply, d, job.Intervention{Verb: job.Write, ID: text, Text: text, KeepAgent: keepAgent}, func() {
-			w.people.mu.Lock()
-			defer w.people.mu.Unlock()
-			w.people.accepted[text] = d
-		})
+		w.intervene(sim.Reply, d, job.Intervention{Verb: job.Write, ID: text, Text: text, KeepAgent: keepAgent}, func(graph.Done) { w.service.accepted(text) })
 	}
 	send()
 	if draw := drawFor(w.script.Seed, text); draw.IntN(4) == 0 {
@@ -112,8 +121,9 @@ func (w *world) reply(d desk, keepAgent bool) {
 
 func (w *world) giveBack(d desk) { w.intervene("return", d, job.Intervention{Verb: job.GiveBack}) }
 
-func (w *world) intervene(verb sim.Verb, d desk, in job.Intervention, onSuccess ...func()) {
+func (w *world) intervene(verb sim.Verb, d desk, in job.Intervention, onSuccess ...func(graph.Done)) {
 	in.Conversation, in.Customer = d.conversation, new(d.customer())
+	in.Customer.Baggage.Chain = events.Digest(d.channel()) // the API has that of some mail of hers
 	w.conversations.interrupted.Store(d.seat+" "+d.conversation, true)
 	w.ask(verb, graph.Intervene{Handle: d.seat, Intervention: in}, onSuccess...)
 }
@@ -131,6 +141,31 @@ func (w *world) attend(j events.JobRecorded) {
 	default:
 		w.giveBack(d)
 	}
+}
+
+// briefed tells the judge what a turn in a customer's conversation knows of earlier calls.
+func (a agent) briefed(req turn.Request) {
+	w := a.p.w
+	superseded := w.judge.Superseded(sim.Deed{Seat: req.Seat, Epoch: req.Epoch}) // it cannot know what its successor did
+	if b := briefOfTurn(req); slices.Contains(w.people.desks, b.desk) && !superseded {
+		w.service.briefed(b)
+	}
+}
+
+// answer returns the text of a turn's reply. One to a customer is unlike all others, and quotes her.
+func (a agent) answer(req turn.Request) string {
+	w := a.p.w
+	d := desk{req.Seat, req.Events[0].Conversation}
+	if !slices.Contains(w.people.desks, d) || req.Baggage.ReplyTo != d.address() {
+		return "done"
+	}
+
+	words := []string{w.service.compose(d, "answer", int(w.people.answers.Add(1)), time.Now())}
+	for _, e := range req.Events {
+		words = append(words, string(marker.Find(e.Data)))
+	}
+
+	return strings.Join(words, " ")
 }
 
 // orderItems makes several outside calls for a customer's mail, the same in each attempt, so that a taking falls among them.
@@ -171,27 +206,11 @@ func (p *process) attempted(e events.ReplyAttempted, seq uint64) {
 	}
 }
 
-// checkReplies reports what a customer got twice, and returns an accepted reply that she has not got yet, or "".
-func (w *world) checkReplies() (unposted string) {
-	got := map[string]desk{}
+// checkReplies reports the posts that a customer got twice.
+func (w *world) checkReplies() {
 	for _, d := range w.people.desks {
-		for post, text := range w.postsIn(d.channel()) {
-			if _, text, _ := strings.Cut(text, "\n\n"); post.Kind == channel.KindPerson { // her name is above it
-				if _, twice := got[text]; twice {
-					w.fault("%q was posted twice", text)
-				}
-				got[text] = d
-			}
-		}
+		w.postsIn(d.channel())
 	}
-	w.people.mu.Lock()
-	defer w.people.mu.Unlock()
-	for text, d := range w.people.accepted {
-		if got[text] != d {
-			unposted = text
-		}
-	}
-	return unposted
 }
 
 // slackPost identifies a post in Slack.
@@ -201,14 +220,11 @@ type slackPost struct{ ID, Kind string }
 func (w *world) postsIn(name string) map[slackPost]string {
 	posted := map[slackPost]string{}
 	for _, m := range w.triggers.slack.Posts(w.ctx, "BOT", name, "") {
-		var metadata struct {
-			Post slackPost `json:"event_payload"`
-		}
-		_ = json.Unmarshal(m.Metadata, &metadata)
-		if _, twice := posted[metadata.Post]; twice {
+		post := postOf(m.Metadata)
+		if _, twice := posted[post]; twice {
 			w.fault("%s was posted twice", m.Metadata)
 		}
-		posted[metadata.Post] = m.Text
+		posted[post] = m.Text
 	}
 	return posted
 }

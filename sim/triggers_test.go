@@ -35,9 +35,9 @@ type triggers struct {
 	dropped map[string]bool
 }
 
-func newTriggers(t *testing.T, seed uint64) *triggers {
+func newTriggers(t *testing.T, seed uint64, workspace http.Handler) *triggers {
 	x := &triggers{
-		slack: slacktest.NewProxy(&slacktest.Workspace{}), secrets: t.TempDir(),
+		slack: slacktest.NewProxy(workspace), secrets: t.TempDir(),
 		mailed: map[string]bool{}, ended: map[string]bool{}, dropped: map[string]bool{},
 	}
 	if err := os.WriteFile(filepath.Join(x.secrets, "bot"), []byte("BOT"), 0o600); err != nil {

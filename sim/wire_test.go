@@ -283,7 +283,7 @@ func (l *lane) Delete(ctx context.Context, seq uint64) error {
 }
 
 func (l *lane) Erase(ctx context.Context, seq uint64) error {
-	return do(ctx, l, func() error { return l.to.Erase(ctx, seq) })
+	return do(ctx, l, func() error { return l.w.p.w.eraseAt(ctx, l, seq) })
 }
 
 func (l *lane) Follow(ctx context.Context, from uint64, filters []string, fn func([]events.Message, bool) error) error {

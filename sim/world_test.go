@@ -40,6 +40,7 @@ type world struct {
 	began    time.Time
 	f        *seattest.Fleet
 	judge    *sim.Judge
+	service  *service
 	builds   builds
 	plans    *plans
 	triggers *triggers
@@ -62,6 +63,7 @@ type world struct {
 	timeline      timeline
 	conversations conversations
 	people        people
+	erased        sync.Map // has the positions that nodes have erased
 
 	mu      sync.Mutex
 	history map[events.Stream][]events.Message // guarded by mu
@@ -93,8 +95,11 @@ func play(t *testing.T, s sim.Script) outcome {
 		history: map[events.Stream][]events.Message{}, granted: map[sim.Verb]int{},
 		conversations: conversations{concurrency: map[string]int{}, caps: map[string]int{}},
 	}
-	w.triggers = newTriggers(t, s.Seed)
+	w.service = newService()
+	w.people.workspace = newWorkspace(w.service)
+	w.triggers = newTriggers(t, s.Seed, w.people.workspace)
 	w.openDesks()
+
 	defer func() {
 		w.heal()
 		w.acts.Wait()
@@ -123,6 +128,10 @@ func play(t *testing.T, s sim.Script) outcome {
 		w.rest()
 	}
 	rested := time.Since(start) - s.For
+
+	if well {
+		w.checkErased()
+	}
 	if len(w.found()) == 0 {
 		w.checkFailover()
 	}
@@ -184,6 +193,7 @@ func (w *world) landed(st events.Stream, batch []events.Message) {
 		if st == events.StreamMail {
 			if m, err := events.DecodeMail(w.f.Subjects, msg); err == nil {
 				w.judge.Mailed(m, msg.Seq, time.Now())
+				w.service.mailed(m, msg.Seq, time.Now())
 				w.triggerMailed(m, msg.Seq)
 			}
 			continue
@@ -198,6 +208,7 @@ func (w *world) landed(st events.Stream, batch []events.Message) {
 		}
 		w.checkLevel(r)
 		w.triggers.logged(r.Event)
+		w.service.logged(r.Event, time.Now())
 		w.judge.Logged(r, time.Now())
 	}
 }
@@ -280,6 +291,7 @@ func (w *world) store(m events.Mail) {
 
 // apply makes the company what it is to be now.
 func (w *world) apply() {
+	w.people.connected = w.upgraded()
 	roster := []events.RosterSeat{{Handle: person}}
 	for _, seat := range w.script.Seats {
 		if w.removed[seat] == 0 {
@@ -393,16 +405,14 @@ func (w *world) unsettled() string {
 	if open := w.judge.OpenJobs(); len(open) > 0 {
 		return fmt.Sprintf("%d jobs are open; %s of %s is %s", len(open), open[0].ID(), open[0].Handle, open[0].State)
 	}
-	if text := w.checkReplies(); text != "" {
-		return fmt.Sprintf("%q was accepted, and has no post", text)
-	}
 	if live := w.boxes.Live(); len(live) > 0 {
 		return fmt.Sprintf("the sandbox of %s is left", live[0].Job)
 	}
 	if n := w.judge.Waiting(); n > 0 {
 		return fmt.Sprintf("%d mails wait", n)
 	}
-	return ""
+
+	return strings.Join(w.service.owed(), "; ")
 }
 
 // lately names the newest events of FLEET.
@@ -430,6 +440,8 @@ func (w *world) verdict() []string {
 		})
 	}
 	leaving.Wait()
+
+	w.checkReplies()
 	w.found()
 	faults := w.judge.Finish(func(seq uint64) bool {
 		_, err := w.f.Conn.Stream(events.StreamMail).Get(w.ctx, seq)
@@ -438,7 +450,7 @@ func (w *world) verdict() []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	report := w.audited()
-	faults = slices.Concat(w.faults, faults)
+	faults = slices.Concat(w.faults, faults, w.service.faults())
 	for _, v := range report.Violations {
 		faults = append(faults, fmt.Sprintf("audit: %v", v))
 	}

@@ -1,0 +1,15 @@
+# A person's two replies to a customer wait for the channel, and the other customer of that conversation is erased.
+# Both replies still have to arrive.
+seed 5
+ttl 15s
+nodes a b
+seats s1
+mail 1h
+for 45s
+at 5s take seat=s1 in=T1 for=30s
+at 6s write seat=s1 in=T1 how=guest times=1
+at 7s write seat=s1 in=T1 times=1
+at 7s outage seat=s1 in=T1 for=10s
+at 8s reply seat=s1 in=T1
+at 9s reply seat=s1 in=T1
+at 10s erase seat=s1 in=T1
