@@ -57,6 +57,7 @@ type JobMessage struct {
 	// A reply, from feature level 5. Below that, it has answered its mail as soon as it is stored.
 	Answers bool   `json:"answers,omitempty"`  // it becomes the taking's Answer when it is delivered
 	MailEnd uint64 `json:"mail_end,omitempty"` // of that answer
+	To      string `json:"to,omitempty"`       // a digest of whom it reaches
 	Failed  bool   `json:"failed,omitempty"`   // the outbox has given it up
 }
 

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/generated"
@@ -190,17 +191,16 @@ func erasureCopiesOf(copies *erasure.Copies) *model.ErasureCopies {
 	return out
 }
 
-// shellWord quotes a name that a customer may have chosen. The word has no space and nothing invisible, so a client can wrap and
-// print it without changing what a shell reads.
+// shellWord quotes a name that a customer may have chosen. The word has nothing invisible, because a client that escaped that
+// would change what a shell reads.
 func shellWord(name string) string {
-	odd := func(r rune) bool { return r <= ' ' || r > '~' || r == '\'' || r == '\\' }
-	if !strings.ContainsFunc(name, odd) {
-		return "'" + name + "'"
+	if !strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) }) {
+		return "'" + strings.ReplaceAll(name, "'", `'"'"'`) + "'"
 	}
 
 	var escaped strings.Builder
 	for _, b := range []byte(name) {
-		if odd(rune(b)) {
+		if b <= ' ' || b > '~' || b == '\'' || b == '\\' {
 			fmt.Fprintf(&escaped, `\%03o`, b)
 		} else {
 			escaped.WriteByte(b)

@@ -92,3 +92,6 @@ func Older(ctx context.Context, deps Deps, last uint64) (found int, read uint64,
 	edges, read, err := (&subscriber{resolver: newAPI(deps).resolver}).older(ctx, last)
 	return len(edges), read, err
 }
+
+// ShellWord quotes a name for a shell.
+func ShellWord(name string) string { return shellWord(name) }

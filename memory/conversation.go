@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/knowledge"
 	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
@@ -52,9 +53,10 @@ func (m *Memories) NoteUndelivered(ctx context.Context, t commands.Tenure, conve
 // undelivered returns that note. It has the turn's scope, people and chains, so an erasure finds both.
 func undelivered(of events.EpisodeRecorded) events.EpisodeRecorded {
 	e := events.EpisodeRecorded{
-		RowBody: events.RowBody{Handle: of.Handle, Origin: of.Origin}, Outcome: events.OutcomeDone, EventIDs: []string{of.Key + ".undelivered"},
-		Asked: "(A report on delivery, and no message of the customer's.)", Answered: "(My last reply was not delivered, so the customer has probably not read it.)",
-		People: of.People, Conversation: of.Conversation, Chains: of.Chains,
+		RowBody: events.RowBody{Handle: of.Handle, Origin: of.Origin}, Outcome: events.OutcomeDone, EventIDs: []string{job.UndeliveredID(of)},
+		Asked:    "(No message. This is a report on the previous turn of the same conversation.)",
+		Answered: "(My reply in that turn was not delivered, so that customer has probably not read it.)",
+		People:   of.People, Conversation: of.Conversation, Chains: of.Chains,
 		Began: of.Began.Add(time.Nanosecond), Ended: of.Ended.Add(time.Nanosecond), Knew: of.Knew,
 	}
 	e.Origin.WorkKey = turn.WorkKey(e.EventIDs)

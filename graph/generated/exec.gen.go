@@ -9993,7 +9993,7 @@ enum UnderWayKind {
   APPROVAL
   "The stopped turn, whose program has not ended yet."
   TURN
-  "A reply of the agent's that is not delivered yet. It is sent after the return, unless a person replies."
+  "A reply that has not reached the customer."
   REPLY
 }
 

@@ -3796,7 +3796,7 @@ const (
 	UnderWayKindApproval UnderWayKind = "APPROVAL"
 	// The stopped turn, whose program has not ended yet.
 	UnderWayKindTurn UnderWayKind = "TURN"
-	// A reply of the agent's that is not delivered yet. It is sent after the return, unless a person replies.
+	// A reply that has not reached the customer.
 	UnderWayKindReply UnderWayKind = "REPLY"
 )
 

@@ -52,7 +52,7 @@ func (s *store) copiesOf(sender string) []erasure.Copy {
 	copies := search.CopiesOf(found)
 	for seq := range uint64(len(s.msgs)) {
 		if m, stored := s.msgs[erasure.Ref{Stream: events.StreamMemories, Seq: seq + 1}]; stored {
-			copies.Add(searchSubjects, m)
+			copies.Add(searchSubjects, m, false)
 		}
 	}
 

@@ -105,23 +105,6 @@ func GivenUp(j Record, e Effect) (_ Record, changed bool) {
 	return j, true
 }
 
-// Spared lists what an erasure moves from j to its Successor: the unposted replies to other customers, and their unanswered
-// mail. Mail that is in the inbox again goes with those, because its copy keeps its place only while a taking lists it.
-func Spared(j Record, ofOther func(events.JobMessage) bool) (spared []events.JobMessage) {
-	owed := false
-	for _, m := range Messages(j) {
-		open := Unposted(m) || Unanswered(m)
-		if ofOther(m) && (open || runsAgain(j, m)) {
-			spared = append(spared, m)
-			owed = owed || open
-		}
-	}
-	if !owed {
-		return nil
-	}
-	return spared
-}
-
 // Moved records that the taking next has some messages of j, which then owes nothing for them.
 func Moved(j, next Record) Record {
 	for _, m := range Messages(j) {

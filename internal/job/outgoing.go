@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/internal/support/timing"
 )
 
@@ -35,19 +36,25 @@ const (
 // An Outgoing is a post that is neither delivered nor given up.
 type Outgoing struct {
 	ID      string
+	To      string // see Recipient; "" for a person's reply from below feature level 5
 	Voice   Voice
 	Written time.Time // see NextTime
 	Seq     uint64    // the position in MAIL of the inbox mail that it answers; 0 for a job's post
 }
 
+// Recipient returns a digest of whom a reply address reaches. All e-mails of one sender give the same.
+func Recipient(address string) string { return events.RowKey(identity.Recipient(address)) }
+
+func sameRecipient(a, b string) bool { return a == b || a == "" || b == "" }
+
 // OutgoingOf returns the post of an effect of the kind Post or PostReply.
 func OutgoingOf(j Record, e Effect) Outgoing {
 	if e.Kind == PostReply {
 		m := Message(j, e.N)
-		return Outgoing{ID: m.ID, Voice: PersonReply, Written: m.At}
+		return Outgoing{ID: m.ID, To: m.To, Voice: PersonReply, Written: m.At}
 	}
 
-	p := Outgoing{ID: e.ID, Voice: AgentReply, Written: j.Since}
+	p := Outgoing{ID: e.ID, To: Recipient(j.Baggage.ReplyTo), Voice: AgentReply, Written: j.Since}
 	switch {
 	case e.Notice() && j.Taking != nil:
 		p.Voice = EscalationNotice
@@ -141,12 +148,10 @@ func (q Queue) Since(p Outgoing, now time.Time) time.Time {
 	return since
 }
 
-// Holds reports whether a reply of the agent's waits for what the person in its conversation does.
-func (q Queue) Holds(now time.Time) bool {
-	return slices.ContainsFunc(q.Posts, func(p Outgoing) bool {
-		s := q.standing(p, now)
-		return s == held || s == challenged
-	})
+// Withholds reports whether p waits for what the person in its conversation does.
+func (q Queue) Withholds(p Outgoing, now time.Time) bool {
+	s := q.standing(p, now)
+	return s == held || s == challenged
 }
 
 // standing is what the takings of a conversation make of a post.
@@ -165,17 +170,36 @@ func (q Queue) standing(p Outgoing, now time.Time) (s standing) {
 	}
 
 	for _, j := range q.takings {
-		switch {
-		case replaces(j.Taking.Answer, p), p.Voice == AgentStopped && Taken(*j) && j.Taking.Answer.ID != "":
-			return dropped
-		case slices.ContainsFunc(Messages(*j), func(m events.JobMessage) bool { return pendingAnswer(m) && replaces(AnswerOf(m), p) }):
-			s = challenged
-		case Taken(*j):
-			s = max(s, held)
-		}
+		s = max(s, standingIn(*j, p))
 	}
 	if s != free && (p.Voice == AgentNotice || now.Sub(p.Written) >= HoldFor) {
 		return dropped
+	}
+
+	return s
+}
+
+func standingIn(j Record, p Outgoing) (s standing) {
+	if Taken(j) {
+		s = held
+	}
+
+	for _, m := range Messages(j) {
+		a := AnswerOf(m)
+		if m.ID == j.Taking.Answer.ID { // below feature level 5, only that has the position
+			a = j.Taking.Answer
+		} else if !m.Answers || m.Failed {
+			continue
+		}
+
+		explained := p.Voice == AgentStopped && Taken(j)
+		switch {
+		case !sameRecipient(m.To, p.To), !replaces(a, p) && !explained:
+		case m.Posted:
+			return dropped
+		default:
+			s = challenged
+		}
 	}
 
 	return s
@@ -198,7 +222,7 @@ func (q Queue) waitsFor(p, other Outgoing, now time.Time) bool {
 	}
 
 	s := q.standing(other, now)
-	return s == free || s == held && p.Voice != EscalationNotice
+	return s == free || s == held && p.Voice != EscalationNotice && sameRecipient(p.To, other.To)
 }
 
 // InPostingOrder groups the jobs of a seat that has no holder, and so no Queue. Those that owe posts in one conversation share a

@@ -57,7 +57,7 @@ func NewTaking(handle, key, conversation string, c Customer, to, by string, now 
 func SuccessorKey(key string) string { return events.RowKey("after/" + key) }
 
 // Successor returns a taking that goes on where j is, for another of its customers. Of the messages of j, it has only the spared.
-func Successor(j Record, c Customer, now time.Time, spared ...events.JobMessage) Record {
+func Successor(j Record, c Customer, spared ...events.JobMessage) Record {
 	next := NewTaking(j.Handle, SuccessorKey(j.Key), j.Conversation, c, j.To, j.To, j.Created.Add(time.Nanosecond))
 	next.By, next.Since = j.By, j.Since
 	next.Taking = &events.JobTaking{Escalated: j.Taking.Escalated && Taken(j), Answer: j.Taking.Answer, Resent: j.Taking.Resent}
@@ -66,7 +66,7 @@ func Successor(j Record, c Customer, now time.Time, spared ...events.JobMessage)
 	}
 
 	if !Taken(j) {
-		return End(next, events.JobCompleted, "", now)
+		return End(next, events.JobCompleted, "", j.Since)
 	}
 
 	return next

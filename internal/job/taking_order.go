@@ -80,13 +80,16 @@ func overtakes(j Record, m events.JobMessage) bool {
 func place(m events.JobMessage) uint64 { return cmp.Or(m.Place, m.Seq) }
 
 // FirstPlace returns the position that mail had before one of the takings sent it to the inbox again, or 0.
-func FirstPlace(takings []*Record, id string) uint64 {
+func FirstPlace(takings []*Record, id string) uint64 { return place(KeptBefore(takings, id)) }
+
+// KeptBefore returns that mail as one of the takings has kept it, or the zero value.
+func KeptBefore(takings []*Record, id string) events.JobMessage {
 	for _, j := range takings {
 		if i := slices.IndexFunc(j.Taking.Messages, func(m events.JobMessage) bool { return m.ID == id }); i >= 0 {
-			return place(j.Taking.Messages[i])
+			return j.Taking.Messages[i]
 		}
 	}
-	return 0
+	return events.JobMessage{}
 }
 
 // has reports whether j keeps the mail already, so that m is not needed.

@@ -459,7 +459,7 @@ func TestIsReplyID(t *testing.T) {
 
 func TestASuccessorGoesOnWhereItsTakingIs(t *testing.T) {
 	for _, j := range []job.Record{takenBy("bob"), takenBy(""), replied(keeping(takenBy(""), mailAt(1)), 1)} {
-		next := job.Successor(j, job.Customer{Sender: "lee"}, now.Add(time.Minute))
+		next := job.Successor(j, job.Customer{Sender: "lee"})
 		same := next.To == j.To && next.By == j.By && next.Since.Equal(j.Since) && next.Taking.Answer == j.Taking.Answer && job.Counts(next) == job.Counts(j)
 		if !same || !job.Taken(next) || next.Key == j.Key || next.Sender != "lee" || len(job.Owed(next))+len(job.Messages(next)) > 0 {
 			t.Errorf("%+v is followed by %+v", j, next)

@@ -189,7 +189,7 @@ var folders = map[string]folderRule{
 		"it asks models, and what the answers are for is not its business"},
 	"knowledge": {[]string{"events", "recall"}, "what a seat knows is a fold of its rows, and the same wherever it is read"},
 	"learning":  {[]string{"events", "knowledge", "recall"}, "what to keep, merge and drop is decided from what a seat knows"},
-	"memory": {[]string{"internal/job/rules", "internal/model/provider", "internal/budget/meter", "internal/fleet/peer", "events", "refusal", "aggregates", "company", "clock", "commands", "part", "child", "tool", "turn", "knowledge", "learning", "recall", "openai", "broker"},
+	"memory": {[]string{"internal/job", "internal/job/rules", "internal/model/provider", "internal/budget/meter", "internal/fleet/peer", "events", "refusal", "aggregates", "company", "clock", "commands", "part", "child", "tool", "turn", "knowledge", "learning", "recall", "openai", "broker"},
 		"a seat's memory is told about tenures; it may not reach into the host"},
 	"transcript": {[]string{"internal/fleet/peer", "events", "refusal", "projections", "turn", "graph", "broker"},
 		"turns write to it through an interface of their own, and the API reads it through one of the API's"},

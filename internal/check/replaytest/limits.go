@@ -24,6 +24,7 @@ var Unknown = map[string]string{
 	"ErasedCount.what":  "it is the wording of the build that answers",
 	"Seat.prompt":       "it is the wording of the build that answers",
 
+	"Erasure.copies":                         "only the node that began the erasure knows them",
 	"Query.pausedTurn":                       "only the node that ran the turn knows of its processes",
 	"Mailbox.pending":                        "an export does not have the mail that waited",
 	"Mailbox.oldestAge":                      "an export does not have the mail that waited",

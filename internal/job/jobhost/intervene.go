@@ -48,6 +48,9 @@ func (h *Host) Intervene(ctx context.Context, handle string, epoch uint64, in jo
 		})
 		if r.err == nil && !in.KeepAgent && taking(s.jobs(), in.Conversation) != nil {
 			r.UnderWay = s.stopAgent(life, in.Conversation)
+			if in.Verb != job.Write { // her own reply changes what becomes of those
+				r.UnderWay = append(r.UnderWay, s.undelivered(life, in.Conversation)...)
+			}
 		}
 		done <- r
 	})
@@ -227,10 +230,15 @@ func (s *seat) addReply(ctx context.Context, j job.Record, in job.Intervention) 
 		return j, err
 	}
 	m.By, m.Token = in.By, in.Token()
+	mayWait := s.Shell.Level() >= level.Five
+	if mayWait {
+		m.To = job.Recipient(b.ReplyTo)
+	}
+
 	if j, err = job.AddReply(j, m, mailEnd); errors.Is(err, job.ErrFull) {
 		err = refusal.New(refusal.WrongState, "nothing was sent, because too many earlier replies are not delivered yet")
 	}
-	if s.Shell.Level() < level.Five {
+	if !mayWait {
 		j = job.IfDelivered(j)
 	}
 	return j, err

@@ -86,8 +86,8 @@ func (h *Host) Keep(ctx context.Context, a job.Arrival) (kept bool, _ error) {
 	if err != nil {
 		return false, err
 	}
-	m, err := s.messageOf(a.Mail, a.At)
-	if err != nil { // so that it is parked
+	m, err := s.messageOf(a.Mail, cmp.Or(job.KeptBefore(all, a.Mail.ID).At, a.At)) // a copy keeps its time
+	if err != nil {                                                                // so that it is parked
 		return false, fmt.Errorf("%w: %w", job.ErrFull, err)
 	}
 	m.Seq, m.Place, m.Size, m.Acted = a.Seq, job.FirstPlace(all, m.ID), len(m.Body.Bytes), a.Acted

@@ -131,7 +131,7 @@ func (s *seat) enqueueReply(d turn.Delivery, seq uint64) turn.Delivery {
 		return d
 	}
 
-	p := job.Outgoing{ID: postID(d), Voice: job.AgentReply, Written: s.writtenAt(d), Seq: seq}
+	p := job.Outgoing{ID: postID(d), To: job.Recipient(d.ReplyTo), Voice: job.AgentReply, Written: s.writtenAt(d), Seq: seq}
 	if c.Outcome == events.OutcomeStopped {
 		p.Voice = job.AgentStopped
 	}

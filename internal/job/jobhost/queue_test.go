@@ -105,11 +105,48 @@ func TestADeliveredReplyReplacesTheHeldOne(t *testing.T) {
 		r.giveBack()
 		r.chat(zelda, "later")
 		r.wantChat("Mine.", "later")
-		r.wantKnown("My last reply was not delivered", true)
+		r.wantKnown("My reply in that turn was not delivered", true)
 
 		r.until("she is erased", r.erase(zelda))
 		r.wantGone("not delivered")
 	})
+}
+
+func TestAReplyToAnotherAddressReplacesNothing(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.failPosts(1)
+		r.chat(zelda, "hello")
+		r.take()
+		r.Advance(time.Second)
+		r.inThread("site:lee", "of-lee")
+		r.reply("For Lee.")
+		r.wantChat()
+		if got := r.transcript(boris); len(got) != 1 {
+			t.Errorf("he got %q", got)
+		}
+
+		r.giveBack()
+		r.wantChat("hello")
+	})
+}
+
+func TestATakingNamesTheCallsOfAnUndeliveredReply(t *testing.T) {
+	for _, fail := range []func(*rig){(*rig).refusePost, func(r *rig) { r.failPosts(5) }} {
+		inOneChat(t, func(r *rig) {
+			r.apply(strings.Replace(chatCompany(), "approve: [send]", "approve: []", 1))
+			r.Advance(r.TTL)
+			r.onTurn(func(ctx context.Context, _ turn.Request, calls turn.Calls) error {
+				return makeCall(ctx, calls, callPay)
+			})
+			fail(r)
+			r.chat(zelda, "pay")
+			r.Advance(time.Second)
+
+			r.failPosts(5)
+			r.note("A note.")
+			r.wantUnderWay(r.take(), "Its turn has called send", "A person's reply is not delivered yet")
+		})
+	}
 }
 
 func TestARefusedReplyAnswersNothing(t *testing.T) {
@@ -242,6 +279,20 @@ func TestAnErasureSparesTheRepliesToAnotherCustomer(t *testing.T) {
 	}
 }
 
+func TestAReplyIsNotRepeatedAfterTheErasureOfAnother(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.take()
+		r.inThread("site:kim", "of-kim")
+		r.inThread("site:lee", "of-lee")
+		r.reply("Once.")
+		r.until("she is erased", r.erase("site:kim"))
+		r.reply("Once.")
+		if got := r.transcript(boris); len(got) != 1 {
+			t.Errorf("VIOLATION: he got %q", got)
+		}
+	})
+}
+
 func TestAReplyToAnErasedCustomerAnswersNobodyElse(t *testing.T) {
 	inOneChat(t, func(r *rig) {
 		r.take()
@@ -279,7 +330,7 @@ func TestLevelFourStoresNoKeyOfLevelFive(t *testing.T) {
 		r.wantChat("hello", "Mine.")
 
 		j := r.jobs()[0]
-		isNew := func(m events.JobMessage) bool { return m.Answers || m.Failed || m.MailEnd > 0 }
+		isNew := func(m events.JobMessage) bool { return m.Answers || m.Failed || m.MailEnd > 0 || m.To != "" }
 		if slices.ContainsFunc(job.Messages(j), isNew) || j.Taking.Answer.ID == "" {
 			t.Errorf("it has stored %+v", j.Taking)
 		}

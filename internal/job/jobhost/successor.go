@@ -9,35 +9,29 @@ import (
 	"github.com/seat-tenure/tenure/internal/job"
 )
 
-// successorOf returns the taking that follows j when one customer of a shared conversation is erased, or the zero value if the
-// others need none. It has their unanswered mail, and the replies that they have yet to get. If a person has the conversation, it
-// stays with her, so no turn starts that reads what the erasure has yet to remove.
+// successorOf returns the taking that follows j when one customer of a shared conversation is erased, or the zero value if j has
+// nothing of other customers. It has their mail and the replies to them, so none is lost, reordered or repeated. If a person has
+// the conversation, it stays with her, and no turn starts that reads what the erasure has yet to remove.
 func (d *Deps) successorOf(ctx context.Context, j job.Record) (job.Record, error) {
 	c := d.Company()
-	ofOther := func(m events.JobMessage) bool {
+	spared, err := d.withBodies(ctx, j, slices.DeleteFunc(slices.Clone(job.Messages(j)), func(m events.JobMessage) bool {
 		_, ofCompany := c.Role(m.Sender)
 		ofCustomer := m.Sender != "" && !ofCompany || m.IsReply() && m.Chain != ""
-		return ofCustomer && !d.erased(events.Mail{Handle: j.Handle, ID: m.ID, Baggage: events.Baggage{Chain: m.Chain}})
-	}
-
-	spared, err := d.withBodies(ctx, j, job.Spared(j, ofOther))
-	if err != nil || len(spared) == 0 && !job.Taken(j) {
+		return !ofCustomer || d.erased(events.Mail{Handle: j.Handle, ID: m.ID, Baggage: events.Baggage{Chain: m.Chain}})
+	}))
+	if err != nil || len(spared) == 0 || j.Conversation == "" {
 		return job.Record{}, err
 	}
 
-	ofOthers := slices.DeleteFunc(slices.Clone(job.Messages(j)), func(m events.JobMessage) bool { return m.IsReply() || !ofOther(m) })
-	for _, m := range slices.Backward(slices.Concat(spared, ofOthers)) {
-		said, err := Reader{d.Store}.Said(ctx, j, m)
-		if errors.Is(err, events.ErrNotFound) {
-			continue
+	newest := spared[0] // mail if there is any, because a reply does not name the customer
+	for _, m := range spared {
+		if !m.IsReply() {
+			newest = m
 		}
-		if err != nil {
-			return job.Record{}, err
-		}
-		return job.Successor(j, job.CustomerOf(said, m.At), utcNow(), spared...), nil
 	}
+	said, err := Reader{d.Store}.Said(ctx, j, newest)
 
-	return job.Record{}, nil
+	return job.Successor(j, job.CustomerOf(said, newest.At), spared...), err
 }
 
 // withBodies returns those messages of j whose bodies are still stored, in a form that another job can store.

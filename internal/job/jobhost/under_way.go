@@ -62,7 +62,7 @@ func (s *seat) stopAgent(ctx context.Context, conversation string) (all []job.Un
 		}
 	}
 
-	return append(all, s.heldReply(ctx, conversation)...)
+	return all
 }
 
 func underWayOfCall(c tool.Past) (_ job.UnderWay, is bool) {
@@ -133,18 +133,17 @@ func (s *seat) callsKeptBy(ctx context.Context, j job.Record) (calls []tool.Past
 	return slices.DeleteFunc(calls, func(c tool.Past) bool { return c.Tool == tool.NameAsk }), nil
 }
 
-// heldReply describes the reply that the agent wrote before its conversation was taken, unless that has ended.
-func (s *seat) heldReply(ctx context.Context, conversation string) []job.UnderWay {
+// undelivered describes the replies that the customer of a taken conversation has not got.
+func (s *seat) undelivered(ctx context.Context, conversation string) []job.UnderWay {
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
+	defer cancel()
+
 	if s.inherit(ctx) != nil {
 		return []job.UnderWay{{Kind: "REPLY", Text: "It is not known whether the agent's last reply was delivered."}}
 	}
-
 	s.offerInboxPosts(ctx, conversation)
-	if !s.queue(conversation).Holds(utcNow()) {
-		return nil
-	}
 
-	return []job.UnderWay{{Kind: "REPLY", Text: "The agent's last reply is not delivered yet. It is sent if the conversation returns within 4 days without a person's reply."}}
+	return job.Undelivered(s.queue(conversation), s.Turns.Episodes(s.handle(), conversation), utcNow())
 }
 
 // unfinishedMail returns the mail of a conversation that has calls and no completion. It searches the calls, so it does not matter

@@ -1,6 +1,10 @@
-package graph
+package graph_test
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/seat-tenure/tenure/graph"
+)
 
 func TestShellWord(t *testing.T) {
 	for name, want := range map[string]string{
@@ -8,7 +12,7 @@ func TestShellWord(t *testing.T) {
 		`$(id)"`:            `'$(id)"'`,
 		"a'$(id)' \\\u00a0": `$'a\047$(id)\047\040\134\302\240'`,
 	} {
-		if got := shellWord(name); got != want {
+		if got := graph.ShellWord(name); got != want {
 			t.Errorf("%q is quoted as %s, want %s", name, got, want)
 		}
 	}
