@@ -60,7 +60,7 @@ func TestMaskedMessages(t *testing.T) {
 		{turn("clerk", "m", "x"), 20, false},
 		{turn("clerk", "other", "c"), 99, true},
 		{events.ReplyAttempted{ReplyBody: step}, 20, true},
-		{events.ReplyAttempted{ReplyBody: step}, 21, false},
+		{events.ReplyAttempted{ReplyBody: step}, 21, true}, // it has arrived late
 		{events.ReplyPosted{ReplyBody: step, Message: secret, Why: secret}, 20, true},
 		{skip, 49, true},
 		{skip, 51, false},

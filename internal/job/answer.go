@@ -113,6 +113,7 @@ func Moved(j, next Record) Record {
 			j, own = editMessage(j, m.N)
 			own.Done = true
 			own.Posted = m.IsReply()
+			own.Answers = false // or it would pass for delivered
 		}
 	}
 	return j

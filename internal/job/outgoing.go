@@ -221,8 +221,20 @@ func (q Queue) waitsFor(p, other Outgoing, now time.Time) bool {
 		return false
 	}
 
-	s := q.standing(other, now)
-	return s == free || s == held && p.Voice != EscalationNotice && sameRecipient(p.To, other.To)
+	passesHeld := p.Voice == EscalationNotice || !sameRecipient(p.To, other.To)
+	switch q.standing(other, now) {
+	case held:
+		return !passesHeld
+	case free:
+		return !passesHeld || !q.behindHeld(other, now)
+	default:
+		return false
+	}
+}
+
+// behindHeld reports whether p waits for a post that is held.
+func (q Queue) behindHeld(p Outgoing, now time.Time) bool {
+	return slices.ContainsFunc(q.Posts, func(other Outgoing) bool { return q.standing(other, now) == held && q.waitsFor(p, other, now) })
 }
 
 // InPostingOrder groups the jobs of a seat that has no holder, and so no Queue. Those that owe posts in one conversation share a

@@ -72,3 +72,23 @@ func TestARetirementPostsInOrder(t *testing.T) {
 		t.Errorf("the groups are %+v", groups)
 	}
 }
+
+func TestAReplyPassesWhatIsHeldForAnotherRecipient(t *testing.T) {
+	reply := job.Outgoing{ID: "reply", To: "lee", Voice: job.PersonReply, Written: now.Add(2 * time.Second)}
+	q := job.QueueOf([]*job.Record{new(takenBy("ada"))}, "c", []job.Outgoing{
+		{ID: "m", To: "kim", Voice: job.AgentReply, Written: now, Seq: 1},
+		{ID: "note", To: "kim", Voice: job.PersonReply, Written: now.Add(time.Second)},
+	})
+	if err := q.Clear(reply, now); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestAReplyThatWasMovedIsNotDeliveredYet(t *testing.T) {
+	j := returned(replying(takenBy("ada"), 5))
+	next := job.Successor(j, job.Customer{}, job.Messages(j)...)
+	q := job.QueueOf([]*job.Record{new(job.Moved(j, next)), &next}, "c", nil)
+	if err := q.Clear(job.Outgoing{ID: "m", Voice: job.AgentReply, Written: now, Seq: 5}, now); !errors.Is(err, job.ErrNotYet) {
+		t.Errorf("the agent's reply: %v", err)
+	}
+}

@@ -9,14 +9,20 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
+// maxGivenUp is how many replies that were given up a taking names.
+const maxGivenUp = 5
+
 // UndeliveredID returns the mail id of the episode that says that a turn's reply was given up.
 func UndeliveredID(turn events.EpisodeRecorded) string { return turn.Key + ".undelivered" }
 
 // Undelivered describes the replies that the customer of a taken conversation has not got, and the calls that they would have
 // told her of. turns are those of the conversation, newest first.
 func Undelivered(q Queue, turns []events.EpisodeRecorded, now time.Time) (all []UnderWay) {
-	if len(turns) > 1 && slices.Contains(turns[0].EventIDs, UndeliveredID(turns[1])) {
-		all = append(all, UnderWay{Kind: "REPLY", Text: "The agent's last reply was given up." + untoldCalls(turns[1])})
+	for i := 1; i < len(turns) && len(all) < maxGivenUp; i++ {
+		calls := untoldCalls(turns[i])
+		if slices.Contains(turns[i-1].EventIDs, UndeliveredID(turns[i])) && (i == 1 || calls != "") {
+			all = append(all, UnderWay{Kind: "REPLY", Text: "A reply of the agent's was given up." + calls})
+		}
 	}
 
 	for _, p := range q.Posts {
@@ -24,7 +30,7 @@ func Undelivered(q Queue, turns []events.EpisodeRecorded, now time.Time) (all []
 			continue
 		}
 
-		text := "A reply of the agent's is held back. It is sent if the conversation returns within 4 days without a person's reply."
+		text := "A reply of the agent's is held back. It is sent after the return, unless a person has replied to its address or it is 4 days old."
 		if i := slices.IndexFunc(turns, func(e events.EpisodeRecorded) bool { return slices.Contains(e.EventIDs, p.ID) }); i >= 0 {
 			text += untoldCalls(turns[i])
 		}
@@ -39,8 +45,8 @@ func Undelivered(q Queue, turns []events.EpisodeRecorded, now time.Time) (all []
 }
 
 func untoldCalls(turn events.EpisodeRecorded) string {
-	if len(turn.Tools) == 0 {
+	if len(turn.Calls) == 0 || len(turn.Tools) == 0 { // none reached outside
 		return ""
 	}
-	return fmt.Sprintf(" Its turn has called %s, and the customer has not been told.", strings.Join(turn.Tools, ", "))
+	return fmt.Sprintf(" Its turn has called %s.", strings.Join(turn.Tools, ", "))
 }

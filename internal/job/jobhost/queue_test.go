@@ -293,6 +293,21 @@ func TestAReplyIsNotRepeatedAfterTheErasureOfAnother(t *testing.T) {
 	})
 }
 
+func TestAnEscalationOutlastsTheErasureOfAnother(t *testing.T) {
+	for erased, stays := range map[string]int{"site:kim": 1, zelda: 0} {
+		inOneChat(t, func(r *rig) {
+			r.chat(zelda, "help", callEscalate)
+			r.wantChat(willAnswer)
+			r.inThread(erased, "more")
+			r.until("she is erased", r.erase(erased))
+			r.wantGone(erased)
+			if jobs := r.jobs(); len(jobs) != stays || stays > 0 && !job.Counts(jobs[0]) {
+				t.Errorf("after the erasure of %s, the jobs are %+v", erased, jobs)
+			}
+		})
+	}
+}
+
 func TestAReplyToAnErasedCustomerAnswersNobodyElse(t *testing.T) {
 	inOneChat(t, func(r *rig) {
 		r.take()

@@ -14,24 +14,33 @@ import (
 // the conversation, it stays with her, and no turn starts that reads what the erasure has yet to remove.
 func (d *Deps) successorOf(ctx context.Context, j job.Record) (job.Record, error) {
 	c := d.Company()
-	spared, err := d.withBodies(ctx, j, slices.DeleteFunc(slices.Clone(job.Messages(j)), func(m events.JobMessage) bool {
+	notOfOther := func(m events.JobMessage) bool {
 		_, ofCompany := c.Role(m.Sender)
-		ofCustomer := m.Sender != "" && !ofCompany || m.IsReply() && m.Chain != ""
-		return !ofCustomer || d.erased(events.Mail{Handle: j.Handle, ID: m.ID, Baggage: events.Baggage{Chain: m.Chain}})
-	}))
-	if err != nil || len(spared) == 0 || j.Conversation == "" {
+		ofCustomer := m.Sender != "" && !ofCompany || job.IsReplyID(m.ID)
+		return !ofCustomer || m.Chain == "" || d.erased(events.Mail{Handle: j.Handle, ID: m.ID, Baggage: events.Baggage{Chain: m.Chain}})
+	}
+
+	spared, err := d.withBodies(ctx, j, slices.DeleteFunc(slices.Clone(job.Messages(j)), notOfOther))
+	if err != nil || j.Conversation == "" {
 		return job.Record{}, err
 	}
 
-	newest := spared[0] // mail if there is any, because a reply does not name the customer
-	for _, m := range spared {
-		if !m.IsReply() {
-			newest = m
+	var others []job.Customer
+	for _, m := range slices.Backward(spared) {
+		said, err := Reader{d.Store}.Said(ctx, j, m)
+		if err != nil {
+			return job.Record{}, err
 		}
+		others = append(others, job.CustomerOf(said, m.At))
 	}
-	said, err := Reader{d.Store}.Said(ctx, j, newest)
+	if job.Taken(j) && j.Taking.Escalated && !notOfOther(events.JobMessage{Sender: j.Sender, Chain: j.Baggage.Chain}) {
+		others = append(others, job.Customer{Sender: j.Sender, Name: j.SenderName, Baggage: j.Baggage}) // he was promised a person
+	}
+	if len(others) == 0 {
+		return job.Record{}, nil
+	}
 
-	return job.Successor(j, job.CustomerOf(said, newest.At), spared...), err
+	return job.Successor(j, job.Newest(others), spared...), nil
 }
 
 // withBodies returns those messages of j whose bodies are still stored, in a form that another job can store.
