@@ -64,7 +64,7 @@ func briefOfTurn(req turn.Request) brief {
 func briefOfPerson(d desk, asked time.Time, done graph.Done) brief {
 	b := brief{desk: d, asked: asked, told: time.Now()}
 	for _, u := range done.UnderWay {
-		b.unsent = b.unsent || u.Kind == "REPLY"
+		b.unsent = b.unsent || u.Kind == "REPLY" && strings.Contains(u.Text, "agent's")
 		b.partial = b.partial || strings.Contains(u.Text, "could not be read")
 		if u.Kind == "CALL" {
 			b.calls++

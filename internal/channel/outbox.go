@@ -95,6 +95,7 @@ func (o *Outbox) Deliver(ctx context.Context, c Channel, p Post) (again time.Tim
 		case <-time.After(quickPost):
 		}
 	}
+
 	return recheck(task.began), nil
 }
 
