@@ -244,6 +244,7 @@ func TestAnswerEarlier(t *testing.T) {
 		"mail on its way back": {returned(keeping(takenBy("ada"), mailAt(1))), true, "transcribe1"},
 		"a finished taking":    {j: settled(returned(keeping(takenBy("ada"), mailAt(1))))},
 		"the reply's own":      {j: settled(own)},
+		"a later escalation":   {j: settled(job.NewTaking("dev", "l", "c", job.Customer{}, "ada", "", now.Add(time.Second)))},
 		"a job that is gone":   {},
 	} {
 		j, changed := job.AnswerEarlier(c.j, own.Taking.Answer, now)

@@ -308,6 +308,19 @@ func TestAnEscalationOutlastsTheErasureOfAnother(t *testing.T) {
 	}
 }
 
+// The post ends without a failure as soon as the node knows of the erasure, which ends the job only later.
+func TestAPostThatAnErasureEndsIsNotDelivered(t *testing.T) {
+	withJobs(t, "", func(h *floorHost) {
+		j := h.keeping(takenBy("ada"), arrival("kim", 0))
+		for chain, delivered := range map[string]bool{"of-lee": true, "of-kim": false} {
+			h.Worker.Erasures = erasedNames{chain}
+			if err := h.Perform(h.t.Context(), floorTenure, j, job.Effect{Kind: job.PostReply, N: 1}); (err == nil) != delivered {
+				h.t.Errorf("with %s erased: %v", chain, err)
+			}
+		}
+	})
+}
+
 func TestAReplyToAnErasedCustomerAnswersNobodyElse(t *testing.T) {
 	inOneChat(t, func(r *rig) {
 		r.take()
