@@ -55,5 +55,18 @@ func (e *Eraser) blankCall(ctx context.Context, seat string, id events.RowID) (k
 		return false, nil
 	}
 	blank.EventIDs = open
+	blank.Thread = threadOf(row.Event) // so a person who steps in learns of the call; the open mail names the conversation anyway
+
 	return true, e.Shell.RedactRow(ctx, row, blank)
+}
+
+func threadOf(call events.Event) string {
+	switch c := call.(type) {
+	case events.CallBegun:
+		return c.Thread
+	case events.CallReturned:
+		return c.Thread
+	default:
+		return ""
+	}
 }

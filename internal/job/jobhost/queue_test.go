@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -296,16 +297,55 @@ func TestAReplyIsNotRepeatedAfterTheErasureOfAnother(t *testing.T) {
 func TestAnEscalationOutlastsTheErasureOfAnother(t *testing.T) {
 	for erased, stays := range map[string]int{"site:kim": 1, zelda: 0} {
 		inOneChat(t, func(r *rig) {
+			r.failPosts(3)
 			r.chat(zelda, "help", callEscalate)
-			r.wantChat(willAnswer)
 			r.inThread(erased, "more")
 			r.until("she is erased", r.erase(erased))
 			r.wantGone(erased)
+			r.wantChat([]string{willAnswer}[:stays]...)
 			if jobs := r.jobs(); len(jobs) != stays || stays > 0 && !job.Counts(jobs[0]) {
 				t.Errorf("after the erasure of %s, the jobs are %+v", erased, jobs)
 			}
 		})
 	}
+}
+
+// inOneTurn has several senders write, so that one turn gets all their mail.
+func (r *rig) inOneTurn(plan string, senders ...string) {
+	r.apply(strings.NewReplacer("approve: [send]", "approve: []", "scope: sender", "scope: conversation").Replace(chatCompany()))
+	r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+	r.Advance(r.TTL)
+
+	for i, sender := range senders {
+		r.post(events.Mail{ID: strconv.Itoa(i), Sender: sender, Conversation: zelda, Data: asJSON([]string{plan}), Baggage: events.Baggage{ReplyTo: zelda}})
+	}
+
+	r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+	r.Advance(r.TTL)
+	if got := len(r.requests()[0].Events); got != len(senders) {
+		r.t.Fatalf("the turn has %d mails", got)
+	}
+}
+
+func TestASharedEscalationLeavesNothingOfTheErased(t *testing.T) {
+	for _, erased := range []string{"site:kim", "site:lee"} {
+		inOneChat(t, func(r *rig) {
+			r.inOneTurn(callEscalate, "site:kim", "site:lee")
+			r.until("she is erased", r.erase(erased))
+			r.wantGone(erased)
+		})
+	}
+}
+
+func TestATakingNamesACallThatWasSharedWithTheErased(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.stall(callPay)
+		r.inOneTurn(callPay, "site:kim", "site:lee")
+		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+		r.takeOver()
+		r.until("she is erased", r.erase("site:kim"))
+		r.wantUnderWay(r.take(), "CALL The call of send was made")
+	})
 }
 
 // The post ends without a failure as soon as the node knows of the erasure, which ends the job only later.

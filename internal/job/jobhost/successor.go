@@ -25,6 +25,15 @@ func (d *Deps) successorOf(ctx context.Context, j job.Record) (job.Record, error
 		return job.Record{}, err
 	}
 
+	// An escalation goes on for the customer who asked for it. If its turn also had the erased customer's mail, its chain is erased.
+	if job.Taken(j) && j.Taking.Escalated && !notOfOther(events.JobMessage{Sender: j.Sender, Chain: j.Baggage.Chain}) {
+		next := job.Successor(j, job.Customer{Sender: j.Sender, Name: j.SenderName, Baggage: j.Baggage}, spared...)
+		if j.Post != "" {
+			next.Post = job.WaitingID(next.ID(), "0")
+		}
+		return next, nil
+	}
+
 	var others []job.Customer
 	for _, m := range slices.Backward(spared) {
 		said, err := Reader{d.Store}.Said(ctx, j, m)
@@ -32,9 +41,6 @@ func (d *Deps) successorOf(ctx context.Context, j job.Record) (job.Record, error
 			return job.Record{}, err
 		}
 		others = append(others, job.CustomerOf(said, m.At))
-	}
-	if job.Taken(j) && j.Taking.Escalated && !notOfOther(events.JobMessage{Sender: j.Sender, Chain: j.Baggage.Chain}) {
-		others = append(others, job.Customer{Sender: j.Sender, Name: j.SenderName, Baggage: j.Baggage}) // he was promised a person
 	}
 	if len(others) == 0 {
 		return job.Record{}, nil
