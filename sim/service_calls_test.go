@@ -161,6 +161,15 @@ func (s *service) forgottenCalls() (all []string) {
 		}
 	}
 
+	for _, c := range s.begunCalls { // a call keeps its own record while some mail of its batch is parked
+		parked := slices.ContainsFunc(c.EventIDs, func(id string) bool { return s.parked[mailKey{c.Handle, id}] })
+		for _, id := range c.EventIDs {
+			if parked {
+				delete(remembered, mailKey{c.Handle, id})
+			}
+		}
+	}
+
 	for _, c := range s.calls {
 		if m := s.messages[c.mail]; m != nil && remembered[c.mail] && !s.mayBeErased(m) {
 			missing[m.desk]++

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -38,12 +39,15 @@ type service struct {
 	senders   map[string]*message // by chain
 	completed map[mailKey]completion
 	parked    map[mailKey]bool
+	rosters   []companySeats
 	spent     map[string]time.Time // by job: when its approved call was begun
 	returns   map[desk][]time.Time
 	taken     map[string]desk // by job, while a person has it
 	episodes  map[mailKey]events.EpisodeRecorded
 	erasures  map[string]*erasure // by id
 	targets   map[string]target   // by the reason of the request
+
+	begunCalls map[events.RowID]events.CallBegun
 }
 
 type mailKey struct{ seat, id string }
@@ -81,7 +85,7 @@ func newService() *service {
 		replies: map[string]*reply{}, arrivals: map[string][]arrival{}, messages: map[mailKey]*message{}, senders: map[string]*message{},
 		completed: map[mailKey]completion{}, parked: map[mailKey]bool{}, spent: map[string]time.Time{}, returns: map[desk][]time.Time{},
 		taken: map[string]desk{}, episodes: map[mailKey]events.EpisodeRecorded{}, erasures: map[string]*erasure{}, targets: map[string]target{},
-		tokens: map[string]string{},
+		tokens: map[string]string{}, begunCalls: map[events.RowID]events.CallBegun{},
 	}
 }
 
@@ -142,11 +146,15 @@ func (s *service) logged(e events.Event, at time.Time) {
 		s.completed[mailKey{e.Handle, e.EventID}] = completion{e, at}
 		s.stored(e.Reply, "", at)
 		s.note(at, "%s completes %s: %s next=%s reply=%s why=%s", e.Handle, e.EventID, e.Outcome, e.Next, e.Reply, e.Why)
+	case events.CompanyApplied:
+		s.rosters = append(s.rosters, companySeats{e.Seats, at})
 	case events.MailParked:
 		s.parked[mailKey{e.Handle, e.EventID}] = true
 	case events.JobRecorded:
 		s.jobRecorded(e, at)
 		s.note(at, "%s %s in {%s %s} is %s %s", e.Kind, e.ID(), e.Handle, e.Conversation, e.State, e.End)
+	case events.CallBegun:
+		s.begunCalls[e.ID()] = e
 	case events.EpisodeRecorded:
 		s.episodes[mailKey{e.Handle, e.Key}] = e
 	case events.ErasureRequested:
@@ -190,7 +198,7 @@ func (s *service) owed() (all []string) {
 	defer s.mu.Unlock()
 
 	for _, m := range s.messages {
-		if !s.mayBeErased(m) && !s.sharesErasedTurn(m) && !s.answered(m) {
+		if !s.mayBeErased(m) && !s.sharesErasedTurn(m) && !s.answered(m) && !s.askerLeft(m) {
 			last := s.lastOf(mailKey{m.seat, m.id})
 			end := s.completed[last]
 			all = append(all, fmt.Sprintf("message %s in %v, of %s, got no answer; its work ends with %s: %s %s", m.id, m.desk, clock(m.at), last.id, end.Outcome, end.Why))
@@ -212,6 +220,41 @@ func (s *service) owed() (all []string) {
 	slices.Sort(all)
 
 	return all
+}
+
+// companySeats has the seats of the company from some time on.
+type companySeats struct {
+	seats []events.RosterSeat
+	from  time.Time
+}
+
+// askerLeft reports whether the work on a message waits for the answer to a seat that the company has lacked since it asked. Such
+// an answer has nowhere to go.
+func (s *service) askerLeft(m *message) bool {
+	first := s.completed[mailKey{m.seat, m.id}].Detail
+	for _, c := range s.completed {
+		_, continued := s.completed[mailKey{c.Handle, c.Next}]
+		waits := c.Next != "" && !continued && !strings.HasPrefix(c.Next, "job-")
+		if !waits || first == nil || c.Detail == nil {
+			continue
+		}
+		if slices.Contains(c.Detail.Chains, first.Chains[0]) && s.lackedSince(c.Handle, c.Detail.Began) {
+			return true
+		}
+	}
+	return false
+}
+
+func (s *service) lackedSince(seat string, since time.Time) bool {
+	for _, r := range slices.Backward(s.rosters) {
+		if !slices.ContainsFunc(r.seats, func(s events.RosterSeat) bool { return s.Handle == seat }) {
+			return true
+		}
+		if r.from.Before(since) {
+			break
+		}
+	}
+	return false
 }
 
 // lastOf follows the work on a mail through its questions and jobs, to the mail with which it ends.
