@@ -40,6 +40,8 @@ type Asking struct {
 	// Read, if not nil, lists turns that the agent reads in another way. Then the opening has none of them,
 	// and of the conversation only its summaries.
 	Read []events.RowID
+	// Unfinished is the result of Seat.UnfinishedCalls.
+	Unfinished []CallSaid
 }
 
 // MaxBack is how many turns a seat looks back at together.
@@ -112,6 +114,7 @@ type Opening struct {
 	Notes        []Said        `json:"notes,omitempty"`
 	Episodes     []TurnSaid    `json:"episodes,omitempty"`
 	Skills       []SkillSaid   `json:"skills,omitempty"`
+	Unfinished   []CallSaid    `json:"calls_for_unfinished_mail,omitempty"`
 	LeftOut      int           `json:"left_out,omitempty"` // rows that matter and had no room
 
 	Used []events.RowID `json:"-"` // the notes that are there because they match well
@@ -160,6 +163,10 @@ func (s *Seat) Open(a Asking) (o Opening, shown []events.RowID) {
 	if a.Place != nil && f.fit(a.Place) {
 		f.Place = a.Place
 	}
+	if len(a.Unfinished) > 0 && f.fit(Opening{Unfinished: a.Unfinished}) {
+		f.Unfinished = a.Unfinished
+	}
+
 	skills, rest := s.Offered(a.Now), f.room*3/4
 	for len(skills) > 0 && f.room-size(skills[0]) > rest {
 		add(f, &f.Skills, "", skills[0])

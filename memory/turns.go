@@ -53,8 +53,15 @@ func (m *Memories) opening(s *seat, t *turn.Turn, r *run, read []events.RowID) j
 	a.Vector = m.meanings.of(s.life, a.Text)
 	a.Place = m.newPlace(s)
 	scope := m.turnScope(t.Caller())
+
+	var own []string
+	for _, e := range mail {
+		own = append(own, e.ID)
+	}
+
 	var opening knowledge.Opening
 	s.search(func(k *knowledge.Seat) {
+		a.Unfinished = k.UnfinishedCalls(a, scope.Mode, own)
 		opening, t.Shown = k.In(scope).Open(a)
 		r.told = opening.Place
 		s.use(t.Began, opening.Used...) // else the facts that turns begin with would go first

@@ -54,3 +54,29 @@ func TestAnUnknownKindOfJobIsNoApproval(t *testing.T) {
 		}
 	})
 }
+
+func TestALaterTurnKnowsTheCallsOfParkedMail(t *testing.T) {
+	const key = `"calls_for_unfinished_mail":[{"tool":"send"`
+
+	inOneChat(t, func(r *rig) {
+		r.apply(strings.Replace(chatCompany(), "approve: [send]", "approve: []", 1))
+		r.Advance(r.TTL)
+		r.stall(callPay)
+		r.chat(zelda, "pay", callPay)
+		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+		r.takeOver()
+
+		waiting, err := r.Conn.Stream(events.StreamMail).Last(t.Context(), r.Subjects.Mail("dev", events.Inbox))
+		r.must(nil, err)
+		r.must(r.operate(graph.DropWaiting{Handle: "dev", Positions: []uint64{waiting.Seq}}))
+		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+
+		r.chat(zelda, "news")
+		r.wantRan("pay", "news")
+		r.wantKnown(key, true)
+
+		r.inThread("site:lee", "of-lee") // in another scope
+		r.wantRan("pay", "news", "of-lee")
+		r.wantKnown(key, false)
+	})
+}

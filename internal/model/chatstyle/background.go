@@ -112,6 +112,10 @@ func (c *conversation) memory(l line) []string {
 		list("Your skills:", o.Skills, func(s knowledge.SkillSaid) string { return quote(s.Name) + ": " + quote(s.Summary) }),
 		list(remembered, facts, func(fact string) string { return fact }),
 		list("Earlier in this conversation:", o.Conversation, turn),
+		list("Work on another message of this conversation is unfinished. Check before you repeat its calls:", o.Unfinished,
+			func(c knowledge.CallSaid) string {
+				return day(c.At, l.Now) + ": " + quote(c.Tool) + ", " + string(c.Outcome)
+			}),
 	)
 }
 
