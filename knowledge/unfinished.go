@@ -2,6 +2,7 @@ package knowledge
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -30,16 +31,19 @@ func (s *Seat) UnfinishedCalls(a Asking, mode events.ScopeMode, mail []string) (
 		return nil
 	}
 
-	known := slices.Clone(mail)
+	worked := map[string]bool{}
 	for _, r := range s.Conversation(a.Conversation, len(s.rows)) {
-		known = append(known, r.Event.(events.EpisodeRecorded).EventIDs...)
+		for _, id := range s.MailOf(r.ID) {
+			worked[id] = true
+		}
 	}
 
 	for _, c := range calls {
 		who := c.Row.Event.Row().Origin.Who
-		hidden := mode == events.ScopeSender && who != "" && !slices.Contains(a.People, who)
-		ofOtherMail := slices.ContainsFunc(c.EventIDs, func(id string) bool { return !slices.Contains(known, id) })
-		if ofOtherMail && !hidden && c.Outcome != events.CallRefused {
+		hidden := mode == events.ScopeSender && strings.Contains(who, ":") && !slices.Contains(a.People, who) // a handle is a colleague
+		own := slices.ContainsFunc(c.EventIDs, func(id string) bool { return slices.Contains(mail, id) })
+		open := slices.ContainsFunc(c.EventIDs, func(id string) bool { return !worked[id] })
+		if open && !own && !hidden && c.Outcome != events.CallRefused {
 			said = append(said, CallSaid{Tool: c.Tool, At: c.Began, Outcome: c.Outcome})
 		}
 	}

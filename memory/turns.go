@@ -55,13 +55,15 @@ func (m *Memories) opening(s *seat, t *turn.Turn, r *run, read []events.RowID) j
 	scope := m.turnScope(t.Caller())
 
 	var own []string
+	work := knowledge.Asking{Conversation: a.Conversation}
 	for _, e := range mail {
 		own = append(own, e.ID)
+		work.People = append(work.People, e.Sender)
 	}
 
 	var opening knowledge.Opening
 	s.search(func(k *knowledge.Seat) {
-		a.Unfinished = k.UnfinishedCalls(a, scope.Mode, own)
+		a.Unfinished = k.UnfinishedCalls(work, scope.Mode, own)
 		opening, t.Shown = k.In(scope).Open(a)
 		r.told = opening.Place
 		s.use(t.Began, opening.Used...) // else the facts that turns begin with would go first

@@ -164,7 +164,7 @@ func (s *service) forgottenCalls() (all []string) {
 	for _, c := range s.begunCalls { // a call keeps its own record while some mail of its batch is parked
 		parked := slices.ContainsFunc(c.EventIDs, func(id string) bool { return s.parked[mailKey{c.Handle, id}] })
 		for _, id := range c.EventIDs {
-			if parked {
+			if parked && !s.parked[mailKey{c.Handle, id}] {
 				delete(remembered, mailKey{c.Handle, id})
 			}
 		}

@@ -235,7 +235,7 @@ func (s *service) askerLeft(m *message) bool {
 	for _, c := range s.completed {
 		_, continued := s.completed[mailKey{c.Handle, c.Next}]
 		waits := c.Next != "" && !continued && !strings.HasPrefix(c.Next, "job-")
-		if !waits || first == nil || c.Detail == nil {
+		if !waits || first == nil || len(first.Chains) == 0 || c.Detail == nil {
 			continue
 		}
 		if slices.Contains(c.Detail.Chains, first.Chains[0]) && s.lackedSince(c.Handle, c.Detail.Began) {
