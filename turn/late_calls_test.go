@@ -268,3 +268,37 @@ func TestMoveLetsATurnThatHasAskedEndByItself(t *testing.T) {
 		}
 	})
 }
+
+// lapsing is an Admission whose fence fails once lost is set.
+type lapsing struct {
+	turn.Admission
+	lost atomic.Bool
+}
+
+func (l *lapsing) Fence(handle string, epoch uint64) error {
+	if l.lost.Load() {
+		return errStale
+	}
+	return l.Admission.Fence(handle, epoch)
+}
+
+func TestNoAgentStartsIfTheLeaseEndsWhileItsTurnIsPrepared(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := fleetOf(t)
+		var lease lapsing
+		d := sit(t, f, &agent{}, func(w *turn.Worker) {
+			lease.Admission = w.Admission
+			w.Admission = &lease
+			w.Around = append(w.Around, func(ctx context.Context, _ *turn.Turn, next func(context.Context) (turn.Reply, error)) (turn.Reply, error) {
+				lease.lost.Store(true)
+				return next(ctx)
+			})
+		})
+
+		sayIn(t, f, "ines", "order")
+		synctest.Wait()
+		if got := d.agent.ids(); len(got) > 0 || !lease.lost.Load() {
+			t.Errorf("VIOLATION: the agent ran %q, and that the lease was lost is %t", got, lease.lost.Load())
+		}
+	})
+}

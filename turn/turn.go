@@ -276,6 +276,10 @@ func (w *Worker) invoke(ctx context.Context, a *attempt) (reply Reply, err error
 	defer func() { a.reached, a.calls, t.Called = fenced.reached(), fenced.made(), fenced.tools.Called() }()
 	calls := &asking{Calls: fenced, tools: fenced.tools, jobs: a.jobs, recorder: steps.From(ctx), flight: t.flight}
 	if !calls.askedBefore(t.callsForAllMail()) {
+		if err := w.fence(t); err != nil { // the reads since prepare can outlast the lease
+			return Reply{}, err
+		}
+
 		a.ran = true // also if it panics
 		a.reply, err = a.agent.Runner.Run(ctx, req, calls)
 		a.ran = !errors.Is(err, errNotStarted)
