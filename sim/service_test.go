@@ -262,6 +262,14 @@ func (s *service) lastOf(key mailKey) mailKey {
 	for s.completed[key].Next != "" {
 		key.id = s.completed[key].Next
 	}
+
+	// After another customer's erasure, an escalation goes on in its successor.
+	jobKey, _ := events.JobKey(strings.TrimSuffix(key.id, job.FinishedID("")))
+	next := mailKey{key.seat, job.FinishedID(job.Record{Key: job.SuccessorKey(jobKey)}.ID())}
+	if _, resumed := s.completed[next]; resumed {
+		return s.lastOf(next)
+	}
+
 	return key
 }
 

@@ -253,9 +253,14 @@ func (s *Search) mailOf(c *candidate) (tokens []string) {
 	if c.running && !whole && len(s.chainsOf(c)) < len(c.Chains) {
 		return nil
 	}
+	if s.beganWithOther(c) {
+		return s.keptMailOf(c)
+	}
+
 	for _, id := range c.Mail {
 		tokens = append(tokens, events.MailToken(c.Seat, id))
 	}
+
 	return append(tokens, s.keptMailOf(c)...)
 }
 

@@ -18,6 +18,7 @@ type keptMail struct {
 func (t *Trace) taking(j events.JobRecorded) {
 	t.several, t.Scope = true, "" // its messages may have other scopes than the job
 	t.first = j.Sender
+	t.firstChain = j.Baggage.Chain
 	for _, m := range j.Taking.Messages {
 		own := events.Mail{Handle: t.Seat, ID: m.ID}.ChainAt(m.Seq)
 		t.kept = append(t.kept, keptMail{id: m.ID, sender: m.Sender, chain: m.Chain, root: m.Chain == own})
@@ -45,6 +46,17 @@ func (s *Search) ownChains(t Trace) (chains []string) {
 		}
 	}
 	return chains
+}
+
+// beganWithOther reports whether c is a taking that only keeps mail of the customer's. The work that escalated it is another's alone.
+func (s *Search) beganWithOther(c *candidate) bool {
+	if s.kind != events.EraseSender || c.firstChain == "" || s.known[chainLink(events.ChainToken(c.firstChain))] {
+		return false
+	}
+	if s.is(events.EraseSender, c.first) || s.is(events.EraseSender, c.asker) {
+		return false
+	}
+	return !slices.ContainsFunc(c.Mail, func(id string) bool { return s.known[mailLink(events.MailToken(c.Seat, id))] })
 }
 
 // keptMailOf returns the tokens of those messages of a taking that are the customer's.

@@ -54,8 +54,9 @@ type Trace struct {
 	written  string // the time by its writer's clock, if it says that
 	reusable bool   // it has no chain, and a customer who comes back gives it the same links
 
-	kept  []keptMail // of a taking
-	first string     // the sender with whose mail a taking began
+	kept       []keptMail // of a taking
+	first      string     // the sender with whose mail a taking began
+	firstChain string     // of the mail with which a taking began
 }
 
 // A link is a token of an events.ErasureFound, behind a letter for its kind. Senders choose the ids of mail, so the kinds must

@@ -337,6 +337,41 @@ func TestASharedEscalationLeavesNothingOfTheErased(t *testing.T) {
 	}
 }
 
+func TestAnErasureEndsAlthoughKeptMailSharedATurn(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.apply(strings.Replace(chatCompany(), "scope: sender", "scope: conversation", 1))
+		r.Advance(r.TTL)
+		r.take()
+		r.inThread("site:kim", "of-kim")
+		r.inThread("site:lee", "of-lee")
+
+		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+		r.Advance(time.Second)
+		r.giveBack()
+		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+		r.wantRan("of-kim", "of-lee")
+
+		r.until("she is erased", r.erase("site:kim"))
+		r.wantGone("site:kim")
+	})
+}
+
+func TestAnErasureSparesTheJobThatFollowedAnothersEscalation(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.chat(zelda, "help", callEscalate, callPay)
+		r.wantChat(willAnswer)
+		r.inThread("site:kim", "of-kim")
+		r.giveBack()
+		r.wantRan("help", "help+", "of-kim")
+
+		r.until("she is erased", r.erase("site:kim"))
+		r.wantGone("site:kim")
+		if !slices.ContainsFunc(r.jobs(), func(j job.Record) bool { return j.Kind == events.JobApproval && job.Open(j) }) {
+			t.Errorf("VIOLATION: the jobs are %+v", r.jobs())
+		}
+	})
+}
+
 func TestATakingNamesACallThatWasSharedWithTheErased(t *testing.T) {
 	inOneChat(t, func(r *rig) {
 		r.stall(callPay)
