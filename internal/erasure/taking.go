@@ -14,16 +14,20 @@ type keptMail struct {
 
 // taking reads the messages of a job that gives a conversation to a person. The job belongs to each customer who has
 // mail in it. Unlike the mail of other jobs, each message stays its sender's alone: when one customer is erased, the mail
-// of the others goes back to the inbox.
+// of the others goes to a successor.
 func (t *Trace) taking(j events.JobRecorded) {
 	t.several, t.Scope = true, "" // its messages may have other scopes than the job
 	t.first = j.Sender
 	t.firstChain = j.Baggage.Chain
+
 	for _, m := range j.Taking.Messages {
 		own := events.Mail{Handle: t.Seat, ID: m.ID}.ChainAt(m.Seq)
 		t.kept = append(t.kept, keptMail{id: m.ID, sender: m.Sender, chain: m.Chain, root: m.Chain == own})
-		t.linkMail(m.ID)
-		if m.Chain != "" {
+
+		// The erasure of a shared job names the others' mail too. By its id, it would find each successor of the taking, and never end.
+		if m.Chain == "" {
+			t.linkMail(m.ID)
+		} else {
 			t.links = append(t.links, chainLink(events.ChainToken(m.Chain)))
 		}
 		if m.Sender != "" && !slices.Contains(t.Senders, m.Sender) {

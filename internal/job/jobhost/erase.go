@@ -37,6 +37,10 @@ func (h *Host) Erase(ctx context.Context, handle string, epoch uint64, erased fu
 		if !erased(j.Key) {
 			continue
 		}
+		if j.Taking != nil && s.resuming(j.Key) { // the erasure does not stop that turn if it is another customer's
+			return fmt.Errorf("%w: %s is being resumed", events.ErrBusy, j.ID())
+		}
+
 		keys = append(keys, j.Key)
 		if err := s.endErased(ctx, j.Key); err != nil {
 			return err

@@ -337,19 +337,13 @@ func TestASharedEscalationLeavesNothingOfTheErased(t *testing.T) {
 	}
 }
 
-func TestAnErasureEndsAlthoughKeptMailSharedATurn(t *testing.T) {
+func TestAnErasureEndsAlthoughKeptMailHasEscalated(t *testing.T) {
 	inOneChat(t, func(r *rig) {
-		r.apply(strings.Replace(chatCompany(), "scope: sender", "scope: conversation", 1))
-		r.Advance(r.TTL)
 		r.take()
-		r.inThread("site:kim", "of-kim")
-		r.inThread("site:lee", "of-lee")
-
-		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
-		r.Advance(time.Second)
+		r.chat(zelda, "help", callEscalate)
 		r.giveBack()
-		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
-		r.wantRan("of-kim", "of-lee")
+		r.wantChat(willAnswer)
+		r.inThread("site:kim", "of-kim")
 
 		r.until("she is erased", r.erase("site:kim"))
 		r.wantGone("site:kim")
@@ -358,6 +352,8 @@ func TestAnErasureEndsAlthoughKeptMailSharedATurn(t *testing.T) {
 
 func TestAnErasureSparesTheJobThatFollowedAnothersEscalation(t *testing.T) {
 	inOneChat(t, func(r *rig) {
+		r.apply(strings.Replace(chatCompany(), "scope: sender", "scope: conversation", 1))
+		r.Advance(r.TTL)
 		r.chat(zelda, "help", callEscalate, callPay)
 		r.wantChat(willAnswer)
 		r.inThread("site:kim", "of-kim")

@@ -17,7 +17,7 @@ func (d *Deps) successorOf(ctx context.Context, j job.Record) (job.Record, error
 	notOfOther := func(m events.JobMessage) bool {
 		_, ofCompany := c.Role(m.Sender)
 		ofCustomer := m.Sender != "" && !ofCompany || job.IsReplyID(m.ID)
-		return !ofCustomer || m.Chain == "" || d.erasing(j.Handle, m)
+		return !ofCustomer || m.Chain == "" || d.erased(events.Mail{Handle: j.Handle, ID: m.ID, Baggage: events.Baggage{Chain: m.Chain}})
 	}
 
 	spared, err := d.withBodies(ctx, j, slices.DeleteFunc(slices.Clone(job.Messages(j)), notOfOther))
@@ -28,9 +28,7 @@ func (d *Deps) successorOf(ctx context.Context, j job.Record) (job.Record, error
 	// An escalation goes on for the customer who asked for it. If its turn also had the erased customer's mail, its chain is erased.
 	if job.Taken(j) && j.Taking.Escalated && !notOfOther(events.JobMessage{Sender: j.Sender, Chain: j.Baggage.Chain}) {
 		next := job.Successor(j, job.Customer{Sender: j.Sender, Name: j.SenderName, Baggage: j.Baggage}, spared...)
-		if j.Post != "" {
-			next.Post = job.WaitingID(next.ID(), "0")
-		}
+		next.Post = j.Post // under the same id, so that it is sent once
 		return next, nil
 	}
 
@@ -47,13 +45,6 @@ func (d *Deps) successorOf(ctx context.Context, j job.Record) (job.Record, error
 	}
 
 	return job.Successor(j, job.Newest(others), spared...), nil
-}
-
-// erasing reports whether an erasure has named a message. That can be another customer's, whose turn was shared. The erasure
-// would find every successor that had it, and never end.
-func (d *Deps) erasing(handle string, m events.JobMessage) bool {
-	erasures, ok := d.Worker.Erasures.(interface{ Erasing(handle, id string) bool })
-	return ok && erasures.Erasing(handle, m.ID) || d.erased(events.Mail{Handle: handle, ID: m.ID, Baggage: events.Baggage{Chain: m.Chain}})
 }
 
 // withBodies returns those messages of j whose bodies are still stored, in a form that another job can store.
