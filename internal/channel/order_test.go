@@ -39,7 +39,7 @@ func TestAReplyThatWasHeldForADayIsStillRetried(t *testing.T) {
 		_, _ = r.Deliver(t.Context(), d)
 		retry.Sleep(t.Context(), time.Until(returned)+time.Hour)
 		if again, err := r.Deliver(t.Context(), d); err != nil || !again.IsZero() {
-			t.Errorf("it is to be offered again at %s; %v", again, err)
+			t.Errorf("the next offer is at %s; %v", again, err)
 		}
 	})
 }

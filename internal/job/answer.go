@@ -10,7 +10,7 @@ import (
 
 // This file decides what a person's reply answers. Mail counts as answered only once the reply is delivered (ADR 0126).
 
-// AddReply adds a person's reply. In a conversation that she has, it is to answer the mail up to the position mailEnd.
+// AddReply adds a person's reply. In a conversation that she has, its delivery answers the mail up to the position mailEnd.
 func AddReply(j Record, reply events.JobMessage, mailEnd uint64) (Record, error) {
 	for _, m := range j.Taking.Messages {
 		reply.At = timing.Later(reply.At, m.At.Add(time.Millisecond)) // the history is ordered by time, and mail has the broker's

@@ -94,7 +94,7 @@ func (s *seat) enqueue(d turn.Delivery, p job.Outgoing) turn.Delivery {
 	return s.posts.add(begunPost{p, d}).delivery
 }
 
-// dequeue notes the end of a post. If the customer has not got the agent's reply, the agent's history is to say so.
+// dequeue notes the end of a post. If the agent's reply was not delivered, it records that in the history.
 func (s *seat) dequeue(ctx context.Context, d turn.Delivery, failed error) {
 	defer s.posts.remove(d)
 
