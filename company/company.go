@@ -44,6 +44,7 @@ type Company struct {
 
 	Integrations []IntegrationSpec // by kind
 	Estate       *EstateSpec       // nil if it has none
+	Archive      *ArchiveSpec      // likewise
 
 	retention RetentionSpec  // zero: the defaults
 	places    map[string]int // by handle: the index of its role

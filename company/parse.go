@@ -44,7 +44,7 @@ func parse(name string, doc []byte, newer func(root strictyaml.Place)) (Company,
 
 func readCompany(root strictyaml.Place) Company {
 	var c Company
-	fields, ok := root.Fields("company", "providers", "servers", "hooks", "callbacks", "integrations", "estate", "retention", "roles")
+	fields, ok := root.Fields("company", "providers", "servers", "hooks", "callbacks", "integrations", "estate", "retention", "archive", "roles")
 	if !ok {
 		return c
 	}
@@ -83,6 +83,9 @@ func readCompany(root strictyaml.Place) Company {
 	checkPostTo(root, c)
 	c.readNotices(root)
 	c.readAlerts(fields)
+
+	c.Archive = readArchive(fields, c.Roles)
+
 	return c
 }
 

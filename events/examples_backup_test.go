@@ -7,4 +7,5 @@ func addBackups(all map[string]example) {
 		events.BackupTaken{TakenAt: minMeta.Time, Chain: events.Digest("file"), Estate: 4711},
 		events.BackupTaken{TakenAt: minMeta.Time, Chain: "c"},
 	})
+	addArchive(all)
 }

@@ -119,6 +119,8 @@ type JobRecorded struct {
 	Requested JobData `json:"requested,omitzero"`
 	// Authority is set with an approval or a denial, from feature level 3.
 	Authority JobAuthority `json:"authority,omitzero"`
+	// Decided is when a person approved or denied the call, from feature level 5.
+	Decided time.Time `json:"decided,omitzero"`
 
 	Taking *JobTaking `json:"taking,omitempty"` // of a JobConversation, whose Brief is the agent's reason
 
@@ -141,6 +143,24 @@ type JobRecorded struct {
 type JobAuthority struct {
 	Revision uint64 `json:"revision"` // of the company, as the seat's holder had it
 	Access   string `json:"access"`   // of who decided: "decide", "operate" or "admin"
+}
+
+// Approval is a copy of the decision that allowed a call. The records of the call carry it, because they outlast the job.
+type Approval struct {
+	Job      string    `json:"job"` // its id
+	By       string    `json:"by"`
+	At       time.Time `json:"at,omitzero"`        // zero if it was decided below feature level 5
+	Revision uint64    `json:"revision,omitempty"` // as in JobAuthority
+	Access   string    `json:"access,omitempty"`   // likewise
+	Changed  bool      `json:"changed,omitempty"`  // the approver changed the agent's arguments
+}
+
+// Approval returns the decision that allows the job's call. It is zero unless the job is approved.
+func (e JobRecorded) Approval() Approval {
+	if !e.Approved {
+		return Approval{}
+	}
+	return Approval{Job: e.ID(), By: e.By, At: e.Decided, Revision: e.Authority.Revision, Access: e.Authority.Access, Changed: !e.Requested.IsZero()}
 }
 
 // JobMail is mail that a job consumed. It never starts a turn again.

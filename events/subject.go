@@ -181,7 +181,7 @@ func (s Subjects) TenureCheck(l Lease, claimed uint64) *Check {
 }
 
 // FleetEdges lists the FLEET subjects that readers of ownership follow: all
-// but renewals and the records of schedules and of e-mail, which carry nothing that views keep.
+// but renewals and records such as those of schedules, e-mail and calls, which carry nothing that views keep.
 func (s Subjects) FleetEdges() []string {
 	f := s.prefix + ".fleet."
 	return []string{f + "lease.*.*.tenure", f + "host.*", f + "mailbox.*", f + "saga.*.*", f + "parked.*.*", f + "run.*", f + "integration.*", f + "estate.anchor", f + "erasure.*", f + "block.*", f + "company", f + "log"}

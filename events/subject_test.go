@@ -1,6 +1,7 @@
 package events_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -112,7 +113,9 @@ func TestEdgesLeaveOutRenewals(t *testing.T) {
 		if !strings.HasPrefix(subject, "crewlet.fleet.") {
 			continue
 		}
-		if got, want := followed(subject), !strings.HasSuffix(name, "-renewed") && name != "schedule-fired" && name != "email-read" && name != "notices-recorded" && name != "backup-taken" && name != "objects-collected"; got != want {
+		ignored := []string{"schedule-fired", "email-read", "notices-recorded", "backup-taken", "objects-collected", "call-attested", "call-concluded", "archive-sealed"}
+		want := !strings.HasSuffix(name, "-renewed") && !slices.Contains(ignored, name)
+		if got := followed(subject); got != want {
 			t.Errorf("%s under %s is followed: %t, want %t", name, subject, got, want)
 		}
 	}

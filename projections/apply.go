@@ -85,7 +85,8 @@ func applyFleetEvent(rows Rows, r events.Recorded) error {
 		return beginHandoff(rows, r, e)
 	case events.HandoffEvent:
 		return stepHandoff(rows, r, e)
-	case events.BackupTaken, events.ScheduleFired, events.EmailRead, events.NoticesRecorded:
+	case events.BackupTaken, events.ScheduleFired, events.EmailRead, events.NoticesRecorded,
+		events.CallAttested, events.CallConcluded, events.ArchiveSealed:
 		return nil // read from the log
 	case events.ErasureRequested, events.ErasureFound, events.ErasureCompleted:
 		return erase(rows, r)

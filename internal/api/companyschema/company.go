@@ -16,6 +16,9 @@ func document() node {
 		"estate": object(keys{
 			"max_size": size.byDefault("2GiB").doc("The limit for history and files together, at least 1MiB."),
 		}).doc("Switches on shared tasks, pages and files; {} is enough."),
+		"archive": object(keys{
+			"keep": mapOf(oneOrMore(text)).doc("By tool, the top-level arguments that the archive keeps for ever, despite erasures."),
+		}).doc("Switches on the signed archive of claims, calls and approvals; {} is enough."),
 		"retention": retention().doc("How long the fleet keeps what it no longer needs for work."),
 		"roles":     list(role()).doc("The company's agents and people."),
 	}, "company", "roles").

@@ -24,6 +24,7 @@ var samples = []string{
 	`servers: {s: {url: "http://a", operations: {o: {method: POST, path: /a, description: d, args: {properties: {a: {}}}, in: {a: [query]}, style: {a: comma}, content_type: application/json, except_paths: [/b]}}}}`,
 	`{estate: {}, roles: [{handle: a, runner: {exec: [a]}, documents: [help/]}]}`,
 	`integrations: {i: {exec: [a], every: 1m, secrets: {a: b}, env: {A: b}}}`,
+	`{archive: {keep: {send: [to]}}}`,
 	`{estate: {max_size: 1GB}, retention: {versions: 1h, turns: 1h, turns_size: 1GB, files_size: 1GB}}`,
 	`roles: [{handle: a, title: t, kind: agent, placement: {node: a}, runner: {echo: {}}}]`,
 	`roles: [{handle: a, placement: {labels: {a: b}}, runner: {exec: [a], timeout: 1m, keep_alive: 1m, multiplex: true, acts_outside: true}, concurrency: 2}]`,
