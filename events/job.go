@@ -121,6 +121,9 @@ type JobRecorded struct {
 	Authority JobAuthority `json:"authority,omitzero"`
 	// Decided is when a person approved or denied the call, from feature level 5.
 	Decided time.Time `json:"decided,omitzero"`
+	// Unsent is the last call that was given up because its attestation failed. Spent is taken back only together with a new
+	// Unsent. The next attempt concludes that call as refused before it makes its own.
+	Unsent CallRef `json:"unsent,omitzero"`
 
 	Taking *JobTaking `json:"taking,omitempty"` // of a JobConversation, whose Brief is the agent's reason
 
