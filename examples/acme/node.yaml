@@ -67,6 +67,17 @@ api:
 # secrets:                            # for the programs of seats
 #   dir: ./secrets                    # one file each, chmod 600; or command: [vault-read], which gets the name
 
+# archive:                            # signed evidence; the company file turns it on
+#   store: s3://evidence/acme         # or a folder that exists
+#   key_file: ./archive.key           # from tenure archive keygen
+#   tick: 1m
+# backup:                             # scheduled and encrypted backups
+#   store: s3://backups/acme
+#   recipients: [age1...]             # public keys from age-keygen
+#   tick: 1h
+#   keep: 48
+# s3: {url: "https://s3.example.org", region: eu-1, credentials_file: ./s3.keys}
+
 logging:
   level: info                         # debug, info, warn, error
   format: text                        # or json

@@ -40,6 +40,9 @@ type Config struct {
 	Confine      ConfineSection
 	Logging      LoggingSection
 	Tracing      TracingSection
+	Archive      ArchiveSection
+	Backup       BackupSection
+	S3           S3Section
 }
 
 // NodeSection is who this node is.
@@ -184,6 +187,8 @@ func Default() Config {
 		Embeddings:   EmbeddingsSection{Tick: time.Minute},
 		API:          APISection{Listen: "127.0.0.1:8420"},
 		Tracing:      TracingSection{Sample: 1},
+		Archive:      ArchiveSection{Tick: time.Minute},
+		Backup:       BackupSection{Tick: time.Hour, Keep: 48},
 		Logging:      LoggingSection{Level: "info", Format: "text", Stderr: true},
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 var (
 	// namesFile matches the keys whose values are paths.
-	namesFile  = regexp.MustCompile(`[._](dir|file|cert|key|ca|credentials|tokens|hide|read_only)$`)
+	namesFile  = regexp.MustCompile(`[._](dir|file|cert|key|ca|credentials|tokens|hide|read_only|store)$`)
 	homePrefix = regexp.MustCompile(`^(~|\$HOME|\$\{HOME\})(/|$)`)
 )
 

@@ -58,6 +58,8 @@ func validate(c Config, sources Sources, bad map[string]bool) strictyaml.Problem
 	if k.c.Secrets.Dir != "" && len(k.c.Secrets.Command) > 0 {
 		k.refuse("secrets.command", "cannot be set together with secrets.dir", "keep one of them", "secrets.dir")
 	}
+
+	k.stores()
 	k.logging()
 	k.ports()
 	return k.problems

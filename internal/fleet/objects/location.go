@@ -15,7 +15,7 @@ type Location struct {
 	Path   string // the folder, or the prefix in the bucket without slashes at its ends
 }
 
-// ParseLocation reads a folder's path or s3://BUCKET/PREFIX.
+// ParseLocation reads a folder's path or s3://BUCKET/PREFIX. An error says what is wrong and, after a semicolon, what to do.
 func ParseLocation(text string) (Location, error) {
 	scheme, rest, isURL := strings.Cut(text, "://")
 	switch {
@@ -34,7 +34,7 @@ func ParseLocation(text string) (Location, error) {
 	}
 	prefix = strings.Trim(prefix, "/")
 	if prefix != "" && checkName(prefix) != nil {
-		return Location{}, fmt.Errorf("the prefix %q has a part that is empty, a dot or two dots", prefix)
+		return Location{}, fmt.Errorf("the prefix %q has a part that is empty, a dot or two dots; remove that part", prefix)
 	}
 
 	return Location{Bucket: name, Path: prefix}, nil

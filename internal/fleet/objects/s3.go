@@ -27,7 +27,7 @@ func (s S3) client() (*minio.Client, error) {
 	if s.URL == "" || s.CredentialsFile == "" {
 		return nil, errors.New("a bucket needs --s3-url and --s3-credentials-file (s3.url and s3.credentials_file in a node file)")
 	}
-	server, err := parseServer(s.URL)
+	server, err := ParseServer(s.URL)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +44,8 @@ func (s S3) client() (*minio.Client, error) {
 	})
 }
 
-func parseServer(text string) (*url.URL, error) {
+// ParseServer reads the URL of an S3 server.
+func ParseServer(text string) (*url.URL, error) {
 	// The text is not quoted, since it may hold a password.
 	invalid := errors.New("the S3 server's URL must look like https://s3.example.org, without a bucket, path or password")
 	server, err := url.Parse(strings.TrimRight(text, "/"))
