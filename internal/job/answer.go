@@ -104,17 +104,3 @@ func GivenUp(j Record, e Effect) (_ Record, changed bool) {
 
 	return j, true
 }
-
-// Moved records that the taking next has some messages of j, which then owes nothing for them.
-func Moved(j, next Record) Record {
-	for _, m := range Messages(j) {
-		if slices.ContainsFunc(Messages(next), func(moved events.JobMessage) bool { return moved.ID == m.ID }) {
-			var own *events.JobMessage
-			j, own = editMessage(j, m.N)
-			own.Done = true
-			own.Posted = m.IsReply()
-			own.Answers = false // or it would pass for delivered
-		}
-	}
-	return j
-}

@@ -53,25 +53,6 @@ func NewTaking(handle, key, conversation string, c Customer, to, by string, now 
 	return j
 }
 
-// SuccessorKey returns the key of the Successor of the taking with that key.
-func SuccessorKey(key string) string { return events.RowKey("after/" + key) }
-
-// Successor returns a taking that goes on where j is, for another of its customers. Of the messages of j, it has only the spared.
-func Successor(j Record, c Customer, spared ...events.JobMessage) Record {
-	next := NewTaking(j.Handle, SuccessorKey(j.Key), j.Conversation, c, j.To, j.To, j.Created.Add(time.Nanosecond))
-	next.By, next.Since = j.By, j.Since
-	next.Taking = &events.JobTaking{Escalated: j.Taking.Escalated && Taken(j), Answer: j.Taking.Answer, Resent: j.Taking.Resent}
-	for _, m := range spared {
-		_ = add(next.Taking, m) // they have fitted j
-	}
-
-	if !Taken(j) {
-		return End(next, events.JobCompleted, "", j.Since)
-	}
-
-	return next
-}
-
 // Escalate makes j wait for its person, and owes the customer a notice of that.
 func Escalate(j Record, now time.Time) Record {
 	j.Taking = &events.JobTaking{Escalated: true}

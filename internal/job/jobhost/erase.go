@@ -37,10 +37,6 @@ func (h *Host) Erase(ctx context.Context, handle string, epoch uint64, erased fu
 		if !erased(j.Key) {
 			continue
 		}
-		if j.Taking != nil && s.resuming(j.Key) { // the erasure does not stop that turn if it is another customer's
-			return fmt.Errorf("%w: %s is being resumed", events.ErrBusy, j.ID())
-		}
-
 		keys = append(keys, j.Key)
 		if err := s.endErased(ctx, j.Key); err != nil {
 			return err
@@ -117,7 +113,7 @@ func (x *retiring) erase(ctx context.Context, j job.Record, stored map[string]jo
 	if err != nil {
 		return err
 	}
-	if err := x.deps.tellOthers(ctx, x.tenure, j); err != nil {
+	if err := x.deps.tellOthers(ctx, x.tenure, j, next); err != nil {
 		return err
 	}
 
@@ -142,7 +138,12 @@ func (s *seat) endErased(ctx context.Context, key string) error {
 	if err := s.takeForOthers(ctx, key); err != nil {
 		return err
 	}
-	if err := s.tellOthers(ctx, s.tenure, s.get(key)); err != nil {
+	return s.endMoved(ctx, key)
+}
+
+// endMoved is endErased for a job whose successor is stored, if it needs one.
+func (s *seat) endMoved(ctx context.Context, key string) error {
+	if err := s.tellOthers(ctx, s.tenure, s.get(key), s.get(job.SuccessorKey(key))); err != nil {
 		return err
 	}
 	_, err := s.update(ctx, key, func(j job.Record) (job.Record, bool, error) {
@@ -153,8 +154,13 @@ func (s *seat) endErased(ctx context.Context, key string) error {
 	return err
 }
 
-// tellOthers tells those who wait for an erased job on behalf of other customers. It is safe to repeat.
-func (d *Deps) tellOthers(ctx context.Context, t commands.Tenure, j job.Record) error {
+// tellOthers tells those who wait for an erased job on behalf of other customers, unless its successor will answer them. It is
+// safe to repeat.
+func (d *Deps) tellOthers(ctx context.Context, t commands.Tenure, j, successor job.Record) error {
+	if job.Continues(successor) {
+		return nil
+	}
+
 	for _, q := range j.Questions.Owed {
 		if err := d.answerOther(ctx, j, q); err != nil {
 			return fmt.Errorf("answer %s: %w", q.From, err)
@@ -197,7 +203,7 @@ func (d *Deps) postToOthers(ctx context.Context, t commands.Tenure, j job.Record
 	if err != nil || len(senders) < 2 || slices.Contains(senders, identity.Recipient(j.Baggage.ReplyTo)) {
 		return err
 	}
-	j = job.End(j, events.JobCancelled, job.WhyShared+"; some of it may have been done, so check before you send the message again", utcNow())
+	j = job.End(j, events.JobCancelled, job.WhyMayBeDone, utcNow())
 	j.Baggage.Chain = "" // nothing is posted in an erased chain
 	posting, cancel := context.WithTimeout(ctx, tellFor)
 	defer cancel()

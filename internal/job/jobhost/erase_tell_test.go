@@ -73,12 +73,12 @@ func TestOthersHearThatASharedJobIsErased(t *testing.T) {
 			if c.ended {
 				j.State = events.JobEnded
 			}
-			if err := jobhost.TellOthers(&d, t.Context(), commands.Tenure{}, j); err != nil || told != c.told {
+			if err := jobhost.TellOthers(&d, t.Context(), commands.Tenure{}, j, job.Record{}); err != nil || told != c.told {
 				t.Errorf("%s: told is %t, with %v", name, told, err)
 			}
 			stopped, stop := context.WithCancel(t.Context())
 			stop()
-			if err := jobhost.TellOthers(&d, stopped, commands.Tenure{}, j); c.told && err == nil {
+			if err := jobhost.TellOthers(&d, stopped, commands.Tenure{}, j, job.Record{}); c.told && err == nil {
 				t.Errorf("%s: a stopped erasure goes on, though the post may not be in the outbox", name)
 			}
 		})
@@ -119,7 +119,7 @@ func TestWhichQuestionsOfAnErasedJobAreAnswered(t *testing.T) {
 			d := jobhost.Deps{Store: f.Conn, Worker: &turn.Worker{Erasures: c.erasures}}
 			d.Worker.Send = func(context.Context, events.Mail) error { answered = true; return nil }
 			j := job.Record{Handle: "back", Closed: c.closed, Questions: events.Questions{Owed: []events.OpenQuestion{q}}}
-			if err := jobhost.TellOthers(&d, t.Context(), commands.Tenure{}, j); err != nil || answered != c.answered {
+			if err := jobhost.TellOthers(&d, t.Context(), commands.Tenure{}, j, job.Record{}); err != nil || answered != c.answered {
 				t.Errorf("%s: answered is %t, with %v", name, answered, err)
 			}
 		})
@@ -140,7 +140,7 @@ func TestALostContextKeepsNoJobFromItsErasure(t *testing.T) {
 		for _, cutOff := range []bool{false, true} { // one that is only out of reach may name others who wait
 			conn.Faults.CutOff(cutOff)
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-			if err := jobhost.TellOthers(&d, ctx, commands.Tenure{}, j); (err != nil) != cutOff {
+			if err := jobhost.TellOthers(&d, ctx, commands.Tenure{}, j, job.Record{}); (err != nil) != cutOff {
 				t.Errorf("cut off is %t, and the error %v", cutOff, err)
 			}
 			cancel()

@@ -118,6 +118,10 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 	key := a.due.j.Key
 	a.track(key, func(t *tracked) { t.resumes = true })
 	a.releases = append(a.releases, func() { a.track(key, func(t *tracked) { t.resumes = false }) }, a.occupy(key))
+	if err := a.yieldToSuccessor(ctx, a.due.j); err != nil {
+		return err
+	}
+
 	a.completeMail(ctx, a.get(key))
 	args, unread := Load(ctx, a.Store, a.due.j, a.due.j.Args)
 	unread = cmp.Or(unread, a.restore(ctx, a.due.j), a.restoreJoiners(ctx, a.due.j))

@@ -1,12 +1,15 @@
 package jobhost
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/turn"
 )
 
 // successorOf returns the taking that follows j when one customer of a shared conversation is erased, or the zero value if j has
@@ -25,7 +28,16 @@ func (d *Deps) successorOf(ctx context.Context, j job.Record) (job.Record, error
 		return job.Record{}, err
 	}
 
-	// An escalation goes on for the customer who asked for it. If its turn also had the erased customer's mail, its chain is erased.
+	// If the suspended work has any of the erased customer's mail, the erasure names the mail that would resume it.
+	if job.OwesAnswer(j) && !notOfOther(events.JobMessage{ID: job.FinishedID(j.ID()), Sender: j.Sender, Chain: j.Baggage.Chain}) {
+		next := job.WithWork(j, spared...)
+		if d.mayHaveActed(j) { // calls are recorded under the id of j, so a resume of the successor could repeat them
+			next = job.End(next, events.JobCancelled, job.WhyMayBeDone, utcNow())
+		}
+		return d.withValues(ctx, j, next)
+	}
+
+	// Without that work, an escalation still waits for its person, unless the erased customer has asked for it.
 	if job.Taken(j) && j.Taking.Escalated && !notOfOther(events.JobMessage{Sender: j.Sender, Chain: j.Baggage.Chain}) {
 		next := job.Successor(j, job.Customer{Sender: j.Sender, Name: j.SenderName, Baggage: j.Baggage}, spared...)
 		next.Post = j.Post // under the same id, so that it is sent once
@@ -65,10 +77,56 @@ func (d *Deps) withBodies(ctx context.Context, j job.Record, messages []events.J
 	return whole, nil
 }
 
+// mayHaveActed reports whether an attempt to resume j may have done something outside. A job that is ready again after an attempt
+// has done only what its recorded calls show, and only the seat's holder has those.
+func (d *Deps) mayHaveActed(j job.Record) bool {
+	if j.Attempts == 0 {
+		return false
+	}
+
+	called := len(d.Turns.CallsFor(j.Handle, []string{job.FinishedID(j.ID())})) > 0
+	held := len(d.Records.Jobs(j.Handle)) > 0
+
+	return j.State != events.JobReady || called || !held
+}
+
+// withValues loads the values that next has copied from j, because a part belongs to one job.
+func (d *Deps) withValues(ctx context.Context, j, next job.Record) (job.Record, error) {
+	for _, v := range job.Values(&next) {
+		data, err := Load(ctx, d.Store, j, *v)
+		if err != nil && !errors.Is(err, events.ErrNotFound) { // a job that has ended erases its context
+			return job.Record{}, err
+		}
+		*v = events.JobData{Bytes: data}
+	}
+
+	return next, nil
+}
+
+// yieldToSuccessor ends the escalation j and returns turn.ErrJobEnded if it has a successor, which resumes in its place. The
+// caller has marked j as resuming, so takeForOthers either has finished or will refuse.
+func (s *seat) yieldToSuccessor(ctx context.Context, j job.Record) error {
+	if j.Taking == nil {
+		return nil
+	}
+
+	return s.floors.with(ctx, j.Conversation, 1, func() error {
+		if s.get(job.SuccessorKey(j.Key)).Kind == "" {
+			return nil
+		}
+		return cmp.Or(s.endMoved(ctx, j.Key), turn.ErrJobEnded)
+	})
+}
+
 // takeForOthers stores the successor of a job that is to be erased, if it needs one.
 func (s *seat) takeForOthers(ctx context.Context, key string) error {
 	return s.floors.with(ctx, s.get(key).Conversation, wholeFloor, func() error {
-		next, err := s.successorOf(ctx, s.get(key))
+		j := s.get(key)
+		if j.Taking != nil && s.resuming(key) { // the erasure does not stop that turn if it is another customer's
+			return fmt.Errorf("%w: %s is being resumed", events.ErrBusy, j.ID())
+		}
+
+		next, err := s.successorOf(ctx, j)
 		if err != nil || next.Kind == "" {
 			return err
 		}

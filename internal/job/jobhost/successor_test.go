@@ -1,0 +1,153 @@
+package jobhost_test
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// escalateBesideKim escalates Zelda's conversation, and has the taking keep a message from Kim.
+func (r *rig) escalateBesideKim() {
+	r.chat(zelda, "help", callEscalate, sayDone)
+	r.wantChat(willAnswer)
+	r.inThread("site:kim", "of-kim")
+}
+
+func (r *rig) giveBackPaused() {
+	r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+	r.Advance(time.Second)
+	r.giveBack()
+}
+
+// wantOneResume checks that the agent resumed once, that Zelda got one more post, and that her mail leads to that outcome.
+func (r *rig) wantOneResume(outcome events.TurnOutcome) {
+	r.t.Helper()
+	r.Advance(2 * time.Minute)
+	r.wantGone("site:kim")
+
+	ran := slices.DeleteFunc(r.ran(), func(id string) bool { return id == "of-kim" })
+	if got := r.transcript(zelda); len(got) != 2 || !slices.Equal(ran, []string{"help", "help+"}) {
+		r.t.Fatalf("VIOLATION: the agent ran %q, and the visitor got %q", ran, got)
+	}
+
+	end := r.completion("help")
+	for end.Next != "" {
+		end = r.completion(end.Next)
+	}
+	if end.Outcome != outcome || outcome == events.OutcomeDone && len(end.Reply) == 0 {
+		r.t.Errorf("her mail leads to %+v", end)
+	}
+}
+
+func TestAnEscalationIsAnsweredAfterTheErasureOfAnother(t *testing.T) {
+	resume := func(r *rig) { r.must(r.operate(graph.ResumeSeat{Handle: "dev"})) }
+	slowly := func(context.Context, turn.Request, turn.Calls) error {
+		<-time.After(20 * time.Second)
+		return nil
+	}
+
+	for name, c := range map[string]struct{ before, after func(*rig) }{
+		"waiting":     {func(*rig) {}, (*rig).giveBack},
+		"ready":       {(*rig).giveBackPaused, resume},
+		"deferred":    {func(r *rig) { r.giveBackPaused(); r.take(); resume(r) }, (*rig).giveBack},
+		"resuming":    {func(r *rig) { r.onTurn(slowly); r.giveBack() }, func(*rig) {}},
+		"undelivered": {func(r *rig) { r.failPosts(20); r.giveBack() }, (*rig).takeOver},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inOneChat(t, func(r *rig) {
+				r.escalateBesideKim()
+				c.before(r)
+				r.Advance(time.Second)
+				r.until("Kim is erased", r.erase("site:kim"))
+				c.after(r)
+				r.wantOneResume(events.OutcomeDone)
+
+				r.until("Zelda is erased", r.erase(zelda))
+				r.wantGone(zelda)
+			})
+		})
+	}
+}
+
+func TestASuccessorDoesNotRepeatAnAttemptThatBrokeOff(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.escalateBesideKim()
+		r.stall()
+		r.giveBack()
+		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+		r.takeOver()
+
+		r.until("Kim is erased", r.erase("site:kim"))
+		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+		r.wantOneResume(events.OutcomeStopped)
+	})
+}
+
+func TestASuccessorDoesNotRepeatTheCallOfAStoppedAttempt(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.apply(strings.Replace(chatCompany(), "approve: [send]", "approve: []", 1))
+		r.Advance(r.TTL)
+		r.escalateBesideKim()
+		r.stall(callPay)
+		r.giveBack()
+		r.take()
+
+		r.until("Kim is erased", r.erase("site:kim"))
+		r.giveBack()
+		r.wantOneResume(events.OutcomeStopped)
+	})
+}
+
+func TestAnEscalationDoesNotResumeBesideItsSuccessor(t *testing.T) {
+	withRig(t, 15*time.Second, func(r *rig) {
+		release := r.holdAt("job-recorded", `"next":"job-`)
+		r.escalateBesideKim()
+		r.giveBackPaused()
+		erased := r.erase("site:kim")
+		r.until("the successor is stored", func() bool { return len(r.jobs()) == 2 })
+
+		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+		r.node().Conn.Faults.Refuse(events.StreamMemories, ">", 100, errKilled)
+		release()
+		r.takeOver()
+		r.until("Kim is erased", erased)
+		r.wantOneResume(events.OutcomeDone)
+	})
+}
+
+func TestASuccessorIsErasedWithEachCustomerOfItsWork(t *testing.T) {
+	for _, second := range []string{"site:lee", "site:max"} {
+		inOneChat(t, func(r *rig) {
+			r.inOneTurn(callEscalate, "site:lee", "site:max")
+			r.inThread("site:kim", "of-kim")
+			r.until("Kim is erased", r.erase("site:kim"))
+			r.wantChat(willAnswer)
+
+			r.until("the second is erased", r.erase(second))
+			r.wantGone(second)
+		})
+	}
+}
+
+// The post has the id of a job that is gone, and its address is not the name that is erased.
+func TestThePostOfASuccessorIsErasedWithItsCustomer(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.failPosts(3)
+		r.post(events.Mail{ID: "help", Sender: "site:lee", Conversation: zelda, Data: asJSON([]string{callEscalate}), Baggage: events.Baggage{ReplyTo: boris}})
+		r.post(events.Mail{ID: "of-kim", Sender: "site:kim", Conversation: zelda, Data: asJSON("hello")})
+		r.until("Kim is erased", r.erase("site:kim"))
+		r.Advance(2 * time.Minute)
+		if got := strings.Join(r.transcript(boris), "|"); got != willAnswer {
+			t.Fatalf("Lee got %q", got)
+		}
+
+		r.until("Lee is erased", r.erase("site:lee"))
+		r.wantGone(boris)
+	})
+}
