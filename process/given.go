@@ -20,6 +20,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/gateway"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/archive/archiver"
 	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/support/tracing"
@@ -73,6 +74,8 @@ type Given struct {
 	Secrets secret.Vault // of the seats' programs
 
 	Sandboxes sandbox.Provider // replaces all providers in tests
+
+	Archive archiver.Target // zero: this node does not write the archive
 
 	// OpenEstate opens the rows of this node's copy of the estate; nil: they are kept in memory.
 	OpenEstate func(context.Context) (estate.Disk, error)

@@ -44,7 +44,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	return modules{
 		n.wireBriefing(channels),
 		n.wireLevel(), postureModule, n.wireTokens(), n.wireLogServers(),
-		backupsModule, n.wireMasking(), n.wireRetention(),
+		backupsModule, n.wireArchive(), n.wireMasking(), n.wireRetention(),
 		allowancesModule, blocksModule, flagsModule, n.wireRequesters(),
 		n.wireHooks(secrets, posture),
 		providersModule, transcriptsModule, n.wireTracing(), previewsModule,

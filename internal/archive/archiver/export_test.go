@@ -1,0 +1,6 @@
+package archiver
+
+var (
+	Withhold = withhold
+	Archived = archived
+)

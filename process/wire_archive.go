@@ -1,0 +1,58 @@
+package process
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/seat-tenure/tenure/duty"
+	"github.com/seat-tenure/tenure/internal/archive"
+	"github.com/seat-tenure/tenure/internal/archive/archiver"
+	"github.com/seat-tenure/tenure/internal/fleet/objects"
+	"github.com/seat-tenure/tenure/metrics"
+	"github.com/seat-tenure/tenure/plain/exit"
+	"github.com/seat-tenure/tenure/process/config"
+)
+
+const dutyArchive = "archive"
+
+// wireArchive writes the fleet's archive if this node has a key. Every node lists the duty, and reports the archive's age.
+func (n *Node) wireArchive() module {
+	hasKey := n.Archive.Key != nil
+	writer := &archiver.Archiver{Target: n.Archive, Broker: n.bulkLog(), Seals: n.shell, Log: n.Log}
+	watch := &archiver.Watch{Seals: n.shell, On: func() bool { return n.company().Archive != nil }}
+
+	m := module{
+		duties: []duty.Duty{{
+			Name: dutyArchive, Every: cmp.Or(n.Config.Archive.Tick, config.Default().Archive.Tick),
+			Tick: writer.Tick, Ready: func() bool { return hasKey },
+		}},
+		metrics: func(*metrics.State) { n.Metrics.ReadArchive(watch.On, watch.Age) },
+	}
+	if n.Metrics != nil {
+		m.loops = []task{watch.Run}
+	}
+	if hasKey {
+		m.aroundDuties = func(ctx context.Context, run task) error {
+			defer writer.Finish(ctx) // the duties end after the node has released its seats
+			return run(ctx)
+		}
+	}
+
+	return m
+}
+
+// openArchive does not reach a bucket, so a node starts during the store's outage.
+func (m *machine) openArchive(context.Context) (err error) {
+	cfg := m.Config.Archive
+	if cfg.Store == "" {
+		return nil
+	}
+	if m.Archive.Key, err = archive.LoadKey(cfg.KeyFile); err != nil {
+		return &exit.Error{Code: exit.BadConfig, Err: fmt.Errorf("archive.key_file: %w", err)}
+	}
+	if m.Archive.Store, err = objects.New(cfg.Store, objects.S3(m.Config.S3)); err != nil {
+		return &exit.Error{Code: exit.BadConfig, Err: fmt.Errorf("archive.store: %w", err)}
+	}
+	return nil
+}
