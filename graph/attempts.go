@@ -53,6 +53,12 @@ func (d *Deps) recorded(ctx context.Context) error {
 
 // Attempts lists recorded attempts, without their steps.
 func (q queryResolver) Attempts(ctx context.Context, handle, conversation *string, failed *bool, first *int, after *string) (*model.AttemptConnection, error) {
+	return q.AttemptsBetween(ctx, nil, nil, handle, conversation, failed, first, after)
+}
+
+// AttemptsBetween is Attempts for a period.
+func (q queryResolver) AttemptsBetween(ctx context.Context, since, until *time.Time, handle, conversation *string, failed *bool, first *int, after *string) (*model.AttemptConnection, error) {
+	within := period{since, until}
 	query := steps.Query{Failed: failed != nil && *failed}
 	var badHandle, badConversation, badSize, badCursor error
 	if handle != nil {
@@ -63,27 +69,25 @@ func (q queryResolver) Attempts(ctx context.Context, handle, conversation *strin
 	}
 	query.Limit, badSize = pageUpTo(steps.MaxListed, first, 20)
 	query.Before, badCursor = positionBefore(cursorAttempt, after)
-	if err := cmp.Or(badHandle, badConversation, badSize, badCursor, q.deps.recorded(ctx)); err != nil {
+	if err := cmp.Or(within.check(), badHandle, badConversation, badSize, badCursor, q.deps.recorded(ctx)); err != nil {
 		return nil, err
 	}
-	var newest []projections.Completion
-	_ = readingOf(ctx).read(ctx, func(r projections.Reader) error { // without a view, the newest steps may be missing
-		if turns, lists := r.(turnReader); lists && after == nil {
-			page, _ := turns.Turns(projections.TurnFilter{Handle: query.Handle}, 0, 1)
-			newest = page.Items
-		}
-		return nil
-	})
-	for _, c := range newest {
-		q.awaitRecord(ctx, c.Handle, c.EventID, c.At, c.Attempts)
+
+	if after == nil {
+		q.awaitNewestRecord(ctx, query.Handle)
+	}
+	var err error
+	if query.From, query.Before, err = q.deps.recordsIn(ctx, within, query.Before); err != nil {
+		return nil, err
 	}
 	list, next, err := q.deps.Records.List(ctx, query)
 	if err == nil && len(list) == 0 && handle != nil && after == nil { // a removed seat may have records
-		err = q.addressed(ctx, *handle)
+		err = q.knownSeat(ctx, *handle)
 	}
 	if err != nil {
 		return nil, err
 	}
+
 	cursor := func(position uint64) string { return cursorOf(cursorAttempt, strconv.FormatUint(position, 10)) }
 	out := &model.AttemptConnection{Edges: []*model.AttemptEdge{}}
 	var cursors []string
@@ -100,7 +104,35 @@ func (q queryResolver) Attempts(ctx context.Context, handle, conversation *strin
 	return out, nil
 }
 
-// listedBefore reports whether an earlier page had the attempt, because its newer steps lie there.
+// awaitNewestRecord is awaitRecord for the newest turn of a seat, or with "" of any.
+func (q queryResolver) awaitNewestRecord(ctx context.Context, handle string) {
+	var newest []projections.Completion
+	_ = readingOf(ctx).read(ctx, func(r projections.Reader) error { // without a view, the newest steps may be missing
+		if turns, lists := r.(turnReader); lists {
+			page, _ := turns.Turns(projections.TurnFilter{Handle: handle}, 0, 1)
+			newest = page.Items
+		}
+		return nil
+	})
+	for _, c := range newest {
+		q.awaitRecord(ctx, c.Handle, c.EventID, c.At, c.Attempts)
+	}
+}
+
+// knownSeat refuses a handle that is no seat, and never was one.
+func (q queryResolver) knownSeat(ctx context.Context, handle string) error {
+	var found bool
+	_ = readingOf(ctx).read(ctx, func(r projections.Reader) (err error) { // without a view, the company decides
+		_, found, err = r.Seat(handle)
+		return err
+	})
+	if found {
+		return nil
+	}
+	return q.addressed(ctx, handle)
+}
+
+// listedBefore reports whether an earlier page or a later period has the attempt, because its newer steps lie there.
 func (q queryResolver) listedBefore(ctx context.Context, a steps.Attempt, before uint64) bool {
 	if _, over := a.End(); over || before == 0 {
 		return false

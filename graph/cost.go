@@ -94,7 +94,8 @@ func costs() generated.ComplexityRoot {
 	}
 	c.Subscription.Previews = func(child int, _, _ string, _ *bool) int { return child + costReply }
 	c.Subscription.Events = func(child int, _ *model.EventFilter, _ *string) int { return child + costLogRead }
-	for _, add := range []func(*generated.ComplexityRoot){usageCosts, operationCosts, jobCosts, turnCosts, explainTurnCosts, overviewCosts, estateCosts, memoryCosts, seatWorkCosts, loadCosts, erasureCosts, blockCosts, flagCosts, promptCosts, rehearsalCosts} {
+
+	for _, add := range []func(*generated.ComplexityRoot){usageCosts, operationCosts, jobCosts, turnCosts, explainTurnCosts, overviewCosts, estateCosts, memoryCosts, seatWorkCosts, loadCosts, erasureCosts, blockCosts, flagCosts, promptCosts, rehearsalCosts, holdingCosts, periodCosts, evidenceCosts} {
 		add(&c)
 	}
 	return c

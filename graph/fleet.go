@@ -43,6 +43,7 @@ func (q queryResolver) Fleet(ctx context.Context, at *model.PointInTime) (*model
 	}
 	return &model.Fleet{
 		AsOf: r.asOf, SeatCount: known.counts.Seats, HeldCount: known.counts.Held, LeaseTTL: q.deps.LeaseTTL, Level: fleetLevel,
+		Restore: r.restore,
 	}, nil
 }
 
@@ -88,7 +89,7 @@ func (r *reading) nodeOf(known roster, n projections.Node) *model.Node {
 		ID: n.ID, Incarnation: string(n.Holder.Owner), State: nodeState(r.liveness(n.Holder.Owner), n),
 		Roles: n.Roles, Labels: []*model.Label{}, Protocol: n.Holder.Protocol, Level: level.Reported(n.Holder.Level),
 		Since: stamped(n.Holder.Since), SeatsHeld: &n.SeatsHeld, SeatsWithdrawn: n.Withdrawn, Epoch: n.Holder.Epoch,
-		Silence: r.silence(known, n.Holder.Owner),
+		Silence: r.silence(known, n.Holder.Owner), Lapse: r.lapses[n.Holder.Owner],
 	}
 	if n.CompanyRevision > 0 {
 		out.CompanyRevision = number(n.CompanyRevision)

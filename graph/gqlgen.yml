@@ -66,6 +66,8 @@ models:
     model: github.com/seat-tenure/tenure/internal/work/explain.ExplainedAttempt
   ExplainedCall:
     model: github.com/seat-tenure/tenure/internal/work/explain.ExplainedCall
+  Approval:
+    model: github.com/seat-tenure/tenure/internal/work/explain.Approval
   ExplainedJob:
     model: github.com/seat-tenure/tenure/internal/work/explain.ExplainedJob
   ExplainedCost:
@@ -89,6 +91,8 @@ models:
       nodes: {resolver: true}
       unplaceable: {resolver: true}
       logReplicas: {resolver: true}
+      archive: {resolver: true}
+      backup: {resolver: true}
       limitsReached: {resolver: true}
       load: {resolver: true}
   Node:
@@ -109,3 +113,7 @@ models:
       turnsByHour: {resolver: true}
       prompt: {resolver: true}
       silence: {resolver: true}
+  Tenure:
+    fields:
+      lapse: {resolver: true}
+      restore: {resolver: true}

@@ -13,19 +13,22 @@ func (q queryResolver) HolderAt(ctx context.Context, handle string, at model.Poi
 	if err := token("handle", handle); err != nil {
 		return nil, err
 	}
-	r := readingOf(ctx)
-	var held projections.Holding
-	err := r.read(ctx, func(reader projections.Reader) error {
+	held, err := readingOf(ctx).holderAt(ctx, handle, at)
+	if err != nil || held.Tenure == nil {
+		return nil, err
+	}
+	return tenureOf(*held.Tenure), nil
+}
+
+func (r *reading) holderAt(ctx context.Context, handle string, at model.PointInTime) (held projections.Holding, err error) {
+	err = r.read(ctx, func(reader projections.Reader) error {
 		position, err := r.resolve(reader, "at", at)
 		if err == nil {
 			held, err = reader.HolderAt(handle, projections.AtPosition(position))
 		}
 		return err
 	})
-	if err != nil || held.Tenure == nil {
-		return nil, err
-	}
-	return tenureOf(*held.Tenure), nil
+	return held, err
 }
 
 // resolve is the position that an argument names. A copy that may lack events does not answer for a time

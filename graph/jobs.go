@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/99designs/gqlgen/graphql"
 
@@ -72,7 +73,20 @@ func jobOrder(s *job.Summary) string { return fmt.Sprintf("%020d%s", s.Created.U
 
 // Jobs lists jobs, newest first.
 func (q queryResolver) Jobs(ctx context.Context, handle, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) (*model.JobConnection, error) {
+	return q.JobsBetween(ctx, nil, nil, handle, to, kind, states, first, after)
+}
+
+// JobsBetween is Jobs for a period.
+func (q queryResolver) JobsBetween(ctx context.Context, since, until *time.Time, handle, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) (*model.JobConnection, error) {
+	within := period{since, until}
+	if err := within.check(); err != nil {
+		return nil, err
+	}
+
 	return q.listJobs(ctx, handle, first, after, func(c company.Company, s *job.Summary) bool {
+		if !within.has(s.Created) {
+			return false
+		}
 		return (kind == nil || strings.EqualFold(string(*kind), string(s.Kind))) &&
 			(len(states) == 0 || slices.ContainsFunc(states, func(state model.JobState) bool { return strings.EqualFold(string(state), string(s.State)) })) &&
 			(to == nil || approval.IsFor(c, s.Record(), *to))
@@ -198,7 +212,7 @@ func (q queryResolver) loadJob(ctx context.Context, r *jobinfo.Reader, j job.Rec
 		Question: text(string(load("question", last.Question))), Answer: text(string(load("answer", last.Answer))),
 		Tool: text(j.Tool), Arguments: load("arguments", j.Args), Result: text(string(load("result", j.Result))), ExitCode: j.ExitCode,
 		Reply: load("reply", j.Reply), Next: text(j.Next), Node: text(j.Sandbox.Node), Owner: string(j.Owner), Epoch: model.Epoch(j.Epoch),
-		Conversation: j.Conversation, Chain: text(j.Baggage.Chain), EventIds: []string{}, Created: j.Created,
+		Conversation: j.Conversation, Chain: text(j.Baggage.Chain), EventIds: []string{}, Created: j.Created, DecidedAt: stamped(j.Decided),
 		ArgumentsText: text(string(load("argumentsText", j.Args))),
 		MayDecide:     principalOf(ctx).MayDecide(identity.Judge, approval.Rights(r.Company, j)),
 		Rule:          text(j.Rule), Requester: requesterOf(j.Baggage.Requester), RequestedArgumentsText: text(string(load("requestedArgumentsText", j.Requested))),

@@ -30,9 +30,9 @@ func rootOf(ctx context.Context) ast.PathName {
 // knownThen are the fields whose past is known. All others of these types are about the present,
 // or change without an event.
 var knownThen = map[string][]string{
-	"Fleet": {"asOf", "nodes", "seatCount", "heldCount", "unplaceable", "leaseTtl", "level"},
+	"Fleet": {"asOf", "nodes", "seatCount", "heldCount", "unplaceable", "leaseTtl", "level", "restore"},
 	"Node": {
-		"id", "incarnation", "state", "roles", "labels", "protocol", "level", "since", "seatsHeld", "seatsWithdrawn", "companyRevision", "seats",
+		"id", "incarnation", "state", "roles", "labels", "protocol", "level", "since", "seatsHeld", "seatsWithdrawn", "companyRevision", "seats", "lapse",
 	},
 	"Seat": {"handle", "agentId", "title", "state", "holder", "owner", "epoch", "since", "paused"},
 }
@@ -91,9 +91,66 @@ func (r *reading) then(ctx context.Context, at model.PointInTime) (*reading, err
 	deps.Leases, deps.Host = p, p
 	then := deps.newReading(p, nil)
 	then.asOf.Lag = nil
+
+	if then.restore, err = r.lostTo(ctx, at, p.asOf.Position); err != nil {
+		return nil, err
+	}
+	if then.restore != nil {
+		clear(p.lives) // so each is unknown
+	} else if then.lapses, err = r.judgePast(ctx, p, at); err != nil {
+		return nil, err
+	}
+
 	r.pasts.Store(rootOf(ctx), then)
 	r.hasPast.Store(true)
+
 	return then, nil
+}
+
+// judgePast judges each process that was not heard of after an instant by the lease of one seat that it held: a node
+// renews them together. It returns how those leases ran out.
+func (r *reading) judgePast(ctx context.Context, p *pastFleet, at model.PointInTime) (map[events.Incarnation]*model.Lapse, error) {
+	lapses := map[events.Incarnation]*model.Lapse{}
+	for _, s := range p.seats {
+		if s.Holder == nil || p.lives[s.Holder.Owner] == events.Live {
+			continue
+		}
+		owner := s.Holder.Owner
+		if _, judged := lapses[owner]; judged {
+			continue
+		}
+
+		lapse, liveness, err := r.judgeHolder(ctx, s.Handle, at)
+		if err != nil {
+			return nil, err
+		}
+		lapses[owner] = lapse
+		if p.lives[owner] == events.LivenessUnknown {
+			p.lives[owner] = liveness
+		}
+	}
+
+	return lapses, nil
+}
+
+// judgeHolder returns what a seat's lease tells of the node that held it at an instant.
+func (r *reading) judgeHolder(ctx context.Context, handle string, at model.PointInTime) (*model.Lapse, events.Liveness, error) {
+	held, err := r.holderAt(ctx, handle, at)
+	if held.Tenure == nil {
+		return nil, events.LivenessUnknown, err
+	}
+	lapse, ttl, err := r.lapseOf(ctx, *held.Tenure)
+	if lapse == nil {
+		return nil, events.LivenessUnknown, err
+	}
+
+	when, err := r.timeOf(ctx, at)
+	liveness := livenessAt(lapse, when)
+	if liveness == events.Lapsed && when.Sub(*lapse.LapsedBy) < r.deps.LeaseTTL-ttl { // its presence outlasts a short lease
+		liveness = events.LivenessUnknown
+	}
+
+	return lapse, liveness, err
 }
 
 // pastFleet is the fleet as it was at a position. Of a Reader it has what the fields of knownThen read.

@@ -39,6 +39,10 @@ type reading struct {
 
 	pasts   sync.Map // by the key of a field in the request: the reading for all below it
 	hasPast atomic.Bool
+
+	// Only a reading of the past has these; see judgePast.
+	restore *model.Restore
+	lapses  map[events.Incarnation]*model.Lapse
 }
 
 type readingKey struct{}

@@ -37,6 +37,7 @@ func (r *resolver) Mutation() generated.MutationResolver { return mutationResolv
 func (r *resolver) Node() generated.NodeResolver         { return nodeResolver{r.deps} }
 func (r *resolver) Query() generated.QueryResolver       { return queryResolver{r} }
 func (r *resolver) Seat() generated.SeatResolver         { return seatResolver{r.deps} }
+func (r *resolver) Tenure() generated.TenureResolver     { return tenureResolver{} }
 func (r *resolver) Subscription() generated.SubscriptionResolver {
 	return subscriptionResolver{r}
 }

@@ -34,19 +34,20 @@ var rootRules = map[string][]rule{
 	"Query": {
 		{ofNobody, 0, "asOf caller __schema __type"},
 		{filtered, RoleSend, "completion lastCompletion"},
-		{filtered, RoleDecide, "jobs jobsForPeople job jobLog findConversations editablePrompts"},
+		{filtered, RoleDecide, "jobs jobsBetween jobsForPeople job jobLog findConversations editablePrompts"},
 		{ofSeat, RoleDecide, "rehearsalPlan"}, // its resolver refuses her unless she may edit the seat's prompt
 		{ofSeat, RoleDecide, "conversation"},  // its resolver shows her only those that are with her
 		{filtered, 0, "seats usage flaggedConversations"},
 		{ofSeat, 0, `seat holderAt tenures events turns attempts turnRecord mailbox sagas waitingMail parkedMail parkedContent
-			pausedTurn memory memoryRow recall conversations recurringWork usageByDay calls`},
+			pausedTurn memory memoryRow recall conversations recurringWork usageByDay calls
+			holding turnsBetween attemptsBetween callsBetween`},
 		{ofCompany, 0, `fleet node nextSchedules schedules mailboxes company integrations duties logServers companyRevisions
 			explainPlacement explainTurn topUsage memoryOverview sharedSkills task tasks page file paths search estate retention erasure erasures
 			checkCall senderBlock senderBlocks`},
 	},
 	"Subscription": {
 		{filtered, RoleSend, "previews"},
-		{ofSeat, 0, "events"},
+		{ofSeat, 0, "events completions"},
 	},
 	"Mutation": {
 		{filtered, RoleSend, "sendMessage"},

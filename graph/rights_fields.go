@@ -44,6 +44,15 @@ var openFields = map[string]string{
 	"RehearsedRun":   "reply calls usage",
 	"RehearsedCall":  "tool argumentsText fate rule",
 
+	"Holding":                "certainty why tenure restore",
+	"Lapse":                  "heldUntil lapsedBy",
+	"Restore":                "backupAt restoredAt position reason", // the seat's fence has the same reason
+	"CompletedTurn":          "cursor completion conversation next",
+	"Approval":               "job by at revision access changed",
+	"RecordedCall":           "run step tool outcome why arguments result began ended epoch owner workKey eventIds approved approval",
+	"RecordedCallConnection": "edges pageInfo",
+	"RecordedCallEdge":       "cursor node",
+
 	"DryRun": "would asOf",
 	"Episode": `asked answered account people tools skills outcome why conversation began ended eventIds shown knew
 		turns`,
@@ -54,7 +63,7 @@ var openFields = map[string]string{
 	"HourTurns":       "from turns",
 	"Job": `id handle kind state outcome end why to by brief question answer tool arguments argumentsText result
 		exitCode reply next launch node owner epoch conversation chain eventIds created ended marks background mayDecide
-		title rule requester requestedArgumentsText`,
+		title rule requester requestedArgumentsText decidedAt`,
 	"JobBackground": "sender senderName message reason lookups earlierLookups",
 	"JobConnection": "edges pageInfo totalCount",
 	"JobEdge":       "cursor node",
@@ -98,7 +107,7 @@ var openFields = map[string]string{
 	"Silence":          "since seatsMoveAt",
 	"Skill":            "name summary body tools state pinned why",
 	"StepUsage":        "inputTokens cachedTokens outputTokens usd",
-	"Tenure":           "handle epoch owner nodeId claimedAt claimedPosition endedAt endedPosition end reason",
+	"Tenure":           "handle epoch owner nodeId claimedAt claimedPosition endedAt endedPosition end reason lapse restore",
 	"TenureConnection": "asOf edges pageInfo totalCount",
 	"TenureEdge":       "cursor node",
 	"Turn":             "position completion chains root conversation type from began tokens usd retries next memory steps messages",

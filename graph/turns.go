@@ -3,6 +3,7 @@ package graph
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strconv"
 	"time"
 
@@ -28,27 +29,62 @@ type turnReader interface {
 	Turns(f projections.TurnFilter, before uint64, limit int) (projections.Page[projections.Completion], error)
 }
 
+// timedTurns is a turnReader that can also be followed, and asked by time.
+type timedTurns interface {
+	TurnAfter(f projections.TurnFilter, position uint64) (c projections.Completion, found bool, err error)
+	FirstTurnAt(t time.Time) (uint64, error)
+}
+
+var errNoTurns = model.Unavailablef("this read model does not list turns")
+
 // Turns lists completed turns from the view, and asks their seats' holders what they remember of them.
 func (q queryResolver) Turns(ctx context.Context, handle, conversation, chain *string, first *int, after *string) (*model.TurnConnection, error) {
+	return q.TurnsBetween(ctx, nil, nil, handle, conversation, chain, first, after)
+}
+
+// TurnsBetween is Turns for a period.
+func (q queryResolver) TurnsBetween(ctx context.Context, since, until *time.Time, handle, conversation, chain *string, first *int, after *string) (*model.TurnConnection, error) {
+	within := period{since, until}
 	filter, badFilter := turnFilter(handle, conversation, chain)
 	size, badSize := pageUpTo(maxTurns, first, 20)
 	before, badCursor := positionBefore(cursorTurn, after)
-	if err := cmp.Or(badFilter, badSize, badCursor); err != nil {
+	if err := cmp.Or(within.check(), badFilter, badSize, badCursor); err != nil {
 		return nil, err
 	}
 	var page projections.Page[projections.Completion]
 	err := readingOf(ctx).read(ctx, func(reader projections.Reader) (err error) {
-		turns, ok := reader.(turnReader)
-		if !ok {
-			return model.Unavailablef("this read model does not list turns")
-		}
-		page, err = turns.Turns(filter, before, size)
+		page, err = turnsIn(reader, filter, within, before, size)
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
 	return q.turnPage(ctx, page, after)
+}
+
+// turnsIn reads a page of the turns of a period. cursor is where the page before it ended, or 0.
+func turnsIn(reader projections.Reader, f projections.TurnFilter, within period, cursor uint64, size int) (page projections.Page[projections.Completion], err error) {
+	turns, ok := reader.(turnReader)
+	if !ok {
+		return page, errNoTurns
+	}
+	from, before, err := within.positions(cursor, func(t time.Time) (uint64, error) {
+		if timed, ok := reader.(timedTurns); ok {
+			return timed.FirstTurnAt(t)
+		}
+		return 0, errNotByTime
+	})
+	if err != nil {
+		return page, err
+	}
+	if from == 0 {
+		return turns.Turns(f, before, size)
+	}
+
+	page, err = turns.Turns(f, before, size+1) // the last tells whether the period has more
+	inside := slices.DeleteFunc(page.Items, func(c projections.Completion) bool { return c.Position < from })
+
+	return projections.Page[projections.Completion]{Items: inside[:min(len(inside), size)], More: len(inside) > size}, err
 }
 
 // turnPage adds to turns what the query selects of their records and episodes.
@@ -155,5 +191,6 @@ func turnCosts(c *generated.ComplexityRoot) {
 	c.Query.Attempts = func(child int, _, _ *string, _ *bool, first *int, _ *string) int {
 		return listCost(child+costLogRead, first, 20) + costMail // it may read many records for few
 	}
+	c.Subscription.Completions = func(child int, _, _ *string) int { return child + costLogRead }
 	c.Query.TurnRecord = func(child int, _, _ string) int { return child + 3*costDocument }
 }

@@ -57,7 +57,10 @@ func (n *Node) apiDeps() graph.Deps {
 		Mail:          n.shell, Host: n.host, Operator: n.operator, Loads: n.operator, Readiness: n, Tokens: n.API.Tokens, Log: n.Log,
 		Hosts: n.publicHosts,
 	}
+	deps.Hooks.LastOfFleet = broker.FactsOf(n.Store, events.StreamFleet).Last
+	deps.Hooks.ViewsChanged = n.Views.Changed
 	n.modules.api(&deps)
+
 	return deps
 }
 

@@ -3,6 +3,7 @@ package projections
 import (
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
 )
@@ -87,6 +88,45 @@ func (v View) Turns(f TurnFilter, before uint64, limit int) (page Page[Completio
 			page.Items = append(page.Items, c)
 		}
 	}
+}
+
+// TurnAfter returns the completion that Turns lists for the oldest turn after a position in WORK.
+func (v View) TurnAfter(f TurnFilter, position uint64) (c Completion, found bool, err error) {
+	for from := f.prefix() + ascending(position); ; {
+		index, err := v.rows.Scan(f.prefix(), from, 1)
+		if err != nil || len(index) == 0 {
+			return Completion{}, false, err
+		}
+		c, err := v.indexedCompletion(index[0])
+		if err != nil || standsForTurn(c) {
+			return c, err == nil, err
+		}
+		from = index[0].Key
+	}
+}
+
+// FirstTurnAt returns the position in WORK that separates the turns completed before t from the others. It bisects, so it
+// takes the broker's stamps to rise with the positions.
+func (v View) FirstTurnAt(t time.Time) (uint64, error) {
+	head, _, err := get[streamHead](v.rows, keyWorkHead)
+	if err != nil {
+		return 0, err
+	}
+
+	low := uint64(1)
+	for high := head.Position + 1; low < high; {
+		middle := low + (high-low)/2
+		switch c, found, err := v.TurnAfter(TurnFilter{}, middle-1); {
+		case err != nil:
+			return 0, err
+		case found && c.At.Before(t):
+			low = c.Position + 1
+		default:
+			high = middle
+		}
+	}
+
+	return low, nil
 }
 
 func (v View) indexedCompletion(kr KeyRow) (c Completion, err error) {

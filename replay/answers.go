@@ -35,7 +35,20 @@ func (a answers) Copy(st events.Stream) projections.Copy { return a.views.Copy(s
 // broker's stamps.
 func (a answers) Liveness(owner events.Incarnation) events.Liveness {
 	at, known := a.history.seen[owner]
-	return events.Judge(a.ttl, a.history.ended.Sub(at), known && a.ttl > 0)
+	if !known {
+		return events.LivenessUnknown
+	}
+	return a.livenessSince(at)
+}
+
+// livenessSince judges a lease at the end of the history by its last sign of life. In a history without renewals, such
+// as an archive, silence proves nothing.
+func (r *Replay) livenessSince(last time.Time) events.Liveness {
+	l := events.Judge(r.ttl, r.history.ended.Sub(last), r.ttl > 0)
+	if l == events.Lapsed && !r.history.hasRenewals {
+		return events.LivenessUnknown
+	}
+	return l
 }
 
 // Expires implements graph.Leases.

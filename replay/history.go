@@ -21,6 +21,8 @@ type history struct {
 	subjects events.Subjects
 	streams  map[events.Stream]*stream
 
+	hasRenewals bool
+
 	// What the end of the export says.
 	ended   time.Time                        // stamp of the newest event of FLEET
 	seen    map[events.Incarnation]time.Time // when each process wrote last
@@ -113,6 +115,8 @@ func (h *history) note(m events.Message) {
 			if lease.Kind != events.KindSeat || h.claim == 0 { // a seat's may be shorter
 				h.claim = m.Seq
 			}
+		case strings.HasSuffix(name, "-renewed"):
+			h.hasRenewals = true
 		case name == "company-applied":
 			h.company = m.Seq
 		}

@@ -54,6 +54,9 @@ func (r *Replay) addReaders(d *graph.Deps) {
 	d.Schedules, d.Posts, d.Duties = r.shell, r.shell, r.duties
 	d.Integrations = integrations{&integration.Service{Reconciler: &integration.Reconciler{Shell: r.shell}}}
 	d.Conversations = r.conversations
+
+	d.Hooks.LastOfFleet = broker.FactsOf(r.store, events.StreamFleet).Last
+	d.Hooks.LastWrote = func(owner events.Incarnation) time.Time { return r.history.seen[owner] }
 	if turns := r.history.streams[events.StreamTurns]; turns != nil {
 		d.Records = steps.Reader{Stream: turns, Subjects: r.history.subjects, Keep: r.keepRecords}
 	}
@@ -96,7 +99,7 @@ func (r *Replay) duties(ctx context.Context) ([]*model.Duty, error) {
 			return nil, err
 		}
 		d := &model.Duty{Name: l.ID, Result: "idle"}
-		if lease.Status == aggregates.LeaseHeld && events.Judge(r.ttl, r.history.ended.Sub(r.history.renewed[l]), r.ttl > 0) != events.Lapsed {
+		if lease.Status == aggregates.LeaseHeld && r.livenessSince(r.history.renewed[l]) != events.Lapsed {
 			d.Holder, d.Epoch = new(lease.Owner.NodeID()), new(model.Epoch(lease.Epoch))
 			d.Result, d.Why = "unknown", new("an export does not have the passes of duties")
 		}

@@ -41,6 +41,7 @@ type ResolverRoot interface {
 	Query() QueryResolver
 	Seat() SeatResolver
 	Subscription() SubscriptionResolver
+	Tenure() TenureResolver
 }
 
 type DirectiveRoot struct {
@@ -67,6 +68,21 @@ type ComplexityRoot struct {
 		Revision  func(childComplexity int) int
 		Unchanged func(childComplexity int) int
 		Warnings  func(childComplexity int) int
+	}
+
+	Approval struct {
+		Access   func(childComplexity int) int
+		At       func(childComplexity int) int
+		By       func(childComplexity int) int
+		Changed  func(childComplexity int) int
+		Job      func(childComplexity int) int
+		Revision func(childComplexity int) int
+	}
+
+	Archive struct {
+		Age       func(childComplexity int) int
+		Head      func(childComplexity int) int
+		WrittenAt func(childComplexity int) int
 	}
 
 	AsOf struct {
@@ -125,6 +141,12 @@ type ComplexityRoot struct {
 		End   func(childComplexity int) int
 		Epoch func(childComplexity int) int
 		Why   func(childComplexity int) int
+	}
+
+	Backup struct {
+		Age     func(childComplexity int) int
+		Chain   func(childComplexity int) int
+		TakenAt func(childComplexity int) int
 	}
 
 	Call struct {
@@ -198,6 +220,13 @@ type ComplexityRoot struct {
 	CompanyRevisionEdge struct {
 		Cursor func(childComplexity int) int
 		Node   func(childComplexity int) int
+	}
+
+	CompletedTurn struct {
+		Completion   func(childComplexity int) int
+		Conversation func(childComplexity int) int
+		Cursor       func(childComplexity int) int
+		Next         func(childComplexity int) int
 	}
 
 	Completion struct {
@@ -441,6 +470,7 @@ type ComplexityRoot struct {
 	}
 
 	ExplainedCall struct {
+		Approval   func(childComplexity int) int
 		Approved   func(childComplexity int) int
 		ApprovedBy func(childComplexity int) int
 		Arguments  func(childComplexity int) int
@@ -458,13 +488,14 @@ type ComplexityRoot struct {
 	}
 
 	ExplainedJob struct {
-		By      func(childComplexity int) int
-		ID      func(childComplexity int) int
-		Kind    func(childComplexity int) int
-		Outcome func(childComplexity int) int
-		State   func(childComplexity int) int
-		To      func(childComplexity int) int
-		Tool    func(childComplexity int) int
+		By        func(childComplexity int) int
+		DecidedAt func(childComplexity int) int
+		ID        func(childComplexity int) int
+		Kind      func(childComplexity int) int
+		Outcome   func(childComplexity int) int
+		State     func(childComplexity int) int
+		To        func(childComplexity int) int
+		Tool      func(childComplexity int) int
 	}
 
 	ExplainedMail struct {
@@ -506,7 +537,9 @@ type ComplexityRoot struct {
 	}
 
 	Fleet struct {
+		Archive       func(childComplexity int) int
 		AsOf          func(childComplexity int) int
+		Backup        func(childComplexity int) int
 		HeldCount     func(childComplexity int) int
 		LeaseTTL      func(childComplexity int) int
 		Level         func(childComplexity int) int
@@ -514,6 +547,7 @@ type ComplexityRoot struct {
 		Load          func(childComplexity int) int
 		LogReplicas   func(childComplexity int) int
 		Nodes         func(childComplexity int) int
+		Restore       func(childComplexity int) int
 		SeatCount     func(childComplexity int) int
 		Unplaceable   func(childComplexity int) int
 	}
@@ -521,6 +555,13 @@ type ComplexityRoot struct {
 	Forgotten struct {
 		By  func(childComplexity int) int
 		Why func(childComplexity int) int
+	}
+
+	Holding struct {
+		Certainty func(childComplexity int) int
+		Restore   func(childComplexity int) int
+		Tenure    func(childComplexity int) int
+		Why       func(childComplexity int) int
 	}
 
 	HourTurns struct {
@@ -552,6 +593,7 @@ type ComplexityRoot struct {
 		Chain                  func(childComplexity int) int
 		Conversation           func(childComplexity int) int
 		Created                func(childComplexity int) int
+		DecidedAt              func(childComplexity int) int
 		End                    func(childComplexity int) int
 		Ended                  func(childComplexity int) int
 		Epoch                  func(childComplexity int) int
@@ -626,6 +668,11 @@ type ComplexityRoot struct {
 	Label struct {
 		Key   func(childComplexity int) int
 		Value func(childComplexity int) int
+	}
+
+	Lapse struct {
+		HeldUntil func(childComplexity int) int
+		LapsedBy  func(childComplexity int) int
 	}
 
 	LastError struct {
@@ -827,6 +874,7 @@ type ComplexityRoot struct {
 		ID                func(childComplexity int) int
 		Incarnation       func(childComplexity int) int
 		Labels            func(childComplexity int) int
+		Lapse             func(childComplexity int) int
 		Level             func(childComplexity int) int
 		Load              func(childComplexity int) int
 		Posture           func(childComplexity int) int
@@ -989,8 +1037,10 @@ type ComplexityRoot struct {
 	Query struct {
 		AsOf                 func(childComplexity int) int
 		Attempts             func(childComplexity int, handle *string, conversation *string, failed *bool, first *int, after *string) int
+		AttemptsBetween      func(childComplexity int, since *time.Time, until *time.Time, handle *string, conversation *string, failed *bool, first *int, after *string) int
 		Caller               func(childComplexity int) int
 		Calls                func(childComplexity int, handle string, outcomes []model.CallOutcome, first *int, after *string) int
+		CallsBetween         func(childComplexity int, since *time.Time, until *time.Time, handle string, outcomes []model.CallOutcome, first *int, after *string) int
 		CheckCall            func(childComplexity int, handle string, tool string, arguments string, requester *model.RequesterInput) int
 		Company              func(childComplexity int, revision *int) int
 		CompanyRevisions     func(childComplexity int, first *int, after *string) int
@@ -1010,10 +1060,12 @@ type ComplexityRoot struct {
 		FlaggedConversations func(childComplexity int, kinds []model.FlagKind, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) int
 		Fleet                func(childComplexity int, at *model.PointInTime) int
 		HolderAt             func(childComplexity int, handle string, at model.PointInTime) int
+		Holding              func(childComplexity int, handle string, at *model.PointInTime) int
 		Integrations         func(childComplexity int) int
 		Job                  func(childComplexity int, id string) int
 		JobLog               func(childComplexity int, id string) int
 		Jobs                 func(childComplexity int, handle *string, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) int
+		JobsBetween          func(childComplexity int, since *time.Time, until *time.Time, handle *string, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) int
 		JobsForPeople        func(childComplexity int, handle *string, first *int, after *string) int
 		LastCompletion       func(childComplexity int, handle string, eventID string) int
 		LogServers           func(childComplexity int) int
@@ -1047,6 +1099,7 @@ type ComplexityRoot struct {
 		TopUsage             func(childComplexity int, window *model.UsageWindow, at *time.Time, first *int) int
 		TurnRecord           func(childComplexity int, handle string, eventID string) int
 		Turns                func(childComplexity int, handle *string, conversation *string, chain *string, first *int, after *string) int
+		TurnsBetween         func(childComplexity int, since *time.Time, until *time.Time, handle *string, conversation *string, chain *string, first *int, after *string) int
 		Usage                func(childComplexity int, handle *string, window *model.UsageWindow, at *time.Time) int
 		UsageByDay           func(childComplexity int, handle *string, days *int) int
 		WaitingMail          func(childComplexity int, handle string, first *int, after *string) int
@@ -1063,6 +1116,34 @@ type ComplexityRoot struct {
 		Matched func(childComplexity int) int
 		Row     func(childComplexity int) int
 		Weak    func(childComplexity int) int
+	}
+
+	RecordedCall struct {
+		Approval  func(childComplexity int) int
+		Approved  func(childComplexity int) int
+		Arguments func(childComplexity int) int
+		Began     func(childComplexity int) int
+		Ended     func(childComplexity int) int
+		Epoch     func(childComplexity int) int
+		EventIds  func(childComplexity int) int
+		Outcome   func(childComplexity int) int
+		Owner     func(childComplexity int) int
+		Result    func(childComplexity int) int
+		Run       func(childComplexity int) int
+		Step      func(childComplexity int) int
+		Tool      func(childComplexity int) int
+		Why       func(childComplexity int) int
+		WorkKey   func(childComplexity int) int
+	}
+
+	RecordedCallConnection struct {
+		Edges    func(childComplexity int) int
+		PageInfo func(childComplexity int) int
+	}
+
+	RecordedCallEdge struct {
+		Cursor func(childComplexity int) int
+		Node   func(childComplexity int) int
 	}
 
 	RecurringWork struct {
@@ -1116,6 +1197,13 @@ type ComplexityRoot struct {
 		Issuer  func(childComplexity int) int
 		Sender  func(childComplexity int) int
 		User    func(childComplexity int) int
+	}
+
+	Restore struct {
+		BackupAt   func(childComplexity int) int
+		Position   func(childComplexity int) int
+		Reason     func(childComplexity int) int
+		RestoredAt func(childComplexity int) int
 	}
 
 	RetainedLog struct {
@@ -1295,8 +1383,9 @@ type ComplexityRoot struct {
 	}
 
 	Subscription struct {
-		Events   func(childComplexity int, filter *model.EventFilter, after *string) int
-		Previews func(childComplexity int, handle string, eventID string, follow *bool) int
+		Completions func(childComplexity int, handle *string, after *string) int
+		Events      func(childComplexity int, filter *model.EventFilter, after *string) int
+		Previews    func(childComplexity int, handle string, eventID string, follow *bool) int
 	}
 
 	Taking struct {
@@ -1353,9 +1442,11 @@ type ComplexityRoot struct {
 		EndedPosition   func(childComplexity int) int
 		Epoch           func(childComplexity int) int
 		Handle          func(childComplexity int) int
+		Lapse           func(childComplexity int) int
 		NodeID          func(childComplexity int) int
 		Owner           func(childComplexity int) int
 		Reason          func(childComplexity int) int
+		Restore         func(childComplexity int) int
 	}
 
 	TenureConnection struct {
@@ -1529,6 +1620,9 @@ type FleetResolver interface {
 	LimitsReached(ctx context.Context, obj *model.Fleet) ([]*model.LimitReached, error)
 	LogReplicas(ctx context.Context, obj *model.Fleet) (*model.LogReplicas, error)
 	Load(ctx context.Context, obj *model.Fleet) (*model.Load, error)
+
+	Archive(ctx context.Context, obj *model.Fleet) (*model.Archive, error)
+	Backup(ctx context.Context, obj *model.Fleet) (*model.Backup, error)
 }
 type MutationResolver interface {
 	RunIntegration(ctx context.Context, kind string) (*model.Integration, error)
@@ -1598,17 +1692,20 @@ type QueryResolver interface {
 	Seat(ctx context.Context, handle string) (*model.Seat, error)
 	Seats(ctx context.Context, filter *model.SeatFilter, first *int, after *string) (*model.SeatConnection, error)
 	HolderAt(ctx context.Context, handle string, at model.PointInTime) (*model.Tenure, error)
+	Holding(ctx context.Context, handle string, at *model.PointInTime) (*model.Holding, error)
 	Tenures(ctx context.Context, handle *string, node *string, first *int, after *string) (*model.TenureConnection, error)
 	Events(ctx context.Context, filter *model.EventFilter, first *int, after *string, last *int, before *string) (*model.EventConnection, error)
 	Completion(ctx context.Context, handle string, eventID string) (*model.Completion, error)
 	LastCompletion(ctx context.Context, handle string, eventID string) (*model.Completion, error)
 	Turns(ctx context.Context, handle *string, conversation *string, chain *string, first *int, after *string) (*model.TurnConnection, error)
+	TurnsBetween(ctx context.Context, since *time.Time, until *time.Time, handle *string, conversation *string, chain *string, first *int, after *string) (*model.TurnConnection, error)
 	FindConversations(ctx context.Context, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) (*model.ConversationStatusConnection, error)
 	FlaggedConversations(ctx context.Context, kinds []model.FlagKind, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) (*model.ConversationStatusConnection, error)
 	EditablePrompts(ctx context.Context) ([]*model.EditablePrompt, error)
 	RehearsalPlan(ctx context.Context, handle string, draft *model.Draft, last *int, conversation *string, flagged *bool) (*model.RehearsalPlan, error)
 	Conversation(ctx context.Context, handle string, conversation *string, eventID *string) (*model.ConversationStatus, error)
 	Attempts(ctx context.Context, handle *string, conversation *string, failed *bool, first *int, after *string) (*model.AttemptConnection, error)
+	AttemptsBetween(ctx context.Context, since *time.Time, until *time.Time, handle *string, conversation *string, failed *bool, first *int, after *string) (*model.AttemptConnection, error)
 	TurnRecord(ctx context.Context, handle string, eventID string) ([]*model.AttemptRecord, error)
 	ExplainTurn(ctx context.Context, handle string, eventID string) (*explain.TurnExplanation, error)
 	NextSchedules(ctx context.Context, first *int) ([]*model.SeatSchedule, error)
@@ -1640,7 +1737,9 @@ type QueryResolver interface {
 	TopUsage(ctx context.Context, window *model.UsageWindow, at *time.Time, first *int) ([]*model.Usage, error)
 	CheckCall(ctx context.Context, handle string, tool string, arguments string, requester *model.RequesterInput) (*model.CallCheck, error)
 	Calls(ctx context.Context, handle string, outcomes []model.CallOutcome, first *int, after *string) (*model.CallConnection, error)
+	CallsBetween(ctx context.Context, since *time.Time, until *time.Time, handle string, outcomes []model.CallOutcome, first *int, after *string) (*model.RecordedCallConnection, error)
 	Jobs(ctx context.Context, handle *string, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) (*model.JobConnection, error)
+	JobsBetween(ctx context.Context, since *time.Time, until *time.Time, handle *string, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) (*model.JobConnection, error)
 	JobsForPeople(ctx context.Context, handle *string, first *int, after *string) (*model.JobConnection, error)
 	Job(ctx context.Context, id string) (*model.Job, error)
 	JobLog(ctx context.Context, id string) (*string, error)
@@ -1676,6 +1775,11 @@ type SeatResolver interface {
 type SubscriptionResolver interface {
 	Events(ctx context.Context, filter *model.EventFilter, after *string) (<-chan *model.EventEdge, error)
 	Previews(ctx context.Context, handle string, eventID string, follow *bool) (<-chan *model.Preview, error)
+	Completions(ctx context.Context, handle *string, after *string) (<-chan *model.CompletedTurn, error)
+}
+type TenureResolver interface {
+	Lapse(ctx context.Context, obj *model.Tenure) (*model.Lapse, error)
+	Restore(ctx context.Context, obj *model.Tenure) (*model.Restore, error)
 }
 
 // endregion ************************** generated!.gotpl **************************
@@ -1793,6 +1897,62 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ApplyResult.Warnings(childComplexity), true
+
+	case "Approval.access":
+		if e.ComplexityRoot.Approval.Access == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Approval.Access(childComplexity), true
+	case "Approval.at":
+		if e.ComplexityRoot.Approval.At == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Approval.At(childComplexity), true
+	case "Approval.by":
+		if e.ComplexityRoot.Approval.By == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Approval.By(childComplexity), true
+	case "Approval.changed":
+		if e.ComplexityRoot.Approval.Changed == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Approval.Changed(childComplexity), true
+	case "Approval.job":
+		if e.ComplexityRoot.Approval.Job == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Approval.Job(childComplexity), true
+	case "Approval.revision":
+		if e.ComplexityRoot.Approval.Revision == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Approval.Revision(childComplexity), true
+
+	case "Archive.age":
+		if e.ComplexityRoot.Archive.Age == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Archive.Age(childComplexity), true
+	case "Archive.head":
+		if e.ComplexityRoot.Archive.Head == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Archive.Head(childComplexity), true
+	case "Archive.writtenAt":
+		if e.ComplexityRoot.Archive.WrittenAt == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Archive.WrittenAt(childComplexity), true
 
 	case "AsOf.answeredBy":
 		if e.ComplexityRoot.AsOf.AnsweredBy == nil {
@@ -2022,6 +2182,25 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.AttemptsEnded.Why(childComplexity), true
+
+	case "Backup.age":
+		if e.ComplexityRoot.Backup.Age == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Backup.Age(childComplexity), true
+	case "Backup.chain":
+		if e.ComplexityRoot.Backup.Chain == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Backup.Chain(childComplexity), true
+	case "Backup.takenAt":
+		if e.ComplexityRoot.Backup.TakenAt == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Backup.TakenAt(childComplexity), true
 
 	case "Call.arguments":
 		if e.ComplexityRoot.Call.Arguments == nil {
@@ -2307,6 +2486,31 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.CompanyRevisionEdge.Node(childComplexity), true
+
+	case "CompletedTurn.completion":
+		if e.ComplexityRoot.CompletedTurn.Completion == nil {
+			break
+		}
+
+		return e.ComplexityRoot.CompletedTurn.Completion(childComplexity), true
+	case "CompletedTurn.conversation":
+		if e.ComplexityRoot.CompletedTurn.Conversation == nil {
+			break
+		}
+
+		return e.ComplexityRoot.CompletedTurn.Conversation(childComplexity), true
+	case "CompletedTurn.cursor":
+		if e.ComplexityRoot.CompletedTurn.Cursor == nil {
+			break
+		}
+
+		return e.ComplexityRoot.CompletedTurn.Cursor(childComplexity), true
+	case "CompletedTurn.next":
+		if e.ComplexityRoot.CompletedTurn.Next == nil {
+			break
+		}
+
+		return e.ComplexityRoot.CompletedTurn.Next(childComplexity), true
 
 	case "Completion.at":
 		if e.ComplexityRoot.Completion.At == nil {
@@ -3333,6 +3537,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.ExplainedAttempt.Revision(childComplexity), true
 
+	case "ExplainedCall.approval":
+		if e.ComplexityRoot.ExplainedCall.Approval == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedCall.Approval(childComplexity), true
 	case "ExplainedCall.approved":
 		if e.ComplexityRoot.ExplainedCall.Approved == nil {
 			break
@@ -3407,6 +3617,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ExplainedJob.By(childComplexity), true
+	case "ExplainedJob.decidedAt":
+		if e.ComplexityRoot.ExplainedJob.DecidedAt == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedJob.DecidedAt(childComplexity), true
 	case "ExplainedJob.id":
 		if e.ComplexityRoot.ExplainedJob.ID == nil {
 			break
@@ -3604,12 +3820,24 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.Flag.Note(childComplexity), true
 
+	case "Fleet.archive":
+		if e.ComplexityRoot.Fleet.Archive == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Fleet.Archive(childComplexity), true
 	case "Fleet.asOf":
 		if e.ComplexityRoot.Fleet.AsOf == nil {
 			break
 		}
 
 		return e.ComplexityRoot.Fleet.AsOf(childComplexity), true
+	case "Fleet.backup":
+		if e.ComplexityRoot.Fleet.Backup == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Fleet.Backup(childComplexity), true
 	case "Fleet.heldCount":
 		if e.ComplexityRoot.Fleet.HeldCount == nil {
 			break
@@ -3652,6 +3880,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Fleet.Nodes(childComplexity), true
+	case "Fleet.restore":
+		if e.ComplexityRoot.Fleet.Restore == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Fleet.Restore(childComplexity), true
 	case "Fleet.seatCount":
 		if e.ComplexityRoot.Fleet.SeatCount == nil {
 			break
@@ -3677,6 +3911,31 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Forgotten.Why(childComplexity), true
+
+	case "Holding.certainty":
+		if e.ComplexityRoot.Holding.Certainty == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Holding.Certainty(childComplexity), true
+	case "Holding.restore":
+		if e.ComplexityRoot.Holding.Restore == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Holding.Restore(childComplexity), true
+	case "Holding.tenure":
+		if e.ComplexityRoot.Holding.Tenure == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Holding.Tenure(childComplexity), true
+	case "Holding.why":
+		if e.ComplexityRoot.Holding.Why == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Holding.Why(childComplexity), true
 
 	case "HourTurns.from":
 		if e.ComplexityRoot.HourTurns.From == nil {
@@ -3795,6 +4054,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Job.Created(childComplexity), true
+	case "Job.decidedAt":
+		if e.ComplexityRoot.Job.DecidedAt == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Job.DecidedAt(childComplexity), true
 	case "Job.end":
 		if e.ComplexityRoot.Job.End == nil {
 			break
@@ -4120,6 +4385,19 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Label.Value(childComplexity), true
+
+	case "Lapse.heldUntil":
+		if e.ComplexityRoot.Lapse.HeldUntil == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Lapse.HeldUntil(childComplexity), true
+	case "Lapse.lapsedBy":
+		if e.ComplexityRoot.Lapse.LapsedBy == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Lapse.LapsedBy(childComplexity), true
 
 	case "LastError.at":
 		if e.ComplexityRoot.LastError.At == nil {
@@ -5258,6 +5536,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Node.Labels(childComplexity), true
+	case "Node.lapse":
+		if e.ComplexityRoot.Node.Lapse == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Node.Lapse(childComplexity), true
 	case "Node.level":
 		if e.ComplexityRoot.Node.Level == nil {
 			break
@@ -5917,6 +6201,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.Attempts(childComplexity, args["handle"].(*string), args["conversation"].(*string), args["failed"].(*bool), args["first"].(*int), args["after"].(*string)), true
+	case "Query.attemptsBetween":
+		if e.ComplexityRoot.Query.AttemptsBetween == nil {
+			break
+		}
+
+		args, err := ec.field_Query_attemptsBetween_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.AttemptsBetween(childComplexity, args["since"].(*time.Time), args["until"].(*time.Time), args["handle"].(*string), args["conversation"].(*string), args["failed"].(*bool), args["first"].(*int), args["after"].(*string)), true
 	case "Query.caller":
 		if e.ComplexityRoot.Query.Caller == nil {
 			break
@@ -5934,6 +6229,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.Calls(childComplexity, args["handle"].(string), args["outcomes"].([]model.CallOutcome), args["first"].(*int), args["after"].(*string)), true
+	case "Query.callsBetween":
+		if e.ComplexityRoot.Query.CallsBetween == nil {
+			break
+		}
+
+		args, err := ec.field_Query_callsBetween_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.CallsBetween(childComplexity, args["since"].(*time.Time), args["until"].(*time.Time), args["handle"].(string), args["outcomes"].([]model.CallOutcome), args["first"].(*int), args["after"].(*string)), true
 	case "Query.checkCall":
 		if e.ComplexityRoot.Query.CheckCall == nil {
 			break
@@ -6128,6 +6434,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.HolderAt(childComplexity, args["handle"].(string), args["at"].(model.PointInTime)), true
+	case "Query.holding":
+		if e.ComplexityRoot.Query.Holding == nil {
+			break
+		}
+
+		args, err := ec.field_Query_holding_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.Holding(childComplexity, args["handle"].(string), args["at"].(*model.PointInTime)), true
 	case "Query.integrations":
 		if e.ComplexityRoot.Query.Integrations == nil {
 			break
@@ -6168,6 +6485,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.Jobs(childComplexity, args["handle"].(*string), args["to"].(*string), args["kind"].(*model.JobKind), args["states"].([]model.JobState), args["first"].(*int), args["after"].(*string)), true
+	case "Query.jobsBetween":
+		if e.ComplexityRoot.Query.JobsBetween == nil {
+			break
+		}
+
+		args, err := ec.field_Query_jobsBetween_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.JobsBetween(childComplexity, args["since"].(*time.Time), args["until"].(*time.Time), args["handle"].(*string), args["to"].(*string), args["kind"].(*model.JobKind), args["states"].([]model.JobState), args["first"].(*int), args["after"].(*string)), true
 	case "Query.jobsForPeople":
 		if e.ComplexityRoot.Query.JobsForPeople == nil {
 			break
@@ -6516,6 +6844,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.Turns(childComplexity, args["handle"].(*string), args["conversation"].(*string), args["chain"].(*string), args["first"].(*int), args["after"].(*string)), true
+	case "Query.turnsBetween":
+		if e.ComplexityRoot.Query.TurnsBetween == nil {
+			break
+		}
+
+		args, err := ec.field_Query_turnsBetween_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.TurnsBetween(childComplexity, args["since"].(*time.Time), args["until"].(*time.Time), args["handle"].(*string), args["conversation"].(*string), args["chain"].(*string), args["first"].(*int), args["after"].(*string)), true
 	case "Query.usage":
 		if e.ComplexityRoot.Query.Usage == nil {
 			break
@@ -6593,6 +6932,123 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.RecalledRow.Weak(childComplexity), true
+
+	case "RecordedCall.approval":
+		if e.ComplexityRoot.RecordedCall.Approval == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RecordedCall.Approval(childComplexity), true
+	case "RecordedCall.approved":
+		if e.ComplexityRoot.RecordedCall.Approved == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RecordedCall.Approved(childComplexity), true
+	case "RecordedCall.arguments":
+		if e.ComplexityRoot.RecordedCall.Arguments == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RecordedCall.Arguments(childComplexity), true
+	case "RecordedCall.began":
+		if e.ComplexityRoot.RecordedCall.Began == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RecordedCall.Began(childComplexity), true
+	case "RecordedCall.ended":
+		if e.ComplexityRoot.RecordedCall.Ended == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RecordedCall.Ended(childComplexity), true
+	case "RecordedCall.epoch":
+		if e.ComplexityRoot.RecordedCall.Epoch == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RecordedCall.Epoch(childComplexity), true
+	case "RecordedCall.eventIds":
+		if e.ComplexityRoot.RecordedCall.EventIds == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RecordedCall.EventIds(childComplexity), true
+	case "RecordedCall.outcome":
+		if e.ComplexityRoot.RecordedCall.Outcome == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RecordedCall.Outcome(childComplexity), true
+	case "RecordedCall.owner":
+		if e.ComplexityRoot.RecordedCall.Owner == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RecordedCall.Owner(childComplexity), true
+	case "RecordedCall.result":
+		if e.ComplexityRoot.RecordedCall.Result == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RecordedCall.Result(childComplexity), true
+	case "RecordedCall.run":
+		if e.ComplexityRoot.RecordedCall.Run == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RecordedCall.Run(childComplexity), true
+	case "RecordedCall.step":
+		if e.ComplexityRoot.RecordedCall.Step == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RecordedCall.Step(childComplexity), true
+	case "RecordedCall.tool":
+		if e.ComplexityRoot.RecordedCall.Tool == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RecordedCall.Tool(childComplexity), true
+	case "RecordedCall.why":
+		if e.ComplexityRoot.RecordedCall.Why == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RecordedCall.Why(childComplexity), true
+	case "RecordedCall.workKey":
+		if e.ComplexityRoot.RecordedCall.WorkKey == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RecordedCall.WorkKey(childComplexity), true
+
+	case "RecordedCallConnection.edges":
+		if e.ComplexityRoot.RecordedCallConnection.Edges == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RecordedCallConnection.Edges(childComplexity), true
+	case "RecordedCallConnection.pageInfo":
+		if e.ComplexityRoot.RecordedCallConnection.PageInfo == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RecordedCallConnection.PageInfo(childComplexity), true
+
+	case "RecordedCallEdge.cursor":
+		if e.ComplexityRoot.RecordedCallEdge.Cursor == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RecordedCallEdge.Cursor(childComplexity), true
+	case "RecordedCallEdge.node":
+		if e.ComplexityRoot.RecordedCallEdge.Node == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RecordedCallEdge.Node(childComplexity), true
 
 	case "RecurringWork.asOf":
 		if e.ComplexityRoot.RecurringWork.AsOf == nil {
@@ -6775,6 +7231,31 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Requester.User(childComplexity), true
+
+	case "Restore.backupAt":
+		if e.ComplexityRoot.Restore.BackupAt == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Restore.BackupAt(childComplexity), true
+	case "Restore.position":
+		if e.ComplexityRoot.Restore.Position == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Restore.Position(childComplexity), true
+	case "Restore.reason":
+		if e.ComplexityRoot.Restore.Reason == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Restore.Reason(childComplexity), true
+	case "Restore.restoredAt":
+		if e.ComplexityRoot.Restore.RestoredAt == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Restore.RestoredAt(childComplexity), true
 
 	case "RetainedLog.floor":
 		if e.ComplexityRoot.RetainedLog.Floor == nil {
@@ -7463,6 +7944,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.StepUsage.Usd(childComplexity), true
 
+	case "Subscription.completions":
+		if e.ComplexityRoot.Subscription.Completions == nil {
+			break
+		}
+
+		args, err := ec.field_Subscription_completions_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Subscription.Completions(childComplexity, args["handle"].(*string), args["after"].(*string)), true
 	case "Subscription.events":
 		if e.ComplexityRoot.Subscription.Events == nil {
 			break
@@ -7719,6 +8211,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Tenure.Handle(childComplexity), true
+	case "Tenure.lapse":
+		if e.ComplexityRoot.Tenure.Lapse == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Tenure.Lapse(childComplexity), true
 	case "Tenure.nodeId":
 		if e.ComplexityRoot.Tenure.NodeID == nil {
 			break
@@ -7737,6 +8235,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Tenure.Reason(childComplexity), true
+	case "Tenure.restore":
+		if e.ComplexityRoot.Tenure.Restore == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Tenure.Restore(childComplexity), true
 
 	case "TenureConnection.asOf":
 		if e.ComplexityRoot.TenureConnection.AsOf == nil {
@@ -8514,13 +9018,20 @@ type Query {
     "A cursor: the list goes on after it."
     after: String
   ): SeatConnection!
-  "Who held the seat at that instant; null when it had no holder. BEFORE_HISTORY when the kept history does not reach back to it, UNAVAILABLE when this node has not read up to it."
+  "The tenure that the log has for the seat at that instant; null when it has none. Its node may have been dead, or a restore may have lost that time: holding says so, as do the tenure's lapse and restore. BEFORE_HISTORY when the kept history does not reach back to it, UNAVAILABLE when this node has not read up to it."
   holderAt(
     "Handle of the seat."
     handle: ID!
     "The instant."
     at: PointInTime!
   ): Tenure
+  "Who held the seat at an instant, and how certain that is. Errors are as of holderAt."
+  holding(
+    "Handle of the seat."
+    handle: ID!
+    "The instant; now when left out."
+    at: PointInTime
+  ): Holding!
   "Tenures, newest claim first."
   tenures(
     "Only those of this seat."
@@ -8561,6 +9072,23 @@ type Query {
   ): Completion
   "Completed turns, newest first. They are kept for seven days. Mail that is running or will be retried is in waitingMail."
   turns(
+    "Only the turns of this seat."
+    handle: ID
+    "Only the turns of this conversation. Needs handle."
+    conversation: String
+    "Only the turns of this chain, across seats. Excludes handle."
+    chain: ID
+    "How many at most, 1 to 100."
+    first: Int = 20
+    "A cursor: the list goes on after it."
+    after: String
+  ): TurnConnection!
+  "As turns, for those that were completed in a period."
+  turnsBetween(
+    "From this time on; no limit when left out."
+    since: Time
+    "Before this time; no limit when left out."
+    until: Time
     "Only the turns of this seat."
     handle: ID
     "Only the turns of this conversation. Needs handle."
@@ -8630,6 +9158,23 @@ type Query {
   ): ConversationStatus
   "Recorded attempts at turns, also those that failed or still run; the one that was last heard of first. They are kept for retention.turns, and need no holder. REFUSED below feature level 3."
   attempts(
+    "Only the attempts of this seat."
+    handle: ID
+    "Only the attempts in this conversation."
+    conversation: String
+    "Only attempts that failed."
+    failed: Boolean
+    "How many at most, 1 to 500."
+    first: Int = 20
+    "A cursor: the list goes on after it."
+    after: String
+  ): AttemptConnection!
+  "As attempts, for those whose last step was stored in a period. A page may be short or empty although the list goes on."
+  attemptsBetween(
+    "From this time on; no limit when left out."
+    since: Time
+    "Before this time; no limit when left out."
+    until: Time
     "Only the attempts of this seat."
     handle: ID
     "Only the attempts in this conversation."
@@ -8872,8 +9417,42 @@ type Query {
     "A cursor: the list goes on after it."
     after: String
   ): CallConnection!
+  "The calls of a seat's tools that the record of turns stored in a period, newest first. A call is stored when it has ended, so one that still runs, or whose node died, is only in calls. They are kept for retention.turns, and need no holder. A page may be short or empty although the list goes on. REFUSED below feature level 3."
+  callsBetween(
+    "From this time on; no limit when left out."
+    since: Time
+    "Before this time; no limit when left out."
+    until: Time
+    "Handle of the seat."
+    handle: ID!
+    "Only calls with one of these outcomes; all when left out."
+    outcomes: [CallOutcome!]
+    "How many at most, 1 to 500."
+    first: Int = 50
+    "A cursor: the list goes on after it."
+    after: String
+  ): RecordedCallConnection!
   "Jobs, newest first. They are read from the event log, so their seats need no holder."
   jobs(
+    "Only the jobs of this seat."
+    handle: ID
+    "Only the jobs that are addressed to this person, or in which the person is a deputy."
+    to: ID
+    "Only jobs of this kind."
+    kind: JobKind
+    "Only jobs in one of these states; all when left out."
+    states: [JobState!]
+    "How many, 1 to 500. A page with more than 4 MiB of text ends earlier."
+    first: Int = 50
+    "Cursor after which the list goes on."
+    after: String
+  ): JobConnection!
+  "As jobs, for those that were created in a period."
+  jobsBetween(
+    "From this time on; no limit when left out."
+    since: Time
+    "Before this time; no limit when left out."
+    until: Time
     "Only the jobs of this seat."
     handle: ID
     "Only the jobs that are addressed to this person, or in which the person is a deputy."
@@ -9002,6 +9581,13 @@ type Subscription {
     "Whether to go on through questions and jobs, to the completion that ends the work."
     follow: Boolean
   ): Preview!
+  "One completion for each turn, in the order in which they were stored. If the subscription ends, go on after the last cursor, on any node. BEFORE_HISTORY when completions after that cursor may have expired."
+  completions(
+    "Only those of this seat."
+    handle: ID
+    "A cursor of this subscription, or of turns: it begins after that turn. When left out, it begins with the next completion."
+    after: String
+  ): CompletedTurn!
 }
 
 "What a Preview tells."
@@ -10095,6 +10681,32 @@ type Fleet {
   leaseTtl: Duration!
   "The fleet's feature level. Features above it are refused with NEEDS_UPGRADE; upgradeFleet raises it."
   level: Int!
+  "With at, the restore that lost that time. The other fields then show the fleet of the backup, and the state of each node is UNKNOWN. Otherwise null."
+  restore: Restore
+  "The archive; null if the company has none. UNAVAILABLE while that is not known."
+  archive: Archive
+  "The newest backup; null if none is on record. UNAVAILABLE while that is not known. Fleets record backups from feature level 2."
+  backup: Backup
+}
+
+"How far the archive has been written. All fields are null before its first segment."
+type Archive {
+  "The SHA-256 of the newest segment's note, in hexadecimal. ` + "`" + `tenure audit --head` + "`" + ` takes it."
+  head: String
+  "When that segment was written."
+  writtenAt: Time
+  "How long ago that is."
+  age: Duration
+}
+
+"A backup that was delivered."
+type Backup {
+  "The instant that it has."
+  takenAt: Time!
+  "How long ago that is."
+  age: Duration!
+  "The hash of its lines, as ` + "`" + `tenure backup verify` + "`" + ` shows it."
+  chain: String!
 }
 
 "An embedded server of the event log."
@@ -10218,6 +10830,8 @@ type Node {
     "A cursor: the list goes on after it."
     after: String
   ): SeatConnection!
+  "Only in the fleet as it was, for a node that was never heard of again: how the lease of one of its seats ran out. Otherwise null."
+  lapse: Lapse
 }
 
 "How long a node has been silent: it is dead, stopped, or cut off from the log. The times are by the answering node's clock, for people."
@@ -10441,6 +11055,54 @@ type Tenure {
   end: TenureEnd
   "Why it was released or fenced."
   reason: String
+  "How its lease ran out, if it was taken over or its renewal is overdue. Otherwise null."
+  lapse: Lapse
+  "The restore that ended it; null if none did. When it really ended is then unknown."
+  restore: Restore
+}
+
+"What is known of a lease that was no longer renewed. Between its two times, the holder may or may not have worked. They can move further apart once the last renewal is pruned."
+type Lapse {
+  "The holder is known to have had the lease until then."
+  heldUntil: Time!
+  "The lease was over by then; null if it may still be good."
+  lapsedBy: Time
+}
+
+"A restore from a backup. The log has nothing of the time between the two."
+type Restore {
+  "When the broker stored the last event of the backup."
+  backupAt: Time!
+  "When the backup was restored."
+  restoredAt: Time!
+  "The restore's place in the log."
+  position: Position!
+  "The reason that the operator gave."
+  reason: String
+}
+
+"Who held a seat at an instant."
+type Holding {
+  "What is known."
+  certainty: Certainty!
+  "The same in a sentence, for people."
+  why: String!
+  "The tenure that had begun and not ended; null if there was none, or a restore lost that time."
+  tenure: Tenure
+  "The restore that lost that time; null if none did."
+  restore: Restore
+}
+
+"What is known of a seat's holder at an instant."
+enum Certainty {
+  "The tenure's node held it: nothing on record says that its lease had run out."
+  HELD
+  "No node held it."
+  FREE
+  "The tenure's lease had lapsed, and no node had taken the seat over yet."
+  LAPSED
+  "The tenure's node may have been dead, or a restore lost that time."
+  UNKNOWN
 }
 
 "How a tenure ended. LAPSED: ended by the claim that took it over; endedAt and endedPosition are that claim's."
@@ -10501,6 +11163,18 @@ type Completion {
   why: String
   "Its customer was erased, so it has no reply, why, sender or conversation."
   erased: Boolean!
+}
+
+"A turn as the subscription completions sends it."
+type CompletedTurn {
+  "Where the subscription goes on after it."
+  cursor: String!
+  "Its completion."
+  completion: Completion!
+  "The conversation that it belongs to."
+  conversation: String
+  "Id of the mail that continues the work after a job or a question; null if the work has ended."
+  next: ID
 }
 
 "A completed turn. Records of older builds lack chains, conversation, type, from, began, usage and retries."
@@ -10877,6 +11551,8 @@ type ExplainedCall {
   approvedBy: String
   "The agent's arguments as JSON text, if the approver changed them. Those over 1 KiB are only an ellipsis; the job has them."
   requested: String
+  "The decision that allowed the call; null if it needed none, or the record lacks it, as below feature level 5."
+  approval: Approval
 }
 
 "What a turn waited for. Fields are null if they are no longer on record."
@@ -10895,6 +11571,8 @@ type ExplainedJob {
   to: ID
   "Who decided."
   by: String
+  "When its call was approved or denied; null if that is not on record."
+  decidedAt: Time
 }
 
 "What the attempts of a piece of work reported. Reflections are not counted."
@@ -11710,6 +12388,72 @@ type CallEdge {
   node: Call!
 }
 
+"A call of a seat's tool as the record of turns has it. Calls that only read are among them."
+type RecordedCall {
+  "The attempt that made it. With step, it names the call."
+  run: ID!
+  "The number of its step in that attempt."
+  step: Int!
+  "The tool. Those of a server begin with its name and two underscores."
+  tool: String!
+  "What became of it. A call that had to wait for approval is REFUSED, and is listed again when it is made."
+  outcome: CallOutcome!
+  "Why it failed or was refused."
+  why: String
+  "What the tool was called with. A string if it was cut."
+  arguments: JSON
+  "What the tool returned. A string if it was cut."
+  result: JSON
+  "When it began, by its node's clock."
+  began: Time!
+  "When it was over, by that clock."
+  ended: Time!
+  "Fencing token of the tenure that made it."
+  epoch: Epoch!
+  "The incarnation that made it."
+  owner: String!
+  "What its turn was about, the same for every attempt."
+  workKey: String!
+  "Ids of the mail that it was made for."
+  eventIds: [ID!]!
+  "A person had approved it."
+  approved: Boolean!
+  "The decision that allowed the call; null if it needed none, or the record lacks it, as below feature level 5."
+  approval: Approval
+}
+
+"A page of recorded calls."
+type RecordedCallConnection {
+  "Its calls."
+  edges: [RecordedCallEdge!]!
+  "Whether the list goes on, and from where."
+  pageInfo: PageInfo!
+}
+
+"A recorded call in its list."
+type RecordedCallEdge {
+  "Where the list goes on after it."
+  cursor: String!
+  "The call."
+  node: RecordedCall!
+}
+
+"A person's approval of a call. It is kept as long as the call's record, also when its job is gone."
+type Approval {
+  "Id of the job."
+  job: ID!
+  "Who approved."
+  by: String!
+  "When; null if that was not recorded."
+  at: Time
+  "The company's revision by which she was allowed to; null if that was not recorded."
+  revision: Count
+  "The role with which she decided: decide, operate or admin; null if that was not recorded."
+  access: String
+  "She changed the call's arguments."
+  changed: Boolean!
+}
+
 "What a job waits for."
 enum JobKind {
   "A command in a sandbox."
@@ -11842,6 +12586,8 @@ type Job {
   background: JobBackground
   "Whether the caller may answer, approve or deny it, if it waits for that."
   mayDecide: Boolean!
+  "When a person approved or denied its call; null if nobody has, or the time was not recorded, as below feature level 5."
+  decidedAt: Time
 }
 
 "Who asked for some work. Rules and bind see these fields."
@@ -12475,6 +13221,36 @@ func (ec *executionContext) childFields_ApplyResult(ctx context.Context, field g
 	return nil, fmt.Errorf("no field named %q was found under type ApplyResult", field.Name)
 }
 
+func (ec *executionContext) childFields_Approval(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "job":
+		return ec.fieldContext_Approval_job(ctx, field)
+	case "by":
+		return ec.fieldContext_Approval_by(ctx, field)
+	case "at":
+		return ec.fieldContext_Approval_at(ctx, field)
+	case "revision":
+		return ec.fieldContext_Approval_revision(ctx, field)
+	case "access":
+		return ec.fieldContext_Approval_access(ctx, field)
+	case "changed":
+		return ec.fieldContext_Approval_changed(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type Approval", field.Name)
+}
+
+func (ec *executionContext) childFields_Archive(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "head":
+		return ec.fieldContext_Archive_head(ctx, field)
+	case "writtenAt":
+		return ec.fieldContext_Archive_writtenAt(ctx, field)
+	case "age":
+		return ec.fieldContext_Archive_age(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type Archive", field.Name)
+}
+
 func (ec *executionContext) childFields_AsOf(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 	switch field.Name {
 	case "answeredBy":
@@ -12589,6 +13365,18 @@ func (ec *executionContext) childFields_AttemptsEnded(ctx context.Context, field
 		return ec.fieldContext_AttemptsEnded_at(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type AttemptsEnded", field.Name)
+}
+
+func (ec *executionContext) childFields_Backup(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "takenAt":
+		return ec.fieldContext_Backup_takenAt(ctx, field)
+	case "age":
+		return ec.fieldContext_Backup_age(ctx, field)
+	case "chain":
+		return ec.fieldContext_Backup_chain(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type Backup", field.Name)
 }
 
 func (ec *executionContext) childFields_Call(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -12735,6 +13523,20 @@ func (ec *executionContext) childFields_CompanyRevisionEdge(ctx context.Context,
 		return ec.fieldContext_CompanyRevisionEdge_node(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type CompanyRevisionEdge", field.Name)
+}
+
+func (ec *executionContext) childFields_CompletedTurn(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "cursor":
+		return ec.fieldContext_CompletedTurn_cursor(ctx, field)
+	case "completion":
+		return ec.fieldContext_CompletedTurn_completion(ctx, field)
+	case "conversation":
+		return ec.fieldContext_CompletedTurn_conversation(ctx, field)
+	case "next":
+		return ec.fieldContext_CompletedTurn_next(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type CompletedTurn", field.Name)
 }
 
 func (ec *executionContext) childFields_Completion(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -13197,6 +13999,8 @@ func (ec *executionContext) childFields_ExplainedCall(ctx context.Context, field
 		return ec.fieldContext_ExplainedCall_approvedBy(ctx, field)
 	case "requested":
 		return ec.fieldContext_ExplainedCall_requested(ctx, field)
+	case "approval":
+		return ec.fieldContext_ExplainedCall_approval(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type ExplainedCall", field.Name)
 }
@@ -13231,6 +14035,8 @@ func (ec *executionContext) childFields_ExplainedJob(ctx context.Context, field 
 		return ec.fieldContext_ExplainedJob_to(ctx, field)
 	case "by":
 		return ec.fieldContext_ExplainedJob_by(ctx, field)
+	case "decidedAt":
+		return ec.fieldContext_ExplainedJob_decidedAt(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type ExplainedJob", field.Name)
 }
@@ -13333,8 +14139,28 @@ func (ec *executionContext) childFields_Fleet(ctx context.Context, field graphql
 		return ec.fieldContext_Fleet_leaseTtl(ctx, field)
 	case "level":
 		return ec.fieldContext_Fleet_level(ctx, field)
+	case "restore":
+		return ec.fieldContext_Fleet_restore(ctx, field)
+	case "archive":
+		return ec.fieldContext_Fleet_archive(ctx, field)
+	case "backup":
+		return ec.fieldContext_Fleet_backup(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Fleet", field.Name)
+}
+
+func (ec *executionContext) childFields_Holding(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "certainty":
+		return ec.fieldContext_Holding_certainty(ctx, field)
+	case "why":
+		return ec.fieldContext_Holding_why(ctx, field)
+	case "tenure":
+		return ec.fieldContext_Holding_tenure(ctx, field)
+	case "restore":
+		return ec.fieldContext_Holding_restore(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type Holding", field.Name)
 }
 
 func (ec *executionContext) childFields_HourTurns(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -13447,6 +14273,8 @@ func (ec *executionContext) childFields_Job(ctx context.Context, field graphql.C
 		return ec.fieldContext_Job_background(ctx, field)
 	case "mayDecide":
 		return ec.fieldContext_Job_mayDecide(ctx, field)
+	case "decidedAt":
+		return ec.fieldContext_Job_decidedAt(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Job", field.Name)
 }
@@ -13529,6 +14357,16 @@ func (ec *executionContext) childFields_Label(ctx context.Context, field graphql
 		return ec.fieldContext_Label_value(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Label", field.Name)
+}
+
+func (ec *executionContext) childFields_Lapse(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "heldUntil":
+		return ec.fieldContext_Lapse_heldUntil(ctx, field)
+	case "lapsedBy":
+		return ec.fieldContext_Lapse_lapsedBy(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type Lapse", field.Name)
 }
 
 func (ec *executionContext) childFields_LastError(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -13845,6 +14683,8 @@ func (ec *executionContext) childFields_Node(ctx context.Context, field graphql.
 		return ec.fieldContext_Node_copiesCurrent(ctx, field)
 	case "seats":
 		return ec.fieldContext_Node_seats(ctx, field)
+	case "lapse":
+		return ec.fieldContext_Node_lapse(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Node", field.Name)
 }
@@ -14153,6 +14993,62 @@ func (ec *executionContext) childFields_RecalledRow(ctx context.Context, field g
 	return nil, fmt.Errorf("no field named %q was found under type RecalledRow", field.Name)
 }
 
+func (ec *executionContext) childFields_RecordedCall(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "run":
+		return ec.fieldContext_RecordedCall_run(ctx, field)
+	case "step":
+		return ec.fieldContext_RecordedCall_step(ctx, field)
+	case "tool":
+		return ec.fieldContext_RecordedCall_tool(ctx, field)
+	case "outcome":
+		return ec.fieldContext_RecordedCall_outcome(ctx, field)
+	case "why":
+		return ec.fieldContext_RecordedCall_why(ctx, field)
+	case "arguments":
+		return ec.fieldContext_RecordedCall_arguments(ctx, field)
+	case "result":
+		return ec.fieldContext_RecordedCall_result(ctx, field)
+	case "began":
+		return ec.fieldContext_RecordedCall_began(ctx, field)
+	case "ended":
+		return ec.fieldContext_RecordedCall_ended(ctx, field)
+	case "epoch":
+		return ec.fieldContext_RecordedCall_epoch(ctx, field)
+	case "owner":
+		return ec.fieldContext_RecordedCall_owner(ctx, field)
+	case "workKey":
+		return ec.fieldContext_RecordedCall_workKey(ctx, field)
+	case "eventIds":
+		return ec.fieldContext_RecordedCall_eventIds(ctx, field)
+	case "approved":
+		return ec.fieldContext_RecordedCall_approved(ctx, field)
+	case "approval":
+		return ec.fieldContext_RecordedCall_approval(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type RecordedCall", field.Name)
+}
+
+func (ec *executionContext) childFields_RecordedCallConnection(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "edges":
+		return ec.fieldContext_RecordedCallConnection_edges(ctx, field)
+	case "pageInfo":
+		return ec.fieldContext_RecordedCallConnection_pageInfo(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type RecordedCallConnection", field.Name)
+}
+
+func (ec *executionContext) childFields_RecordedCallEdge(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "cursor":
+		return ec.fieldContext_RecordedCallEdge_cursor(ctx, field)
+	case "node":
+		return ec.fieldContext_RecordedCallEdge_node(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type RecordedCallEdge", field.Name)
+}
+
 func (ec *executionContext) childFields_RecurringWork(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 	switch field.Name {
 	case "asOf":
@@ -14247,6 +15143,20 @@ func (ec *executionContext) childFields_Requester(ctx context.Context, field gra
 		return ec.fieldContext_Requester_issuer(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Requester", field.Name)
+}
+
+func (ec *executionContext) childFields_Restore(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "backupAt":
+		return ec.fieldContext_Restore_backupAt(ctx, field)
+	case "restoredAt":
+		return ec.fieldContext_Restore_restoredAt(ctx, field)
+	case "position":
+		return ec.fieldContext_Restore_position(ctx, field)
+	case "reason":
+		return ec.fieldContext_Restore_reason(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type Restore", field.Name)
 }
 
 func (ec *executionContext) childFields_RetainedLog(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -14695,6 +15605,10 @@ func (ec *executionContext) childFields_Tenure(ctx context.Context, field graphq
 		return ec.fieldContext_Tenure_end(ctx, field)
 	case "reason":
 		return ec.fieldContext_Tenure_reason(ctx, field)
+	case "lapse":
+		return ec.fieldContext_Tenure_lapse(ctx, field)
+	case "restore":
+		return ec.fieldContext_Tenure_restore(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Tenure", field.Name)
 }
@@ -17087,6 +18001,68 @@ func (ec *executionContext) field_Query___type_args(ctx context.Context, rawArgs
 	return args, nil
 }
 
+func (ec *executionContext) field_Query_attemptsBetween_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "since",
+		func(ctx context.Context, v any) (*time.Time, error) {
+			return ec.unmarshalOTime2ᚖtimeᚐTime(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["since"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "until",
+		func(ctx context.Context, v any) (*time.Time, error) {
+			return ec.unmarshalOTime2ᚖtimeᚐTime(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["until"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOID2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg2
+	arg3, err := graphql.ProcessArgField(ctx, rawArgs, "conversation",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["conversation"] = arg3
+	arg4, err := graphql.ProcessArgField(ctx, rawArgs, "failed",
+		func(ctx context.Context, v any) (*bool, error) {
+			return ec.unmarshalOBoolean2ᚖbool(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["failed"] = arg4
+	arg5, err := graphql.ProcessArgField(ctx, rawArgs, "first",
+		func(ctx context.Context, v any) (*int, error) {
+			return ec.unmarshalOInt2ᚖint(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["first"] = arg5
+	arg6, err := graphql.ProcessArgField(ctx, rawArgs, "after",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["after"] = arg6
+	return args, nil
+}
+
 func (ec *executionContext) field_Query_attempts_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
 	var err error
 	args := map[string]any{}
@@ -17130,6 +18106,60 @@ func (ec *executionContext) field_Query_attempts_args(ctx context.Context, rawAr
 		return nil, err
 	}
 	args["after"] = arg4
+	return args, nil
+}
+
+func (ec *executionContext) field_Query_callsBetween_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "since",
+		func(ctx context.Context, v any) (*time.Time, error) {
+			return ec.unmarshalOTime2ᚖtimeᚐTime(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["since"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "until",
+		func(ctx context.Context, v any) (*time.Time, error) {
+			return ec.unmarshalOTime2ᚖtimeᚐTime(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["until"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg2
+	arg3, err := graphql.ProcessArgField(ctx, rawArgs, "outcomes",
+		func(ctx context.Context, v any) ([]model.CallOutcome, error) {
+			return ec.unmarshalOCallOutcome2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCallOutcomeᚄ(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["outcomes"] = arg3
+	arg4, err := graphql.ProcessArgField(ctx, rawArgs, "first",
+		func(ctx context.Context, v any) (*int, error) {
+			return ec.unmarshalOInt2ᚖint(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["first"] = arg4
+	arg5, err := graphql.ProcessArgField(ctx, rawArgs, "after",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["after"] = arg5
 	return args, nil
 }
 
@@ -17619,6 +18649,28 @@ func (ec *executionContext) field_Query_holderAt_args(ctx context.Context, rawAr
 	return args, nil
 }
 
+func (ec *executionContext) field_Query_holding_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "at",
+		func(ctx context.Context, v any) (*model.PointInTime, error) {
+			return ec.unmarshalOPointInTime2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐPointInTime(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["at"] = arg1
+	return args, nil
+}
+
 func (ec *executionContext) field_Query_jobLog_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
 	var err error
 	args := map[string]any{}
@@ -17644,6 +18696,76 @@ func (ec *executionContext) field_Query_job_args(ctx context.Context, rawArgs ma
 		return nil, err
 	}
 	args["id"] = arg0
+	return args, nil
+}
+
+func (ec *executionContext) field_Query_jobsBetween_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "since",
+		func(ctx context.Context, v any) (*time.Time, error) {
+			return ec.unmarshalOTime2ᚖtimeᚐTime(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["since"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "until",
+		func(ctx context.Context, v any) (*time.Time, error) {
+			return ec.unmarshalOTime2ᚖtimeᚐTime(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["until"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOID2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg2
+	arg3, err := graphql.ProcessArgField(ctx, rawArgs, "to",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOID2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["to"] = arg3
+	arg4, err := graphql.ProcessArgField(ctx, rawArgs, "kind",
+		func(ctx context.Context, v any) (*model.JobKind, error) {
+			return ec.unmarshalOJobKind2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobKind(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["kind"] = arg4
+	arg5, err := graphql.ProcessArgField(ctx, rawArgs, "states",
+		func(ctx context.Context, v any) ([]model.JobState, error) {
+			return ec.unmarshalOJobState2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobStateᚄ(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["states"] = arg5
+	arg6, err := graphql.ProcessArgField(ctx, rawArgs, "first",
+		func(ctx context.Context, v any) (*int, error) {
+			return ec.unmarshalOInt2ᚖint(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["first"] = arg6
+	arg7, err := graphql.ProcessArgField(ctx, rawArgs, "after",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["after"] = arg7
 	return args, nil
 }
 
@@ -18515,6 +19637,68 @@ func (ec *executionContext) field_Query_turnRecord_args(ctx context.Context, raw
 	return args, nil
 }
 
+func (ec *executionContext) field_Query_turnsBetween_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "since",
+		func(ctx context.Context, v any) (*time.Time, error) {
+			return ec.unmarshalOTime2ᚖtimeᚐTime(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["since"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "until",
+		func(ctx context.Context, v any) (*time.Time, error) {
+			return ec.unmarshalOTime2ᚖtimeᚐTime(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["until"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOID2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg2
+	arg3, err := graphql.ProcessArgField(ctx, rawArgs, "conversation",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["conversation"] = arg3
+	arg4, err := graphql.ProcessArgField(ctx, rawArgs, "chain",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOID2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["chain"] = arg4
+	arg5, err := graphql.ProcessArgField(ctx, rawArgs, "first",
+		func(ctx context.Context, v any) (*int, error) {
+			return ec.unmarshalOInt2ᚖint(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["first"] = arg5
+	arg6, err := graphql.ProcessArgField(ctx, rawArgs, "after",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["after"] = arg6
+	return args, nil
+}
+
 func (ec *executionContext) field_Query_turns_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
 	var err error
 	args := map[string]any{}
@@ -18654,6 +19838,28 @@ func (ec *executionContext) field_Seat_tenures_args(ctx context.Context, rawArgs
 		return nil, err
 	}
 	args["first"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "after",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["after"] = arg1
+	return args, nil
+}
+
+func (ec *executionContext) field_Subscription_completions_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOID2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
 	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "after",
 		func(ctx context.Context, v any) (*string, error) {
 			return ec.unmarshalOString2ᚖstring(ctx, v)
@@ -19202,6 +20408,213 @@ func (ec *executionContext) fieldContext_ApplyResult_warnings(_ context.Context,
 		},
 	}
 	return fc, nil
+}
+
+func (ec *executionContext) _Approval_job(ctx context.Context, field graphql.CollectedField, obj *explain.Approval) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Approval_job(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Job, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Approval_job(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Approval", field, false, false, "ID")
+}
+
+func (ec *executionContext) _Approval_by(ctx context.Context, field graphql.CollectedField, obj *explain.Approval) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Approval_by(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.By, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Approval_by(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Approval", field, false, false, "String")
+}
+
+func (ec *executionContext) _Approval_at(ctx context.Context, field graphql.CollectedField, obj *explain.Approval) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Approval_at(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.At, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Time) graphql.Marshaler {
+			return ec.marshalOTime2ᚖtimeᚐTime(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Approval_at(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Approval", field, false, false, "Time")
+}
+
+func (ec *executionContext) _Approval_revision(ctx context.Context, field graphql.CollectedField, obj *explain.Approval) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Approval_revision(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Revision, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *int64) graphql.Marshaler {
+			return ec.marshalOCount2ᚖint64(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Approval_revision(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Approval", field, false, false, "Count")
+}
+
+func (ec *executionContext) _Approval_access(ctx context.Context, field graphql.CollectedField, obj *explain.Approval) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Approval_access(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Access, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Approval_access(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Approval", field, false, false, "String")
+}
+
+func (ec *executionContext) _Approval_changed(ctx context.Context, field graphql.CollectedField, obj *explain.Approval) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Approval_changed(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Changed, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Approval_changed(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Approval", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _Archive_head(ctx context.Context, field graphql.CollectedField, obj *model.Archive) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Archive_head(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Head, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Archive_head(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Archive", field, false, false, "String")
+}
+
+func (ec *executionContext) _Archive_writtenAt(ctx context.Context, field graphql.CollectedField, obj *model.Archive) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Archive_writtenAt(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.WrittenAt, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Time) graphql.Marshaler {
+			return ec.marshalOTime2ᚖtimeᚐTime(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Archive_writtenAt(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Archive", field, false, false, "Time")
+}
+
+func (ec *executionContext) _Archive_age(ctx context.Context, field graphql.CollectedField, obj *model.Archive) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Archive_age(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Age, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Duration) graphql.Marshaler {
+			return ec.marshalODuration2ᚖtimeᚐDuration(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Archive_age(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Archive", field, false, false, "Duration")
 }
 
 func (ec *executionContext) _AsOf_answeredBy(ctx context.Context, field graphql.CollectedField, obj *model.AsOf) (ret graphql.Marshaler) {
@@ -20107,6 +21520,75 @@ func (ec *executionContext) _AttemptsEnded_at(ctx context.Context, field graphql
 }
 func (ec *executionContext) fieldContext_AttemptsEnded_at(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("AttemptsEnded", field, false, false, "Time")
+}
+
+func (ec *executionContext) _Backup_takenAt(ctx context.Context, field graphql.CollectedField, obj *model.Backup) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Backup_takenAt(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.TakenAt, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v time.Time) graphql.Marshaler {
+			return ec.marshalNTime2timeᚐTime(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Backup_takenAt(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Backup", field, false, false, "Time")
+}
+
+func (ec *executionContext) _Backup_age(ctx context.Context, field graphql.CollectedField, obj *model.Backup) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Backup_age(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Age, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v time.Duration) graphql.Marshaler {
+			return ec.marshalNDuration2timeᚐDuration(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Backup_age(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Backup", field, false, false, "Duration")
+}
+
+func (ec *executionContext) _Backup_chain(ctx context.Context, field graphql.CollectedField, obj *model.Backup) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Backup_chain(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Chain, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Backup_chain(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Backup", field, false, false, "String")
 }
 
 func (ec *executionContext) _Call_position(ctx context.Context, field graphql.CollectedField, obj *model.Call) (ret graphql.Marshaler) {
@@ -21246,6 +22728,107 @@ func (ec *executionContext) fieldContext_CompanyRevisionEdge_node(_ context.Cont
 		},
 	}
 	return fc, nil
+}
+
+func (ec *executionContext) _CompletedTurn_cursor(ctx context.Context, field graphql.CollectedField, obj *model.CompletedTurn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_CompletedTurn_cursor(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Cursor, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_CompletedTurn_cursor(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("CompletedTurn", field, false, false, "String")
+}
+
+func (ec *executionContext) _CompletedTurn_completion(ctx context.Context, field graphql.CollectedField, obj *model.CompletedTurn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_CompletedTurn_completion(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Completion, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Completion) graphql.Marshaler {
+			return ec.marshalNCompletion2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCompletion(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_CompletedTurn_completion(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "CompletedTurn",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Completion(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _CompletedTurn_conversation(ctx context.Context, field graphql.CollectedField, obj *model.CompletedTurn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_CompletedTurn_conversation(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Conversation, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_CompletedTurn_conversation(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("CompletedTurn", field, false, false, "String")
+}
+
+func (ec *executionContext) _CompletedTurn_next(ctx context.Context, field graphql.CollectedField, obj *model.CompletedTurn) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_CompletedTurn_next(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Next, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOID2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_CompletedTurn_next(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("CompletedTurn", field, false, false, "ID")
 }
 
 func (ec *executionContext) _Completion_handle(ctx context.Context, field graphql.CollectedField, obj *model.Completion) (ret graphql.Marshaler) {
@@ -25489,6 +27072,38 @@ func (ec *executionContext) fieldContext_ExplainedCall_requested(_ context.Conte
 	return graphql.NewScalarFieldContext("ExplainedCall", field, false, false, "String")
 }
 
+func (ec *executionContext) _ExplainedCall_approval(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedCall_approval(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Approval, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *explain.Approval) graphql.Marshaler {
+			return ec.marshalOApproval2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐApproval(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedCall_approval(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "ExplainedCall",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Approval(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _ExplainedCost_tokens(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedCost) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -25740,6 +27355,29 @@ func (ec *executionContext) _ExplainedJob_by(ctx context.Context, field graphql.
 }
 func (ec *executionContext) fieldContext_ExplainedJob_by(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("ExplainedJob", field, false, false, "String")
+}
+
+func (ec *executionContext) _ExplainedJob_decidedAt(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedJob) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedJob_decidedAt(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.DecidedAt, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Time) graphql.Marshaler {
+			return ec.marshalOTime2ᚖtimeᚐTime(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedJob_decidedAt(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedJob", field, false, false, "Time")
 }
 
 func (ec *executionContext) _ExplainedMail_handle(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedMail) (ret graphql.Marshaler) {
@@ -26633,6 +28271,102 @@ func (ec *executionContext) fieldContext_Fleet_level(_ context.Context, field gr
 	return graphql.NewScalarFieldContext("Fleet", field, false, false, "Int")
 }
 
+func (ec *executionContext) _Fleet_restore(ctx context.Context, field graphql.CollectedField, obj *model.Fleet) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Fleet_restore(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Restore, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Restore) graphql.Marshaler {
+			return ec.marshalORestore2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRestore(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Fleet_restore(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Fleet",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Restore(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Fleet_archive(ctx context.Context, field graphql.CollectedField, obj *model.Fleet) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Fleet_archive(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.Fleet().Archive(ctx, obj)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Archive) graphql.Marshaler {
+			return ec.marshalOArchive2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐArchive(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Fleet_archive(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Fleet",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Archive(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Fleet_backup(ctx context.Context, field graphql.CollectedField, obj *model.Fleet) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Fleet_backup(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.Fleet().Backup(ctx, obj)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Backup) graphql.Marshaler {
+			return ec.marshalOBackup2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐBackup(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Fleet_backup(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Fleet",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Backup(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Forgotten_by(ctx context.Context, field graphql.CollectedField, obj *model.Forgotten) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -26677,6 +28411,116 @@ func (ec *executionContext) _Forgotten_why(ctx context.Context, field graphql.Co
 }
 func (ec *executionContext) fieldContext_Forgotten_why(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("Forgotten", field, false, false, "String")
+}
+
+func (ec *executionContext) _Holding_certainty(ctx context.Context, field graphql.CollectedField, obj *model.Holding) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Holding_certainty(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Certainty, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.Certainty) graphql.Marshaler {
+			return ec.marshalNCertainty2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCertainty(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Holding_certainty(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Holding", field, false, false, "Certainty")
+}
+
+func (ec *executionContext) _Holding_why(ctx context.Context, field graphql.CollectedField, obj *model.Holding) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Holding_why(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Why, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Holding_why(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Holding", field, false, false, "String")
+}
+
+func (ec *executionContext) _Holding_tenure(ctx context.Context, field graphql.CollectedField, obj *model.Holding) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Holding_tenure(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Tenure, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Tenure) graphql.Marshaler {
+			return ec.marshalOTenure2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTenure(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Holding_tenure(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Holding",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Tenure(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Holding_restore(ctx context.Context, field graphql.CollectedField, obj *model.Holding) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Holding_restore(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Restore, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Restore) graphql.Marshaler {
+			return ec.marshalORestore2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRestore(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Holding_restore(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Holding",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Restore(ctx, field)
+		},
+	}
+	return fc, nil
 }
 
 func (ec *executionContext) _HourTurns_from(ctx context.Context, field graphql.CollectedField, obj *model.HourTurns) (ret graphql.Marshaler) {
@@ -27750,6 +29594,29 @@ func (ec *executionContext) fieldContext_Job_mayDecide(_ context.Context, field 
 	return graphql.NewScalarFieldContext("Job", field, false, false, "Boolean")
 }
 
+func (ec *executionContext) _Job_decidedAt(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Job_decidedAt(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.DecidedAt, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Time) graphql.Marshaler {
+			return ec.marshalOTime2ᚖtimeᚐTime(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Job_decidedAt(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Job", field, false, false, "Time")
+}
+
 func (ec *executionContext) _JobBackground_sender(ctx context.Context, field graphql.CollectedField, obj *model.JobBackground) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -28405,6 +30272,52 @@ func (ec *executionContext) _Label_value(ctx context.Context, field graphql.Coll
 }
 func (ec *executionContext) fieldContext_Label_value(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("Label", field, false, false, "String")
+}
+
+func (ec *executionContext) _Lapse_heldUntil(ctx context.Context, field graphql.CollectedField, obj *model.Lapse) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Lapse_heldUntil(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.HeldUntil, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v time.Time) graphql.Marshaler {
+			return ec.marshalNTime2timeᚐTime(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Lapse_heldUntil(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Lapse", field, false, false, "Time")
+}
+
+func (ec *executionContext) _Lapse_lapsedBy(ctx context.Context, field graphql.CollectedField, obj *model.Lapse) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Lapse_lapsedBy(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.LapsedBy, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Time) graphql.Marshaler {
+			return ec.marshalOTime2ᚖtimeᚐTime(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Lapse_lapsedBy(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Lapse", field, false, false, "Time")
 }
 
 func (ec *executionContext) _LastError_state(ctx context.Context, field graphql.CollectedField, obj *model.LastError) (ret graphql.Marshaler) {
@@ -33249,6 +35162,38 @@ func (ec *executionContext) fieldContext_Node_seats(ctx context.Context, field g
 	return fc, nil
 }
 
+func (ec *executionContext) _Node_lapse(ctx context.Context, field graphql.CollectedField, obj *model.Node) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Node_lapse(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Lapse, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Lapse) graphql.Marshaler {
+			return ec.marshalOLapse2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐLapse(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Node_lapse(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Node",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Lapse(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Note_text(ctx context.Context, field graphql.CollectedField, obj *model.Note) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -35725,6 +37670,50 @@ func (ec *executionContext) fieldContext_Query_holderAt(ctx context.Context, fie
 	return fc, nil
 }
 
+func (ec *executionContext) _Query_holding(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_holding(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().Holding(ctx, fc.Args["handle"].(string), fc.Args["at"].(*model.PointInTime))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Holding) graphql.Marshaler {
+			return ec.marshalNHolding2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐHolding(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Query_holding(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Holding(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_holding_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Query_tenures(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -35939,6 +37928,50 @@ func (ec *executionContext) fieldContext_Query_turns(ctx context.Context, field 
 	}()
 	ctx = graphql.WithFieldContext(ctx, fc)
 	if fc.Args, err = ec.field_Query_turns_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Query_turnsBetween(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_turnsBetween(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().TurnsBetween(ctx, fc.Args["since"].(*time.Time), fc.Args["until"].(*time.Time), fc.Args["handle"].(*string), fc.Args["conversation"].(*string), fc.Args["chain"].(*string), fc.Args["first"].(*int), fc.Args["after"].(*string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.TurnConnection) graphql.Marshaler {
+			return ec.marshalNTurnConnection2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTurnConnection(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Query_turnsBetween(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_TurnConnection(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_turnsBetween_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
 		ec.Error(ctx, err)
 		return fc, err
 	}
@@ -36191,6 +38224,50 @@ func (ec *executionContext) fieldContext_Query_attempts(ctx context.Context, fie
 	}()
 	ctx = graphql.WithFieldContext(ctx, fc)
 	if fc.Args, err = ec.field_Query_attempts_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Query_attemptsBetween(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_attemptsBetween(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().AttemptsBetween(ctx, fc.Args["since"].(*time.Time), fc.Args["until"].(*time.Time), fc.Args["handle"].(*string), fc.Args["conversation"].(*string), fc.Args["failed"].(*bool), fc.Args["first"].(*int), fc.Args["after"].(*string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.AttemptConnection) graphql.Marshaler {
+			return ec.marshalNAttemptConnection2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAttemptConnection(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Query_attemptsBetween(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_AttemptConnection(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_attemptsBetween_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
 		ec.Error(ctx, err)
 		return fc, err
 	}
@@ -37513,6 +39590,50 @@ func (ec *executionContext) fieldContext_Query_calls(ctx context.Context, field 
 	return fc, nil
 }
 
+func (ec *executionContext) _Query_callsBetween(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_callsBetween(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().CallsBetween(ctx, fc.Args["since"].(*time.Time), fc.Args["until"].(*time.Time), fc.Args["handle"].(string), fc.Args["outcomes"].([]model.CallOutcome), fc.Args["first"].(*int), fc.Args["after"].(*string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.RecordedCallConnection) graphql.Marshaler {
+			return ec.marshalNRecordedCallConnection2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRecordedCallConnection(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Query_callsBetween(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_RecordedCallConnection(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_callsBetween_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Query_jobs(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -37551,6 +39672,50 @@ func (ec *executionContext) fieldContext_Query_jobs(ctx context.Context, field g
 	}()
 	ctx = graphql.WithFieldContext(ctx, fc)
 	if fc.Args, err = ec.field_Query_jobs_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Query_jobsBetween(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_jobsBetween(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().JobsBetween(ctx, fc.Args["since"].(*time.Time), fc.Args["until"].(*time.Time), fc.Args["handle"].(*string), fc.Args["to"].(*string), fc.Args["kind"].(*model.JobKind), fc.Args["states"].([]model.JobState), fc.Args["first"].(*int), fc.Args["after"].(*string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.JobConnection) graphql.Marshaler {
+			return ec.marshalNJobConnection2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobConnection(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Query_jobsBetween(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_JobConnection(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_jobsBetween_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
 		ec.Error(ctx, err)
 		return fc, err
 	}
@@ -38369,6 +40534,479 @@ func (ec *executionContext) fieldContext_RecalledRow_weak(_ context.Context, fie
 	return graphql.NewScalarFieldContext("RecalledRow", field, false, false, "Boolean")
 }
 
+func (ec *executionContext) _RecordedCall_run(ctx context.Context, field graphql.CollectedField, obj *model.RecordedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RecordedCall_run(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Run, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_RecordedCall_run(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("RecordedCall", field, false, false, "ID")
+}
+
+func (ec *executionContext) _RecordedCall_step(ctx context.Context, field graphql.CollectedField, obj *model.RecordedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RecordedCall_step(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Step, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_RecordedCall_step(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("RecordedCall", field, false, false, "Int")
+}
+
+func (ec *executionContext) _RecordedCall_tool(ctx context.Context, field graphql.CollectedField, obj *model.RecordedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RecordedCall_tool(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Tool, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_RecordedCall_tool(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("RecordedCall", field, false, false, "String")
+}
+
+func (ec *executionContext) _RecordedCall_outcome(ctx context.Context, field graphql.CollectedField, obj *model.RecordedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RecordedCall_outcome(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Outcome, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.CallOutcome) graphql.Marshaler {
+			return ec.marshalNCallOutcome2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCallOutcome(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_RecordedCall_outcome(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("RecordedCall", field, false, false, "CallOutcome")
+}
+
+func (ec *executionContext) _RecordedCall_why(ctx context.Context, field graphql.CollectedField, obj *model.RecordedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RecordedCall_why(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Why, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_RecordedCall_why(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("RecordedCall", field, false, false, "String")
+}
+
+func (ec *executionContext) _RecordedCall_arguments(ctx context.Context, field graphql.CollectedField, obj *model.RecordedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RecordedCall_arguments(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Arguments, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.JSON) graphql.Marshaler {
+			return ec.marshalOJSON2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJSON(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_RecordedCall_arguments(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("RecordedCall", field, false, false, "JSON")
+}
+
+func (ec *executionContext) _RecordedCall_result(ctx context.Context, field graphql.CollectedField, obj *model.RecordedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RecordedCall_result(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Result, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.JSON) graphql.Marshaler {
+			return ec.marshalOJSON2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJSON(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_RecordedCall_result(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("RecordedCall", field, false, false, "JSON")
+}
+
+func (ec *executionContext) _RecordedCall_began(ctx context.Context, field graphql.CollectedField, obj *model.RecordedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RecordedCall_began(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Began, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v time.Time) graphql.Marshaler {
+			return ec.marshalNTime2timeᚐTime(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_RecordedCall_began(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("RecordedCall", field, false, false, "Time")
+}
+
+func (ec *executionContext) _RecordedCall_ended(ctx context.Context, field graphql.CollectedField, obj *model.RecordedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RecordedCall_ended(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Ended, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v time.Time) graphql.Marshaler {
+			return ec.marshalNTime2timeᚐTime(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_RecordedCall_ended(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("RecordedCall", field, false, false, "Time")
+}
+
+func (ec *executionContext) _RecordedCall_epoch(ctx context.Context, field graphql.CollectedField, obj *model.RecordedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RecordedCall_epoch(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Epoch, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.Epoch) graphql.Marshaler {
+			return ec.marshalNEpoch2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐEpoch(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_RecordedCall_epoch(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("RecordedCall", field, false, false, "Epoch")
+}
+
+func (ec *executionContext) _RecordedCall_owner(ctx context.Context, field graphql.CollectedField, obj *model.RecordedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RecordedCall_owner(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Owner, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_RecordedCall_owner(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("RecordedCall", field, false, false, "String")
+}
+
+func (ec *executionContext) _RecordedCall_workKey(ctx context.Context, field graphql.CollectedField, obj *model.RecordedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RecordedCall_workKey(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.WorkKey, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_RecordedCall_workKey(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("RecordedCall", field, false, false, "String")
+}
+
+func (ec *executionContext) _RecordedCall_eventIds(ctx context.Context, field graphql.CollectedField, obj *model.RecordedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RecordedCall_eventIds(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.EventIds, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []string) graphql.Marshaler {
+			return ec.marshalNID2ᚕstringᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_RecordedCall_eventIds(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("RecordedCall", field, false, false, "ID")
+}
+
+func (ec *executionContext) _RecordedCall_approved(ctx context.Context, field graphql.CollectedField, obj *model.RecordedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RecordedCall_approved(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Approved, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_RecordedCall_approved(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("RecordedCall", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _RecordedCall_approval(ctx context.Context, field graphql.CollectedField, obj *model.RecordedCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RecordedCall_approval(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Approval, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *explain.Approval) graphql.Marshaler {
+			return ec.marshalOApproval2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐApproval(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_RecordedCall_approval(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "RecordedCall",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Approval(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _RecordedCallConnection_edges(ctx context.Context, field graphql.CollectedField, obj *model.RecordedCallConnection) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RecordedCallConnection_edges(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Edges, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.RecordedCallEdge) graphql.Marshaler {
+			return ec.marshalNRecordedCallEdge2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRecordedCallEdgeᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_RecordedCallConnection_edges(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "RecordedCallConnection",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_RecordedCallEdge(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _RecordedCallConnection_pageInfo(ctx context.Context, field graphql.CollectedField, obj *model.RecordedCallConnection) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RecordedCallConnection_pageInfo(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.PageInfo, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.PageInfo) graphql.Marshaler {
+			return ec.marshalNPageInfo2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐPageInfo(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_RecordedCallConnection_pageInfo(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "RecordedCallConnection",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_PageInfo(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _RecordedCallEdge_cursor(ctx context.Context, field graphql.CollectedField, obj *model.RecordedCallEdge) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RecordedCallEdge_cursor(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Cursor, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_RecordedCallEdge_cursor(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("RecordedCallEdge", field, false, false, "String")
+}
+
+func (ec *executionContext) _RecordedCallEdge_node(ctx context.Context, field graphql.CollectedField, obj *model.RecordedCallEdge) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RecordedCallEdge_node(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Node, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.RecordedCall) graphql.Marshaler {
+			return ec.marshalNRecordedCall2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRecordedCall(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_RecordedCallEdge_node(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "RecordedCallEdge",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_RecordedCall(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _RecurringWork_asOf(ctx context.Context, field graphql.CollectedField, obj *model.RecurringWork) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -39115,6 +41753,98 @@ func (ec *executionContext) _Requester_issuer(ctx context.Context, field graphql
 }
 func (ec *executionContext) fieldContext_Requester_issuer(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("Requester", field, false, false, "String")
+}
+
+func (ec *executionContext) _Restore_backupAt(ctx context.Context, field graphql.CollectedField, obj *model.Restore) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Restore_backupAt(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.BackupAt, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v time.Time) graphql.Marshaler {
+			return ec.marshalNTime2timeᚐTime(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Restore_backupAt(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Restore", field, false, false, "Time")
+}
+
+func (ec *executionContext) _Restore_restoredAt(ctx context.Context, field graphql.CollectedField, obj *model.Restore) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Restore_restoredAt(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.RestoredAt, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v time.Time) graphql.Marshaler {
+			return ec.marshalNTime2timeᚐTime(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Restore_restoredAt(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Restore", field, false, false, "Time")
+}
+
+func (ec *executionContext) _Restore_position(ctx context.Context, field graphql.CollectedField, obj *model.Restore) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Restore_position(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Position, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.Position) graphql.Marshaler {
+			return ec.marshalNPosition2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐPosition(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Restore_position(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Restore", field, false, false, "Position")
+}
+
+func (ec *executionContext) _Restore_reason(ctx context.Context, field graphql.CollectedField, obj *model.Restore) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Restore_reason(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Reason, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Restore_reason(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Restore", field, false, false, "String")
 }
 
 func (ec *executionContext) _RetainedLog_stream(ctx context.Context, field graphql.CollectedField, obj *model.RetainedLog) (ret graphql.Marshaler) {
@@ -41981,6 +44711,50 @@ func (ec *executionContext) fieldContext_Subscription_previews(ctx context.Conte
 	return fc, nil
 }
 
+func (ec *executionContext) _Subscription_completions(ctx context.Context, field graphql.CollectedField) (ret func(ctx context.Context) graphql.Marshaler) {
+	return graphql.ResolveFieldStream(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Subscription_completions(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Subscription().Completions(ctx, fc.Args["handle"].(*string), fc.Args["after"].(*string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.CompletedTurn) graphql.Marshaler {
+			return ec.marshalNCompletedTurn2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCompletedTurn(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Subscription_completions(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Subscription",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_CompletedTurn(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Subscription_completions_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Taking_job(ctx context.Context, field graphql.CollectedField, obj *model.Taking) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -42958,6 +45732,70 @@ func (ec *executionContext) _Tenure_reason(ctx context.Context, field graphql.Co
 }
 func (ec *executionContext) fieldContext_Tenure_reason(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("Tenure", field, false, false, "String")
+}
+
+func (ec *executionContext) _Tenure_lapse(ctx context.Context, field graphql.CollectedField, obj *model.Tenure) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Tenure_lapse(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.Tenure().Lapse(ctx, obj)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Lapse) graphql.Marshaler {
+			return ec.marshalOLapse2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐLapse(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Tenure_lapse(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Tenure",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Lapse(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Tenure_restore(ctx context.Context, field graphql.CollectedField, obj *model.Tenure) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Tenure_restore(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.Tenure().Restore(ctx, obj)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Restore) graphql.Marshaler {
+			return ec.marshalORestore2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRestore(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Tenure_restore(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Tenure",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Restore(ctx, field)
+		},
+	}
+	return fc, nil
 }
 
 func (ec *executionContext) _TenureConnection_asOf(ctx context.Context, field graphql.CollectedField, obj *model.TenureConnection) (ret graphql.Marshaler) {
@@ -47184,6 +50022,107 @@ func (ec *executionContext) _ApplyResult(ctx context.Context, sel ast.SelectionS
 	return out
 }
 
+var approvalImplementors = []string{"Approval"}
+
+func (ec *executionContext) _Approval(ctx context.Context, sel ast.SelectionSet, obj *explain.Approval) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, approvalImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("Approval")
+		case "job":
+			out.Values[i] = ec._Approval_job(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "by":
+			out.Values[i] = ec._Approval_by(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "at":
+			out.Values[i] = ec._Approval_at(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "revision":
+			out.Values[i] = ec._Approval_revision(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "access":
+			out.Values[i] = ec._Approval_access(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "changed":
+			out.Values[i] = ec._Approval_changed(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var archiveImplementors = []string{"Archive"}
+
+func (ec *executionContext) _Archive(ctx context.Context, sel ast.SelectionSet, obj *model.Archive) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, archiveImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("Archive")
+		case "head":
+			out.Values[i] = ec._Archive_head(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "writtenAt":
+			out.Values[i] = ec._Archive_writtenAt(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "age":
+			out.Values[i] = ec._Archive_age(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
 var asOfImplementors = []string{"AsOf"}
 
 func (ec *executionContext) _AsOf(ctx context.Context, sel ast.SelectionSet, obj *model.AsOf) graphql.Marshaler {
@@ -47546,6 +50485,49 @@ func (ec *executionContext) _AttemptsEnded(ctx context.Context, sel ast.Selectio
 		case "at":
 			out.Values[i] = ec._AttemptsEnded_at(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var backupImplementors = []string{"Backup"}
+
+func (ec *executionContext) _Backup(ctx context.Context, sel ast.SelectionSet, obj *model.Backup) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, backupImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("Backup")
+		case "takenAt":
+			out.Values[i] = ec._Backup_takenAt(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "age":
+			out.Values[i] = ec._Backup_age(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "chain":
+			out.Values[i] = ec._Backup_chain(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
 		default:
@@ -48030,6 +51012,54 @@ func (ec *executionContext) _CompanyRevisionEdge(ctx context.Context, sel ast.Se
 		case "node":
 			out.Values[i] = ec._CompanyRevisionEdge_node(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var completedTurnImplementors = []string{"CompletedTurn"}
+
+func (ec *executionContext) _CompletedTurn(ctx context.Context, sel ast.SelectionSet, obj *model.CompletedTurn) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, completedTurnImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("CompletedTurn")
+		case "cursor":
+			out.Values[i] = ec._CompletedTurn_cursor(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "completion":
+			out.Values[i] = ec._CompletedTurn_completion(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "conversation":
+			out.Values[i] = ec._CompletedTurn_conversation(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "next":
+			out.Values[i] = ec._CompletedTurn_next(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
 		default:
@@ -49623,6 +52653,11 @@ func (ec *executionContext) _ExplainedCall(ctx context.Context, sel ast.Selectio
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
+		case "approval":
+			out.Values[i] = ec._ExplainedCall_approval(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -49731,6 +52766,11 @@ func (ec *executionContext) _ExplainedJob(ctx context.Context, sel ast.Selection
 			}
 		case "by":
 			out.Values[i] = ec._ExplainedJob_by(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "decidedAt":
+			out.Values[i] = ec._ExplainedJob_decidedAt(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
@@ -50059,6 +53099,23 @@ func (ec *executionContext) _Fleet(ctx context.Context, sel ast.SelectionSet, ob
 			if out.Values[i] == graphql.Null {
 				atomic.AddUint32(&out.Invalids, 1)
 			}
+		case "restore":
+			out.Values[i] = ec._Fleet_restore(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "archive":
+			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Fleet_archive(ctx, field, obj)
+				})
+		case "backup":
+			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Fleet_backup(ctx, field, obj)
+				})
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -50094,6 +53151,54 @@ func (ec *executionContext) _Forgotten(ctx context.Context, sel ast.SelectionSet
 			}
 		case "why":
 			out.Values[i] = ec._Forgotten_why(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var holdingImplementors = []string{"Holding"}
+
+func (ec *executionContext) _Holding(ctx context.Context, sel ast.SelectionSet, obj *model.Holding) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, holdingImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("Holding")
+		case "certainty":
+			out.Values[i] = ec._Holding_certainty(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "why":
+			out.Values[i] = ec._Holding_why(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "tenure":
+			out.Values[i] = ec._Holding_tenure(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "restore":
+			out.Values[i] = ec._Holding_restore(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
@@ -50434,6 +53539,11 @@ func (ec *executionContext) _Job(ctx context.Context, sel ast.SelectionSet, obj 
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
+		case "decidedAt":
+			out.Values[i] = ec._Job_decidedAt(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -50763,6 +53873,44 @@ func (ec *executionContext) _Label(ctx context.Context, sel ast.SelectionSet, ob
 		case "value":
 			out.Values[i] = ec._Label_value(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var lapseImplementors = []string{"Lapse"}
+
+func (ec *executionContext) _Lapse(ctx context.Context, sel ast.SelectionSet, obj *model.Lapse) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, lapseImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("Lapse")
+		case "heldUntil":
+			out.Values[i] = ec._Lapse_heldUntil(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "lapsedBy":
+			out.Values[i] = ec._Lapse_lapsedBy(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
 		default:
@@ -52190,6 +55338,11 @@ func (ec *executionContext) _Node(ctx context.Context, sel ast.SelectionSet, obj
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Node_seats(ctx, field, obj)
 				})
+		case "lapse":
+			out.Values[i] = ec._Node_lapse(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -53227,6 +56380,12 @@ func (ec *executionContext) _Query(ctx context.Context, sel ast.SelectionSet) gr
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_holderAt(ctx, field)
 				})
+		case "holding":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_holding(ctx, field)
+				})
 		case "tenures":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
 				true, true,
@@ -53256,6 +56415,12 @@ func (ec *executionContext) _Query(ctx context.Context, sel ast.SelectionSet) gr
 				true, true,
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_turns(ctx, field)
+				})
+		case "turnsBetween":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_turnsBetween(ctx, field)
 				})
 		case "findConversations":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
@@ -53292,6 +56457,12 @@ func (ec *executionContext) _Query(ctx context.Context, sel ast.SelectionSet) gr
 				true, true,
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_attempts(ctx, field)
+				})
+		case "attemptsBetween":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_attemptsBetween(ctx, field)
 				})
 		case "turnRecord":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
@@ -53479,11 +56650,23 @@ func (ec *executionContext) _Query(ctx context.Context, sel ast.SelectionSet) gr
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_calls(ctx, field)
 				})
+		case "callsBetween":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_callsBetween(ctx, field)
+				})
 		case "jobs":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
 				true, true,
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_jobs(ctx, field)
+				})
+		case "jobsBetween":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_jobsBetween(ctx, field)
 				})
 		case "jobsForPeople":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
@@ -53665,6 +56848,185 @@ func (ec *executionContext) _RecalledRow(ctx context.Context, sel ast.SelectionS
 			}
 		case "weak":
 			out.Values[i] = ec._RecalledRow_weak(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var recordedCallImplementors = []string{"RecordedCall"}
+
+func (ec *executionContext) _RecordedCall(ctx context.Context, sel ast.SelectionSet, obj *model.RecordedCall) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, recordedCallImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("RecordedCall")
+		case "run":
+			out.Values[i] = ec._RecordedCall_run(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "step":
+			out.Values[i] = ec._RecordedCall_step(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "tool":
+			out.Values[i] = ec._RecordedCall_tool(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "outcome":
+			out.Values[i] = ec._RecordedCall_outcome(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "why":
+			out.Values[i] = ec._RecordedCall_why(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "arguments":
+			out.Values[i] = ec._RecordedCall_arguments(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "result":
+			out.Values[i] = ec._RecordedCall_result(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "began":
+			out.Values[i] = ec._RecordedCall_began(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "ended":
+			out.Values[i] = ec._RecordedCall_ended(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "epoch":
+			out.Values[i] = ec._RecordedCall_epoch(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "owner":
+			out.Values[i] = ec._RecordedCall_owner(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "workKey":
+			out.Values[i] = ec._RecordedCall_workKey(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "eventIds":
+			out.Values[i] = ec._RecordedCall_eventIds(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "approved":
+			out.Values[i] = ec._RecordedCall_approved(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "approval":
+			out.Values[i] = ec._RecordedCall_approval(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var recordedCallConnectionImplementors = []string{"RecordedCallConnection"}
+
+func (ec *executionContext) _RecordedCallConnection(ctx context.Context, sel ast.SelectionSet, obj *model.RecordedCallConnection) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, recordedCallConnectionImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("RecordedCallConnection")
+		case "edges":
+			out.Values[i] = ec._RecordedCallConnection_edges(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "pageInfo":
+			out.Values[i] = ec._RecordedCallConnection_pageInfo(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var recordedCallEdgeImplementors = []string{"RecordedCallEdge"}
+
+func (ec *executionContext) _RecordedCallEdge(ctx context.Context, sel ast.SelectionSet, obj *model.RecordedCallEdge) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, recordedCallEdgeImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("RecordedCallEdge")
+		case "cursor":
+			out.Values[i] = ec._RecordedCallEdge_cursor(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "node":
+			out.Values[i] = ec._RecordedCallEdge_node(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
@@ -54034,6 +57396,54 @@ func (ec *executionContext) _Requester(ctx context.Context, sel ast.SelectionSet
 			}
 		case "issuer":
 			out.Values[i] = ec._Requester_issuer(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var restoreImplementors = []string{"Restore"}
+
+func (ec *executionContext) _Restore(ctx context.Context, sel ast.SelectionSet, obj *model.Restore) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, restoreImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("Restore")
+		case "backupAt":
+			out.Values[i] = ec._Restore_backupAt(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "restoredAt":
+			out.Values[i] = ec._Restore_restoredAt(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "position":
+			out.Values[i] = ec._Restore_position(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "reason":
+			out.Values[i] = ec._Restore_reason(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
@@ -55248,6 +58658,8 @@ func (ec *executionContext) _Subscription(ctx context.Context, sel ast.Selection
 		return ec._Subscription_events(ctx, fields[0])
 	case "previews":
 		return ec._Subscription_previews(ctx, fields[0])
+	case "completions":
+		return ec._Subscription_completions(ctx, fields[0])
 	default:
 		panic("unknown field " + strconv.Quote(fields[0].Name))
 	}
@@ -55562,53 +58974,65 @@ func (ec *executionContext) _Tenure(ctx context.Context, sel ast.SelectionSet, o
 		case "handle":
 			out.Values[i] = ec._Tenure_handle(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
-				out.Invalids++
+				atomic.AddUint32(&out.Invalids, 1)
 			}
 		case "epoch":
 			out.Values[i] = ec._Tenure_epoch(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
-				out.Invalids++
+				atomic.AddUint32(&out.Invalids, 1)
 			}
 		case "owner":
 			out.Values[i] = ec._Tenure_owner(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
-				out.Invalids++
+				atomic.AddUint32(&out.Invalids, 1)
 			}
 		case "nodeId":
 			out.Values[i] = ec._Tenure_nodeId(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
-				out.Invalids++
+				atomic.AddUint32(&out.Invalids, 1)
 			}
 		case "claimedAt":
 			out.Values[i] = ec._Tenure_claimedAt(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
-				out.Invalids++
+				atomic.AddUint32(&out.Invalids, 1)
 			}
 		case "claimedPosition":
 			out.Values[i] = ec._Tenure_claimedPosition(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
-				out.Invalids++
+				atomic.AddUint32(&out.Invalids, 1)
 			}
 		case "endedAt":
 			out.Values[i] = ec._Tenure_endedAt(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
-				out.Invalids++
+				atomic.AddUint32(&out.Invalids, 1)
 			}
 		case "endedPosition":
 			out.Values[i] = ec._Tenure_endedPosition(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
-				out.Invalids++
+				atomic.AddUint32(&out.Invalids, 1)
 			}
 		case "end":
 			out.Values[i] = ec._Tenure_end(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
-				out.Invalids++
+				atomic.AddUint32(&out.Invalids, 1)
 			}
 		case "reason":
 			out.Values[i] = ec._Tenure_reason(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
-				out.Invalids++
+				atomic.AddUint32(&out.Invalids, 1)
 			}
+		case "lapse":
+			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Tenure_lapse(ctx, field, obj)
+				})
+		case "restore":
+			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Tenure_restore(ctx, field, obj)
+				})
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -57175,6 +60599,16 @@ func (ec *executionContext) marshalNCaller2ᚖgithubᚗcomᚋseatᚑtenureᚋten
 	return ec._Caller(ctx, sel, v)
 }
 
+func (ec *executionContext) unmarshalNCertainty2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCertainty(ctx context.Context, v any) (model.Certainty, error) {
+	var res model.Certainty
+	err := res.UnmarshalGQL(v)
+	return res, graphql.ErrorOnPath(ctx, err)
+}
+
+func (ec *executionContext) marshalNCertainty2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCertainty(ctx context.Context, sel ast.SelectionSet, v model.Certainty) graphql.Marshaler {
+	return v
+}
+
 func (ec *executionContext) marshalNCheckedTotal2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCheckedTotalᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.CheckedTotal) graphql.Marshaler {
 	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
 		fc := graphql.GetFieldContext(ctx)
@@ -57237,6 +60671,14 @@ func (ec *executionContext) marshalNCompanyRevisionEdge2ᚖgithubᚗcomᚋseat�
 		return graphql.Null
 	}
 	return ec._CompanyRevisionEdge(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalNCompletedTurn2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCompletedTurn(ctx context.Context, sel ast.SelectionSet, v *model.CompletedTurn) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "CompletedTurn!")
+		return graphql.Null
+	}
+	return ec._CompletedTurn(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalNCompletion2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐCompletion(ctx context.Context, sel ast.SelectionSet, v *model.Completion) graphql.Marshaler {
@@ -57747,6 +61189,14 @@ func (ec *executionContext) marshalNFloat2float64(ctx context.Context, sel ast.S
 		graphql.AddInvalidNullFromMarshaler(ctx, "Float!")
 	}
 	return graphql.WrapContextMarshaler(ctx, res)
+}
+
+func (ec *executionContext) marshalNHolding2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐHolding(ctx context.Context, sel ast.SelectionSet, v *model.Holding) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "Holding!")
+		return graphql.Null
+	}
+	return ec._Holding(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalNHourTurns2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐHourTurns(ctx context.Context, sel ast.SelectionSet, v *model.HourTurns) graphql.Marshaler {
@@ -58494,6 +61944,46 @@ func (ec *executionContext) marshalNRecalledRow2ᚖgithubᚗcomᚋseatᚑtenure�
 		return graphql.Null
 	}
 	return ec._RecalledRow(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalNRecordedCall2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRecordedCall(ctx context.Context, sel ast.SelectionSet, v *model.RecordedCall) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "RecordedCall!")
+		return graphql.Null
+	}
+	return ec._RecordedCall(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalNRecordedCallConnection2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRecordedCallConnection(ctx context.Context, sel ast.SelectionSet, v *model.RecordedCallConnection) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "RecordedCallConnection!")
+		return graphql.Null
+	}
+	return ec._RecordedCallConnection(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalNRecordedCallEdge2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRecordedCallEdgeᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.RecordedCallEdge) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNRecordedCallEdge2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRecordedCallEdge(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNRecordedCallEdge2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRecordedCallEdge(ctx context.Context, sel ast.SelectionSet, v *model.RecordedCallEdge) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "RecordedCallEdge!")
+		return graphql.Null
+	}
+	return ec._RecordedCallEdge(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalNRecurringWork2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRecurringWork(ctx context.Context, sel ast.SelectionSet, v *model.RecurringWork) graphql.Marshaler {
@@ -59386,6 +62876,27 @@ func (ec *executionContext) marshalN__TypeKind2string(ctx context.Context, sel a
 	return res
 }
 
+func (ec *executionContext) marshalOApproval2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐApproval(ctx context.Context, sel ast.SelectionSet, v *explain.Approval) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._Approval(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalOArchive2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐArchive(ctx context.Context, sel ast.SelectionSet, v *model.Archive) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._Archive(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalOBackup2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐBackup(ctx context.Context, sel ast.SelectionSet, v *model.Backup) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._Backup(ctx, sel, v)
+}
+
 func (ec *executionContext) unmarshalOBoolean2bool(ctx context.Context, v any) (bool, error) {
 	res, err := graphql.UnmarshalBoolean(v)
 	return res, graphql.ErrorOnPath(ctx, err)
@@ -59931,6 +63442,13 @@ func (ec *executionContext) marshalOJobState2ᚕgithubᚗcomᚋseatᚑtenureᚋt
 	return ret
 }
 
+func (ec *executionContext) marshalOLapse2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐLapse(ctx context.Context, sel ast.SelectionSet, v *model.Lapse) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._Lapse(ctx, sel, v)
+}
+
 func (ec *executionContext) marshalOLimitReached2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐLimitReachedᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.LimitReached) graphql.Marshaler {
 	if v == nil {
 		return graphql.Null
@@ -60250,6 +63768,13 @@ func (ec *executionContext) unmarshalORequesterInput2ᚖgithubᚗcomᚋseatᚑte
 	}
 	res, err := ec.unmarshalInputRequesterInput(ctx, v)
 	return &res, graphql.ErrorOnPath(ctx, err)
+}
+
+func (ec *executionContext) marshalORestore2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRestore(ctx context.Context, sel ast.SelectionSet, v *model.Restore) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._Restore(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalORetention2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRetention(ctx context.Context, sel ast.SelectionSet, v *model.Retention) graphql.Marshaler {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/internal/work/explain"
 )
 
 // What a row of memory says, by its kind.
@@ -62,6 +63,16 @@ type ApplyResult struct {
 	Problems []*Problem `json:"problems"`
 	// What the document may say but probably does not mean, as tenure company validate reports it. Warnings never keep it from being applied.
 	Warnings []*Problem `json:"warnings"`
+}
+
+// How far the archive has been written. All fields are null before its first segment.
+type Archive struct {
+	// The SHA-256 of the newest segment's note, in hexadecimal. `tenure audit --head` takes it.
+	Head *string `json:"head,omitempty"`
+	// When that segment was written.
+	WrittenAt *time.Time `json:"writtenAt,omitempty"`
+	// How long ago that is.
+	Age *time.Duration `json:"age,omitempty"`
 }
 
 // What an answer is as of, in the order of the log.
@@ -164,6 +175,16 @@ type AttemptsEnded struct {
 	Why *string `json:"why,omitempty"`
 	// When the last of them was recorded; null if it could not be.
 	At *time.Time `json:"at,omitempty"`
+}
+
+// A backup that was delivered.
+type Backup struct {
+	// The instant that it has.
+	TakenAt time.Time `json:"takenAt"`
+	// How long ago that is.
+	Age time.Duration `json:"age"`
+	// The hash of its lines, as `tenure backup verify` shows it.
+	Chain string `json:"chain"`
 }
 
 // A call of a tool that reaches outside. What it was about in detail is kept until its work is done.
@@ -282,6 +303,18 @@ type CompanyRevisionEdge struct {
 	Cursor string `json:"cursor"`
 	// The revision.
 	Node *CompanyRevision `json:"node"`
+}
+
+// A turn as the subscription completions sends it.
+type CompletedTurn struct {
+	// Where the subscription goes on after it.
+	Cursor string `json:"cursor"`
+	// Its completion.
+	Completion *Completion `json:"completion"`
+	// The conversation that it belongs to.
+	Conversation *string `json:"conversation,omitempty"`
+	// Id of the mail that continues the work after a job or a question; null if the work has ended.
+	Next *string `json:"next,omitempty"`
 }
 
 // The ledger's record that the work behind an event is done.
@@ -707,6 +740,18 @@ type Forgotten struct {
 
 func (Forgotten) IsMemoryContent() {}
 
+// Who held a seat at an instant.
+type Holding struct {
+	// What is known.
+	Certainty Certainty `json:"certainty"`
+	// The same in a sentence, for people.
+	Why string `json:"why"`
+	// The tenure that had begun and not ended; null if there was none, or a restore lost that time.
+	Tenure *Tenure `json:"tenure,omitempty"`
+	// The restore that lost that time; null if none did.
+	Restore *Restore `json:"restore,omitempty"`
+}
+
 // The turns of one hour.
 type HourTurns struct {
 	// When the hour begins.
@@ -787,6 +832,8 @@ type Job struct {
 	Background *JobBackground `json:"background,omitempty"`
 	// Whether the caller may answer, approve or deny it, if it waits for that.
 	MayDecide bool `json:"mayDecide"`
+	// When a person approved or denied its call; null if nobody has, or the time was not recorded, as below feature level 5.
+	DecidedAt *time.Time `json:"decidedAt,omitempty"`
 }
 
 // What led to a job. Its texts are as strangers, agents and tools wrote them.
@@ -871,6 +918,14 @@ type Label struct {
 	Key string `json:"key"`
 	// What it is set to.
 	Value string `json:"value"`
+}
+
+// What is known of a lease that was no longer renewed. Between its two times, the holder may or may not have worked. They can move further apart once the last renewal is pruned.
+type Lapse struct {
+	// The holder is known to have had the lease until then.
+	HeldUntil time.Time `json:"heldUntil"`
+	// The lease was over by then; null if it may still be good.
+	LapsedBy *time.Time `json:"lapsedBy,omitempty"`
 }
 
 // The newest attempt on a seat's mail that failed since a turn completed.
@@ -1309,6 +1364,56 @@ type RecalledRow struct {
 	Weak bool `json:"weak"`
 }
 
+// A call of a seat's tool as the record of turns has it. Calls that only read are among them.
+type RecordedCall struct {
+	// The attempt that made it. With step, it names the call.
+	Run string `json:"run"`
+	// The number of its step in that attempt.
+	Step int `json:"step"`
+	// The tool. Those of a server begin with its name and two underscores.
+	Tool string `json:"tool"`
+	// What became of it. A call that had to wait for approval is REFUSED, and is listed again when it is made.
+	Outcome CallOutcome `json:"outcome"`
+	// Why it failed or was refused.
+	Why *string `json:"why,omitempty"`
+	// What the tool was called with. A string if it was cut.
+	Arguments JSON `json:"arguments,omitempty"`
+	// What the tool returned. A string if it was cut.
+	Result JSON `json:"result,omitempty"`
+	// When it began, by its node's clock.
+	Began time.Time `json:"began"`
+	// When it was over, by that clock.
+	Ended time.Time `json:"ended"`
+	// Fencing token of the tenure that made it.
+	Epoch Epoch `json:"epoch"`
+	// The incarnation that made it.
+	Owner string `json:"owner"`
+	// What its turn was about, the same for every attempt.
+	WorkKey string `json:"workKey"`
+	// Ids of the mail that it was made for.
+	EventIds []string `json:"eventIds"`
+	// A person had approved it.
+	Approved bool `json:"approved"`
+	// The decision that allowed the call; null if it needed none, or the record lacks it, as below feature level 5.
+	Approval *explain.Approval `json:"approval,omitempty"`
+}
+
+// A page of recorded calls.
+type RecordedCallConnection struct {
+	// Its calls.
+	Edges []*RecordedCallEdge `json:"edges"`
+	// Whether the list goes on, and from where.
+	PageInfo *PageInfo `json:"pageInfo"`
+}
+
+// A recorded call in its list.
+type RecordedCallEdge struct {
+	// Where the list goes on after it.
+	Cursor string `json:"cursor"`
+	// The call.
+	Node *RecordedCall `json:"node"`
+}
+
 // Work that a skill may help a seat with.
 type RecurringWork struct {
 	// Who answered.
@@ -1409,6 +1514,18 @@ type RequesterInput struct {
 	User *string `json:"user,omitempty"`
 	// Who verified the user: web:SEAT or token:NAME; the seat's own web chat when left out.
 	Issuer *string `json:"issuer,omitempty"`
+}
+
+// A restore from a backup. The log has nothing of the time between the two.
+type Restore struct {
+	// When the broker stored the last event of the backup.
+	BackupAt time.Time `json:"backupAt"`
+	// When the backup was restored.
+	RestoredAt time.Time `json:"restoredAt"`
+	// The restore's place in the log.
+	Position Position `json:"position"`
+	// The reason that the operator gave.
+	Reason *string `json:"reason,omitempty"`
 }
 
 // The retention floor of one stream.
@@ -1717,6 +1834,10 @@ type Tenure struct {
 	End *TenureEnd `json:"end,omitempty"`
 	// Why it was released or fenced.
 	Reason *string `json:"reason,omitempty"`
+	// How its lease ran out, if it was taken over or its renewal is overdue. Otherwise null.
+	Lapse *Lapse `json:"lapse,omitempty"`
+	// The restore that ended it; null if none did. When it really ended is then unknown.
+	Restore *Restore `json:"restore,omitempty"`
 }
 
 // One page of tenures.
@@ -2175,6 +2296,70 @@ func (e *CallVerdict) UnmarshalJSON(b []byte) error {
 }
 
 func (e CallVerdict) MarshalJSON() ([]byte, error) {
+	var buf bytes.Buffer
+	e.MarshalGQL(&buf)
+	return buf.Bytes(), nil
+}
+
+// What is known of a seat's holder at an instant.
+type Certainty string
+
+const (
+	// The tenure's node held it: nothing on record says that its lease had run out.
+	CertaintyHeld Certainty = "HELD"
+	// No node held it.
+	CertaintyFree Certainty = "FREE"
+	// The tenure's lease had lapsed, and no node had taken the seat over yet.
+	CertaintyLapsed Certainty = "LAPSED"
+	// The tenure's node may have been dead, or a restore lost that time.
+	CertaintyUnknown Certainty = "UNKNOWN"
+)
+
+var AllCertainty = []Certainty{
+	CertaintyHeld,
+	CertaintyFree,
+	CertaintyLapsed,
+	CertaintyUnknown,
+}
+
+func (e Certainty) IsValid() bool {
+	switch e {
+	case CertaintyHeld, CertaintyFree, CertaintyLapsed, CertaintyUnknown:
+		return true
+	}
+	return false
+}
+
+func (e Certainty) String() string {
+	return string(e)
+}
+
+func (e *Certainty) UnmarshalGQL(v any) error {
+	str, ok := v.(string)
+	if !ok {
+		return fmt.Errorf("enums must be strings")
+	}
+
+	*e = Certainty(str)
+	if !e.IsValid() {
+		return fmt.Errorf("%s is not a valid Certainty", str)
+	}
+	return nil
+}
+
+func (e Certainty) MarshalGQL(w io.Writer) {
+	_, _ = fmt.Fprint(w, strconv.Quote(e.String()))
+}
+
+func (e *Certainty) UnmarshalJSON(b []byte) error {
+	s, err := strconv.Unquote(string(b))
+	if err != nil {
+		return err
+	}
+	return e.UnmarshalGQL(s)
+}
+
+func (e Certainty) MarshalJSON() ([]byte, error) {
 	var buf bytes.Buffer
 	e.MarshalGQL(&buf)
 	return buf.Bytes(), nil

@@ -14,6 +14,7 @@ type Fleet struct {
 	HeldCount int
 	LeaseTTL  time.Duration
 	Level     int
+	Restore   *Restore
 }
 
 // Node is a node with a presence.
@@ -33,6 +34,7 @@ type Node struct {
 	CopiesCurrent   *int
 	CompanyRevision *int
 	Silence         *Silence
+	Lapse           *Lapse
 
 	Epoch uint64 // of its presence, by which its expiry is read
 	Level int

@@ -34,6 +34,10 @@ type apiFleet struct {
 	LimitsReached []model.LimitReached `json:"limitsReached,omitempty"`
 	// Load is nil while that of a node is not known.
 	Load *client.Load `json:"load"`
+
+	fleetEvidence
+	// EvidenceUnknown says that the archive or the backup may be left out because it could not be read.
+	EvidenceUnknown bool `json:"evidenceUnknown,omitempty"`
 }
 
 type loadedNode struct{ apiNode }
@@ -55,7 +59,8 @@ func (c *cli) fleetCommand() *cobra.Command {
 company's seats are held, the seats that no live node may run, and up to 10 seats that
 could not be started or whose newest turn failed, with why. REVISION is the company's
 revision that the node applies. TURNS and WAITING are the running turns and waiting
-conversations of the seats that are held, as in "tenure seat ls".
+conversations of the seats that are held, as in "tenure seat ls". If there are any, it also
+shows the age and head of the archive's newest segment, and the age of the newest backup.
 
 The answer is as current as the node that you ask: the last line, on stderr, says up to
 which position it has read the log. What it does not know is shown as unknown.`,
@@ -105,7 +110,10 @@ func askFleet(ctx context.Context, cl *client.Client) (apiFleet, error) {
 	default:
 		return apiFleet{}, err
 	}
-	return whole.Fleet, nil
+
+	err = whole.Fleet.askEvidence(ctx, cl)
+
+	return whole.Fleet, err
 }
 
 // maxFailing is how many seats that fail are shown with the fleet.
@@ -168,7 +176,7 @@ func (o output) fleet(f apiFleet, now time.Time) error {
 		{"failing", failing},
 		{"unplaceable", unplaceable},
 		{"lease", ttl},
-	}, slices.Concat(channelRows(f.Load), replicaRows(f.LogReplicas), f.levelRows(), limitRows(f.LimitsReached))...))
+	}, slices.Concat(channelRows(f.Load), replicaRows(f.LogReplicas), f.levelRows(), f.evidenceRows(), limitRows(f.LimitsReached))...))
 	if err != nil || len(f.Nodes) == 0 {
 		return err
 	}

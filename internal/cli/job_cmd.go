@@ -26,7 +26,7 @@ needs approval. Whichever node holds the seat when the job finishes resumes the 
 }
 
 const (
-	jobFields = `id handle kind state outcome end why to by brief question answer title tool arguments requestedArgumentsText rule result exitCode reply next
+	jobFields = `id handle kind state outcome end why to by decidedAt brief question answer title tool arguments requestedArgumentsText rule result exitCode reply next
   launch node owner epoch conversation eventIds created ended`
 	jobMarks = ` marks { kind job text }`
 	jobQuery = `query($id: ID!) { job(id: $id) { ` + jobFields + jobMarks + ` } }`
@@ -34,6 +34,11 @@ const (
 	jobShowQuery = `query($id: ID!) { job(id: $id) { ` + jobFields + jobMarks + ` requester { sender channel user issuer } background { sender senderName message reason } } }`
 	jobsQuery    = `query($handle: ID, $to: ID, $kind: JobKind, $states: [JobState!], $after: String) {
   jobs(handle: $handle, to: $to, kind: $kind, states: $states, first: 500, after: $after) {
+    edges { node { ` + jobFields + jobMarks + ` } } pageInfo { hasNextPage endCursor }
+  }
+}`
+	jobsBetweenQuery = `query($since: Time, $until: Time, $handle: ID, $to: ID, $kind: JobKind, $states: [JobState!], $after: String) {
+  jobs: jobsBetween(since: $since, until: $until, handle: $handle, to: $to, kind: $kind, states: $states, first: 500, after: $after) {
     edges { node { ` + jobFields + jobMarks + ` } } pageInfo { hasNextPage endCursor }
   }
 }`
@@ -103,6 +108,7 @@ func queryJob(ctx context.Context, cl *client.Client, query, id string) (apiJob,
 func (c *cli) jobListCommand() *cobra.Command {
 	var seat, to string
 	var all bool
+	var within period
 	open := []string{"RUNNING", "WAITING", "READY", "RESUMING", "STUCK"}
 	kind := word{words: []string{"SANDBOX", "QUESTION", "APPROVAL", "CONVERSATION"}}
 	state := word{words: append(open, "ENDED")}
@@ -112,10 +118,13 @@ func (c *cli) jobListCommand() *cobra.Command {
 		Long: `Lists the jobs that have not ended. With --all, it also lists each seat's newest 100 ended
 jobs of the last seven days. FOR is the person who decides. If it shows -, any operator may
 decide. ABOUT begins with the job's marks, such as [SAME_CALL_WAITS]; "tenure job show"
-explains them.`,
-		Example: "  tenure job ls\n  tenure job ls --for ada --state waiting\n  tenure job ls --seat dev --all -o json",
+explains them.
+
+--since and --until go by when a job was created, and imply --all. For the approvals of jobs
+that are no longer kept, use "tenure call ls --since".`,
+		Example: "  tenure job ls\n  tenure job ls --for ada --state waiting\n  tenure job ls --seat dev --all -o json\n  tenure job ls --since 2h",
 		RunE: c.connected(func(cmd *cobra.Command, cl *client.Client, _ []string) error {
-			if err := cmp.Or(validName(cmp.Or(seat, "any")), validName(cmp.Or(to, "any"))); err != nil {
+			if err := cmp.Or(validName(cmp.Or(seat, "any")), validName(cmp.Or(to, "any")), within.check()); err != nil {
 				return err
 			}
 			variables := map[string]any{}
@@ -126,27 +135,35 @@ explains them.`,
 			}
 			if state.value != "" {
 				variables["states"] = []string{state.value}
-			} else if !all {
+			} else if !all && !within.given() {
 				variables["states"] = open
 			}
-			return c.listJobs(cmd, cl, variables)
+			if within.given() {
+				within.into(variables)
+				return c.listJobs(cmd, cl, jobsBetweenQuery, variables)
+			}
+
+			return c.listJobs(cmd, cl, jobsQuery, variables)
 		}),
 	})
+
 	flags := cmd.Flags()
 	flags.StringVar(&seat, "seat", "", "only the jobs of this seat")
 	flags.StringVar(&to, "for", "", "only the jobs that this person decides, also as a deputy")
 	flags.Var(&kind, "kind", "only jobs of this kind: "+kind.choices())
 	flags.Var(&state, "state", "only jobs in this state: "+state.choices())
 	flags.BoolVar(&all, "all", false, "include ended jobs")
+	within.add(cmd, "jobs that were created")
+
 	complete(cmd, "kind", kind.words)
 	complete(cmd, "state", state.words)
 	return cmd
 }
 
-func (c *cli) listJobs(cmd *cobra.Command, cl *client.Client, variables map[string]any) error {
+func (c *cli) listJobs(cmd *cobra.Command, cl *client.Client, query string, variables map[string]any) error {
 	jobs := []apiJob{}
 	for more := true; more; {
-		got, err := ask[struct{ Jobs client.Page[apiJob] }](cmd.Context(), cl, jobsQuery, variables)
+		got, err := ask[struct{ Jobs client.Page[apiJob] }](cmd.Context(), cl, query, variables)
 		if err != nil {
 			return err
 		}

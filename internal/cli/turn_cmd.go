@@ -32,6 +32,11 @@ const (
     edges { node { ` + attemptFields + ` } } pageInfo { hasNextPage endCursor }
   }
 }`
+	attemptsBetweenQuery = `query($since: Time, $until: Time, $handle: ID, $conversation: String, $failed: Boolean, $first: Int, $after: String) {
+  attempts: attemptsBetween(since: $since, until: $until, handle: $handle, conversation: $conversation, failed: $failed, first: $first, after: $after) {
+    edges { node { ` + attemptFields + ` } } pageInfo { hasNextPage endCursor }
+  }
+}`
 )
 
 // attempt is an attempt at a turn as the API has it.
@@ -46,15 +51,17 @@ func (c *cli) turnListCommand() *cobra.Command {
 	var conversation string
 	var failed bool
 	var limit int
+	var within period
 	cmd := &cobra.Command{
 		Use:   "ls [HANDLE]",
 		Short: "attempts at turns, newest first",
 		Long: `Lists the recorded attempts of a seat, or of all seats. --failed lists those that failed
-as a whole; an attempt in which only a call failed is not among them.`,
-		Example: "  tenure turn ls\n  tenure turn ls writer --failed\n  tenure turn ls writer --conversation acme-launch",
+as a whole; an attempt in which only a call failed is not among them. --since and --until
+go by the end of an attempt, or by its last step if it has no end.`,
+		Example: "  tenure turn ls\n  tenure turn ls writer --failed\n  tenure turn ls writer --conversation acme-launch\n  tenure turn ls --since '2026-03-01 09:00' --until '2026-03-01 10:00'",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := checkLimit(limit, maxPage); err != nil {
+			if err := cmp.Or(checkLimit(limit, maxPage), within.check()); err != nil {
 				return err
 			}
 			variables := map[string]any{"failed": failed}
@@ -67,20 +74,27 @@ as a whole; an attempt in which only a call failed is not among them.`,
 			if cmd.Flags().Changed("conversation") {
 				variables["conversation"] = conversation
 			}
-			return c.listAttempts(cmd, variables, limit)
+			if within.given() {
+				within.into(variables)
+				return c.listAttempts(cmd, attemptsBetweenQuery, variables, limit)
+			}
+
+			return c.listAttempts(cmd, attemptsQuery, variables, limit)
 		},
 	}
 	cmd.Flags().StringVar(&conversation, "conversation", "", "only the attempts in this conversation")
 	cmd.Flags().BoolVar(&failed, "failed", false, "only attempts that failed")
 	cmd.Flags().IntVar(&limit, "limit", 50, "how many at most")
+	within.add(cmd, "attempts that ended")
+
 	return cmd
 }
 
-func (c *cli) listAttempts(cmd *cobra.Command, variables map[string]any, limit int) error {
+func (c *cli) listAttempts(cmd *cobra.Command, query string, variables map[string]any, limit int) error {
 	all := []attempt{}
 	for more := true; more && len(all) < limit; {
 		variables["first"] = limit - len(all)
-		got, err := askNode[struct{ Attempts client.Page[attempt] }](c, cmd, attemptsQuery, variables)
+		got, err := askNode[struct{ Attempts client.Page[attempt] }](c, cmd, query, variables)
 		if err != nil {
 			return err
 		}

@@ -21,10 +21,10 @@ const explainTurnQuery = `query($handle: ID!, $id: ID!) {
   explainTurn(handle: $handle, eventId: $id) {
     mail { handle id sender actor source conversation sent text }
     turns {
-      handle eventId outcome why job { id kind tool state outcome to by }
+      handle eventId outcome why job { id kind tool state outcome to by decidedAt }
       attempts {
         node epoch movedFrom moveReason began revision models outcome error ownToolUses
-        calls { tool arguments outcome error approved approvedBy requested }
+        calls { tool arguments outcome error approved approvedBy requested approval { job by at revision access changed } }
       }
     }
     cost { tokens unpricedTokens usd complete }
@@ -188,6 +188,10 @@ func explainedCall(c explain.ExplainedCall) string {
 	if p.add("approved by %s", c.ApprovedBy); c.Approved && c.ApprovedBy == nil {
 		p = append(p, "approved by somebody who is no longer on record")
 	}
+	if c.Approval != nil {
+		p = append(p, explainedApproval(*c.Approval, c.Requested != nil)...)
+	}
+
 	p.quote("%s", c.Error)
 	if c.Arguments != nil {
 		p = append(p, "with "+brief(*c.Arguments))
@@ -196,6 +200,20 @@ func explainedCall(c explain.ExplainedCall) string {
 		p = append(p, "changed from "+brief(*c.Requested))
 	}
 	return p.String()
+}
+
+// explainedApproval follows the approver's name. changeShown says that the line has the agent's arguments too.
+func explainedApproval(a explain.Approval, changeShown bool) (p phrases) {
+	if a.At != nil {
+		p = append(p, "at "+wallTime(a.At))
+	}
+	if a.Revision != nil {
+		p.add("with the role %s in revision "+known(a.Revision), a.Access)
+	}
+	if a.Changed && !changeShown {
+		p = append(p, "who changed the arguments")
+	}
+	return p
 }
 
 func explainedJob(j explain.ExplainedJob) string {
@@ -212,6 +230,10 @@ func explainedJob(j explain.ExplainedJob) string {
 		by = "taken by %s"
 	}
 	how.add(by, j.By)
+
+	if j.DecidedAt != nil {
+		how = append(how, "at "+wallTime(j.DecidedAt))
+	}
 	if j.State != nil && *j.State == string(events.JobWaiting) {
 		how[0] += " for " + plain.Text(*cmp.Or(j.To, new("an operator")))
 	}

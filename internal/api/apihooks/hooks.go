@@ -3,8 +3,20 @@
 // An exported field of graph.Deps must be kept for good, so a new hook is a field of [Hooks] instead.
 package apihooks
 
+import (
+	"context"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+)
+
 // Hooks are what the modules of a node add to its API. They are set before the API is served, and only read after
 // that. The API must work without any of them, because a program outside this module leaves them all out.
 type Hooks struct {
-	_ [0]func() // forbids ==, which a field of a function type would otherwise take away from callers
+	// LastOfFleet reads the newest event on a subject of FLEET, or returns events.ErrNotFound.
+	LastOfFleet func(ctx context.Context, subject string) (events.Message, error)
+	// LastWrote returns the stamp of the newest event of FLEET that a process wrote, or zero. Only a replay knows it.
+	LastWrote func(events.Incarnation) time.Time
+	// ViewsChanged returns a channel that is closed at the next change of the views.
+	ViewsChanged func() <-chan struct{}
 }

@@ -19,6 +19,9 @@ var Unknown = map[string]string{
 	"Job.mayDecide":               "it describes who asks",
 	"ConversationStatus.mayReply": "it describes who asks",
 
+	"Archive.age": "a replay counts it up to the end of its history",
+	"Backup.age":  "a replay counts it up to the end of its history",
+
 	"Erasure.masked":    "it is the wording of the build that answers",
 	"Erasure.unreached": "it is the wording of the build that answers",
 	"ErasedCount.what":  "it is the wording of the build that answers",

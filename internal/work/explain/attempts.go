@@ -86,7 +86,10 @@ func recordedAttempt(a steps.Attempt) ExplainedAttempt {
 			out.OwnToolUses++
 		case events.StepCall:
 			if s.Refusal == "" || !strings.HasPrefix(s.Error, "approval required") { // else the job tells of it
-				out.Calls = append(out.Calls, ExplainedCall{Tool: s.Tool, Arguments: text(string(s.Input)), Outcome: s.Outcome, Error: text(s.Error), Approved: s.Approved})
+				out.Calls = append(out.Calls, ExplainedCall{
+					Tool: s.Tool, Arguments: text(string(s.Input)), Outcome: s.Outcome, Error: text(s.Error),
+					Approved: s.Approved, ApprovedBy: text(s.Approval.By), Approval: ApprovalOf(s.Approval),
+				})
 			}
 		default:
 		}
@@ -103,16 +106,20 @@ func nameApprover(attempts []ExplainedAttempt, f WorkFacts, t TurnFacts) {
 	}
 	var spent bool
 	var requested *string
+	var approval *Approval
 	for _, t := range f.Turns {
 		if t.Job != nil && t.Job.ID() == j.ID {
 			spent, requested = spent || t.Job.Spent, requestedOf(*t.Job)
+			approval = ApprovalOf(t.Job.Approval())
 		}
 	}
+
 	var first *ExplainedCall
 	for _, a := range attempts {
 		for i, call := range a.Calls {
 			if call.Approved {
 				a.Calls[i].ApprovedBy, a.Calls[i].Requested = j.By, requested
+				a.Calls[i].Approval = cmp.Or(call.Approval, approval)
 				return
 			}
 			if first == nil && j.Tool != nil && call.Tool == *j.Tool {
@@ -122,6 +129,7 @@ func nameApprover(attempts []ExplainedAttempt, f WorkFacts, t TurnFacts) {
 	}
 	if first != nil && (spent || j.Outcome != nil && *j.Outcome == string(events.JobMade)) {
 		first.Approved, first.ApprovedBy, first.Requested = true, j.By, requested
+		first.Approval = approval
 	}
 }
 
@@ -131,4 +139,26 @@ func requestedOf(j events.JobRecorded) *string {
 		return new("…")
 	}
 	return text(string(j.Requested.Bytes))
+}
+
+// ApprovalOf returns a decision as the API has it; nil for the zero one.
+func ApprovalOf(a events.Approval) *Approval {
+	if a.Job == "" {
+		return nil
+	}
+	out := &Approval{Job: a.Job, By: a.By, At: stamped(a.At), Access: text(a.Access), Changed: a.Changed}
+	if a.Revision > 0 {
+		out.Revision = new(int64(a.Revision))
+	}
+	return out
+}
+
+// approval returns the copy of a decision that the turn's steps have, or the zero one.
+func (t TurnFacts) approval() events.Approval {
+	for _, a := range t.Attempts {
+		if i := slices.IndexFunc(a.Steps, func(s events.TurnStep) bool { return s.Approval.Job != "" }); i >= 0 {
+			return a.Steps[i].Approval
+		}
+	}
+	return events.Approval{}
 }

@@ -100,7 +100,7 @@ func (t TurnFacts) state() (_ outcome.State, why string) {
 	return "", ""
 }
 
-// job describes a job from its record, or else from the mail that resumed it. It returns nil for the id "".
+// job describes a job from its record, or else from the turn that resumed it. It returns nil for the id "".
 func (f WorkFacts) job(handle, id string) *ExplainedJob {
 	if id == "" {
 		return nil
@@ -112,7 +112,10 @@ func (f WorkFacts) job(handle, id string) *ExplainedJob {
 			if result == "" && j.Approved {
 				result = "approved"
 			}
-			return &ExplainedJob{ID: id, Kind: text(j.Kind), Tool: text(j.Tool), State: text(j.State), Outcome: text(result), To: text(j.To), By: text(j.By)}
+			return &ExplainedJob{
+				ID: id, Kind: text(j.Kind), Tool: text(j.Tool), State: text(j.State), Outcome: text(result), To: text(j.To),
+				By: text(j.By), DecidedAt: stamped(j.Decided),
+			}
 		}
 		if t.Handle != handle || outcome.JobResumedBy(t.ID) != id {
 			continue
@@ -120,6 +123,10 @@ func (f WorkFacts) job(handle, id string) *ExplainedJob {
 		var told struct{ Kind, Tool, Outcome, By string }
 		if m, found := t.mail(); found && json.Unmarshal(m.Data, &told) == nil {
 			out.Kind, out.Tool, out.Outcome, out.By = text(told.Kind), text(told.Tool), text(told.Outcome), text(told.By)
+		}
+		if a := t.approval(); a.Job == id {
+			out.By = text(a.By)
+			out.DecidedAt = stamped(a.At)
 		}
 	}
 	return out

@@ -59,7 +59,18 @@ type ExplainedCall struct {
 	Approved   bool    `json:"approved"`
 	ApprovedBy *string `json:"approvedBy"`
 	// Requested are the agent's arguments if the approver changed them.
-	Requested *string `json:"requested"`
+	Requested *string   `json:"requested"`
+	Approval  *Approval `json:"approval"`
+}
+
+// Approval is the decision that allowed a call.
+type Approval struct {
+	Job      string     `json:"job"`
+	By       string     `json:"by"`
+	At       *time.Time `json:"at"`
+	Revision *int64     `json:"revision"`
+	Access   *string    `json:"access"`
+	Changed  bool       `json:"changed"`
 }
 
 // ExplainedJob is what a turn waited for.
@@ -71,6 +82,8 @@ type ExplainedJob struct {
 	Outcome *string `json:"outcome"`
 	To      *string `json:"to"`
 	By      *string `json:"by"`
+
+	DecidedAt *time.Time `json:"decidedAt"`
 }
 
 // ExplainedCost is what the attempts reported.

@@ -25,6 +25,7 @@ type Query struct {
 	Conversation string
 	Failed       bool   // only attempts that failed
 	Before       uint64 // only those with a lower Position; 0 for any
+	From         uint64 // only those with this Position or a higher one
 	Limit        int    // 0: MaxListed
 }
 
@@ -34,17 +35,16 @@ type Query struct {
 // The broker reads forwards only, so List reads windows that go back from the end, and widens them while they are sparse.
 func (r Reader) List(ctx context.Context, q Query) (list []Attempt, next uint64, err error) {
 	filter, limit := r.filter(q), min(cmp.Or(max(q.Limit, 0), MaxListed), MaxListed)
-	last, err := r.Stream.Last(ctx, filter)
+	first, last, err := r.ends(ctx, filter, q.From)
 	if err != nil {
 		return nil, 0, ignoreNotFound(err)
 	}
-	first, err := r.Stream.Next(ctx, filter, 1)
-	if err != nil {
-		return nil, 0, ignoreNotFound(err)
-	}
-	all, below := attempts{}, min(last.Seq+1, cmp.Or(q.Before, last.Seq+1))
-	for width, scanned := uint64(firstWindow), 0; below > first.Seq && len(all) <= limit && scanned < maxScanned; {
-		from := below - min(width, below-first.Seq)
+
+	all := attempts{}
+	below := min(last+1, cmp.Or(q.Before, last+1))
+	width := uint64(firstWindow)
+	for scanned := 0; below > first && len(all) <= limit && scanned < maxScanned; {
+		from := below - min(width, below-first)
 		found, n, err := r.window(ctx, filter, from, below)
 		if err != nil {
 			return nil, 0, err
@@ -67,10 +67,21 @@ func (r Reader) List(ctx context.Context, q Query) (list []Attempt, next uint64,
 	switch {
 	case len(list) > limit:
 		return list[:limit], list[limit-1].Position, nil
-	case below > first.Seq:
+	case below > first:
 		return list, below, nil
 	}
 	return list, 0, nil
+}
+
+// ends returns the positions of the first message under a filter from a position on, and of the last; events.ErrNotFound
+// if there is none.
+func (r Reader) ends(ctx context.Context, filter string, from uint64) (first, last uint64, err error) {
+	newest, err := r.Stream.Last(ctx, filter)
+	if err != nil {
+		return 0, 0, err
+	}
+	oldest, err := r.Stream.Next(ctx, filter, max(from, 1))
+	return oldest.Seq, newest.Seq, err
 }
 
 func (r Reader) filter(q Query) string {

@@ -1,0 +1,64 @@
+package cli
+
+import (
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seat-tenure/tenure/internal/support/units"
+	"github.com/seat-tenure/tenure/plain/exit"
+)
+
+// period is the flags --since and --until of a list. It includes the first time, and excludes the second.
+type period struct{ since, until pastTime }
+
+// add adds the flags. what completes "only ... at this time or later".
+func (p *period) add(cmd *cobra.Command, what string) {
+	cmd.Flags().Var(&p.since, "since", "only "+what+" at this time or later: a time, or how long ago (5m)")
+	cmd.Flags().Var(&p.until, "until", "only "+what+" before this time")
+}
+
+func (p *period) given() bool { return p.since.at != nil || p.until.at != nil }
+
+func (p *period) check() error {
+	if p.since.at != nil && p.until.at != nil && !p.since.at.Before(*p.until.at) {
+		return exit.Usagef("--until (%s) is not after --since (%s); write a later time, with its date", wallTime(p.until.at), wallTime(p.since.at))
+	}
+	return nil
+}
+
+func (p *period) has(t time.Time) bool {
+	return (p.since.at == nil || !t.Before(*p.since.at)) && (p.until.at == nil || t.Before(*p.until.at))
+}
+
+// into adds the times that were given to a query's variables.
+func (p *period) into(variables map[string]any) {
+	if p.since.at != nil {
+		variables["since"] = p.since.String()
+	}
+	if p.until.at != nil {
+		variables["until"] = p.until.String()
+	}
+}
+
+// pastTime is a flag that names a time.
+type pastTime struct{ at *time.Time }
+
+func (t *pastTime) String() string {
+	if t.at == nil {
+		return ""
+	}
+	return t.at.UTC().Format(time.RFC3339Nano)
+}
+
+// Set implements pflag.Value.
+func (t *pastTime) Set(s string) error {
+	at, err := units.PastTime(s, time.Now())
+	if err == nil {
+		t.at = &at
+	}
+	return err
+}
+
+// Type names the flag's value in help.
+func (*pastTime) Type() string { return "time" }

@@ -1,0 +1,34 @@
+package steps
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+)
+
+// FirstAt returns the position that separates the records stored before t from the others. It bisects, so it takes the
+// broker's stamps to rise with the positions.
+func (r Reader) FirstAt(ctx context.Context, t time.Time) (uint64, error) {
+	all := r.Subjects.Turns("", "", "", "")
+	last, err := r.Stream.Last(ctx, all)
+	if err != nil || last.At.Before(t) {
+		return last.Seq + 1, ignoreNotFound(err)
+	}
+
+	low := uint64(1)
+	for high := last.Seq; low < high; {
+		middle := low + (high-low)/2
+		switch m, err := r.Stream.Next(ctx, all, middle); {
+		case errors.Is(err, events.ErrNotFound), err == nil && !m.At.Before(t):
+			high = middle
+		case err != nil:
+			return 0, err
+		default:
+			low = m.Seq + 1
+		}
+	}
+
+	return low, nil
+}
