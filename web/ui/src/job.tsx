@@ -14,7 +14,7 @@ import type { Job, JobMarkKind, JobOutcome, JobState, Requester } from './schema
 import { Taken } from './taken'
 import { clock, excerpt, took, toolName } from './words'
 
-const fields = `id handle kind state outcome end why to by brief question answer title tool argumentsText requestedArgumentsText rule requester { channel user issuer } exitCode launch node conversation eventIds chain created ended mayDecide marks { kind job text }`
+const fields = `id handle kind state outcome end why to by decidedAt brief question answer title tool argumentsText requestedArgumentsText rule requester { channel user issuer } exitCode launch node conversation eventIds chain created ended mayDecide marks { kind job text }`
 const listing = gql`query($handle: ID, $states: [JobState!], $first: Int, $after: String) {
   jobs(handle: $handle, states: $states, first: $first, after: $after) { edges { node { ${fields} } } pageInfo { hasNextPage endCursor } totalCount }
 }`
@@ -126,6 +126,7 @@ function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; 
           {job.node && <span>on {job.node}</span>}
           {job.exitCode !== null && <span>exit code {job.exitCode}</span>}
           {job.by && <span>{decisionOf(job)} by {job.by}</span>}
+          {job.decidedAt && <span>decided at {clock(job.decidedAt)}</span>}
           {standalone && may('READ') && <a class="link" href={conversationOf(job)}>Conversation</a>}
           {standalone && <ThreadLink chain={job.chain} handle={job.handle} />}
         </p>

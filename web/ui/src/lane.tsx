@@ -2,18 +2,20 @@ import { tint } from './colour'
 import { shown } from './fleet'
 import { link } from './place'
 import type { Tenure } from './schema'
-import { holderAt, type Lane, overlaps, reaches } from './tenures'
+import { doubtAt, holderAt, type Lane, overlaps, reaches } from './tenures'
 import type { Range } from './timeline'
 import { clock } from './words'
 
 /** LaneRow is one seat: who holds it at the moment that is read, and its tenures as bars. */
 export function LaneRow({ handle, lane, range, moment }: { handle: string; lane: Lane | undefined; range: Range; moment: number }) {
-  const holder = holderAt(lane, moment)
+  const tenure = holderAt(lane, moment)
+  const doubt = doubtAt(tenure, moment)
+  const holder = doubt ? undefined : tenure
   return (
     <li data-lane={handle}>
       <div class="who">
         <a href={link('seat', { handle })}>{handle}</a>
-        <span class={`chip ${tint(holder?.nodeId ?? null)}`}>{holder?.nodeId ?? (reaches(lane, moment) ? 'no holder' : '')}</span>
+        <span class={`chip ${tint(holder?.nodeId ?? null)}`}>{doubt ?? holder?.nodeId ?? (reaches(lane, moment) ? 'no holder' : '')}</span>
       </div>
       <div class="track">{lane?.tenures.map((t, i) => <Bar key={t.epoch} t={t} next={lane.tenures[i - 1]} doubled={overlaps(lane.tenures, i)} range={range} />)}</div>
     </li>
@@ -37,9 +39,12 @@ function Bar({ t, next, doubled, range }: { t: Tenure; next: Tenure | undefined;
   const right = Math.min(1, (ended - range.from) / long)
   const end = endOf(t, next)
   const said = `${t.nodeId}, epoch ${t.epoch}, claimed ${clock(t.claimedAt)}${end ? `, ${marks[end]} ${t.endedAt ? clock(t.endedAt) : ''}` : ', in force'}`
+  const sure = t.lapse?.heldUntil ?? t.restore?.backupAt
+  const sureShare = sure ? Math.max(0, ((Date.parse(sure) - range.from) / long - left) / (right - left)) : 1
   return (
-    <div role="img" aria-label={said} class={`bar ${tint(t.nodeId)} ${doubled ? 'doubled' : ''} ${began >= range.from ? 'claimed' : ''} ${t.end ? '' : 'open'}`}
+    <div role="img" aria-label={sure ? `${said}, known to be held until ${clock(sure)}` : said} class={`bar ${tint(t.nodeId)} ${doubled ? 'doubled' : ''} ${began >= range.from ? 'claimed' : ''} ${t.end ? '' : 'open'}`}
       style={{ left: `${100 * left}%`, width: `${100 * Math.max(0, right - left)}%` }}>
+      {sureShare < 1 && <i class="hatched" style={{ left: `${100 * sureShare}%` }} />}
       <span>{t.nodeId}</span>
       {end && ended <= range.to && <Sign of={end} />}
     </div>
@@ -59,5 +64,10 @@ function Sign({ of }: { of: Mark }) {
 }
 
 export function Legend() {
-  return <ul class="legend">{(Object.keys(marks) as Mark[]).map((m) => <li><Sign of={m} /> {marks[m]}</li>)}</ul>
+  return (
+    <ul class="legend">
+      {(Object.keys(marks) as Mark[]).map((m) => <li><Sign of={m} /> {marks[m]}</li>)}
+      <li><i class="hatched" /> not known to be held</li>
+    </ul>
+  )
 }

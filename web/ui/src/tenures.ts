@@ -1,9 +1,9 @@
 // Tenures of the seats that are on screen.
-import { signal } from '@preact/signals'
+import { computed, signal } from '@preact/signals'
 import { pauseAfter } from './answer'
 import { ask } from './api'
-import { onChange } from './fleet'
-import type { PageInfo, Tenure } from './schema'
+import { nodes, onChange } from './fleet'
+import type { PageInfo, Restore, Tenure } from './schema'
 
 export type Lane = { tenures: Tenure[]; older: string | null } // the newest claim first
 
@@ -12,7 +12,7 @@ export const lanes = signal<ReadonlyMap<string, Lane>>(new Map())
 const pageSize = 20
 const most = 400 // of a lane; more than one can see
 const atOnce = 50 // lanes of one request
-const fields = `edges { node { handle epoch owner nodeId claimedAt claimedPosition endedAt endedPosition end reason } } pageInfo { hasNextPage endCursor }`
+const fields = `edges { node { handle epoch owner nodeId claimedAt claimedPosition endedAt endedPosition end reason lapse { heldUntil lapsedBy } restore { backupAt restoredAt } } } pageInfo { hasNextPage endCursor }`
 
 /** Since when the lanes on screen are wanted. */
 let wanted: ReadonlyMap<string, number> = new Map()
@@ -24,14 +24,24 @@ const changed = new Set<string>()
 export const unseen = signal<string | null>(null)
 
 // Lanes outlive the screen, so events are heard while it is closed, too. What is not on screen is read once it is.
-onChange((handles) => {
+function outdate(handles: string[]) {
   for (const h of handles) changed.add(h)
   lanes.value = new Map([...lanes.value].filter(([h]) => wanted.has(h) || !changed.has(h)))
   void read()
-})
+}
+onChange(outdate)
 
 let reading = false
 let wake = () => {}
+
+// No event says that a node has fallen silent, has lapsed, or is back.
+let conditions = new Map<string, string>()
+nodes.subscribe((all) => {
+  const before = conditions
+  conditions = new Map(all.map((n) => [n.id, `${n.state} ${!!n.silence}`]))
+  const stale = [...lanes.peek()].filter(([, { tenures: [t] }]) => t && !t.end && before.get(t.nodeId) !== conditions.get(t.nodeId))
+  if (stale.length) outdate(stale.map(([handle]) => handle))
+})
 
 /** show reads lanes until each reaches back to its time, and keeps them up to date until it is called again. */
 export function show(lanesFrom: ReadonlyMap<string, number>) {
@@ -113,4 +123,20 @@ export function reaches(lane: Lane | undefined, at: number): boolean {
 export function holderAt(lane: Lane | undefined, at: number): Tenure | undefined {
   const t = lane?.tenures.find((t) => Date.parse(t.claimedAt) <= at)
   return t && (!t.endedAt || Date.parse(t.endedAt) > at) ? t : undefined
+}
+
+/** A restore loses the time of all seats, also of those that had no tenure for it to end. */
+const restores = computed(() => {
+  const all = [...lanes.value.values()].flatMap((lane) => lane.tenures.flatMap((t) => t.restore ?? []))
+  return [...new Map(all.map((r) => [r.restoredAt, r])).values()]
+})
+
+/** lostTo returns the restore that lost that time. */
+export const lostTo = (at: number): Restore | undefined => restores.value.find((r) => Date.parse(r.backupAt) < at && at < Date.parse(r.restoredAt))
+
+/** doubtAt says why a seat's tenure, or the lack of one, does not tell who ran it at that time. */
+export function doubtAt(t: Tenure | undefined, at: number): 'lapsed' | 'not known' | null {
+  if (lostTo(at)) return 'not known'
+  if (!t?.lapse || at <= Date.parse(t.lapse.heldUntil)) return null
+  return t.lapse.lapsedBy && at >= Date.parse(t.lapse.lapsedBy) ? 'lapsed' : 'not known'
 }

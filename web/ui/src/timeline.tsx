@@ -5,9 +5,9 @@ import { complete, nodeOf, nodes, seats, shown } from './fleet'
 import { LaneRow, Legend } from './lane'
 import { Unseen } from './list'
 import { date, link, note, place } from './place'
-import { holderAt, lanes, overlaps, reaches, show, unseen } from './tenures'
+import { doubtAt, holderAt, lanes, lostTo, overlaps, reaches, show, unseen } from './tenures'
 import { row, useWindow } from './window'
-import { clock, count } from './words'
+import { clock, count, lostInWords } from './words'
 
 const minute = 60_000
 const spans: [string, number][] = [['15 min', 15 * minute], ['1 h', 60 * minute], ['6 h', 360 * minute], ['1 d', 1440 * minute], ['7 d', 10080 * minute]]
@@ -100,15 +100,20 @@ function Bar({ live, find }: { live: boolean; find: string }) {
 /** Readout says who held the seat at the moment that is pointed at, and by which event. */
 function Readout({ moment, seat, pinned }: { moment: number; seat: string | null; pinned: boolean }) {
   const lane = seat ? lanes.value.get(seat) : undefined
-  const t = holderAt(lane, moment)
+  const lost = lostTo(moment)
+  const t = lost ? undefined : holderAt(lane, moment)
+  const doubt = doubtAt(t, moment)
   const time = <time dateTime={new Date(moment).toISOString()}>{clock(moment)}</time>
   return (
     <p class="readout" aria-live="polite">
       {!seat && <>Point at a moment to see who held each seat. Drag to zoom.</>}
-      {seat && !t && <>{time} <b>{seat}</b> {reaches(lane, moment) ? 'had no holder' : 'has had holders since; who held it then was not read'}.</>}
+      {seat && lost && <>{time} Who held <b>{seat}</b> is not known. {lostInWords(lost)}</>}
+      {seat && !t && !lost && <>{time} <b>{seat}</b> {reaches(lane, moment) ? 'had no holder' : 'has had holders since; who held it then was not read'}.</>}
       {t && (
         <>
-          {time} <b>{seat}</b> was held by <b class={`chip ${tint(t.nodeId)}`}>{t.nodeId}</b> in epoch {t.epoch}, by the claim at position {t.claimedPosition} ({clock(t.claimedAt)}).
+          {time} <b>{seat}</b> {doubt ? 'had been claimed' : 'was held'} by <b class={`chip ${tint(t.nodeId)}`}>{t.nodeId}</b> in epoch {t.epoch}, by the claim at position {t.claimedPosition} ({clock(t.claimedAt)}).
+          {doubt === 'lapsed' && <> Its lease had lapsed by {clock(t.lapse!.lapsedBy!)}.</>}
+          {doubt === 'not known' && <> The node is not known to have run after {clock(t.lapse!.heldUntil)}.</>}
           {t.end && <> {ends[t.end]} at position {t.endedPosition}{t.endedAt && ` (${clock(t.endedAt)})`}{t.reason && `: ${t.reason}`}.</>}{' '}
           <a class="link" href={link('events', { handle: t.handle, from: String(BigInt(t.claimedPosition) - 1n), ...(t.endedPosition && { to: t.endedPosition }) })}>Its events</a>
         </>

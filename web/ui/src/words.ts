@@ -17,6 +17,10 @@ export function clock(at: number | string, parts: Intl.DateTimeFormatOptions = {
   return `${t.toLocaleDateString([], { month: 'short', day: 'numeric' })} ${time}`
 }
 
+/** lostInWords says which time a restore lost. */
+export const lostInWords = (r: { backupAt: string; restoredAt: string }) =>
+  `A backup of ${clock(r.backupAt)} was restored at ${clock(r.restoredAt)}, and what happened in between is lost.`
+
 export const count = (n: number, one: string, many = one + 's') => `${n.toLocaleString('en')} ${n === 1 ? one : many}`
 
 const lengths = [{ Y: 31_536_000, M: 2_628_000, W: 604_800, D: 86_400 }, { H: 3600, M: 60, S: 1 }] as Record<string, number>[]

@@ -316,7 +316,7 @@ test('the seats of a killed node are seen moving', async () => {
   await page.getByLabel('Show only this seat or node').fill(seat)
   const lapsed = page.getByRole('img', { name: /^node-2, .*lapsed/ })
   await lapsed.hover()
-  await page.getByText(new RegExp(`${seat} was held by node-2 in epoch \\d+, by the claim at position \\d+.*It lapsed`)).waitFor()
+  await page.getByText(new RegExp(`${seat} (was held|had been claimed) by node-2 in epoch \\d+, by the claim at position \\d+.*It lapsed`)).waitFor()
 
   await lapsed.click()
   await page.getByRole('link', { name: 'The fleet then' }).click()

@@ -34,6 +34,32 @@ test('an address that somebody has misspelt leaves no empty page', { timeout: 3 
   }
 })
 
+test('the past shows when a killed node was last seen, and what a restore lost', { timeout: 3 * patience }, async (t) => {
+  const page = await replaying(t, 'killed-node.jsonl')
+  const at = (seconds) => `2026-12-23T19:40:${seconds}Z`
+  const timeline = (seconds) => `timeline?seat=lead&at=${Date.parse(at(seconds))}`
+  const shows = async (hash, text) => {
+    await page.evaluate((to) => { location.hash = to }, hash)
+    await page.getByText(text).first().waitFor()
+  }
+  await shows(timeline('07'), 'lead was held by node-3')
+  await shows(timeline('15'), 'The node is not known to have run after')
+  await shows(timeline('23'), 'Its lease had lapsed by')
+  await page.locator('[data-lane=lead] .hatched').waitFor()
+  await shows(`fleet?when=${at('15')}`, 'not known, last seen')
+  await shows(`fleet?when=${at('23')}`, 'dead or cut off, last seen')
+
+  const restore = JSON.stringify({ backupAt: at('10'), restoredAt: at('20') })
+  await page.route('**/graphql', async (route) => {
+    if (!route.request().postData()?.includes('restore {')) return route.continue()
+    const response = await route.fetch()
+    return route.fulfill({ response, body: (await response.text()).replaceAll('"restore":null', `"restore":${restore}`) })
+  })
+  await page.reload()
+  await shows(`fleet?when=${at('15')}`, 'The fleet at this time is not known')
+  await shows(timeline('15'), 'Who held lead is not known')
+})
+
 test('events that cannot be gone on with are read anew', { timeout: 3 * patience }, async (t) => {
   const page = await replaying(t, 'killed-node.jsonl')
   await page.routeWebSocket(/graphql/, (ws) => ws.onMessage((message) => {
