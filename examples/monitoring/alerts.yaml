@@ -119,3 +119,32 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The turns of seat {{ $labels.seat }} fail again and again.'
+
+      # Even an idle fleet writes a segment every hour.
+      - alert: TenureArchiveStale
+        expr: min by (job) (tenure_archive_segment_age_seconds) > 7200
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The newest segment of the archive is {{ $value | humanizeDuration }} old.'
+
+      - alert: TenureArchiveMissing
+        expr: max by (job) (tenure_archive_enabled) == 1 unless min by (job) (tenure_archive_segment_age_seconds)
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The company has an archive, but no segment of it is on record.'
+
+      - alert: TenureBackupStale
+        expr: min by (job) (tenure_backup_age_seconds) > 2 * max by (job) (tenure_backup_tick_seconds) + 900
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The newest scheduled backup is {{ $value | humanizeDuration }} old.'
+
+      - alert: TenureBackupMissing
+        expr: max by (job) (tenure_backup_tick_seconds) unless min by (job) (tenure_backup_age_seconds)
+        for: 30m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Backups are scheduled, but none is on record.'
