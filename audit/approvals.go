@@ -2,8 +2,6 @@ package audit
 
 import (
 	"cmp"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company"
@@ -11,7 +9,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/approval"
 	"github.com/seat-tenure/tenure/internal/support/identity"
-	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/tool"
 )
 
@@ -20,9 +17,13 @@ const approvedRun = "-approved"
 
 // approvals is what the auditor knows of calls that need approval.
 type approvals struct {
-	begun   []approvedCall      // of MEMORIES, judged when their jobs have been read to the end
-	jobless map[string]unproved // by seat: approved calls whose jobs the history no longer has
+	begun   []approvedCall     // of MEMORIES, judged when their jobs have been read to the end
+	jobless map[string]jobless // by seat: approved calls whose jobs the history no longer has
 	free    recent[uint64, bool]
+
+	// By a fingerprint of the seat and the job.
+	decisions recent[uint64, uint64] // see gist
+	orphans   recent[uint64, orphan]
 }
 
 // approvedCall is a call that a node says it made for a person.
@@ -30,12 +31,8 @@ type approvedCall struct {
 	at          place
 	handle, run string
 	mail        []string
-	tool, same  string // "" if the record does not say
-}
-
-type unproved struct {
-	first place
-	calls int
+	tool, same  string          // "" if the record does not say
+	decision    events.Approval // zero if the record has no copy
 }
 
 // entitled reports whether who may decide j under c. If who is zero, it asks whether c alone entitles j.By, however
@@ -51,10 +48,11 @@ func entitled(c *company.Company, j job.Record, who identity.Principal) bool {
 }
 
 // decision judges who decided an approval. on is the tenure that stored the decision; nil if that version is gone.
-func (a *Auditor) decision(rec events.Recorded, j job.Record, on *tenure) {
+// It reports whether only the role of a token allowed the decision.
+func (a *Auditor) decision(rec events.Recorded, j job.Record, on *tenure) (byToken bool) {
 	name, named := events.SeatLease(j.Handle), j.Authority.Revision
 	if named == 0 && j.Outcome == events.JobDenied {
-		return // by a timeout, or without a record of its authority; either way no call follows
+		return false // by a timeout, or without a record of its authority; either way no call follows
 	}
 	c, access := a.company.read(named), identity.ParseAccess(j.Authority.Access)
 	if named == 0 { // below feature level 3: anybody may have been an admin
@@ -72,13 +70,15 @@ func (a *Auditor) decision(rec events.Recorded, j job.Record, on *tenure) {
 	case !entitled(c, j, identity.OfToken(j.By, access)):
 		a.violation(name, RuleApproval, "%s was decided by %s, whom revision %d does not entitle with the role %q", j.ID(), j.By, named, j.Authority.Access)
 	case !entitled(c, j, identity.Principal{}):
-		a.byToken(j.By)
+		return true
 	case on != nil:
 		then := a.company.at(rec.At)
 		if c := a.company.read(then); c != nil && !entitled(c, j, identity.OfToken(j.By, access)) {
 			a.note(name, NoteClock, "%s was decided by %s under revision %d; by the broker's clock revision %d was the newest, which does not entitle them", j.ID(), j.By, named, then)
 		}
 	}
+
+	return false
 }
 
 // byToken counts a decision that only the role of a token allowed. Tokens are in the nodes' files.
@@ -107,11 +107,16 @@ func (a *Auditor) settleCallRows() {
 	a.at, a.approvals.begun = here, nil
 }
 
-func (a *Auditor) approvedStep(e events.TurnRecorded, s events.TurnStep) {
+func (a *Auditor) approvedStep(rec events.Recorded, e events.TurnRecorded, s events.TurnStep) {
 	a.settleCallRows()
-	c := approvedCall{at: a.at, handle: e.Handle, run: e.Run, mail: e.EventIDs}
+	c := approvedCall{at: a.at, handle: e.Handle, run: e.Run, mail: e.EventIDs, decision: s.Approval}
 	if !s.Cut && !s.Redacted {
 		c.tool, c.same = s.Tool, tool.SameCall(s.Tool, s.Input)
+	}
+
+	key, _ := events.JobKey(s.Approval.Job)
+	if s.Approval != (events.Approval{}) && a.memory(e.Handle).jobs[key] == nil {
+		a.copiedDecision(rec, e.Handle, s.Approval)
 	}
 	a.approvedCall(c, false)
 }
@@ -123,34 +128,25 @@ func (a *Auditor) approvedCall(c approvedCall, row bool) {
 	id, resumes := strings.CutSuffix(cmp.Or(c.mail...), job.FinishedID(""))
 	key, isJob := events.JobKey(id)
 	h := a.memory(c.handle).jobs[key]
+	copied := c.decision != (events.Approval{})
 	switch {
 	case !resumes || !isJob:
 		a.violation(name, RuleApproval, "the run %q made a call as approved, and resumes no job", c.run)
+	case copied && c.decision.Job != id:
+		a.violation(name, RuleApproval, "the run %q resumes %s, and made its call with the approval of %q", c.run, id, c.decision.Job)
 	case h == nil:
-		u := a.approvals.jobless[c.handle]
-		a.approvals.jobless[c.handle] = unproved{cmp.Or(u.first, c.at), u.calls + 1}
+		a.orphaned(c, id, row)
 	case !h.spent && !a.fleetLast:
 		// The job may have been read before the call.
 	case !h.spent:
 		a.violation(name, RuleApproval, "the run %q made the call of %s, which no approval had released", c.run, id)
 	case c.tool != "" && c.tool != h.tool, c.same != "" && h.inline && c.same != h.call:
 		a.violation(name, RuleApproval, "the run %q made another call than the one that was approved in %s", c.run, id)
+	case copied && gist(c.decision) != h.gist:
+		a.violation(name, RuleApproval, "the run %q names another decision than %s has", c.run, id)
 	case h.calledRun != "" && (h.calledRun != c.run || h.stepped):
 		a.violation(name, RuleApproval, "the run %q made the call of %s a second time", c.run, id)
 	default:
 		h.calledRun, h.stepped = c.run, !row
-	}
-}
-
-// jobsThere reports the approved calls whose jobs are gone, which happens after a week.
-func (a *Auditor) jobsThere() {
-	a.settleCallRows()
-	for _, handle := range slices.Sorted(maps.Keys(a.approvals.jobless)) {
-		u, name := a.approvals.jobless[handle], events.SeatLease(handle)
-		if a.at = u.first; a.covers[events.StreamMemories] && a.firstGap == 0 && a.fleetLast {
-			a.violation(name, RuleApproval, "%s from here on had no job, and nothing was ever dropped from MEMORIES", plain.Count(u.calls, "approved call"))
-			continue
-		}
-		a.note(name, NoteEvidence, "the jobs of %s from here on are no longer in the history: who decided them cannot be proven", plain.Count(u.calls, "approved call"))
 	}
 }

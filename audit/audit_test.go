@@ -261,8 +261,8 @@ func TestReportRenderings(t *testing.T) {
 	h.put(released(dev, 1, alpha))
 	h.put(renewed(dev, 1, alpha))
 	r := h.check()
-	want := "violation: line 4: FLEET sequence 3: seat:dev: [ended] epoch 1 of node-0:0badcafe was renewed, but the lease had no holder\n" +
-		"the history is NOT legal: 3 events, 1 seat, 1 tenure, 1 violation, 0 notes\n" +
+	want := "the history is NOT legal: 3 events, 1 seat, 1 tenure, 1 violation, 0 notes\n" +
+		"violation: line 4: FLEET sequence 3: seat:dev: [ended] epoch 1 of node-0:0badcafe was renewed, but the lease had no holder\n" +
 		"chain " + r.Chain + "\n"
 	if got := found(r); !strings.HasPrefix(got, want+"checked FLEET, 3 events: ") {
 		t.Errorf("text\n%s\nwant\n%s", got, want)

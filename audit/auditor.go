@@ -47,6 +47,9 @@ type Auditor struct {
 	work      work
 	approvals approvals
 	unruled   map[string]bool // names of events that the history has, and no rule is about
+
+	attestations attestations
+	periods      periods
 }
 
 // nobody is the lease of findings that are not about a lease.
@@ -71,7 +74,7 @@ func New(s events.Subjects) *Auditor {
 		retirements: map[string]sagas.Retirement{}, mailboxes: map[string]place{}, cursors: map[mailbox]events.CursorSnapshot{},
 		memories: map[string]*memory{}, covers: map[events.Stream]bool{},
 		report: Report{Violations: []Finding{}, Notes: []Finding{}, TokenDecisions: map[string]int{}},
-		gaps:   map[events.Stream]uint64{}, unruled: map[string]bool{}, approvals: approvals{jobless: map[string]unproved{}},
+		gaps:   map[events.Stream]uint64{}, unruled: map[string]bool{}, approvals: approvals{jobless: map[string]jobless{}},
 		company: revisions{parsed: map[uint64]*company.Company{}, applied: map[events.Incarnation]uint64{}, declared: map[declaration]bool{}},
 		duties:  duties{due: map[declaration]time.Time{}, parked: map[[2]string]aggregates.ParkedMail{}, retiring: map[string]bool{}, erasures: map[string]bool{}, blocks: map[string]bool{}},
 		estate:  estate{snapshots: map[uint64]bool{}, records: map[records.Key]version{}},
@@ -90,6 +93,8 @@ func (a *Auditor) AddLine(line int, m events.Message) {
 	}
 	a.inOrder(m)
 	a.covers[m.Stream] = true
+
+	fleetWasAt := a.fleetAt
 	if m.Stream == events.StreamFleet {
 		if m.Seq > a.lastFleet+1 {
 			a.missing = m.Seq - 1
@@ -125,6 +130,7 @@ func (a *Auditor) AddLine(line int, m events.Message) {
 	}
 	if m.Stream == events.StreamFleet {
 		a.settle(rec)
+		a.restored(rec, fleetWasAt)
 	}
 	a.madeWay(rec, m.Header)
 	a.allowForPruning(rec.Event)
@@ -185,6 +191,8 @@ func (a *Auditor) Finish() Report {
 			a.report.Seats++
 		}
 	}
+	a.notePeriods()
+
 	return a.report
 }
 
@@ -217,6 +225,9 @@ func (a *Auditor) violation(about events.Lease, rule Rule, format string, args .
 
 func (a *Auditor) note(about events.Lease, rule Rule, format string, args ...any) {
 	a.report.NoteCount++
+	if slices.Contains(lackOfProof, rule) {
+		a.report.Unjudged++
+	}
 	if len(a.report.Notes)-a.foreign.listed < MaxFindings {
 		a.report.Notes = append(a.report.Notes, a.finding(about, rule, format, args))
 	}

@@ -54,7 +54,7 @@ func (a *Auditor) cover() {
 	var absent []string
 	for _, stream := range streams.Exported(level.Max) {
 		if a.covers[stream] {
-			r.Checked = append(r.Checked, Checked{stream, a.tally.count(stream), checks[stream]})
+			r.Checked = append(r.Checked, Checked{stream, a.tally.count(stream), a.checksOf(stream)})
 		} else if streams.Of(stream).Level <= max(a.company.newest().level, level.Base) {
 			absent = append(absent, string(stream))
 		}
@@ -72,6 +72,13 @@ func (a *Auditor) cover() {
 	for _, name := range slices.Sorted(maps.Keys(a.unruled)) {
 		r.Unchecked = append(r.Unchecked, name+": "+unruled[name])
 	}
+}
+
+func (a *Auditor) checksOf(stream events.Stream) string {
+	if stream == events.StreamFleet && a.report.Calls > 0 {
+		return checks[stream] + "; an attested call has a tenure, a revision and, where approve asks for it, its own decision by somebody entitled"
+	}
+	return checks[stream]
 }
 
 func (r Report) writeCoverage(w io.Writer) error {

@@ -30,6 +30,9 @@ type jobFacts struct {
 	spent            bool
 	by               string
 	authority        events.JobAuthority
+	decidedAt        time.Time
+	gist             uint64 // of the decision
+	unsent           events.CallRef
 }
 
 // jobHistory is what the auditor knows of one job.
@@ -51,6 +54,9 @@ func factsOf(j job.Record) jobFacts {
 	if j.Kind == events.JobApproval {
 		f.void = !j.Approved && j.Outcome == events.JobFailed
 		f.by, f.authority = j.By, j.Authority
+		f.decidedAt = j.Decided
+		f.gist = gist(copyOf(j))
+		f.unsent = j.Unsent
 	}
 	return f
 }
@@ -93,9 +99,9 @@ func (a *Auditor) job(rec events.Recorded, e job.Record) {
 		h.unasked = place{}
 		a.violation(events.SeatLease(e.Handle), RuleMemory, "epoch %d of %s %s %s", e.Epoch, e.Owner, wrong, e.ID())
 	case now.decided() && !before.decided():
-		a.decision(rec, e, &t)
+		a.jobDecided(rec, e, &t)
 	case now.decided() && !seen:
-		a.decision(rec, e, nil)
+		a.jobDecided(rec, e, nil)
 	}
 }
 
@@ -123,9 +129,10 @@ func (f jobFacts) redecision(before jobFacts) string {
 		return "reversed the decision about"
 	case f.spent && !f.approved:
 		return "made the unapproved call of"
-	case before.spent && !f.spent:
+	case before.spent && !f.spent && (f.unsent == before.unsent || f.unsent.Run == ""):
 		return "allowed a second call of"
-	case before.decided() && (f.authority != before.authority || before.by != "" && f.by != before.by):
+	case before.decided() && (f.authority != before.authority || before.by != "" && f.by != before.by),
+		before.decided() && !f.decidedAt.Equal(before.decidedAt):
 		return "decided a second time about"
 	case before.end != "" && f.decided() != before.decided():
 		return "decided after the end of"

@@ -67,6 +67,21 @@ func (a *Auditor) judgeFleet(rec events.Recorded) bool {
 	case events.ObjectsCollected:
 		a.collected(e)
 	default:
+		return a.judgeArchived(rec)
+	}
+	return true
+}
+
+// judgeArchived is judgeFleet for the events that only a fleet with an archive has.
+func (a *Auditor) judgeArchived(rec events.Recorded) bool {
+	switch e := rec.Event.(type) {
+	case events.CallAttested:
+		a.attested(rec, e)
+	case events.CallConcluded:
+		a.concluded(rec, e)
+	case events.ArchiveSealed:
+		a.sealed(rec, e)
+	default:
 		return false
 	}
 	return true

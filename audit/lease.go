@@ -15,6 +15,7 @@ type lease struct {
 	highest uint64        // epoch ever claimed
 	ttl     events.Millis // of the claim in force
 	claims  int
+	claimed uint64                     // sequence of the newest claim
 	tenures []tenure                   // of a seat, as claimed; records of other streams name them
 	newest  map[events.Incarnation]int // index of each holder's newest tenure
 	// doubted: an event of the family could not be read. Until the next claim
@@ -78,7 +79,7 @@ func (a *Auditor) claimed(rec events.Recorded, e events.LeaseClaimed) {
 	switch {
 	case e.Epoch <= l.highest:
 		a.violation(e.Lease, RuleEpoch, "claimed at epoch %d, although epoch %d was claimed before", e.Epoch, l.highest)
-	case e.Epoch > l.highest+1 && !l.doubted:
+	case e.Epoch > l.highest+1 && !l.doubted && !a.periods.restoredSince(l.claimed): // a restore raises all epochs, and has its own note
 		a.note(e.Lease, NoteEpochGap, "claimed at epoch %d after epoch %d", e.Epoch, l.highest)
 	}
 	if !l.doubted {
@@ -90,7 +91,9 @@ func (a *Auditor) claimed(rec events.Recorded, e events.LeaseClaimed) {
 	l.state = aggregates.EvolveLease(l.state, rec.Seq, e)
 	l.highest = max(l.highest, e.Epoch)
 	l.ttl, l.doubted = e.TTL, false
+
 	l.claims++
+	l.claimed = rec.Seq
 	if e.Lease.Kind == events.KindSeat {
 		if l.newest == nil {
 			l.newest = map[events.Incarnation]int{}
@@ -233,9 +236,18 @@ func (l *lease) inForce(epoch uint64, owner events.Incarnation) bool {
 
 // claimedAt says whether owner ever claimed the lease at that epoch.
 func (l *lease) claimedAt(epoch uint64, owner events.Incarnation) bool {
+	_, found := l.tenureAt(epoch, owner)
+	return found
+}
+
+// tenureAt returns the tenure of owner at that epoch.
+func (l *lease) tenureAt(epoch uint64, owner events.Incarnation) (tenure, bool) {
 	// Epochs rise, or the history is reported for that.
 	i, found := slices.BinarySearchFunc(l.tenures, epoch, func(t tenure, epoch uint64) int { return cmp.Compare(t.epoch, epoch) })
-	return found && l.tenures[i].owner == owner
+	if !found || l.tenures[i].owner != owner {
+		return tenure{}, false
+	}
+	return l.tenures[i], true
 }
 
 // end stamps the end of the newest tenure.

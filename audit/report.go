@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/plain"
@@ -46,6 +47,8 @@ const (
 	RuleTaken      Rule = "taken"      // the agent began a call in a conversation that a person had
 	RuleErasure    Rule = "erasure"    // an erasure went on without its request, or after its end
 	RuleBlock      Rule = "block"      // a sender was blocked twice, or unblocked without a block
+	RuleCall       Rule = "call"       // an attested call names a tenure or a revision that it cannot have had, or contradicts itself
+	RuleArchive    Rule = "archive"    // the archive is damaged or empty, or its seals are out of order
 )
 
 // Rules of notes: what a reader should know and what breaks no rule.
@@ -58,7 +61,13 @@ const (
 	NoteCut      Rule = "cut"             // the history ends inside a batch
 	NoteForeign  Rule = "foreign"         // somebody wrote what is not an event; readers pass over it
 	NoteClock    Rule = "clock"           // only the broker's clock speaks against it
+
+	NoteRestore    Rule = "restore"     // the time between a backup and its restore is unknown
+	NoteUnarchived Rule = "archive_off" // the calls of some time are not attested
 )
+
+// lackOfProof lists the notes on events that could not be judged in full.
+var lackOfProof = []Rule{NoteEvidence, NoteUnseen, NoteCursor, NoteCut}
 
 // Finding is one violation or note, with its place.
 type Finding struct {
@@ -100,6 +109,10 @@ type Report struct {
 	Unchecked []string  `json:"unchecked"` // what this audit cannot tell, in words
 	// TokenDecisions counts, by name, the decisions about calls to which only the role of a token entitled.
 	TokenDecisions map[string]int `json:"token_decisions,omitempty"`
+
+	Calls uint64 `json:"calls,omitempty"` // that were attested
+	// Unjudged counts the events that could not be judged in full, because their proof is not in the history. Notes name them.
+	Unjudged uint64 `json:"unjudged,omitempty"`
 }
 
 // OK says whether the history broke no rule.
@@ -108,8 +121,36 @@ func (r Report) OK() bool { return r.ViolationCount == 0 }
 // WriteJSON writes the report as one JSON object and a line break.
 func (r Report) WriteJSON(w io.Writer) error { return json.NewEncoder(w).Encode(r) }
 
-// WriteText writes the report for people: a line per finding, the sum, and what was checked.
+// summary returns the verdict, the counts, and how much could not be judged.
+func (r Report) summary() string {
+	verdict := "the history is legal: "
+	if !r.OK() {
+		verdict = "the history is NOT legal: "
+	}
+
+	counts := []string{plain.Count(r.Events, "event"), plain.Count(r.Seats, "seat"), plain.Count(r.Tenures, "tenure")}
+	if r.Calls > 0 {
+		counts = append(counts, plain.Count(r.Calls, "attested call"))
+	}
+	counts = append(counts, plain.Count(r.ViolationCount, "violation"), plain.Count(r.NoteCount, "note"))
+
+	line := verdict + strings.Join(counts, ", ")
+	if r.Unjudged > 0 {
+		line += "; " + plain.Count(r.Unjudged, "event") + " could not be judged in full"
+	}
+	if slices.ContainsFunc(r.Notes, func(f Finding) bool { return f.Rule == NoteRestore }) {
+		line += "; a restore left a gap"
+	}
+
+	return line
+}
+
+// WriteText writes the report for people: the sum, a line per finding, and what was checked.
 func (r Report) WriteText(w io.Writer) error {
+	if _, err := fmt.Fprintln(w, r.summary()); err != nil {
+		return err
+	}
+
 	for _, list := range []struct {
 		name     string
 		count    uint64
@@ -126,13 +167,9 @@ func (r Report) WriteText(w io.Writer) error {
 			}
 		}
 	}
-	verdict := "the history is legal"
-	if !r.OK() {
-		verdict = "the history is NOT legal"
-	}
-	_, err := fmt.Fprintf(w, "%s: %s, %s, %s, %s, %s\n", verdict, plain.Count(r.Events, "event"), plain.Count(r.Seats, "seat"),
-		plain.Count(r.Tenures, "tenure"), plain.Count(r.ViolationCount, "violation"), plain.Count(r.NoteCount, "note"))
-	if err == nil && r.ForeignCount > 0 {
+
+	var err error
+	if r.ForeignCount > 0 {
 		_, err = fmt.Fprintf(w, "foreign messages: %d; find out who may publish there\n", r.ForeignCount)
 	}
 	broken := slices.ContainsFunc(r.Violations, func(f Finding) bool { return f.Rule == RuleChain })

@@ -53,6 +53,7 @@ func (a *Auditor) revised(rec events.Recorded, e events.CompanyApplied) {
 	}
 	if now.number > last.number {
 		r.all = append(r.all, now)
+		a.archiving(now)
 	}
 	r.seq, r.seats = rec.Seq, make(map[string]bool, len(e.Seats))
 	for _, s := range e.Seats {

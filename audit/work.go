@@ -152,7 +152,7 @@ func (a *Auditor) step(rec events.Recorded, e events.TurnRecorded, r *run, s eve
 	case s.Kind == events.StepEnded:
 		r.last = s.Number
 	case s.Kind == events.StepCall && s.Approved:
-		a.approvedStep(e, s)
+		a.approvedStep(rec, e, s)
 		a.forbiddenStep(rec, e, r, s)
 	case s.Kind == events.StepCall:
 		a.forbiddenStep(rec, e, r, s)

@@ -10,6 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
@@ -23,6 +24,7 @@ import (
 // too long.
 func (n *Node) wireJobs(memories *memory.Memories, sandboxes sandbox.Provider, meter *meter.Meter, allowances allowances, channels *channel.Router) (*jobhost.Host, module) {
 	launch := func(j job.Record) string { return fmt.Sprint("job-", j.Key, ".", j.Sandbox.Launch) }
+	key := &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: n.Store, Name: "attestation-key", Gate: n.gate.Pass}}
 	jobs := jobhost.New(jobhost.Deps{
 		Store: n.Store, Shell: n.shell, Records: memories, Sandboxes: sandboxes, CanRun: n.canRunSandbox, Log: n.Log,
 		Company:     n.company,
@@ -30,6 +32,8 @@ func (n *Node) wireJobs(memories *memory.Memories, sandboxes sandbox.Provider, m
 		Reaches:     func(role company.Role, to string) bool { return channels.Audience(role, to) != "" },
 		Allowance:   allowances.check,
 		InForce:     func() (company.Company, uint64) { return n.roster.InForce() },
+		DigestKey:   key.Get,
+		Hider:       n.hider,
 		Changed:     func(handle string) { n.inboxes.JobsChanged(handle) },
 		Undelivered: func(handle string, failed error) { n.inboxes.Undelivered(handle, failed) },
 		Launched: func(ctx context.Context, t commands.Tenure, j job.Record) {

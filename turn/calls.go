@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -38,6 +39,8 @@ type fencedCalls struct {
 	memory    Memory // nil: nothing is recorded
 	called    func(t tool.Tool, how events.CallOutcome, took time.Duration)
 	outliving *outliving // nil: calls end with the tenure
+	attester  attester   // nil: nothing is attested
+	log       *slog.Logger
 	// unlessTaken, if not nil, guards the record of a call's beginning.
 	unlessTaken func(ctx context.Context, begin func() error) error
 
@@ -79,6 +82,10 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 		return c.deny(t, name, tool.SameCall(name, args), verdict)
 	}
 	if !found || !recorded(t, verdict) || c.memory == nil || suspends {
+		evidence := found && !suspends && (verdict.Approved || recorded(t, verdict))
+		if evidence && c.archived(ctx) {
+			return c.doAttested(ctx, t, args)
+		}
 		value, _, err := c.do(ctx, t, name, args, nil)
 		return value, err
 	}
@@ -93,11 +100,24 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 	} else if value, err, answered := c.earlier.Answer(t, call.Same); answered {
 		return value, err
 	}
-	call, err := c.begin(ctx, t, call, args)
+
+	return c.recordAndDo(ctx, t, call, args)
+}
+
+// recordAndDo attests a call, records it in the seat's memory, and makes it.
+func (c *fencedCalls) recordAndDo(ctx context.Context, t tool.Tool, call events.OutsideCall, args json.RawMessage) (json.RawMessage, error) {
+	call, err := c.admit(ctx, call)
+	if err != nil {
+		return nil, err
+	}
+
+	call, err = c.begin(ctx, t, call, args)
 	refused := events.CallReturned{OutsideCall: call, Outcome: events.CallRefused}
 	if err != nil {
 		if call.Wait > 0 && c.lost(ctx) != nil { // its beginning may be on record, and the next holder would wait for it
 			c.end(ctx, refused, err)
+		} else {
+			c.conclude(ctx, call, events.CallRefused)
 		}
 		return nil, err
 	}
@@ -108,6 +128,7 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 	if call.Wait == 0 {
 		return c.doRecorded(ctx, t, call, args)
 	}
+
 	return c.outlive(ctx, t, call, args)
 }
 
@@ -172,14 +193,19 @@ func callOutcome(err error) events.CallOutcome {
 	}
 }
 
+// admit numbers a call, and attests it.
+func (c *fencedCalls) admit(ctx context.Context, call events.OutsideCall) (events.OutsideCall, error) {
+	call.Number = int(c.outside.Add(1))
+	if call.Number > maxOutside && call.Tool != tool.NameAsk {
+		return call, refusal.New(refusal.ManyCalls, "%s refused: this turn has made %d calls that reach outside, and may make no more; end the turn", call.Tool, maxOutside)
+	}
+	return call, c.attest(ctx, call)
+}
+
 // begin records a call that is about to be made. While the log does not answer it waits, for as long as the
 // turn lasts.
 func (c *fencedCalls) begin(ctx context.Context, t tool.Tool, call events.OutsideCall, args json.RawMessage) (events.OutsideCall, error) {
-	n := c.outside.Add(1)
-	if n > maxOutside && t.Name != tool.NameAsk {
-		return events.OutsideCall{}, refusal.New(refusal.ManyCalls, "%s refused: this turn has made %d calls that reach outside, and may make no more; end the turn", t.Name, maxOutside)
-	}
-	call.Number, call.Began = int(n), time.Now().UTC()
+	call.Began = time.Now().UTC()
 	if len(args) <= maxRecorded && events.ValidData(args) == nil {
 		call.Args = args
 	}
@@ -198,6 +224,9 @@ func (c *fencedCalls) begin(ctx context.Context, t tool.Tool, call events.Outsid
 
 // end records what became of a call. The agent does not wait long for it.
 func (c *fencedCalls) end(ctx context.Context, ended events.CallReturned, why error) {
+	concluded := c.concluding(ctx, ended.OutsideCall, ended.Outcome)
+	defer concluded()
+
 	if why != nil {
 		ended.Why = events.Shorten(why.Error(), maxWhy)
 	}

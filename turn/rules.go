@@ -31,7 +31,7 @@ func underRules(ctx context.Context, jobs JobAttempt, t tool.Tool, args json.Raw
 			v = r.Check(t, args, approved)
 		}
 		calling := rules.With(ctx, v)
-		if v.Then == company.RequireApproval {
+		if v.Then == company.RequireApproval || v.Waits {
 			calling = t.Suspend(calling)
 		}
 		if value, err = call(calling, v); !errors.Is(err, rules.ErrTotalReached) {

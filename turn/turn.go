@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/rules"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/tool"
@@ -241,8 +242,15 @@ func (w *Worker) callApproved(ctx context.Context, a *attempt, name string, args
 	verdict, value, err := underRules(ctx, a.jobs, called, args, true, func(ctx context.Context, v rules.Verdict) (json.RawMessage, error) {
 		return calls.Call(ctx, "", name, v.Args)
 	})
+	if errors.As(err, new(*job.UnsentError)) { // no step: a later attempt makes the call
+		return tool.Past{}, err
+	}
+
 	step := callStep(began, "", name, args, value, err)
 	step.Approved, step.Rule = true, verdict.Rule
+	if calls.attester != nil {
+		step.Approval = calls.attester.Approval()
+	}
 	steps.From(ctx).Add(step)
 	past := tool.Past{Tool: name, Args: args, At: t.Began, Outcome: callOutcome(err), Value: value, Approved: true}
 	if err != nil {
@@ -257,7 +265,9 @@ func (w *Worker) callApproved(ctx context.Context, a *attempt, name string, args
 func (w *Worker) callsOf(a *attempt, t *Turn, r Runner, before []tool.Past) (*fencedCalls, error) {
 	caller := t.Caller()
 	tools, err := tool.NewKit(caller, t.Tools)
+	attests, _ := a.jobs.(attester)
 	return &fencedCalls{
+		attester: attests, log: a.log,
 		fence: func() error { return w.fence(t) }, unlessTaken: w.unlessTaken(t), tools: tools, turn: t,
 		earlier: tool.NewEarlier(caller, before, rewords(r)), memory: w.Memory, called: w.called, outliving: w.outliving(a, t),
 	}, err

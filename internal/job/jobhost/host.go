@@ -57,6 +57,10 @@ type Deps struct {
 
 	// InForce, if not nil, returns Company with its revision, which decisions then record.
 	InForce func() (company.Company, uint64)
+	// DigestKey returns the fleet's secret for the digests in attestations, and Hider what removes secrets from a text. A company
+	// with an archive needs both, and InForce.
+	DigestKey func(context.Context) ([]byte, error)
+	Hider     func() func(string) string
 	// Allowance, if not nil, decides whether a party may have another open job.
 	Allowance func(allowance.Request) *allowance.Refusal
 	// Reaches, if not nil, reports whether a role has a channel for a reply address.
@@ -231,6 +235,8 @@ func (h *Host) Decide(ctx context.Context, handle string, epoch uint64, d job.De
 		if s.InForce != nil && s.Shell.Level() >= level.Three {
 			c, d.Revision = s.InForce()
 		}
+
+		d.Timed = s.Shell.Level() >= level.Five
 		d.Deputies = approval.Rights(c, j).Deputies
 		if j.To = approval.Decider(c, j); j.Server == "" && j.State == events.JobWaiting { // earlier builds stored none
 			j.Server = approval.ServerOf(c, j)

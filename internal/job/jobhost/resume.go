@@ -27,6 +27,7 @@ type attempt struct {
 	*seat
 	turn      *turn.Turn
 	began     company.Company // at Open; it has the seat
+	revision  uint64          // of began
 	schemas   map[string]any  // of the turn's tools by name, with their bound arguments
 	due       *dueJob         // that the turn resumes
 	continues *job.Record     // the continuation of the turn's mail
@@ -56,11 +57,12 @@ func (h *Host) Begin(t *turn.Turn, due turn.DueJob) turn.JobAttempt {
 }
 
 func (a *attempt) Open(ctx context.Context, call caller) (err error) {
-	c := a.Company()
+	c, revision := a.newest()
 	role, known := c.Role(a.handle())
 	if !known { // without the role, nothing would need approval
 		return fmt.Errorf("the company has no seat %q any more", a.handle())
 	}
+	a.revision = revision
 	a.began, a.schemas = c, schemasOf(a.turn.Tools)
 	// Before the resume, which would spend an approval on a tool that is missing.
 	if err := unmatched(role, a.turn.Tools); err != nil { // a revision or a server has changed since the seat came up
@@ -123,6 +125,10 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 	}
 
 	a.completeMail(ctx, a.get(key))
+	if err := a.concludeUnsent(ctx, a.get(key)); err != nil {
+		return err
+	}
+
 	args, unread := Load(ctx, a.Store, a.due.j, a.due.j.Args)
 	unread = cmp.Or(unread, a.restore(ctx, a.due.j), a.restoreJoiners(ctx, a.due.j))
 	var calls, joined bool
@@ -149,7 +155,7 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 		past := recorded(a.turn.Before, j.Tool, args)
 		if calls {
 			if past, err = call(j.Tool, args); err != nil {
-				return err
+				return a.keepApproval(ctx, err)
 			}
 		}
 		past = a.noteApproved(j, past, calls)

@@ -208,6 +208,7 @@ func withoutContents(j job.Record) job.Record {
 	kept := job.Record{
 		Handle: j.Handle, Key: j.Key, Kind: j.Kind, State: j.State, Outcome: j.Outcome, End: j.End, Failure: j.Failure, Closed: true,
 		To: j.To, By: j.By, Created: j.Created, Since: j.Since, Tool: j.Tool, Approved: j.Approved, Spent: j.Spent, Authority: j.Authority,
+		Decided: j.Decided, Unsent: j.Unsent,
 	}
 	if j.Spec != nil {
 		kept.Spec = &events.SandboxSpec{} // a sandbox job is not valid without one

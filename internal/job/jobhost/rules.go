@@ -7,6 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job/approval"
 	"github.com/seat-tenure/tenure/internal/job/rules"
 	"github.com/seat-tenure/tenure/tool"
 )
@@ -17,23 +18,39 @@ func (a *attempt) Check(t tool.Tool, args json.RawMessage, approved bool) rules.
 }
 
 func (a *attempt) check(t tool.Tool, args json.RawMessage, approved bool, total func(key string) events.TotalCounted) rules.Verdict {
-	c, role := a.inForce()
-	return rules.Check(c, role, rules.Call{
+	c, role, revision := a.inForce()
+	v := rules.Check(c, role, rules.Call{
 		Tool: t.Name, Args: args, Requester: a.turn.Baggage.Requester, Schema: a.schemas[t.Name], Approved: approved,
 		Total: total, At: utcNow(),
 	})
+
+	v.Revision = revision
+	v.Archive = c.Archive
+	v.Approved = approved
+	v.Waits = !approved && approval.Needed(c, role, t.Name, v.Args)
+
+	return v
 }
 
 func (s *seat) total(key string) events.TotalCounted { return s.Records.Total(s.handle(), key) }
 
 // inForce returns the newest revision, or that of the turn's beginning if the seat has been removed since.
-func (a *attempt) inForce() (company.Company, company.Role) {
-	c := a.Company()
+func (a *attempt) inForce() (company.Company, company.Role, uint64) {
+	c, revision := a.newest()
 	if _, known := c.Role(a.handle()); !known {
 		c = a.began
+		revision = a.revision
 	}
 	role, _ := c.Role(a.handle())
-	return c, role
+	return c, role, revision
+}
+
+// newest returns the company, and its revision if that is known.
+func (s *seat) newest() (company.Company, uint64) {
+	if s.InForce == nil {
+		return s.Company(), 0
+	}
+	return s.InForce()
 }
 
 // schemasOf returns the schemas of the tools of servers, by name.

@@ -48,7 +48,7 @@ func always(json.RawMessage) bool { return true }
 func (a *attempt) tools(c company.Company, role company.Role, hasJobs bool) []tool.Tool {
 	needed := func(t tool.Tool) func(json.RawMessage) bool {
 		return func(args json.RawMessage) bool {
-			now, current := a.inForce()
+			now, current, _ := a.inForce()
 			return approval.Needed(now, current, t.Name, args) || a.awaitsApproval(t.Name, args)
 		}
 	}

@@ -48,6 +48,12 @@ type Verdict struct {
 	Reason string // for the agent
 	// Totals are to be charged if the call is made.
 	Totals []events.TotalCharge
+
+	// The seat's holder adds the rest. It all comes from one revision, so that an attestation names the one that let the call pass.
+	Revision uint64
+	Archive  *company.ArchiveSpec // nil: the call needs no attestation
+	Approved bool                 // as in Call
+	Waits    bool                 // the role's approve asks for a person
 }
 
 // Refusal is the error of a call that is denied.

@@ -1,0 +1,132 @@
+package audit
+
+import (
+	"strings"
+
+	"github.com/seat-tenure/tenure/events"
+)
+
+// attestations is what the auditor remembers of recent attested calls. Keys are fingerprints.
+type attestations struct {
+	calls recent[uint64, attestedCall]
+	jobs  recent[uint64, uint64] // the key of the call that has used each approval
+	seal  events.ArchiveSealed   // the newest
+}
+
+type attestedCall struct {
+	epoch   uint64
+	content uint64 // a fingerprint of its attestation; 0 if only its conclusion was seen
+	outcome events.CallOutcome
+}
+
+func callKey(c events.CallRef) uint64 { return fingerprint(c.Handle, c.Run, c.Number) }
+
+// attested judges the attestation of a call. One that is stored twice counts once.
+func (a *Auditor) attested(rec events.Recorded, e events.CallAttested) {
+	name := events.SeatLease(e.Handle)
+	on, held := a.tenureOfCall(rec, e.CallRef)
+	if !held {
+		return
+	}
+	a.written(rec, name, RuleCall, e.Epoch, e.Owner)
+
+	key := callKey(e.CallRef)
+	content := fingerprint(e)
+	call, _ := a.attestations.calls.get(key)
+	if call.content != 0 {
+		if call.content != content {
+			a.violation(name, RuleCall, "call %d of the run %q has two different attestations", e.Number, e.Run)
+		}
+		return
+	}
+	a.attestations.calls.put(key, attestedCall{e.Epoch, content, call.outcome})
+	a.report.Calls++
+
+	if on.ended != 0 {
+		a.note(name, NoteLate, "call %d of the run %q was attested after epoch %d of %s had ended", e.Number, e.Run, e.Epoch, e.Owner)
+	}
+	a.allowedBy(rec, e, on)
+	if e.Approval != (events.Approval{}) && call.outcome != events.CallRefused {
+		a.usedOnce(e, key)
+		a.copiedDecision(rec, e.Handle, e.Approval)
+	}
+}
+
+// tenureOfCall returns the tenure that a call names, and reports it if there was none.
+func (a *Auditor) tenureOfCall(rec events.Recorded, c events.CallRef) (tenure, bool) {
+	name := events.SeatLease(c.Handle)
+	on, held := a.lease(name).tenureAt(c.Epoch, c.Owner)
+	if !held {
+		a.noTenure(rec, name, RuleCall, "a call names epoch %d of %s, which never claimed it", c.Epoch, c.Owner)
+	}
+	return on, held
+}
+
+// allowedBy judges a call by the revision that it names. Rules, and approve for built-in tools, depend on arguments that an
+// attestation lacks.
+func (a *Auditor) allowedBy(rec events.Recorded, e events.CallAttested, on tenure) {
+	name := events.SeatLease(e.Handle)
+	c := a.company.read(e.Revision)
+	switch {
+	case a.neverApplied(rec, e.Revision):
+		a.violation(name, RuleCall, "the run %q called %s under revision %d, which had not been applied", e.Run, e.Tool, e.Revision)
+	case e.Revision < on.revision:
+		a.violation(name, RuleCall, "the run %q called %s under revision %d, although %s had applied revision %d before it took the seat", e.Run, e.Tool, e.Revision, e.Owner, on.revision)
+	case e.Approval != (events.Approval{}) || !strings.Contains(e.Tool, "__"):
+	case c == nil:
+		a.note(name, NoteEvidence, "the run %q called %s under a revision that cannot be read: whether it needed approval cannot be proven", e.Run, e.Tool)
+	default:
+		if role, known := c.Role(e.Handle); !known || role.NeedsApproval(e.Tool) {
+			a.violation(name, RuleApproval, "the run %q called %s without the approval that revision %d requires", e.Run, e.Tool, e.Revision)
+		}
+	}
+}
+
+// usedOnce judges that a job allows one call. A call that was concluded as refused has not used the approval.
+func (a *Auditor) usedOnce(e events.CallAttested, key uint64) {
+	id := fingerprint(e.Handle, e.Approval.Job)
+	earlier, used := a.attestations.jobs.get(id)
+	call, remembered := a.attestations.calls.get(earlier)
+	if used && remembered && earlier != key && call.outcome != events.CallRefused {
+		a.violation(events.SeatLease(e.Handle), RuleApproval, "the run %q made the call of %s a second time", e.Run, e.Approval.Job)
+	}
+	a.attestations.jobs.put(id, key)
+}
+
+// concluded judges the outcome of a call. Its attestation may have been purged, or may never have been stored if the call
+// was refused. Only a refusal can come from a later holder, which finds it in the job.
+func (a *Auditor) concluded(rec events.Recorded, e events.CallConcluded) {
+	if _, held := a.tenureOfCall(rec, e.CallRef); !held {
+		return
+	}
+
+	name := events.SeatLease(e.Handle)
+	if e.Outcome == events.CallRefused {
+		a.byHolder(rec, RuleCall, e.Handle, "the refusal of a call")
+	} else {
+		a.written(rec, name, RuleCall, e.Epoch, e.Owner)
+	}
+
+	key := callKey(e.CallRef)
+	call, seen := a.attestations.calls.get(key)
+	switch {
+	case seen && call.epoch != e.Epoch:
+		a.violation(name, RuleCall, "call %d of the run %q began in epoch %d, and was concluded for epoch %d", e.Number, e.Run, call.epoch, e.Epoch)
+	case call.outcome != "" && call.outcome != e.Outcome:
+		a.violation(name, RuleCall, "call %d of the run %q has two outcomes, %s and %s", e.Number, e.Run, call.outcome, e.Outcome)
+	default:
+		a.attestations.calls.put(key, attestedCall{e.Epoch, call.content, e.Outcome})
+	}
+}
+
+// sealed judges a seal. Older ones are purged, so only their order counts.
+func (a *Auditor) sealed(rec events.Recorded, e events.ArchiveSealed) {
+	before := a.attestations.seal
+	switch {
+	case e.Through >= rec.Seq:
+		a.violation(nobody, RuleArchive, "segment %d of chapter %s covers sequence %d, which had not been written", e.Number, e.Chapter, e.Through)
+	case e.Chapter == before.Chapter && e.Number < before.Number:
+		a.violation(nobody, RuleArchive, "segment %d of chapter %s was sealed after segment %d", e.Number, e.Chapter, before.Number)
+	}
+	a.attestations.seal = e
+}

@@ -1,0 +1,120 @@
+package jobhost
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/approval"
+	"github.com/seat-tenure/tenure/internal/job/rules"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// Times of an approved call whose attestation has failed.
+const (
+	unsentWriteFor = 5 * time.Second // well below what a seat's teardown waits for a turn
+	attestAgain    = time.Second
+)
+
+// Approval returns the decision that the step of the approved call copies.
+func (a *attempt) Approval() events.Approval {
+	if a.Shell.Level() < level.Five {
+		return events.Approval{}
+	}
+	return a.due.j.Approval()
+}
+
+// Attest stores the attestation of a call that v lets pass. Package turn asks before the call, if v has an archive.
+func (a *attempt) Attest(ctx context.Context, run string, number int, name string, v rules.Verdict) error {
+	workKey, err := a.attestedWork(ctx)
+	if err != nil {
+		return err
+	}
+
+	e := events.CallAttested{CallRef: a.callRef(run, number), WorkKey: workKey, Tool: name, Revision: v.Revision}
+	if v.Approved {
+		e.Approval = a.due.j.Approval()
+	}
+	if names := v.Archive.Keeps(name); len(names) > 0 {
+		e.Arguments = approval.KeptArgs(v.Args, names, a.Hider())
+	}
+
+	return a.Shell.Attest(ctx, e)
+}
+
+// attestedWork returns how the archive names the turn's work. A work key is a plain digest of ids that senders choose, so it
+// would confirm a guess such as "welcome-anna@example.org" for ever. Only that of a resume is safe, since a job's id is random.
+func (a *attempt) attestedWork(ctx context.Context) (string, error) {
+	if a.due != nil || a.turn.WorkKey == "" {
+		return a.turn.WorkKey, nil
+	}
+
+	key, err := a.DigestKey(ctx)
+	if err != nil {
+		return "", fmt.Errorf("%w: read the key of attestations: %w", events.ErrUnavailable, err)
+	}
+	mac := hmac.New(sha256.New, key)
+	mac.Write([]byte(a.turn.WorkKey))
+
+	return hex.EncodeToString(mac.Sum(nil)), nil
+}
+
+// Conclude stores the outcome of an attested call.
+func (a *attempt) Conclude(ctx context.Context, run string, number int, outcome events.CallOutcome) error {
+	return a.Shell.Conclude(ctx, events.CallConcluded{CallRef: a.callRef(run, number), Outcome: outcome})
+}
+
+func (a *attempt) callRef(run string, number int) events.CallRef {
+	return events.CallRef{Handle: a.handle(), Epoch: a.tenure.Epoch, Owner: a.tenure.Owner, Run: run, Number: number}
+}
+
+// keepApproval gives the job its approval back if failed says that the call never left. It returns the attempt's error.
+func (a *attempt) keepApproval(ctx context.Context, failed error) error {
+	unsent, is := errors.AsType[*job.UnsentError](failed)
+	if !is {
+		return failed
+	}
+
+	// The lease may have lapsed, since it is in the stream that failed. The write is fenced by the seat's memory.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), unsentWriteFor)
+	defer cancel()
+	_, err := a.due.change(ctx, func(j job.Record) job.Record { return job.Unspend(j, a.callRef(unsent.Run, unsent.Number)) })
+	if err != nil {
+		return errors.Join(failed, err, a.Conclude(ctx, unsent.Run, unsent.Number, events.CallRefused))
+	}
+
+	return waitForLog(failed)
+}
+
+// concludeUnsent stores that the job's earlier call never left. The approval is not spent again before that, so an audit
+// never finds two calls of one job that may both have been made.
+func (a *attempt) concludeUnsent(ctx context.Context, j job.Record) error {
+	if j.Unsent.Run == "" {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, unsentWriteFor)
+	defer cancel()
+	j.Unsent.Handle = j.Handle
+	if err := a.Shell.Conclude(ctx, events.CallConcluded{CallRef: j.Unsent, Outcome: events.CallRefused}); err != nil {
+		return waitForLog(fmt.Errorf("conclude the call that could not be attested: %w", err))
+	}
+
+	return nil
+}
+
+// waitForLog turns an outage of the log into a wait, which costs the job no attempt.
+func waitForLog(err error) error {
+	passes := errors.Is(err, events.ErrUnavailable) || errors.Is(err, events.ErrUnknown) || errors.Is(err, events.ErrBusy)
+	if !passes || errors.Is(err, turn.ErrFenced) {
+		return err
+	}
+	return &turn.WaitError{Until: time.Now().Add(attestAgain), Why: err.Error(), Harmless: true}
+}
