@@ -37,6 +37,7 @@ type CopySearch struct {
 	erased  map[Ref]bool
 	rows    map[string]map[string]bool // the keys of her rows, for each seat on which anything was found
 	herJobs map[string]bool            // by key
+	moving  map[string]bool            // those of herJobs whose work is another's, and moves to a successor
 	hers    map[thread]bool
 	holding map[thread]bool
 	open    map[string]thread // jobs, by id
@@ -47,7 +48,7 @@ type CopySearch struct {
 func (s *Search) CopiesOf(found []Trace) *CopySearch {
 	c := &CopySearch{
 		set: Set{key: s.key}, erased: map[Ref]bool{}, rows: map[string]map[string]bool{}, hers: map[thread]bool{}, holding: map[thread]bool{},
-		open: map[string]thread{}, readers: map[string]bool{}, herJobs: map[string]bool{},
+		open: map[string]thread{}, readers: map[string]bool{}, herJobs: map[string]bool{}, moving: map[string]bool{},
 	}
 	for _, t := range found {
 		c.erased[t.Ref] = true
@@ -59,6 +60,7 @@ func (s *Search) CopiesOf(found []Trace) *CopySearch {
 		}
 		if t.Place == streams.Jobs {
 			c.herJobs[t.work[0]] = true
+			c.moving[t.work[0]] = s.beganWithOther(s.candidates[t.Ref])
 		}
 
 		in := thread{t.Seat, t.Conversation}
@@ -94,7 +96,7 @@ func (c *CopySearch) Filters(subjects events.Subjects, st events.Stream) (filter
 // Add takes in a message. If it is newer than the Search, it may be the customer's own, and counts only if it is another's job.
 func (c *CopySearch) Add(subjects events.Subjects, m events.Message, newer bool) {
 	t, err := c.set.TraceOf(subjects, m)
-	if err != nil || c.erased[t.Ref] { // the search has counted what cannot be read
+	if err != nil || c.erased[t.Ref] && t.Place != streams.Jobs { // the search has counted what cannot be read
 		return
 	}
 	if t.Place == streams.Jobs || strings.Contains(m.Subject, "._jobs.") {
@@ -116,6 +118,10 @@ func (c *CopySearch) addJob(e events.Event) {
 			c.readers[events.JobRecorded{Key: e.Key}.ID()] = true
 		}
 	case events.JobRecorded:
+		if c.moving[e.Key] && job.HasWork(e) {
+			e.Key = job.SuccessorKey(e.Key)
+		}
+
 		delete(c.open, e.ID())
 		if job.Open(e) && !c.herJobs[e.Key] {
 			c.open[e.ID()] = thread{e.Handle, e.Conversation}

@@ -5,9 +5,25 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/job"
 )
 
 // A seat may keep no records of turns, so that only the job has what its agent read.
+func TestCopiesNameTheSuccessorOfAnothersEscalation(t *testing.T) {
+	taking := events.JobRecorded{
+		Handle: "desk", Key: events.RowKey("job"), Change: "c", Epoch: 1, Owner: "a:00000001", Kind: events.JobConversation, State: events.JobWaiting,
+		Sender: "app:lee", Conversation: "shared", Baggage: events.Baggage{Chain: "his"}, Mail: []events.JobMail{{EventIDs: []string{"help"}}},
+		Taking: &events.JobTaking{Escalated: true, Messages: []events.JobMessage{{ID: "m1", Sender: "app:kim", Chain: "hers"}}},
+	}
+	s := newStore()
+	s.add("kim", events.StreamMemories, taking)
+
+	want := job.Record{Key: job.SuccessorKey(taking.Key)}.ID()
+	if got := s.copiesOf("app:kim"); len(got) != 1 || len(got[0].Jobs) != 1 || got[0].Jobs[0] != want {
+		t.Errorf("got %+v, want %s", got, want)
+	}
+}
+
 func TestCopiesInAJob(t *testing.T) {
 	read := []byte(`{"id":"episode-` + events.RowKey("work-m1") + `"}`)
 	waiting := events.JobRecorded{

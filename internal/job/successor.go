@@ -56,8 +56,8 @@ func WithWork(j Record, spared ...events.JobMessage) Record {
 	return next
 }
 
-// Continues reports whether the successor next has taken over a turn's suspended work.
-func Continues(next Record) bool { return len(next.Mail) > 0 }
+// HasWork reports whether the taking j has a turn's suspended work.
+func HasWork(j Record) bool { return len(j.Mail) > 0 }
 
 // Moved records that the taking next has some messages of j, and perhaps its work. j then owes nothing for them.
 func Moved(j, next Record) Record {
@@ -71,8 +71,9 @@ func Moved(j, next Record) Record {
 		}
 	}
 
-	if Continues(next) {
-		return Succeed(j, next.ID(), j.Since)
+	if HasWork(next) && !j.Closed {
+		j = Succeed(j, next.ID(), j.Since)
+		j.Next = next.ID() // also if j had ended, because the erasure takes its reply
 	}
 
 	return j

@@ -109,6 +109,12 @@ func (h *Host) EraseUnheld(ctx context.Context, shell *commands.Shell, t command
 
 // erase ends and removes one of the stored jobs.
 func (x *retiring) erase(ctx context.Context, j job.Record, stored map[string]job.Record) error {
+	for _, later := range stored { // see endPrevious
+		if later.Previous == j.ID() {
+			j = job.Succeed(j, later.ID(), utcNow())
+		}
+	}
+
 	next, err := x.takeForOthers(ctx, j, stored)
 	if err != nil {
 		return err
@@ -130,7 +136,10 @@ func (x *retiring) erase(ctx context.Context, j job.Record, stored map[string]jo
 }
 
 // Erase ends a job whose resume may not run, because it is in an erased customer's work.
-func (d *dueJob) Erase(ctx context.Context) error { return d.endErased(ctx, d.j.Key) }
+func (d *dueJob) Erase(ctx context.Context) error {
+	d.track(d.j.Key, func(t *tracked) { t.resumes = false }) // or it would wait for its own attempt
+	return d.endErased(ctx, d.j.Key)
+}
 
 // endErased ends a job that has an erased customer's mail. It cannot go on for others: nothing says which part of its
 // context or of its request is hers.
@@ -157,7 +166,7 @@ func (s *seat) endMoved(ctx context.Context, key string) error {
 // tellOthers tells those who wait for an erased job on behalf of other customers, unless its successor will answer them. It is
 // safe to repeat.
 func (d *Deps) tellOthers(ctx context.Context, t commands.Tenure, j, successor job.Record) error {
-	if job.Continues(successor) {
+	if job.HasWork(successor) {
 		return nil
 	}
 

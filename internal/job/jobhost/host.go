@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -302,7 +303,8 @@ func (s *seat) update(ctx context.Context, key string, decide func(job.Record) (
 			position = 0
 			return err
 		}
-		if j.Post != "" && j.Post != old.Post { // Since is when the post was written
+		// Since is when the post was written. A post that a successor has taken over keeps its place.
+		if strings.HasPrefix(j.Post, j.ID()) && j.Post != old.Post {
 			j.Since = s.queue(j.Conversation).NextTime(j.Since)
 		}
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -31,7 +32,7 @@ func (d *Deps) successorOf(ctx context.Context, j job.Record) (job.Record, error
 	// If the suspended work has any of the erased customer's mail, the erasure names the mail that would resume it.
 	if job.OwesAnswer(j) && !notOfOther(events.JobMessage{ID: job.FinishedID(j.ID()), Sender: j.Sender, Chain: j.Baggage.Chain}) {
 		next := job.WithWork(j, spared...)
-		if d.mayHaveActed(j) { // calls are recorded under the id of j, so a resume of the successor could repeat them
+		if d.mayRepeat(j) {
 			next = job.End(next, events.JobCancelled, job.WhyMayBeDone, utcNow())
 		}
 		return d.withValues(ctx, j, next)
@@ -77,9 +78,12 @@ func (d *Deps) withBodies(ctx context.Context, j job.Record, messages []events.J
 	return whole, nil
 }
 
-// mayHaveActed reports whether an attempt to resume j may have done something outside. A job that is ready again after an attempt
-// has done only what its recorded calls show, and only the seat's holder has those.
-func (d *Deps) mayHaveActed(j job.Record) bool {
+// mayRepeat reports whether a resume of the successor of j could repeat something, since it would not know of the attempts at j. A
+// job that is ready again after an attempt has done only what its recorded calls show, and only the seat's holder has those.
+func (d *Deps) mayRepeat(j job.Record) bool {
+	if j.State == events.JobReady && d.Shell.Level() < level.Five { // after a crash, an older node would resume both jobs
+		return true
+	}
 	if j.Attempts == 0 {
 		return false
 	}
@@ -121,12 +125,11 @@ func (s *seat) yieldToSuccessor(ctx context.Context, j job.Record) error {
 // takeForOthers stores the successor of a job that is to be erased, if it needs one.
 func (s *seat) takeForOthers(ctx context.Context, key string) error {
 	return s.floors.with(ctx, s.get(key).Conversation, wholeFloor, func() error {
-		j := s.get(key)
-		if j.Taking != nil && s.resuming(key) { // the erasure does not stop that turn if it is another customer's
+		if j := s.get(key); j.Taking != nil && s.resuming(key) { // the erasure does not stop that turn if it is another customer's
 			return fmt.Errorf("%w: %s is being resumed", events.ErrBusy, j.ID())
 		}
 
-		next, err := s.successorOf(ctx, j)
+		next, err := s.successorOf(ctx, s.get(key))
 		if err != nil || next.Kind == "" {
 			return err
 		}

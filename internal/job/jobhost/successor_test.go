@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/turn"
 )
 
@@ -34,6 +35,10 @@ func (r *rig) wantOneResume(outcome events.TurnOutcome) {
 	ran := slices.DeleteFunc(r.ran(), func(id string) bool { return id == "of-kim" })
 	if got := r.transcript(zelda); len(got) != 2 || !slices.Equal(ran, []string{"help", "help+"}) {
 		r.t.Fatalf("VIOLATION: the agent ran %q, and the visitor got %q", ran, got)
+	}
+
+	if last := r.transcript(zelda)[1]; strings.HasPrefix(last, "Sorry") != (outcome == events.OutcomeStopped) {
+		r.t.Errorf("the visitor got %q", last)
 	}
 
 	end := r.completion("help")
@@ -104,20 +109,89 @@ func TestASuccessorDoesNotRepeatTheCallOfAStoppedAttempt(t *testing.T) {
 	})
 }
 
+// The holder has died after storing the successor.
 func TestAnEscalationDoesNotResumeBesideItsSuccessor(t *testing.T) {
-	withRig(t, 15*time.Second, func(r *rig) {
-		release := r.holdAt("job-recorded", `"next":"job-`)
+	inOneChat(t, func(r *rig) {
+		r.chat(zelda, "help", callEscalate, sayDone)
+		r.giveBackPaused()
+		r.node().kill()
+		next := job.WithWork(r.jobs()[0])
+		next.Context = events.JobData{}
+		storeAt(t, r.Fleet, next.Epoch, next)
+
+		r.takeOver()
+		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+		r.wantRan("help", job.FinishedID(next.ID()))
+	})
+}
+
+func TestAnErasureStopsTheResumeOfHerOwnEscalation(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.chat(zelda, "help", callEscalate)
+		r.stall()
+		r.giveBack()
+		r.until("she is erased", r.erase(zelda))
+		r.wantGone(zelda)
+	})
+}
+
+func TestAMovedAnswerKeepsItsPlace(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.escalateBesideKim()
+		r.failPosts(20)
+		r.giveBack()
+		r.Advance(time.Second)
+		r.chat(zelda, "later")
+		r.Advance(time.Second)
+		to := job.Customer{Sender: zelda, Baggage: events.Baggage{ReplyTo: zelda}, At: time.Now()}
+		r.must(r.intervene(job.Intervention{Verb: job.Write, Text: "A note.", ID: "note", KeepAgent: true, Customer: &to}))
+
+		r.until("Kim is erased", r.erase("site:kim"))
+		r.takeOver()
+		r.Advance(2 * time.Minute)
+		if got := r.transcript(zelda); !slices.Equal(got, []string{willAnswer, "Done.", "A note.", "later"}) {
+			t.Errorf("VIOLATION: the visitor got %q", got)
+		}
+	})
+}
+
+func TestLevelFourApologizesForAReturnedEscalation(t *testing.T) {
+	withRigAt(t, 15*time.Second, 4, func(r *rig) {
+		r.apply(chatCompany())
+		r.takeOver()
 		r.escalateBesideKim()
 		r.giveBackPaused()
-		erased := r.erase("site:kim")
-		r.until("the successor is stored", func() bool { return len(r.jobs()) == 2 })
-
+		r.until("Kim is erased", r.erase("site:kim"))
 		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
-		r.node().Conn.Faults.Refuse(events.StreamMemories, ">", 100, errKilled)
-		release()
+
+		r.wantRan("help")
+		if got := r.transcript(zelda); len(got) != 2 {
+			t.Errorf("VIOLATION: the visitor got %q", got)
+		}
+	})
+}
+
+// Kim's mail joins Zelda's approval, so the escalation that follows has it, although it is in Zelda's chain.
+func TestASuccessorTakesNoWorkThatTheErasedHasJoined(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.apply(strings.Replace(chatCompany(), "scope: sender", "scope: conversation", 1))
+		r.model.Store(true)
 		r.takeOver()
-		r.until("Kim is erased", erased)
-		r.wantOneResume(events.OutcomeDone)
+		r.chat(zelda, "pay", callPay, callEscalate)
+		r.post(events.Mail{ID: "of-kim", Sender: "site:kim", Conversation: zelda, Data: asJSON([]string{callPay}), Baggage: events.Baggage{ReplyTo: zelda}})
+		r.Advance(r.TTL)
+
+		r.must(r.decide(r.jobs()[0].ID(), job.Approve))
+		r.Advance(r.TTL)
+		if jobs := r.jobs(); len(jobs) != 2 || !slices.ContainsFunc(jobs, job.Taken) {
+			t.Fatalf("the jobs are %+v", jobs)
+		}
+
+		r.until("Kim is erased", r.erase("site:kim"))
+		r.wantGone("site:kim")
+		if !slices.ContainsFunc(r.jobs(), func(j job.Record) bool { return job.Taken(j) && !job.HasWork(j) }) {
+			t.Errorf("the visitor got %q, and the jobs are %+v", r.transcript(zelda), r.jobs())
+		}
 	})
 }
 
