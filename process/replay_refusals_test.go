@@ -27,6 +27,8 @@ var notReplayed = map[string]string{
 var replaySubscriptions = map[string][2]string{
 	"events":   {`events(after: %q) {node {type}}`, `"type"`},
 	"previews": {`previews(handle: "support", eventId: "order-2%.0s") {completion {reply}}`, "re: slow"},
+
+	"completions": {`completions(after: "dHVybjox%.0s") {completion {outcome}}`, `"outcome"`}, // after the first position
 }
 
 // A replay answers every field of the schema and every route that reads, but for those that are listed with a reason.

@@ -80,7 +80,8 @@ const showsOthers = `Query.seat Query.seats Query.tenures Query.events Query.com
 	Query.attempts Query.turnRecord Query.waitingMail Query.parkedMail Query.parkedContent Query.memory Query.memoryRow Query.recall
 	Query.conversations Query.conversation Query.findConversations Query.flaggedConversations
 	Query.usage Query.jobs Query.jobsForPeople Query.job Query.company Query.schedules Mutation.approveJob Mutation.approveChangedJob
-	Mutation.cancelJob Mutation.sendMessage Subscription.events Subscription.previews`
+	Mutation.cancelJob Mutation.sendMessage Subscription.events Subscription.previews
+	Query.turnsBetween Query.attemptsBetween Query.callsBetween Query.jobsBetween Subscription.completions`
 
 // TestRightsMatrix makes every request as every kind of principal: for its own data, for others', and with the two mixed.
 // A cell says whether all of those were served, some, or none. No answer may show what is another's.
@@ -107,6 +108,7 @@ type rightsMatrix struct {
 	aims   []aim
 	jobs   map[string]string // the mark of each job, by id
 	cursor string            // before all events about mail
+	turn   string            // the cursor of the first turn
 	rows   []string
 	shown  map[string]bool
 }
@@ -115,6 +117,8 @@ type rightsMatrix struct {
 func (m *rightsMatrix) plant() {
 	m.cursor = m.want(m.graphql("admin", `{asOf {cursor}}`), `"cursor":"([^"]+)"`)
 	m.want(m.mail("privateapp", "shop", "privatemail", "private words", "conversation=privatetalk"), "^200")
+	m.turn = m.want(m.graphql("admin", `{turns {edges {cursor}}}`), `"cursor":"([^"]+)"`)
+
 	for _, sender := range []string{"web", "site"} {
 		m.want(m.mail(sender, "shop", "own", "words", ""), "^200")
 	}
@@ -283,6 +287,8 @@ func (m *rightsMatrix) arguments(f *ast.FieldDefinition, a aim) string {
 			value = "{handle: " + values["handle"] + "}"
 		case arg.Name == "after" && f.Type.Name() == "EventEdge":
 			value = fmt.Sprintf("%q", m.cursor)
+		case arg.Name == "after" && f.Name == "completions":
+			value = fmt.Sprintf("%q", m.turn)
 		case arg.Name == "first" && f.Name == "findConversations": // the messages of more would cost too much
 			value = "3"
 		case arg.Name == "first" && f.Name == "flaggedConversations":

@@ -44,7 +44,7 @@ type loadedNode struct{ apiNode }
 
 func (n loadedNode) MarshalJSON() ([]byte, error) { return marshalModel(n, nodeFields+" load") }
 
-const fleetQuery = `query { fleet { ` + asOfFields + ` nodes { ` + nodeFields + ` ` + client.LoadFields + ` } ` + client.LoadFields + ` limitsReached { seats why } logReplicas { wanted current } seatCount heldCount leaseTtl level } }`
+const fleetQuery = `query { fleet { ` + asOfFields + ` nodes { ` + nodeFields + ` ` + client.LoadFields + ` } ` + client.LoadFields + ` limitsReached { seats why } logReplicas { wanted current } seatCount heldCount leaseTtl level ` + evidenceFields + ` } }`
 
 // Asked alone: while one node may be alive or not, this part cannot be seen, and
 // must not take the rest of the fleet with it.
@@ -87,10 +87,15 @@ which position it has read the log. What it does not know is shown as unknown.`,
 }
 
 func askFleet(ctx context.Context, cl *client.Client) (apiFleet, error) {
-	whole, err := ask[struct{ Fleet apiFleet }](ctx, cl, fleetQuery, nil)
+	whole, unseen, err := askPart[struct{ Fleet apiFleet }](ctx, cl, fleetQuery, nil)
 	if err != nil {
 		return apiFleet{}, err
 	}
+	if unseen != nil {
+		whole.Fleet.EvidenceUnknown = true
+		cl.Warn(unseen.Error())
+	}
+
 	part, err := ask[struct{ Fleet apiFleet }](ctx, cl, unplaceableQuery, nil)
 	var refused *client.APIError
 	switch {
@@ -110,10 +115,7 @@ func askFleet(ctx context.Context, cl *client.Client) (apiFleet, error) {
 	default:
 		return apiFleet{}, err
 	}
-
-	err = whole.Fleet.askEvidence(ctx, cl)
-
-	return whole.Fleet, err
+	return whole.Fleet, nil
 }
 
 // maxFailing is how many seats that fail are shown with the fleet.

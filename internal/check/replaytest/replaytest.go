@@ -182,6 +182,9 @@ func head(f *ast.FieldDefinition, args string) string {
 func (w walker) field(f *ast.FieldDefinition, args string, above []string) string {
 	if f.Arguments.ForName("first") != nil && len(above) > 0 {
 		args = "first: 3"
+		if slices.Contains(above, "SeatEdge") { // a list in each item of a list is costly
+			args = "first: 2"
+		}
 	}
 	def := w.schema.Types[f.Type.Name()]
 	if def.IsLeafType() {

@@ -90,6 +90,13 @@ func TestExplain(t *testing.T) {
 			func(f *explain.WorkFacts) { f.Turns[0].Job = nil },
 			`kind:approval,tool:refund,state:null,outcome:made … approvedBy:ada … the record of job-\w+ has expired`, "",
 		},
+		"the job has expired, and the step has its decision": {
+			func(f *explain.WorkFacts) {
+				f.Turns[0].Job = nil
+				f.Turns[1].Attempts[0].Steps[2].Approval = events.Approval{Job: jobID, By: "ada", At: began, Revision: 6, Access: "decide", Changed: true}
+			},
+			`by:ada,decidedAt:2026-03-01T09:00:00Z … by:ada,at:2026-03-01T09:00:00Z,revision:6,access:decide,changed:true`, "",
+		},
 		"the steps have expired": {
 			func(f *explain.WorkFacts) {
 				f.Turns[0].Attempts, f.Turns[1].Attempts = nil, nil
@@ -113,7 +120,7 @@ func TestExplain(t *testing.T) {
 				f.Turns[1].Attempts = append([]steps.Attempt{died}, f.Turns[1].Attempts...)
 				f.Turns[1].Remembered = []explain.RememberedCall{remembered("mail", 1, events.CallMade), remembered("mail", 1, events.CallUnknown), remembered("refund", 2, events.CallMade)}
 			},
-			`calls:\[{tool:mail,[^}]*outcome:made[^}]*},{tool:mail,[^}]*outcome:unknown[^}]*}\] … calls:\[{tool:refund[^}]*}\] … tokens:300 … complete:false … its node died`, "",
+			`calls:\[{tool:mail,[^}]*outcome:made[^}]*},{tool:mail,[^}]*outcome:unknown[^}]*}\] … calls:\[{tool:refund[^}]*}}\] … tokens:300 … complete:false … its node died`, "",
 		},
 		"a node died in the approved call": {
 			func(f *explain.WorkFacts) {
