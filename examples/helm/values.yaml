@@ -10,10 +10,11 @@ image:
 # Leave it empty to use only `tenure company apply`.
 company: ""
 
-# The names of two Secrets that you create. The chart makes none, so that no upgrade can replace them.
+# The names of Secrets that you create. The chart makes none, so that no upgrade can replace them.
 secrets:
   fleet: tenure # has the keys cluster-secret and tokens
   seats: tenure-seats # has a key for each secret that the company names; it may be missing
+  stores: tenure-stores # has the key archive.key if you set archive.store, and s3.keys if a store is a bucket
 
 # The nodes that hold the event log.
 servers:
@@ -52,6 +53,20 @@ ingress:
   tlsSecret: "" # the Secret with the host's certificate; empty if your controller has one by itself
   console: true # false publishes only web chat, webhooks, Slack's events and approval links
   annotations: {}
+
+# The servers write the archive and the scheduled backups, and only their pods get secrets.stores. A store is
+# s3://BUCKET/PREFIX, or a folder that all servers share through volumes and volumeMounts. Leave it empty for none.
+archive:
+  store: "" # the company file needs the key archive too
+  tick: 1m
+backup:
+  store: "" # not the archive's, because old backups are deleted
+  recipients: [] # public keys of age, to which backups are encrypted
+  tick: 1h
+  keep: 48
+s3:
+  url: "" # such as https://s3.example.org
+  region: ""
 
 # More keys of the node file, for every pod. They win over the chart's own.
 config: {}

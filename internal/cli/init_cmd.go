@@ -32,6 +32,7 @@ address anybody may send mail through PORT+1 (see stream.require_secret).
 
 DIR must be new or empty. Keep it: it has admin.token, and the authority (ca.pem, ca.key)
 that --add needs to issue a replacement server. Certificates are valid for five years.
+Comments at the end of each node.yaml show the keys for the archive and scheduled backups.
 
 Only you can enter DIR. If a role names a user, set data_dir to a path outside it that this
 user can reach, such as /var/lib/tenure.`,

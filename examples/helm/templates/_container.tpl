@@ -64,6 +64,9 @@ volumeMounts:
   - {name: files, mountPath: /etc/tenure, readOnly: true}
   - {name: fleet, mountPath: /run/tenure/fleet, readOnly: true}
   - {name: seats, mountPath: /run/tenure/seats, readOnly: true}
+  {{- if include "tenure.storesSecret" . }}
+  - {name: stores, mountPath: /run/tenure/stores, readOnly: true}
+  {{- end }}
   - {name: tmp, mountPath: /tmp}
   {{- with $values.volumeMounts }}
   {{- toYaml . | nindent 2 }}

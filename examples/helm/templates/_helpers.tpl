@@ -42,6 +42,38 @@ it. A node also refuses 1e-05, which is how toYaml writes a small number.
 {{- end -}}
 {{- end -}}
 
+{{/* The sections archive, backup and s3 of a node file, as YAML. Pods other than servers have none of them. */}}
+{{- define "tenure.stores" -}}
+{{- $archive := .root.Values.archive | default dict -}}
+{{- $backup := .root.Values.backup | default dict -}}
+{{- $s3 := .root.Values.s3 | default dict -}}
+{{- $sections := dict -}}
+{{- if $archive.store -}}
+{{- $_ := set $sections "archive" (merge (dict "key_file" "/run/tenure/stores/archive.key") $archive) -}}
+{{- end -}}
+{{- if $backup.store -}}
+{{- if not $backup.recipients -}}
+{{- fail "set backup.recipients to a public key from age-keygen; scheduled backups are always encrypted" -}}
+{{- end -}}
+{{- $_ := set $sections "backup" $backup -}}
+{{- end -}}
+{{- if or (hasPrefix "s3://" ($archive.store | default "")) (hasPrefix "s3://" ($backup.store | default "")) -}}
+{{- if not $s3.url -}}
+{{- fail "set s3.url, which a store in a bucket needs" -}}
+{{- end -}}
+{{- $_ := set $sections "s3" (merge (dict "credentials_file" "/run/tenure/stores/s3.keys") $s3) -}}
+{{- end -}}
+{{- ternary $sections dict (eq .kind "server") | toYaml -}}
+{{- end -}}
+
+{{/* The name of the Secret with the stores' keys, or nothing if this kind of pod needs none of them. */}}
+{{- define "tenure.storesSecret" -}}
+{{- $sections := include "tenure.stores" . | fromYaml -}}
+{{- if or $sections.archive $sections.s3 -}}
+{{- required "set secrets.stores to the Secret that has archive.key and s3.keys" .root.Values.secrets.stores -}}
+{{- end -}}
+{{- end -}}
+
 {{/* The node file of a kind of pod: "server" or "node". A pod's id, and the URLs with the secret, are in its environment. */}}
 {{- define "tenure.nodeFile" -}}
 {{- $values := .root.Values -}}
@@ -66,5 +98,5 @@ it. A node also refuses 1e-05, which is how toYaml writes a small number.
   "web" (dict "proxies" ($values.proxies | default list))
   "secrets" (dict "dir" "/run/tenure/seats")
 -}}
-{{- mustMergeOverwrite (deepCopy $file) $config | toYaml -}}
+{{- mustMergeOverwrite (deepCopy $file) (include "tenure.stores" . | fromYaml) $config | toYaml -}}
 {{- end -}}

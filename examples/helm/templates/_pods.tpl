@@ -113,6 +113,12 @@ spec:
             secretName: {{ quote $values.secrets.seats }}
             defaultMode: 0400
             optional: true
+        {{- with include "tenure.storesSecret" . }}
+        - name: stores
+          secret:
+            secretName: {{ quote . }}
+            defaultMode: 0400
+        {{- end }}
         - name: tmp
           emptyDir: {}
         {{- with $values.volumes }}

@@ -37,6 +37,9 @@ func TestChartRefusesBadValues(t *testing.T) {
 		"image.tag=sha256:0a":                         "/image/tag",
 		"config.node.labels.rack=10":                  "/config/node/labels/rack", // Helm reads 010 as 8
 		"env[0].name=A,env[0].value=1":                "/env/0/value",
+		"archive.store=evidence":                      "/archive/store",
+		"archive.store=s3://evidence":                 "set s3.url",
+		"backup.store=/backups":                       "set backup.recipients",
 		"proxies={nginx}":                             "/proxies/0",
 		"ingress.enabled=true,proxies={10.0.0.1}":     "set ingress.host",
 		"ingress.enabled=true,ingress.host=a.example": "all visitors share",
@@ -114,6 +117,28 @@ func TestChartRendersGuards(t *testing.T) {
 		{m["PodDisruptionBudget/tenure-server"], "spec selector", field(t, servers, "spec selector")},
 		// An upgrade compares servers.count with this. Only a cluster can show its refusal.
 		{servers, "metadata annotations tenure/servers", "5"},
+	} {
+		if got := field(t, tt.document, tt.path); got != tt.want {
+			t.Errorf("%s is %q, want %q", tt.path, got, tt.want)
+		}
+	}
+}
+
+// TestChartRendersStores checks that the servers get the stores and their keys, and that other pods get neither.
+func TestChartRendersStores(t *testing.T) {
+	workDir(t)
+	m := render(t, "--set", "nodes.count=1,archive.store=s3://evidence,backup.store=s3://backups,backup.recipients={age1a}",
+		"--set", "s3.url=https://s3.example.org,s3.region=eu-1")
+	file := field(t, m["ConfigMap/tenure-server"], "data node.yaml")
+	for _, tt := range []struct{ document, path, want string }{
+		{file, "archive", "map[key_file:/run/tenure/stores/archive.key store:s3://evidence tick:1m]"},
+		{file, "backup", "map[keep:48 recipients:[age1a] store:s3://backups tick:1h]"},
+		{file, "s3", "map[credentials_file:/run/tenure/stores/s3.keys region:eu-1 url:https://s3.example.org]"},
+		{m["StatefulSet/tenure-server"], "spec template spec volumes stores secret secretName", "tenure-stores"},
+		{m["StatefulSet/tenure-server"], "spec template spec containers tenure volumeMounts stores mountPath", "/run/tenure/stores"},
+		{field(t, m["ConfigMap/tenure-node"], "data node.yaml"), "archive", ""},
+		{m["StatefulSet/tenure-node"], "spec template spec volumes stores", ""},
+		{render(t)["StatefulSet/tenure-server"], "spec template spec volumes stores", ""},
 	} {
 		if got := field(t, tt.document, tt.path); got != tt.want {
 			t.Errorf("%s is %q, want %q", tt.path, got, tt.want)

@@ -137,8 +137,26 @@ func render(c config.Config) []byte {
 		return b.Bytes()
 	}
 	changed := slices.DeleteFunc(config.Paths(), func(path string) bool { return bytes.Equal(yaml(c, path), yaml(config.Default(), path)) })
-	return yaml(c, append(changed, "node.id", "data_dir", "api.listen")...)
+	text := yaml(c, append(changed, "node.id", "data_dir", "api.listen")...)
+	if c.Archive.Store == "" && c.Backup.Store == "" {
+		text = append(text, storesExample...)
+	}
+
+	return text
 }
+
+// storesExample shows keys that a real fleet should set, but for which only its operator has values.
+const storesExample = `
+# Keep signed evidence for auditors. Make the key with "tenure archive keygen --file archive.key",
+# and add "archive: {}" to the company file. A store may also be a folder that the nodes share.
+# archive: {store: s3://evidence/tenure, key_file: archive.key, tick: 1m}
+
+# Take encrypted backups on a schedule. A recipient is a public key from age-keygen.
+# backup: {store: s3://backups/tenure, recipients: [age1...], tick: 1h, keep: 48}
+
+# Stores in buckets need this too.
+# s3: {url: "https://s3.example.org", region: eu-1, credentials_file: s3.keys}
+`
 
 // write adds the nodes' directories to out, and writes it.
 func (f fleet) write(dir string, out files, now time.Time, nodes ...Server) (Result, error) {

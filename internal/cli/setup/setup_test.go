@@ -5,10 +5,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"filippo.io/age"
 
 	"github.com/seat-tenure/tenure/internal/cli/setup"
 	"github.com/seat-tenure/tenure/plain/exit"
@@ -120,4 +123,24 @@ func TestInitAndReplace(t *testing.T) {
 		}
 		return err
 	}))
+}
+
+// The node file's examples of stores are valid once their comment signs are removed.
+func TestStoresExampleLoads(t *testing.T) {
+	result, err := setup.Init(t.TempDir(), nil, nil, now)
+	check(t, err)
+	file := result.Nodes[0].Config
+	text, err := os.ReadFile(file)
+	check(t, err)
+	identity, err := age.GenerateX25519Identity()
+	check(t, err)
+
+	edited := regexp.MustCompile(`(?m)^# (\w+: \{)`).ReplaceAllString(string(text), "$1")
+	edited = strings.Replace(edited, "age1...", identity.Recipient().String(), 1)
+	check(t, os.WriteFile(file, []byte(edited), 0o600))
+	c, _, err := config.Load(file, nil, nil)
+	check(t, err)
+	if c.Archive.Store == "" || c.Backup.Store == "" || c.S3.URL == "" {
+		t.Errorf("got %+v, %+v and %+v, want all three set", c.Archive, c.Backup, c.S3)
+	}
 }
