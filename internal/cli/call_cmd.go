@@ -1,11 +1,13 @@
 package cli
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/archive/evidence"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -43,11 +45,15 @@ var callOutcomes = []string{"MADE", "FAILED", "REFUSED", "RUNNING", "UNKNOWN"}
 
 const maxCallsAsked = 100 // at once, because their results can be long
 
+const maxArchivedCalls = 10_000_000 // in one list, which is kept in memory
+
 const meansUnknown = "UNKNOWN: the call may have been made: the server did not answer, or the node ended or lost the seat too early; check what the tool has changed before you do the same by hand"
 
 func (c *cli) callListCommand() *cobra.Command {
 	var outcome word
 	var limit int
+	var when period
+	var from archiveFlags
 	cmd := &cobra.Command{
 		Use:   "ls HANDLE",
 		Short: "the calls that a seat's agents made, newest first",
@@ -55,12 +61,28 @@ func (c *cli) callListCommand() *cobra.Command {
 minute after that, the list has the call's arguments and result. For earlier work, it has only
 the calls that the seat still remembers, without these details.
 
+With --since or --until, the list comes from the record of turns, which reaches back for
+retention.turns. It names approvers and also has calls that only read, but lacks those that
+still run or whose node died.
+
+With --archive and --key, it comes from an archive and needs no node. It has each attested
+call with its approval, and the arguments that archive.keep names. If the archive is
+damaged, the command lists the calls that it could verify, and exits with 1.
+
 UNKNOWN means that the call may have been made: the server did not answer, or the node
 ended or lost the seat before it could record the result. An agent that tries the same work
 again learns about this call.`,
-		Example: "  tenure call ls writer\n  tenure call ls writer --outcome unknown\n  tenure call ls writer -o jsonl | jq .result",
-		Args:    oneHandle,
+		Example: "  tenure call ls writer\n  tenure call ls writer --outcome unknown\n  tenure call ls writer -o jsonl | jq .result\n" +
+			"  tenure call ls support --since 2h\n  tenure call ls support --since 2026-03-01 --until 2026-04-01 --archive evidence --key archive.key.pub",
+		Args: oneHandle,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := cmp.Or(from.check(cmd), when.check()); err != nil {
+				return err
+			}
+			if from.given() {
+				return c.listArchivedCalls(cmd, &from, evidence.CallQuery{Seat: args[0], Began: when.has, Outcome: outcome.value, Limit: limit})
+			}
+
 			if err := checkLimit(limit, maxPage); err != nil {
 				return err
 			}
@@ -68,13 +90,22 @@ again learns about this call.`,
 			if outcome.value != "" {
 				variables["outcomes"] = []string{outcome.value}
 			}
+			if when.given() {
+				when.into(variables)
+				return c.listRecordedCalls(cmd, variables, limit)
+			}
+
 			return c.listCalls(cmd, variables, limit)
 		},
 	}
+
 	outcome.words = callOutcomes
 	cmd.Flags().Var(&outcome, "outcome", "only calls with this outcome: "+outcome.choices())
 	cmd.Flags().IntVar(&limit, "limit", 50, "how many at most")
 	complete(cmd, "outcome", callOutcomes)
+	when.add(cmd, "calls made")
+	from.add(cmd)
+
 	return cmd
 }
 
@@ -121,13 +152,15 @@ func (c outsideCall) took() string {
 }
 
 // brief is what the tool was called with, and why it failed.
-func (c outsideCall) brief() string {
+func (c outsideCall) brief() string { return briefCall(c.Arguments, c.Why) }
+
+func briefCall(arguments []byte, why *string) string {
 	var says []string
-	if len(c.Arguments) > 0 && string(c.Arguments) != "null" {
-		says = append(says, brief(string(c.Arguments)))
+	if len(arguments) > 0 && string(arguments) != "null" {
+		says = append(says, brief(string(arguments)))
 	}
-	if c.Why != nil {
-		says = append(says, brief(*c.Why))
+	if why != nil {
+		says = append(says, brief(*why))
 	}
 	if len(says) == 0 {
 		return none

@@ -197,8 +197,15 @@ var docsBanner = regexp.MustCompile(`^  (?:API|node-1) +(http://\S+)/graphql`)
 // banner. A node that was told to end is waited for by the new one.
 func (r *docsRun) start(args []string) {
 	r.t.Helper()
-	if args[0] != "dev" {
-		r.t.Fatalf("a page can start dev only, which says when it runs; not %q", args)
+	if args[0] == "run" { // it has no banner
+		addrs, err := launcher.FreeAddrs(r.t.Context(), 1)
+		if err != nil {
+			r.t.Fatal(err)
+		}
+		r.node = r.launch(append(args, "--api-listen", addrs[0]))
+		r.node.url = "http://" + addrs[0]
+		r.node.awaitReady()
+		return
 	}
 	r.node = r.launch(append(args, "--listen", "127.0.0.1:0"))
 	r.node.url = docsBanner.FindStringSubmatch(r.node.await(docsLimit, docsBanner.String()))[1]

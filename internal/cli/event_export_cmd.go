@@ -14,12 +14,15 @@ import (
 
 	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/archive"
+	"github.com/seat-tenure/tenure/internal/archive/evidence"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
 
 func (c *cli) eventExportCommand() *cobra.Command {
 	var file string
+	var from archiveFlags
 	cmd := &cobra.Command{
 		Use:   "export",
 		Short: "write the whole history to a file that anyone can check",
@@ -30,36 +33,79 @@ The command checks what arrives against the header and the hashes.
 
 --file is replaced only when the export is complete, so it never holds a part of one. Only
 its owner can read the file, because it has the content of mail and what seats know. An
-export keeps what a seat forgets later.`,
+export keeps what a seat forgets later.
+
+With --archive and --key, it verifies an archive and writes its newest chapter, or --chapter,
+for "tenure replay". Such an export has only events of FLEET, and no signatures.`,
 		Example: `  tenure event export --file history.jsonl
-  tenure event export | gzip > history.jsonl.gz`,
+  tenure event export | gzip > history.jsonl.gz
+  tenure event export --archive evidence --key archive.key.pub --file chapter.jsonl`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if cmd.Flags().Changed("output") && c.format != formatJSONL {
 				return exit.Usagef("--output: an export is always JSON lines; leave it out, --file names the file")
 			}
-			return c.export(cmd, file)
+			if err := from.check(cmd); err != nil {
+				return err
+			}
+			if from.given() {
+				return exportArchive(cmd, file, &from)
+			}
+			return c.exportNode(cmd, file)
 		},
 	}
 	cmd.Flags().StringVarP(&file, "file", "f", "", "write to this file, whole or not at all (default stdout)")
+	from.add(cmd)
+	from.addChapter(cmd)
+
 	return cmd
 }
 
-func (c *cli) export(cmd *cobra.Command, file string) error {
+func (c *cli) exportNode(cmd *cobra.Command, file string) error {
 	cl, err := c.client(cmd)
 	if err != nil {
 		return err
 	}
-	var sum exported
-	receive := func(w io.Writer) error {
+	return writeExport(cmd, file, func(w io.Writer) (exported, error) {
 		body, err := cl.Export(cmd.Context())
 		if err != nil {
-			return err
+			return exported{}, err
 		}
 		defer body.Close()
 		report, done := progress(cmd.ErrOrStderr(), "export", nodeCollects)
 		defer done()
-		sum, err = copyExport(w, &counted{Reader: body, report: report})
+		return copyExport(w, &counted{Reader: body, report: report})
+	})
+}
+
+func exportArchive(cmd *cobra.Command, file string, from *archiveFlags) error {
+	return writeExport(cmd, file, func(w io.Writer) (exported, error) {
+		export, chain, err := exportChapter(cmd, from, evidence.Choice{Chapter: from.chapter}, w)
+		if err != nil {
+			return exported{}, err
+		}
+		fmt.Fprintln(cmd.ErrOrStderr(), "read", export.Chapter)
+		streams := export.Header.Streams
+		return exported{streams: streams, counts: map[events.Stream]uint64{events.StreamFleet: streams[0].Count}, chain: chain}, nil
+	})
+}
+
+// exportChapter writes nothing before the chapter is verified.
+func exportChapter(cmd *cobra.Command, from *archiveFlags, choice evidence.Choice, w io.Writer) (export *evidence.Export, chain string, err error) {
+	chain, err = readArchive(cmd, from, func(r *archive.Reader) (string, error) {
+		if export, err = evidence.Choose(cmd.Context(), r, choice); err != nil {
+			return "", err
+		}
+		return export.Write(cmd.Context(), w)
+	})
+	return export, chain, err
+}
+
+// writeExport puts what write writes into a file or on stdout, and says what that was.
+func writeExport(cmd *cobra.Command, file string, write func(io.Writer) (exported, error)) (err error) {
+	var sum exported
+	receive := func(w io.Writer) (err error) {
+		sum, err = write(w)
 		return err
 	}
 	name := "stdout"

@@ -13,7 +13,7 @@ var helpGroups = []struct{ title, commands string }{
 	{"Work", "send conversation inbox job turn call schedule usage memory sender erase erasure"},
 	{"Shared Record", "task page file search estate retention"},
 	{"Fleet", "fleet node seat saga mailbox duty server"},
-	{"History", "event audit replay backup"},
+	{"History", "event audit archive replay backup"},
 }
 
 func arrangeHelp(root *cobra.Command) {

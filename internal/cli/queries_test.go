@@ -23,7 +23,8 @@ import (
 
 // otherQueries are the command lines that send GraphQL, besides those of replayedReads.
 var otherQueries = []string{
-	"call check s send --user u", "job approve j --set a=1", "sender block s", "sender unblock s", "sender show s",
+	"call check s send --user u", "call ls s --since 1h", "turn ls --since 5m --until 1m", "job ls --since 5m --until 1m",
+	"job approve j --set a=1", "sender block s", "sender unblock s", "sender show s",
 	"conversation take s c --for p", "conversation return s c", "conversation reply s c --text t --keep-agent",
 	"conversation flag s m --note n", "conversation unflag s m", "conversation ls --flagged", "rehearse s --company c.yaml --flagged",
 	"company apply c.yaml --reason r", "company diff c.yaml", "erase --sender s --reason r", "erase --conversation c --dry-run",
@@ -42,7 +43,7 @@ var otherQueries = []string{
 
 // noQueries are the commands that send no GraphQL of their own.
 var noQueries = []string{
-	"audit", "backup create", "backup restore", "backup verify", "company import-openapi", "company schema", "company validate", "config check", "config print", "dev",
+	"archive keygen", "audit", "backup create", "backup restore", "backup verify", "company import-openapi", "company schema", "company validate", "config check", "config print", "dev",
 	"event export", "event tail", "file put", "init", "mcp", "open", "ready", "replay", "run", "schedule next", "seat logs", "sender export", "slack manifest", "version",
 }
 

@@ -44,7 +44,7 @@ var (
 	}
 	// noReads change something, ask no node, or wait for what comes.
 	noReads = []string{
-		"backup create", "backup restore", "backup verify", "company apply", "company diff", "company import-openapi", "company schema", "company validate", "config check", "config print",
+		"archive keygen", "backup create", "backup restore", "backup verify", "company apply", "company diff", "company import-openapi", "company schema", "company validate", "config check", "config print",
 		"conversation flag", "conversation reply", "conversation return", "conversation take", "conversation unflag",
 		"dev", "erase", "estate evict", "estate readmit", "event tail", "file put", "file rm", "fleet upgrade", "inbox drop", "inbox replay", "init",
 		"integration run", "job answer", "job approve", "job cancel", "job deny", "job retry", "mailbox retire", "mcp", "memory draft",

@@ -117,7 +117,7 @@ func (c *cli) rootCommand() *cobra.Command {
 		c.openCommand(), c.sendCommand(), c.scheduleCommand(), c.slackCommand(), c.fleetCommand(), c.usageCommand(), c.nodeCommand(), c.seatCommand(), c.companyCommand(), c.integrationCommand(), c.dutyCommand(),
 		c.sagaCommand(), c.inboxCommand(), c.mailboxCommand(), c.memoryCommand(), c.turnCommand(), c.callCommand(), c.jobCommand(),
 		c.taskCommand(), c.pageCommand(), c.fileCommand(), c.searchCommand(), c.estateCommand(), c.retentionCommand(),
-		c.eventCommand(), c.auditCommand(), c.backupCommand(), c.replayCommand(), group(configCommand()), c.mcpCommand(), c.versionCommand(),
+		c.eventCommand(), c.auditCommand(), c.archiveCommand(), c.backupCommand(), c.replayCommand(), group(configCommand()), c.mcpCommand(), c.versionCommand(),
 	)
 	root.AddCommand(c.initCommand(), c.serverCommand(), c.providerCommand(), c.eraseCommand(), c.erasureCommand(), c.senderCommand(), c.conversationCommand(), c.rehearseCommand(), c.readyCommand())
 	root.AddCommand(demo.Commands()...)

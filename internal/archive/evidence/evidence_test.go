@@ -1,0 +1,142 @@
+package evidence_test
+
+import (
+	"bytes"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/seat-tenure/tenure/audit"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/archive/evidence"
+	shop "github.com/seat-tenure/tenure/internal/archive/evidence/evidencetest"
+)
+
+func check(tb testing.TB, err error) {
+	tb.Helper()
+	if err != nil {
+		tb.Fatal(err)
+	}
+}
+
+// A job's second call is found although it is in another segment, and a legal later chapter does not hide it.
+func TestAuditJudgesEachChapterAsAWhole(t *testing.T) {
+	a := shop.New(t)
+	a.Add(shop.Refund(1), shop.Outcome(1, events.CallMade))
+	a.Flush()
+	second := shop.Refund(2)
+	second.Approval = shop.Refund(1).Approval
+	a.Add(second, shop.Outcome(2, events.CallMade))
+	a.Flush()
+	a.Begin(shop.Second)
+	a.Flush()
+
+	r, err := evidence.Audit(t.Context(), a.Open(), nil)
+	check(t, err)
+	if r.ViolationCount != 1 || r.Violations[0].Rule != audit.RuleApproval || !strings.Contains(r.Violations[0].Message, shop.First) {
+		t.Errorf("got %v, want one violation of an approval in %s", r.Violations, shop.First)
+	}
+	if r.Seats != 1 || r.Calls != 2 || len(r.Chapters) != 2 {
+		t.Errorf("got %+v, want 1 seat, 2 calls and 2 chapters", r)
+	}
+	if limits := strings.Join(r.Unchecked, "\n"); strings.Contains(limits, "not signed") {
+		t.Errorf("the limits are those of an export:\n%s", limits)
+	}
+}
+
+// Calls agrees with a plain list, whatever the order of the events, and although a second chapter repeats some.
+func TestCallsJoinsEventsInAnyOrder(t *testing.T) {
+	outcomeOf := func(order int) events.CallOutcome {
+		return []events.CallOutcome{events.CallMade, events.CallRefused, "unknown"}[order%3]
+	}
+	for seed := range uint64(2) {
+		var all []events.Event
+		orders := map[string]int{} // by run
+		for order := range 24 {
+			orders[shop.Refund(order).Run] = order
+			all = append(all, shop.Refund(order), shop.Refund(order))
+			if outcomeOf(order) != "unknown" {
+				all = append(all, shop.Outcome(order, outcomeOf(order)))
+			}
+		}
+		rand.New(rand.NewPCG(seed, 0)).Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+
+		var newestFirst []string
+		for _, e := range all {
+			if call, is := e.(events.CallAttested); is {
+				line := call.Run + " " + strings.ToUpper(string(outcomeOf(orders[call.Run])))
+				if !slices.Contains(newestFirst, line) {
+					newestFirst = slices.Insert(newestFirst, 0, line)
+				}
+			}
+		}
+
+		a := shop.New(t)
+		for segment := range slices.Chunk(all, 11) {
+			a.Add(segment...)
+			a.Flush()
+		}
+		a.Begin(shop.Second)
+		a.Add(all[:20]...)
+		a.Flush()
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { checkLists(t, a, newestFirst) })
+	}
+}
+
+func checkLists(t *testing.T, a *shop.Archive, newestFirst []string) {
+	t.Helper()
+	for _, outcome := range []string{"", "MADE", evidence.Unknown} {
+		want := slices.DeleteFunc(slices.Clone(newestFirst), func(line string) bool { return !strings.HasSuffix(line, outcome) })
+		for _, limit := range []int{1, len(want) - 1, len(want)} {
+			q := evidence.CallQuery{Seat: shop.Seat, Began: func(time.Time) bool { return true }, Outcome: outcome, Limit: limit}
+			list, err := evidence.Calls(t.Context(), a.Open(), q)
+			check(t, err)
+
+			var got []string
+			for _, call := range list.Calls {
+				got = append(got, call.Run+" "+call.Outcome)
+			}
+			if !slices.Equal(got, want[:limit]) || list.More != (limit < len(want)) {
+				t.Errorf("%q, at most %d: got %q (more: %t) of %q", outcome, limit, got, list.More, want)
+			}
+		}
+	}
+}
+
+func TestExportIsAnOrdinaryOne(t *testing.T) {
+	a := shop.New(t)
+	for order := range 3 {
+		a.Add(shop.Refund(order))
+		a.Flush()
+	}
+	for tenures, want := range map[bool]uint64{false: 6, true: 4} {
+		export, err := evidence.Choose(t.Context(), a.Open(), evidence.Choice{Tenures: tenures})
+		check(t, err)
+		var file bytes.Buffer
+		chain, err := export.Write(t.Context(), &file)
+		check(t, err)
+
+		r, err := audit.Check(&file)
+		check(t, err)
+		if !r.OK() || r.Events != want || r.Chain != chain {
+			t.Errorf("got %+v, want %d legal events with the chain %s", r, want, chain)
+		}
+	}
+}
+
+func TestExportNoticesARewriteBetweenItsPasses(t *testing.T) {
+	a := shop.New(t)
+	a.Flush()
+	export, err := evidence.Choose(t.Context(), a.Open(), evidence.Choice{})
+	check(t, err)
+
+	a.Remove(shop.First, 1)
+	a.Begin(shop.First)
+	a.Flush()
+	if _, err := export.Write(t.Context(), new(bytes.Buffer)); err == nil || !strings.Contains(err.Error(), "rewritten") {
+		t.Errorf("got %v, want an error about the rewrite", err)
+	}
+}
