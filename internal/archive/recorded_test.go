@@ -1,0 +1,57 @@
+package archive_test
+
+import (
+	"os"
+	"slices"
+	"testing"
+
+	"github.com/seat-tenure/tenure/audit"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/archive"
+	"github.com/seat-tenure/tenure/internal/fleet/objects"
+)
+
+// Whole nodes wrote this archive, in format 1. Every later build must open it, so never record it again.
+const (
+	recorded     = "../../testdata/archive"
+	recordedHead = "857a96cb28d0c936f522d68ed3d81f20c34018d0b78a3b59f81229410ee1c013"
+)
+
+func TestTheRecordedArchiveOpens(t *testing.T) {
+	reader := must(archive.Open(t.Context(), must(objects.New(recorded, objects.S3{})), must(archive.LoadTrusted(recorded+"/archive.key.pub"))))
+	auditors := map[string]*audit.Auditor{}
+	files := map[string][]byte{}
+	var heads, calls []string
+
+	chapters, damages, err := reader.Verify(t.Context(), []string{recordedHead}, func(s *archive.Segment) error {
+		name := archive.Name(s.Chapter, s.Number)
+		files[name] = must(os.ReadFile(recorded + "/" + name))
+		heads = append(heads, s.Head)
+		if s.Number == 1 {
+			auditors[s.Chapter] = audit.New(subjects)
+		}
+		for _, m := range s.Messages {
+			auditors[s.Chapter].Add(m)
+			if call, is := must(events.Decode(subjects, m)).Event.(events.CallAttested); is {
+				calls = append(calls, call.Approval.By+" "+string(call.Arguments))
+			}
+		}
+
+		return nil
+	})
+	if err != nil || len(damages) > 0 || len(chapters) != 2 {
+		t.Fatalf("got %d chapters, the damage %v and %v; want 2 intact ones", len(chapters), damages, err)
+	}
+
+	if want := []string{`token-0a3ac8c1 {"eur":900}`, `token-0a3ac8c1 {"eur":900}`}; !slices.Equal(calls, want) {
+		t.Errorf("got the calls %q, want %q", calls, want)
+	}
+	for chapter, auditor := range auditors {
+		if report := auditor.Finish(); !report.OK() {
+			t.Errorf("%s: %v", chapter, report.Violations)
+		}
+	}
+	if got, err := checkByThePage(files, string(must(os.ReadFile(recorded+"/archive.key.pub")))); !slices.Equal(got, heads) {
+		t.Errorf("by the rules of the reference, the heads are %q (%v), want %q", got, err, heads)
+	}
+}
