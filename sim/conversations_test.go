@@ -137,6 +137,7 @@ func (p *process) orderTool() tool.Tool {
 		if p.dead.Load() {
 			return nil, errNobody
 		}
+		p.checkAttested(c.Seat, "order", o.Mail)
 		p.w.called(c.Seat, o.Mail)
 		_ = pass(ctx, 150*time.Millisecond)
 		p.gate.wait()

@@ -79,6 +79,9 @@ func Draw(seed uint64) Script {
 		s.Steps = append(s.Steps, d.erasures(s)...)
 	}
 	s.Steps = append(s.Steps, d.lateWrites(s)...)
+	if seed%3 == 2 && seed%5 != 3 { // the archive needs the newest feature level from the start
+		s.Steps = append(s.Steps, d.archive(s)...)
+	}
 	slices.SortStableFunc(s.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 
 	return s

@@ -61,6 +61,8 @@ func (p *process) serverTool() tool.Tool {
 		if draw := drawFor(p.w.script.Seed, "server", order.Mail); draw.IntN(4) == 0 && time.Since(p.w.began) < p.w.script.For {
 			takes = time.Duration(draw.IntN(12_000)) * time.Millisecond
 		}
+
+		p.checkAttested(d.Seat, serverToolName, order.Mail)
 		p.w.called(d.Seat, order.Mail)
 		cancelled := p.w.judge.Serving(d, takes)
 		err := pass(ctx, takes)

@@ -65,6 +65,7 @@ func (w *world) boot(id string) {
 		p.inherit(w.nodes[id], g)
 		p.connectSlack(g)
 		p.serveAPI(g)
+		p.connectArchive(g)
 
 		g.Sandboxes, g.Tools = &w.boxes, []tool.Tool{p.orderTool(), p.serverTool()}
 		if w.script.Seed%3 == 1 { // so short that timeouts race with turns, moves and crashes

@@ -90,10 +90,14 @@ const (
 
 	Outage Verb = "outage" // that conversation's channel is down for that long; how=refuse: it refuses the next times replies for good
 	Erase  Verb = "erase"  // an operator erases the guest of that conversation; how=conversation: the whole conversation
+
+	// Archive gives the company an archive from the start. For that long, how=down: its store is down; how=lose: the store's
+	// answers are lost; how=off: it is turned off. how=stop or crash befalls the next node that creates a segment.
+	Archive Verb = "archive"
 )
 
 var verbs = []Verb{
-	Unreadable, Concurrency, Cap, Burst, Interrupt, Runs, Lease, Write, Take, Reply, Outage, Erase,
+	Unreadable, Concurrency, Cap, Burst, Interrupt, Runs, Lease, Write, Take, Reply, Outage, Erase, Archive,
 	Crash, Stop, Cut, Slow, Lose, Late, Busy, Stale, Behind, Foreign, Wall, Join, Leave, Build, Upgrade, Move,
 	Release, Fence, Pause, Drop, Lull, Cordon, Drain, Remove, Place, Up, Down, Holds, Turns,
 }

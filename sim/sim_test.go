@@ -152,6 +152,9 @@ func (s *sum) missing() (all []string) {
 	seen := map[string]int{"turn": s.tally.Turns, "call or effect of a turn": s.tally.Deeds - s.tally.Turns, "mail": s.tally.Mails}
 	seen["question"] = s.tally.Questions
 	if s.seeds >= enough() {
+		seen[string(archivedCall)] = s.granted[archivedCall]
+		seen[string(caughtArchiver)] = s.granted[caughtArchiver]
+
 		seen["backup"] = s.granted["backup"]
 		seen["quick failover of a short lease"] = s.granted[sim.Lease]
 		seen["turn beside another"] = s.tally.Overlaps

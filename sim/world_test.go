@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/archive/archivetest"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/sandboxtest"
 	"github.com/seat-tenure/tenure/process/nodetest"
 	"github.com/seat-tenure/tenure/seat/seattest"
@@ -63,6 +64,7 @@ type world struct {
 	timeline      timeline
 	conversations conversations
 	people        people
+	evidence      evidence
 	erased        sync.Map // has the positions that nodes have erased
 
 	mu      sync.Mutex
@@ -99,6 +101,7 @@ func play(t *testing.T, s sim.Script) outcome {
 	w.people.workspace = newWorkspace(w.service)
 	w.triggers = newTriggers(t, s.Seed, w.people.workspace)
 	w.openDesks()
+	w.evidence.key = archivetest.Key(t)
 
 	defer func() {
 		w.heal()
@@ -298,7 +301,7 @@ func (w *world) apply() {
 			roster = append(roster, events.RosterSeat{Handle: seat, Node: w.placed[seat]})
 		}
 	}
-	if err := nodetest.ApplyWith(w.ctx, w.f, w.integrationKeys(), w.roleKeys, roster...); err != nil {
+	if err := nodetest.ApplyWith(w.ctx, w.f, w.integrationKeys()+w.archiveKeys(), w.roleKeys, roster...); err != nil {
 		w.fault("apply the company: %v", err)
 	}
 }
@@ -320,6 +323,8 @@ func (w *world) heal() {
 	w.due = nil
 	w.plans.drop()
 	w.triggers.heal()
+	w.evidence.heal()
+
 	for _, p := range w.all {
 		p.heal()
 	}
@@ -411,6 +416,9 @@ func (w *world) unsettled() string {
 	if n := w.judge.Waiting(); n > 0 {
 		return fmt.Sprintf("%d mails wait", n)
 	}
+	if w.unarchived() {
+		return "FLEET has calls that are not archived"
+	}
 
 	return strings.Join(w.service.owed(), "; ")
 }
@@ -442,6 +450,8 @@ func (w *world) verdict() []string {
 	leaving.Wait()
 
 	w.checkReplies()
+	w.checkArchive()
+
 	w.found()
 	faults := w.judge.Finish(func(seq uint64) bool {
 		_, err := w.f.Conn.Stream(events.StreamMail).Get(w.ctx, seq)
