@@ -211,7 +211,7 @@ func explainedApproval(a explain.Approval, changeShown bool) (p phrases) {
 		p.add("with the role %s in revision "+known(a.Revision), a.Access)
 	}
 	if a.Changed && !changeShown {
-		p = append(p, "who changed the arguments")
+		p = append(p, "after changing the arguments")
 	}
 	return p
 }

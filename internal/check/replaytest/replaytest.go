@@ -182,7 +182,7 @@ func head(f *ast.FieldDefinition, args string) string {
 func (w walker) field(f *ast.FieldDefinition, args string, above []string) string {
 	if f.Arguments.ForName("first") != nil && len(above) > 0 {
 		args = "first: 3"
-		if slices.Contains(above, "SeatEdge") { // a list in each item of a list is costly
+		if slices.Contains(above, "Node") { // its cost counts once for each node that a fleet may have
 			args = "first: 2"
 		}
 	}
