@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/fleet/objects"
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/process/statedir"
 )
@@ -42,6 +43,7 @@ func namedFiles(c config.Config, dir string) []string {
 	paths := from(dir, append([]string{
 		c.DataDir, c.Secrets.Dir, c.API.Tokens, c.API.TLS.Key, c.Hooks.TLS.Key, c.Stream.TLS.Key, c.Stream.Credentials,
 		c.Embeddings.KeyFile, c.Chat.KeyFile, c.Tracing.HeadersFile, c.API.OIDC.ClientSecretFile, c.Logging.File,
+		c.Archive.KeyFile, c.S3.CredentialsFile, folderOf(c.Archive.Store), folderOf(c.Backup.Store),
 	}, c.Confine.Hide...))
 	for _, log := range from(dir, []string{c.Logging.File}) {
 		entries, _ := os.ReadDir(parent(log))
@@ -52,6 +54,14 @@ func namedFiles(c config.Config, dir string) []string {
 		}
 	}
 	return paths
+}
+
+// folderOf returns the path of a store that is a folder, or "".
+func folderOf(store string) string {
+	if at, err := objects.ParseLocation(store); err == nil && at.Bucket == "" {
+		return at.Path
+	}
+	return ""
 }
 
 // rotated matches what logrotate appends to the name of a log.

@@ -150,3 +150,17 @@ func TestRisksOnThisNode(t *testing.T) {
 		}
 	}
 }
+
+func TestStoresAndTheirKeysAreHidden(t *testing.T) {
+	dir := tree(t, map[string]string{"archive/a": "", "archive.key": "", "archive.key.pub": "", "backups/a": "", "s3.keys": ""})
+	t.Chdir(dir)
+	c := config.Config{
+		Archive: config.ArchiveSection{Store: "archive", KeyFile: "archive.key"},
+		Backup:  config.BackupSection{Store: "backups/"},
+		S3:      config.S3Section{CredentialsFile: "s3.keys"},
+	}
+	wantHidden(t, c, dir, "archive archive.key backups s3.keys", "archive.key.pub")
+
+	c.Backup.Store = "s3://backups"
+	wantHidden(t, c, dir, "archive", "backups")
+}
