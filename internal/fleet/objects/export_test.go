@@ -1,0 +1,6 @@
+package objects
+
+var (
+	ParseCredentials = parseCredentials
+	Client           = S3.client
+)
