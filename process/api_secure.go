@@ -46,6 +46,10 @@ func CheckFiles(cfg config.Config) error {
 	if _, err := hooksCertificate(cfg.Hooks.TLS, func(error) {}); err != nil {
 		return err
 	}
+	if err := checkStores(cfg); err != nil {
+		return err
+	}
+
 	if !slices.Contains(cfg.Node.Roles, "api") {
 		return nil
 	}

@@ -4,23 +4,86 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"time"
 
 	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/archive"
 	"github.com/seat-tenure/tenure/internal/backup"
 	"github.com/seat-tenure/tenure/internal/estate"
+	"github.com/seat-tenure/tenure/internal/fleet/objects"
+	"github.com/seat-tenure/tenure/metrics"
 	"github.com/seat-tenure/tenure/plain/exit"
+	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/projections"
 )
 
-// wireBackups takes backups, and pauses this node's writes for those of other nodes.
+const dutyBackup = "backup"
+
+// wireBackups takes backups on request and on a schedule, and pauses this node's writes for those of other nodes.
 func (n *Node) wireBackups() (backups, module) {
 	source := backup.Source{Store: n.bulkLog(), Self: n.self, Dir: n.spoolDir}
 	b := backups{n, backup.NewService(source, &n.gate, n.bus, n.unlapsedNodes)}
-	return b, module{api: func(d *graph.Deps) { d.Backup = b.take }}
+
+	cfg := n.Config.Backup
+	defaults := config.Default().Backup
+	store, unusable := backupStore(n.Config)
+	schedule := &backup.Schedule{
+		Broker: n.Store, Gate: &n.gate, Level: n.shell.Level, Create: b.service.Create, Log: n.Log,
+		Store: store, Recipients: cfg.Recipients, Every: cmp.Or(cfg.Tick, defaults.Tick), Keep: cmp.Or(cfg.Keep, defaults.Keep),
+	}
+	tick := schedule.Tick
+	if unusable != nil { // a node that was assembled without checkBackups
+		tick = func(context.Context) error { return unusable }
+	}
+
+	m := module{
+		duties:  []duty.Duty{{Name: dutyBackup, Every: schedule.Interval(), Tick: tick, Ready: func() bool { return cfg.Store != "" }}},
+		api:     func(d *graph.Deps) { d.Backup = b.take },
+		metrics: func(*metrics.State) { n.Metrics.ReadBackups(schedule.Status) },
+	}
+	if n.Metrics != nil {
+		m.loops = []task{schedule.Watch}
+	}
+
+	return b, m
+}
+
+// openStore returns the store at the location that a setting names, or nil if it names none. It does not reach a bucket.
+func openStore(setting, location string, s3 config.S3Section) (objects.Store, error) {
+	if location == "" {
+		return nil, nil
+	}
+	store, err := objects.New(location, objects.S3(s3))
+	if err != nil {
+		return nil, &exit.Error{Code: exit.BadConfig, Err: fmt.Errorf("%s: %w", setting, err)}
+	}
+	return store, nil
+}
+
+func backupStore(cfg config.Config) (objects.Store, error) {
+	return openStore("backup.store", cfg.Backup.Store, cfg.S3)
+}
+
+func (m *machine) checkBackups(context.Context) error {
+	_, err := backupStore(m.Config)
+	return err
+}
+
+// checkStores says what keeps a node from using the stores of backups and of the archive.
+func checkStores(cfg config.Config) error {
+	if _, err := backupStore(cfg); err != nil || cfg.Archive.Store == "" {
+		return err
+	}
+	if _, err := archive.LoadKey(cfg.Archive.KeyFile); err != nil {
+		return &exit.Error{Code: exit.BadConfig, Err: fmt.Errorf("archive.key_file: %w", err)}
+	}
+	_, err := openStore("archive.store", cfg.Archive.Store, cfg.S3)
+	return err
 }
 
 // backups takes the fleet's backups, and says what they hold of the estate.

@@ -8,8 +8,25 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/eraser"
+	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/refusal"
 )
+
+// ensureErasureKey creates the key of erasures, unless the fleet has one. Otherwise a later erasure would name its customer
+// under a key that the backup lacks, and match nobody after a restore. The write needs no gate, since it happens once.
+func (s *snapshot) ensureErasureKey(ctx context.Context) error {
+	key := fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: s.Store, Name: eraser.KeyName}}
+	_, err := patiently(ctx, func() ([]byte, error) {
+		fleet, err := broker.FleetLevel(ctx, s.Store)
+		if err != nil || fleet < level.Three || fleet > level.Max {
+			return nil, err
+		}
+		return key.Get(ctx)
+	})
+	return err
+}
 
 // noteStart notes how far FLEET had got before anything was copied.
 func (s *snapshot) noteStart(ctx context.Context) error {

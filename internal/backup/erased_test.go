@@ -15,7 +15,12 @@ import (
 
 // erase records an erasure that found nothing.
 func (f *fleet) erase(id string) {
-	for _, e := range []events.Event{events.ErasureRequested{ID: id, Kind: events.EraseSender, Subject: "s", By: "ann", Reason: "request " + id}, events.ErasureCompleted{ID: id}} {
+	f.record(events.ErasureRequested{ID: id, Kind: events.EraseSender, Subject: "s", By: "ann", Reason: "request " + id}, events.ErasureCompleted{ID: id})
+}
+
+// record appends events to FLEET.
+func (f *fleet) record(all ...events.Event) {
+	for _, e := range all {
 		w := must(events.Encode(f.Subjects, events.Meta{ID: rand.Text(), Command: rand.Text(), Source: "op:00000000", Time: time.Now()}, e))
 		must(f.Conn.Stream(events.StreamFleet).Append(f.t.Context(), w))
 	}

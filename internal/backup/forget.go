@@ -80,7 +80,7 @@ func (e erasures) filter(m events.Message, next func(events.Message) error) erro
 // ForgetFrom makes a restore omit the rows that a later export or backup shows to have been forgotten since.
 // It reads the backup again, to find what belongs to forgotten turns.
 func (f *File) ForgetFrom(export, backup io.Reader) error {
-	in, err := newReader(export)
+	in, err := newReader(export, f.keys)
 	if err != nil {
 		return err
 	}
@@ -106,7 +106,7 @@ func (f *File) ForgetFrom(export, backup io.Reader) error {
 
 // forgetTurns erases the records, ended jobs, sessions and attachments of forgotten turns, as `memory forget` did.
 func (f *File) forgetTurns(backup io.Reader) error {
-	in, err := newReader(backup)
+	in, err := newReader(backup, f.keys)
 	if err != nil {
 		return err
 	}

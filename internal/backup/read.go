@@ -12,7 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/refusal"
 )
 
-// reader reads an export, gzipped or not, and refuses any damage with BAD_BACKUP.
+// reader reads an export, which may be gzipped and encrypted, and refuses any damage with BAD_BACKUP.
 type reader struct {
 	*audit.Reader
 	line int
@@ -32,7 +32,12 @@ func damage(err error) error {
 	return err
 }
 
-func newReader(r io.Reader) (*reader, error) {
+func newReader(file io.Reader, keys Identities) (*reader, error) {
+	r, err := keys.decrypt(file)
+	if err != nil {
+		return nil, err
+	}
+
 	buffered := bufio.NewReaderSize(r, 64<<10)
 	magic, err := buffered.Peek(2)
 	if r = buffered; string(magic) == "\x1f\x8b" {

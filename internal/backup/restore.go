@@ -16,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/erasure/eraser"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
 	"github.com/seat-tenure/tenure/internal/support/spool"
 	"github.com/seat-tenure/tenure/refusal"
@@ -58,7 +59,7 @@ func (f *File) Plan(prefix, reason string, minFloor uint64, now time.Time) (*Pla
 	return &Plan{
 		Restoration: broker.Restoration{ID: rand.Text(), TakenAt: takenAt, EpochFloor: max(uint64(now.UnixMilli()), f.highest+1, minFloor)},
 		StoppedAt:   now, file: f, now: now.UTC(),
-		meta: events.Meta{Source: events.RestoreActor + ":00000000", Actor: events.RestoreActor, Reason: reason},
+		meta: events.Meta{Source: eraser.Restorer, Actor: events.RestoreActor, Reason: reason},
 	}, nil
 }
 
@@ -66,12 +67,15 @@ func (f *File) Plan(prefix, reason string, minFloor uint64, now time.Time) (*Pla
 // epochs that were issued after the backup.
 func (p *Plan) FloorFromFile() bool { return p.EpochFloor == p.file.highest+1 }
 
+// Sequel returns what the archive has shown, or nil if none was read.
+func (p *Plan) Sequel() *Sequel { return p.file.Sequel }
+
 // LeaseTTL returns the lease TTL of the fleet that was backed up.
 func (p *Plan) LeaseTTL() time.Duration { return p.file.Header.Backup.LeaseTTL.Duration() }
 
 // Load reads the file from r again and fills the target. It may spool to dir.
 func (p *Plan) Load(ctx context.Context, r io.Reader, to Target, dir string) error {
-	in, err := newReader(r)
+	in, err := newReader(r, p.file.keys)
 	if err != nil {
 		return err
 	}
@@ -113,7 +117,7 @@ func (p *Plan) fill(in *reader, s audit.StreamHeader, dir string, add func(event
 		if err := in.section(s, func(m events.Message) error { return p.markMailbox(m, add) }); err != nil {
 			return err
 		}
-		return p.closeTenures(s, appendNew)
+		return p.addEvents(append(p.closeTenures(s), p.file.Sequel.requests()...), appendNew)
 	case events.StreamWork:
 		return p.fillLedger(in, s, dir, add, appendNew)
 	case events.StreamMemories:
@@ -135,7 +139,7 @@ func (p *Plan) fill(in *reader, s audit.StreamHeader, dir string, add func(event
 }
 
 // closeTenures fences the open tenures, after a marker that records the reason even if there are none.
-func (p *Plan) closeTenures(fleet audit.StreamHeader, add func(events.Message) error) error {
+func (p *Plan) closeTenures(fleet audit.StreamHeader) []events.Event {
 	added := []events.Event{events.StreamMarked{Stream: fleet.Stream, Marker: p.ID, CreatedAt: fleet.CreatedAt}}
 	byName := func(a, b events.Lease) int { return strings.Compare(a.String(), b.String()) }
 	for _, lease := range slices.SortedFunc(maps.Keys(p.file.leases), byName) {
@@ -143,6 +147,10 @@ func (p *Plan) closeTenures(fleet audit.StreamHeader, add func(events.Message) e
 			added = append(added, events.LeaseFenced{Lease: lease, Epoch: l.Epoch, Owner: l.Owner, Reason: p.meta.Reason, By: events.RestoreActor})
 		}
 	}
+	return added
+}
+
+func (p *Plan) addEvents(added []events.Event, add func(events.Message) error) error {
 	for _, e := range added {
 		w, err := events.Encode(p.file.subjects, stamped(p.meta, p.now), e)
 		if err == nil {
@@ -205,7 +213,7 @@ func (p *Plan) disarm(m events.Message, add func(events.Message) error) error {
 	j, _ := decode[events.JobRecorded](p.file.subjects, m)
 	switch {
 	case j.State == events.JobWaiting:
-		j.Why = warnOfRestore(j.Why, p.TakenAt)
+		j.Why = warnOfRestore(p.file.Sequel.warnOfUse(j), p.TakenAt)
 	case j.Approved && j.State != events.JobEnded:
 		j.Spent = true
 	default:

@@ -10,6 +10,8 @@ import (
 	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/eraser"
+	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
 )
@@ -23,7 +25,10 @@ type File struct {
 	ErasedSince []erasure.State
 	// ReadsEmail: some seat has a position in an e-mail account.
 	ReadsEmail bool
+	// Sequel is nil until ReadArchive has succeeded.
+	Sequel *Sequel
 
+	keys      Identities
 	subjects  events.Subjects
 	highest   uint64 // epoch
 	leases    map[events.Lease]aggregates.Lease
@@ -31,11 +36,18 @@ type File struct {
 	mail      mailFilter        // by ledger key
 	erased    erasures
 	erasures  []string // the ids of customers' erasures
+
+	waiting       map[jobRef]bool // whether each approval waits
+	fleetEnd      time.Time       // of the last message of FLEET
+	hasErasureKey bool
 }
 
 // Verify reads and audits a backup. It refuses one that is damaged or too new with BAD_BACKUP.
-func Verify(r io.Reader) (*File, error) {
-	in, err := newReader(r)
+func Verify(r io.Reader) (*File, error) { return Identities(nil).Verify(r) }
+
+// Verify is [Verify] for a backup that may be encrypted. The File keeps the keys for the files that it reads later.
+func (ids Identities) Verify(r io.Reader) (*File, error) {
+	in, err := newReader(r, ids)
 	if err != nil {
 		return nil, err
 	}
@@ -44,8 +56,8 @@ func Verify(r io.Reader) (*File, error) {
 	}
 	subjects, _ := events.NewSubjects(in.Header().Prefix) // the reader has checked it
 	f := &File{
-		Header: in.Header(), subjects: subjects, highest: in.Header().Backup.Floor, erased: newErasures(subjects),
-		leases: map[events.Lease]aggregates.Lease{}, approvals: map[string]uint64{},
+		Header: in.Header(), keys: ids, subjects: subjects, highest: in.Header().Backup.Floor, erased: newErasures(subjects),
+		leases: map[events.Lease]aggregates.Lease{}, approvals: map[string]uint64{}, waiting: map[jobRef]bool{},
 		mail: newMailFilter(streamOf(in.Header(), events.StreamMail).Count),
 	}
 	auditor := audit.New(subjects)
@@ -58,6 +70,18 @@ func Verify(r io.Reader) (*File, error) {
 	f.Audit = auditor.Finish()
 	f.Audit.Chain = in.Chain()
 	return f, nil
+}
+
+// checkWhole is Verify without the audit, in constant memory.
+func checkWhole(r io.Reader) error {
+	in, err := newReader(r, nil)
+	if err != nil {
+		return err
+	}
+	if err := checkHeader(in.Header()); err != nil {
+		return err
+	}
+	return in.all(func(events.Message) error { return nil })
 }
 
 func checkHeader(h audit.ExportHeader) error {
@@ -87,6 +111,13 @@ func (f *File) note(m events.Message) error {
 		f.mail.add(mail.Handle, mail.ID)
 		return nil
 	}
+	if m.Stream == events.StreamFleet {
+		f.fleetEnd = m.At
+	}
+	if m.Stream == events.StreamBlobs && m.Subject == fleetstate.Subject(f.subjects, eraser.KeyName) {
+		f.hasErasureKey = true
+	}
+
 	r, err := events.Decode(f.subjects, m)
 	if errors.As(err, new(*events.UnknownError)) && streams.Of(m.Stream).Projected {
 		return bad("the backup comes from a newer build: %v", err)
@@ -94,6 +125,7 @@ func (f *File) note(m events.Message) error {
 	f.highest = max(f.highest, r.Meta.Epoch)
 	if j, ok := r.Event.(events.JobRecorded); ok && j.Kind == events.JobApproval {
 		f.approvals[m.Subject] = m.Seq
+		f.waiting[jobRef{j.Handle, j.ID()}] = j.State == events.JobWaiting
 	}
 	if e, ok := r.Event.(events.ErasureRequested); ok {
 		f.erasures = append(f.erasures, e.ID)

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -46,12 +47,19 @@ func (c *cli) backupCreateCommand() *cobra.Command {
 all. Only the file's owner can read it. The fleet keeps running; a busy one delays its writes
 for up to a second. It needs a token with the role admin.
 
-With --config or --data-dir, the command reads a stopped single node instead.`,
-		Example: "  tenure backup create --file fleet.backup\n  tenure backup create --config node.yaml --file fleet.backup",
-		Args:    noArgs,
+With --config or --data-dir, the command reads a stopped single node instead.
+
+With --file -, the backup goes to stdout and the summary to stderr. If the command fails, what
+it has written is not a backup, so check its exit code (set -o pipefail).`,
+		Example: "  tenure backup create --file fleet.backup\n  tenure backup create --config node.yaml --file fleet.backup\n" +
+			"  tenure backup create --file - | age -R recipients.txt > fleet.backup.age",
+		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if file == "" || file == "-" || file == "/dev/stdout" {
+			switch file {
+			case "":
 				return exit.Usagef("--file: name the file to write")
+			case "-", "/dev/stdout":
+				return c.pipeBackup(cmd)
 			}
 			var f *backup.File
 			if err := replaceFile(file, func(w io.Writer) (err error) {
@@ -60,13 +68,41 @@ With --config or --data-dir, the command reads a stopped single node instead.`,
 			}); err != nil {
 				return withRefusalCode(err)
 			}
-			return c.printBackup(cmd, f)
+			return printBackup(cmd, c.output(cmd), f)
 		},
 	}
 	addLogFlags(cmd.Flags())
 	cmd.Flags().Lookup("config").Usage = "node file of a stopped single node"
-	cmd.Flags().StringVarP(&file, "file", "f", "", "write to this file")
+	cmd.Flags().StringVarP(&file, "file", "f", "", "write to this file, - for stdout")
 	return cmd
+}
+
+func (c *cli) pipeBackup(cmd *cobra.Command) error {
+	if plain.Terminal(cmd.OutOrStdout()) {
+		return exit.Usagef("--file -: a backup is not text; pipe it into a program, or name a file")
+	}
+	pipe := &backupPipe{w: cmd.OutOrStdout()}
+	f, err := c.takeBackup(cmd, pipe)
+	if outputClosed(pipe.err) { // which other commands take for success
+		return errors.New("the pipe was closed before the backup was complete")
+	}
+	if err := cmp.Or(pipe.err, err); err != nil {
+		return withRefusalCode(err)
+	}
+	return printBackup(cmd, output{format: c.format, w: cmd.ErrOrStderr()}, f)
+}
+
+// backupPipe remembers why a write failed, which the backup's reader would report as damage.
+type backupPipe struct {
+	w   io.Writer
+	err error
+}
+
+func (p *backupPipe) Write(data []byte) (n int, _ error) {
+	if p.err == nil {
+		n, p.err = p.w.Write(data)
+	}
+	return n, p.err
 }
 
 // takeBackup copies a backup to w, and verifies it on the way.
@@ -101,18 +137,19 @@ func (c *cli) takeBackup(cmd *cobra.Command, w io.Writer) (*backup.File, error) 
 
 func (c *cli) backupVerifyCommand() *cobra.Command {
 	var file string
+	var identity identityFlag
 	cmd := &cobra.Command{
 		Use:   "verify",
 		Short: "check that a backup is intact, and audit it",
 		Long: `Reads the whole file, and needs no node. The exit code is 1 if the file is damaged, if a
 newer build wrote it, or if its history breaks a rule of "tenure audit". To notice a file that
 was rewritten as a whole, compare the chain with the one that "tenure backup create" printed.`,
-		Example: "  tenure backup verify --file fleet.backup",
+		Example: "  tenure backup verify --file fleet.backup\n  tenure backup verify --file fleet.backup.age --identity backup.key",
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			f, err := c.verifyBackup(cmd, file)
+			f, err := c.verifyBackup(cmd, file, &identity)
 			if err == nil {
-				err = c.printBackup(cmd, f)
+				err = printBackup(cmd, c.output(cmd), f)
 			}
 			if err == nil && !f.Audit.OK() {
 				return cmp.Or(f.Audit.WriteText(cmd.ErrOrStderr()), fmt.Errorf("%s is intact, but its history is not legal", file))
@@ -121,21 +158,27 @@ was rewritten as a whole, compare the chain with the one that "tenure backup cre
 		},
 	}
 	cmd.Flags().StringVarP(&file, "file", "f", "", "the backup, - for stdin")
+	identity.add(cmd)
+
 	return cmd
 }
 
-func (c *cli) verifyBackup(cmd *cobra.Command, file string) (*backup.File, error) {
+func (c *cli) verifyBackup(cmd *cobra.Command, file string, identity *identityFlag) (*backup.File, error) {
 	if file == "" {
 		return nil, exit.Usagef("--file: name the backup")
+	}
+	if err := identity.load(cmd); err != nil {
+		return nil, err
 	}
 	in, name, err := c.history(cmd, file)
 	if err != nil {
 		return nil, err
 	}
 	defer in.Close()
+
 	report, done := progress(cmd.ErrOrStderr(), "verify"+sizeOf(file), "reading "+name)
 	defer done()
-	f, err := backup.Verify(&counted{Reader: in, report: report})
+	f, err := identity.keys.Verify(&counted{Reader: in, report: report})
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
@@ -166,7 +209,7 @@ func warnAboutBackup(w io.Writer, f *backup.File) {
 	}
 }
 
-func (c *cli) printBackup(cmd *cobra.Command, f *backup.File) error {
+func printBackup(cmd *cobra.Command, out output, f *backup.File) error {
 	warnAboutBackup(cmd.ErrOrStderr(), f)
 	type stream struct {
 		Stream events.Stream `json:"stream"`
@@ -183,7 +226,6 @@ func (c *cli) printBackup(cmd *cobra.Command, f *backup.File) error {
 		summary.Streams = append(summary.Streams, stream{s.Stream, s.Last, s.Count})
 		rows = append(rows, []string{string(s.Stream), strconv.FormatUint(s.Last, 10), strconv.FormatUint(s.Count, 10)})
 	}
-	out := c.output(cmd)
 	if out.format != formatText {
 		return out.json(summary)
 	}

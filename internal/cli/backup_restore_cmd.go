@@ -12,7 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/internal/backup"
+	"github.com/seat-tenure/tenure/internal/fleet/objects"
 	"github.com/seat-tenure/tenure/internal/support/units"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
@@ -26,6 +28,8 @@ type restoreFlags struct {
 	stoppedAt        string
 	epochFloor       uint64
 	join             bool
+	identity         identityFlag
+	archive          archiveFlags
 }
 
 func (c *cli) backupRestoreCommand() *cobra.Command {
@@ -43,21 +47,33 @@ prints a floor, and all new epochs are at or above it. A restore does not stop t
 fleet, so make sure that it no longer runs anywhere.
 
 E-mail that arrived between the backup and the restore is parked, because the old fleet may
-have answered it. With --stopped-at, what arrived after that time is answered as usual.`,
+have answered it. With --stopped-at, what arrived after that time is answered as usual.
+
+With --archive and --key, the command lists the calls since the backup, and warns of waiting
+approvals that those have used. Customers who were erased since are erased again before any
+seat runs. A bucket is reached as s3 in the node file says, or the --s3 flags.`,
 		Example: `  tenure backup restore --config node.yaml --file fleet.backup --reason 'the disks are lost'
+  tenure backup restore --file fleet.backup.age --identity backup.key \
+    --archive /mnt/archive --key archive.key.pub --reason 'the disks are lost'
   tenure backup restore --config node.yaml --join`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return withRefusalCode(c.restore(cmd, &r)) },
 	}
 	flags := cmd.Flags()
 	addLogFlags(flags)
+	for _, name := range []string{"s3-url", "s3-region", "s3-credentials-file"} {
+		flags.Lookup(name).Hidden = false
+	}
 	r.add(cmd)
+	r.identity.add(cmd)
+	r.archive.addLocation(cmd)
+
 	flags.StringVarP(&r.file, "file", "f", "", "the backup")
 	flags.BoolVar(&r.join, "join", false, "host a replica for the server that has the file")
 	flags.StringVar(&r.forgetFrom, "forget-from", "", "omit the memories that this later export or backup shows as forgotten")
 	flags.StringVar(&r.stoppedAt, "stopped-at", "", "when the old fleet stopped, as a time or how long ago; e-mail that arrived later is answered")
 	flags.Uint64Var(&r.epochFloor, "epoch-floor", 0, "issue no epoch below this, even if the time in milliseconds is lower")
-	for _, other := range []string{"file", "forget-from", "stopped-at", "epoch-floor", "dry-run"} {
+	for _, other := range []string{"file", "forget-from", "stopped-at", "epoch-floor", "dry-run", "identity", "archive", "key"} {
 		cmd.MarkFlagsMutuallyExclusive("join", other)
 	}
 	return cmd
@@ -102,6 +118,11 @@ func (c *cli) restore(cmd *cobra.Command, r *restoreFlags) error {
 	if err := r.validate(cfg); err != nil {
 		return err
 	}
+	if err := r.archive.check(cmd); err != nil {
+		return err
+	}
+	r.archive.s3 = objects.S3(cfg.S3)
+
 	if err := process.CheckRestore(cfg); err != nil {
 		return err
 	}
@@ -112,10 +133,11 @@ func (c *cli) restore(cmd *cobra.Command, r *restoreFlags) error {
 	if err != nil {
 		return err
 	}
+
 	if r.dryRun {
 		fmt.Fprintln(cmd.ErrOrStderr(), "dry run: nothing was restored")
 		noteWait(cmd.ErrOrStderr(), plan, cfg)
-		return c.printRestore(cmd, plan.TakenAt, plan.EpochFloor)
+		return c.printRestore(cmd, plan.Restoration, reportSequel(plan))
 	}
 	if err := c.confirmStopped(cmd, r, plan); err != nil {
 		return err
@@ -144,7 +166,7 @@ func (c *cli) planRestore(cmd *cobra.Command, r *restoreFlags, prefix string) (*
 	if err != nil {
 		return nil, err
 	}
-	f, err := c.verifyBackup(cmd, r.file)
+	f, err := c.verifyBackup(cmd, r.file, &r.identity)
 	if err != nil {
 		return nil, err
 	}
@@ -153,6 +175,7 @@ func (c *cli) planRestore(cmd *cobra.Command, r *restoreFlags, prefix string) (*
 		return nil, err
 	}
 	plan.StoppedAt = stoppedAt
+
 	stderr := cmd.ErrOrStderr()
 	warnAboutBackup(stderr, f)
 	if f.ReadsEmail {
@@ -166,25 +189,41 @@ func (c *cli) planRestore(cmd *cobra.Command, r *restoreFlags, prefix string) (*
 	if plan.FloorFromFile() {
 		fmt.Fprintln(stderr, "warning: the backup's epochs are ahead of the clock, so those issued after it may repeat; name a higher --epoch-floor")
 	}
-	fmt.Fprintln(stderr, "warning: customers who were erased after the backup return; run `tenure erase` for each of them again")
+
+	if r.archive.given() {
+		if err := readSequel(cmd, &r.archive, f); err != nil {
+			return nil, err
+		}
+		warnOfSequel(stderr, f.Sequel)
+	}
+	if err := c.forgetFrom(cmd, r, f); err != nil {
+		return nil, err
+	}
+	warnOfErasures(stderr, f)
+
+	return plan, nil
+}
+
+func (c *cli) forgetFrom(cmd *cobra.Command, r *restoreFlags, f *backup.File) (err error) {
 	if r.forgetFrom == "" {
-		fmt.Fprintln(stderr, "warning: memories that were forgotten after the backup return; --forget-from omits them")
-		return plan, nil
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning: memories that were forgotten after the backup return; --forget-from omits them")
+		return nil
 	}
 	var files [2]io.ReadCloser
 	for i, name := range []string{r.forgetFrom, r.file} {
 		if files[i], _, err = c.history(cmd, name); err != nil {
-			return nil, err
+			return err
 		}
 		defer files[i].Close()
 	}
-	if err := f.ForgetFrom(files[0], files[1]); err != nil {
-		return nil, fmt.Errorf("--forget-from %s: %w", r.forgetFrom, err)
+
+	report, done := progress(cmd.ErrOrStderr(), "forget", "reading "+r.forgetFrom)
+	defer done()
+	if err := f.ForgetFrom(&counted{Reader: files[0], report: report}, &counted{Reader: files[1], report: report}); err != nil {
+		return fmt.Errorf("--forget-from %s: %w", r.forgetFrom, err)
 	}
-	for _, e := range f.ErasedSince {
-		fmt.Fprintf(stderr, "warning: repeat the erasure of a %s that %s asked for at %s: %s\n", plain.Text(string(e.Kind)), plain.Text(e.By), utc(&e.Requested), plain.Text(e.Reason))
-	}
-	return plan, nil
+
+	return nil
 }
 
 func (c *cli) runRestore(cmd *cobra.Command, cfg config.Config, plan *backup.Plan, file *os.File) error {
@@ -210,7 +249,8 @@ func (c *cli) runRestore(cmd *cobra.Command, cfg config.Config, plan *backup.Pla
 	if plan != nil {
 		noteWait(stderr, plan, cfg)
 	}
-	return c.printRestore(cmd, done.TakenAt, done.EpochFloor)
+
+	return c.printRestore(cmd, done, reportSequel(plan))
 }
 
 func noteWait(w io.Writer, plan *backup.Plan, cfg config.Config) {
@@ -220,10 +260,19 @@ func noteWait(w io.Writer, plan *backup.Plan, cfg config.Config) {
 	}
 }
 
-func (c *cli) printRestore(cmd *cobra.Command, takenAt time.Time, floor uint64) error {
+func (c *cli) printRestore(cmd *cobra.Command, done broker.Restoration, sequel *sequelReport) error {
 	out := c.output(cmd)
 	if out.format != formatText {
-		return out.json(map[string]any{"takenAt": takenAt, "epochFloor": floor})
+		return out.json(struct {
+			EpochFloor uint64        `json:"epochFloor"`
+			TakenAt    time.Time     `json:"takenAt"`
+			Archive    *sequelReport `json:"archive,omitempty"`
+		}{done.EpochFloor, done.TakenAt, sequel})
 	}
-	return out.table(nil, [][]string{{"taken at", takenAt.Format(time.RFC3339)}, {"epoch floor", strconv.FormatUint(floor, 10)}})
+	rows := [][]string{{"taken at", done.TakenAt.Format(time.RFC3339)}, {"epoch floor", strconv.FormatUint(done.EpochFloor, 10)}}
+	if err := out.table(nil, rows); err != nil {
+		return err
+	}
+
+	return sequel.printCalls(out)
 }

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -55,7 +56,7 @@ func configCheckCommand() *cobra.Command {
 			if err := process.CheckFiles(cfg); err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "the configuration is fine: %d of %d values set, the others default\n%s%s", sources.Given(), len(sources), fewCopies(cfg.Stream), abilities())
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "the configuration is fine: %d of %d values set, the others default\n%s%s", sources.Given(), len(sources), fewCopies(cfg.Stream)+idleStores(cfg), abilities())
 			return err
 		},
 	}
@@ -70,6 +71,14 @@ func fewCopies(s config.StreamSection) string {
 		return ""
 	}
 	return fmt.Sprintf("stream.replicas is %d on %d servers: this is right only if the log of the fleet already has %d; for a new fleet, write %d\n", s.Replicas, servers, s.Replicas, servers)
+}
+
+// idleStores warns of stores that this node never writes. That is no error, since a practice restore runs so.
+func idleStores(cfg config.Config) string {
+	if cfg.Archive.Store+cfg.Backup.Store == "" || slices.Contains(cfg.Node.Roles, "workers") {
+		return ""
+	}
+	return "this node writes neither the archive nor backups, because node.roles lacks workers\n"
 }
 
 // abilities says what a node that runs here, as this user, can do for roles with `user` and `limits`.

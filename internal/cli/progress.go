@@ -12,6 +12,9 @@ import (
 // nodeCollects is what is waited for before a node's history comes.
 const nodeCollects = "the node collects it"
 
+// logEvery is the time between two lines of progress that do not go to a terminal. So a quick command says nothing there.
+const logEvery = 5 * time.Second
+
 // counted tells report about every megabyte or so that was read.
 type counted struct {
 	io.Reader
@@ -41,10 +44,16 @@ func showWait(stderr io.Writer, what string) (done func()) {
 }
 
 // progress shows on a terminal how much of a long answer has come, and until then
-// what is waited for; elsewhere it says nothing. done ends its line.
+// what is waited for; elsewhere it writes a line every few seconds. done ends its line.
 func progress(stderr io.Writer, doing, first string) (report func(int64), done func()) {
 	if !plain.Terminal(stderr) {
-		return func(int64) {}, func() {}
+		shown := time.Now()
+		return func(total int64) {
+			if time.Since(shown) >= logEvery {
+				fmt.Fprintf(stderr, "%s: %.1f MB\n", doing, float64(total)/1e6)
+				shown = time.Now()
+			}
+		}, func() {}
 	}
 	fmt.Fprintf(stderr, "%s: %s", doing, first)
 	return func(total int64) { fmt.Fprintf(stderr, "\r\x1b[K%s: %.1f MB", doing, float64(total)/1e6) },
@@ -54,7 +63,6 @@ func progress(stderr io.Writer, doing, first string) (report func(int64), done f
 // countProgress shows how many of some things are done: on a terminal after each, and elsewhere every few seconds, so that
 // a quick command says nothing there. step may be called from several goroutines, and done ends the line.
 func countProgress(stderr io.Writer, doing string, total int) (step, done func()) {
-	const logEvery = 5 * time.Second
 	var mu sync.Mutex
 	count, shown, terminal := 0, time.Now(), plain.Terminal(stderr)
 	step = func() {

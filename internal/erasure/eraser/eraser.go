@@ -6,6 +6,7 @@
 //   - late.go: the searches for writes that arrive after its end.
 //   - copies.go: what it leaves in the work of others.
 //   - nodes.go: the steps that other nodes take.
+//   - restored.go: the erasures that a restored fleet finishes before it works.
 //   - find.go: the same search, for the export of a sender.
 //   - masked.go: the ledger of completions as turns may read it.
 package eraser
@@ -83,6 +84,8 @@ type Eraser struct {
 	names sync.Map            // by id, of the erasures that were requested here and are not complete
 
 	copies sync.Map // by id; see Copies
+
+	announce sync.Once // that restored erasures hold the node back
 }
 
 // New returns an Eraser that knows no erasure yet.
@@ -208,6 +211,11 @@ func (e *Eraser) Start(ctx context.Context) {
 	for e.Shell.Level() >= level.Three && e.load(ctx) != nil && retry.Sleep(ctx, lookEvery) {
 		continue // Run goes on trying
 	}
+	if n := e.holding(); n > 0 {
+		e.announce.Do(func() {
+			e.Log.Info("restored_erasures_waiting", "erasures", n, "do", "nothing: seats and duties start once these customers are erased again")
+		})
+	}
 }
 
 // Run follows the erasures until ctx ends. It drives those of this process, and takes over those of dead ones.
@@ -246,7 +254,7 @@ func (e *Eraser) look(ctx context.Context) (pending bool) {
 		head, err = v.ErasedUpTo()
 		return err
 	})
-	if head > e.position() && e.load(ctx) != nil {
+	if (head > e.position() || e.restoreUnread()) && e.load(ctx) != nil {
 		return true
 	}
 	for _, s := range e.open() {
@@ -293,7 +301,10 @@ func (e *Eraser) delayed(id string, err error) {
 func (e *Eraser) resume(ctx context.Context, s erasure.State) error {
 	if s.Driver != e.Self {
 		alive, err := e.Fleet.Nodes(ctx)
-		if err != nil || slices.Contains(alive, s.Driver) {
+		if s.Driver == Restorer && errors.Is(err, projections.ErrNotServed) {
+			return nil // every node rebuilds its views after a restore, which is no failure to back off from
+		}
+		if err != nil || !e.mayTakeOver(s, alive) {
 			return err
 		}
 		if err := e.record(ctx, s, events.ErasureFound{ID: s.ID}); errors.Is(err, events.ErrConflict) { // another node was first

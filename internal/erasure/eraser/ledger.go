@@ -34,6 +34,8 @@ type ledger struct {
 
 	aftercare map[string]erasure.Aftercare // of the erasures that are complete
 	owing     map[string]bool              // those of them that may still owe a search for late writes
+
+	restored map[string]time.Time // open erasures that came with a restore, and when each was seen to have searched
 }
 
 type failure struct {
@@ -46,6 +48,7 @@ func (l *ledger) init(store broker.Store) {
 	l.mail = map[string]string{}
 	l.aftercare = map[string]erasure.Aftercare{}
 	l.owing = map[string]bool{}
+	l.restored = map[string]time.Time{}
 	l.running, l.states, l.chains, l.waiting = map[string]bool{}, map[string]erasure.State{}, map[string]bool{}, map[uint64]bool{}
 }
 
@@ -83,6 +86,7 @@ func (l *ledger) apply(r events.Recorded) {
 		}
 	}
 
+	l.noteRestored(r)
 	switch e := r.Event.(type) {
 	case events.ErasureRequested:
 		l.running[id] = false

@@ -21,7 +21,10 @@ type Cell[T any] struct {
 	Gate func(ctx context.Context, write func() error) error
 }
 
-func (c Cell[T]) subject() string { return c.Broker.Subjects().Prefix() + ".blobs._state." + c.Name }
+// Subject returns the subject of the cell with that name.
+func Subject(s events.Subjects, name string) string { return s.Prefix() + ".blobs._state." + name }
+
+func (c Cell[T]) subject() string { return Subject(c.Broker.Subjects(), c.Name) }
 
 // Load reads the value from the stream's leader. Before the first Swap it is zero, and so is its version.
 func (c Cell[T]) Load(ctx context.Context) (value T, version uint64, _ error) {

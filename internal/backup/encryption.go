@@ -1,0 +1,99 @@
+package backup
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"strings"
+
+	"filippo.io/age"
+	"filippo.io/age/armor"
+)
+
+// ageMagic begins a file that age has encrypted without --armor.
+const ageMagic = "age-encryption.org/"
+
+// Identities are private keys of age.
+type Identities []age.Identity
+
+// ParseIdentities reads a file that age-keygen wrote, or several joined. Its error quotes nothing of the text.
+func ParseIdentities(text []byte) (Identities, error) {
+	var trimmed strings.Builder
+	for line := range strings.Lines(string(text)) {
+		trimmed.WriteString(strings.Trim(line, "\ufeff \t\r\n") + "\n")
+	}
+	ids, err := age.ParseIdentities(strings.NewReader(trimmed.String()))
+	if err != nil {
+		return nil, errors.New("it must have private keys as age-keygen writes them, which begin with AGE-SECRET-KEY-; " +
+			"with another kind of key, run `age --decrypt` on the backup first")
+	}
+	return ids, nil
+}
+
+// decrypt returns the content of a file, which need not be encrypted. Damage is refused with BAD_BACKUP.
+func (ids Identities) decrypt(file io.Reader) (io.Reader, error) {
+	buffered := bufio.NewReader(file)
+	start, err := buffered.Peek(len(armor.Header))
+	switch {
+	case err != nil && !errors.Is(err, io.EOF):
+		return nil, damage(err)
+	case bytes.HasPrefix(start, []byte(ageMagic)):
+		file = buffered
+	case string(start) == armor.Header:
+		file = armor.NewReader(buffered)
+	default:
+		return buffered, nil
+	}
+	if len(ids) == 0 {
+		return nil, errors.New("the file is encrypted; name the file with its private key with --identity")
+	}
+
+	content, err := age.Decrypt(file, ids...)
+	if errors.As(err, new(*age.NoIdentityMatchError)) {
+		return nil, fmt.Errorf("no key of --identity opens the file; use the private key of one of its recipients: %w", err)
+	}
+	if err != nil {
+		return nil, cipherDamage(err)
+	}
+
+	return decrypted{content}, nil
+}
+
+type decrypted struct{ io.Reader }
+
+func (d decrypted) Read(p []byte) (int, error) {
+	n, err := d.Reader.Read(p)
+	if err != nil && !errors.Is(err, io.EOF) {
+		err = cipherDamage(err)
+	}
+	return n, err
+}
+
+// cipherDamage refuses a file for an error of age. Those have no types, so it goes by the errors that are not age's.
+func cipherDamage(err error) error {
+	if errors.As(err, new(*fs.PathError)) || errors.Is(err, context.Canceled) {
+		return err
+	}
+	return bad("the file is damaged or truncated (%v); use another copy", err)
+}
+
+// encrypt copies a backup to w, and fails unless it is whole. The node has no key with which to check it later.
+func encrypt(w io.Writer, backup io.Reader, recipients []string) error {
+	to, err := age.ParseRecipients(strings.NewReader(strings.Join(recipients, "\n")))
+	if err != nil {
+		return err
+	}
+	out, err := age.Encrypt(w, to...)
+	if err != nil {
+		return err
+	}
+	if err := checkWhole(io.TeeReader(backup, out)); err != nil {
+		return err
+	}
+
+	return out.Close()
+}

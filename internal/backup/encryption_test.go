@@ -1,0 +1,62 @@
+package backup_test
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"filippo.io/age"
+	"filippo.io/age/armor"
+
+	"github.com/seat-tenure/tenure/internal/backup"
+)
+
+func TestEncryptedBackups(t *testing.T) {
+	bubble(t, func(f *fleet) {
+		plain := f.backup()
+		var encrypted, armored bytes.Buffer
+		encrypted.ReadFrom(must(age.EncryptReader(bytes.NewReader(plain), identity.Recipient())))
+		file := encrypted.Bytes()
+		text := armor.NewWriter(&armored)
+		text.Write(file)
+		text.Close()
+
+		altered := slices.Clone(file)
+		altered[len(altered)-40]++
+		other := must(age.GenerateX25519Identity())
+		keys := must(backup.ParseIdentities(fmt.Appendf(nil, "\ufeff# the old key\r\n%s\r\n \r\n  %s ", other, identity)))
+
+		for name, c := range map[string]struct {
+			file []byte
+			keys backup.Identities
+			want string
+		}{
+			"encrypted":   {file, keys, "<nil>"},
+			"armored":     {armored.Bytes(), keys, "<nil>"},
+			"plain":       {plain, keys, "<nil>"},
+			"no key":      {file, nil, "the file is encrypted"},
+			"another key": {file, keys[:1], "no key of --identity opens"},
+			"altered":     {altered, keys, "damaged"},
+			"truncated":   {file[:len(file)-1], keys, "truncated"},
+			"only a head": {file[:50], keys, "truncated"},
+		} {
+			if _, err := c.keys.Verify(bytes.NewReader(c.file)); !strings.Contains(fmt.Sprint(err), c.want) {
+				f.t.Errorf("%s: got %v, want %s", name, err, c.want)
+			}
+		}
+	})
+}
+
+func FuzzParseIdentities(f *testing.F) {
+	f.Add(identity.String())
+	f.Add(identity.String()[:60])
+	f.Add(recipients[0])
+	f.Fuzz(func(t *testing.T, text string) {
+		keys, err := backup.ParseIdentities([]byte(text))
+		if (len(keys) == 0) == (err == nil) || strings.Contains(fmt.Sprint(err), "KEY-1") {
+			t.Errorf("got %d keys and %v", len(keys), err)
+		}
+	})
+}

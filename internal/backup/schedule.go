@@ -1,0 +1,215 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/fleet/objects"
+	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/support/timing"
+)
+
+const (
+	// scheduleActor is the actor of a scheduled backup's record.
+	scheduleActor = "backup"
+	// maxRetryWait bounds the wait after failed backups, each of which has copied the whole log.
+	maxRetryWait = 15 * time.Minute
+	watchEvery   = 30 * time.Second
+)
+
+// Schedule keeps encrypted backups in a store. Its invariants:
+//
+//  1. A backup appears in the store only after it was found whole, so a failed one displaces nothing.
+//  2. Only backups of the fleet's own series are deleted. Each fleet and each restore begins a series, so a practice
+//     restore that shares the store leaves the original's backups alone.
+//  3. The store says when a backup is due, so neither a restart nor a new holder of the duty causes one.
+//
+// Two nodes that tick at once take one backup too many, and do no other harm.
+type Schedule struct {
+	Broker broker.Store
+	Gate   *Gate
+	Level  func() int // of the fleet
+	Create func(ctx context.Context, w io.Writer, actor string) error
+	Log    *slog.Logger
+
+	Store      objects.Store // nil on a node that only watches
+	Recipients []string
+	Every      time.Duration
+	Keep       int
+
+	known atomic.Pointer[series] // as last read or written
+
+	// These are Tick's alone.
+	failure  error
+	failedAt time.Time
+	wait     time.Duration
+}
+
+// series is what the nodes share about the scheduled backups.
+type series struct {
+	ID      string        `json:"id"`
+	Restore string        `json:"restore,omitempty"` // the restore that the fleet came from
+	Every   time.Duration `json:"every"`
+	Newest  time.Time     `json:"newest,omitzero"` // when the newest stored backup began
+}
+
+// Interval returns how often to call Tick. It is short, so that another node soon replaces a dead one.
+func (s *Schedule) Interval() time.Duration { return min(max(s.Every/10, time.Second), time.Minute) }
+
+// Tick takes a backup if one is due, and deletes the surplus. Calls must not overlap.
+func (s *Schedule) Tick(ctx context.Context) error {
+	if err := level.Check("scheduled backups", level.Five, s.Level()); err != nil {
+		return err
+	}
+	own, err := s.update(ctx, func(own *series) {
+		own.ID = cmp.Or(own.ID, strings.ToLower(rand.Text()[:8]))
+		own.Every = s.Every
+	})
+	if err != nil {
+		return err
+	}
+
+	stored, err := s.survey(ctx, own.ID)
+	if err == nil && time.Since(stored.newest) >= s.Every {
+		stored, err = s.add(ctx, own.ID)
+	}
+	if err != nil {
+		return err
+	}
+
+	for _, name := range stored.surplus(s.Keep) {
+		err = cmp.Or(err, s.Store.Delete(ctx, name))
+	}
+
+	return err
+}
+
+// survey lists the store, and tells the other nodes of its newest backup.
+func (s *Schedule) survey(ctx context.Context, id string) (inventory, error) {
+	listing, err := s.Store.List(ctx, "")
+	if err != nil {
+		return inventory{}, err
+	}
+	stored := takeInventory(listing, id, time.Now())
+	_, err = s.update(ctx, func(own *series) { own.Newest = stored.newest })
+	return stored, err
+}
+
+// add stores a backup. For a while after a failure, it only returns that again.
+func (s *Schedule) add(ctx context.Context, id string) (inventory, error) {
+	if time.Since(s.failedAt) < s.wait {
+		return inventory{}, s.failure
+	}
+	began := time.Now()
+	name := storedName(id, began)
+	if err := s.upload(ctx, name); err != nil {
+		s.failure = fmt.Errorf("take the backup %s: %w", name, err)
+		s.failedAt = time.Now()
+		s.wait = timing.Double(s.wait, s.Interval(), min(s.Every, maxRetryWait))
+		return inventory{}, s.failure
+	}
+	s.wait = 0
+	s.Log.Info("backup_stored", "name", name, "took", time.Since(began))
+
+	stored, err := s.survey(ctx, id)
+	if stored.others > 0 && len(stored.names) >= s.Keep {
+		s.Log.Warn("backups_left_over", "backups", stored.others, "series", id,
+			"do", "delete the backups of other series if no fleet needs them: they are from before a restore or from another fleet, and may have erased customers")
+	}
+
+	return stored, err
+}
+
+// upload streams a backup through age into the store. An error at any stage closes its pipes, which ends the others.
+func (s *Schedule) upload(ctx context.Context, name string) error {
+	var stages sync.WaitGroup
+	defer stages.Wait()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+
+	stage := func(write func(io.Writer) error) *io.PipeReader {
+		r, w := io.Pipe()
+		stages.Go(func() {
+			err := write(w)
+			if errors.Is(err, io.EOF) { // the reader would take it for the end
+				err = io.ErrUnexpectedEOF
+			}
+			if err != nil {
+				cancel(err)
+			}
+			_ = w.CloseWithError(err) // it never fails
+		})
+		return r
+	}
+
+	plain := stage(func(w io.Writer) error { return s.Create(ctx, w, scheduleActor) })
+	defer plain.Close()
+	encrypted := stage(func(w io.Writer) error { return encrypt(w, plain, s.Recipients) })
+	defer encrypted.Close()
+	if err := s.Store.Create(ctx, name, encrypted); err != nil {
+		return cmp.Or(context.Cause(ctx), err)
+	}
+
+	return nil
+}
+
+// update changes the shared record, and writes only if that makes a difference.
+func (s *Schedule) update(ctx context.Context, change func(*series)) (series, error) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	cell := fleetstate.Cell[series]{Broker: s.Broker, Name: "backups", Gate: s.Gate.Pass}
+	before, version, err := cell.Load(ctx)
+	if err != nil {
+		return series{}, err
+	}
+	if restore := broker.RestorationOf(s.Broker).ID; before.Restore != restore {
+		before = series{Restore: restore, Every: before.Every} // the record came with the backup
+	}
+
+	after := before
+	change(&after)
+	if after != before {
+		if err := cell.Swap(ctx, after, version); err != nil {
+			return series{}, err
+		}
+	}
+	s.known.Store(&after)
+
+	return after, nil
+}
+
+// Watch keeps Status current until ctx ends.
+func (s *Schedule) Watch(ctx context.Context) error {
+	for {
+		if s.Level() >= level.Five {
+			_, _ = s.update(ctx, func(*series) {}) // after an error, the last known backup goes on ageing
+		}
+		if !retry.Sleep(ctx, watchEvery) {
+			return nil
+		}
+	}
+}
+
+// Status returns when the newest stored backup began, and how often one is due. Each is zero if there is none, or if
+// this node does not know. It does not block.
+func (s *Schedule) Status() (newest time.Time, every time.Duration) {
+	if s.Store != nil {
+		every = s.Every
+	}
+	if own := s.known.Load(); own != nil {
+		return own.Newest, cmp.Or(own.Every, every)
+	}
+	return time.Time{}, every
+}

@@ -1,0 +1,124 @@
+package cli
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seat-tenure/tenure/internal/backup"
+	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/plain"
+)
+
+// readSequel reads what the archive knows of the time after a backup.
+func readSequel(cmd *cobra.Command, from *archiveFlags, f *backup.File) error {
+	report, done := progress(cmd.ErrOrStderr(), "archive", "listing its segments")
+	defer done()
+	reader, err := from.openCounting(cmd, report)
+	if err != nil {
+		return err
+	}
+	if err := f.ReadArchive(cmd.Context(), reader); err != nil {
+		return fmt.Errorf("--archive: %w", err)
+	}
+	return nil
+}
+
+// warnOfSequel says what the operator should know of the archive before she confirms a restore.
+func warnOfSequel(w io.Writer, q *backup.Sequel) {
+	if !q.Recorded {
+		fmt.Fprintln(w, "warning: the archive has no record of this backup: either it ends too early, or the fleet did not write this file; "+
+			"encryption does not show who wrote a file")
+	}
+	fmt.Fprintf(w, "note: the archive has %s since the backup; mail that was open at the backup can repeat its calls\n", plain.Count(len(q.Calls), "call"))
+	for _, call := range q.Used {
+		fmt.Fprintf(w, "warning: %s of %s waits again: %s\n", plain.Text(call.Approval.Job), call.Handle, plain.Text(call.Warning()))
+	}
+}
+
+// warnOfErasures says which erased customers a restore brings back, and which the nodes erase again.
+func warnOfErasures(w io.Writer, f *backup.File) {
+	since := "the backup"
+	later := f.ErasedSince
+	if q := f.Sequel; q != nil {
+		since = "the archive's end at " + utc(&q.Through)
+		later = slices.Concat(q.Erasures, later)
+		if len(q.Erasures) > 0 && !q.Repeats {
+			fmt.Fprintln(w, "warning: the backup is older than the key under which the archive names erased customers, so the nodes cannot erase them again")
+		}
+	}
+	fmt.Fprintf(w, "warning: customers who were erased after %s return; run `tenure erase` for each of them again\n", since)
+
+	told := map[string]bool{}
+	for _, e := range f.Sequel.Repeated() {
+		told[e.ID] = true
+		fmt.Fprintf(w, "note: before they run any seat, the nodes will repeat %s\n", describeErasure(e))
+	}
+	for _, e := range later {
+		if !told[e.ID] {
+			told[e.ID] = true
+			fmt.Fprintf(w, "warning: repeat %s: %s\n", describeErasure(e), plain.Text(e.Reason))
+		}
+	}
+}
+
+func describeErasure(e erasure.State) string {
+	return fmt.Sprintf("the erasure of a %s that %s asked for at %s", plain.Text(string(e.Kind)), plain.Text(e.By), utc(&e.Requested))
+}
+
+// sequelReport is the part of a restore's output that comes from the archive.
+type sequelReport struct {
+	Through  time.Time   `json:"through"`
+	Recorded bool        `json:"recorded"`
+	Erasures []string    `json:"erasures"` // the ids of those that are repeated
+	Calls    []laterCall `json:"calls"`
+}
+
+type laterCall struct {
+	At         time.Time       `json:"at"`
+	Seat       string          `json:"seat"`
+	Tool       string          `json:"tool"`
+	Outcome    string          `json:"outcome"`
+	WorkKey    string          `json:"workKey,omitempty"`
+	Job        string          `json:"job,omitempty"`
+	ApprovedBy string          `json:"approvedBy,omitempty"`
+	Arguments  json.RawMessage `json:"arguments,omitempty"`
+}
+
+// reportSequel returns nil if no archive was read.
+func reportSequel(plan *backup.Plan) *sequelReport {
+	if plan == nil || plan.Sequel() == nil {
+		return nil
+	}
+	q := plan.Sequel()
+	report := &sequelReport{Through: q.Through.UTC(), Recorded: q.Recorded, Erasures: []string{}, Calls: []laterCall{}}
+	for _, e := range q.Repeated() {
+		report.Erasures = append(report.Erasures, e.ID)
+	}
+	for _, c := range q.Calls {
+		report.Calls = append(report.Calls, laterCall{
+			At: c.At.UTC(), Seat: c.Handle, Tool: c.Tool, Outcome: cmp.Or(string(c.Outcome), "unknown"),
+			WorkKey: c.WorkKey, Job: c.Approval.Job, ApprovedBy: c.Approval.By, Arguments: c.Arguments,
+		})
+	}
+
+	return report
+}
+
+// printCalls writes the calls as a table, if there are any. r may be nil.
+func (r *sequelReport) printCalls(out output) error {
+	if r == nil || len(r.Calls) == 0 {
+		return nil
+	}
+	var rows [][]string
+	for _, c := range r.Calls {
+		rows = append(rows, []string{utc(&c.At), c.Seat, c.Tool, c.Outcome, cmp.Or(c.ApprovedBy, "-"), cmp.Or(string(c.Arguments), "-")})
+	}
+	fmt.Fprintln(out.w, "\ncalls since the backup:")
+	return out.table([]string{"AT", "SEAT", "TOOL", "OUTCOME", "APPROVED BY", "ARGUMENTS"}, rows)
+}

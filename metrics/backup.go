@@ -1,0 +1,45 @@
+package metrics
+
+import (
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// backups reads at each scrape what the node knows of scheduled backups.
+type backups struct {
+	status    func() (newest time.Time, every time.Duration)
+	age, tick *prometheus.Desc
+}
+
+// ReadBackups names the source of the time of the newest scheduled backup, and of the time between two. A zero result
+// has no series. Call it at most once. It does nothing for a nil Set.
+func (s *Set) ReadBackups(status func() (newest time.Time, every time.Duration)) {
+	if s == nil {
+		return
+	}
+	s.registry.MustRegister(backups{
+		status: status,
+		age: prometheus.NewDesc("tenure_backup_age_seconds",
+			"The age of the newest scheduled backup in the store. There is no such series while there is none, or this node does not know.", nil, nil),
+		tick: prometheus.NewDesc("tenure_backup_tick_seconds",
+			"The time between two scheduled backups. There is no such series in a fleet that has never scheduled any.", nil, nil),
+	})
+}
+
+// Describe implements prometheus.Collector.
+func (b backups) Describe(out chan<- *prometheus.Desc) {
+	out <- b.age
+	out <- b.tick
+}
+
+// Collect implements prometheus.Collector.
+func (b backups) Collect(out chan<- prometheus.Metric) {
+	newest, every := b.status()
+	if !newest.IsZero() {
+		out <- prometheus.MustNewConstMetric(b.age, prometheus.GaugeValue, max(time.Since(newest), 0).Seconds())
+	}
+	if every > 0 {
+		out <- prometheus.MustNewConstMetric(b.tick, prometheus.GaugeValue, every.Seconds())
+	}
+}
