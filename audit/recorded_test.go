@@ -126,6 +126,7 @@ func TestShopHistoryForged(t *testing.T) {
 		{"job-recorded", `"by":"ada"`, `"by":"mallory"`, "decided by mallory"},
 		{"turn-recorded", `"eur":90`, `"eur":900`, "another call than the one that was approved"},
 		{"turn-recorded", `,"approved":true`, ``, "called shop__refund without the approval"},
+		{"call-attested", `"by":"ada"`, `"by":"mallory"`, "decided by mallory"},
 		{"call-begun", `"shop__refund"`, `"shop__pay"`, "another call than the one that was approved"},
 		{"task-recorded", `"version":3`, `"version":2`, "a second version 2"},
 		{"schedule-fired", `"due":"2026-04-07`, `"due":"2026-04-02`, "although it had fired"},

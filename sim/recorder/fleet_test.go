@@ -18,8 +18,10 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/archive/archiver"
 	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
 	"github.com/seat-tenure/tenure/internal/check/poll"
+	"github.com/seat-tenure/tenure/internal/fleet/objects/objectstest"
 	"github.com/seat-tenure/tenure/metrics"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/part"
@@ -42,6 +44,8 @@ type fleet struct {
 	nodes      map[string]*node // those that run
 	booted     []*node
 	embeddings *openai.Embeddings // of nodes that start from now on
+	archive    archiver.Target    // likewise
+	evidence   objectstest.Memory
 }
 
 type node struct {
@@ -61,6 +65,7 @@ func (f *fleet) start(ids ...string) {
 			g.API = &process.API{Listener: n.api, Log: twin.Conn, Tokens: func() *graph.Tokens { return tokens }}
 			g.Hooks, g.Parts, g.Secrets.Dir, g.Sandboxes = n.hooks, []part.Part{n.tools}, f.secrets, &f.sandboxes
 			g.Chat, g.Embeddings, g.SlackTransport, g.EmailDial = f.model.Chat("scripted"), f.embeddings, f.slack, f.provider.Dial
+			g.Archive = f.archive
 			g.Metrics = metrics.New("")
 			g.Integrate = func(context.Context, string, uint64, uint64) ([]events.PassFinding, error) { return nil, nil }
 		})

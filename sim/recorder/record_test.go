@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/archive/archiver"
+	"github.com/seat-tenure/tenure/internal/archive/archivetest"
 	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
 	"github.com/seat-tenure/tenure/internal/check/replaytest"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
@@ -32,6 +34,9 @@ const (
 	printer  = "  - {handle: printer, title: Printer, runner: {model: {prompt: You print.}}, price: *price, budget: {turns: {day: 2}}, sandbox: {command: [render]}}\n"
 	archive  = "  - {handle: archive, title: Archive, runner: {echo: {}}, placement: {node: node-4}}\n"
 )
+
+// archiveOn may follow the last role.
+const archiveOn = "archive: {keep: {shop__refund: [eur, order]}}\n"
 
 // TestRecordTheShop plays a week in the shop, and writes its history.
 func TestRecordTheShop(t *testing.T) {
@@ -345,9 +350,12 @@ func (f *fleet) closeForEaster() {
 	f.stopAll()
 	f.Advance(time.Until(time.Date(2026, 4, 7, 4, 0, 0, 0, time.UTC)))
 	trimmed, skipped := f.expect("memory-trimmed", ""), f.expect("turn-trigger-skipped", "designer")
+
 	f.embeddings = nil
+	f.archive = archiver.Target{Store: &f.evidence, Key: archivetest.Key(f.t)}
 	f.start(nodeIDs...)
-	f.apply("after the holidays", temp, archive)
+	f.apply("after the holidays", temp, archive, archiveOn)
+
 	f.job("support", "finn", events.JobEnded)
 	f.holder("designer")
 	f.post("designer", "style-1", events.TaskAssigned) // which has been completed
@@ -376,6 +384,8 @@ func (f *fleet) blockSpammers() {
 
 // leaveWorkOpen leaves what an export has only while it lasts: cursors in each state, calls under way, a job that waits.
 func (f *fleet) leaveWorkOpen() {
+	f.evidence.Fail(errors.New("the bucket is down")) // so attestations stay in FLEET
+
 	for _, seat := range []string{"designer", "printer"} {
 		held := f.expect("cursor-held", seat)
 		f.send(seat, "catalogue-1", "catalogue", "Redo the catalogue, slowly.")
