@@ -20,6 +20,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/archive"
 	"github.com/seat-tenure/tenure/internal/archive/archiver"
+	"github.com/seat-tenure/tenure/internal/archive/evidence"
 	"github.com/seat-tenure/tenure/internal/fleet/objects"
 	"github.com/seat-tenure/tenure/internal/fleet/objects/objectstest"
 	"github.com/seat-tenure/tenure/plain/exit"
@@ -116,7 +117,7 @@ func (s *archivedShop) operate(start string) {
 	s.Advance(2 * time.Second)
 }
 
-// archived verifies and audits an archive of one chapter, and returns its events as lines.
+// archived audits the archive, and returns its events as lines.
 func (s *archivedShop) archived() string {
 	s.t.Helper()
 	reader, err := archive.Open(s.t.Context(), s.target.Store, s.target.Key.Trusted())
@@ -124,17 +125,19 @@ func (s *archivedShop) archived() string {
 		s.t.Fatal(err)
 	}
 
+	if report, err := evidence.Audit(s.t.Context(), reader, nil); err != nil || !report.OK() {
+		s.t.Fatalf("the audit says %v (%v)", report.Violations, err)
+	}
+
 	var lines []byte
-	auditor := audit.New(s.Subjects)
-	_, damages, err := reader.Verify(s.t.Context(), nil, func(segment *archive.Segment) error {
+	_, _, err = reader.Verify(s.t.Context(), nil, func(segment *archive.Segment) error {
 		for _, m := range segment.Messages {
-			auditor.Add(m)
 			lines = append(audit.AppendMessage(lines, m), '\n')
 		}
 		return nil
 	})
-	if report := auditor.Finish(); err != nil || len(damages) > 0 || !report.OK() {
-		s.t.Fatalf("the archive has the damage %v and the violations %v (%v)", damages, report.Violations, err)
+	if err != nil {
+		s.t.Fatal(err)
 	}
 
 	return string(lines)

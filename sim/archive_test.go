@@ -5,16 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
+	"path"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/archive"
 	"github.com/seat-tenure/tenure/internal/archive/archiver"
+	"github.com/seat-tenure/tenure/internal/archive/evidence"
 	"github.com/seat-tenure/tenure/internal/fleet/objects"
 	"github.com/seat-tenure/tenure/internal/fleet/objects/objectstest"
 	node "github.com/seat-tenure/tenure/process"
@@ -31,15 +31,15 @@ const (
 
 var errStore = errors.New("the archive's store does not answer")
 
-// evidence is the archive's store, and what befalls it.
-type evidence struct {
+// archiving is the archive's store, and what befalls it.
+type archiving struct {
 	store objectstest.Memory
 	key   *archive.Key
 	off   bool // the driver's
 
-	used   sync.Map    // has the CallRef of each attestation that a call has used
-	wasOff atomic.Bool // so a node may still have a revision without the archive
-	losing atomic.Bool // the answers to creations
+	used     sync.Map    // has the CallRef of each attestation that a call has used
+	mayBeOff sync.Map    // has each *process that ran while it was off, and so may still have that revision
+	losing   atomic.Bool // the answers to creations
 	// While trap is set, the next creation of a segment is slow, and leaves its process in caught.
 	trap   atomic.Bool
 	caught atomic.Pointer[process]
@@ -48,7 +48,7 @@ type evidence struct {
 func (w *world) archives() bool { return w.has(sim.Archive, "") }
 
 func (w *world) archiveKeys() string {
-	if !w.archives() || w.evidence.off {
+	if !w.archives() || w.archiving.off {
 		return ""
 	}
 	return "archive: {keep: {" + serverToolName + ": [mail]}}\n"
@@ -56,8 +56,11 @@ func (w *world) archiveKeys() string {
 
 func (p *process) connectArchive(g *node.Given) {
 	if p.w.archives() {
-		g.Archive = archiver.Target{Store: storeWire{&p.w.evidence.store, p}, Key: p.w.evidence.key}
+		g.Archive = archiver.Target{Store: storeWire{&p.w.archiving.store, p}, Key: p.w.archiving.key}
 		g.Config.Archive.Tick = archiveTick
+	}
+	if p.w.archiving.off {
+		p.w.archiving.mayBeOff.Store(p, true)
 	}
 }
 
@@ -68,7 +71,7 @@ type storeWire struct {
 }
 
 func (s storeWire) Create(ctx context.Context, name string, content io.Reader) error {
-	e := &s.p.w.evidence
+	e := &s.p.w.archiving
 	s.p.gate.wait()
 	if s.p.dead.Load() {
 		return errNobody
@@ -82,7 +85,7 @@ func (s storeWire) Create(ctx context.Context, name string, content io.Reader) e
 		s.p.gate.wait()
 	}
 	switch trapped := !objects.Hidden(name) && e.trap.Swap(false); {
-	case trapped && rand.IntN(2) == 0:
+	case trapped && drawFor(s.p.w.script.Seed, "stall", path.Base(name)).IntN(2) == 0:
 		stall()
 	case trapped:
 		defer stall()
@@ -97,7 +100,7 @@ func (s storeWire) Create(ctx context.Context, name string, content io.Reader) e
 }
 
 func (w *world) disturbArchive(s sim.Step) {
-	e := &w.evidence
+	e := &w.archiving
 	switch s.How {
 	case "down":
 		e.store.Fail(errStore)
@@ -112,7 +115,9 @@ func (w *world) disturbArchive(s sim.Step) {
 			e.off = off
 			w.apply()
 		}
-		e.wasOff.Store(true)
+		for _, p := range w.all {
+			e.mayBeOff.Store(p, true)
+		}
 		turn(true)
 		w.after(s.For, func() { turn(false) })
 	}
@@ -120,9 +125,9 @@ func (w *world) disturbArchive(s sim.Step) {
 
 // catchArchiver freezes or kills the next process that creates a segment.
 func (w *world) catchArchiver(s sim.Step) {
-	p := w.evidence.caught.Swap(nil)
+	p := w.archiving.caught.Swap(nil)
 	if p == nil || !p.running() {
-		w.evidence.trap.Store(true)
+		w.archiving.trap.Store(true)
 		w.after(tick, func() { w.catchArchiver(s) })
 		return
 	}
@@ -131,7 +136,7 @@ func (w *world) catchArchiver(s sim.Step) {
 	w.befall(p, sim.Step{Do: sim.Verb(s.How), Node: p.ID, For: s.For})
 }
 
-func (e *evidence) heal() {
+func (e *archiving) heal() {
 	e.off = false
 	e.store.Fail(nil)
 	e.losing.Store(false)
@@ -148,7 +153,7 @@ type seenCall struct {
 // other call has used.
 func (p *process) checkAttested(seat, tool, item string) {
 	w := p.w
-	if !w.archives() || w.evidence.wasOff.Load() {
+	if _, excused := w.archiving.mayBeOff.Load(p); excused || !w.archives() {
 		return
 	}
 	seen := seenCall{owner: p.Self, seat: seat, tool: tool}
@@ -166,7 +171,7 @@ func (p *process) checkAttested(seat, tool, item string) {
 		if seen != (seenCall{call.Owner, call.Handle, call.Tool, string(call.Arguments)}) {
 			return false
 		}
-		_, used := w.evidence.used.LoadOrStore(call.CallRef, true)
+		_, used := w.archiving.used.LoadOrStore(call.CallRef, true)
 		return !used
 	}
 
@@ -188,7 +193,7 @@ func (l *timeline) sofar() []events.Message {
 // unarchived reports whether FLEET has calls, which a fleet at rest must not.
 func (w *world) unarchived() bool {
 	_, err := w.f.Conn.Stream(events.StreamFleet).Last(w.ctx, w.f.Subjects.Calls())
-	return err == nil
+	return !errors.Is(err, events.ErrNotFound)
 }
 
 // checkArchive requires every head that was ever sealed, and every call that FLEET stored and no longer has. With
@@ -223,21 +228,24 @@ func (w *world) checkArchive() {
 	}
 }
 
-// auditArchive verifies the archive, audits each chapter, and returns the positions that they have.
+// auditArchive audits the archive, and returns the positions that it has.
 func (w *world) auditArchive(heads []string) (map[uint64]bool, error) {
-	reader, err := archive.Open(w.ctx, &w.evidence.store, w.evidence.key.Trusted())
+	reader, err := archive.Open(w.ctx, &w.archiving.store, w.archiving.key.Trusted())
 	if err != nil {
 		return nil, err
 	}
 
+	report, err := evidence.Audit(w.ctx, reader, heads)
+	if err != nil {
+		return nil, err
+	}
+	for _, v := range report.Violations {
+		w.fault("audit of the archive: %v", v)
+	}
+
 	positions := map[uint64]bool{}
-	auditors := map[string]*audit.Auditor{}
-	_, damages, err := reader.Verify(w.ctx, heads, func(s *archive.Segment) error {
-		if s.Number == 1 {
-			auditors[s.Chapter] = audit.New(w.f.Subjects)
-		}
+	_, _, err = reader.Verify(w.ctx, nil, func(s *archive.Segment) error {
 		for _, m := range s.Messages {
-			auditors[s.Chapter].Add(m)
 			positions[m.Seq] = true
 			if m.Header.Get(events.HeaderType) == "call-attested" {
 				w.answered(archivedCall, nil)
@@ -245,14 +253,6 @@ func (w *world) auditArchive(heads []string) (map[uint64]bool, error) {
 		}
 		return nil
 	})
-	for _, damage := range damages {
-		w.fault("archive: %v", damage)
-	}
-	for chapter, auditor := range auditors {
-		for _, v := range auditor.Finish().Violations {
-			w.fault("audit of the chapter %s: %v", chapter, v)
-		}
-	}
 
 	return positions, err
 }

@@ -64,7 +64,7 @@ type world struct {
 	timeline      timeline
 	conversations conversations
 	people        people
-	evidence      evidence
+	archiving     archiving
 	erased        sync.Map // has the positions that nodes have erased
 
 	mu      sync.Mutex
@@ -101,7 +101,7 @@ func play(t *testing.T, s sim.Script) outcome {
 	w.people.workspace = newWorkspace(w.service)
 	w.triggers = newTriggers(t, s.Seed, w.people.workspace)
 	w.openDesks()
-	w.evidence.key = archivetest.Key(t)
+	w.archiving.key = archivetest.Key(t)
 
 	defer func() {
 		w.heal()
@@ -323,7 +323,7 @@ func (w *world) heal() {
 	w.due = nil
 	w.plans.drop()
 	w.triggers.heal()
-	w.evidence.heal()
+	w.archiving.heal()
 
 	for _, p := range w.all {
 		p.heal()

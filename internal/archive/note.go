@@ -55,7 +55,7 @@ func parseNote(text string) (Note, error) {
 	n := Note{Chapter: lines[1], Previous: lines[4], Export: lines[5], Requires: lines[fixedLines:]}
 	n.Number, _ = strconv.ParseUint(lines[2], 10, 64)
 	n.Time, _ = time.Parse(time.RFC3339Nano, lines[3])
-	if n.text() != text || n.Number != 1 && len(n.Requires) > 0 {
+	if n.text() != text || n.Number == 0 || n.Number != 1 && len(n.Requires) > 0 {
 		return Note{}, malformed
 	}
 

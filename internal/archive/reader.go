@@ -4,12 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"maps"
 	"slices"
 	"strings"
-	"sync"
-	"time"
 
 	"github.com/seat-tenure/tenure/internal/fleet/objects"
 )
@@ -17,125 +14,99 @@ import (
 // ErrEmpty says that a store has no segment.
 var ErrEmpty = errors.New("the archive has no segments; name the folder or prefix that has the chapters, as archive.store in the node's file does")
 
-// A Chapter describes the segments of a chapter that were verified.
-type Chapter struct {
-	Name     string
-	Prefix   string // of the fleet's subjects
-	Head     string // of the last segment
-	Segments uint64
-	From     time.Time // when FLEET stored the first event
-	Through  time.Time // the time of the last note
-	Last     uint64    // the position of the last event
-}
-
-// add extends c by the next segment.
-func (c *Chapter) add(s *Segment) error {
-	if err := s.Continues(c.Head, c.Last); err != nil {
-		return err
-	}
-	if c.Segments == 0 {
-		c.Prefix = s.Header.Prefix
-		c.From = s.Messages[0].At
-	}
-	c.Head = s.Head
-	c.Segments = s.Number
-	c.Through = s.Time
-	c.Last = s.Last().Seq
-	return nil
-}
-
 // A Reader reads the segments that an archive had when it was opened. It is safe for concurrent use.
 type Reader struct {
-	store   objects.Store
-	trusted Trusted
-	highest map[string]uint64 // by chapter
+	store      objects.Store
+	trusted    Trusted
+	listed     map[string][]Listed // by chapter
+	pastDamage bool
 }
 
 // Open lists an archive, and verifies nothing yet. It returns ErrEmpty if there is no segment.
 func Open(ctx context.Context, store objects.Store, trusted Trusted) (*Reader, error) {
-	highest, err := List(ctx, store)
+	listed, err := List(ctx, store)
 	if err != nil {
 		return nil, err
 	}
-	if len(highest) == 0 {
+	if len(listed) == 0 {
 		return nil, ErrEmpty
 	}
-	return &Reader{store, trusted, highest}, nil
+	return &Reader{store: store, trusted: trusted, listed: listed}, nil
 }
 
 // Chapters returns the names of the chapters, oldest first.
-func (r *Reader) Chapters() []string { return slices.Sorted(maps.Keys(r.highest)) }
+func (r *Reader) Chapters() []string { return slices.Sorted(maps.Keys(r.listed)) }
 
-// Read verifies the segments of one chapter in order, and passes each that is good to each, which may be nil. It stops at
-// the first error, which is a *Damage, the store's or that of each. The Chapter then describes the good segments.
+// PastDamage returns a reader that also hands on the genuine segments after a chapter's first damage, so that one lost
+// file does not hide the years after it. Those cannot be judged or replayed as a whole history.
+func (r *Reader) PastDamage() *Reader {
+	past := *r
+	past.pastDamage = true
+	return &past
+}
+
+// Read verifies the segments of one chapter in order, and passes those before the first damage to each, which may be nil.
+// The error is the store's, that of each, or else the first *Damage.
 func (r *Reader) Read(ctx context.Context, chapter string, each func(*Segment) error) (Chapter, error) {
-	read := Chapter{Name: chapter}
-	if r.highest[chapter] == 0 {
-		return read, fmt.Errorf("the archive has no chapter %q; it has %s", chapter, strings.Join(r.Chapters(), ", "))
+	if len(r.listed[chapter]) == 0 {
+		return Chapter{Name: chapter}, fmt.Errorf("the archive has no chapter %q; it has %s", chapter, strings.Join(r.Chapters(), ", "))
 	}
-	for s, err := range r.segments(ctx, chapter) {
-		if errors.Is(err, objects.ErrNotFound) {
-			return read, &Damage{chapter, read.Segments + 1, "it is missing"}
-		}
-		if err == nil {
-			err = read.add(s)
-		}
-		if err == nil && each != nil {
-			err = each(s)
-		}
-		if err != nil {
-			return read, err
-		}
+	w, err := r.walk(ctx, chapter, func(s *Segment) error { return r.handOn(s, each) })
+	if err == nil && len(w.damages) > 0 {
+		err = w.damages[0]
 	}
-
-	return read, nil
+	return w.Chapter, err
 }
 
-// segments yields a chapter's segments. It loads the next one while the caller works, so two are in memory.
-func (r *Reader) segments(ctx context.Context, chapter string) iter.Seq2[*Segment, error] {
-	return func(yield func(*Segment, error) bool) {
-		var loading sync.WaitGroup
-		defer loading.Wait()
-		ctx, cancel := context.WithCancel(ctx)
-		defer cancel()
-
-		next, nextErr := Load(ctx, r.store, r.trusted, chapter, 1)
-		for number := uint64(1); number <= r.highest[chapter]; number++ {
-			loading.Wait()
-			s := next
-			err := nextErr
-			if err == nil {
-				err = context.Cause(ctx)
-			}
-			if err == nil && number < r.highest[chapter] {
-				loading.Go(func() { next, nextErr = Load(ctx, r.store, r.trusted, chapter, number+1) })
-			}
-			if !yield(s, err) || err != nil {
-				return
-			}
-		}
+func (r *Reader) handOn(s *Segment, each func(*Segment) error) error {
+	if each == nil || s.AfterDamage && !r.pastDamage {
+		return nil
 	}
+	return each(s)
 }
 
-// Verify reads all chapters as Read does, and goes on with the next after damage. It also reports as damage each head
-// that is in heads, or that a chapter requires, and that no good segment has. The error is the store's or that of each.
+// walk passes every genuine segment of a listed chapter to each. Without PastDamage, it ends at the first damage.
+func (r *Reader) walk(ctx context.Context, chapter string, each func(*Segment) error) (walk, error) {
+	w := walk{Chapter: Chapter{Name: chapter}}
+	var last uint64
+	for l := range r.segments(ctx, chapter) {
+		last = l.Number
+		switch {
+		case Unusable(l.err):
+			damage, _ := errors.AsType[*Damage](l.err)
+			w.skip(damage)
+		case l.err != nil:
+			return w, l.err
+		default:
+			w.add(l.segment)
+			if err := each(l.segment); err != nil {
+				return w, err
+			}
+		}
+		if len(w.damages) > 0 && !r.pastDamage {
+			return w, nil
+		}
+	}
+	w.endRun(last)
+
+	return w, nil
+}
+
+// Verify reads all chapters to their ends, and passes to each what Read would. It also reports as damage each head that
+// is in heads, or that a chapter requires, and that no genuine segment has. The error is the store's or that of each.
 func (r *Reader) Verify(ctx context.Context, heads []string, each func(*Segment) error) (chapters []Chapter, damages []*Damage, err error) {
 	missing, err := r.required(ctx, heads)
 	if err != nil {
 		return nil, nil, err
 	}
 	for _, name := range r.Chapters() {
-		chapter, err := r.Read(ctx, name, func(s *Segment) error {
+		w, err := r.PastDamage().walk(ctx, name, func(s *Segment) error {
 			delete(missing, s.Head)
-			if each == nil {
-				return nil
-			}
-			return each(s)
+			return r.handOn(s, each)
 		})
-		chapters = append(chapters, chapter)
-		if damage, is := errors.AsType[*Damage](err); is {
-			damages = append(damages, damage)
-		} else if err != nil {
+		chapters = append(chapters, w.Chapter)
+		damages = append(damages, w.damages...)
+		if err != nil {
 			return chapters, damages, err
 		}
 	}
@@ -156,7 +127,7 @@ func (r *Reader) required(ctx context.Context, heads []string) (map[string]*Dama
 			return nil, err
 		}
 		if err != nil || r.trusted.verify(first.signed) != nil {
-			continue // Read reports it
+			continue // the walk reports it
 		}
 		for _, head := range first.Requires {
 			required[head] = &Damage{chapter, 1, "it requires the head " + head + ", which no intact segment has: an earlier chapter is missing, cut short or damaged"}

@@ -217,7 +217,7 @@ func TestTamperingIsFound(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newSample(t)
 			c.tamper(s)
-			if _, damages := s.verify(); len(damages) != 1 || !strings.Contains(damages[0].Error(), c.want) {
+			if _, damages := s.verify(); len(damages) == 0 || !strings.Contains(damages[0].Error(), c.want) {
 				t.Errorf("got the damage %v, want %q", damages, c.want)
 			}
 			if _, err := checkByThePage(s.files(), s.key.Public()); err == nil {
@@ -248,6 +248,36 @@ func TestNothingAfterDamageIsHandedOn(t *testing.T) {
 	})
 	if !slices.Equal(got, []uint64{1}) || chapter.Last != 10 || !archive.Unusable(err) {
 		t.Errorf("got the segments %v, %+v and %v; want the first segment and damage", got, chapter, err)
+	}
+}
+
+func TestDamageDoesNotHideWhatFollows(t *testing.T) {
+	s := &sample{tb: t, store: &objectstest.Memory{}, key: archivetest.Key(t)}
+	var segments [][]events.Message
+	for i := range uint64(40) {
+		segments = append(segments, []events.Message{refund(i+1, 900)})
+	}
+	head := archivetest.Write(t, s.store, s.key, "long", subjects, segments...)
+	s.remove("long", 3, 4)
+	for _, number := range []uint64{5, 20, 9_999_999_999} {
+		s.store.Replace(archive.Name("long", number), []byte("rot"))
+	}
+
+	reader := must(archive.Open(t.Context(), s.store, s.key.Trusted()))
+	for r, wantAfter := range map[*archive.Reader]int{reader: 0, reader.PastDamage(): 34} {
+		afterDamage := map[bool]int{}
+		chapters, damages, err := r.Verify(t.Context(), []string{head}, func(s *archive.Segment) error {
+			afterDamage[s.AfterDamage]++
+			return nil
+		})
+		check(t, err)
+
+		if c := chapters[0]; c.Segments != 2 || c.AfterDamage != 34 || afterDamage[false] != 2 || afterDamage[true] != wantAfter {
+			t.Errorf("got %+v, and %v were handed on; want 2 before the damage and %d after it", c, afterDamage, wantAfter)
+		}
+		if len(damages) != 3 || !strings.Contains(damages[0].Error(), "03.seg: it is missing; the segments after it, up to number 5") {
+			t.Errorf("got %v, want one damage for each of the three runs", damages)
+		}
 	}
 }
 

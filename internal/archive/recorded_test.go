@@ -5,9 +5,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/archive"
+	"github.com/seat-tenure/tenure/internal/archive/evidence"
 	"github.com/seat-tenure/tenure/internal/fleet/objects"
 )
 
@@ -19,7 +19,6 @@ const (
 
 func TestTheRecordedArchiveOpens(t *testing.T) {
 	reader := must(archive.Open(t.Context(), must(objects.New(recorded, objects.S3{})), must(archive.LoadTrusted(recorded+"/archive.key.pub"))))
-	auditors := map[string]*audit.Auditor{}
 	files := map[string][]byte{}
 	var heads, calls []string
 
@@ -27,11 +26,7 @@ func TestTheRecordedArchiveOpens(t *testing.T) {
 		name := archive.Name(s.Chapter, s.Number)
 		files[name] = must(os.ReadFile(recorded + "/" + name))
 		heads = append(heads, s.Head)
-		if s.Number == 1 {
-			auditors[s.Chapter] = audit.New(subjects)
-		}
 		for _, m := range s.Messages {
-			auditors[s.Chapter].Add(m)
 			if call, is := must(events.Decode(subjects, m)).Event.(events.CallAttested); is {
 				calls = append(calls, call.Approval.By+" "+string(call.Arguments))
 			}
@@ -46,10 +41,8 @@ func TestTheRecordedArchiveOpens(t *testing.T) {
 	if want := []string{`token-0a3ac8c1 {"eur":900}`, `token-0a3ac8c1 {"eur":900}`}; !slices.Equal(calls, want) {
 		t.Errorf("got the calls %q, want %q", calls, want)
 	}
-	for chapter, auditor := range auditors {
-		if report := auditor.Finish(); !report.OK() {
-			t.Errorf("%s: %v", chapter, report.Violations)
-		}
+	if report := must(evidence.Audit(t.Context(), reader, nil)); !report.OK() {
+		t.Errorf("the audit says %v", report.Violations)
 	}
 	if got, err := checkByThePage(files, string(must(os.ReadFile(recorded+"/archive.key.pub")))); !slices.Equal(got, heads) {
 		t.Errorf("by the rules of the reference, the heads are %q (%v), want %q", got, err, heads)

@@ -30,14 +30,17 @@ type Segment struct {
 	Head     string
 	Header   audit.ExportHeader
 	Messages []events.Message
+
+	// AfterDamage says that the segment is genuine, but that events before it may be missing. See Reader.PastDamage.
+	AfterDamage bool
 }
 
 // Last returns the segment's last event.
 func (s *Segment) Last() events.Message { return s.Messages[len(s.Messages)-1] }
 
-// Continues returns a *Damage unless s follows the segment with that head, whose last event had that position. Both
+// Continues returns nil if s follows the segment with that head, whose last event had that position. Both
 // are zero at the beginning of a chapter.
-func (s *Segment) Continues(head string, position uint64) error {
+func (s *Segment) Continues(head string, position uint64) *Damage {
 	if s.Previous != cmp.Or(head, NoPrevious) {
 		return &Damage{s.Chapter, s.Number, "it was not written after the segment before it: one of the two was replaced"}
 	}

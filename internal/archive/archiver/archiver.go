@@ -33,6 +33,8 @@ const (
 	// A round writes one segment at most. A longer backlog waits for the next tick.
 	maxRounds    = 100
 	roundTimeout = 2 * time.Minute
+	// listTimeout is added for a chapter's first segment. Both together fit into a duty's tick.
+	listTimeout = 6 * time.Minute
 	// finalTimeout is how long the archive may delay a node's shutdown.
 	finalTimeout = 5 * time.Second
 	// maxRequired bounds the chapters whose heads a note lists. Those require the older ones in turn.
@@ -89,13 +91,17 @@ func (a *Archiver) Finish(ctx context.Context) {
 
 // round takes the next step, and reports whether there may be another.
 func (a *Archiver) round(ctx context.Context) (more bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, roundTimeout)
-	defer cancel()
-
 	s, err := a.observe(ctx)
 	if err != nil || s.next() == rest {
 		return false, err
 	}
+	timeout := roundTimeout
+	if s.seal.Number == 0 {
+		timeout += listTimeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+
 	if !a.createOnly {
 		if err := objects.CheckCreateOnly(ctx, a.Store); err != nil {
 			return false, fmt.Errorf("test the archive's store: %w", err)
@@ -139,7 +145,7 @@ func (a *Archiver) extend(ctx context.Context, s state) (more bool, err error) {
 		Subjects: a.Broker.Subjects(), CreatedAt: n.createdAt, After: s.seal.Through, Messages: n.messages,
 	}
 	if draft.Number == 1 {
-		if draft.Requires, err = a.otherHeads(ctx, s.seal); err != nil {
+		if draft.Requires, err = a.otherHeads(ctx, s.seal, n.createdAt); err != nil {
 			return false, err
 		}
 	}
@@ -196,37 +202,47 @@ func (a *Archiver) confirmAndPurge(ctx context.Context, seal events.ArchiveSeale
 	if seal.Number == 0 {
 		return nil
 	}
-	head, err := archive.HeadOf(ctx, a.Store, seal.Chapter, seal.Number)
+	head, _, err := archive.Peek(ctx, a.Store, seal.Chapter, seal.Number)
 	if err != nil && !archive.Unusable(err) {
 		return err
 	}
 	if head != seal.Head {
 		return fmt.Errorf("the store lacks the sealed segment %s, or has it altered; give all nodes the same archive.store, or put the segment back; "+
-			"if it is lost, turn `archive` off and on again in the company file to open a new chapter", archive.Name(seal.Chapter, seal.Number))
+			"if it is lost, pause the seats, and open a new chapter by turning `archive` off and on again in the company file", archive.Name(seal.Chapter, seal.Number))
 	}
 
 	return a.purge(ctx, seal.Through)
 }
 
 // otherHeads returns the heads that the first note of a chapter requires: the last one that this log sealed, even if the
-// store lacks it, and the newest of each other chapter.
-func (a *Archiver) otherHeads(ctx context.Context, opening events.ArchiveSealed) (heads []string, err error) {
-	highest, err := archive.List(ctx, a.Store)
-	if err != nil {
-		return nil, err
-	}
-	delete(highest, opening.Chapter)
+// store lacks it, and the newest of each other chapter of this fleet. A stray chapter of another fleet stays removable.
+func (a *Archiver) otherHeads(ctx context.Context, opening events.ArchiveSealed, createdAt string) (heads []string, err error) {
 	if archive.IsHead(opening.Head) {
 		heads = append(heads, opening.Head)
 	}
 
-	chapters := slices.Sorted(maps.Keys(highest))
+	listing, cancel := context.WithTimeout(ctx, listTimeout)
+	defer cancel()
+	listed, err := archive.List(listing, a.Store)
+	if err != nil && listing.Err() != nil && ctx.Err() == nil {
+		// The next attempt would be no faster, and the chapter would never begin.
+		a.Log.Warn("archive_not_listed", "chapter", opening.Chapter, "err", err, "do", "run `tenure audit --archive`, and keep the heads of the earlier chapters elsewhere")
+		return heads, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	delete(listed, opening.Chapter)
+	chapters := slices.Sorted(maps.Keys(listed))
 	for _, chapter := range chapters[max(0, len(chapters)-maxRequired):] {
-		switch head, err := archive.HeadOf(ctx, a.Store, chapter, highest[chapter]); {
-		case err == nil:
-			heads = append(heads, head)
-		case !archive.Unusable(err): // old damage is for the audit to report, and must not stop new evidence
+		files := listed[chapter]
+		head, fleet, err := archive.Peek(ctx, a.Store, chapter, files[len(files)-1].Number)
+		if err != nil && !archive.Unusable(err) { // old damage is for the audit to report, and must not stop new evidence
 			return nil, err
+		}
+		if err == nil && fleet == createdAt {
+			heads = append(heads, head)
 		}
 	}
 	slices.Sort(heads)

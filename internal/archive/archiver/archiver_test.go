@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/archive"
 	"github.com/seat-tenure/tenure/internal/archive/archiver"
 	"github.com/seat-tenure/tenure/internal/archive/archivetest"
+	"github.com/seat-tenure/tenure/internal/fleet/objects"
 	"github.com/seat-tenure/tenure/internal/fleet/objects/objectstest"
 )
 
@@ -303,6 +304,31 @@ func TestARestoreRequiresWhatWasArchivedAfterTheBackup(t *testing.T) {
 		if _, damages := restored.verify(f.key.Trusted()); len(damages) != 1 {
 			t.Errorf("got the damage %v, want one missing head", damages)
 		}
+	})
+}
+
+func TestAnotherFleetsChapterIsNotRequired(t *testing.T) {
+	withFleet(t, func(t *testing.T, f *fleet) {
+		archivetest.Write(t, f.store, f.key, "stray", f.conn.Subjects(), []events.Message{{Stream: events.StreamFleet, Seq: 1}})
+		f.tick()
+		f.check(f.store.Delete(t.Context(), archive.Name("stray", 1)))
+		f.expectChapters("")
+	})
+}
+
+// endless is a store that is too large to list.
+type endless struct{ objects.Store }
+
+func (endless) List(ctx context.Context, _ string) ([]objects.Object, error) {
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+func TestAChapterBeginsInAStoreThatIsTooLargeToList(t *testing.T) {
+	withFleet(t, func(t *testing.T, f *fleet) {
+		f.call("a")
+		f.check(f.archiver(endless{f.store}).Tick(t.Context()))
+		f.expectChapters("a")
 	})
 }
 
