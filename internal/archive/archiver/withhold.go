@@ -81,7 +81,7 @@ func withoutTexts(e events.Event) events.Event {
 		hide(&e.Reason)
 		return e
 	case events.ErasureFound:
-		return events.ErasureFound{ID: e.ID, WorkUpTo: e.WorkUpTo, Seats: e.Seats, Counts: e.Counts}
+		return events.ErasureFound{ID: e.ID, Work: e.Work, WorkUpTo: e.WorkUpTo, Seats: e.Seats, Counts: e.Counts}
 	case events.ErasureCompleted:
 		for i := range e.Shared {
 			hide(&e.Shared[i])

@@ -21,7 +21,7 @@ var harmless = strings.Fields(`
 	Approval.Access Approval.By Approval.Job ArchiveSealed.Chapter ArchiveSealed.Head BackupTaken.Chain CallAttested.Arguments
 	CallAttested.Tool CallAttested.WorkKey CallRef.Handle CallRef.Run CompanyApplied.Digest CompanyApplied.Document
 	CompanyApplied.Name CompanyApplied.Roster CompanyApplied.Seats ErasureCompleted.ID ErasureFound.Counts ErasureFound.ID
-	ErasureFound.Seats ErasureRequested.By ErasureRequested.ID ErasureRequested.Subject EstateAnchored.CreatedAt
+	ErasureFound.Seats ErasureFound.Work ErasureRequested.By ErasureRequested.ID ErasureRequested.Subject EstateAnchored.CreatedAt
 	EstateAnchored.From EstateAnchored.HeldBy EstateAnchored.MarkerID EstateAnchored.Node HandoffAbandoned.Ender HandoffBody.By
 	HandoffBody.Handle IntegrationJudged.Kind Kept.Unknown Lease.ID LeaseClaimed.Local LeaseClaimed.Preferred LeaseClaimed.Saga
 	LeaseDeclined.Saga LeaseFenced.By LeaseFenced.Local LeaseReleased.Saga MailboxRegistered.AgentID MailboxRegistered.Handle
