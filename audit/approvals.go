@@ -116,7 +116,7 @@ func (a *Auditor) approvedStep(rec events.Recorded, e events.TurnRecorded, s eve
 
 	key, _ := events.JobKey(s.Approval.Job)
 	if s.Approval != (events.Approval{}) && a.memory(e.Handle).jobs[key] == nil {
-		a.copiedDecision(rec, e.Handle, s.Approval)
+		a.stepOfOrphan(rec, e.Handle, s)
 	}
 	a.approvedCall(c, false)
 }

@@ -1,22 +1,56 @@
 package audit
 
 import (
+	"encoding/json"
+	"maps"
+	"slices"
 	"strings"
+	"unique"
 
+	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job/approval"
 )
 
 // attestations is what the auditor remembers of recent attested calls. Keys are fingerprints.
 type attestations struct {
 	calls recent[uint64, attestedCall]
-	jobs  recent[uint64, uint64] // the key of the call that has used each approval
-	seal  events.ArchiveSealed   // the newest
+	jobs  recent[uint64, approvalUse] // by seat and job
+	seal  events.ArchiveSealed        // the newest
 }
 
 type attestedCall struct {
 	epoch   uint64
 	content uint64 // a fingerprint of its attestation; 0 if only its conclusion was seen
 	outcome events.CallOutcome
+}
+
+// approvalUse is the attested call that has used an approval.
+type approvalUse struct {
+	call   uint64 // its key
+	tool   unique.Handle[string]
+	names  unique.Handle[string] // of its kept arguments, one in a line
+	values uint64                // a fingerprint of those
+}
+
+func useOf(e events.CallAttested, key uint64) approvalUse {
+	kept, _ := approval.DecodeArgs(e.Arguments) // an object, or nothing
+	names := strings.Join(slices.Sorted(maps.Keys(kept)), "\n")
+	return approvalUse{key, unique.Make(e.Tool), unique.Make(names), fingerprint(kept)}
+}
+
+// fits reports whether the attestation can be of a call with these arguments, which are empty if they are not known.
+func (u approvalUse) fits(tool string, args json.RawMessage) bool {
+	if tool != u.tool.Value() || len(args) == 0 || u.names.Value() == "" {
+		return tool == u.tool.Value()
+	}
+	kept, _ := approval.DecodeArgs(approval.KeptArgs(args, strings.Split(u.names.Value(), "\n"), nil))
+	return fingerprint(kept) == u.values
+}
+
+// attestedFor returns the call that an attestation says a job has allowed.
+func (a *Auditor) attestedFor(handle, id string) (_ approvalUse, found bool) {
+	return a.attestations.jobs.get(fingerprint(handle, id))
 }
 
 func callKey(c events.CallRef) uint64 { return fingerprint(c.Handle, c.Run, c.Number) }
@@ -62,8 +96,8 @@ func (a *Auditor) tenureOfCall(rec events.Recorded, c events.CallRef) (tenure, b
 	return on, held
 }
 
-// allowedBy judges a call by the revision that it names. Rules, and approve for built-in tools, depend on arguments that an
-// attestation lacks.
+// allowedBy judges a call by the revision that it names. Rules, and whether an ask or a task counts as a send, depend on
+// arguments that an attestation lacks.
 func (a *Auditor) allowedBy(rec events.Recorded, e events.CallAttested, on tenure) {
 	name := events.SeatLease(e.Handle)
 	c := a.company.read(e.Revision)
@@ -72,25 +106,32 @@ func (a *Auditor) allowedBy(rec events.Recorded, e events.CallAttested, on tenur
 		a.violation(name, RuleCall, "the run %q called %s under revision %d, which had not been applied", e.Run, e.Tool, e.Revision)
 	case e.Revision < on.revision:
 		a.violation(name, RuleCall, "the run %q called %s under revision %d, although %s had applied revision %d before it took the seat", e.Run, e.Tool, e.Revision, e.Owner, on.revision)
-	case e.Approval != (events.Approval{}) || !strings.Contains(e.Tool, "__"):
+	case e.Approval != (events.Approval{}) || !approval.Possible(e.Tool):
 	case c == nil:
 		a.note(name, NoteEvidence, "the run %q called %s under a revision that cannot be read: whether it needed approval cannot be proven", e.Run, e.Tool)
+	case needsApproval(c, e):
+		a.violation(name, RuleApproval, "the run %q called %s without the approval that revision %d requires", e.Run, e.Tool, e.Revision)
 	default:
-		if role, known := c.Role(e.Handle); !known || role.NeedsApproval(e.Tool) {
-			a.violation(name, RuleApproval, "the run %q called %s without the approval that revision %d requires", e.Run, e.Tool, e.Revision)
+		if newer, number := a.company.superseding(e.Revision, rec.At); newer != nil && needsApproval(newer, e) {
+			a.note(name, NoteClock, "the run %q called %s under revision %d; by the broker's clock revision %d had long been applied, which does not allow that", e.Run, e.Tool, e.Revision, number)
 		}
 	}
+}
+
+func needsApproval(c *company.Company, e events.CallAttested) bool {
+	role, known := c.Role(e.Handle)
+	return !known || role.NeedsApproval(e.Tool)
 }
 
 // usedOnce judges that a job allows one call. A call that was concluded as refused has not used the approval.
 func (a *Auditor) usedOnce(e events.CallAttested, key uint64) {
 	id := fingerprint(e.Handle, e.Approval.Job)
 	earlier, used := a.attestations.jobs.get(id)
-	call, remembered := a.attestations.calls.get(earlier)
-	if used && remembered && earlier != key && call.outcome != events.CallRefused {
+	call, remembered := a.attestations.calls.get(earlier.call)
+	if used && remembered && earlier.call != key && call.outcome != events.CallRefused {
 		a.violation(events.SeatLease(e.Handle), RuleApproval, "the run %q made the call of %s a second time", e.Run, e.Approval.Job)
 	}
-	a.attestations.jobs.put(id, key)
+	a.attestations.jobs.put(id, useOf(e, key))
 }
 
 // concluded judges the outcome of a call. Its attestation may have been purged, or may never have been stored if the call

@@ -65,6 +65,10 @@ var attestationForgeries = []forgery{
 		s.add(s.attest("r"), with(s.attest("r"), func(e *attestation) { e.Arguments = []byte(`{"eur":9}`) }))
 	}},
 	{audit.RuleApproval, "without the approval", attests(func(e *attestation) { e.Approval = events.Approval{} })},
+	{audit.RuleApproval, "called send without", func(s *shop) {
+		s.revise("shop__refund", "send")
+		s.add(attestation{CallRef: s.attest("r").CallRef, Tool: "send", Revision: 2})
+	}},
 	{audit.RuleApproval, "does not entitle", attests(func(e *attestation) { e.Approval.By = "eve" })},
 	{audit.RuleApproval, "decided by nobody", attests(func(e *attestation) { e.Approval.By = "" })},
 	{audit.RuleApproval, "had not been applied", attests(func(e *attestation) { e.Approval.Revision = 2 })},
@@ -81,7 +85,21 @@ var attestationForgeries = []forgery{
 	{audit.RuleArchive, "after segment 2", adds(events.ArchiveSealed{Chapter: "c", Number: 2, Head: "h"}, events.ArchiveSealed{Chapter: "c"})},
 }
 
+// attestKept returns an attestation with these kept arguments.
+func (s *shop) attestKept(kept string) attestation {
+	return with(s.attest("r"), func(e *attestation) { e.Arguments = []byte(kept) })
+}
+
 var copyForgeries = []forgery{
+	{audit.RuleApproval, "another call was attested", func(s *shop) { s.add(s.attestKept(`{"eur":9}`), s.request(), s.spent()) }},
+	{audit.RuleApproval, "another call was attested", func(s *shop) { s.loseJob(); s.add(s.attestKept(`{"eur":9}`), s.copied("r", "ada", "decide")) }},
+	{audit.RuleApproval, "another call was attested", func(s *shop) {
+		s.add(with(s.attest("r"), func(e *attestation) { e.Tool = "shop__pay" }), s.request(), s.spent())
+	}},
+	{audit.RuleApproval, "was denied", func(s *shop) {
+		s.add(s.attest("r"), s.request(), with(with(s.approval("ada", "decide"), void), timeOut))
+	}},
+	{audit.RuleApproval, "ended without a decision", func(s *shop) { s.add(s.attest("r"), with(s.request(), cancel)) }},
 	{audit.RuleApproval, "does not entitle", func(s *shop) { s.loseJob(); s.add(s.copied("r", "eve", "decide")) }},
 	{audit.RuleApproval, "a second time", func(s *shop) { s.loseJob(); s.add(s.copied("r1", "ada", "decide"), s.copied("r2", "ada", "decide")) }},
 	{audit.RuleApproval, "had no job", func(s *shop) { s.add(s.copied("r", "ada", "decide")) }},
@@ -93,6 +111,13 @@ var copyForgeries = []forgery{
 	}},
 	{audit.RuleMemory, "decided a second time", changes(func(j *job) { j.Decided = time.Unix(1, 0) })},
 	{audit.RuleMemory, "allowed a second call", func(s *shop) { s.add(s.request(), s.unsent("r", true), s.unsent("r", false)) }},
+}
+
+// addLongAfter adds an attestation an hour after a revision with these replacements.
+func (s *shop) addLongAfter(e attestation, oldnew ...string) {
+	s.revise(oldnew...)
+	s.add(e)
+	s.edit(events.StreamFleet, s.newest().Seq, func(m *events.Message) { m.At = m.At.Add(time.Hour) })
 }
 
 func rulesOf(findings []audit.Finding) (rules []audit.Rule) {
@@ -108,6 +133,15 @@ func TestLegalAttestations(t *testing.T) {
 		notes []audit.Rule
 		build func(*shop)
 	}{
+		"with a kept argument":               {1, nil, func(s *shop) { s.add(s.attestKept(`{"eur":90}`)); s.release() }},
+		"decided while the history was read": {1, []audit.Rule{audit.NoteEvidence}, func(s *shop) { s.add(s.request(), s.attest("r")) }},
+		"decided after the call": {1, []audit.Rule{audit.NoteClock}, func(s *shop) {
+			s.add(with(s.attest("r"), func(e *attestation) { e.Approval.At = s.newest().At.Add(time.Hour) }))
+		}},
+		"by a former supervisor": {1, []audit.Rule{audit.NoteClock}, func(s *shop) { s.addLongAfter(s.attest("r"), "supervisor: ada", "supervisor: eve") }},
+		"under an outdated revision": {1, []audit.Rule{audit.NoteClock}, func(s *shop) {
+			s.addLongAfter(attestation{CallRef: s.attest("r").CallRef, Tool: "shop__note", Revision: 1}, "shop__refund", "shop__note")
+		}},
 		"stored twice": {1, nil, func(s *shop) {
 			s.add(s.attest("r"), s.conclude("r", events.CallMade), s.attest("r"), s.conclude("r", events.CallMade))
 		}},
@@ -223,7 +257,7 @@ func BenchmarkAttestedCalls(b *testing.B) {
 	}
 
 	seq := s.seq[events.StreamFleet]
-	call := s.attest("r")
+	call := s.attestKept(refundArgs)
 	meta := events.Meta{ID: "id", Command: "id", Source: alpha, Epoch: 1, Time: s.newest().At}
 	for b.Loop() {
 		call.Run = fmt.Sprint("run-", seq)

@@ -233,6 +233,12 @@ func (a *Auditor) note(about events.Lease, rule Rule, format string, args ...any
 	}
 }
 
+// unproven adds one note for a positive number of events whose proof is gone.
+func (a *Auditor) unproven(about events.Lease, count int, format string, args ...any) {
+	a.note(about, NoteEvidence, format, args...)
+	a.report.Unjudged += uint64(count - 1) // the note has counted one
+}
+
 func (a *Auditor) finding(about events.Lease, rule Rule, format string, args []any) Finding {
 	if rule == RuleMemory {
 		format += advice

@@ -7,6 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -48,7 +49,7 @@ func (a *Auditor) firstRecord(handle string, d events.Approval) bool {
 	return !seen
 }
 
-// copiedDecision judges the copy of a decision as its job would be judged.
+// copiedDecision judges the copy of a decision by the revision that it names, and by its time.
 func (a *Auditor) copiedDecision(rec events.Recorded, handle string, d events.Approval) {
 	name := events.SeatLease(handle)
 	key, isJob := events.JobKey(d.Job)
@@ -68,8 +69,17 @@ func (a *Auditor) copiedDecision(rec events.Recorded, handle string, d events.Ap
 	}
 
 	authority := events.JobAuthority{Revision: d.Revision, Access: d.Access}
-	if a.decision(rec, job.Record{Handle: handle, Key: key, Kind: events.JobApproval, Approved: true, By: d.By, Authority: authority}, nil) {
+	j := job.Record{Handle: handle, Key: key, Kind: events.JobApproval, Approved: true, By: d.By, Authority: authority}
+	if a.decision(rec, j, nil) {
 		a.byToken(d.By)
+	}
+
+	newer, number := a.company.superseding(d.Revision, cmp.Or(d.At, rec.At))
+	switch {
+	case d.At.Sub(rec.At) > skew:
+		a.note(name, NoteClock, "%s was decided long after its call, by the broker's clock", d.Job)
+	case d.Revision > 0 && newer != nil && !entitled(newer, j, identity.OfToken(d.By, identity.ParseAccess(d.Access))):
+		a.note(name, NoteClock, "%s was decided by %s under revision %d; by the clocks revision %d had long been applied, which does not entitle them", d.Job, d.By, d.Revision, number)
 	}
 }
 
@@ -79,6 +89,36 @@ func (a *Auditor) jobDecided(rec events.Recorded, j job.Record, on *tenure) {
 	if a.decision(rec, j, on) && first {
 		a.byToken(j.By)
 	}
+
+	switch use, attested := a.attestedFor(j.Handle, j.ID()); {
+	case !attested:
+	case j.Outcome == events.JobDenied:
+		a.violation(events.SeatLease(j.Handle), RuleApproval, "%s was denied, and an attested call names it as its approval", j.ID())
+	case !use.fits(j.Tool, j.Args.Bytes):
+		a.violation(events.SeatLease(j.Handle), RuleApproval, "another call was attested than the one that was approved in %s", j.ID())
+	}
+}
+
+// stepOfOrphan judges the copy on a step whose job is gone, and holds the step against its attestation.
+func (a *Auditor) stepOfOrphan(rec events.Recorded, handle string, s events.TurnStep) {
+	a.copiedDecision(rec, handle, s.Approval)
+	if use, attested := a.attestedFor(handle, s.Approval.Job); attested && !s.Cut && !s.Redacted && !use.fits(s.Tool, s.Input) {
+		a.violation(events.SeatLease(handle), RuleApproval, "another call was attested for %s than the one that its step has", s.Approval.Job)
+	}
+}
+
+// undecided judges a job that has no decision in the history. FLEET is read last, so it may have one that came meanwhile.
+func (a *Auditor) undecided(handle, id string, h *jobHistory) {
+	if _, attested := a.attestedFor(handle, id); !attested {
+		return
+	}
+
+	a.at = h.newest
+	if h.end != "" {
+		a.violation(events.SeatLease(handle), RuleApproval, "%s ended without a decision, and an attested call names it as its approval", id)
+		return
+	}
+	a.note(events.SeatLease(handle), NoteEvidence, "%s still waits here, and an attested call names it as its approval: it was decided while the history was read, or the attestation is false; audit again", id)
 }
 
 // orphaned counts a row or the step of a call whose job is gone.
@@ -118,8 +158,7 @@ func (a *Auditor) jobsThere() {
 			a.violation(name, RuleApproval, "%s from here on had no job, and nothing was ever dropped from MEMORIES", plain.Count(counts.calls, "approved call"))
 		case counts.unjudged > 0:
 			a.at = counts.firstUnjudged
-			a.note(name, NoteEvidence, "the jobs of %s from here on are no longer in the history: who decided them cannot be proven", plain.Count(counts.unjudged, "approved call"))
-			a.report.Unjudged += uint64(counts.unjudged - 1) // the note has counted one
+			a.unproven(name, counts.unjudged, "the jobs of %s from here on are no longer in the history: who decided them cannot be proven", plain.Count(counts.unjudged, "approved call"))
 		}
 	}
 }

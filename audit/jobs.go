@@ -39,7 +39,7 @@ type jobFacts struct {
 type jobHistory struct {
 	jobFacts
 	versions  int
-	last      uint64 // position of the newest
+	newest    place  // of those versions
 	unasked   place  // of the first version, if that is approved already
 	calledRun string // the attempt that made its call
 	stepped   bool   // TURNS has shown that call
@@ -85,7 +85,9 @@ func (a *Auditor) job(rec events.Recorded, e job.Record) {
 	if stripped(e) {
 		now.call, now.requested, now.inline, now.launch, now.round = before.call, before.requested, before.inline, before.launch, before.round
 	}
-	h.jobFacts, h.last = now, rec.Seq
+
+	h.jobFacts = now
+	h.newest = a.at
 	h.versions++
 	if e.Taking != nil {
 		a.taking(rec.Seq, e, before.returned)
@@ -149,9 +151,14 @@ func (a *Auditor) requestsThere() {
 		jobs, name := a.memories[handle].jobs, events.SeatLease(handle)
 		for _, key := range slices.Sorted(maps.Keys(jobs)) {
 			h, id := jobs[key], job.Record{Key: key}.ID()
+			if !h.decided() {
+				a.undecided(handle, id, h)
+			}
+
+			dropped := h.end != "" || a.lacks(events.StreamMemories, h.newest.seq) || a.report.ForeignCount > 0
 			switch a.at = h.unasked; {
 			case h.unasked.seq == 0 || h.versions >= events.RowVersions:
-			case 0 < a.firstGap && a.firstGap < h.unasked.seq && (h.end != "" || a.lacks(events.StreamMemories, h.last) || a.report.ForeignCount > 0):
+			case 0 < a.firstGap && a.firstGap < h.unasked.seq && dropped:
 				a.note(name, NoteEvidence, "%s is approved, and its request is not in the history: that it waited for a person cannot be proven", id)
 			default:
 				a.violation(name, RuleApproval, "%s is approved, and never waited for a person", id)

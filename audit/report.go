@@ -141,6 +141,9 @@ func (r Report) summary() string {
 	if slices.ContainsFunc(r.Notes, func(f Finding) bool { return f.Rule == NoteRestore }) {
 		line += "; a restore left a gap"
 	}
+	if slices.ContainsFunc(r.Notes, func(f Finding) bool { return f.Rule == NoteUnarchived }) {
+		line += "; the archive was off for some time"
+	}
 
 	return line
 }

@@ -89,6 +89,14 @@ func (r *revisions) at(t time.Time) uint64 {
 	return r.all[i-1].number
 }
 
+// superseding returns the revision that had replaced the named one well before t, or nil if there is none that can be read.
+func (r *revisions) superseding(named uint64, t time.Time) (_ *company.Company, number uint64) {
+	if number = r.at(t.Add(-skew)); number <= named {
+		return nil, 0
+	}
+	return r.read(number), number
+}
+
 func (r *revisions) find(number uint64) (i int, found bool) {
 	return slices.BinarySearchFunc(r.all, number, func(v revision, n uint64) int { return cmp.Compare(v.number, n) })
 }

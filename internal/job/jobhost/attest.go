@@ -19,7 +19,7 @@ import (
 
 // Times of an approved call whose attestation has failed.
 const (
-	unsentWriteFor = 5 * time.Second // well below what a seat's teardown waits for a turn
+	unsentWriteFor = 4 * time.Second // two of them stay well below what a seat's teardown waits for a turn
 	attestAgain    = time.Second
 )
 
@@ -42,7 +42,7 @@ func (a *attempt) Attest(ctx context.Context, run string, number int, name strin
 	if v.Approved {
 		e.Approval = a.due.j.Approval()
 	}
-	if names := v.Archive.Keeps(name); len(names) > 0 {
+	if names := v.Archive.Keeps(approval.Entry(name)); len(names) > 0 {
 		e.Arguments = approval.KeptArgs(v.Args, names, a.Hider())
 	}
 
@@ -83,11 +83,15 @@ func (a *attempt) keepApproval(ctx context.Context, failed error) error {
 	}
 
 	// The lease may have lapsed, since it is in the stream that failed. The write is fenced by the seat's memory.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), unsentWriteFor)
+	ctx = context.WithoutCancel(ctx)
+	writing, cancel := context.WithTimeout(ctx, unsentWriteFor)
 	defer cancel()
-	_, err := a.due.change(ctx, func(j job.Record) job.Record { return job.Unspend(j, a.callRef(unsent.Run, unsent.Number)) })
+	call := a.callRef(unsent.Run, unsent.Number)
+	_, err := a.due.change(writing, func(j job.Record) job.Record { return job.Unspend(j, call) })
+
+	_ = a.refuse(ctx, call) // the next attempt insists on it, but the job may end without one
 	if err != nil {
-		return errors.Join(failed, err, a.Conclude(ctx, unsent.Run, unsent.Number, events.CallRefused))
+		return errors.Join(failed, err)
 	}
 
 	return waitForLog(failed)
@@ -96,18 +100,21 @@ func (a *attempt) keepApproval(ctx context.Context, failed error) error {
 // concludeUnsent stores that the job's earlier call never left. The approval is not spent again before that, so an audit
 // never finds two calls of one job that may both have been made.
 func (a *attempt) concludeUnsent(ctx context.Context, j job.Record) error {
-	if j.Unsent.Run == "" {
+	if j.Unsent.Run == "" || j.Outcome != "" {
 		return nil
 	}
-
-	ctx, cancel := context.WithTimeout(ctx, unsentWriteFor)
-	defer cancel()
-	j.Unsent.Handle = j.Handle
-	if err := a.Shell.Conclude(ctx, events.CallConcluded{CallRef: j.Unsent, Outcome: events.CallRefused}); err != nil {
+	if err := a.refuse(ctx, j.Unsent); err != nil {
 		return waitForLog(fmt.Errorf("conclude the call that could not be attested: %w", err))
 	}
-
 	return nil
+}
+
+// refuse concludes a call that never left, which may be an earlier tenure's.
+func (a *attempt) refuse(ctx context.Context, call events.CallRef) error {
+	ctx, cancel := context.WithTimeout(ctx, unsentWriteFor)
+	defer cancel()
+	call.Handle = a.handle() // a job's record leaves it out
+	return a.Shell.Conclude(ctx, events.CallConcluded{CallRef: call, Outcome: events.CallRefused})
 }
 
 // waitForLog turns an outage of the log into a wait, which costs the job no attempt.

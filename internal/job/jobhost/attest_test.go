@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/turn"
@@ -128,6 +129,10 @@ func TestAFailedAttestationKeepsTheApproval(t *testing.T) {
 			r.node().Conn.Faults.Refuse(events.StreamFleet, r.Subjects.Calls(), 1, errors.New("the disk is full"))
 		}, false},
 		"stored without an answer": {func(r *rig) { r.node().Conn.Faults.DropAnswer(events.StreamFleet, r.Subjects.Calls(), always) }, true},
+		"stored, and its refusal lost": {func(r *rig) {
+			r.node().Conn.Faults.DropAnswer(events.StreamFleet, r.Subjects.Calls(), 1)
+			r.node().Conn.Faults.DropWrite(events.StreamFleet, r.Subjects.Calls(), always)
+		}, true},
 		"lost with the lease": {func(r *rig) {
 			r.node().Conn.Faults.DropWrite(events.StreamFleet, r.Subjects.Prefix()+".fleet.>", always)
 		}, true},
@@ -162,6 +167,25 @@ func TestAnApprovalOutlastsTheTenureThatAttestedIt(t *testing.T) {
 		r.wantPaidOnce(id)
 		if j := r.job(id); j.Unsent.Epoch == 0 || j.Unsent.Epoch == j.Epoch {
 			r.t.Errorf("the job ended in epoch %d and gave up %+v, want a call of an earlier epoch", j.Epoch, j.Unsent)
+		}
+	})
+}
+
+// TestACallStoppedAtItsAttestationIsRefused ends the job, so that no later attempt can conclude the call.
+func TestACallStoppedAtItsAttestationIsRefused(t *testing.T) {
+	withArchive(t, func(r *rig) {
+		id := r.suspend("m1", callPay)
+		r.node().Conn.Faults.Slow(events.StreamFleet, r.Subjects.Calls(), 1, 2*time.Second)
+		r.must(r.decide(id, job.Approve))
+		r.Advance(time.Second)
+		r.must(r.operate(graph.PauseSeat{Handle: "dev", StopTurn: true}))
+
+		unsent := r.reaches(id, events.JobEnded).Unsent
+		unsent.Handle = "dev"
+		r.Advance(r.TTL)
+		_, paid := r.atBank()
+		if _, outcomes := r.attested(); len(paid) > 0 || outcomes[unsent] != events.CallRefused {
+			r.t.Errorf("the bank got %d payments, and the outcomes are %v; want only a refusal", len(paid), outcomes)
 		}
 	})
 }
