@@ -111,7 +111,7 @@ func TestArchiveCallList(t *testing.T) {
 		`^[^\n]*"outcome":"MADE","arguments":{"eur":9,"order":1}.*"epoch":"1","owner":"node-a:0000000a","revision":1,"workKey":".+",`+
 			`"approval":{"job":"job-.+","by":"ada","at":"2026-03-01T08:03:00Z","revision":1,"access":"decide","changed":false}`)
 	d.expect("call ls desk ARCHIVE --since 2026-03-01T08:06:00Z -o jsonl", exit.Fine, `^[^\n]*"order":2[^\n]*\ntenure:`)
-	d.expect("call ls desk ARCHIVE --outcome failed -o json", exit.Fine, `"calls": \[\]`)
+	d.expect("call ls desk ARCHIVE --outcome failed -o json", exit.Fine, `"calls": \[\].*"gaps".*does not cover the time from 2026-03-01T08:06:30Z on`)
 	d.expect("call ls desk ARCHIVE --limit 1", exit.Fine, "there is more")
 
 	d.expect("call ls desk ARCHIVE --limit 0", exit.Usage, "--limit")
@@ -153,12 +153,12 @@ func TestArchiveExport(t *testing.T) {
 	d := newAuditorsDesk(t)
 	d.Begin(evidencetest.Second)
 	d.Flush()
-	d.expect("event export ARCHIVE", exit.Fine, `^{"format_version".*3 of FLEET to stdout`)
+	d.expect("event export ARCHIVE", exit.Fine, `^{"format_version".*6 of FLEET to stdout`) // the first chapter went on for longer
 	d.expect("event export ARCHIVE --chapter third", exit.Failed, "no chapter.*"+evidencetest.First)
 	d.expect("event export --chapter third", exit.Usage, "--chapter needs --archive")
 	d.expect("event export ARCHIVE --chapter=", exit.Usage, "--chapter is empty")
 
-	d.expect("event export ARCHIVE --file out --chapter "+evidencetest.First+"/", exit.Fine, "6 of FLEET to out")
+	d.expect("event export ARCHIVE --file out --chapter "+evidencetest.Second+"/", exit.Fine, "3 of FLEET to out")
 	d.expect("audit --file out", exit.Fine, "is legal")
 	d.expect("seat who desk --file out", exit.Fine, "node-a")
 }

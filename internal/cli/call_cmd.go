@@ -66,8 +66,9 @@ retention.turns. It names approvers and also has calls that only read, but lacks
 still run or whose node died.
 
 With --archive and --key, it comes from an archive and needs no node. It has each attested
-call with its approval, and the arguments that archive.keep names. If the archive is
-damaged, the command lists the calls that it could verify, and exits with 1.
+call with its approval, and the arguments that archive.keep names. The command warns of each
+time that the archive does not cover; "gaps" has these in JSON. If the archive is damaged, it
+lists the calls that it could verify, and exits with 1.
 
 UNKNOWN means that the call may have been made: the server did not answer, or the node
 ended or lost the seat before it could record the result. An agent that tries the same work
@@ -80,7 +81,7 @@ again learns about this call.`,
 				return err
 			}
 			if from.given() {
-				return c.listArchivedCalls(cmd, &from, evidence.CallQuery{Seat: args[0], Began: when.has, Outcome: outcome.value, Limit: limit})
+				return c.listArchivedCalls(cmd, &from, evidence.CallQuery{Seat: args[0], Since: when.since.at, Until: when.until.at, Outcome: outcome.value, Limit: limit})
 			}
 
 			if err := checkLimit(limit, maxPage); err != nil {

@@ -2,7 +2,7 @@ package cli
 
 import (
 	"cmp"
-	"fmt"
+	"errors"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -64,7 +64,7 @@ func (c *cli) listRecordedCalls(cmd *cobra.Command, variables map[string]any, li
 	if more {
 		warn(cmd, moreToShow)
 	}
-	warn(cmd, "the record of turns lacks calls that still run or whose node died; list those without --since and --until, or with --archive")
+	warn(cmd, "the record of turns lacks calls that are older than retention.turns, still run, or whose node died; --archive lists those too")
 
 	return listing[recordedCall]{whole: map[string]any{"calls": calls}, items: calls, header: pastCallsHeader, row: recordedCall.row}.write(c.output(cmd))
 }
@@ -79,6 +79,9 @@ func (c *cli) listArchivedCalls(cmd *cobra.Command, from *archiveFlags, q eviden
 		return err
 	}
 
+	for _, gap := range l.Gaps {
+		warn(cmd, "the archive does not cover the time "+gap.String()+", so calls of that time may be missing")
+	}
 	if l.More {
 		warn(cmd, moreToShow)
 	}
@@ -86,14 +89,11 @@ func (c *cli) listArchivedCalls(cmd *cobra.Command, from *archiveFlags, q eviden
 		warn(cmd, "UNKNOWN: the call may have been made, and the archive does not have its outcome")
 	}
 	err = listing[evidence.Call]{whole: l, items: l.Calls, header: pastCallsHeader, row: archivedCallRow}.write(c.output(cmd))
-	if c.format != formatJSON {
-		for _, chapter := range l.Chapters {
-			fmt.Fprintln(cmd.ErrOrStderr(), "read", chapter)
-		}
-		fmt.Fprintln(cmd.ErrOrStderr(), "calls are missing for any time in which archiving was off; `tenure audit --archive` names those")
+	if l.Damage != "" {
+		return errors.New(l.Damage)
 	}
 
-	return cmp.Or(l.Damage, err)
+	return err
 }
 
 func archivedCallRow(c evidence.Call) []string {

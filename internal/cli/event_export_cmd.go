@@ -35,8 +35,9 @@ The command checks what arrives against the header and the hashes.
 its owner can read the file, because it has the content of mail and what seats know. An
 export keeps what a seat forgets later.
 
-With --archive and --key, it verifies an archive and writes its newest chapter, or --chapter,
-for "tenure replay". Such an export has only events of FLEET, and no signatures.`,
+With --archive and --key, it verifies an archive and exports one chapter for "tenure replay":
+--chapter, or else the one that was written to last. Such an export has only events of FLEET,
+and no signatures.`,
 		Example: `  tenure event export --file history.jsonl
   tenure event export | gzip > history.jsonl.gz
   tenure event export --archive evidence --key archive.key.pub --file chapter.jsonl`,

@@ -7,39 +7,12 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/archive"
+	"github.com/seat-tenure/tenure/plain"
 )
-
-// A Chapter says how far a chapter was verified.
-type Chapter struct {
-	Name    string    `json:"name"`
-	From    time.Time `json:"from"`
-	Through time.Time `json:"through"`
-	Head    string    `json:"head"`
-}
-
-func (c Chapter) String() string {
-	return fmt.Sprintf("chapter %s, from %s through %s", c.Name, c.From.UTC().Format(time.RFC3339), c.Through.UTC().Format(time.RFC3339))
-}
-
-func describe(c archive.Chapter) Chapter {
-	return Chapter{Name: c.Name, From: c.From, Through: c.Through, Head: c.Head}
-}
-
-// describeAll leaves out the chapters of which nothing was verified.
-func describeAll(read []archive.Chapter) []Chapter {
-	chapters := []Chapter{}
-	for _, c := range read {
-		if c.Segments > 0 {
-			chapters = append(chapters, describe(c))
-		}
-	}
-	return chapters
-}
 
 // A Report is the audit of an archive. Its counts, except that of seats, are sums over the chapters.
 type Report struct {
@@ -52,7 +25,8 @@ const (
 	limitSignature = "who really wrote an event: a signature proves only that the key's holder saw it. It exposes neither a forger at the broker, nor calls that bypassed the seat's tools"
 	limitNoHead    = "a removed tail, or a rewrite by the key's holder: only object lock, or a head that you keep elsewhere and pass with --head, protects against these"
 	limitAfterHead = "a removed tail, or a rewrite by the key's holder, after the heads that you passed; only object lock or a later head protects against these"
-	limitContent   = "words, results, denials, the seats' rules and the renewals of leases: an archive does not have them"
+	limitDamage    = "the events of %s after the damage in chapter %s; `tenure call ls` still lists their calls"
+	limitContent   = "words, results, denials, schedules, the seats' rules and the renewals of leases: an archive does not have them"
 )
 
 func newReport(heads []string) Report {
@@ -76,17 +50,25 @@ func Empty() Report {
 // Audit verifies all segments, requires those with the given heads, and judges each chapter as a history of its own.
 // Damage is in the report. An error says that the store could not be read, which is no verdict.
 func Audit(ctx context.Context, from *archive.Reader, heads []string) (Report, error) {
-	a := auditing{report: newReport(heads), seats: map[string]bool{}, several: len(from.Chapters()) > 1}
-	chapters, damages, err := from.Verify(ctx, heads, a.add)
+	a := auditing{report: newReport(heads), seats: map[string]bool{}}
+	a.repeats = repeats{chapters: int32(len(from.Chapters())), used: map[callID]use{}, refused: map[callID]bool{}}
+	chapters, damages, err := verifyAll(ctx, from, heads, a.add)
 	if err != nil {
 		return Report{}, err
 	}
 	a.finishChapter()
+	repeated := a.repeats.notes()
+	a.report.merge(audit.Report{Notes: repeated, NoteCount: uint64(len(repeated))}, "")
 
 	a.report.Chapters = describeAll(chapters)
 	a.report.Seats = len(a.seats)
 	for _, damage := range damages {
 		a.report.damaged(damage)
+	}
+	for _, c := range chapters {
+		if c.AfterDamage > 0 {
+			a.report.Unchecked = append(a.report.Unchecked, fmt.Sprintf(limitDamage, plain.Count(c.AfterDamage, "genuine segment"), c.Name))
+		}
 	}
 
 	return a.report, nil
@@ -96,11 +78,14 @@ func Audit(ctx context.Context, from *archive.Reader, heads []string) (Report, e
 type auditing struct {
 	report  Report
 	seats   map[string]bool // by the subject of their claims
-	several bool            // findings must name their chapter
+	repeats repeats
 
-	chapter string
-	auditor *audit.Auditor // of that chapter; nil before the first
+	chapter  string
+	subjects events.Subjects
+	auditor  *audit.Auditor // of that chapter; nil before the first
 }
+
+func (a *auditing) several() bool { return a.repeats.chapters > 1 }
 
 func (a *auditing) add(s *archive.Segment) error {
 	if s.Chapter != a.chapter {
@@ -110,10 +95,15 @@ func (a *auditing) add(s *archive.Segment) error {
 		}
 		a.finishChapter()
 		a.chapter = s.Chapter
+		a.subjects = subjects
+		a.repeats.current++
 		a.auditor = audit.New(subjects)
 	}
 	for _, m := range s.Messages {
 		a.auditor.Add(m)
+		if a.several() {
+			a.repeats.add(a.subjects, a.chapter, m)
+		}
 		if claimsSeat(m) {
 			a.seats[m.Subject] = true
 		}
@@ -129,7 +119,7 @@ func (a *auditing) finishChapter() {
 		return
 	}
 	place := ""
-	if a.several {
+	if a.several() {
 		place = "chapter " + a.chapter + ": "
 	}
 	a.report.merge(a.auditor.Finish(), place)
@@ -152,6 +142,7 @@ func (r *Report) merge(chapter audit.Report, place string) {
 	r.Notes = appendFindings(r.Notes, chapter.Notes, place)
 
 	for _, checked := range chapter.Checked {
+		checked.What = strings.Replace(checked.What, "; a due time fires once", "", 1) // see limitContent
 		checked.What = place + "each segment is signed by a trusted key and continues the one before; " + checked.What
 		r.Checked = append(r.Checked, checked)
 	}
@@ -172,9 +163,9 @@ func appendFindings(list, more []audit.Finding, place string) []audit.Finding {
 	return list[:min(len(list), audit.MaxFindings)]
 }
 
-// rank puts the findings about what the archive lacks first, so that others cannot crowd them out.
+// rank puts the findings about the archive as a whole first, so that others cannot crowd them out.
 func rank(f audit.Finding) int {
-	if f.Rule == audit.RuleArchive || f.Rule == audit.NoteRestore || f.Rule == audit.NoteUnarchived {
+	if slices.Contains([]audit.Rule{audit.RuleArchive, audit.NoteRestore, audit.NoteUnarchived, NoteRepeated}, f.Rule) {
 		return 0
 	}
 	return 1

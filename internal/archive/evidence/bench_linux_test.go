@@ -18,19 +18,19 @@ import (
 )
 
 var (
-	program   = flag.String("tenure", "", "absolute path of the program that BenchmarkAudit runs")
-	callCount = flag.Int("calls", 1_000_000, "how many approved calls its archive has")
+	program    = flag.String("tenure", "", "absolute path of the program that BenchmarkAudit runs")
+	callCount  = flag.Int("calls", 1_000_000, "how many approved calls its archive has")
+	perSegment = flag.Int("per-segment", 6000, "how many calls a segment has; the default fills its 8 MiB")
 )
 
-// BenchmarkAudit runs `tenure audit --archive` on full segments, which take the most memory.
+// BenchmarkAudit runs `tenure audit --archive`. Full segments take the most memory, and small ones the most time.
 func BenchmarkAudit(b *testing.B) {
 	if *program == "" {
 		b.Skip("this needs the program: run `make bench-audit`")
 	}
-	const callsOfSegment = 6000 // about 8 MiB
 	a := shop.New(b)
 	for order := range *callCount {
-		if order%callsOfSegment == 0 {
+		if order%*perSegment == 0 {
 			a.Flush()
 		}
 		a.Add(shop.Refund(order), shop.Outcome(order, events.CallMade))

@@ -58,32 +58,42 @@ type Approval struct {
 // A CallQuery chooses among the calls of one seat.
 type CallQuery struct {
 	Seat    string
-	Began   func(time.Time) bool // whether a call of that time is wanted
-	Outcome string               // "" for any
-	Limit   int                  // above zero
+	Since   *time.Time // the earliest beginning; nil for any
+	Until   *time.Time // the first that is too late; nil for none
+	Outcome string     // "" for any
+	Limit   int        // above zero
+}
+
+func (q CallQuery) includes(t time.Time) bool {
+	return (q.Since == nil || !t.Before(*q.Since)) && (q.Until == nil || t.Before(*q.Until))
 }
 
 // A CallList has the newest calls first.
 type CallList struct {
 	Chapters []Chapter `json:"chapters"`
 	Calls    []Call    `json:"calls"`
-	More     bool      `json:"-"` // the limit has left calls out
-	Damage   error     `json:"-"` // unless nil, the list lacks what a chapter has after this damage
+	More     bool      `json:"more"`             // the limit has left calls out
+	Gaps     []Gap     `json:"gaps"`             // in the period that was asked for
+	Damage   string    `json:"damage,omitempty"` // the first; with any, calls may be missing
 }
 
 // Calls lists each call once, although it may have been stored twice, or be in several chapters. Besides the list, it
 // needs a few dozen bytes for each call of the seat.
 func Calls(ctx context.Context, from *archive.Reader, q CallQuery) (CallList, error) {
 	j := join{CallQuery: q, progress: map[callID]progress{}, candidates: map[callID]*Call{}}
-	chapters, damages, err := from.Verify(ctx, nil, j.addSegment)
+	chapters, damages, err := verifyAll(ctx, from.PastDamage(), nil, j.addSegment)
 	if err != nil {
 		return CallList{}, err
 	}
-	list := CallList{Chapters: describeAll(chapters), Calls: []Call{}, Damage: firstDamage(damages)}
+	damage := cmp.Or(firstDamage(damages), j.unreadable)
 	if !j.claimed && len(j.progress) == 0 {
-		return CallList{}, cmp.Or(list.Damage, fmt.Errorf("no node has held a seat %q in this archive; check the handle", q.Seat))
+		return CallList{}, cmp.Or(damage, fmt.Errorf("no node has held a seat %q in this archive; check the handle", q.Seat))
 	}
 
+	list := CallList{Chapters: describeAll(chapters), Calls: []Call{}, Gaps: j.coverage.gaps(q.Since, q.Until)}
+	if damage != nil {
+		list.Damage = damage.Error()
+	}
 	for _, call := range j.newestFirst() {
 		if j.wants(call) {
 			list.Calls = append(list.Calls, *call)
@@ -96,7 +106,7 @@ func Calls(ctx context.Context, from *archive.Reader, q CallQuery) (CallList, er
 }
 
 // callID is a digest of a call's run and number, which takes less memory than they do.
-type callID [16]byte
+type callID [12]byte
 
 func idOf(run string, number int) callID {
 	sum := sha256.Sum256(fmt.Append(nil, number, " ", run))
@@ -116,6 +126,8 @@ type join struct {
 	progress   map[callID]progress // of all its calls
 	candidates map[callID]*Call    // those that may be in the list
 	kept       int                 // how many candidates the last trim has left
+	coverage   coverage
+	unreadable error // about the first of its events that cannot be decoded
 }
 
 func (j *join) addSegment(s *archive.Segment) error {
@@ -123,6 +135,7 @@ func (j *join) addSegment(s *archive.Segment) error {
 	if err != nil {
 		return err
 	}
+	j.coverage.add(subjects, s)
 	calls := subjects.Call(j.Seat)
 	claims := subjects.Tenure(events.SeatLease(j.Seat))
 
@@ -133,13 +146,15 @@ func (j *join) addSegment(s *archive.Segment) error {
 		}
 		rec, err := events.Decode(subjects, m)
 		if err != nil {
-			return fmt.Errorf("chapter %s, position %d: %w", s.Chapter, m.Seq, err)
+			j.unreadable = cmp.Or(j.unreadable, fmt.Errorf("the list lacks the event at position %d of chapter %s: %w", m.Seq, s.Chapter, err))
+			continue
 		}
 		switch e := rec.Event.(type) {
 		case events.CallAttested:
 			j.attest(s.Chapter, m, e)
 		case events.CallConcluded:
 			j.conclude(m.At, e)
+		default:
 		}
 	}
 	if len(j.candidates) > 2*j.kept {
@@ -153,7 +168,7 @@ func (j *join) attest(chapter string, m events.Message, e events.CallAttested) {
 	id := idOf(e.Run, e.Number)
 	before := j.progress[id]
 	j.progress[id] = progress{attested: true, outcome: before.outcome}
-	if before.attested || !j.Began(m.At) {
+	if before.attested || !j.includes(m.At) {
 		return
 	}
 

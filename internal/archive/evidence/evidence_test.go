@@ -42,7 +42,7 @@ func TestAuditJudgesEachChapterAsAWhole(t *testing.T) {
 	if r.Seats != 1 || r.Calls != 2 || len(r.Chapters) != 2 {
 		t.Errorf("got %+v, want 1 seat, 2 calls and 2 chapters", r)
 	}
-	if limits := strings.Join(r.Unchecked, "\n"); strings.Contains(limits, "not signed") {
+	if limits := fmt.Sprint(r.Checked, r.Unchecked); strings.Contains(limits, "not signed") || strings.Contains(limits, "due time") {
 		t.Errorf("the limits are those of an export:\n%s", limits)
 	}
 }
@@ -91,7 +91,7 @@ func checkLists(t *testing.T, a *shop.Archive, newestFirst []string) {
 	for _, outcome := range []string{"", "MADE", evidence.Unknown} {
 		want := slices.DeleteFunc(slices.Clone(newestFirst), func(line string) bool { return !strings.HasSuffix(line, outcome) })
 		for _, limit := range []int{1, len(want) - 1, len(want)} {
-			q := evidence.CallQuery{Seat: shop.Seat, Began: func(time.Time) bool { return true }, Outcome: outcome, Limit: limit}
+			q := evidence.CallQuery{Seat: shop.Seat, Outcome: outcome, Limit: limit}
 			list, err := evidence.Calls(t.Context(), a.Open(), q)
 			check(t, err)
 
@@ -138,5 +138,89 @@ func TestExportNoticesARewriteBetweenItsPasses(t *testing.T) {
 	a.Flush()
 	if _, err := export.Write(t.Context(), new(bytes.Buffer)); err == nil || !strings.Contains(err.Error(), "rewritten") {
 		t.Errorf("got %v, want an error about the rewrite", err)
+	}
+}
+
+// Of three jobs with a call in each chapter, one has the same call twice, and one a first call that was refused.
+func TestAuditNotesACallRepeatedAfterARestore(t *testing.T) {
+	again := func(order int) events.CallAttested {
+		call := shop.Refund(order + 100)
+		call.Approval = shop.Refund(order).Approval
+		return call
+	}
+	a := shop.New(t)
+	a.Add(shop.Refund(1), shop.Refund(2), shop.Outcome(2, events.CallRefused), shop.Refund(3))
+	a.Flush()
+	a.Begin(shop.Second)
+	a.Add(shop.Refund(1), again(2), again(3), again(3))
+	a.Flush()
+
+	r, err := evidence.Audit(t.Context(), a.Open(), nil)
+	check(t, err)
+	if !r.OK() || r.NoteCount != 1 || r.Notes[0].Rule != evidence.NoteRepeated || !strings.Contains(r.Notes[0].Message, again(3).Approval.Job) {
+		t.Errorf("got %v and %v, want one note on the third job", r.Violations, r.Notes)
+	}
+}
+
+func TestAuditRefusesAnotherFleetsChapter(t *testing.T) {
+	a := shop.New(t)
+	a.Flush()
+	a.Founded = shop.At(-1)
+	a.Begin(shop.Second)
+	a.Flush()
+
+	r, err := evidence.Audit(t.Context(), a.Open(), nil)
+	check(t, err)
+	if r.ViolationCount != 1 || !strings.Contains(r.Violations[0].Message, "another fleet") {
+		t.Errorf("got %v, want a violation for the other fleet", r.Violations)
+	}
+}
+
+func TestCallsGoesOnAfterDamage(t *testing.T) {
+	a := shop.New(t)
+	a.Add(shop.Refund(1))
+	a.Last().Data = nil
+	a.Flush()
+	a.Add(shop.Refund(2))
+	a.Flush()
+
+	expect := func(damage string) {
+		list, err := evidence.Calls(t.Context(), a.Open(), evidence.CallQuery{Seat: shop.Seat, Limit: 9})
+		if err != nil || len(list.Calls) != 1 || !strings.Contains(list.Damage, damage) {
+			t.Errorf("got %+v, %v; want the second call, and %q", list, err, damage)
+		}
+	}
+	expect("position 4")
+	a.Remove(shop.First, 1)
+	expect("missing")
+}
+
+// The first chapter is off from minute 4 to 5, and ends at 5:30. The second is restored at 7 from a backup of minute 3.
+func TestCallsNamesGaps(t *testing.T) {
+	a := shop.New(t)
+	a.Add(a.Revision(2, ""), a.Revision(3, "archive: {}"))
+	a.Flush()
+	a.Begin(shop.Second)
+	for range 3 {
+		a.Renew()
+	}
+	a.Add(events.StreamMarked{Stream: events.StreamFleet, Marker: "m-2", CreatedAt: a.Founded.Format(time.RFC3339)})
+	a.Last().Header.Set(events.HeaderActor, events.RestoreActor)
+	a.Flush()
+
+	for want, q := range map[string]evidence.CallQuery{
+		"[from 04:00 to 05:00 from 05:30 to 07:00 from 07:30 on]": {},
+		"[]":                    {Since: new(shop.At(2)), Until: new(shop.At(4))},
+		"[from 00:00 to 01:00]": {Since: new(shop.At(0)), Until: new(shop.At(1))},
+		"[from 05:30 to 06:00]": {Since: new(shop.At(5)), Until: new(shop.At(6))},
+		"[from 09:00 on]":       {Since: new(shop.At(9))},
+	} {
+		q.Seat = shop.Seat
+		q.Limit = 1
+		list, err := evidence.Calls(t.Context(), a.Open(), q)
+		check(t, err)
+		if got := strings.NewReplacer("2026-03-01T08:", "", "Z", "").Replace(fmt.Sprint(list.Gaps)); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
 	}
 }

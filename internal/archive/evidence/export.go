@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,7 +18,8 @@ import (
 // ErrOverlap says that the caller must name a chapter. After a restore, two chapters tell different stories of one time.
 var ErrOverlap = errors.New("several chapters cover that moment; choose one with --chapter")
 
-// A Choice says which chapter to export, and how much of it. The zero value chooses all of the newest.
+// A Choice says which chapter to export, and how much of it. The zero value chooses all of the one
+// that was written to last.
 type Choice struct {
 	Chapter  string    // "" for any. With a name, no other chapter is verified
 	Time     time.Time // unless zero, the chapter must cover it
@@ -75,21 +77,20 @@ func verify(ctx context.Context, from *archive.Reader, name string, each func(*a
 		chapter, err := from.Read(ctx, strings.TrimRight(name, "/"), each)
 		return []archive.Chapter{chapter}, err
 	}
-	chapters, damages, err := from.Verify(ctx, nil, each)
-	return chapters, errors.Join(err, firstDamage(damages))
-}
-
-func firstDamage(damages []*archive.Damage) error {
-	if len(damages) == 0 {
-		return nil
+	chapters, damages, err := verifyAll(ctx, from, nil, each)
+	if err == nil && len(damages) > 0 {
+		err = fmt.Errorf("%w; --chapter can still read a chapter that is intact", firstDamage(damages))
 	}
-	return fmt.Errorf("the archive is damaged, as `tenure audit --archive` shows in full: %w", damages[0])
+	return chapters, err
 }
 
-// among chooses from at least one chapter, oldest first.
+// among chooses from at least one chapter.
 func (c Choice) among(chapters []archive.Chapter) (archive.Chapter, error) {
 	if c.Time.IsZero() && c.Position == 0 {
-		return chapters[len(chapters)-1], nil
+		// The name would not do: the chapter of a practice restore begins later, while the real fleet's goes on.
+		return slices.MaxFunc(chapters, func(a, b archive.Chapter) int {
+			return cmp.Or(a.Through.Compare(b.Through), cmp.Compare(a.Name, b.Name))
+		}), nil
 	}
 	covering := slices.DeleteFunc(slices.Clone(chapters), func(chapter archive.Chapter) bool {
 		outside := c.Time.Before(chapter.From) || c.Time.After(chapter.Through)

@@ -87,5 +87,22 @@ func load(dir, preferred string) (f fleet, err error) {
 	}
 	f.base, _, err = config.Load(filepath.Join(dir, source, nodeFile), nil, nil)
 	f.secret = url.UserPassword(f.base.Stream.Cluster.Secret())
+	f.storeKeys = storeKeys(filepath.Join(dir, source), f.base)
+
 	return f, err
+}
+
+// storeKeys reads the archive's key and the buckets' credentials, if they are in a node's directory. The operator may
+// keep them on the node's machine alone, so a missing one is no error.
+func storeKeys(dir string, c config.Config) files {
+	found := files{}
+	for _, name := range []string{c.Archive.KeyFile, c.S3.CredentialsFile} {
+		if !filepath.IsLocal(name) {
+			continue
+		}
+		if content, err := os.ReadFile(filepath.Join(dir, name)); err == nil {
+			found[name] = content
+		}
+	}
+	return found
 }

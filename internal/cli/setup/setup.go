@@ -54,6 +54,7 @@ type fleet struct {
 	secret          *url.Userinfo
 	authority       keyPair
 	company, tokens []byte
+	storeKeys       files // those that a replacement takes over with its settings
 }
 
 // files holds contents by relative path.
@@ -171,6 +172,7 @@ func (f fleet) write(dir string, out files, now time.Time, nodes ...Server) (Res
 			own[caFile], own[certFile], own[keyFile] = f.authority.cert, pair.cert, pair.key
 			scheme, result.CAFile = "https://", new(filepath.Join(dir, caFile))
 		}
+		maps.Copy(own, f.storeKeys)
 		for name, content := range own {
 			out[filepath.Join(s.ID, name)] = content
 		}

@@ -125,9 +125,11 @@ func TestInitAndReplace(t *testing.T) {
 	}))
 }
 
-// The node file's examples of stores are valid once their comment signs are removed.
+// The node file's examples of stores are valid once their comment signs are removed. A replacement gets them, and
+// the key.
 func TestStoresExampleLoads(t *testing.T) {
-	result, err := setup.Init(t.TempDir(), nil, nil, now)
+	dir := t.TempDir()
+	result, err := setup.Init(dir, servers(t, "a=h b=i c=j"), nil, now)
 	check(t, err)
 	file := result.Nodes[0].Config
 	text, err := os.ReadFile(file)
@@ -138,7 +140,14 @@ func TestStoresExampleLoads(t *testing.T) {
 	edited := regexp.MustCompile(`(?m)^# (\w+: \{)`).ReplaceAllString(string(text), "$1")
 	edited = strings.Replace(edited, "age1...", identity.Recipient().String(), 1)
 	check(t, os.WriteFile(file, []byte(edited), 0o600))
-	c, _, err := config.Load(file, nil, nil)
+	check(t, os.WriteFile(filepath.Join(dir, "a", "archive.key"), []byte("key"), 0o600))
+	result, err = setup.Replace(dir, "a", servers(t, "d=k")[0], now)
+	check(t, err)
+
+	if key, err := os.ReadFile(filepath.Join(dir, "d", "archive.key")); string(key) != "key" {
+		t.Errorf("the replacement's key is %q: %v", key, err)
+	}
+	c, _, err := config.Load(result.Nodes[0].Config, nil, nil)
 	check(t, err)
 	if c.Archive.Store == "" || c.Backup.Store == "" || c.S3.URL == "" {
 		t.Errorf("got %+v, %+v and %+v, want all three set", c.Archive, c.Backup, c.S3)

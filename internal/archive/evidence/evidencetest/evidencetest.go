@@ -29,7 +29,6 @@ const (
 
 const company = `company: {name: Shop}
 servers: {shop: {url: "https://shop.example/mcp"}}
-archive: {keep: {shop__refund: [eur, order]}}
 roles:
   - {handle: ada, kind: human}
   - {handle: desk, supervisor: ada, servers: [shop], approve: [shop__refund], runner: {model: {prompt: Refund.}}}
@@ -40,7 +39,8 @@ func At(position int) time.Time { return time.Date(2026, 3, 1, 8, position, 0, 0
 
 // An Archive is written one chapter at a time.
 type Archive struct {
-	Folder, KeyFile string // what --archive and --key take
+	Folder, KeyFile string    // what --archive and --key take
+	Founded         time.Time // tells the fleet of the next chapter from others
 
 	tb       testing.TB
 	store    objects.Store
@@ -52,7 +52,7 @@ type Archive struct {
 // New returns an archive in which the chapter First has begun.
 func New(tb testing.TB) *Archive {
 	tb.Helper()
-	a := &Archive{Folder: tb.TempDir(), KeyFile: filepath.Join(tb.TempDir(), "archive.key.pub"), tb: tb, key: archivetest.Key(tb)}
+	a := &Archive{Folder: tb.TempDir(), KeyFile: filepath.Join(tb.TempDir(), "archive.key.pub"), Founded: At(0), tb: tb, key: archivetest.Key(tb)}
 	a.check(os.WriteFile(a.KeyFile, []byte(a.key.Public()), 0o600))
 	store, err := objects.New(a.Folder, objects.S3{})
 	a.check(err)
@@ -71,16 +71,24 @@ func (a *Archive) check(err error) {
 func (a *Archive) Begin(chapter string) {
 	subjects, err := events.NewSubjects("crewlet")
 	a.check(err)
-	a.draft = archive.Draft{Note: archive.Note{Chapter: chapter, Number: 1}, Subjects: subjects, CreatedAt: At(0).Format(time.RFC3339)}
+	a.draft = archive.Draft{Note: archive.Note{Chapter: chapter, Number: 1}, Subjects: subjects, CreatedAt: a.Founded.Format(time.RFC3339)}
 	a.position = 0
 
-	_, applied, err := roster.Pack("company.yaml", []byte(company))
-	a.check(err)
-	applied.Revision = 1
-	applied.Level = level.Max
-	a.Add(events.StreamMarked{Stream: events.StreamFleet, Marker: "m-1", CreatedAt: a.draft.CreatedAt}, applied,
+	a.Add(events.StreamMarked{Stream: events.StreamFleet, Marker: "m-1", CreatedAt: a.draft.CreatedAt}, a.Revision(1, "archive: {keep: {shop__refund: [eur, order]}}"),
 		events.LeaseClaimed{Lease: events.SeatLease(Seat), Epoch: 1, Owner: Owner, TTL: 15000, Protocol: 1})
 }
+
+// Revision returns the shop's company, with further keys.
+func (a *Archive) Revision(number uint64, keys string) events.CompanyApplied {
+	_, applied, err := roster.Pack("company.yaml", []byte(company+keys))
+	a.check(err)
+	applied.Revision = number
+	applied.Level = level.Max
+	return applied
+}
+
+// Last returns the event that was added last, for a test to change it.
+func (a *Archive) Last() *events.Message { return &a.draft.Messages[len(a.draft.Messages)-1] }
 
 // Add adds events of Owner to the next segment.
 func (a *Archive) Add(all ...events.Event) { a.AddFrom(Owner, 1, all...) }

@@ -1,0 +1,59 @@
+package evidence
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/seat-tenure/tenure/internal/archive"
+)
+
+// A Chapter says how far a chapter was verified.
+type Chapter struct {
+	Name    string    `json:"name"`
+	From    time.Time `json:"from"`
+	Through time.Time `json:"through"`
+	Head    string    `json:"head"`
+}
+
+func (c Chapter) String() string {
+	return fmt.Sprintf("chapter %s, from %s through %s", c.Name, c.From.UTC().Format(time.RFC3339), c.Through.UTC().Format(time.RFC3339))
+}
+
+func describe(c archive.Chapter) Chapter {
+	return Chapter{Name: c.Name, From: c.From, Through: c.Through, Head: c.Head}
+}
+
+// describeAll leaves out the chapters of which nothing was verified.
+func describeAll(read []archive.Chapter) []Chapter {
+	chapters := []Chapter{}
+	for _, c := range read {
+		if c.Segments > 0 {
+			chapters = append(chapters, describe(c))
+		}
+	}
+	return chapters
+}
+
+// verifyAll is Reader.Verify, and also counts as damage a chapter of another fleet, such as a test fleet with the same key.
+func verifyAll(ctx context.Context, from *archive.Reader, heads []string, each func(*archive.Segment) error) ([]archive.Chapter, []*archive.Damage, error) {
+	chapters, damages, err := from.Verify(ctx, heads, each)
+	var first archive.Chapter
+	for _, c := range chapters {
+		if first.Segments == 0 {
+			first = c
+		}
+		if c.Segments > 0 && c.CreatedAt != first.CreatedAt {
+			why := "it is of another fleet than chapter " + first.Name + "; each fleet needs a store of its own"
+			damages = append(damages, &archive.Damage{Chapter: c.Name, Number: 1, Why: why})
+		}
+	}
+	return chapters, damages, err
+}
+
+func firstDamage(damages []*archive.Damage) error {
+	if len(damages) == 0 {
+		return nil
+	}
+	return fmt.Errorf("the archive is damaged, as `tenure audit --archive` shows in full: %w", damages[0])
+}
