@@ -101,7 +101,9 @@ func (q queryResolver) AttemptsBetween(ctx context.Context, since, until *time.T
 	if out.PageInfo = pageInfo(cursors, next > 0, after); next > 0 {
 		out.PageInfo.EndCursor = new(cursor(next))
 	}
-	return out, nil
+	out.RecordsBegin, err = q.deps.recordsBegin(ctx, within)
+
+	return out, err
 }
 
 // awaitNewestRecord is awaitRecord for the newest turn of a seat, or with "" of any.

@@ -51,7 +51,10 @@ func (q queryResolver) CallsBetween(ctx context.Context, since, until *time.Time
 		return nil, err
 	}
 
-	return recordedCallPage(calls, next, after), nil
+	out := recordedCallPage(calls, next, after)
+	out.RecordsBegin, err = q.deps.recordsBegin(ctx, within)
+
+	return out, err
 }
 
 func recordedCallPage(calls []steps.Call, next steps.Place, after *string) *model.RecordedCallConnection {

@@ -91,6 +91,7 @@ models:
       nodes: {resolver: true}
       unplaceable: {resolver: true}
       logReplicas: {resolver: true}
+      restores: {resolver: true}
       archive: {resolver: true}
       backup: {resolver: true}
       limitsReached: {resolver: true}

@@ -32,6 +32,8 @@ func (q queryResolver) Holding(ctx context.Context, handle string, at *model.Poi
 	case restore != nil:
 		why := fmt.Sprintf("a backup of %s was restored at %s, and what happened in between is lost", inWords(restore.BackupAt), inWords(restore.RestoredAt))
 		return &model.Holding{Certainty: model.CertaintyUnknown, Why: why, Restore: restore}, nil
+	case at == nil && r.asOf.Copy != model.CopyStateCurrent:
+		return staleHolding(held), nil
 	case held.Tenure == nil:
 		return &model.Holding{Certainty: model.CertaintyFree, Why: "no node held the seat"}, nil
 	}
@@ -50,6 +52,15 @@ func (q queryResolver) Holding(ctx context.Context, handle string, at *model.Poi
 	return holdingOf(*held.Tenure, lapse, when), nil
 }
 
+// staleHolding is the answer about the present of a node that may lack the newest events.
+func staleHolding(held projections.Holding) *model.Holding {
+	out := &model.Holding{Certainty: model.CertaintyUnknown, Why: "this node may lack the newest events; ask again, or ask another node"}
+	if held.Tenure != nil {
+		out.Tenure = tenureOf(*held.Tenure)
+	}
+	return out
+}
+
 // holdingOf judges a time within a tenure.
 func holdingOf(t projections.Tenure, lapse *model.Lapse, at time.Time) *model.Holding {
 	out := &model.Holding{Tenure: tenureOf(t)}
@@ -58,15 +69,12 @@ func holdingOf(t projections.Tenure, lapse *model.Lapse, at time.Time) *model.Ho
 	case events.Live:
 		out.Certainty = model.CertaintyHeld
 		out.Why = t.NodeID() + " held the seat"
-		if t.Ended != nil && t.Ended.End == projections.EndFenced {
-			out.Why += "; it was fenced later, and the log does not say whether it had renewed its lease until then"
-		}
 	case events.Lapsed:
 		out.Certainty = model.CertaintyLapsed
 		out.Why = fmt.Sprintf("the lease of %s had lapsed by %s, and no node had taken the seat over yet", t.NodeID(), inWords(*lapse.LapsedBy))
 	default:
 		out.Certainty = model.CertaintyUnknown
-		out.Why = fmt.Sprintf("no other node held the seat, but nothing on record shows that %s was still running after %s", t.NodeID(), inWords(lapse.HeldUntil))
+		out.Why = fmt.Sprintf("no other node held the seat, but %s is not known to have renewed its lease after %s", t.NodeID(), inWords(lapse.HeldUntil))
 	}
 
 	return out
@@ -87,7 +95,7 @@ type tenureResolver struct{}
 
 // Lapse reads the evidence from the log.
 func (tenureResolver) Lapse(ctx context.Context, t *model.Tenure) (*model.Lapse, error) {
-	if t.End != nil && *t.End != model.TenureEndLapsed {
+	if orZero(t.End) == model.TenureEndReleased {
 		return nil, nil
 	}
 	r := readingOf(ctx)
@@ -99,20 +107,17 @@ func (tenureResolver) Lapse(ctx context.Context, t *model.Tenure) (*model.Lapse,
 	return lapse, err
 }
 
-// Restore finds the restore within a tenure: a restore fences all that are in force.
+// Restore finds the restore that fenced a tenure.
 func (tenureResolver) Restore(ctx context.Context, t *model.Tenure) (*model.Restore, error) {
 	if orZero(t.End) != model.TenureEndFenced {
 		return nil, nil
 	}
-	restore, err := readingOf(ctx).restoreAfter(ctx, uint64(t.ClaimedPosition))
-	if restore == nil || restore.Position > *t.EndedPosition {
-		return nil, err
-	}
-	return restore, nil
+	return readingOf(ctx).restoreWithin(ctx, uint64(t.ClaimedPosition), uint64(*t.EndedPosition))
 }
 
 func holdingCosts(c *generated.ComplexityRoot) {
 	c.Query.Holding = func(child int, _ string, _ *model.PointInTime) int { return child + 8*costLogRead }
+	c.Fleet.Restores = func(child int) int { return child + costReply }
 	c.Tenure.Lapse = func(child int) int { return child + 3*costLogRead }
 	c.Tenure.Restore = func(child int) int { return child + 2*costLogRead }
 }

@@ -59,6 +59,11 @@ func (e leaseEvidence) lapse() *model.Lapse {
 	return &model.Lapse{HeldUntil: heldUntil.UTC(), LapsedBy: new(laterOf(lapsedBy, heldUntil).UTC())}
 }
 
+// overdueAt reports whether the evidence ends more than a heartbeat before a time.
+func (e leaseEvidence) overdueAt(t time.Time) bool {
+	return t.Sub(laterOf(e.alive, e.renewed)) > e.ttl/heartbeatsPerTTL
+}
+
 func laterOf(a, b time.Time) time.Time {
 	if b.After(a) {
 		return b
@@ -81,14 +86,17 @@ func livenessAt(l *model.Lapse, at time.Time) events.Liveness {
 func (r *reading) lapseOf(ctx context.Context, t projections.Tenure) (_ *model.Lapse, ttl time.Duration, err error) {
 	e := leaseEvidence{alive: laterOf(t.ClaimedAt, orZero(t.EstablishedAt))}
 
-	var ranOut bool
-	switch {
-	case t.Ended == nil:
-		ranOut, err = r.readOverdue(ctx, t, &e)
-	case t.Ended.End == projections.EndLapsed:
-		ranOut = true
-		err = r.readTakeover(ctx, t, &e)
-	}
+	ranOut, err := briefly(ctx, r, func(ctx context.Context) (bool, error) {
+		switch {
+		case t.Ended == nil:
+			return r.readOverdue(ctx, t, &e)
+		case t.Ended.End == projections.EndLapsed:
+			return true, r.readTakeover(ctx, t, &e)
+		case t.Ended.End == projections.EndFenced:
+			return r.readFenced(ctx, t, &e)
+		}
+		return false, nil
+	})
 	if err != nil || !ranOut {
 		return nil, 0, err
 	}
@@ -109,7 +117,7 @@ func (r *reading) readTakeover(ctx context.Context, t projections.Tenure, e *lea
 
 	// If the taker saw only the claim, the renewals may have been pruned, and the claim's age says nothing of theirs.
 	if taker.Over == nil || taker.Over.LastSeq <= t.Claimed {
-		return nil
+		return r.readLastWrite(ctx, t, e)
 	}
 	stamp, exact, err := r.stampAt(ctx, taker.Over.LastSeq)
 	if err != nil || exact {
@@ -150,8 +158,8 @@ func (r *reading) readOverdue(ctx context.Context, t projections.Tenure, e *leas
 	}
 	if renewal, is := last.Event.(events.LeaseRenewed); is && renewal.Epoch == t.Epoch {
 		e.renewed = last.At
-	} else if wrote := r.deps.Hooks.LastWrote; wrote != nil {
-		e.alive = laterOf(e.alive, wrote(t.Owner))
+	} else if err := r.readLastWrite(ctx, t, e); err != nil {
+		return false, err
 	}
 
 	now := r.deps.present()
@@ -160,7 +168,110 @@ func (r *reading) readOverdue(ctx context.Context, t projections.Tenure, e *leas
 		e.over = now
 	}
 
-	return liveness == events.Lapsed || now.Sub(laterOf(e.alive, e.renewed)) > e.ttl/heartbeatsPerTTL, nil
+	return liveness == events.Lapsed || e.overdueAt(now), nil
+}
+
+// readFenced reports whether a tenure's holder may have been dead before it was fenced, and then completes e.
+func (r *reading) readFenced(ctx context.Context, t projections.Tenure, e *leaseEvidence) (bool, error) {
+	claims, err := r.deps.eventsAt(ctx, []uint64{t.Claimed})
+	if err != nil {
+		return false, err
+	}
+	own, _ := claims[0].Event.(events.LeaseClaimed)
+	e.ttl = own.TTL.Duration()
+	e.over = t.Ended.At
+
+	if e.renewed, err = r.deps.lastRenewal(ctx, t); err != nil {
+		return false, err
+	}
+	if e.renewed.IsZero() {
+		after, err := r.wroteAmong(ctx, t.Owner, func(reader projections.Reader, f projections.EventFilter) (projections.Page[uint64], error) {
+			return reader.EventsBehind(f, t.Ended.Position, maxFences)
+		})
+		if err != nil || !after.IsZero() { // it outlived the fence
+			return false, err
+		}
+		if err := r.readLastWrite(ctx, t, e); err != nil {
+			return false, err
+		}
+	}
+
+	restore, err := r.restoreWithin(ctx, t.Claimed, t.Ended.Position)
+	if restore != nil { // later renewals were lost, not missed
+		return e.overdueAt(restore.BackupAt), nil
+	}
+
+	return e.overdueAt(e.over), err
+}
+
+// lastRenewal returns the stamp of the last renewal of a tenure that has ended, or zero if none is kept. Later tenures
+// renew on the same subject, so it bisects.
+func (d *Deps) lastRenewal(ctx context.Context, t projections.Tenure) (stamp time.Time, _ error) {
+	if d.Hooks.NextOfFleet == nil {
+		return stamp, nil
+	}
+	low := t.Claimed
+	high := t.Ended.Position
+
+	for from := low; low < high; from = low + (high-low)/2 { // mostly the first read shows that all are pruned
+		switch m, err := d.Hooks.NextOfFleet(ctx, d.Subjects.Renewal(events.SeatLease(t.Handle)), from); {
+		case errors.Is(err, events.ErrNotFound), err == nil && m.Seq >= high:
+			high = from
+		case err != nil:
+			return time.Time{}, err
+		default:
+			stamp = m.At
+			low = m.Seq + 1
+		}
+	}
+
+	return stamp, nil
+}
+
+// readLastWrite stands in for pruned renewals with the last event that the holder wrote in its tenure. It looks no further
+// than the node's next claim of its presence, which follows a restart or a lapse.
+func (r *reading) readLastWrite(ctx context.Context, t projections.Tenure, e *leaseEvidence) error {
+	ended := orZero(t.Ended)
+	wrote, err := r.wroteAmong(ctx, t.Owner, func(reader projections.Reader, f projections.EventFilter) (projections.Page[uint64], error) {
+		back, err := reader.EventsBehind(projections.EventFilter{Node: f.Node, Types: []string{"node-claimed"}, UpTo: ended.Position}, t.Claimed, 1)
+		switch {
+		case err != nil:
+			return back, err
+		case len(back.Items) > 0:
+			return reader.Events(f, back.Items[0], maxFences)
+		}
+		return reader.Events(f, ended.Position, maxFences)
+	})
+	e.alive = laterOf(e.alive, wrote)
+
+	// Views lack some events, such as the calls in an archive.
+	if last := r.deps.Hooks.LastWrote; last != nil && (t.Ended == nil || last(t.Owner).Before(ended.At)) {
+		e.alive = laterOf(e.alive, last(t.Owner))
+	}
+
+	return err
+}
+
+// wroteAmong returns the stamp of the newest event that a process wrote, among those of its node that find chooses; zero if
+// it wrote none of them.
+func (r *reading) wroteAmong(ctx context.Context, owner events.Incarnation, find func(projections.Reader, projections.EventFilter) (projections.Page[uint64], error)) (stamp time.Time, _ error) {
+	var page projections.Page[uint64]
+	err := r.read(ctx, func(reader projections.Reader) (err error) {
+		page, err = find(reader, projections.EventFilter{Node: owner.NodeID()})
+		return err
+	})
+	if err != nil {
+		return stamp, err
+	}
+
+	read, err := r.deps.eventsAt(ctx, page.Items)
+	for _, event := range read {
+		if event.Meta.Source == owner {
+			stamp = laterOf(stamp, event.At)
+		}
+	}
+
+	return stamp, err
 }
 
 // stampAt returns when the event at a position of FLEET was stored. If it is pruned, exact is false, and the time is that

@@ -77,6 +77,7 @@ func (r *reading) then(ctx context.Context, at model.PointInTime) (*reading, err
 		return nil, err
 	}
 	p := &pastFleet{deps: r.deps, lives: map[events.Incarnation]events.Liveness{}, lost: map[events.Incarnation]uint64{}}
+	p.witnesses = map[events.Incarnation]projections.Tenure{}
 	p.read = func(fn func(projections.Reader) error) error { return r.read(ctx, fn) }
 	err := p.read(func(now projections.Reader) (err error) {
 		if p.asOf.Position, err = r.resolve(now, "at", at); err != nil {
@@ -87,6 +88,7 @@ func (r *reading) then(ctx context.Context, at model.PointInTime) (*reading, err
 	if err != nil {
 		return nil, err
 	}
+
 	deps := *r.deps
 	deps.Leases, deps.Host = p, p
 	then := deps.newReading(p, nil)
@@ -107,51 +109,37 @@ func (r *reading) then(ctx context.Context, at model.PointInTime) (*reading, err
 	return then, nil
 }
 
-// judgePast judges each process that was not heard of after an instant by the lease of one seat that it held: a node
-// renews them together. It returns how those leases ran out.
+// judgePast judges each process that may not have run at an instant by the lease of one seat that it held: a node renews
+// them together. It returns how those leases ran out.
 func (r *reading) judgePast(ctx context.Context, p *pastFleet, at model.PointInTime) (map[events.Incarnation]*model.Lapse, error) {
 	lapses := map[events.Incarnation]*model.Lapse{}
-	for _, s := range p.seats {
-		if s.Holder == nil || p.lives[s.Holder.Owner] == events.Live {
+	for owner, t := range p.witnesses {
+		if p.lives[owner] == events.Live && !wasTakenOver(t) { // else it may have been frozen, and have come back
 			continue
 		}
-		owner := s.Holder.Owner
-		if _, judged := lapses[owner]; judged {
-			continue
-		}
-
-		lapse, liveness, err := r.judgeHolder(ctx, s.Handle, at)
+		lapse, ttl, err := r.lapseOf(ctx, t)
 		if err != nil {
 			return nil, err
 		}
 		lapses[owner] = lapse
-		if p.lives[owner] == events.LivenessUnknown {
-			p.lives[owner] = liveness
+		if lapse == nil || p.lives[owner] == events.Lapsed {
+			continue
+		}
+
+		when, err := r.timeOf(ctx, at)
+		if err != nil {
+			return nil, err
+		}
+		p.lives[owner] = livenessAt(lapse, when)
+		if p.lives[owner] == events.Lapsed && when.Sub(*lapse.LapsedBy) < r.deps.LeaseTTL-ttl { // its presence outlasts a short lease
+			p.lives[owner] = events.LivenessUnknown
 		}
 	}
 
 	return lapses, nil
 }
 
-// judgeHolder returns what a seat's lease tells of the node that held it at an instant.
-func (r *reading) judgeHolder(ctx context.Context, handle string, at model.PointInTime) (*model.Lapse, events.Liveness, error) {
-	held, err := r.holderAt(ctx, handle, at)
-	if held.Tenure == nil {
-		return nil, events.LivenessUnknown, err
-	}
-	lapse, ttl, err := r.lapseOf(ctx, *held.Tenure)
-	if lapse == nil {
-		return nil, events.LivenessUnknown, err
-	}
-
-	when, err := r.timeOf(ctx, at)
-	liveness := livenessAt(lapse, when)
-	if liveness == events.Lapsed && when.Sub(*lapse.LapsedBy) < r.deps.LeaseTTL-ttl { // its presence outlasts a short lease
-		liveness = events.LivenessUnknown
-	}
-
-	return lapse, liveness, err
-}
+func wasTakenOver(t projections.Tenure) bool { return orZero(t.Ended).End == projections.EndLapsed }
 
 // pastFleet is the fleet as it was at a position. Of a Reader it has what the fields of knownThen read.
 type pastFleet struct {
@@ -163,6 +151,9 @@ type pastFleet struct {
 	seats              []projections.Seat  // by handle, without what mark adds
 	read               func(fn func(now projections.Reader) error) error
 	lives              map[events.Incarnation]events.Liveness
+
+	// witnesses has one tenure that each process had then; if there is one, one that was taken over later.
+	witnesses map[events.Incarnation]projections.Tenure
 
 	scanned uint64                        // all tenures that began between here and then were seen
 	lost    map[events.Incarnation]uint64 // where a tenure of each was taken over last, among those

@@ -85,6 +85,10 @@ func (p *pastFleet) readSeats(ctx context.Context, now projections.Reader, liste
 		if then.Holder != nil {
 			p.fleet.Held++
 		}
+
+		if held != nil && !wasTakenOver(p.witnesses[held.Owner]) {
+			p.witnesses[held.Owner] = *held
+		}
 		p.seats = append(p.seats, then)
 	}
 	return context.Cause(ctx)

@@ -86,3 +86,31 @@ func TestCopyAnswersForWhatItHasRead(t *testing.T) {
 		}
 	}
 }
+
+// The node lives now, and was frozen then.
+func TestFleetThenOfANodeThatCameBack(t *testing.T) {
+	w := newWorld()
+	taken := claimSeat("ada", 2, nodeB)
+	taken.Over = &events.Over{Epoch: 1, Owner: nodeA, LastSeq: 4, Unseen: 56_000}
+	w.add(t, events.StreamFleet,
+		companyWith(1, events.RosterSeat{Handle: "ada"}), claim(events.NodeLease("node-a"), 1, nodeA, nil),
+		claimSeat("ada", 1, nodeA), events.LeaseRenewed{Lease: events.SeatLease("ada"), Epoch: 1, Owner: nodeA},
+	)
+	w.seq[events.StreamFleet] = 59 // a position is a second
+	w.add(t, events.StreamFleet, taken, claim(events.NodeLease("node-a"), 2, nodeA, nil))
+
+	for at, want := range map[string]string{"04:09": "READY", "04:30": "UNKNOWN", "05:00": "LAPSED", "05:10": "READY"} {
+		if got := ask(t, w, `{ fleet(at: {time: "2030-01-02T03:`+at+`Z"}) { nodes { state } } }`, nil); !strings.Contains(got.Raw, want) {
+			t.Errorf("at %s: got %s, want %s", at, got.Raw, want)
+		}
+	}
+}
+
+func TestHoldingNowNeedsACurrentCopy(t *testing.T) {
+	w := acme(t)
+	w.copies[events.StreamFleet] = projections.Copy{Stream: events.StreamFleet, State: projections.CopyBehind}
+	got := ask(t, w, `{ held: holding(handle: "ada") { certainty } free: holding(handle: "eve") { certainty } }`, nil)
+	if strings.Count(got.Raw, "UNKNOWN") != 2 {
+		t.Errorf("got %s, want both unknown", got.Raw)
+	}
+}

@@ -1,6 +1,7 @@
 package graph
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -40,6 +41,7 @@ func (p period) positions(cursor uint64, firstAt func(time.Time) (uint64, error)
 
 // timedRecords is a recordReader that can be asked by time.
 type timedRecords interface {
+	Begin(ctx context.Context) (time.Time, error)
 	FirstAt(ctx context.Context, t time.Time) (uint64, error)
 	Calls(ctx context.Context, q steps.CallQuery) ([]steps.Call, steps.Place, error)
 }
@@ -55,6 +57,26 @@ func (d *Deps) recordsIn(ctx context.Context, p period, cursor uint64) (from, be
 		}
 		return records.FirstAt(ctx, t)
 	})
+}
+
+// recordsBegin returns when the record of turns begins, if a period names an earlier time. Otherwise an expired period
+// would look like one in which nothing happened.
+func (d *Deps) recordsBegin(ctx context.Context, p period) (*time.Time, error) {
+	earliest := cmp.Or(p.since, p.until)
+	records, ok := d.Records.(timedRecords)
+	if earliest == nil || !ok {
+		return nil, nil
+	}
+
+	begin, err := records.Begin(ctx)
+	if begin.IsZero() {
+		begin = d.present()
+	}
+	if err != nil || !earliest.Before(begin) {
+		return nil, err
+	}
+
+	return &begin, nil
 }
 
 // periodCosts prices each list as its sibling without a period, and adds the search for the period's ends.

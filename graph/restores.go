@@ -49,3 +49,25 @@ func (r *reading) lostTo(ctx context.Context, at model.PointInTime, position uin
 	}
 	return restore, nil
 }
+
+// restoreWithin returns the restore between a tenure's claim and its end, or nil. A restore fences all tenures in force.
+func (r *reading) restoreWithin(ctx context.Context, claimed, ended uint64) (*model.Restore, error) {
+	restore, err := briefly(ctx, r, func(ctx context.Context) (*model.Restore, error) { return r.restoreAfter(ctx, claimed) })
+	if restore == nil || uint64(restore.Position) > ended {
+		return nil, err
+	}
+	return restore, nil
+}
+
+// Restores lists all restores. Each took an operator and an outage, so they are few.
+func (fleetResolver) Restores(ctx context.Context, _ *model.Fleet) ([]*model.Restore, error) {
+	all := []*model.Restore{}
+	for after := uint64(0); ; {
+		restore, err := readingOf(ctx).restoreAfter(ctx, after)
+		if restore == nil {
+			return all, err
+		}
+		all = append(all, restore)
+		after = uint64(restore.Position)
+	}
+}

@@ -11,7 +11,7 @@ var openFields = map[string]string{
 	"Accepted":               "position sagaId dryRun copies turn underWay",
 	"AsOf":                   "answeredBy position cursor asOf lag copy",
 	"Attempt":                "run handle eventIds conversation sender number epoch node began stepCount outcome took error usage",
-	"AttemptConnection":      "edges pageInfo",
+	"AttemptConnection":      "edges pageInfo recordsBegin",
 	"AttemptEdge":            "cursor node",
 	"AttemptRecord":          "attempt steps missingSteps",
 	"AttemptsEnded":          "epoch end count why at",
@@ -50,7 +50,7 @@ var openFields = map[string]string{
 	"CompletedTurn":          "cursor completion conversation next",
 	"Approval":               "job by at revision access changed",
 	"RecordedCall":           "run step tool outcome why arguments result began ended epoch owner workKey eventIds approved approval",
-	"RecordedCallConnection": "edges pageInfo",
+	"RecordedCallConnection": "edges pageInfo recordsBegin",
 	"RecordedCallEdge":       "cursor node",
 
 	"DryRun": "would asOf",

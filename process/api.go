@@ -58,6 +58,7 @@ func (n *Node) apiDeps() graph.Deps {
 		Hosts: n.publicHosts,
 	}
 	deps.Hooks.LastOfFleet = broker.FactsOf(n.Store, events.StreamFleet).Last
+	deps.Hooks.NextOfFleet = broker.FactsOf(n.Store, events.StreamFleet).Next
 	deps.Hooks.ViewsChanged = n.Views.Changed
 	n.modules.api(&deps)
 

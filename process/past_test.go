@@ -166,6 +166,7 @@ func TestPastBetweenABackupAndItsRestore(t *testing.T) {
 			h = heldForAWhile(t, f, deskDoc)
 		}
 
+		h.wantAnswer(t, `{fleet {restores {reason}}}`, http.StatusOK, `[{"reason":"fire"},{"reason":"fire"}]`)
 		for _, at := range taken {
 			ask := func(query string, after time.Duration, want string) {
 				t.Helper()
@@ -178,6 +179,36 @@ func TestPastBetweenABackupAndItsRestore(t *testing.T) {
 			ask(`{fleet(%s) {restore {reason} nodes {state}}}`, time.Second, `"restore":{"reason":"fire"},"nodes":[{"state":"UNKNOWN"}]`)
 			ask(`{holderAt(handle: "desk", %s) {restore {backupAt}}}`, time.Second, at.UTC().Format("2006-01-02T15:04:05"))
 		}
+	})
+}
+
+// The node had long been dead when its disk was backed up, and the restore fences its tenure.
+func TestPastOfANodeThatWasFencedDead(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := newFleet(t)
+		a := heldForAWhile(t, f, deskDoc)
+		wrote := time.Now()
+		a.wantAnswer(t, `mutation {pauseSeat(handle: "desk", reason: "r") {__typename} resumeSeat(handle: "desk", reason: "r") {__typename}}`, http.StatusOK, "Accepted")
+		f.Advance(f.TTL)
+		died := killNow(a)
+		last := lastRenewalOfDesk(t, f)
+
+		f.Advance(4 * f.TTL)
+		var file bytes.Buffer
+		if err := (backup.Source{Store: f.Conn, Self: "op:00000000"}).Create(t.Context(), &file, "ada"); err != nil {
+			t.Fatal(err)
+		}
+		f = restoredFrom(t, file.Bytes())
+		b := boot(t, f, "b", nil, nil)
+		f.Until(func() bool { return b.held() == 1 })
+		f.Advance(f.TTL / 2) // it renews on the same subject
+
+		b.wantHolding(t, last.At, "HELD", "READY")
+		b.wantHolding(t, died.Add(2*f.TTL), "LAPSED", "LAPSED")
+		pruneRenewals(t, f, last.Seq+1)
+		b.wantHolding(t, wrote, "HELD", "READY")
+		b.wantHolding(t, died.Add(2*f.TTL), "UNKNOWN", "UNKNOWN")
 	})
 }
 
@@ -224,6 +255,11 @@ func TestPastIsListedByTime(t *testing.T) {
 
 			w.want(w.graphql("admin", fmt.Sprintf(`{%s(handle: "shop" since: %s until: %s) {__typename}}`, field, before[1], before[0])), "is not after since")
 			w.want(w.graphql("admin", `{`+field+`(handle: "shop" after: "c3RlcDp4") {__typename}}`), "not a cursor of this list")
+		}
+
+		for _, field := range []string{"attemptsBetween", "callsBetween"} {
+			w.want(w.graphql("viewer", `{`+field+`(handle: "shop" since: "1999-01-01T00:00:00Z") {recordsBegin}}`), `"recordsBegin":"2000-01-01T00:00:00`)
+			w.want(w.graphql("viewer", `{`+field+`(handle: "shop" since: `+before[1]+`) {recordsBegin}}`), `^200 {"data":.*"recordsBegin":null`)
 		}
 		w.want(w.graphql("admin", `{callsBetween(handle: "shopp") {__typename}}`), "unknown_seat")
 	})

@@ -120,8 +120,9 @@ type ComplexityRoot struct {
 	}
 
 	AttemptConnection struct {
-		Edges    func(childComplexity int) int
-		PageInfo func(childComplexity int) int
+		Edges        func(childComplexity int) int
+		PageInfo     func(childComplexity int) int
+		RecordsBegin func(childComplexity int) int
 	}
 
 	AttemptEdge struct {
@@ -548,6 +549,7 @@ type ComplexityRoot struct {
 		LogReplicas   func(childComplexity int) int
 		Nodes         func(childComplexity int) int
 		Restore       func(childComplexity int) int
+		Restores      func(childComplexity int) int
 		SeatCount     func(childComplexity int) int
 		Unplaceable   func(childComplexity int) int
 	}
@@ -1137,8 +1139,9 @@ type ComplexityRoot struct {
 	}
 
 	RecordedCallConnection struct {
-		Edges    func(childComplexity int) int
-		PageInfo func(childComplexity int) int
+		Edges        func(childComplexity int) int
+		PageInfo     func(childComplexity int) int
+		RecordsBegin func(childComplexity int) int
 	}
 
 	RecordedCallEdge struct {
@@ -1621,6 +1624,7 @@ type FleetResolver interface {
 	LogReplicas(ctx context.Context, obj *model.Fleet) (*model.LogReplicas, error)
 	Load(ctx context.Context, obj *model.Fleet) (*model.Load, error)
 
+	Restores(ctx context.Context, obj *model.Fleet) ([]*model.Restore, error)
 	Archive(ctx context.Context, obj *model.Fleet) (*model.Archive, error)
 	Backup(ctx context.Context, obj *model.Fleet) (*model.Backup, error)
 }
@@ -2119,6 +2123,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.AttemptConnection.PageInfo(childComplexity), true
+	case "AttemptConnection.recordsBegin":
+		if e.ComplexityRoot.AttemptConnection.RecordsBegin == nil {
+			break
+		}
+
+		return e.ComplexityRoot.AttemptConnection.RecordsBegin(childComplexity), true
 
 	case "AttemptEdge.cursor":
 		if e.ComplexityRoot.AttemptEdge.Cursor == nil {
@@ -3886,6 +3896,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Fleet.Restore(childComplexity), true
+	case "Fleet.restores":
+		if e.ComplexityRoot.Fleet.Restores == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Fleet.Restores(childComplexity), true
 	case "Fleet.seatCount":
 		if e.ComplexityRoot.Fleet.SeatCount == nil {
 			break
@@ -7036,6 +7052,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.RecordedCallConnection.PageInfo(childComplexity), true
+	case "RecordedCallConnection.recordsBegin":
+		if e.ComplexityRoot.RecordedCallConnection.RecordsBegin == nil {
+			break
+		}
+
+		return e.ComplexityRoot.RecordedCallConnection.RecordsBegin(childComplexity), true
 
 	case "RecordedCallEdge.cursor":
 		if e.ComplexityRoot.RecordedCallEdge.Cursor == nil {
@@ -9025,7 +9047,7 @@ type Query {
     "The instant."
     at: PointInTime!
   ): Tenure
-  "Who held the seat at an instant, and how certain that is. Errors are as of holderAt."
+  "Who held the seat at an instant, and how certain that is. It fails as holderAt does."
   holding(
     "Handle of the seat."
     handle: ID!
@@ -10683,6 +10705,8 @@ type Fleet {
   level: Int!
   "With at, the restore that lost that time. The other fields then show the fleet of the backup, and the state of each node is UNKNOWN. Otherwise null."
   restore: Restore
+  "The restores that this log has been through, oldest first."
+  restores: [Restore!]!
   "The archive; null if the company has none. UNAVAILABLE while that is not known."
   archive: Archive
   "The newest backup; null if none is on record. UNAVAILABLE while that is not known. Fleets record backups from feature level 2."
@@ -10701,7 +10725,7 @@ type Archive {
 
 "A backup that was delivered."
 type Backup {
-  "The instant that it has."
+  "When it was taken."
   takenAt: Time!
   "How long ago that is."
   age: Duration!
@@ -10830,7 +10854,7 @@ type Node {
     "A cursor: the list goes on after it."
     after: String
   ): SeatConnection!
-  "Only in the fleet as it was, for a node that was never heard of again: how the lease of one of its seats ran out. Otherwise null."
+  "Only in the fleet as it was, for a node that stopped renewing, then or later: how the lease of one of its seats ran out. Otherwise null."
   lapse: Lapse
 }
 
@@ -11055,7 +11079,7 @@ type Tenure {
   end: TenureEnd
   "Why it was released or fenced."
   reason: String
-  "How its lease ran out, if it was taken over or its renewal is overdue. Otherwise null."
+  "How its lease ran out, if it was taken over, or is not known to have been renewed up to its fence or up to now. Otherwise null."
   lapse: Lapse
   "The restore that ended it; null if none did. When it really ended is then unknown."
   restore: Restore
@@ -11101,7 +11125,7 @@ enum Certainty {
   FREE
   "The tenure's lease had lapsed, and no node had taken the seat over yet."
   LAPSED
-  "The tenure's node may have been dead, or a restore lost that time."
+  "The tenure's node may have been dead, a restore lost that time, or the answering node does not know the present."
   UNKNOWN
 }
 
@@ -11669,6 +11693,8 @@ type AttemptConnection {
   edges: [AttemptEdge!]!
   "Whether the list goes on."
   pageInfo: PageInfo!
+  "When the record of turns begins, if since or until is earlier; otherwise null. Older records may have expired."
+  recordsBegin: Time
 }
 
 "What a seat remembers of a turn."
@@ -12428,6 +12454,8 @@ type RecordedCallConnection {
   edges: [RecordedCallEdge!]!
   "Whether the list goes on, and from where."
   pageInfo: PageInfo!
+  "When the record of turns begins, if since or until is earlier; otherwise null. Older records may have expired."
+  recordsBegin: Time
 }
 
 "A recorded call in its list."
@@ -13325,6 +13353,8 @@ func (ec *executionContext) childFields_AttemptConnection(ctx context.Context, f
 		return ec.fieldContext_AttemptConnection_edges(ctx, field)
 	case "pageInfo":
 		return ec.fieldContext_AttemptConnection_pageInfo(ctx, field)
+	case "recordsBegin":
+		return ec.fieldContext_AttemptConnection_recordsBegin(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type AttemptConnection", field.Name)
 }
@@ -14141,6 +14171,8 @@ func (ec *executionContext) childFields_Fleet(ctx context.Context, field graphql
 		return ec.fieldContext_Fleet_level(ctx, field)
 	case "restore":
 		return ec.fieldContext_Fleet_restore(ctx, field)
+	case "restores":
+		return ec.fieldContext_Fleet_restores(ctx, field)
 	case "archive":
 		return ec.fieldContext_Fleet_archive(ctx, field)
 	case "backup":
@@ -15035,6 +15067,8 @@ func (ec *executionContext) childFields_RecordedCallConnection(ctx context.Conte
 		return ec.fieldContext_RecordedCallConnection_edges(ctx, field)
 	case "pageInfo":
 		return ec.fieldContext_RecordedCallConnection_pageInfo(ctx, field)
+	case "recordsBegin":
+		return ec.fieldContext_RecordedCallConnection_recordsBegin(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type RecordedCallConnection", field.Name)
 }
@@ -21263,6 +21297,29 @@ func (ec *executionContext) fieldContext_AttemptConnection_pageInfo(_ context.Co
 		},
 	}
 	return fc, nil
+}
+
+func (ec *executionContext) _AttemptConnection_recordsBegin(ctx context.Context, field graphql.CollectedField, obj *model.AttemptConnection) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_AttemptConnection_recordsBegin(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.RecordsBegin, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Time) graphql.Marshaler {
+			return ec.marshalOTime2ᚖtimeᚐTime(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_AttemptConnection_recordsBegin(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("AttemptConnection", field, false, false, "Time")
 }
 
 func (ec *executionContext) _AttemptEdge_cursor(ctx context.Context, field graphql.CollectedField, obj *model.AttemptEdge) (ret graphql.Marshaler) {
@@ -28296,6 +28353,38 @@ func (ec *executionContext) fieldContext_Fleet_restore(_ context.Context, field 
 		Field:      field,
 		IsMethod:   false,
 		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Restore(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Fleet_restores(ctx context.Context, field graphql.CollectedField, obj *model.Fleet) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Fleet_restores(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.Fleet().Restores(ctx, obj)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.Restore) graphql.Marshaler {
+			return ec.marshalNRestore2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRestoreᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Fleet_restores(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Fleet",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
 		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 			return ec.childFields_Restore(ctx, field)
 		},
@@ -40952,6 +41041,29 @@ func (ec *executionContext) fieldContext_RecordedCallConnection_pageInfo(_ conte
 	return fc, nil
 }
 
+func (ec *executionContext) _RecordedCallConnection_recordsBegin(ctx context.Context, field graphql.CollectedField, obj *model.RecordedCallConnection) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_RecordedCallConnection_recordsBegin(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.RecordsBegin, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Time) graphql.Marshaler {
+			return ec.marshalOTime2ᚖtimeᚐTime(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_RecordedCallConnection_recordsBegin(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("RecordedCallConnection", field, false, false, "Time")
+}
+
 func (ec *executionContext) _RecordedCallEdge_cursor(ctx context.Context, field graphql.CollectedField, obj *model.RecordedCallEdge) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -50353,6 +50465,11 @@ func (ec *executionContext) _AttemptConnection(ctx context.Context, sel ast.Sele
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
+		case "recordsBegin":
+			out.Values[i] = ec._AttemptConnection_recordsBegin(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -53104,6 +53221,12 @@ func (ec *executionContext) _Fleet(ctx context.Context, sel ast.SelectionSet, ob
 			if out.Values[i] == graphql.RequiredNull {
 				atomic.AddUint32(&out.Invalids, 1)
 			}
+		case "restores":
+			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Fleet_restores(ctx, field, obj)
+				})
 		case "archive":
 			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
 				true, false,
@@ -56990,6 +57113,11 @@ func (ec *executionContext) _RecordedCallConnection(ctx context.Context, sel ast
 		case "pageInfo":
 			out.Values[i] = ec._RecordedCallConnection_pageInfo(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "recordsBegin":
+			out.Values[i] = ec._RecordedCallConnection_recordsBegin(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
 		default:
@@ -62071,6 +62199,30 @@ func (ec *executionContext) marshalNRemnant2ᚖgithubᚗcomᚋseatᚑtenureᚋte
 		return graphql.Null
 	}
 	return ec._Remnant(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalNRestore2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRestoreᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.Restore) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNRestore2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRestore(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNRestore2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRestore(ctx context.Context, sel ast.SelectionSet, v *model.Restore) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "Restore!")
+		return graphql.Null
+	}
+	return ec._Restore(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalNRetainedLog2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRetainedLogᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.RetainedLog) graphql.Marshaler {

@@ -143,6 +143,8 @@ type AttemptConnection struct {
 	Edges []*AttemptEdge `json:"edges"`
 	// Whether the list goes on.
 	PageInfo *PageInfo `json:"pageInfo"`
+	// When the record of turns begins, if since or until is earlier; otherwise null. Older records may have expired.
+	RecordsBegin *time.Time `json:"recordsBegin,omitempty"`
 }
 
 // An attempt in a list.
@@ -179,7 +181,7 @@ type AttemptsEnded struct {
 
 // A backup that was delivered.
 type Backup struct {
-	// The instant that it has.
+	// When it was taken.
 	TakenAt time.Time `json:"takenAt"`
 	// How long ago that is.
 	Age time.Duration `json:"age"`
@@ -1404,6 +1406,8 @@ type RecordedCallConnection struct {
 	Edges []*RecordedCallEdge `json:"edges"`
 	// Whether the list goes on, and from where.
 	PageInfo *PageInfo `json:"pageInfo"`
+	// When the record of turns begins, if since or until is earlier; otherwise null. Older records may have expired.
+	RecordsBegin *time.Time `json:"recordsBegin,omitempty"`
 }
 
 // A recorded call in its list.
@@ -1834,7 +1838,7 @@ type Tenure struct {
 	End *TenureEnd `json:"end,omitempty"`
 	// Why it was released or fenced.
 	Reason *string `json:"reason,omitempty"`
-	// How its lease ran out, if it was taken over or its renewal is overdue. Otherwise null.
+	// How its lease ran out, if it was taken over, or is not known to have been renewed up to its fence or up to now. Otherwise null.
 	Lapse *Lapse `json:"lapse,omitempty"`
 	// The restore that ended it; null if none did. When it really ended is then unknown.
 	Restore *Restore `json:"restore,omitempty"`
@@ -2311,7 +2315,7 @@ const (
 	CertaintyFree Certainty = "FREE"
 	// The tenure's lease had lapsed, and no node had taken the seat over yet.
 	CertaintyLapsed Certainty = "LAPSED"
-	// The tenure's node may have been dead, or a restore lost that time.
+	// The tenure's node may have been dead, a restore lost that time, or the answering node does not know the present.
 	CertaintyUnknown Certainty = "UNKNOWN"
 )
 

@@ -139,6 +139,7 @@ that are no longer kept, use "tenure call ls --since".`,
 				variables["states"] = open
 			}
 			if within.given() {
+				warn(cmd, "a seat keeps only its newest 100 ended jobs, for seven days; `tenure call ls --since` has older approvals")
 				within.into(variables)
 				return c.listJobs(cmd, cl, jobsBetweenQuery, variables)
 			}

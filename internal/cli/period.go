@@ -41,6 +41,13 @@ func (p *period) into(variables map[string]any) {
 	}
 }
 
+// warnOfExpiry says that a period reaches back further than the record of turns. begin is the list's recordsBegin.
+func warnOfExpiry(cmd *cobra.Command, begin *time.Time) {
+	if begin != nil {
+		warn(cmd, "the record of turns begins at "+wallTime(begin)+"; if there is an archive, `tenure call ls --archive` lists earlier calls")
+	}
+}
+
 // pastTime is a flag that names a time.
 type pastTime struct{ at *time.Time }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -34,7 +35,7 @@ const (
 }`
 	attemptsBetweenQuery = `query($since: Time, $until: Time, $handle: ID, $conversation: String, $failed: Boolean, $first: Int, $after: String) {
   attempts: attemptsBetween(since: $since, until: $until, handle: $handle, conversation: $conversation, failed: $failed, first: $first, after: $after) {
-    edges { node { ` + attemptFields + ` } } pageInfo { hasNextPage endCursor }
+    edges { node { ` + attemptFields + ` } } pageInfo { hasNextPage endCursor } recordsBegin
   }
 }`
 )
@@ -44,6 +45,11 @@ type attempt model.Attempt
 
 func (a *attempt) UnmarshalJSON(b []byte) error { return unmarshalModel(b, a) }
 func (a attempt) MarshalJSON() ([]byte, error)  { return marshalModel(a, attemptFields) }
+
+type attemptPage struct {
+	client.Page[attempt]
+	RecordsBegin *time.Time `json:"recordsBegin"`
+}
 
 const meansUnended = "an attempt without an outcome still runs, or its node died"
 
@@ -94,10 +100,14 @@ func (c *cli) listAttempts(cmd *cobra.Command, query string, variables map[strin
 	all := []attempt{}
 	for more := true; more && len(all) < limit; {
 		variables["first"] = limit - len(all)
-		got, err := askNode[struct{ Attempts client.Page[attempt] }](c, cmd, query, variables)
+		got, err := askNode[struct{ Attempts attemptPage }](c, cmd, query, variables)
 		if err != nil {
 			return err
 		}
+		if !got.Attempts.PageInfo.HasNextPage {
+			warnOfExpiry(cmd, got.Attempts.RecordsBegin)
+		}
+
 		for _, e := range got.Attempts.Edges {
 			if !slices.ContainsFunc(all, func(a attempt) bool { return a.Run == e.Node.Run }) {
 				all = append(all, e.Node)

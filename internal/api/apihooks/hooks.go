@@ -15,6 +15,8 @@ import (
 type Hooks struct {
 	// LastOfFleet reads the newest event on a subject of FLEET, or returns events.ErrNotFound.
 	LastOfFleet func(ctx context.Context, subject string) (events.Message, error)
+	// NextOfFleet is the same for the oldest event from a position on.
+	NextOfFleet func(ctx context.Context, subject string, from uint64) (events.Message, error)
 	// LastWrote returns the stamp of the newest event of FLEET that a process wrote, or zero. Only a replay knows it.
 	LastWrote func(events.Incarnation) time.Time
 	// ViewsChanged returns a channel that is closed at the next change of the views.

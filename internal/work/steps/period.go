@@ -32,3 +32,12 @@ func (r Reader) FirstAt(ctx context.Context, t time.Time) (uint64, error) {
 
 	return low, nil
 }
+
+// Begin returns a time before which no record is kept. It is zero if there is no record at all.
+func (r Reader) Begin(ctx context.Context) (time.Time, error) {
+	oldest, err := r.Stream.Next(ctx, r.Subjects.Turns("", "", "", ""), 1)
+	if err == nil && r.expired(oldest) {
+		return time.Now().Add(-r.Keep()), nil
+	}
+	return oldest.At, ignoreNotFound(err)
+}

@@ -45,8 +45,9 @@ export const gql = String.raw
 /**
  * ask sends a query. It gives up when stop is aborted or the time is over, and then the node stops working on it.
  * Fields that cannot be seen now are missing from the answer, and not null as what does not exist. If all are, it throws why.
+ * With whole, a field is also missing if anything below it cannot be seen.
  */
-export async function ask<T>(query: string, variables?: object, stop?: AbortSignal, within = patience): Promise<T> {
+export async function ask<T>(query: string, variables?: object, stop?: AbortSignal, within = patience, whole = false): Promise<T> {
   const late = AbortSignal.timeout(within)
   const failed = () => {
     throw late.aborted ? new Late(`the node has not answered within ${within / 1000} seconds`) : new Away('the node does not answer')
@@ -65,7 +66,7 @@ export async function ask<T>(query: string, variables?: object, stop?: AbortSign
     const Failure = final.includes(code) ? Refused : passing.includes(code) ? Unavailable : Error
     throw new Failure(why?.message ?? answer.statusText, { cause: why?.extensions?.refusal })
   }
-  for (const { path } of errors ?? []) if (path && data[path[0]] === null) delete data[path[0]]
+  for (const { path } of errors ?? []) if (path && (whole || data[path[0]] === null)) delete data[path[0]]
   return data
 }
 

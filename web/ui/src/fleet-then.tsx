@@ -42,7 +42,7 @@ export function FleetThen({ when }: { when: string }) {
         <p class="calm">
           As it was on {new Date(shown).toLocaleString()}, after the event at position <a class="link" href={link('events', { to: asOf.position })}>{asOf.position}</a>:{' '}
           {heldCount.toLocaleString('en')} of {count(seatCount, 'seat')} had a holder.
-          {doubtful > 0 && !restore && ` For ${doubtful.toLocaleString('en')} of them, it may have been dead.`} <Now />
+          {doubtful > 0 && !restore && ` The holders of ${doubtful.toLocaleString('en')} of them may have been dead.`} <Now />
         </p>
         <When />
       </div>
@@ -59,7 +59,7 @@ export function FleetThen({ when }: { when: string }) {
 }
 
 function Unheld({ when, all, room }: { when: string; all: number; room: number }) {
-  const { got } = useAnswer<{ fleet: Fleet }>(placing, { at: moment(when) })
+  const { got, why } = useAnswer<{ fleet: Fleet }>(placing, { at: moment(when) })
   const dark = got?.fleet.unplaceable.map((handle) => ({ handle, state: 'UNPLACEABLE' }) as Seat) ?? []
-  return <Column id="" title="No node" state="no node ran these" held={dark} all={all} room={room} />
+  return <Column id="" title="No node" state={why ? 'no node ran these; whether one could is not known' : 'no node ran these'} held={dark} all={all} room={room} />
 }

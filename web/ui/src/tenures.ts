@@ -1,7 +1,7 @@
 // Tenures of the seats that are on screen.
 import { computed, signal } from '@preact/signals'
 import { pauseAfter } from './answer'
-import { ask } from './api'
+import { ask, patience } from './api'
 import { nodes, onChange } from './fleet'
 import type { PageInfo, Restore, Tenure } from './schema'
 
@@ -82,7 +82,7 @@ async function load(handles: string[]) {
   const one = (h: string, n: number) => `s${n}: seat(handle: "${h}") { tenures(first: ${pageSize}, after: ${JSON.stringify(after[n])}) { ${fields} } }`
   let got: Record<string, { tenures: Page } | null> = {}
   try {
-    got = await ask(`{ ${handles.map(one).join(' ')} }`)
+    got = await ask(`{ ${handles.map(one).join(' ')} }`, undefined, undefined, patience, true) // a lapse that cannot be read is not none
   } finally {
     const now = new Map(lanes.value)
     handles.forEach((h, n) => {
@@ -125,9 +125,12 @@ export function holderAt(lane: Lane | undefined, at: number): Tenure | undefined
   return t && (!t.endedAt || Date.parse(t.endedAt) > at) ? t : undefined
 }
 
-/** A restore loses the time of all seats, also of those that had no tenure for it to end. */
+/** The restores of the fleet. Each lost the time of all seats, also of those that had no tenure for it to end. */
+export const fleetRestores = signal<Restore[]>([])
+
+// A person who is limited to some seats learns of restores only from their tenures.
 const restores = computed(() => {
-  const all = [...lanes.value.values()].flatMap((lane) => lane.tenures.flatMap((t) => t.restore ?? []))
+  const all = [...fleetRestores.value, ...[...lanes.value.values()].flatMap((lane) => lane.tenures.flatMap((t) => t.restore ?? []))]
   return [...new Map(all.map((r) => [r.restoredAt, r])).values()]
 })
 

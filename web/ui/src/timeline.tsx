@@ -1,11 +1,14 @@
 import { signal } from '@preact/signals'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { useAnswer } from './answer'
+import { gql } from './api'
 import { tint } from './colour'
 import { complete, nodeOf, nodes, seats, shown } from './fleet'
 import { LaneRow, Legend } from './lane'
 import { Unseen } from './list'
 import { date, link, note, place } from './place'
-import { doubtAt, holderAt, lanes, lostTo, overlaps, reaches, show, unseen } from './tenures'
+import type { Fleet } from './schema'
+import { doubtAt, fleetRestores, holderAt, lanes, lostTo, overlaps, reaches, show, unseen } from './tenures'
 import { row, useWindow } from './window'
 import { clock, count, lostInWords } from './words'
 
@@ -62,6 +65,7 @@ export function Timeline() {
     <section class="timeline" aria-label="Timeline">
       <Bar live={range.live} find={find} />
       <Unseen why={unseen.value} old={lanes.value.size > 0} />
+      {nodes.value.length > 0 && <Restores />}
       <Readout moment={moment} seat={pointed.value?.seat ?? asked} pinned={pinned !== null} />
       <Tracks range={range} moment={pointed.value || pinned ? moment : null}>
         <Axis range={range} />
@@ -77,6 +81,15 @@ export function Timeline() {
       <footer><Legend /><Proof /></footer>
     </section>
   )
+}
+
+const restoring = gql`{ fleet { restores { backupAt restoredAt } } }`
+
+/** Restores reads which times are lost, and says so if it cannot. */
+function Restores() {
+  const { got, why } = useAnswer<{ fleet: Fleet }>(restoring, {})
+  useEffect(() => { if (got) fleetRestores.value = got.fleet.restores }, [got])
+  return why ? <p class="warn" role="status">It is not known whether a restore lost some of this time: {why}</p> : null
 }
 
 function Bar({ live, find }: { live: boolean; find: string }) {
