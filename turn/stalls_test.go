@@ -5,9 +5,27 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/webchat"
 )
+
+func TestOnlyTheConversationThatWaitsForItsProviderIsStalled(t *testing.T) {
+	atBothWidths(t, awayAfterACall(10*time.Minute, false), func(h *helpdesk) {
+		h.write("kim.1", "an order")
+		h.f.Advance(time.Second)
+		h.write("lee.1", "Hello")
+		h.expect(5*time.Minute, events.OutcomeDone, "lee.1")
+		if got := h.inboxes.Stalled(time.Minute); len(got) != 1 || got[0].ID != "kim.1" {
+			h.t.Errorf("stalled are %+v", got)
+		}
+
+		h.expect(20*time.Minute, events.OutcomeDone, "kim.1")
+		if got := h.inboxes.Stalled(time.Minute); len(got) > 0 {
+			h.t.Errorf("after the answer, stalled are %+v", got)
+		}
+	})
+}
 
 func TestAVisitorHearsOfTheWaitForAnUnknownCall(t *testing.T) {
 	const visitor = "web:dev:visitor:kim"

@@ -82,6 +82,12 @@ func Predecessors(j Record) (keys []string) {
 	return keys
 }
 
+// SuspendedOn reports whether the resume of j has created or joined the job next.
+func SuspendedOn(j, next Record) bool {
+	resumed := j.State == events.JobResuming || j.ID() == next.Previous // senders choose the ids of their mail
+	return resumed && slices.Contains(Predecessors(next), j.Key)
+}
+
 // Withdraw cancels j for its own agent, in a turn whose reply goes to replyTo. Repeating it changes nothing.
 func Withdraw(j Record, why, replyTo string, now time.Time) (_ Record, changed bool, err error) {
 	switch {

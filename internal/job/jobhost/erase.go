@@ -110,7 +110,7 @@ func (h *Host) EraseUnheld(ctx context.Context, shell *commands.Shell, t command
 // erase ends and removes one of the stored jobs.
 func (x *retiring) erase(ctx context.Context, j job.Record, stored map[string]job.Record) error {
 	for _, later := range stored { // see endPrevious
-		if later.Previous == j.ID() {
+		if job.SuspendedOn(j, later) {
 			j = job.Succeed(j, later.ID(), utcNow())
 		}
 	}

@@ -353,8 +353,7 @@ func (s *seat) logState(j job.Record) {
 func (s *seat) endPrevious(ctx context.Context, j job.Record) error {
 	for _, key := range job.Predecessors(j) {
 		_, err := s.update(ctx, key, func(previous job.Record) (job.Record, bool, error) {
-			resumed := previous.State == events.JobResuming || previous.ID() == j.Previous // senders choose the ids of their mail
-			return job.Succeed(previous, j.ID(), utcNow()), previous.Kind != "" && job.Open(previous) && resumed, nil
+			return job.Succeed(previous, j.ID(), utcNow()), previous.Kind != "" && job.Open(previous) && job.SuspendedOn(previous, j), nil
 		})
 		if err != nil {
 			return err

@@ -160,6 +160,7 @@ func TestBackground(t *testing.T) {
 		{"a failed one", `"memory":{"episodes":[{"account":"C","outcome":"failed"}]},`, `*"C"*failed*`, `""`},
 		{"the conversation, oldest first", `"memory":{"conversation":[{"asked":"new"},{"asked":"old"}]},`, `*"old"*"new"*`, "remember"},
 		{"a skill", `"memory":{"skills":[{"name":"S","summary":"T\n"}]},`, `*"S"*"T\n"*`, "remember"},
+		{"an unfinished call", `"memory":{"calls_for_unfinished_mail":[{"tool":"pay","outcome":"made"}]},`, `*unfinished*"pay", made*`, "remember"},
 		{"a shortened memory", `"memory":{"shortened":"a\nb"},`, `*"a\nb"*`, "shortened"},
 		{"a thread", `"thread":{"messages":[{"sender":"web:v1","text":"x\n","files":["f\n"]},{"own":true,"text":"y"}]},`, `*"x\n"*"f\n"*you*"y"*`, "end of"},
 		{"a thread of others", `"thread":{"messages":[{"sender":"slack:U0","own":true,"text":"y"},{"sender":"slack:U2","text":"x"}]},`, `*person 2*"x"*`, "slack"},
