@@ -8,7 +8,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/job"
 )
 
-// A seat may keep no records of turns, so that only the job has what its agent read.
 func TestCopiesNameTheSuccessorOfAnothersEscalation(t *testing.T) {
 	taking := events.JobRecorded{
 		Handle: "desk", Key: events.RowKey("job"), Change: "c", Epoch: 1, Owner: "a:00000001", Kind: events.JobConversation, State: events.JobWaiting,
@@ -24,6 +23,7 @@ func TestCopiesNameTheSuccessorOfAnothersEscalation(t *testing.T) {
 	}
 }
 
+// A seat may keep no records of turns, so that only the job has what its agent read.
 func TestCopiesInAJob(t *testing.T) {
 	read := []byte(`{"id":"episode-` + events.RowKey("work-m1") + `"}`)
 	waiting := events.JobRecorded{

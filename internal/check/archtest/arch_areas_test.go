@@ -10,7 +10,7 @@ import (
 // areas are the folders of internal/. Each imports only from those before it.
 var areas = []string{
 	"support", "fleet", "budget", "job", "estate", "model", "agent", "work",
-	"channel", "notify", "erasure", "backup", "rehearsal", "api", "cli", "check",
+	"channel", "notify", "erasure", "archive", "backup", "rehearsal", "api", "cli", "check",
 }
 
 // areaOf returns the area of a package, or "" outside internal/.
