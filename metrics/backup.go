@@ -8,13 +8,13 @@ import (
 
 // backups reads at each scrape what the node knows of scheduled backups.
 type backups struct {
-	status    func() (newest time.Time, every time.Duration)
+	status    func() (age, every time.Duration)
 	age, tick *prometheus.Desc
 }
 
-// ReadBackups names the source of the time of the newest scheduled backup, and of the time between two. A zero result
-// has no series. Call it at most once. It does nothing for a nil Set.
-func (s *Set) ReadBackups(status func() (newest time.Time, every time.Duration)) {
+// ReadBackups names the source of the age of the newest scheduled backup, and of the time between two. A result of
+// zero is unknown, and has no series. Call it at most once. It does nothing for a nil Set.
+func (s *Set) ReadBackups(status func() (age, every time.Duration)) {
 	if s == nil {
 		return
 	}
@@ -35,9 +35,9 @@ func (b backups) Describe(out chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (b backups) Collect(out chan<- prometheus.Metric) {
-	newest, every := b.status()
-	if !newest.IsZero() {
-		out <- prometheus.MustNewConstMetric(b.age, prometheus.GaugeValue, max(time.Since(newest), 0).Seconds())
+	age, every := b.status()
+	if age > 0 {
+		out <- prometheus.MustNewConstMetric(b.age, prometheus.GaugeValue, age.Seconds())
 	}
 	if every > 0 {
 		out <- prometheus.MustNewConstMetric(b.tick, prometheus.GaugeValue, every.Seconds())

@@ -52,7 +52,7 @@ func whole() *metrics.Set {
 	m.Seats().Swept(seat.Swept{End: seat.SweepDone, Counted: true, Groups: []placement.Group{{Name: "anywhere", Held: 1, Room: 1}}})
 	m.Turns().Started("dev", 1, time.Second)
 	m.ReadLoads(func() []string { return []string{"dev"} }, func(string) (turn.Load, bool) { return turn.Load{Counted: true}, true })
-	m.ReadBackups(func() (time.Time, time.Duration) { return time.Now(), time.Hour })
+	m.ReadBackups(func() (age, every time.Duration) { return time.Minute, time.Hour })
 	m.ReadArchive(func() bool { return true }, func() (time.Duration, bool) { return time.Minute, true })
 	return m
 }

@@ -47,7 +47,7 @@ func (n *Node) wireErasure(
 		return key.Forgotten, err
 	}
 	return module{
-		loops: []task{e.Run}, worker: workerHooks{erasures: e}, awaitStart: e.Start, peers: []func(){e.Serve},
+		loops: []task{e.Run, e.ExplainHold}, worker: workerHooks{erasures: e}, awaitStart: e.Start, peers: []func(){e.Serve},
 		behind: e.HoldsBack, aroundDuties: e.AfterRestored,
 		api: func(d *graph.Deps) { d.Eraser, d.ExportSender = e, n.exportSender(e, here.Store) },
 	}
@@ -55,7 +55,7 @@ func (n *Node) wireErasure(
 
 // erasureKey returns the key under which the event log names customers.
 func (n *Node) erasureKey() *fleetstate.Key {
-	return &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: n.Store, Name: eraser.KeyName, Gate: n.gate.Pass}}
+	return &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: n.Store, Name: erasure.KeyName, Gate: n.gate.Pass}}
 }
 
 // erasing is the node as an erasure sees it.

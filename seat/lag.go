@@ -25,6 +25,6 @@ func (w *sweeper) watchLag(behind bool) {
 	case !now.Before(w.lagAlarm):
 		w.lagAlarm = now.Add(lagAlarmRepeat)
 		w.log.Warn("apply_lag", "stream", events.StreamFleet,
-			"do", "check this node's disk and its connection to the broker; until the lag is gone, it keeps its seats and claims none")
+			"do", "check this node's disk and its connection to the broker, unless it logs restored_erasures_waiting; until the lag is gone, it keeps its seats and claims none")
 	}
 }

@@ -49,7 +49,13 @@ type snapshot struct {
 }
 
 // Create writes a backup to w and then records it in the log. It writes nothing until the instant is captured.
-func (src Source) Create(ctx context.Context, w io.Writer, actor string) (err error) {
+func (src Source) Create(ctx context.Context, w io.Writer, actor string) error {
+	return src.Deliver(ctx, w, actor, nil)
+}
+
+// Deliver is Create for a writer that may still lose what it has accepted. After the last write it calls commit, unless
+// that is nil, and records the backup only if that succeeds.
+func (src Source) Deliver(ctx context.Context, w io.Writer, actor string, commit func() error) (err error) {
 	s := &snapshot{Source: src, marks: erasure.Marks{}, newest: map[string]uint64{}, erased: newErasures(src.Store.Subjects()), objects: map[string]fileRef{}}
 	defer func() {
 		for _, c := range s.copies {
@@ -69,7 +75,11 @@ func (src Source) Create(ctx context.Context, w io.Writer, actor string) (err er
 			return err
 		}
 	}
+
 	header, chain, err := s.write(ctx, w)
+	if err == nil && commit != nil {
+		err = commit()
+	}
 	if err != nil {
 		return err
 	}

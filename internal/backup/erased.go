@@ -8,7 +8,6 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
-	"github.com/seat-tenure/tenure/internal/erasure/eraser"
 	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/refusal"
@@ -17,7 +16,7 @@ import (
 // ensureErasureKey creates the key of erasures, unless the fleet has one. Otherwise a later erasure would name its customer
 // under a key that the backup lacks, and match nobody after a restore. The write needs no gate, since it happens once.
 func (s *snapshot) ensureErasureKey(ctx context.Context) error {
-	key := fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: s.Store, Name: eraser.KeyName}}
+	key := fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: s.Store, Name: erasure.KeyName}}
 	_, err := patiently(ctx, func() ([]byte, error) {
 		fleet, err := broker.FleetLevel(ctx, s.Store)
 		if err != nil || fleet < level.Three || fleet > level.Max {
@@ -54,10 +53,14 @@ func erasureEvent(s events.Subjects, m events.Message) (r events.Recorded) {
 	return r
 }
 
+func hasErasure(all []erasure.State, id string) bool {
+	return slices.ContainsFunc(all, func(s erasure.State) bool { return s.ID == id })
+}
+
 // noteLater takes in a message of a later file.
 func (f *File) noteLater(m events.Message) {
 	r := erasureEvent(f.subjects, m)
-	if e, is := r.Event.(events.ErasureRequested); is && !slices.Contains(f.erasures, e.ID) {
+	if e, is := r.Event.(events.ErasureRequested); is && !hasErasure(f.erasures, e.ID) {
 		f.ErasedSince = append(f.ErasedSince, erasure.Evolve(erasure.State{}, r))
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
-	"github.com/seat-tenure/tenure/internal/erasure/eraser"
+	"github.com/seat-tenure/tenure/internal/erasure"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
 	"github.com/seat-tenure/tenure/internal/support/spool"
 	"github.com/seat-tenure/tenure/refusal"
@@ -59,7 +59,7 @@ func (f *File) Plan(prefix, reason string, minFloor uint64, now time.Time) (*Pla
 	return &Plan{
 		Restoration: broker.Restoration{ID: rand.Text(), TakenAt: takenAt, EpochFloor: max(uint64(now.UnixMilli()), f.highest+1, minFloor)},
 		StoppedAt:   now, file: f, now: now.UTC(),
-		meta: events.Meta{Source: eraser.Restorer, Actor: events.RestoreActor, Reason: reason},
+		meta: events.Meta{Source: erasure.Restorer, Actor: events.RestoreActor, Reason: reason},
 	}, nil
 }
 
@@ -126,6 +126,8 @@ func (p *Plan) fill(in *reader, s audit.StreamHeader, dir string, add func(event
 		})
 	case events.StreamBlobs, events.StreamTurns:
 		return in.section(s, func(m events.Message) error { return p.file.erased.filter(m, add) })
+	case streams.Chats:
+		return in.section(s, func(m events.Message) error { return p.file.Sequel.filterChats(m, add) })
 	case events.StreamEstate:
 		return in.section(s, func(m events.Message) error {
 			if r, _ := decode[events.EstateRecord](p.file.subjects, m); r.Kind == events.EstateNode {

@@ -9,9 +9,10 @@ import (
 	"io"
 	"log/slog"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
@@ -31,18 +32,19 @@ const (
 
 // Schedule keeps encrypted backups in a store. Its invariants:
 //
-//  1. A backup appears in the store only after it was found whole, so a failed one displaces nothing.
+//  1. A backup appears in the store only after it was found whole, so a failed one displaces nothing. It is
+//     recorded in the log only after that.
 //  2. Only backups of the fleet's own series are deleted. Each fleet and each restore begins a series, so a practice
 //     restore that shares the store leaves the original's backups alone.
 //  3. The store says when a backup is due, so neither a restart nor a new holder of the duty causes one.
 //
 // Two nodes that tick at once take one backup too many, and do no other harm.
 type Schedule struct {
-	Broker broker.Store
-	Gate   *Gate
-	Level  func() int // of the fleet
-	Create func(ctx context.Context, w io.Writer, actor string) error
-	Log    *slog.Logger
+	Broker  broker.Store
+	Gate    *Gate
+	Level   func() int // of the fleet
+	Deliver func(ctx context.Context, w io.Writer, actor string, commit func() error) error
+	Log     *slog.Logger
 
 	Store      objects.Store // nil on a node that only watches
 	Recipients []string
@@ -132,37 +134,42 @@ func (s *Schedule) add(ctx context.Context, id string) (inventory, error) {
 	return stored, err
 }
 
-// upload streams a backup through age into the store. An error at any stage closes its pipes, which ends the others.
+// errAbandoned ends a pipe whose writer has failed. The writer's own error may wrap io.EOF, and be taken for the end.
+var errAbandoned = errors.New("the backup was abandoned")
+
+// upload streams a backup through age into the store. A stage that fails closes its pipes, which ends the others.
 func (s *Schedule) upload(ctx context.Context, name string) error {
-	var stages sync.WaitGroup
-	defer stages.Wait()
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
+	ctx, fail := context.WithCancelCause(ctx) // it keeps the first error
+	defer fail(nil)
+	plainOut, plainIn := io.Pipe()
+	encryptedOut, encryptedIn := io.Pipe()
 
-	stage := func(write func(io.Writer) error) *io.PipeReader {
-		r, w := io.Pipe()
-		stages.Go(func() {
-			err := write(w)
-			if errors.Is(err, io.EOF) { // the reader would take it for the end
-				err = io.ErrUnexpectedEOF
-			}
-			if err != nil {
-				cancel(err)
-			}
-			_ = w.CloseWithError(err) // it never fails
-		})
-		return r
+	var stages errgroup.Group
+	stages.Go(func() error {
+		defer plainOut.Close()
+		defer encryptedIn.CloseWithError(errAbandoned) // only the first close counts
+		if err := encrypt(encryptedIn, plainOut, s.Recipients); err != nil {
+			fail(err)
+			return err
+		}
+		return encryptedIn.Close()
+	})
+	stages.Go(func() error {
+		defer encryptedOut.Close()
+		err := s.Store.Create(ctx, name, encryptedOut)
+		if err != nil {
+			fail(err)
+		}
+		return err
+	})
+
+	err := s.Deliver(ctx, plainIn, scheduleActor, func() error { return cmp.Or(plainIn.Close(), stages.Wait()) })
+	if err == nil {
+		return nil
 	}
+	fail(err)
 
-	plain := stage(func(w io.Writer) error { return s.Create(ctx, w, scheduleActor) })
-	defer plain.Close()
-	encrypted := stage(func(w io.Writer) error { return encrypt(w, plain, s.Recipients) })
-	defer encrypted.Close()
-	if err := s.Store.Create(ctx, name, encrypted); err != nil {
-		return cmp.Or(context.Cause(ctx), err)
-	}
-
-	return nil
+	return cmp.Or(context.Cause(ctx), plainIn.CloseWithError(errAbandoned), stages.Wait())
 }
 
 // update changes the shared record, and writes only if that makes a difference.
@@ -202,14 +209,15 @@ func (s *Schedule) Watch(ctx context.Context) error {
 	}
 }
 
-// Status returns when the newest stored backup began, and how often one is due. Each is zero if there is none, or if
+// Status returns the age of the newest stored backup, and how often one is due. Each is zero only if there is none, or if
 // this node does not know. It does not block.
-func (s *Schedule) Status() (newest time.Time, every time.Duration) {
+func (s *Schedule) Status() (age, every time.Duration) {
 	if s.Store != nil {
 		every = s.Every
 	}
-	if own := s.known.Load(); own != nil {
-		return own.Newest, cmp.Or(own.Every, every)
+	own := cmp.Or(s.known.Load(), new(series))
+	if !own.Newest.IsZero() {
+		age = max(time.Since(own.Newest), time.Millisecond) // another node's clock may be ahead
 	}
-	return time.Time{}, every
+	return age, cmp.Or(own.Every, every)
 }

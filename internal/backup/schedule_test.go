@@ -30,7 +30,7 @@ var (
 // schedule returns a node's schedule, which keeps two hourly backups.
 func (f *fleet) schedule(store objects.Store) *backup.Schedule {
 	return &backup.Schedule{
-		Broker: f.Conn, Gate: new(backup.Gate), Level: func() int { return level.Five }, Create: source(f.Conn).Create,
+		Broker: f.Conn, Gate: new(backup.Gate), Level: func() int { return level.Five }, Deliver: source(f.Conn).Deliver,
 		Log: slog.New(slog.DiscardHandler), Store: store, Recipients: recipients, Every: time.Hour, Keep: 2,
 	}
 }
@@ -117,11 +117,14 @@ func TestScheduleDeletesOnlyItsOwnBackups(t *testing.T) {
 	})
 }
 
-// fullStore fails in the middle of a creation.
-type fullStore struct{ objects.Store }
+// fullStore fails a creation after it has read up to room bytes.
+type fullStore struct {
+	objects.Store
+	room int64
+}
 
-func (fullStore) Create(_ context.Context, _ string, content io.Reader) error {
-	io.CopyN(io.Discard, content, 200)
+func (s fullStore) Create(_ context.Context, _ string, content io.Reader) error {
+	io.CopyN(io.Discard, content, s.room)
 	return errors.New("the disk is full")
 }
 
@@ -140,54 +143,71 @@ func TestFailedBackupDisplacesNothing(t *testing.T) {
 		}{
 			{whole[:len(whole)/2], nil, store, "use another copy"},
 			{nil, errors.New("busy"), store, "busy"},
-			{whole, errors.New("not recorded"), store, "not recorded"},
-			{whole, io.EOF, store, "unexpected EOF"},
-			{whole, nil, fullStore{store}, "the disk is full"},
+			{whole, io.EOF, store, "EOF"},
+			{whole, nil, fullStore{store, 200}, "the disk is full"},
 		} {
 			s := f.schedule(c.store)
 			attempts := 0
-			s.Create = func(_ context.Context, w io.Writer, _ string) error {
+			s.Deliver = func(_ context.Context, w io.Writer, _ string, commit func() error) error {
 				attempts++
 				w.Write(c.written)
-				return c.err
+				if c.err != nil {
+					return c.err
+				}
+				return commit()
 			}
 			for range 2 {
 				if err := s.Tick(f.t.Context()); err == nil || !strings.Contains(err.Error(), c.want) || attempts != 1 {
 					f.t.Errorf("got %v after %d attempts, want %s after one", err, attempts, c.want)
 				}
 			}
-			if newest, _ := s.Status(); !slices.Equal(f.names(store), good) || time.Since(newest) < time.Hour {
-				f.t.Errorf("%s: the store has %v, and the newest is of %v", c.want, f.names(store), newest)
+			if age, _ := s.Status(); !slices.Equal(f.names(store), good) || age < time.Hour {
+				f.t.Errorf("%s: the store has %v, and the newest is %v old", c.want, f.names(store), age)
 			}
+		}
+	})
+}
+
+func TestOnlyAStoredBackupIsRecorded(t *testing.T) {
+	stoppedFleet(t, func(f *fleet, store *objectstest.Memory) {
+		err := f.schedule(fullStore{store, 1 << 30}).Tick(f.t.Context())
+		if newest := must(backup.Newest(f.t.Context(), f.Conn)); err == nil || newest.Chain != "" {
+			f.t.Errorf("recorded %+v after %v", newest, err)
+		}
+
+		f.tickHourly(f.schedule(store), 1)
+		stored := verified(f.decrypt(store, f.names(store)[0])).Audit.Chain
+		if newest := must(backup.Newest(f.t.Context(), f.Conn)); newest.Chain != stored {
+			f.t.Errorf("recorded %+v, and stored %s", newest, stored)
 		}
 	})
 }
 
 func TestEveryNodeKnowsTheNewestStoredBackup(t *testing.T) {
 	stoppedFleet(t, func(f *fleet, store *objectstest.Memory) {
-		expect := func(of *fleet, when string, newest time.Time, every time.Duration) {
+		expect := func(of *fleet, when string, age, every time.Duration) {
 			watcher := of.schedule(nil)
 			ctx, cancel := context.WithTimeout(f.t.Context(), time.Second)
 			defer cancel()
 			watcher.Watch(ctx)
-			if gotNewest, gotEvery := watcher.Status(); gotNewest.Sub(newest).Abs() > time.Second || gotEvery != every {
-				f.t.Errorf("%s: got %v and %v, want %v and %v", when, gotNewest, gotEvery, newest, every)
+			if gotAge, gotEvery := watcher.Status(); gotAge.Round(time.Second) != age || gotEvery != every {
+				f.t.Errorf("%s: got %v and %v, want %v and %v", when, gotAge, gotEvery, age, every)
 			}
 		}
 		f.backup()
-		expect(f, "without a schedule", time.Time{}, 0)
+		expect(f, "without a schedule", 0, 0)
 
 		s := f.schedule(store)
 		store.Fail(errors.New("down"))
 		if s.Tick(f.t.Context()) == nil {
 			f.t.Error("a tick passed without its store")
 		}
-		expect(f, "during an outage", time.Time{}, time.Hour)
+		expect(f, "during an outage", 0, time.Hour)
 
 		store.Fail(nil)
 		f.tickHourly(s, 1)
-		expect(f, "after a backup", time.Now(), time.Hour)
-		expect(f.restore(f.backup(), nil), "after a restore", time.Time{}, time.Hour)
+		expect(f, "after a backup", time.Second, time.Hour)
+		expect(f.restore(f.backup(), nil), "after a restore", 0, time.Hour)
 	})
 }
 

@@ -10,7 +10,6 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/archive"
 	"github.com/seat-tenure/tenure/internal/erasure"
-	"github.com/seat-tenure/tenure/internal/erasure/eraser"
 )
 
 // longestCall is how long before a backup a call may have begun to count as under way at it.
@@ -26,10 +25,15 @@ type Sequel struct {
 	Calls []*Call
 	// Used are the calls whose approval still waits in the backup.
 	Used []*Call
-	// Erasures are those that the backup lacks.
-	Erasures []erasure.State
-	// Repeats: the restore requests them again. It cannot if the backup lacks the key under which they name customers.
-	Repeats bool
+	// Repeated are the erasures that the restore requests again.
+	Repeated []erasure.State
+	// Unrepeated are the other erasures that the backup lacks. Either it also lacks the key under which they name
+	// customers, or they are older than it: an earlier restore lost them, and the customer may have come back since.
+	Unrepeated []erasure.State
+	// Damages are what is wrong with the archive. The other fields come from the segments that verify.
+	Damages []*archive.Damage
+
+	erased erasure.Set // what Repeated had found
 }
 
 // Call is an outside call that the archive attests.
@@ -45,22 +49,23 @@ type jobRef struct{ seat, id string }
 func (c *Call) job() jobRef { return jobRef{c.Handle, c.Approval.Job} }
 
 // ReadArchive verifies an archive and sets f.Sequel, so that a restore repeats the later erasures and warns on the
-// approvals that were used.
+// approvals that were used. The caller decides whether Sequel.Damages stop the restore.
 //
 // Every chapter of the backup's fleet counts, also those of its restores: none of them can be told to be the real one.
 func (f *File) ReadArchive(ctx context.Context, from *archive.Reader) error {
 	fold := sequelFold{
 		file: f, attested: map[events.CallRef]bool{}, omitted: map[events.CallRef]bool{}, outcomes: map[events.CallRef]events.CallOutcome{},
 	}
-	_, damages, err := from.Verify(ctx, nil, fold.addSegment)
+	_, damages, err := from.PastDamage().Verify(ctx, nil, fold.addSegment)
 	switch {
 	case err != nil:
 		return err
-	case len(damages) > 0:
-		return fmt.Errorf("%w; use another copy of the archive, or restore without it and repeat the erasures yourself", damages[0])
+	case fold.Through.IsZero() && len(damages) > 0:
+		return fmt.Errorf("no segment of the backup's fleet verifies: %w", damages[0])
 	case fold.Through.IsZero():
 		return errors.New("no chapter is of the backup's fleet; name the archive that this fleet wrote")
 	}
+	fold.Damages = damages
 	f.Sequel = fold.finish()
 
 	return nil
@@ -70,6 +75,8 @@ func (f *File) ReadArchive(ctx context.Context, from *archive.Reader) error {
 type sequelFold struct {
 	Sequel
 	file     *File
+	lacking  []erasure.State       // the erasures that the backup lacks
+	found    []events.ErasureFound // by those
 	attested map[events.CallRef]bool
 	omitted  map[events.CallRef]bool // refused, or concluded before the backup
 	outcomes map[events.CallRef]events.CallOutcome
@@ -101,13 +108,16 @@ func (q *sequelFold) add(r events.Recorded) {
 	switch e := r.Event.(type) {
 	case events.BackupTaken:
 		// A restore records whatever file it was given.
-		if e.Chain == q.file.Audit.Chain && r.Meta.Source != eraser.Restorer {
+		if e.Chain == q.file.Audit.Chain && r.Meta.Source != erasure.Restorer {
 			q.Recorded = true
 		}
 	case events.ErasureRequested:
-		listed := slices.ContainsFunc(q.Erasures, func(s erasure.State) bool { return s.ID == e.ID })
-		if !listed && !slices.Contains(q.file.erasures, e.ID) {
-			q.Erasures = append(q.Erasures, erasure.Evolve(erasure.State{}, r))
+		if !hasErasure(q.lacking, e.ID) && !hasErasure(q.file.erasures, e.ID) {
+			q.lacking = append(q.lacking, erasure.Evolve(erasure.State{}, r))
+		}
+	case events.ErasureFound:
+		if hasErasure(q.lacking, e.ID) {
+			q.found = append(q.found, e)
 		}
 	case events.CallAttested:
 		if recent && !q.attested[e.CallRef] {
@@ -129,9 +139,25 @@ func (f *File) covers(r events.Recorded) bool {
 	return r.Seq <= streamOf(f.Header, events.StreamFleet).Last && !r.At.After(f.fleetEnd)
 }
 
+// sortErasures decides which of the erasures that the backup lacks are repeated.
+func (q *sequelFold) sortErasures() {
+	for _, e := range q.lacking {
+		redone := func(s erasure.State) bool { return s.Subject == e.Subject && s.Requested.After(e.Requested) }
+		switch {
+		case slices.ContainsFunc(q.file.erasures, redone):
+		case len(q.file.erasureKey) == 0 || q.file.fleetEnd.Sub(e.Requested) > maxSkew:
+			q.Unrepeated = append(q.Unrepeated, e)
+		default:
+			q.Repeated = append(q.Repeated, e)
+		}
+	}
+	found := slices.DeleteFunc(q.found, func(e events.ErasureFound) bool { return !hasErasure(q.Repeated, e.ID) })
+	q.erased = erasure.NewSet(q.file.erasureKey, found)
+}
+
 func (q *sequelFold) finish() *Sequel {
+	q.sortErasures()
 	sequel := q.Sequel
-	sequel.Repeats = q.file.hasErasureKey
 	sequel.Calls = slices.DeleteFunc(sequel.Calls, func(c *Call) bool { return q.omitted[c.CallRef] })
 	slices.SortStableFunc(sequel.Calls, func(a, b *Call) int { return a.At.Compare(b.At) })
 	for _, c := range sequel.Calls {
@@ -143,18 +169,22 @@ func (q *sequelFold) finish() *Sequel {
 	return &sequel
 }
 
-// Repeated returns the erasures that a restore requests again. q may be nil.
-func (q *Sequel) Repeated() []erasure.State {
-	if q == nil || !q.Repeats {
+// filterChats passes a message of CHATS on, unless it is of an erased customer's web chat. The nodes find a chat only by
+// its visitor's name, which nothing else in the backup may have any more. q may be nil.
+func (q *Sequel) filterChats(m events.Message, next func(events.Message) error) error {
+	if q != nil && q.erased.HasTranscript(m.Subject) {
 		return nil
 	}
-	return q.Erasures
+	return next(m)
 }
 
-// requests returns the events that have the nodes repeat those erasures. They keep their ids, so that the restore of a
-// later backup does not repeat them once more.
+// requests returns the events that have the nodes repeat erasures. They keep their ids, so that the restore of a
+// later backup does not repeat them once more. q may be nil.
 func (q *Sequel) requests() (requests []events.Event) {
-	for _, e := range q.Repeated() {
+	if q == nil {
+		return nil
+	}
+	for _, e := range q.Repeated {
 		reason := "repeated after a restore; first requested at " + e.Requested.UTC().Format(time.RFC3339)
 		requests = append(requests, events.ErasureRequested{ID: e.ID, Kind: e.Kind, Subject: e.Subject, By: e.By, Reason: reason})
 	}

@@ -14,7 +14,10 @@ import (
 	"github.com/seat-tenure/tenure/internal/archive/archiver"
 	"github.com/seat-tenure/tenure/internal/archive/archivetest"
 	"github.com/seat-tenure/tenure/internal/backup"
+	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
 	"github.com/seat-tenure/tenure/internal/fleet/objects/objectstest"
+	"github.com/seat-tenure/tenure/internal/fleet/streams"
 	"github.com/seat-tenure/tenure/seat/seattest"
 )
 
@@ -100,12 +103,62 @@ func TestEachLaterErasureIsRepeatedOnce(t *testing.T) {
 
 		for range 2 { // the second time, two chapters have it
 			g, sequel := f.restoreWith(file, target)
-			if repeated := sequel.Repeated(); len(repeated) != 1 || repeated[0].ID != "since" || repeated[0].Subject != "s" {
+			if repeated := sequel.Repeated; len(repeated) != 1 || repeated[0].ID != "since" || repeated[0].Subject != "s" {
 				f.t.Fatalf("repeated %+v", repeated)
 			}
 			g.archiveTo(target)
-			if again := must(f.readArchive(g.backup(), target)).Sequel.Erasures; len(again) > 0 {
+			if again := must(f.readArchive(g.backup(), target)).Sequel.Repeated; len(again) > 0 {
 				f.t.Errorf("a backup of the restored fleet lacks %+v", again)
+			}
+		}
+	})
+}
+
+// She may have become a customer again since a restore without the archive lost her erasure.
+func TestErasureFromBeforeTheBackupIsNotRepeated(t *testing.T) {
+	bubble(t, func(f *fleet) {
+		f.start("a", withArchive)
+		f.stop()
+		file := f.backup()
+		f.erase("lost")
+		target := f.newArchive()
+		f.archiveTo(target)
+
+		g := f.restore(file, nil)
+		g.Advance(time.Hour)
+		if q := must(f.readArchive(g.backup(), target)).Sequel; len(q.Repeated) > 0 || len(q.Unrepeated) != 1 {
+			f.t.Errorf("got %+v, want only a warning", q)
+		}
+		g.erase("by-hand")
+		if q := must(f.readArchive(g.backup(), target)).Sequel; len(q.Repeated)+len(q.Unrepeated) > 0 {
+			f.t.Errorf("got %+v, although she was erased again", q)
+		}
+	})
+}
+
+func TestErasedWebChatIsNotRestored(t *testing.T) {
+	bubble(t, func(f *fleet) {
+		f.start("a", withArchive)
+		f.stop()
+		chat := func(visitor string) string { return seattest.Prefix + ".chats.ping.log." + events.Digest(visitor)[:32] }
+		for _, visitor := range []string{"erased", "kept"} {
+			must(f.Conn.Stream(streams.Chats).Append(f.t.Context(), events.Write{Subject: chat(visitor), Header: events.Header{}, Data: []byte("{}")}))
+		}
+		var file bytes.Buffer
+		f.check(source(f.Conn).Create(f.t.Context(), &file, "ada"))
+
+		key := fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: f.Conn, Name: erasure.KeyName}}
+		f.record(
+			events.ErasureRequested{ID: "since", Kind: events.EraseSender, Subject: "s", By: "ann", Reason: "asked"},
+			events.ErasureFound{ID: "since", Work: []string{erasure.NewSet(must(key.Get(f.t.Context())), nil).TranscriptToken("erased")}},
+		)
+		target := f.newArchive()
+		f.archiveTo(target)
+
+		g, _ := f.restoreWith(file.Bytes(), target)
+		for visitor, want := range map[string]bool{"erased": false, "kept": true} {
+			if _, err := g.Conn.Stream(streams.Chats).Last(f.t.Context(), chat(visitor)); (err == nil) != want {
+				f.t.Errorf("reading the chat of %s: %v", visitor, err)
 			}
 		}
 	})
@@ -122,8 +175,8 @@ func TestErasuresAreNotRepeatedWithoutTheirKey(t *testing.T) {
 		f.archiveTo(target)
 
 		g, sequel := f.restoreWith(file, target)
-		if requests := g.History(events.StreamFleet, g.Subjects.Erasure("*")); len(sequel.Erasures) != 1 || len(requests) > 0 {
-			f.t.Errorf("requested %v of %v", requests, sequel.Erasures)
+		if requests := g.History(events.StreamFleet, g.Subjects.Erasure("*")); len(sequel.Unrepeated) != 1 || len(requests) > 0 {
+			f.t.Errorf("requested %v of %v", requests, sequel.Unrepeated)
 		}
 	})
 }
@@ -143,8 +196,8 @@ func TestArchiveThatDoesNotFitTheBackup(t *testing.T) {
 			f.t.Errorf("another fleet's archive: %v", err)
 		}
 		f.check(target.Store.Delete(f.t.Context(), f.names(target.Store)[0]))
-		if _, err := f.readArchive(file, target); !strings.Contains(fmt.Sprint(err), "use another copy of the archive") {
-			f.t.Errorf("an archive without its first chapter: %v", err)
+		if len(must(f.readArchive(file, target)).Sequel.Damages) == 0 {
+			f.t.Error("an archive without its first chapter counts as intact")
 		}
 	})
 }

@@ -53,11 +53,16 @@ func NewService(source Source, gate *Gate, bus peer.Bus, nodes func() ([]string,
 
 // Create is Source.Create, one at a time.
 func (s *Service) Create(ctx context.Context, w io.Writer, actor string) error {
+	return s.Deliver(ctx, w, actor, nil)
+}
+
+// Deliver is Source.Deliver, one at a time.
+func (s *Service) Deliver(ctx context.Context, w io.Writer, actor string, commit func() error) error {
 	if !s.running.CompareAndSwap(false, true) {
 		return refusal.New(refusal.BackupBusy, "this node is already taking a backup; try again when it has finished")
 	}
 	defer s.running.Store(false)
-	return s.source.Create(ctx, w, actor)
+	return s.source.Deliver(ctx, w, actor, commit)
 }
 
 // pause ignores failures: the capture finds out whether a node went on writing.

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"encoding/json"
 	"errors"
 	"io"
 	"slices"
@@ -10,7 +11,6 @@ import (
 	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
-	"github.com/seat-tenure/tenure/internal/erasure/eraser"
 	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
@@ -35,11 +35,11 @@ type File struct {
 	approvals map[string]uint64 // the position of each approval's newest record, by subject
 	mail      mailFilter        // by ledger key
 	erased    erasures
-	erasures  []string // the ids of customers' erasures
+	erasures  []erasure.State // of customers, as requested
 
-	waiting       map[jobRef]bool // whether each approval waits
-	fleetEnd      time.Time       // of the last message of FLEET
-	hasErasureKey bool
+	waiting    map[jobRef]bool // whether each approval waits
+	fleetEnd   time.Time       // of the last message of FLEET
+	erasureKey erasure.Key     // nil if the backup has none
 }
 
 // Verify reads and audits a backup. It refuses one that is damaged or too new with BAD_BACKUP.
@@ -114,8 +114,8 @@ func (f *File) note(m events.Message) error {
 	if m.Stream == events.StreamFleet {
 		f.fleetEnd = m.At
 	}
-	if m.Stream == events.StreamBlobs && m.Subject == fleetstate.Subject(f.subjects, eraser.KeyName) {
-		f.hasErasureKey = true
+	if m.Stream == events.StreamBlobs && m.Subject == fleetstate.Subject(f.subjects, erasure.KeyName) {
+		_ = json.Unmarshal(m.Data, &f.erasureKey) // a key that cannot be read is none
 	}
 
 	r, err := events.Decode(f.subjects, m)
@@ -127,8 +127,8 @@ func (f *File) note(m events.Message) error {
 		f.approvals[m.Subject] = m.Seq
 		f.waiting[jobRef{j.Handle, j.ID()}] = j.State == events.JobWaiting
 	}
-	if e, ok := r.Event.(events.ErasureRequested); ok {
-		f.erasures = append(f.erasures, e.ID)
+	if _, ok := r.Event.(events.ErasureRequested); ok {
+		f.erasures = append(f.erasures, erasure.Evolve(erasure.State{}, r))
 	}
 	if _, ok := r.Event.(events.EmailRead); ok {
 		f.ReadsEmail = true

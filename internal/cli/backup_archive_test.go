@@ -3,6 +3,7 @@ package cli
 import (
 	"encoding/json"
 	"io"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,7 +14,9 @@ import (
 	"filippo.io/age"
 	"github.com/spf13/cobra"
 
+	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/internal/archive"
+	"github.com/seat-tenure/tenure/internal/backup"
 	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
@@ -32,7 +35,9 @@ func TestRestoreAScheduledBackupWithTheArchive(t *testing.T) {
 	stores := []string{"--archive-store", evidence, "--archive-key-file", key, "--archive-tick", "1s"}
 	p := source.start(t, append(stores, "--company", fileOf(t, "company.yaml", string(fleettest.Echoes(1, ""))+"archive: {}\n"))...)[0]
 	p.must(nil, "send", "s000", "--conversation", "hers", "--data", `"her marker"`, "--wait")
+	fleettest.Eventually(t, time.Minute, "a segment is sealed", func() bool { return p.Log.Count("archive_sealed") > 0 })
 	p.Kill()
+
 	p = source.start(t, append(stores, "--backup-store", backups, "--backup-recipients", identity.Recipient().String())...)[0]
 	fleettest.Eventually(t, time.Minute, "a backup is stored", func() bool { return p.Log.Count("backup_stored") > 0 })
 	files, _ := filepath.Glob(backups + "/*.backup.age")
@@ -54,7 +59,11 @@ func TestRestoreAScheduledBackupWithTheArchive(t *testing.T) {
 		return planned.Archive.Recorded && len(planned.Archive.Erasures) == 1
 	})
 	p.Kill()
-	wantExits(t, []*running{launch(t, restore...)}, 0, "the nodes will repeat the erasure of a conversation")
+
+	chapters, _ := filepath.Glob(evidence + "/2*")
+	os.Remove(filepath.Join(chapters[0], "0000000001.seg"))
+	wantExits(t, []*running{launch(t, restore...)}, 1, "add --accept-damage")
+	wantExits(t, []*running{launch(t, append(restore, "--accept-damage")...)}, 0, "the nodes will repeat the erasure of a conversation")
 
 	p = target.start(t)[0]
 	p.must(nil, "send", "s000", "--wait=1m")
@@ -113,4 +122,22 @@ func TestOnlyLongWorkShowsProgressInALog(t *testing.T) {
 			t.Errorf("got %q", got)
 		}
 	})
+}
+
+func TestRestoreSaysWhatTheArchiveDoesNotKnow(t *testing.T) {
+	taken := time.Date(2026, 3, 4, 9, 0, 0, 0, time.UTC)
+	for through, want := range map[time.Duration][]string{
+		time.Hour:  {"between the backup and 2026-03-04T10:00:00Z; later calls are unknown", "erased after the archive's end"},
+		-time.Hour: {"all calls since the backup are unknown", "erased after the backup", "no record of this backup"},
+	} {
+		f := &backup.File{Header: audit.ExportHeader{Backup: &audit.BackupHeader{TakenAt: taken}}, Sequel: &backup.Sequel{Through: taken.Add(through)}}
+		var said strings.Builder
+		warnOfSequel(&said, f)
+		warnOfErasures(&said, f)
+		for _, part := range want {
+			if !strings.Contains(said.String(), part) {
+				t.Errorf("got %q, want %q", &said, part)
+			}
+		}
+	}
 }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/internal/backup"
 	"github.com/seat-tenure/tenure/internal/fleet/objects"
 	"github.com/seat-tenure/tenure/internal/support/units"
@@ -30,6 +29,7 @@ type restoreFlags struct {
 	join             bool
 	identity         identityFlag
 	archive          archiveFlags
+	acceptDamage     bool
 }
 
 func (c *cli) backupRestoreCommand() *cobra.Command {
@@ -67,6 +67,8 @@ seat runs. A bucket is reached as s3 in the node file says, or the --s3 flags.`,
 	r.add(cmd)
 	r.identity.add(cmd)
 	r.archive.addLocation(cmd)
+	flags.BoolVar(&r.acceptDamage, "accept-damage", false, "if the archive is damaged, go by the segments that verify")
+	r.archive.dependent = append(r.archive.dependent, "accept-damage")
 
 	flags.StringVarP(&r.file, "file", "f", "", "the backup")
 	flags.BoolVar(&r.join, "join", false, "host a replica for the server that has the file")
@@ -137,7 +139,7 @@ func (c *cli) restore(cmd *cobra.Command, r *restoreFlags) error {
 	if r.dryRun {
 		fmt.Fprintln(cmd.ErrOrStderr(), "dry run: nothing was restored")
 		noteWait(cmd.ErrOrStderr(), plan, cfg)
-		return c.printRestore(cmd, plan.Restoration, reportSequel(plan))
+		return c.printRestore(cmd, plan.TakenAt, plan.EpochFloor, reportSequel(plan))
 	}
 	if err := c.confirmStopped(cmd, r, plan); err != nil {
 		return err
@@ -191,10 +193,10 @@ func (c *cli) planRestore(cmd *cobra.Command, r *restoreFlags, prefix string) (*
 	}
 
 	if r.archive.given() {
-		if err := readSequel(cmd, &r.archive, f); err != nil {
+		if err := readSequel(cmd, r, f); err != nil {
 			return nil, err
 		}
-		warnOfSequel(stderr, f.Sequel)
+		warnOfSequel(stderr, f)
 	}
 	if err := c.forgetFrom(cmd, r, f); err != nil {
 		return nil, err
@@ -250,7 +252,7 @@ func (c *cli) runRestore(cmd *cobra.Command, cfg config.Config, plan *backup.Pla
 		noteWait(stderr, plan, cfg)
 	}
 
-	return c.printRestore(cmd, done, reportSequel(plan))
+	return c.printRestore(cmd, done.TakenAt, done.EpochFloor, reportSequel(plan))
 }
 
 func noteWait(w io.Writer, plan *backup.Plan, cfg config.Config) {
@@ -260,16 +262,16 @@ func noteWait(w io.Writer, plan *backup.Plan, cfg config.Config) {
 	}
 }
 
-func (c *cli) printRestore(cmd *cobra.Command, done broker.Restoration, sequel *sequelReport) error {
+func (c *cli) printRestore(cmd *cobra.Command, takenAt time.Time, floor uint64, sequel *sequelReport) error {
 	out := c.output(cmd)
 	if out.format != formatText {
 		return out.json(struct {
 			EpochFloor uint64        `json:"epochFloor"`
 			TakenAt    time.Time     `json:"takenAt"`
 			Archive    *sequelReport `json:"archive,omitempty"`
-		}{done.EpochFloor, done.TakenAt, sequel})
+		}{floor, takenAt, sequel})
 	}
-	rows := [][]string{{"taken at", done.TakenAt.Format(time.RFC3339)}, {"epoch floor", strconv.FormatUint(done.EpochFloor, 10)}}
+	rows := [][]string{{"taken at", takenAt.Format(time.RFC3339)}, {"epoch floor", strconv.FormatUint(floor, 10)}}
 	if err := out.table(nil, rows); err != nil {
 		return err
 	}

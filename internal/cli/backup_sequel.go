@@ -16,26 +16,40 @@ import (
 )
 
 // readSequel reads what the archive knows of the time after a backup.
-func readSequel(cmd *cobra.Command, from *archiveFlags, f *backup.File) error {
+func readSequel(cmd *cobra.Command, r *restoreFlags, f *backup.File) error {
 	report, done := progress(cmd.ErrOrStderr(), "archive", "listing its segments")
 	defer done()
-	reader, err := from.openCounting(cmd, report)
+	reader, err := r.archive.openCounting(cmd, report)
 	if err != nil {
 		return err
 	}
 	if err := f.ReadArchive(cmd.Context(), reader); err != nil {
 		return fmt.Errorf("--archive: %w", err)
 	}
+	if damages := f.Sequel.Damages; len(damages) > 0 && !r.acceptDamage {
+		return fmt.Errorf("--archive: %w; use another copy, or add --accept-damage to go by the segments that verify", damages[0])
+	}
+
 	return nil
 }
 
-// warnOfSequel says what the operator should know of the archive before she confirms a restore.
-func warnOfSequel(w io.Writer, q *backup.Sequel) {
+// warnOfSequel says what the operator should know of the archive before the restore is confirmed.
+func warnOfSequel(w io.Writer, f *backup.File) {
+	q := f.Sequel
+	for _, damage := range q.Damages {
+		fmt.Fprintf(w, "warning: calls and erasures may be missing from the archive: %s\n", plain.Text(damage.Error()))
+	}
 	if !q.Recorded {
 		fmt.Fprintln(w, "warning: the archive has no record of this backup: either it ends too early, or the fleet did not write this file; "+
 			"encryption does not show who wrote a file")
 	}
-	fmt.Fprintf(w, "note: the archive has %s since the backup; mail that was open at the backup can repeat its calls\n", plain.Count(len(q.Calls), "call"))
+
+	if q.Through.Before(f.Header.Backup.TakenAt) {
+		fmt.Fprintf(w, "warning: the archive ends at %s, before the backup, so all calls since the backup are unknown\n", utc(&q.Through))
+	} else {
+		fmt.Fprintf(w, "note: the archive has %s between the backup and %s; later calls are unknown, as are any made while it was off\n",
+			plain.Count(len(q.Calls), "call"), utc(&q.Through))
+	}
 	for _, call := range q.Used {
 		fmt.Fprintf(w, "warning: %s of %s waits again: %s\n", plain.Text(call.Approval.Job), call.Handle, plain.Text(call.Warning()))
 	}
@@ -44,22 +58,18 @@ func warnOfSequel(w io.Writer, q *backup.Sequel) {
 // warnOfErasures says which erased customers a restore brings back, and which the nodes erase again.
 func warnOfErasures(w io.Writer, f *backup.File) {
 	since := "the backup"
-	later := f.ErasedSince
-	if q := f.Sequel; q != nil {
+	q := cmp.Or(f.Sequel, new(backup.Sequel))
+	if q.Through.After(f.Header.Backup.TakenAt) {
 		since = "the archive's end at " + utc(&q.Through)
-		later = slices.Concat(q.Erasures, later)
-		if len(q.Erasures) > 0 && !q.Repeats {
-			fmt.Fprintln(w, "warning: the backup is older than the key under which the archive names erased customers, so the nodes cannot erase them again")
-		}
 	}
 	fmt.Fprintf(w, "warning: customers who were erased after %s return; run `tenure erase` for each of them again\n", since)
 
 	told := map[string]bool{}
-	for _, e := range f.Sequel.Repeated() {
+	for _, e := range q.Repeated {
 		told[e.ID] = true
 		fmt.Fprintf(w, "note: before they run any seat, the nodes will repeat %s\n", describeErasure(e))
 	}
-	for _, e := range later {
+	for _, e := range slices.Concat(f.ErasedSince, q.Unrepeated) {
 		if !told[e.ID] {
 			told[e.ID] = true
 			fmt.Fprintf(w, "warning: repeat %s: %s\n", describeErasure(e), plain.Text(e.Reason))
@@ -75,6 +85,7 @@ func describeErasure(e erasure.State) string {
 type sequelReport struct {
 	Through  time.Time   `json:"through"`
 	Recorded bool        `json:"recorded"`
+	Damaged  bool        `json:"damaged"`
 	Erasures []string    `json:"erasures"` // the ids of those that are repeated
 	Calls    []laterCall `json:"calls"`
 }
@@ -96,8 +107,8 @@ func reportSequel(plan *backup.Plan) *sequelReport {
 		return nil
 	}
 	q := plan.Sequel()
-	report := &sequelReport{Through: q.Through.UTC(), Recorded: q.Recorded, Erasures: []string{}, Calls: []laterCall{}}
-	for _, e := range q.Repeated() {
+	report := &sequelReport{Through: q.Through.UTC(), Recorded: q.Recorded, Damaged: len(q.Damages) > 0, Erasures: []string{}, Calls: []laterCall{}}
+	for _, e := range q.Repeated {
 		report.Erasures = append(report.Erasures, e.ID)
 	}
 	for _, c := range q.Calls {

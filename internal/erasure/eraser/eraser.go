@@ -84,8 +84,6 @@ type Eraser struct {
 	names sync.Map            // by id, of the erasures that were requested here and are not complete
 
 	copies sync.Map // by id; see Copies
-
-	announce sync.Once // that restored erasures hold the node back
 }
 
 // New returns an Eraser that knows no erasure yet.
@@ -211,11 +209,6 @@ func (e *Eraser) Start(ctx context.Context) {
 	for e.Shell.Level() >= level.Three && e.load(ctx) != nil && retry.Sleep(ctx, lookEvery) {
 		continue // Run goes on trying
 	}
-	if n := e.holding(); n > 0 {
-		e.announce.Do(func() {
-			e.Log.Info("restored_erasures_waiting", "erasures", n, "do", "nothing: seats and duties start once these customers are erased again")
-		})
-	}
 }
 
 // Run follows the erasures until ctx ends. It drives those of this process, and takes over those of dead ones.
@@ -301,7 +294,7 @@ func (e *Eraser) delayed(id string, err error) {
 func (e *Eraser) resume(ctx context.Context, s erasure.State) error {
 	if s.Driver != e.Self {
 		alive, err := e.Fleet.Nodes(ctx)
-		if s.Driver == Restorer && errors.Is(err, projections.ErrNotServed) {
+		if s.Driver == erasure.Restorer && errors.Is(err, projections.ErrNotServed) {
 			return nil // every node rebuilds its views after a restore, which is no failure to back off from
 		}
 		if err != nil || !e.mayTakeOver(s, alive) {

@@ -5,17 +5,13 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 )
-
-// Restorer is the source of the events that a restore adds.
-const Restorer events.Incarnation = events.RestoreActor + ":00000000"
-
-// KeyName names the shared key under which the event log names customers.
-const KeyName = "erasure-key"
 
 // holdAfterSearch is how long a restored erasure holds the fleet back once it has named the customer's work, which does
 // not run from then on. The rest can take much longer, as when her sandbox is on a lost node.
@@ -25,7 +21,7 @@ const holdAfterSearch = 5 * time.Minute
 func (l *ledger) noteRestored(r events.Recorded) {
 	switch e := r.Event.(type) {
 	case events.ErasureRequested:
-		if r.Meta.Source == Restorer || r.At.Before(broker.RestorationOf(l.store).TakenAt) {
+		if r.Meta.Source == erasure.Restorer || r.At.Before(broker.RestorationOf(l.store).TakenAt) {
 			l.restored[e.ID] = time.Time{}
 		}
 	case events.ErasureFound:
@@ -71,11 +67,25 @@ func (e *Eraser) AfterRestored(ctx context.Context, run func(context.Context) er
 	return run(ctx)
 }
 
+// ExplainHold says in the log, once a minute, why the node is held back. It returns when the node no longer is.
+func (e *Eraser) ExplainHold(ctx context.Context) error {
+	reminder := rate.Sometimes{Interval: time.Minute}
+	for e.HoldsBack() && retry.Sleep(ctx, lookEvery) {
+		if n := e.holding(); n > 0 {
+			reminder.Do(func() {
+				e.Log.Info("restored_erasures_waiting", "erasures", n,
+					"do", "wait: seats and duties start once these customers are erased again; if the number does not fall, erasure_delayed says why")
+			})
+		}
+	}
+	return nil
+}
+
 // mayTakeOver reports whether an erasure's driver is gone. For a lease TTL after a restore, nodes cannot claim their
 // presence and so look dead to each other. They would take the erasure from each other again and again.
 func (e *Eraser) mayTakeOver(s erasure.State, alive []events.Incarnation) bool {
 	if slices.Contains(alive, s.Driver) {
 		return false
 	}
-	return s.Driver == Restorer || slices.Contains(alive, e.Self) || !e.HoldsBack()
+	return s.Driver == erasure.Restorer || slices.Contains(alive, e.Self) || !e.HoldsBack()
 }
