@@ -27,10 +27,6 @@ func (p *period) check() error {
 	return nil
 }
 
-func (p *period) has(t time.Time) bool {
-	return (p.since.at == nil || !t.Before(*p.since.at)) && (p.until.at == nil || t.Before(*p.until.at))
-}
-
 // into adds the times that were given to a query's variables.
 func (p *period) into(variables map[string]any) {
 	if p.since.at != nil {
