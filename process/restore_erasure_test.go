@@ -149,6 +149,7 @@ func TestCustomerErasedSinceTheBackupIsErasedAgainAndNotServed(t *testing.T) {
 			t.Errorf("her mail got %d turns", n)
 		}
 		s.expectGone("a", "zelda")
+		s.Advance(time.Second)
 		if s.nodes["a"].logs.Count("duty_claimed")+s.nodes["b"].logs.Count("duty_claimed") == 0 {
 			t.Error("no duty runs after the erasure")
 		}
