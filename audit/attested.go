@@ -2,6 +2,7 @@ package audit
 
 import (
 	"encoding/json"
+	"hash/maphash"
 	"maps"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job/approval"
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
 // attestations is what the auditor remembers of recent attested calls. Keys are fingerprints.
@@ -27,33 +29,57 @@ type attestedCall struct {
 
 // approvalUse is the attested call that has used an approval.
 type approvalUse struct {
-	call   uint64 // its key
-	tool   unique.Handle[string]
-	names  unique.Handle[string] // of its kept arguments, one in a line
-	values uint64                // a fingerprint of those
+	call uint64 // its key
+	tool uint64 // a fingerprint
+	kept outline
 }
 
-func useOf(e events.CallAttested, key uint64) approvalUse {
-	kept, _ := approval.DecodeArgs(e.Arguments) // an object, or nothing
-	names := strings.Join(slices.Sorted(maps.Keys(kept)), "\n")
-	return approvalUse{key, unique.Make(e.Tool), unique.Make(names), fingerprint(kept)}
+// outline stands for the kept arguments of a call, in a few bytes.
+type outline struct {
+	names  unique.Handle[string] // one in a line
+	values uint64                // a fingerprint
+}
+
+func outlineOf(kept json.RawMessage) (o outline) {
+	var object map[string]json.RawMessage
+	_ = plainjson.Unmarshal(kept, &object) // an object, or nothing
+	names := slices.Sorted(maps.Keys(object))
+	for _, name := range names {
+		value := string(object[name])
+		if strings.Contains(value, `\`) && json.Unmarshal(object[name], &value) == nil { // encoders differ in what they escape
+			value = `"` + value + `"`
+		}
+		o.values = quickprint(o.values, value)
+	}
+	o.names = unique.Make(strings.Join(names, "\n"))
+
+	return o
 }
 
 // fits reports whether the attestation can be of a call with these arguments, which are empty if they are not known.
 func (u approvalUse) fits(tool string, args json.RawMessage) bool {
-	if tool != u.tool.Value() || len(args) == 0 || u.names.Value() == "" {
-		return tool == u.tool.Value()
-	}
-	kept, _ := approval.DecodeArgs(approval.KeptArgs(args, strings.Split(u.names.Value(), "\n"), nil))
-	return fingerprint(kept) == u.values
+	names := u.kept.names.Value()
+	sameArgs := len(args) == 0 || names == "" || outlineOf(approval.KeptArgs(args, strings.Split(names, "\n"), nil)) == u.kept
+	return quickprint(0, tool) == u.tool && sameArgs
 }
 
 // attestedFor returns the call that an attestation says a job has allowed.
 func (a *Auditor) attestedFor(handle, id string) (_ approvalUse, found bool) {
-	return a.attestations.jobs.get(fingerprint(handle, id))
+	return a.attestations.jobs.get(quickprint(0, handle, id))
 }
 
-func callKey(c events.CallRef) uint64 { return fingerprint(c.Handle, c.Run, c.Number) }
+func callKey(c events.CallRef) uint64 { return quickprint(uint64(c.Number), c.Handle, c.Run) }
+
+// contentOf is equal for the copies of an attestation.
+func contentOf(e events.CallAttested) uint64 {
+	type facts struct {
+		call               events.CallRef
+		revision, decision uint64
+		changed            bool
+	}
+	fixed := maphash.Comparable(seed, facts{e.CallRef, e.Revision, gist(e.Approval), e.Approval.Changed})
+	return quickprint(fixed, e.WorkKey, e.Tool, e.Approval.Job, string(e.Arguments))
+}
 
 // attested judges the attestation of a call. One that is stored twice counts once.
 func (a *Auditor) attested(rec events.Recorded, e events.CallAttested) {
@@ -65,7 +91,7 @@ func (a *Auditor) attested(rec events.Recorded, e events.CallAttested) {
 	a.written(rec, name, RuleCall, e.Epoch, e.Owner)
 
 	key := callKey(e.CallRef)
-	content := fingerprint(e)
+	content := contentOf(e)
 	call, _ := a.attestations.calls.get(key)
 	if call.content != 0 {
 		if call.content != content {
@@ -125,13 +151,13 @@ func needsApproval(c *company.Company, e events.CallAttested) bool {
 
 // usedOnce judges that a job allows one call. A call that was concluded as refused has not used the approval.
 func (a *Auditor) usedOnce(e events.CallAttested, key uint64) {
-	id := fingerprint(e.Handle, e.Approval.Job)
+	id := quickprint(0, e.Handle, e.Approval.Job)
 	earlier, used := a.attestations.jobs.get(id)
 	call, remembered := a.attestations.calls.get(earlier.call)
 	if used && remembered && earlier.call != key && call.outcome != events.CallRefused {
 		a.violation(events.SeatLease(e.Handle), RuleApproval, "the run %q made the call of %s a second time", e.Run, e.Approval.Job)
 	}
-	a.attestations.jobs.put(id, useOf(e, key))
+	a.attestations.jobs.put(id, approvalUse{key, quickprint(0, e.Tool), outlineOf(e.Arguments)})
 }
 
 // concluded judges the outcome of a call. Its attestation may have been purged, or may never have been stored if the call

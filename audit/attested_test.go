@@ -133,7 +133,7 @@ func TestLegalAttestations(t *testing.T) {
 		notes []audit.Rule
 		build func(*shop)
 	}{
-		"with a kept argument":               {1, nil, func(s *shop) { s.add(s.attestKept(`{"eur":90}`)); s.release() }},
+		"with a kept argument":               {1, nil, func(s *shop) { s.add(s.attestKept(`{"eur":90,"order":"\u0041-17"}`)); s.release() }},
 		"decided while the history was read": {1, []audit.Rule{audit.NoteEvidence}, func(s *shop) { s.add(s.request(), s.attest("r")) }},
 		"decided after the call": {1, []audit.Rule{audit.NoteClock}, func(s *shop) {
 			s.add(with(s.attest("r"), func(e *attestation) { e.Approval.At = s.newest().At.Add(time.Hour) }))

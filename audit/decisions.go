@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
@@ -34,11 +35,13 @@ func copyOf(j job.Record) events.Approval {
 }
 
 // gist is equal for the records of one decision. It leaves out Changed, which a retirement strips from the job.
-func gist(d events.Approval) uint64 { return fingerprint(d.By, d.At.UTC(), d.Revision, d.Access) }
+func gist(d events.Approval) uint64 {
+	return quickprint(d.Revision, d.By, d.Access, d.At.UTC().Format(time.RFC3339Nano))
+}
 
 // firstRecord reports whether d is the first record of its decision. A later one must say the same.
 func (a *Auditor) firstRecord(handle string, d events.Approval) bool {
-	key := fingerprint(handle, d.Job)
+	key := quickprint(0, handle, d.Job)
 	first, seen := a.approvals.decisions.get(key)
 	switch {
 	case !seen:
@@ -123,7 +126,7 @@ func (a *Auditor) undecided(handle, id string, h *jobHistory) {
 
 // orphaned counts a row or the step of a call whose job is gone.
 func (a *Auditor) orphaned(c approvedCall, id string, row bool) {
-	key := fingerprint(c.handle, id)
+	key := quickprint(0, c.handle, id)
 	_, judged := a.approvals.decisions.get(key)
 	before, seen := a.approvals.orphans.get(key)
 	now := orphan{run: fingerprint(c.run), stepped: !row, judged: judged}

@@ -3,6 +3,7 @@ package audit
 import (
 	"encoding/json"
 	"hash/fnv"
+	"hash/maphash"
 )
 
 // window is how many posts, completions, attempts or steps an audit remembers at least, of each. Their number grows
@@ -31,4 +32,14 @@ func fingerprint(values ...any) uint64 {
 	h := fnv.New64a()
 	_ = json.NewEncoder(h).Encode(values) // they were decoded from JSON
 	return h.Sum64()
+}
+
+var seed = maphash.MakeSeed()
+
+// quickprint is a faster fingerprint of some texts and a number, for what an archive has millions of.
+func quickprint(number uint64, texts ...string) uint64 {
+	for _, text := range texts {
+		number = maphash.Comparable(seed, [2]uint64{number, maphash.String(seed, text)})
+	}
+	return number
 }
