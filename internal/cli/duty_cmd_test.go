@@ -11,7 +11,7 @@ func TestDutyLs(t *testing.T) {
 	p.await(startLimit, "msg=duty_claimed .*duty=maintenance")
 	for format, want := range map[string]string{
 		"text":  `(?s)^DUTY +HOLDER +LAST PASS +RESULT\n.*integration-reconcile +- +- +idle\n.*maintenance +dev `,
-		"jsonl": `^(.*\n){4}{"name":"maintenance","holder":"dev","epoch":"1","lastPass":(.*\n){6}$`, // ten duties
+		"jsonl": `^(.*\n){6}{"name":"maintenance","holder":"dev","epoch":"1","lastPass":(.*\n){6}$`, // twelve duties
 	} {
 		if out := p.must(nil, "duty", "ls", "-o", format); !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("-o %s printed\n%s", format, out)
