@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -19,7 +20,7 @@ var pastCallsHeader = []string{"BEGAN", "TOOL", "OUTCOME", "EPOCH", "APPROVED BY
 
 const callsBetweenQuery = `query($handle: ID!, $since: Time, $until: Time, $outcomes: [CallOutcome!], $first: Int, $after: String) {
   calls: callsBetween(handle: $handle, since: $since, until: $until, outcomes: $outcomes, first: $first, after: $after) {
-    edges { node { ` + recordedCallFields + ` } } pageInfo { hasNextPage endCursor }
+    edges { node { ` + recordedCallFields + ` } } pageInfo { hasNextPage endCursor } recordsBegin
   }
 }`
 
@@ -43,11 +44,15 @@ func (c recordedCall) row() []string {
 }
 
 func (c *cli) listRecordedCalls(cmd *cobra.Command, variables map[string]any, limit int) error {
+	type page struct {
+		client.Page[recordedCall]
+		RecordsBegin *time.Time
+	}
 	calls := []recordedCall{}
 	more := true
 	for more && len(calls) < limit {
 		variables["first"] = min(maxCallsAsked, limit-len(calls))
-		got, err := askNode[struct{ Calls client.Page[recordedCall] }](c, cmd, callsBetweenQuery, variables)
+		got, err := askNode[struct{ Calls page }](c, cmd, callsBetweenQuery, variables)
 		if err != nil {
 			return err
 		}
@@ -59,12 +64,15 @@ func (c *cli) listRecordedCalls(cmd *cobra.Command, variables map[string]any, li
 		}
 		more = got.Calls.PageInfo.HasNextPage
 		variables["after"] = got.Calls.PageInfo.EndCursor
+		if !more {
+			warnOfExpiry(cmd, got.Calls.RecordsBegin)
+		}
 	}
 
 	if more {
 		warn(cmd, moreToShow)
 	}
-	warn(cmd, "the record of turns lacks calls that are older than retention.turns, still run, or whose node died; --archive lists those too")
+	warn(cmd, "the record of turns lacks calls that still run, whose node died, or that an erasure or a restore removed; an archive has those too (--archive)")
 
 	return listing[recordedCall]{whole: map[string]any{"calls": calls}, items: calls, header: pastCallsHeader, row: recordedCall.row}.write(c.output(cmd))
 }
