@@ -241,8 +241,14 @@ shop: build web/ui/node_modules ## a day of examples/shop on three nodes: 50 cus
 erasure: ## erasures with a node killed after each of their writes, and under seeded faults
 	@TENURE_CASES=full $(GO_TEST) -v -timeout $(TEST_TIMEOUT) -run '^TestErasure(SurvivesAKillAtEachStep|sUnderFaults)$$' ./process | $(QUIET) | tools/expect '^--- PASS: TestErasureSurvives'
 
+ARCHIVE_TRIAL = go test -count=1 -v -timeout $(TEST_TIMEOUT) ./internal/check/archivetrial -tenure $(CURDIR)/bin/tenure
+
+.PHONY: trial-archive
+trial-archive: build ## 1,000 approved calls through kills, a freeze and an outage, proved from the archive alone; ARGS=-calls=100 for fewer
+	@$(ARCHIVE_TRIAL) -run '^TestInAFolder$$' $(ARGS) | $(QUIET) | tools/expect '^--- PASS'
+
 # Each part is a target interop-NAME. They take too long for `make ci`.
-INTEROP := adapters agents frameworks acp webhooks openapi proxies containers howto portable web install race
+INTEROP := adapters agents frameworks acp archive webhooks openapi proxies containers howto portable web install race
 
 .PHONY: interop
 interop: ## slow trials against outside programs, outside CI; ONLY=part,part chooses
@@ -266,6 +272,10 @@ interop-adapters:
 .PHONY: interop-acp
 interop-acp:
 	@tools/acp/run $(CURDIR)/.cache/acp
+
+.PHONY: interop-archive
+interop-archive: build
+	@tools/seaweedfs $(CACHE) $(ARCHIVE_TRIAL) -run Bucket $(ARGS) | $(QUIET) | tools/expect '^--- PASS: TestInABucket'
 
 .PHONY: interop-webhooks
 interop-webhooks:
@@ -357,9 +367,18 @@ SUPPORT = go list -deps ./cmd/node >/dev/null && go build -o $(BIN)/bench-suppor
 bench-support: .cache/restate/node_modules ## a model that streams and calls a tool, beside Restate, into docs/bench/support.json (Node.js 22, iproute2); ONLY=200-3s,1000-3s chooses
 	$(SUPPORT) -restate $(CURDIR)/.cache/restate/node_modules $(if $(SHORT),-short,-out $(BENCH_OUT)/support.json) $(if $(ONLY),-only $(ONLY)) $(ARGS)
 
+.PHONY: bench-archive
+bench-archive: ## that work with the archive on and off, without Restate (iproute2); it prints its figures; ONLY as for bench-support
+	$(SUPPORT) -archive -previews=false $(if $(SHORT),-short) $(if $(ONLY),-only $(ONLY)) $(ARGS)
+
 .PHONY: bench-stored
 bench-stored: ## that work, a restart and a move, after 3,000, 10,000 and 100,000 customers, into docs/bench/stored.json (iproute2); ARGS='-seeds DIR' keeps their data
 	$(SUPPORT) -stored $(STORED) $(if $(SHORT),-short,-rounds 3 -out $(BENCH_OUT)/stored.json) $(ARGS)
+
+.PHONY: bench-audit
+bench-audit: build ## the time and the peak memory of auditing an archive; CALLS=1000000; ARGS=-per-segment=5 for small segments
+	go test -run '^$$' -bench '^BenchmarkAudit$$' -benchtime 1x -timeout 0 ./internal/archive/evidence \
+		-tenure $(CURDIR)/bin/tenure -calls $(or $(CALLS),1000000) $(ARGS) | tools/expect 'peak-MB'
 
 FAILOVER = -tenure $(CURDIR)/bin/tenure $(ARGS)
 
@@ -376,7 +395,7 @@ trial-failover: build ## 200 web chats with short leases through 20 kills, freez
 	$(TRIAL) -test.run '^TestChatsSurviveFaults$$' $(FAILOVER) | tools/expect '^--- PASS'
 
 .PHONY: trial-load
-trial-load: build ## ten minutes of full load move no seat with the shortest lease (iproute2); ARGS=-load=1m for less
+trial-load: build ## ten minutes of full load, with the archive on, move no seat with the shortest lease (iproute2); ARGS=-load=1m for less
 	$(TRIAL) -test.run '^TestLoadMovesNoSeat$$' -ttl 5s $(FAILOVER) | tools/expect '^--- PASS'
 
 .cache/restate/node_modules: bench/temporal/restate/package-lock.json

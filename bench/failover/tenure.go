@@ -22,7 +22,7 @@ const (
 // A fleet is Tenure with a node on each machine of a network, and with its default timings.
 type fleet struct{ *network }
 
-func startFleet(ctx context.Context, n *network, program, company string) (fleet, error) {
+func startFleet(ctx context.Context, n *network, program, company string, flags ...string) (fleet, error) {
 	for name, text := range map[string]string{"company.yaml": company, "tokens": "bench:" + token, "token": token} {
 		if err := os.WriteFile(filepath.Join(n.dir, name), []byte(text), 0o600); err != nil {
 			return fleet{}, err
@@ -35,6 +35,7 @@ func startFleet(ctx context.Context, n *network, program, company string) (fleet
 			"--api-listen", m.ip + apiPort, "--api-tokens", "tokens", "--hooks-listen", m.ip + hooksPort, "--web-proxies", n.host.ip,
 			"--coordination-type", "embedded-kv", "--stream-replicas", fmt.Sprint(servers),
 		}
+		m.command = append(m.command, flags...)
 		if i < servers {
 			m.command = append(m.command, "--stream-listen", m.ip+natsPort, "--stream-cluster-name", "bench",
 				"--stream-cluster-listen", m.ip+":6222", "--stream-cluster-routes", f.urls("nats-route", ":6222"))

@@ -1,9 +1,11 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"flag"
 	"fmt"
+	"io"
 	"maps"
 	"math/rand/v2"
 	"net/http"
@@ -17,6 +19,7 @@ import (
 
 	"github.com/seat-tenure/tenure/bench/nodes"
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/internal/agent/mcpclient/mcptest"
 	"github.com/seat-tenure/tenure/internal/check/poll"
 	"github.com/seat-tenure/tenure/internal/model/modeltest"
 	"github.com/seat-tenure/tenure/internal/support/retry"
@@ -95,11 +98,19 @@ func TestChatsSurviveFaults(t *testing.T) {
 }
 
 // TestLoadMovesNoSeat proves that seats with the shortest lease keep their tenures while no core is ever idle.
+// The archive is on and each turn makes a call, so attestations compete with renewals for their stream.
 func TestLoadMovesNoSeat(t *testing.T) {
 	const senders = 64 // for each seat
 	n := trialNetwork(t)
-	f := trialFleet(t, n, company(must(n.serve(t.Context(), http.HandlerFunc(instantModel)))(t), servers, *ttl, "", ""))
+	provider := must(n.serve(t.Context(), http.HandlerFunc(payOnce)))(t)
+	bank := mcptest.New(t, mcptest.Handlers{"tools/call": func(r *mcptest.Request) { r.Reply(mcptest.Text("paid")) }})
+	top := fmt.Sprintf("servers: {bank: {url: %q}}\narchive: {keep: {bank__pay: [eur]}}", must(n.serve(t.Context(), bank))(t))
+	tick := min(time.Minute, *loadFor/3) // the default if there is time, since large purges delay renewals most
+	archive := must(nodes.NewArchive(t.Context(), *program, n.dir))(t)
+	f := trialFleet(t, n, company(provider, servers, *ttl, "servers: [bank]", top), archive.NodeFlags(tick)...)
+
 	before := epochs(t, f)
+	began := time.Now()
 	loaded, stop := context.WithTimeout(t.Context(), *loadFor)
 	defer stop()
 	var load sync.WaitGroup
@@ -110,7 +121,8 @@ func TestLoadMovesNoSeat(t *testing.T) {
 			}
 		})
 	}
-	var turns atomic.Int64
+
+	var turns [servers]atomic.Int64 // by seat
 	for i := range senders * servers {
 		load.Go(func() {
 			for loaded.Err() == nil {
@@ -118,15 +130,37 @@ func TestLoadMovesNoSeat(t *testing.T) {
 					t.Error(err)
 					return
 				}
-				turns.Add(1)
+				turns[i/senders].Add(1)
 			}
 		})
 	}
 	load.Wait()
-	t.Logf("%d turns in %v with lease_ttl %v", turns.Load(), *loadFor, *ttl)
 	if after := epochs(t, f); !maps.Equal(before, after) {
 		t.Errorf("seats moved: the epochs were %v, and are %v", before, after)
 	}
+
+	var total int64
+	for i := range turns {
+		total += turns[i].Load()
+		if err := archive.AwaitCalls(t.Context(), seatName(i), began, max(1, int(turns[i].Load()))); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Logf("%d turns in %v with lease_ttl %v, each with a call in the archive", total, *loadFor, *ttl)
+	t.Log(must(archive.Read(t.Context(), "audit"))(t))
+}
+
+// payOnce is a provider that answers at once, with one call in each conversation.
+func payOnce(w http.ResponseWriter, r *http.Request) {
+	body, err := io.ReadAll(r.Body)
+	if err != nil || bytes.Contains(body, []byte(`"tool_call_id"`)) {
+		instantModel(w, r)
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	fmt.Fprint(w, `{"choices":[{"message":{"role":"assistant","tool_calls":[{"id":"c1","type":"function",`+
+		`"function":{"name":"bank__pay","arguments":"{\"eur\":9}"}}]},"finish_reason":"tool_calls"}],`+
+		`"usage":{"prompt_tokens":100,"completion_tokens":5}}`)
 }
 
 // trialNetwork skips the test unless a program is given. A failed test keeps the logs and disks.
@@ -148,8 +182,8 @@ func trialNetwork(t *testing.T) *network {
 }
 
 // trialFleet returns when each node holds a seat.
-func trialFleet(t *testing.T, n *network, company string) fleet {
-	f := must(startFleet(t.Context(), n, *program, company))(t)
+func trialFleet(t *testing.T, n *network, company string, flags ...string) fleet {
+	f := must(startFleet(t.Context(), n, *program, company, flags...))(t)
 	must(awaitSpread(t.Context(), f, n.machines))(t)
 	return f
 }

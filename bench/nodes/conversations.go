@@ -43,6 +43,8 @@ type Serving struct {
 	Profile   func(name string) (stop func() error)
 	Processes []int                // with their descendants, all of the system
 	Stop      func() (logs string) // that may explain a failure
+	// Check, unless nil, says after the workloads whether the system has done all that was to be measured.
+	Check func(context.Context) error
 
 	sent atomic.Int64 // messages that were answered
 }
@@ -140,6 +142,10 @@ func (c Comparison) round(ctx context.Context, s System, rates measure.Rates) (e
 			rates[name] = append(rates[name], value)
 		}
 	}
+	if serving.Check != nil {
+		return serving.Check(ctx)
+	}
+
 	return nil
 }
 

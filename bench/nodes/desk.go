@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"time"
 )
 
 // A Desk is Tenure with a company whose seat Seat(0) answers customers. Each conversation has a sender of its own.
@@ -18,6 +19,27 @@ type Desk struct {
 // System returns the desk under that name. With previews, customers read their replies while those are written.
 func (d Desk) System(name string, previews bool) System {
 	return fleetSystem(name, d.Program, d.Profiles, d.Company, d.post(previews))
+}
+
+// Archiving returns the desk with the archive on, as a variant. Its round fails unless calls reach the archive.
+func (d Desk) Archiving(name string) System {
+	return System{Name: name, Variant: true, Start: func(ctx context.Context, dir string, servers int) (*Serving, error) {
+		archive, err := NewArchive(ctx, d.Program, dir)
+		if err != nil {
+			return nil, err
+		}
+		const tick = 5 * time.Second // far below the default, so that even a short slot pays for writing segments
+		system := fleetSystem(name, d.Program, d.Profiles, d.Company+"\narchive: {}\n", d.post(false), archive.NodeFlags(tick)...)
+		s, err := system.Start(ctx, dir, servers)
+		if err != nil {
+			return nil, err
+		}
+
+		ready := time.Now() // earlier calls are not those of a workload
+		s.Check = func(ctx context.Context) error { return archive.AwaitCalls(ctx, Seat(0), ready, 1) }
+
+		return s, nil
+	}}
 }
 
 func (d Desk) post(previews bool) poster {

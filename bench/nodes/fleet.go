@@ -15,10 +15,10 @@ import (
 // A poster sends a message through a node, and returns when the node has the record of the completed turn.
 type poster func(ctx context.Context, n *node, client *http.Client, conversation, id, body string) error
 
-// fleetSystem is Tenure with that company. Every node hosts a replica of the event log.
-func fleetSystem(name, program, profiles, company string, post poster) System {
+// fleetSystem is Tenure with that company, and further flags for its nodes. Every node hosts a replica of the event log.
+func fleetSystem(name, program, profiles, company string, post poster, flags ...string) System {
 	return System{Name: name, Start: func(ctx context.Context, dir string, servers int) (*Serving, error) {
-		fleet, err := startFleet(ctx, program, dir, company, servers)
+		fleet, err := startFleet(ctx, program, dir, company, servers, flags)
 		s := serve(ctx, fleet, profiles, post)
 		for _, n := range fleet {
 			if err == nil {
@@ -64,7 +64,7 @@ func manyCallers() *http.Client {
 }
 
 // startFleet returns the nodes that it has started, also with an error.
-func startFleet(ctx context.Context, program, dir, company string, servers int) (fleet []*node, err error) {
+func startFleet(ctx context.Context, program, dir, company string, servers int, common []string) (fleet []*node, err error) {
 	doc := filepath.Join(dir, "company.yaml")
 	if err := os.WriteFile(doc, []byte(company), 0o600); err != nil {
 		return nil, err
@@ -75,7 +75,7 @@ func startFleet(ctx context.Context, program, dir, company string, servers int) 
 	}
 	for i, route := range routes {
 		id := fmt.Sprint("node-", i+1)
-		flags := []string{"--company", doc, "--node-id", id}
+		flags := append([]string{"--company", doc, "--node-id", id}, common...)
 		if servers > 1 {
 			flags = append(flags, "--coordination-type", "embedded-kv", "--stream-replicas", fmt.Sprint(servers), "--stream-cluster-name", "bench",
 				"--stream-cluster-listen", route, "--stream-cluster-routes", "nats-route://"+strings.Join(routes, ",nats-route://"))

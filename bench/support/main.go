@@ -34,9 +34,12 @@ var (
 			"/1000-3s/tenure-over-restate/rate": {Goal: 1.5},
 			"/1000-3s/tenure-over-restate/cpu":  {Goal: 0.6, AtMost: true},
 			"/1000-3s/previews-over-tenure/cpu": {Goal: 1.1, AtMost: true},
+			"/archive-over-tenure/cpu":          {Goal: 1.05, AtMost: true},
+			"/archive-over-tenure/rate":         {Goal: 0.95},
 		},
 	}
 	previews = flag.Bool("previews", true, "also measure Tenure with customers who ask for previews")
+	archive  = flag.Bool("archive", false, "also measure Tenure with the archive on")
 	stored   = flag.String("stored", "", "numbers of customers, rising and by comma, such as 10000,100000")
 	seeds    = flag.String("seeds", "", "folder that keeps the data for -stored between runs; empty for a temporary one")
 )
@@ -95,6 +98,10 @@ func run(ctx context.Context) error {
 			with.Variant = true
 			systems = append(systems, with)
 		}
+		if *archive {
+			systems = append(systems, desk(program, profiles).Archiving("archive"))
+		}
+
 		return systems
 	})
 }

@@ -1,0 +1,187 @@
+package archivetrial_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"filippo.io/age"
+	"github.com/minio/minio-go/v7"
+
+	"github.com/seat-tenure/tenure/audit"
+)
+
+func TestInAFolder(t *testing.T) {
+	s := newSite(t)
+	trial(s, folders(s))
+}
+
+// TestInABucket also does what object lock still allows: it puts a newer version over one segment, and a delete
+// marker over another. Neither changes what an auditor reads.
+func TestInABucket(t *testing.T) {
+	s := newSite(t)
+	stores, owner := buckets(s, startSeaweedFS(s))
+	f := trial(s, stores)
+	before := f.legal()
+	names := slices.Sorted(maps.Keys(f.download(stores.archive)))
+
+	first := lockedPrefix + names[0]
+	original, err := owner.StatObject(t.Context(), lockedBucket, first, minio.StatObjectOptions{})
+	f.check(err)
+	if owner.RemoveObject(t.Context(), lockedBucket, first, minio.RemoveObjectOptions{VersionID: original.VersionID}) == nil {
+		t.Fatal("the bucket has no lock: it deleted a segment's version")
+	}
+	newer := strings.NewReader("a newer version")
+	_, err = owner.PutObject(t.Context(), lockedBucket, first, newer, newer.Size(), minio.PutObjectOptions{SendContentMd5: true})
+	f.check(err)
+
+	last := lockedPrefix + names[len(names)-1]
+	f.check(owner.RemoveObject(t.Context(), lockedBucket, last, minio.RemoveObjectOptions{}))
+	if _, err := owner.StatObject(t.Context(), lockedBucket, last, minio.StatObjectOptions{}); err == nil {
+		t.Fatal("the delete marker does not hide the segment")
+	}
+	if after := f.legal(); after.head() != before.head() || after.Events != before.Events {
+		t.Errorf("the audit found %+v, and before the changes %+v", after, before)
+	}
+}
+
+// TestBucketContract gives the contract test of package objects a real server.
+func TestBucketContract(t *testing.T) {
+	s := newSite(t)
+	stores, _ := buckets(s, startSeaweedFS(s))
+	cmd := exec.CommandContext(t.Context(), "go", "test", "-count=1", "-v", "-run", "^TestRealBucket$", "../../fleet/objects")
+	cmd.Env = append(os.Environ(), "TENURE_TEST_S3_URL="+stores.s3.URL, "TENURE_TEST_S3_CREDENTIALS_FILE="+stores.s3.CredentialsFile)
+	if out, err := cmd.CombinedOutput(); err != nil || !bytes.Contains(out, []byte("--- PASS: TestRealBucket ")) {
+		t.Errorf("%v\n%s", err, out)
+	}
+}
+
+// trial returns when no node runs any more.
+func trial(s site, stores stores) *fleet {
+	shop := newShop(s.t)
+	f := startFleet(s, stores, shop.company(s.t))
+	traffic := startTraffic(f, shop)
+	traffic.refund(5)
+	served := time.Now() // by now, the first customers are on record
+	f.suffer(traffic)
+	traffic.stop()
+
+	seen := shop.finish()
+	erased := seen[0]
+	spared := seen[1]
+	f.keepBackupAfter(served)
+	f.expectWords(f.nodes[0], served, erased, true)
+	f.tenure("--addr", f.nodes[0].api, "erase", "--sender", "site:"+erased.address(), "--reason", nameMarker+" has asked", "--yes")
+	f.closeBooks(f.nodes[0])
+	f.lose()
+
+	report := f.legal()
+	if len(report.Chapters) != 1 {
+		f.t.Errorf("the faults opened chapters: %+v", report.Chapters)
+	}
+	f.checkCalls(seen)
+	f.checkTampering(report.head())
+	f.restore(served, erased, spared)
+	if after := f.legal("--head", report.head()); len(after.Chapters) != len(report.Chapters)+1 {
+		f.t.Errorf("the restore did not open one chapter: %+v", after.Chapters)
+	}
+	f.checkCalls(seen)
+	f.checkNoCustomers()
+
+	return f
+}
+
+// suffer has the fleet make its calls through the faults. The shares add up to 95.
+func (f *fleet) suffer(tr *traffic) {
+	kill := func(victim *node) {
+		tr.refund(10)
+		f.t.Logf("killing %s", victim.id)
+		tr.down.Store(victim)
+		victim.Kill()
+		tr.refund(15)
+		f.start(victim)
+		f.awaitReady(f.nodes...)
+		tr.down.Store(nil)
+	}
+	kill(f.holder())
+
+	// The archiver wakes up after another node has gone on with its chapter.
+	frozen := f.archiver("ok")
+	tr.refund(10)
+	f.t.Logf("freezing %s", frozen.id)
+	tr.down.Store(frozen)
+	f.check(frozen.Signal(syscall.SIGSTOP))
+	since := time.Now()
+
+	tr.refund(15)
+	f.awaitArchived(since)
+	f.check(frozen.Signal(syscall.SIGCONT))
+	f.awaitReady(f.nodes...)
+	tr.down.Store(nil)
+
+	// The archiver dies during the outage, so the calls of that time can only come from the event log.
+	end := f.stores.outage()
+	tr.refund(15)
+	kill(f.archiver("failed"))
+	end()
+	tr.refund(5)
+}
+
+// keepBackupAfter copies the first scheduled backup after a time to fleet.backup.
+func (f *fleet) keepBackupAfter(after time.Time) {
+	f.until("a scheduled backup has the first customers", func() error {
+		backups := f.download(f.stores.backups)
+		for _, name := range slices.Sorted(maps.Keys(backups)) {
+			plaintext, err := age.Decrypt(bytes.NewReader(backups[name]), f.identity)
+			f.check(err)
+			backup, err := audit.NewReader(strings.NewReader(f.unpack(plaintext)))
+			f.check(err)
+			if backup.Header().Backup.TakenAt.After(after) {
+				f.write("fleet.backup", string(backups[name]))
+				return nil
+			}
+		}
+		return fmt.Errorf("none of %d has", len(backups))
+	})
+}
+
+// expectWords checks whether a node shows a customer's words in its jobs and its first recorded calls. A search in an
+// export would prove nothing, since both are packed there.
+func (f *fleet) expectWords(n *node, until time.Time, o order, want bool) {
+	f.t.Helper()
+	shown := f.tenure("--addr", n.api, "call", "ls", o.desk().seat, "--until", until.Format(time.RFC3339Nano), "--limit", "500", "-o", "json")
+	shown += f.tenure("--addr", n.api, "job", "ls", "--all", "--limit", "500", "-o", "json")
+	if got := strings.Contains(shown, o.text()); got != want {
+		f.t.Errorf("%s shows the words of order %d: %t, want %t", n.id, o, got, want)
+	}
+}
+
+// restore brings fleet.backup onto one new node, which must erase one of its customers again, and keep the other.
+func (f *fleet) restore(served time.Time, erased, spared order) {
+	n := f.newNode("restored", "{replicas: 1}")
+	f.tenure(f.onArchive("backup", "restore", "--config", "restored.yaml", "--file", "fleet.backup", "--identity", "backup.key",
+		"--reason", "the disks are lost", "--yes")...)
+	f.start(n)
+	defer func() { n.Kill() }()
+	f.awaitReady(n)
+
+	f.until("the customer is erased again", func() error {
+		var list struct{ Erasures []struct{ Done bool } }
+		err := f.read(&list, "--addr", n.api, "erasure", "ls")
+		if len(list.Erasures) != 1 || !list.Erasures[0].Done {
+			return errors.Join(err, fmt.Errorf("the erasures are %+v", list.Erasures))
+		}
+		return nil
+	})
+	f.expectWords(n, served, erased, false)
+	f.expectWords(n, served, spared, true)
+	f.closeBooks(n)
+}
