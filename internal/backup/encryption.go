@@ -23,7 +23,7 @@ type Identities []age.Identity
 // ParseIdentities reads a file that age-keygen wrote, or several joined. Its error quotes nothing of the text.
 func ParseIdentities(text []byte) (Identities, error) {
 	var trimmed strings.Builder
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(text))) {
 		trimmed.WriteString(strings.Trim(line, "\ufeff \t\r\n") + "\n")
 	}
 	ids, err := age.ParseIdentities(strings.NewReader(trimmed.String()))

@@ -26,7 +26,7 @@ func TestEncryptedBackups(t *testing.T) {
 		altered := slices.Clone(file)
 		altered[len(altered)-40]++
 		other := must(age.GenerateX25519Identity())
-		keys := must(backup.ParseIdentities(fmt.Appendf(nil, "\ufeff# the old key\r\n%s\r\n \r\n  %s ", other, identity)))
+		keys := must(backup.ParseIdentities(fmt.Appendf(nil, "\ufeff# the old key\r%s\r\n \r\n  %s ", other, identity)))
 
 		for name, c := range map[string]struct {
 			file []byte

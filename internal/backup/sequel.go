@@ -30,6 +30,8 @@ type Sequel struct {
 	// Unrepeated are the other erasures that the backup lacks. Either it also lacks the key under which they name
 	// customers, or they are older than it: an earlier restore lost them, and the customer may have come back since.
 	Unrepeated []erasure.State
+	// Blocks has the digests of the senders who were blocked or unblocked after the backup. The restore does not repeat that.
+	Blocks map[string]bool
 	// Damages are what is wrong with the archive. The other fields come from the segments that verify.
 	Damages []*archive.Damage
 
@@ -54,7 +56,8 @@ func (c *Call) job() jobRef { return jobRef{c.Handle, c.Approval.Job} }
 // Every chapter of the backup's fleet counts, also those of its restores: none of them can be told to be the real one.
 func (f *File) ReadArchive(ctx context.Context, from *archive.Reader) error {
 	fold := sequelFold{
-		file: f, attested: map[events.CallRef]bool{}, omitted: map[events.CallRef]bool{}, outcomes: map[events.CallRef]events.CallOutcome{},
+		Sequel: Sequel{Blocks: map[string]bool{}},
+		file:   f, attested: map[events.CallRef]bool{}, omitted: map[events.CallRef]bool{}, outcomes: map[events.CallRef]events.CallOutcome{},
 	}
 	_, damages, err := from.PastDamage().Verify(ctx, nil, fold.addSegment)
 	switch {
@@ -119,6 +122,10 @@ func (q *sequelFold) add(r events.Recorded) {
 		if hasErasure(q.lacking, e.ID) {
 			q.found = append(q.found, e)
 		}
+	case events.SenderBlocked:
+		q.noteBlock(e.Digest, r.At)
+	case events.SenderUnblocked:
+		q.noteBlock(e.Digest, r.At)
 	case events.CallAttested:
 		if recent && !q.attested[e.CallRef] {
 			q.attested[e.CallRef] = true
@@ -130,6 +137,12 @@ func (q *sequelFold) add(r events.Recorded) {
 			q.omitted[e.CallRef] = q.omitted[e.CallRef] || e.Outcome == events.CallRefused || q.file.covers(r)
 		}
 	default:
+	}
+}
+
+func (q *sequelFold) noteBlock(digest string, at time.Time) {
+	if at.After(q.file.fleetEnd) {
+		q.Blocks[digest] = true
 	}
 }
 

@@ -91,6 +91,23 @@ func TestCallsSinceTheBackup(t *testing.T) {
 	})
 }
 
+func TestBlocksSinceTheBackupAreNamed(t *testing.T) {
+	bubble(t, func(f *fleet) {
+		f.start("a", withArchive)
+		f.stop()
+		f.record(events.SenderBlocked{Digest: events.RowKey("before"), By: "ada"})
+		file := f.backup()
+		f.Advance(time.Second)
+		f.record(events.SenderBlocked{Digest: events.RowKey("since"), By: "ada"})
+
+		target := f.newArchive()
+		f.archiveTo(target)
+		if got := must(f.readArchive(file, target)).Sequel.Blocks; len(got) != 1 || !got[events.RowKey("since")] {
+			f.t.Errorf("got %v", got)
+		}
+	})
+}
+
 func TestEachLaterErasureIsRepeatedOnce(t *testing.T) {
 	bubble(t, func(f *fleet) {
 		f.start("a", withArchive)

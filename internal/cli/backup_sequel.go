@@ -27,7 +27,7 @@ func readSequel(cmd *cobra.Command, r *restoreFlags, f *backup.File) error {
 		return fmt.Errorf("--archive: %w", err)
 	}
 	if damages := f.Sequel.Damages; len(damages) > 0 && !r.acceptDamage {
-		return fmt.Errorf("--archive: %w; use another copy, or add --accept-damage to go by the segments that verify", damages[0])
+		return fmt.Errorf("--archive: %w; use another copy, or add --accept-damage to use only the segments that verify", damages[0])
 	}
 
 	return nil
@@ -49,6 +49,9 @@ func warnOfSequel(w io.Writer, f *backup.File) {
 	} else {
 		fmt.Fprintf(w, "note: the archive has %s between the backup and %s; later calls are unknown, as are any made while it was off\n",
 			plain.Count(len(q.Calls), "call"), utc(&q.Through))
+	}
+	if len(q.Blocks) > 0 {
+		fmt.Fprintf(w, "warning: the restore undoes the blocking or unblocking of %s; check `tenure sender ls` afterwards\n", plain.Count(len(q.Blocks), "sender"))
 	}
 	for _, call := range q.Used {
 		fmt.Fprintf(w, "warning: %s of %s waits again: %s\n", plain.Text(call.Approval.Job), call.Handle, plain.Text(call.Warning()))

@@ -9,6 +9,13 @@ import (
 
 const whyBlank = "it stands for a job that was shared with a customer who was erased; the call was made, or may have been, and its arguments are replaced by their digest"
 
+// MayBeMade reports whether the call of an approval was made, or may have been. Until j has an outcome, Why warns that its work
+// has tried the call before, or that a restore has lost what became of it.
+func MayBeMade(j Record) bool {
+	warns := j.Kind == events.JobApproval && j.Outcome == "" && j.Why != ""
+	return j.Spent || warns
+}
+
 // Blank returns what may be kept of an approval whose call was made, when one of several customers in it is erased. The
 // others write again, and whoever decides then must learn of the call. call is the digest that is equal for the same call,
 // and requested that of the call which the agent asked for.

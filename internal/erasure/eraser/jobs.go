@@ -20,7 +20,7 @@ func (e *Eraser) blankJobs(ctx context.Context, traces []erasure.Trace) error {
 		}
 		seen[t.SharedJob] = true
 		j, err := e.Shell.Job(ctx, t.Seat, t.SharedJob)
-		if j.Spent {
+		if job.MayBeMade(j) {
 			err = e.Shell.KeepJob(ctx, job.Blank(j, approval.CallOf(j), approval.RequestOf(j), time.Now().UTC()))
 		}
 		if err != nil {

@@ -91,7 +91,7 @@ func parseCredentials(text string) (credentials.Value, error) {
 		"AWS_SESSION_TOKEN":     &keys.SessionToken,
 	}
 
-	for line := range strings.Lines(strings.TrimPrefix(text, "\ufeff")) {
+	for line := range strings.Lines(strings.NewReplacer("\ufeff", "", "\r\n", "\n", "\r", "\n").Replace(text)) {
 		name, value, _ := strings.Cut(strings.TrimPrefix(strings.TrimSpace(line), "export "), "=")
 		name = strings.ToUpper(strings.TrimSpace(name))
 		field := fields[name]

@@ -25,9 +25,9 @@ func (r *rig) madeBy(id string) []*job.Summary {
 func TestErasureKeepsTheMarkOfASharedJobsCall(t *testing.T) {
 	const refund = `shop__refund {"For":"the poster"}`
 	for name, c := range map[string]struct {
-		writers                        []string
-		joins, waits, hangs, slow, off bool
-		marks                          int
+		writers                                  []string
+		joins, waits, hangs, slow, off, restored bool
+		marks                                    int
 	}{
 		"after the resume":     {writers: []string{"zelda", "boris"}, marks: 1},
 		"during the resume":    {writers: []string{"boris", "zelda"}, slow: true, marks: 1},
@@ -36,6 +36,7 @@ func TestErasureKeepsTheMarkOfASharedJobsCall(t *testing.T) {
 		"he has joined":        {writers: []string{"zelda", "boris"}, joins: true, marks: 1},
 		"she has joined":       {writers: []string{"boris", "zelda"}, joins: true, marks: 1},
 		"before the approval":  {writers: []string{"zelda", "boris"}, waits: true},
+		"after a restore":      {writers: []string{"zelda", "boris"}, waits: true, restored: true, marks: 1},
 		"the job is hers only": {writers: []string{"zelda"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -64,6 +65,14 @@ func TestErasureKeepsTheMarkOfASharedJobsCall(t *testing.T) {
 					r.must(r.decide(r.jobs()[0].ID(), job.Approve))
 					r.until("the call is made", func() bool { return s.count("the poster") == 1 })
 				}
+				if c.restored {
+					r.node().kill()
+					j := r.jobs()[0]
+					j.Why = "restored from a backup"
+					storeAt(t, r.Fleet, j.Epoch, j)
+					r.takeOver()
+				}
+
 				if c.off {
 					r.node().kill()
 					r.apply(fmt.Sprintf(doc, "    placement: {node: nowhere}\n"))
