@@ -141,7 +141,7 @@ stream: %s
 coordination: {type: embedded-kv, lease_ttl_seconds: 15}
 logging: {level: warn}
 archive: {store: %q, key_file: archive.key, tick: 1s}
-backup: {store: %q, recipients: [%s], tick: 20s}
+backup: {store: %q, recipients: [%s], tick: 45s}
 `
 
 func (f *fleet) newNode(id, stream string) *node {

@@ -152,13 +152,14 @@ func (s *shop) company(t *testing.T) string {
 
 // traffic is customers and approvers. Customers write while the shop has seen fewer refunds than the goal.
 type traffic struct {
-	fleet   *fleet
-	shop    *shop
-	goal    atomic.Int64
-	orders  atomic.Int64
-	down    atomic.Pointer[node]  // which a load balancer would avoid
-	failure atomic.Pointer[error] // the newest, to explain a wait that fails
-	stop    func()
+	fleet    *fleet
+	shop     *shop
+	goal     atomic.Int64
+	orders   atomic.Int64
+	down     atomic.Pointer[node]  // which a load balancer would avoid
+	failure  atomic.Pointer[error] // the newest, to explain a wait that fails
+	approved sync.Map              // ids of jobs
+	stop     func()
 }
 
 func startTraffic(f *fleet, s *shop) *traffic {
@@ -168,7 +169,7 @@ func startTraffic(f *fleet, s *shop) *traffic {
 	tr.failure.Store(new(error))
 	f.t.Cleanup(tr.stop)
 
-	for range max(6, min(60, *callCount/15)) {
+	for range max(6, min(100, *callCount/10)) {
 		working.Go(func() {
 			for retry.Sleep(ctx, rand.N(pause)) {
 				if len(s.orders()) < int(tr.goal.Load()) {
@@ -179,7 +180,7 @@ func startTraffic(f *fleet, s *shop) *traffic {
 	}
 	for _, d := range desks {
 		working.Go(func() {
-			for retry.Sleep(ctx, 2*pause) {
+			for retry.Sleep(ctx, 2*time.Second) { // a list reads all jobs of its seat
 				tr.approveAll(ctx, d)
 			}
 		})
@@ -234,8 +235,14 @@ func (tr *traffic) approveAll(ctx context.Context, d desk) {
 
 	var approving sync.WaitGroup
 	for _, job := range got.Jobs.Nodes() {
+		if _, done := tr.approved.Load(job.ID); done {
+			continue
+		}
 		approving.Go(func() {
-			_, _ = ask[any](ctx, tr, d.approver, approve, map[string]any{"id": job.ID, "reason": nameMarker + " is right"})
+			_, err := ask[any](ctx, tr, d.approver, approve, map[string]any{"id": job.ID, "reason": nameMarker + " is right"})
+			if err == nil {
+				tr.approved.Store(job.ID, true)
+			}
 		})
 	}
 	approving.Wait()

@@ -101,17 +101,18 @@ func trial(s site, stores stores) *fleet {
 
 // suffer has the fleet make its calls through the faults. The shares add up to 95.
 func (f *fleet) suffer(tr *traffic) {
-	kill := func(victim *node) {
+	kill := func(victim *node, beforeRestart func()) {
 		tr.refund(10)
 		f.t.Logf("killing %s", victim.id)
 		tr.down.Store(victim)
 		victim.Kill()
 		tr.refund(15)
+		beforeRestart()
 		f.start(victim)
 		f.awaitReady(f.nodes...)
 		tr.down.Store(nil)
 	}
-	kill(f.holder())
+	kill(f.holder(), func() {})
 
 	// The archiver wakes up after another node has gone on with its chapter.
 	frozen := f.archiver("ok")
@@ -130,8 +131,7 @@ func (f *fleet) suffer(tr *traffic) {
 	// The archiver dies during the outage, so the calls of that time can only come from the event log.
 	end := f.stores.outage()
 	tr.refund(15)
-	kill(f.archiver("failed"))
-	end()
+	kill(f.archiver("failed"), end) // a node does not start without its folder
 	tr.refund(5)
 }
 
