@@ -158,7 +158,7 @@ func (f *fleet) keepBackupAfter(after time.Time) {
 func (f *fleet) expectWords(n *node, until time.Time, o order, want bool) {
 	f.t.Helper()
 	shown := f.tenure("--addr", n.api, "call", "ls", o.desk().seat, "--until", until.Format(time.RFC3339Nano), "--limit", "500", "-o", "json")
-	shown += f.tenure("--addr", n.api, "job", "ls", "--all", "--limit", "500", "-o", "json")
+	shown += f.tenure("--addr", n.api, "job", "ls", "--all", "-o", "json")
 	if got := strings.Contains(shown, o.text()); got != want {
 		f.t.Errorf("%s shows the words of order %d: %t, want %t", n.id, o, got, want)
 	}
