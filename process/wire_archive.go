@@ -8,7 +8,6 @@ import (
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/internal/archive"
 	"github.com/seat-tenure/tenure/internal/archive/archiver"
-	"github.com/seat-tenure/tenure/internal/fleet/objects"
 	"github.com/seat-tenure/tenure/metrics"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process/config"
@@ -44,15 +43,17 @@ func (n *Node) wireArchive() module {
 
 // openArchive does not reach a bucket, so a node starts during the store's outage.
 func (m *machine) openArchive(context.Context) (err error) {
-	cfg := m.Config.Archive
-	if cfg.Store == "" {
-		return nil
+	if m.Config.Archive.Store != "" {
+		m.Archive, err = archiveTarget(m.Config)
 	}
-	if m.Archive.Key, err = archive.LoadKey(cfg.KeyFile); err != nil {
-		return &exit.Error{Code: exit.BadConfig, Err: fmt.Errorf("archive.key_file: %w", err)}
+	return err
+}
+
+func archiveTarget(cfg config.Config) (archiver.Target, error) {
+	key, err := archive.LoadKey(cfg.Archive.KeyFile)
+	if err != nil {
+		return archiver.Target{}, &exit.Error{Code: exit.BadConfig, Err: fmt.Errorf("archive.key_file: %w", err)}
 	}
-	if m.Archive.Store, err = objects.New(cfg.Store, objects.S3(m.Config.S3)); err != nil {
-		return &exit.Error{Code: exit.BadConfig, Err: fmt.Errorf("archive.store: %w", err)}
-	}
-	return nil
+	store, err := openStore("archive.store", cfg.Archive.Store, cfg.S3)
+	return archiver.Target{Store: store, Key: key}, err
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/archive"
 	"github.com/seat-tenure/tenure/internal/backup"
 	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/internal/fleet/objects"
@@ -79,10 +78,7 @@ func checkStores(cfg config.Config) error {
 	if _, err := backupStore(cfg); err != nil || cfg.Archive.Store == "" {
 		return err
 	}
-	if _, err := archive.LoadKey(cfg.Archive.KeyFile); err != nil {
-		return &exit.Error{Code: exit.BadConfig, Err: fmt.Errorf("archive.key_file: %w", err)}
-	}
-	_, err := openStore("archive.store", cfg.Archive.Store, cfg.S3)
+	_, err := archiveTarget(cfg)
 	return err
 }
 

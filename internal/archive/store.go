@@ -50,7 +50,9 @@ func List(ctx context.Context, store objects.Store) (map[string][]Listed, error)
 	for _, object := range all {
 		if parts := segmentName.FindStringSubmatch(object.Name); parts != nil {
 			number, _ := strconv.ParseUint(parts[2], 10, 64) // ten digits always fit
-			chapters[parts[1]] = append(chapters[parts[1]], Listed{number, object.Size})
+			if number > 0 {
+				chapters[parts[1]] = append(chapters[parts[1]], Listed{number, object.Size})
+			}
 		}
 	}
 

@@ -72,6 +72,11 @@ func warnOfErasures(w io.Writer, f *backup.File) {
 		told[e.ID] = true
 		fmt.Fprintf(w, "note: before they run any seat, the nodes will repeat %s\n", describeErasure(e))
 	}
+
+	if len(q.Unrepeated) > 0 {
+		fmt.Fprintln(w, "warning: the nodes will not repeat erasures that are older than the backup, or whose key it lacks; "+
+			"before you repeat one, check whether the customer has come back")
+	}
 	for _, e := range slices.Concat(f.ErasedSince, q.Unrepeated) {
 		if !told[e.ID] {
 			told[e.ID] = true

@@ -23,6 +23,9 @@ func (a *Archiver) facts() broker.Facts  { return broker.FactsOf(a.Broker, event
 
 // observe reads the state from FLEET's leader. The node's own company may lag behind the seals.
 func (a *Archiver) observe(ctx context.Context) (s state, err error) {
+	ctx, cancel := context.WithTimeout(ctx, roundTimeout)
+	defer cancel()
+
 	if s.seal, s.sealedAt, err = a.Seals.LastSeal(ctx); err != nil {
 		return s, fmt.Errorf("read the archive's seal: %w", err)
 	}

@@ -82,9 +82,10 @@ type CallList struct {
 func Calls(ctx context.Context, from *archive.Reader, q CallQuery) (CallList, error) {
 	j := join{CallQuery: q, progress: map[callID]progress{}, candidates: map[callID]*Call{}}
 	chapters, damages, err := verifyAll(ctx, from.PastDamage(), nil, j.addSegment)
-	if err != nil {
+	if err = cmp.Or(err, firstDamage(otherFleets(chapters))); err != nil {
 		return CallList{}, err
 	}
+
 	damage := cmp.Or(firstDamage(damages), j.unreadable)
 	if !j.claimed && len(j.progress) == 0 {
 		return CallList{}, cmp.Or(damage, fmt.Errorf("no node has held a seat %q in this archive; check the handle", q.Seat))

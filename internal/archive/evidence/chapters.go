@@ -38,17 +38,22 @@ func describeAll(read []archive.Chapter) []Chapter {
 // verifyAll is Reader.Verify, and also counts as damage a chapter of another fleet, such as a test fleet with the same key.
 func verifyAll(ctx context.Context, from *archive.Reader, heads []string, each func(*archive.Segment) error) ([]archive.Chapter, []*archive.Damage, error) {
 	chapters, damages, err := from.Verify(ctx, heads, each)
+	return chapters, append(damages, otherFleets(chapters)...), err
+}
+
+// otherFleets reports the chapters that another fleet wrote than the oldest one. Nothing says which fleet is the right one.
+func otherFleets(chapters []archive.Chapter) (damages []*archive.Damage) {
 	var first archive.Chapter
 	for _, c := range chapters {
 		if first.Segments == 0 {
 			first = c
 		}
 		if c.Segments > 0 && c.CreatedAt != first.CreatedAt {
-			why := "it is of another fleet than chapter " + first.Name + "; each fleet needs a store of its own"
+			why := "it is of another fleet than chapter " + first.Name + "; move one of them away, since each fleet needs its own store"
 			damages = append(damages, &archive.Damage{Chapter: c.Name, Number: 1, Why: why})
 		}
 	}
-	return chapters, damages, err
+	return damages
 }
 
 func firstDamage(damages []*archive.Damage) error {

@@ -174,6 +174,10 @@ func TestAuditRefusesAnotherFleetsChapter(t *testing.T) {
 	if r.ViolationCount != 1 || !strings.Contains(r.Violations[0].Message, "another fleet") {
 		t.Errorf("got %v, want a violation for the other fleet", r.Violations)
 	}
+
+	if _, err := evidence.Calls(t.Context(), a.Open(), evidence.CallQuery{}); err == nil || !strings.Contains(err.Error(), "another fleet") {
+		t.Errorf("listing the calls of two fleets: %v", err)
+	}
 }
 
 func TestCallsGoesOnAfterDamage(t *testing.T) {
