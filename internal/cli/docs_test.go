@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/check/launcher"
+	"github.com/seat-tenure/tenure/process/fleettest"
 )
 
 // What a page may take, starts of nodes included.
@@ -204,7 +205,10 @@ func (r *docsRun) start(args []string) {
 		}
 		r.node = r.launch(append(args, "--api-listen", addrs[0]))
 		r.node.url = "http://" + addrs[0]
-		r.node.awaitReady()
+		cl := fleettest.Client(r.t, r.node.url)
+		if err := r.node.Ready(r.t.Context(), docsLimit, 100*time.Millisecond, func() bool { return cl.Ready(r.t.Context()) }); err != nil {
+			r.t.Fatal(err)
+		}
 		return
 	}
 	r.node = r.launch(append(args, "--listen", "127.0.0.1:0"))
