@@ -69,6 +69,7 @@ func (a *Auditor) judgeFleet(rec events.Recorded) bool {
 	default:
 		return a.judgeArchived(rec)
 	}
+
 	return true
 }
 

@@ -68,6 +68,7 @@ it has written is not a backup, so check its exit code (set -o pipefail).`,
 			}); err != nil {
 				return withRefusalCode(err)
 			}
+
 			return printBackup(cmd, c.output(cmd), f)
 		},
 	}

@@ -53,8 +53,7 @@ With --archive and --key, the command lists the calls since the backup, and warn
 approvals that those have used. Customers who were erased since are erased again before any
 seat runs. A bucket is reached as s3 in the node file says, or the --s3 flags.`,
 		Example: `  tenure backup restore --config node.yaml --file fleet.backup --reason 'the disks are lost'
-  tenure backup restore --file fleet.backup.age --identity backup.key \
-    --archive /mnt/archive --key archive.key.pub --reason 'the disks are lost'
+  tenure backup restore --file fleet.age --identity backup.key --archive evidence --key keys.pub --reason fire
   tenure backup restore --config node.yaml --join`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return withRefusalCode(c.restore(cmd, &r)) },

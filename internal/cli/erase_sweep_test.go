@@ -164,7 +164,7 @@ func (p *running) schema() sweptSchema {
 func (s sweptSchema) selection(path ...string) string {
 	var fields []string
 	for _, f := range s[path[len(path)-1]] {
-		if slices.Contains(path, f.Type.named()) {
+		if slices.Contains(path, f.Type.named()) || f.Type.named() == "Lapse" { // a lapse is costly, and has only times
 			continue
 		}
 		if slices.ContainsFunc(f.Args, func(a sweptArg) bool { return a.Name == "first" }) {

@@ -215,6 +215,7 @@ func (f *fleet) archiver(result string) (found *node) {
 		}
 		return errors.Join(err, fmt.Errorf("the duties are %v", got.Duties))
 	})
+
 	return found
 }
 

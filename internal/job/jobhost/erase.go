@@ -104,6 +104,7 @@ func (h *Host) EraseUnheld(ctx context.Context, shell *commands.Shell, t command
 			err = x.erase(ctx, j, stored)
 		}
 	}
+
 	return err
 }
 

@@ -71,7 +71,7 @@ func (r *rig) begin(seat, conversation string, ids ...string) *steps.Recorder {
 	for _, id := range ids {
 		alone = append(alone, events.DigestAll(id))
 	}
-	return r.Begin(seat, events.TurnAttempt{
+	return r.Writer.Begin(seat, events.TurnAttempt{
 		Run: fmt.Sprint(r.runs), Attempt: 1, Epoch: 1, Owner: owner, Began: time.Now(), WorkKey: events.DigestAll(ids...), EventIDs: ids, Conversation: conversation,
 	}, alone)
 }
