@@ -83,7 +83,7 @@ func cipherDamage(err error) error {
 
 // encrypt copies a backup to w, and fails unless it is whole. The node has no key with which to check it later.
 func encrypt(w io.Writer, backup io.Reader, recipients []string) error {
-	to, err := age.ParseRecipients(strings.NewReader(strings.Join(recipients, "\n")))
+	to, err := age.ParseRecipients(strings.NewReader(strings.Join(recipients, "\n"))) //nolint:staticcheck // Debian's age-keygen makes X25519 keys
 	if err != nil {
 		return err
 	}

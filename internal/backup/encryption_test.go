@@ -25,7 +25,7 @@ func TestEncryptedBackups(t *testing.T) {
 
 		altered := slices.Clone(file)
 		altered[len(altered)-40]++
-		other := must(age.GenerateX25519Identity())
+		other := must(age.GenerateX25519Identity()) //nolint:staticcheck // Debian's age-keygen makes X25519 keys
 		keys := must(backup.ParseIdentities(fmt.Appendf(nil, "\ufeff# the old key\r%s\r\n \r\n  %s ", other, identity)))
 
 		for name, c := range map[string]struct {

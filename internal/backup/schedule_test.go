@@ -23,7 +23,7 @@ import (
 )
 
 var (
-	identity   = must(age.GenerateX25519Identity())
+	identity   = must(age.GenerateX25519Identity()) //nolint:staticcheck // Debian's age-keygen makes X25519 keys
 	recipients = []string{identity.Recipient().String()}
 )
 

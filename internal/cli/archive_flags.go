@@ -64,12 +64,7 @@ func (f *archiveFlags) check(cmd *cobra.Command) error {
 	return nil
 }
 
-// open lists the archive. It returns archive.ErrEmpty if there is no segment.
-func (f *archiveFlags) open(cmd *cobra.Command) (*archive.Reader, error) {
-	return f.openCounting(cmd, func(int64) {})
-}
-
-// openCounting tells report how many bytes have come from the store.
+// openCounting opens the archive, and reports the progress of reading it.
 func (f *archiveFlags) openCounting(cmd *cobra.Command, report func(int64)) (*archive.Reader, error) {
 	if err := f.check(cmd); err != nil {
 		return nil, err

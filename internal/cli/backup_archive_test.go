@@ -25,7 +25,7 @@ func TestRestoreAScheduledBackupWithTheArchive(t *testing.T) {
 		t.Skip("it waits for leases to lapse")
 	}
 	t.Parallel()
-	identity, _ := age.GenerateX25519Identity()
+	identity, _ := age.GenerateX25519Identity() //nolint:staticcheck // Debian's age-keygen makes X25519 keys
 	key := filepath.Join(t.TempDir(), "archive.key")
 	archive.GenerateKey(key)
 	evidence := t.TempDir()
@@ -97,7 +97,7 @@ func TestBackupIntoAPipe(t *testing.T) {
 
 func TestUnusableStoresStopANode(t *testing.T) {
 	t.Parallel()
-	identity, _ := age.GenerateX25519Identity()
+	identity, _ := age.GenerateX25519Identity() //nolint:staticcheck // Debian's age-keygen makes X25519 keys
 	missing := filepath.Join(t.TempDir(), "missing")
 	for said, flags := range map[string][]string{
 		"backup.store: the folder .* does not exist": {"--backup-store", missing, "--backup-recipients", identity.Recipient().String()},

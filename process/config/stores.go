@@ -100,7 +100,7 @@ func (k *check) recipients(keys []string) {
 
 	var recipients []age.Recipient
 	for i, key := range keys {
-		parsed, err := age.ParseRecipients(strings.NewReader(key))
+		parsed, err := age.ParseRecipients(strings.NewReader(key)) //nolint:staticcheck // Debian's age-keygen makes X25519 keys
 		if err != nil {
 			k.refuse(path, fmt.Sprintf("value %d is not a public key of age", i+1), fix)
 			return

@@ -15,7 +15,7 @@ func TestStores(t *testing.T) {
 	t.Chdir(t.TempDir())
 	os.Mkdir("a", 0o700)
 	os.Symlink("a", "link")
-	classic, _ := age.GenerateX25519Identity()
+	classic, _ := age.GenerateX25519Identity() //nolint:staticcheck // Debian's age-keygen makes X25519 keys
 	hybrid, _ := age.GenerateHybridIdentity()
 	keys := strings.NewReplacer("PUBLIC", classic.Recipient().String(), "PRIVATE", classic.String(), "HYBRID", hybrid.Recipient().String())
 	both := func(archive, backups string) string {

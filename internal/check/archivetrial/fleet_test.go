@@ -112,7 +112,7 @@ func tokenOf(name string) string { return "the-trials-token-of-" + name }
 
 // startFleet writes the files that an operator would, and returns when all nodes are ready.
 func startFleet(s site, stores stores, company string) *fleet {
-	identity, err := age.GenerateX25519Identity()
+	identity, err := age.GenerateX25519Identity() //nolint:staticcheck // Debian's age-keygen makes X25519 keys
 	s.check(err)
 	f := &fleet{site: s, stores: stores, identity: identity}
 	f.write("backup.key", identity.String())

@@ -134,7 +134,7 @@ func TestStoresExampleLoads(t *testing.T) {
 	file := result.Nodes[0].Config
 	text, err := os.ReadFile(file)
 	check(t, err)
-	identity, err := age.GenerateX25519Identity()
+	identity, err := age.GenerateX25519Identity() //nolint:staticcheck // Debian's age-keygen makes X25519 keys
 	check(t, err)
 
 	edited := regexp.MustCompile(`(?m)^# (\w+: \{)`).ReplaceAllString(string(text), "$1")
