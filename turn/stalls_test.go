@@ -15,9 +15,14 @@ func TestOnlyTheConversationThatWaitsForItsProviderIsStalled(t *testing.T) {
 		h.write("kim.1", "an order")
 		h.f.Advance(time.Second)
 		h.write("lee.1", "Hello")
-		h.expect(5*time.Minute, events.OutcomeDone, "lee.1")
-		if got := h.inboxes.Stalled(time.Minute); len(got) != 1 || got[0].ID != "kim.1" {
-			h.t.Errorf("stalled are %+v", got)
+
+		var stalled []events.Mail
+		for i := 0; i < 90 && len(stalled) == 0; i++ { // as the router asks; mail is not stalled during an attempt
+			h.f.Advance(2 * time.Second)
+			stalled = h.inboxes.Stalled(time.Minute)
+		}
+		if len(stalled) != 1 || stalled[0].ID != "kim.1" {
+			h.t.Errorf("stalled are %+v", stalled)
 		}
 
 		h.expect(20*time.Minute, events.OutcomeDone, "kim.1")
