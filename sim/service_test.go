@@ -63,8 +63,9 @@ type message struct {
 type reply struct {
 	desk
 	begun, stored time.Time
-	accepted      bool   // a node has told the person so
-	chain         string // of the mail to whose sender the person wrote
+	accepted      bool     // a node has told the person so
+	chain         string   // of the mail to whose sender the person wrote
+	ids           []string // under which takings have stored it
 }
 
 // An arrival is a post that has reached the channel.
@@ -174,6 +175,13 @@ func (s *service) jobRecorded(e events.JobRecorded, at time.Time) {
 	}
 
 	for _, m := range e.Taking.Messages {
+		// An erasure removes a reply with its token. If the person sends it again, it is a new reply, with a later place.
+		if r := s.replies[s.tokens[m.Token]]; r != nil && !slices.Contains(r.ids, m.ID) {
+			r.ids = append(r.ids, m.ID)
+			if s.toErased(r) {
+				r.stored = at
+			}
+		}
 		s.stored([]byte(s.tokens[m.Token]), m.Chain, at)
 	}
 
