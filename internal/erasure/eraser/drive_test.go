@@ -127,3 +127,34 @@ func TestCatchUpTellsHoldersOfEveryRow(t *testing.T) {
 		}
 	})
 }
+
+// With an old record, a holder would not move the other customers' mail out of a job before that is removed.
+func TestAnErasureWaitsForALeaderThatIsBehind(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, _, e := erasing(t)
+		load := func() {
+			f.Conn.Faults.Lag(0)
+			if err := e.Load(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			f.Conn.Faults.Lag(time.Second)
+		}
+		f.Advance(time.Minute)
+
+		load()
+		found := events.ErasureFound{ID: "era-1", Seats: []string{"dev"}}
+		if err := eraser.Record(e, t.Context(), eraser.State(e, "era-1"), found); !errors.Is(err, events.ErrUnavailable) {
+			t.Errorf("it went on without its own event: %v", err)
+		}
+
+		load()
+		if _, err := e.Search(t.Context(), "era-1"); !errors.Is(err, events.ErrUnavailable) {
+			t.Errorf("it went on with less than it knows: %v", err)
+		}
+
+		f.Advance(time.Minute)
+		if _, err := e.Search(t.Context(), "era-1"); err != nil {
+			t.Error(err)
+		}
+	})
+}

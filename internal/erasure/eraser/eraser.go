@@ -176,10 +176,21 @@ func (e *Eraser) await(ctx context.Context, id string) (erasure.State, error) {
 	}
 }
 
-// record appends the event that follows a state of an erasure.
+// record appends the event that follows a state of an erasure. It fails unless the ledger has the event afterwards, because
+// the next steps tell the nodes how far to read.
 func (e *Eraser) record(ctx context.Context, after erasure.State, event events.Event) error {
 	err := e.Shell.RecordErasure(ctx, erasure.IDOf(event), event, after.Last)
-	return cmp.Or(err, e.load(ctx))
+	if err = cmp.Or(err, e.load(ctx)); err != nil {
+		return err
+	}
+	if after.Last > 0 && e.state(after.ID).Last == after.Last {
+		return leaderBehind(after.Last + 1)
+	}
+	return nil
+}
+
+func leaderBehind(position uint64) error {
+	return fmt.Errorf("%w: the leader has not reached position %d", events.ErrUnavailable, position)
 }
 
 var errSuperseded = errors.New("another node has taken the erasure over")

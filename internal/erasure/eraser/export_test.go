@@ -13,6 +13,8 @@ func (e *Eraser) Load(ctx context.Context) error               { return e.load(c
 func (e *Eraser) CatchUp(ctx context.Context, id string) error { return e.catchUp(ctx, id) }
 
 var (
+	Record      = (*Eraser).record
+	State       = (*Eraser).state
 	BlankJobs   = (*Eraser).blankJobs
 	SearchAgain = (*Eraser).searchAgain
 )

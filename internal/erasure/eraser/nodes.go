@@ -69,6 +69,13 @@ func (e *Eraser) Serve() { e.method().Serve() }
 
 // take takes a step on this node.
 func (e *Eraser) take(ctx context.Context, c call) error {
+	if err := e.load(ctx); err != nil {
+		return err
+	}
+	if e.position() < c.UpTo {
+		return leaderBehind(c.UpTo)
+	}
+
 	if c.Step == stepStop {
 		return e.stop(ctx, c)
 	}
@@ -83,17 +90,12 @@ func (e *Eraser) take(ctx context.Context, c call) error {
 	case c.Step == stepForget:
 		return e.Here.Forget(ctx, set)
 	}
+
 	return refusal.New(refusal.UnknownCommand, "this build knows no step %q of an erasure", c.Step)
 }
 
 // stop returns once this node masks, and does not run, what was found up to a position.
 func (e *Eraser) stop(ctx context.Context, c call) error {
-	if err := e.load(ctx); err != nil {
-		return err
-	}
-	if e.position() < c.UpTo {
-		return fmt.Errorf("%w: the leader has not reached position %d", events.ErrUnavailable, c.UpTo)
-	}
 	if err := e.Here.Stop(ctx); err != nil {
 		return err
 	}
@@ -133,6 +135,7 @@ func (e *Eraser) onHolder(ctx context.Context, c call) (held bool, _ error) {
 	if c.Epoch = epoch; err != nil || node == "" {
 		return false, err
 	}
+	c.UpTo = e.state(c.ID).Last // the holder may have started after the nodes were told to stop
 	return true, e.ask(ctx, node, c)
 }
 

@@ -109,8 +109,11 @@ func (s *scan) fetch(ctx context.Context, wanted []erasure.Ref) error {
 	return nil
 }
 
-// recorded reads what an erasure has found so far, and adds it to found.
+// recorded reads what an erasure has found so far, and adds it to found. It fails if a new leader has less than the ledger:
+// a holder would then leave a shared job alone, and the erasure would remove the other customers' mail with it.
 func (e *Eraser) recorded(ctx context.Context, id string, found ...events.ErasureFound) (erasure.Set, error) {
+	var reached uint64
+	known := e.state(id).Last
 	for r, err := range broker.FactsOf(e.Store, events.StreamFleet).After(ctx, e.Store.Subjects().Erasure(id), 0) {
 		if err != nil {
 			return erasure.Set{}, fmt.Errorf("read %s: %w", id, err)
@@ -118,8 +121,14 @@ func (e *Eraser) recorded(ctx context.Context, id string, found ...events.Erasur
 		if f, is := r.Event.(events.ErasureFound); is {
 			found = append(found, f)
 		}
+		reached = r.Seq
 	}
+	if reached < known {
+		return erasure.Set{}, leaderBehind(known)
+	}
+
 	key, err := e.LoadKey(ctx)
+
 	return erasure.NewSet(key, found), err
 }
 
