@@ -136,7 +136,7 @@ func (s *scan) drop(ctx context.Context, state erasure.State, traces []erasure.T
 		return err
 	}
 	// A node that cannot drop its own copies yet must not leave her in the agents' memory meanwhile.
-	kept := s.onNodes(ctx, call{Step: stepForget, ID: state.ID})
+	kept := s.onNodes(ctx, call{Step: stepForget, ID: state.ID, UpTo: state.Last})
 	for _, seat := range state.Seats {
 		if err := s.reread(ctx, state.ID, seat, unrecorded); err != nil {
 			return errors.Join(kept, err)
