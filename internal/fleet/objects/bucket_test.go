@@ -119,11 +119,11 @@ func TestServerWithoutVersionsAndReplacedKeys(t *testing.T) {
 }
 
 var credentialFiles = map[string]string{
-	"AWS_ACCESS_KEY_ID=id\nAWS_SECRET_ACCESS_KEY=se/cret=":                                                         "id se/cret=  <nil>",
+	"AWS_ACCESS_KEY_ID=id\nAWS_SECRET_ACCESS_KEY=se/cret=":                                                       "id se/cret=  <nil>",
 	"\ufeffexport AWS_ACCESS_KEY_ID='id' # ours\r\n\r\n# AWS_ACCESS_KEY_ID=old\rAWS_SECRET_ACCESS_KEY=\"s\"\r\n": "id s  <nil>",
-	"[shop]\naws_access_key_id = id\naws_secret_access_key = s\naws_session_token = t\nregion = eu-1\n":            "id s t <nil>",
-	"[a]\naws_access_key_id = id\naws_secret_access_key = s\n[b]\naws_access_key_id = other\n":                     "keep one profile",
-	"AWS_ACCESS_KEY_ID=id\nAWS_SECRET_ACCESS_KEY=\n":                                                               "write the two lines",
+	"[shop]\naws_access_key_id = id\naws_secret_access_key = s\naws_session_token = t\nregion = eu-1\n":          "id s t <nil>",
+	"[a]\naws_access_key_id = id\naws_secret_access_key = s\n[b]\naws_access_key_id = other\n":                   "keep one profile",
+	"AWS_ACCESS_KEY_ID=id\nAWS_SECRET_ACCESS_KEY=\n":                                                             "write the two lines",
 	"id:secret": "write the two lines",
 }
 
