@@ -100,12 +100,12 @@ func TestSearchForLateWritesOutlastsItsDriver(t *testing.T) {
 			s.awaitLateWrite("zelda")
 
 			driver := s.nodes["a"]
-			s.atStep = func(n int64) {
+			s.onStep(func(n int64) {
 				if n == step {
 					driver.twin.Kill()
 				}
-			}
-			s.atStep(0)
+			})
+			(*s.atStep.Load())(0)
 			s.Advance(time.Minute)
 			s.start("a", s.doc+sagaArchive)
 			s.Until(func() bool { return s.nodes["a"].held() == 1 })

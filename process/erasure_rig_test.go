@@ -48,7 +48,7 @@ type sagaShop struct {
 
 	hanging atomic.Int64
 	steps   atomic.Int64 // of erasures: their events and removals
-	atStep  func(n int64)
+	atStep  atomic.Pointer[func(n int64)]
 	stuck   atomic.Bool // support cannot end erased work
 
 	mu  sync.Mutex
@@ -71,6 +71,8 @@ func (s *sagaShop) start(id, doc string) {
 	})
 }
 
+func (s *sagaShop) onStep(do func(n int64)) { s.atStep.Store(&do) }
+
 type steppingStore struct {
 	broker.Store
 	s *sagaShop
@@ -86,8 +88,8 @@ type steppingStream struct {
 }
 
 func (w steppingStream) step() {
-	if w.s.atStep != nil {
-		w.s.atStep(w.s.steps.Add(1))
+	if atStep := w.s.atStep.Load(); atStep != nil {
+		(*atStep)(w.s.steps.Add(1))
 	}
 }
 

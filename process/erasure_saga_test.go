@@ -105,11 +105,11 @@ func killErasure(t *testing.T, victim string, step int64) (steps int64) {
 	s.spread("zelda", "boris")
 	his := s.holding("boris")
 	doomed := s.nodes[victim]
-	s.atStep = func(n int64) {
+	s.onStep(func(n int64) {
 		if n == step {
 			doomed.twin.Kill()
 		}
-	}
+	})
 	s.graphql("a", `mutation { erase(sender: "email:zelda@c.example", `+sagaReceipt+" }")
 	s.Until(s.erased)
 	if steps = s.steps.Load(); victim != "" && steps >= step {

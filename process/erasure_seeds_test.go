@@ -116,11 +116,11 @@ func TestSupersededDriverWritesNothing(t *testing.T) {
 		s := newSagaShop(t, 1, "sender")
 		s.write("zelda", "support", "hello", "hello")
 		cut := s.nodes["a"].twin.Conn.Faults
-		s.atStep = func(n int64) {
+		s.onStep(func(n int64) {
 			if n == 3 {
 				cut.CutOff(true)
 			}
-		}
+		})
 		s.graphql("a", `mutation { erase(sender: "email:zelda@c.example", `+sagaReceipt+" }")
 		s.Until(s.erased)
 		cut.CutOff(false)
@@ -139,11 +139,11 @@ func TestErasureOfAnOldCustomerSurvivesAKill(t *testing.T) {
 		s := newSagaShop(t, 1, "sender")
 		s.write("zelda", "support", "hello", "hello")
 		s.Conn.Stream(events.StreamWork).Purge(t.Context(), s.Subjects.Completions(), 1<<30)
-		s.atStep = func(int64) {
+		s.onStep(func(int64) {
 			if len(s.holding("zelda")) == 0 {
 				s.nodes["a"].twin.Kill()
 			}
-		}
+		})
 		s.graphql("a", `mutation { erase(sender: "email:zelda@c.example", `+sagaReceipt+" }")
 		s.Until(s.erased)
 		if got := s.graphql("b", `{ recall(handle: "support", query: "hello") { hits { row { text } } } }`); !strings.Contains(got, `"hits":[]`) {
