@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
 )
 
 // erased is the work that erasures have named in the event log. Nobody owes it a turn, an answer or a memory.
@@ -27,6 +28,12 @@ func (j *Judge) erasureFound(e events.ErasureFound) {
 	for l, q := range j.questions {
 		q.excused = q.excused || j.erased.has(l)
 	}
+}
+
+// movedOn reports whether a completion only leads from a taking to its successor.
+func (j *Judge) movedOn(e events.TurnCompleted) bool {
+	from := j.resumedJob(e.EventID)
+	return from != nil && e.Next == job.FinishedID(job.Record{Key: job.SuccessorKey(from.Key)}.ID())
 }
 
 // Erased takes in that a node has erased an event from the broker.

@@ -75,12 +75,15 @@ func (j *Judge) Logged(r events.Recorded, at time.Time) {
 }
 
 // hadTurn reports whether a completion is that of a turn. A cancellation, an answer by mail and the end of a taking in
-// which a person had the last word have none.
+// which a person had the last word have none. Neither has a job whose work an erasure has moved to its successor.
 func (j *Judge) hadTurn(e events.TurnCompleted) bool {
 	l := letter{e.Handle, e.EventID}
 	silent := e.Outcome == events.OutcomeDone && len(e.Reply) == 0 && e.Next == "" // a taking had stopped its resume
 	byPerson := e.Attempts == 0 || !j.takings.byAgent[l] || silent
 	if job := j.resumedJob(e.EventID); job != nil && (j.stopped[l] || job.Taking != nil && byPerson) {
+		return false
+	}
+	if j.movedOn(e) {
 		return false
 	}
 	return e.WorkKey != "" && (e.Attempts > 0 || e.Next == "")

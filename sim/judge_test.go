@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/sim"
 )
 
@@ -212,6 +213,12 @@ func TestJudge(t *testing.T) {
 		"work that is not remembered": {func(c court) {
 			c.log(1, events.StreamWork, events.TurnCompleted{Handle: "dev", EventID: "m1", WorkKey: "w"})
 		}, "does not remember it"},
+		"work that has moved to a successor": {func(c court) {
+			from := events.JobRecorded{Handle: "dev", Key: events.RowKey("k"), Change: "1", State: events.JobEnded, Closed: true}
+			next := job.FinishedID(job.Record{Key: job.SuccessorKey(from.Key)}.ID())
+			c.log(1, events.StreamMemories, from)
+			c.log(2, events.StreamWork, events.TurnCompleted{Handle: "dev", EventID: job.FinishedID(from.ID()), WorkKey: "w", Attempts: 1, Next: next})
+		}, ""},
 		"work that is reported forgotten": {func(c court) {
 			c.Excuse(sim.Forgotten, "dev", "m1")
 			c.log(1, events.StreamWork, events.TurnCompleted{Handle: "dev", EventID: "m1", WorkKey: "w"})

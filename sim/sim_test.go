@@ -24,6 +24,9 @@ var (
 	atOnce   = flag.Int("sim.parallel", 2, "how many fleets to run at a time")
 	save     = flag.String("sim.save", "", "directory for the story of a seed that failed")
 	minimise = flag.Bool("sim.minimise", true, "make the script of a seed that failed smaller")
+
+	// A rare fault takes hours to minimise, and the test's timeout would bury its report under the stacks of a fleet.
+	minimiseFor = flag.Duration("sim.minimise-for", 2*time.Minute, "how long to try that")
 )
 
 // tries is how often a script is played before it is said not to fail: a seed
@@ -71,8 +74,9 @@ func seedOf(t *testing.T, n uint64) outcome {
 	}
 	out.report(t)
 	if *minimise {
+		began := time.Now()
 		s = sim.Minimise(s, func(try sim.Script) bool {
-			for range tries {
+			for i := 0; i < tries && time.Since(began) < *minimiseFor; i++ {
 				if len(once(t, try).faults) > 0 {
 					return true
 				}
