@@ -95,6 +95,18 @@ func (f Facts) newest(ctx context.Context, filter string) (events.Message, error
 	}
 }
 
+// nextSeen is Next, but it does not believe that there is no further event if this process has seen one.
+func (f Facts) nextSeen(ctx context.Context, filter string, from uint64) (events.Message, error) {
+	m, err := f.Next(ctx, filter, from)
+	if !errors.Is(err, events.ErrNotFound) || f.store.floors().of(filter) < from {
+		return m, err
+	}
+	if _, err := f.newest(ctx, filter); noAnswer(err) {
+		return events.Message{}, err
+	}
+	return f.Next(ctx, filter, from)
+}
+
 // noAnswer tells an error from the answer that there is nothing.
 func noAnswer(err error) bool { return err != nil && !errors.Is(err, events.ErrNotFound) }
 

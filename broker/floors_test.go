@@ -69,6 +69,28 @@ func TestLastIsNoOlderThanWhatWasSeen(t *testing.T) {
 	})
 }
 
+func TestAfterEndsNoEarlierThanWhatWasSeen(t *testing.T) {
+	bubble(t, func(t *testing.T, a, b node) {
+		a.Faults.Lag(lag)
+		stored, err := b.log.Append(t.Context(), events.StreamFleet, released(t, grammar.FamilyCheck(ada, 0)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		a.awaits(t, stored.Seq)
+
+		var last uint64
+		for r, err := range broker.FactsOf(a, events.StreamFleet).After(t.Context(), grammar.Family(ada), 0) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			last = r.Seq
+		}
+		if last != stored.Seq {
+			t.Errorf("it ends at %d, want %d", last, stored.Seq)
+		}
+	})
+}
+
 // TestLastBehindForGood proves that a leader which does not get to what was seen answers
 // nothing: not that there is nothing.
 func TestLastBehindForGood(t *testing.T) {

@@ -37,10 +37,10 @@ func RecordAt(ctx context.Context, store Store, st events.Stream, position uint6
 }
 
 // After reads the events under filter behind a position, the oldest first, from the leader.
-// It ends behind the newest, or with an error.
+// It ends behind the newest, or with an error. As Last does, it waits for a leader that has less than this process has seen.
 func (f Facts) After(ctx context.Context, filter string, position uint64) iter.Seq2[events.Recorded, error] {
 	return func(yield func(events.Recorded, error) bool) {
-		for msg, err := range follow.Walk(ctx, f.Next, filter, position+1, follow.End) {
+		for msg, err := range follow.Walk(ctx, f.nextSeen, filter, position+1, follow.End) {
 			var r events.Recorded
 			if err == nil {
 				r, err = events.Decode(f.store.Subjects(), msg)

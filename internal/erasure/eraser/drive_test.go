@@ -137,7 +137,7 @@ func TestAnErasureWaitsForALeaderThatIsBehind(t *testing.T) {
 			if err := e.Load(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			f.Conn.Faults.Lag(time.Second)
+			f.Conn.Faults.Lag(50 * time.Second) // longer than a read waits
 		}
 		f.Advance(time.Minute)
 

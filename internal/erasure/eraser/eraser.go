@@ -2,7 +2,7 @@
 //
 //   - eraser.go: a request begins a saga, and a loop on every node follows the sagas and drives its own.
 //   - ledger.go: what every node knows of all erasures.
-//   - drive.go, scan.go, calls.go and jobs.go: the steps of one erasure.
+//   - drive.go, scan.go, calls.go, jobs.go and apologies.go: the steps of one erasure.
 //   - late.go: the searches for writes that arrive after its end.
 //   - copies.go: what it leaves in the work of others.
 //   - nodes.go: the steps that other nodes take.
@@ -184,7 +184,7 @@ func (e *Eraser) record(ctx context.Context, after erasure.State, event events.E
 		return err
 	}
 	if after.Last > 0 && e.state(after.ID).Last == after.Last {
-		return leaderBehind(after.Last + 1)
+		return fmt.Errorf("%w: the leader lacks the event that was just stored", events.ErrUnavailable)
 	}
 	return nil
 }
