@@ -66,13 +66,26 @@ func (s *service) mayBeErased(m *message) bool {
 	return s.anyErasure(m, func(e *erasure) bool { return e.completed.IsZero() || !m.at.After(e.completed) })
 }
 
-// sharesErasedTurn reports whether one finished turn had both this message and an erased one. Such a turn is erased whole,
-// with its reply (ADR 0099).
-func (s *service) sharesErasedTurn(m *message) bool {
-	return slices.ContainsFunc(s.completed[mailKey{m.seat, m.id}].EventIDs, func(id string) bool {
-		other := s.messages[mailKey{m.seat, id}]
-		return other != nil && s.mayBeErased(other)
-	})
+// toldOfErasure reports whether a message has lost its answer with another customer's, and has had an apology for that. A seat
+// that was removed sends none.
+func (s *service) toldOfErasure(m *message) bool {
+	apology := func(a arrival) bool { return strings.HasPrefix(a.ID, "apology-") && a.at.After(m.at) }
+	return s.sharesErasedWork(m) && (slices.ContainsFunc(s.arrivals[m.channel()], apology) || s.lackedSince(m.seat, m.at))
+}
+
+// sharesErasedWork reports whether the work on a message ends in the same turn or job as that on an erased one. Such work is
+// erased whole, with its reply (ADR 0099).
+func (s *service) sharesErasedWork(m *message) bool {
+	last := s.lastOf(mailKey{m.seat, m.id})
+	for key, other := range s.messages {
+		if other.desk != m.desk || !s.mayBeErased(other) {
+			continue
+		}
+		if end := s.lastOf(key); end == last || slices.Contains(s.completed[last].EventIDs, end.id) {
+			return true
+		}
+	}
+	return false
 }
 
 // toErased reports whether a person wrote a reply to a customer who was erased afterwards.

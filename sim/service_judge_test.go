@@ -62,6 +62,19 @@ func (v *visit) erases(sender string) {
 	v.logged(events.ErasureCompleted{}, v.next())
 }
 
+// sharesTurn has one turn complete Kim's message and one of Lee's.
+func (v *visit) sharesTurn() {
+	v.writes("w2", "lee")
+	both := []string{"w1", "w2"}
+	for _, id := range both {
+		v.logged(events.TurnCompleted{Handle: v.seat, EventID: id, EventIDs: both}, v.next())
+	}
+}
+
+func (v *visit) apologizes() {
+	v.gets(arrival{slackPost: slackPost{"apology-1", channel.KindApology}, at: v.next()})
+}
+
 func (v *visit) keeps(id string) {
 	data, _ := json.Marshal([]byte(markerOf(v.seat, id)))
 	v.left = v.remnants("a job", string(data))
@@ -116,6 +129,8 @@ var visits = map[string]struct {
 	"an erasure without an end":     {func(v *visit) { v.logged(events.ErasureRequested{}, v.next()) }, "is not complete"},
 	"an erased message is left":     {func(v *visit) { v.erases("kim"); v.keeps("w1") }, "is still in a job"},
 	"another customer is erased":    {func(v *visit) { v.erases("lee"); v.erased(v.episode("w1")) }, "nobody had asked"},
+	"a shared answer is lost":       {func(v *visit) { v.sharesTurn(); v.erases("kim") }, "message w2"},
+	"it leaves an apology":          {func(v *visit) { v.sharesTurn(); v.erases("kim"); v.apologizes() }, ""},
 	"she returns, and is kept":      {func(v *visit) { v.erases("kim"); v.writes("w2", "kim"); v.gets(v.agent("w2")); v.keeps("w2") }, ""},
 	"she returns, and is erased":    {func(v *visit) { v.erases("kim"); v.writes("w2", "kim"); v.erased(v.episode("w2")) }, "nobody had asked"},
 	"she returns, and is not heard": {func(v *visit) { v.erases("kim"); v.writes("w2", "kim") }, "message w2"},

@@ -206,7 +206,7 @@ func (s *service) owed() (all []string) {
 	defer s.mu.Unlock()
 
 	for _, m := range s.messages {
-		if !s.mayBeErased(m) && !s.sharesErasedTurn(m) && !s.answered(m) && !s.askerLeft(m) {
+		if !s.mayBeErased(m) && !s.toldOfErasure(m) && !s.answered(m) && !s.askerLeft(m) {
 			last := s.lastOf(mailKey{m.seat, m.id})
 			end := s.completed[last]
 			all = append(all, fmt.Sprintf("message %s in %v, of %s, got no answer; its work ends with %s: %s %s", m.id, m.desk, clock(m.at), last.id, end.Outcome, end.Why))

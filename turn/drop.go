@@ -153,7 +153,7 @@ func (b *mailbox) setAside(ctx context.Context, msg events.Message, reason strin
 		return p, fmt.Errorf("%w: another node has the seat now, or is about to", events.ErrUnavailable)
 	}
 	if v == acked {
-		v = b.settleParked(ctx, trigger{msg.Seq, mail}, p.Reason, seen)
+		v = b.apologize(ctx, trigger{msg.Seq, mail}, events.OutcomeFailed, p.Reason, seen)
 	}
 	if v != acked && v != held {
 		return p, fmt.Errorf("%w: the mail may now be both set aside and in the inbox: the log did not answer, or another node has the seat now", events.ErrUnknown)

@@ -28,18 +28,18 @@ func (w *Worker) park(ctx context.Context, b *mailbox, msg events.Message, mail 
 	if mail.ID != "" {
 		w.report(ctx, m, mail.ID, events.SkipParked, p.Reason)
 	}
-	return b.settleParked(ctx, trigger{msg.Seq, mail}, p.Reason, nil)
+	return b.apologize(ctx, trigger{msg.Seq, mail}, events.OutcomeFailed, p.Reason, nil)
 }
 
 func (w *Worker) parkUnreadable(ctx context.Context, b *mailbox, msg events.Message, mail events.Mail, err error) disposition {
 	return w.park(ctx, b, msg, mail, "it cannot be read: "+err.Error())
 }
 
-// settleParked settles mail that is in DEAD. Mail with a reply address is held instead until its apology is
+// apologize settles mail that gets no turn. Mail with a reply address is held instead until its apology is
 // posted, so that a successor posts it if this node does not. seen was read on the way, and stays open.
-func (b *mailbox) settleParked(ctx context.Context, t trigger, why string, seen []uint64) disposition {
+func (b *mailbox) apologize(ctx context.Context, t trigger, outcome events.TurnOutcome, why string, seen []uint64) disposition {
 	w := b.worker
-	c := events.TurnCompleted{Handle: b.seat(), EventIDs: []string{t.mail.ID}, Outcome: events.OutcomeFailed, Why: why}
+	c := events.TurnCompleted{Handle: b.seat(), EventIDs: []string{t.mail.ID}, Outcome: outcome, Why: why}
 	if !w.posts(t.mail, c) {
 		return w.record(ctx, b.m, commands.Settlement{Ack: []uint64{t.seq}, Seen: seen}, acked)
 	}
@@ -65,7 +65,7 @@ func (b *mailbox) skipParked(ctx context.Context, all []trigger, read []uint64) 
 		case !b.worker.answer(ctx, b.m.Tenure, t.mail.Answers(), t.mail.Baggage, events.TurnCompleted{Why: p.Reason}):
 			return nil, postponed
 		}
-		if v = b.settleParked(ctx, t, p.Reason, upTo(t.seq, slices.Clone(read))); v != acked && v != held {
+		if v = b.apologize(ctx, t, events.OutcomeFailed, p.Reason, upTo(t.seq, slices.Clone(read))); v != acked && v != held {
 			return nil, v
 		}
 	}

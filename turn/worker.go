@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/internal/work/turnhooks"
 	"github.com/seat-tenure/tenure/tool"
@@ -199,6 +200,8 @@ func (w *Worker) handle(ctx context.Context, in *mailbox, b batch) disposition {
 			return w.parkUnreadable(ctx, in, msg, mail, err)
 		case w.identify(ctx, msg, &mail) != nil:
 			return unasked
+		case mail.Type == job.ApologyDue:
+			return in.apologize(ctx, trigger{msg.Seq, mail}, events.OutcomeStopped, job.WhyMayBeDone, nil)
 		case !w.takes(mail.Type): // K4: told, settled, never recorded in the ledger
 			return w.park(ctx, in, msg, mail, fmt.Sprintf("mail of type %q runs no turn", clip(mail.Type, maxTool)))
 		}

@@ -50,6 +50,8 @@ type Trace struct {
 	sources []link   // it belongs to whom all of these do
 	work    []string // keys of the rows, jobs and work that belong to whom it does
 
+	answer answerState
+
 	stored   time.Time
 	written  string // the time by its writer's clock, if it says that
 	reusable bool   // it has no chain, and a customer who comes back gives it the same links
@@ -126,6 +128,9 @@ func (s Set) TraceOf(subjects events.Subjects, m events.Message) (Trace, error) 
 	case m.Stream == events.StreamMail:
 		t.Seat, t.Place, t.Unit = tokens[2], streams.Waiting, ""
 		t.mail(m)
+		if tokens[3] == string(events.Inbox) {
+			t.answer = answerOfMail(subjects, m)
+		}
 		return t, nil
 	case m.Stream == events.StreamBlobs:
 		return t, t.group(m.Data)
@@ -254,6 +259,7 @@ func (t *Trace) event(e events.Event) {
 		t.mail(events.Message{Seq: e.MailSeq, Header: e.Header, Data: e.Data})
 	case events.TurnCompleted:
 		t.Place, t.Mail = streams.Completions, []string{e.EventID}
+		t.answer = answerOfTurn(e)
 		if t.ofWork(e.WorkKey); e.Detail != nil {
 			t.Senders, t.Conversation, t.Chains = e.Detail.From, e.Detail.Conversation, present(e.Detail.Chains...)
 		}
@@ -261,8 +267,10 @@ func (t *Trace) event(e events.Event) {
 		t.post(e.ReplyBody)
 	case events.ReplyPosted:
 		t.post(e.ReplyBody)
+		t.answer = answerOfPost(e)
 	case events.JobRecorded:
 		t.job(e)
+		t.answer = answerOfJob(e)
 	case events.VectorsKept: // the holder makes the pack anew, without her rows
 		t.work = []string{e.Key}
 		for id := range e.Vectors {
@@ -287,7 +295,7 @@ func (t *Trace) job(j events.JobRecorded) {
 	t.linkWork(j.Key)
 	t.several = len(j.Mail) > 1 || j.Previous != "" || j.Baggage.Hops > 0
 	for _, m := range j.Mail {
-		t.several = t.several || len(m.EventIDs) > 1
+		t.several = t.several || len(m.EventIDs) > 1 || slices.ContainsFunc(m.EventIDs, ResumesJob)
 		for _, id := range m.EventIDs {
 			t.Mail = append(t.Mail, id)
 			t.linkMail(id)

@@ -34,6 +34,9 @@ func (e *Eraser) drive(ctx context.Context, id string) error {
 		if err == nil {
 			err = s.keepCopies(ctx, id, traces)
 		}
+		if err == nil {
+			err = s.apologize(ctx)
+		}
 		switch {
 		case err != nil:
 			return err

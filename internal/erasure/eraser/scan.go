@@ -23,11 +23,14 @@ type scan struct {
 	unread int                      // messages that could not be decoded
 	// sharing, if not nil, gets each message too.
 	sharing *erasure.Sharing
+
+	apologized map[string]bool // by the id of the mail
 }
 
 func (e *Eraser) newScan(set erasure.Set, kind events.ErasureKind, subject, name string) *scan {
 	s := &scan{Eraser: e, Search: erasure.NewSearch(set, kind, subject), set: set, read: map[events.Stream]uint64{}}
 	s.Name, s.IsSeat = name, e.Fleet.IsSeat
+	s.apologized = map[string]bool{}
 	return s
 }
 

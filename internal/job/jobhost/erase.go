@@ -19,7 +19,7 @@ import (
 
 const (
 	owedPoll = 20 * time.Millisecond
-	// tellFor bounds how long an erasure waits for a post to other customers. The outbox goes on trying by itself.
+	// tellFor bounds how long an erasure waits for a post to other customers.
 	tellFor = 2 * time.Second
 
 	allWrites = 1 << 30 // the size of seat.writes
@@ -218,8 +218,20 @@ func (d *Deps) postToOthers(ctx context.Context, t commands.Tenure, j job.Record
 	posting, cancel := context.WithTimeout(ctx, tellFor)
 	defer cancel()
 	// An open job has no reply to load, so this fails only when time is up.
-	_ = d.post(posting, t, j, job.Effect{Kind: job.Post, ID: job.FinishedID(j.ID())}, d.Worker.Deliver)
-	return context.Cause(ctx)
+	err = d.post(posting, t, j, job.Effect{Kind: job.Post, ID: job.FinishedID(j.ID())}, d.Worker.Deliver)
+	if err == nil || ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+
+	// The erasure stops all posts of the job, so the inbox takes this one over.
+	m := job.Apology(j.Handle, job.FinishedID(j.ID()), j.Conversation, j.Baggage)
+	m.Time = utcNow()
+	if err = d.Worker.Send(ctx, m); err != nil && !job.RetryApology(err) {
+		d.Log.Warn("erasure_apology_unsent", "seat", j.Handle, "err", err)
+		return nil
+	}
+
+	return err
 }
 
 // sendersOf lists who has written the mail that a job keeps. It leaves out seats, and the mail of a conversation that

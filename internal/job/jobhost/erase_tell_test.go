@@ -56,8 +56,12 @@ func TestOthersHearThatASharedJobIsErased(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			told := false
 			d := jobhost.Deps{Company: func() company.Company { return acme }, Worker: &turn.Worker{Erasures: c.erasures}}
+			d.Worker.Send = func(_ context.Context, m events.Mail) error {
+				told = m.Baggage.ReplyTo == c.address
+				return nil
+			}
 			d.Worker.Deliver = func(_ context.Context, p turn.Delivery) (again time.Time, _ error) {
-				told = true
+				told = !c.down
 				if p.ReplyTo != c.address || p.Chain != "" || p.Completion.Outcome != events.OutcomeStopped {
 					t.Errorf("%s: it posts %+v", name, p)
 				}

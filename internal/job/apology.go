@@ -1,0 +1,26 @@
+package job
+
+import (
+	"errors"
+
+	"github.com/seat-tenure/tenure/events"
+)
+
+// ApologyDue is the type of mail that runs no turn. It stays in the inbox until an apology is posted at its reply address, so
+// the apology outlasts an outage of the channel and a change of holder.
+const ApologyDue = "apology_due"
+
+// Apology returns the mail that apologizes for the erased answer to the mail with that id. It is in no erased chain, and
+// all its copies lead to one post.
+func Apology(seat, id, conversation string, to events.Baggage) events.Mail {
+	return events.Mail{
+		Handle: seat, Mailbox: events.Inbox, ID: "apology-" + events.DigestAll(seat, id), Type: ApologyDue, Data: []byte("{}"),
+		Conversation: conversation, Baggage: events.Baggage{ReplyTo: to.ReplyTo, ReplyFor: to.ReplyFor},
+	}
+}
+
+// RetryApology reports whether an erasure waits and tries again if sending an apology fails with err. It does not for a full
+// inbox, which would then keep the mail that fills it from being erased.
+func RetryApology(err error) bool {
+	return errors.Is(err, events.ErrUnknown) || errors.Is(err, events.ErrUnavailable)
+}

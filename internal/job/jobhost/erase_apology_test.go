@@ -1,0 +1,90 @@
+package jobhost_test
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/support/texts"
+)
+
+const callAskBank = `ask {"to":"bank","question":"Is it paid?"}`
+
+// together has one turn work on a message of each sender. They share Zelda's address.
+func (r *rig) together(data any, senders ...string) {
+	r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+	r.Advance(time.Second)
+
+	for i, sender := range senders {
+		to := events.Baggage{ReplyTo: zelda, Scope: "conversation:" + zelda}
+		r.post(events.Mail{ID: strconv.Itoa(i), Sender: sender, Conversation: zelda, Data: asJSON(data), Baggage: to})
+	}
+
+	r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+	r.Advance(time.Second)
+	if got := len(r.requests()[0].Events); got != len(senders) {
+		r.t.Fatalf("the turn has %d mails", got)
+	}
+}
+
+func TestAnAnswerThatIsErasedWithAnothersLeavesAnApology(t *testing.T) {
+	const kim, lee = "site:kim", "site:lee"
+	words := map[string]string{"text": "Hello."}
+	sorry := []string{texts.Set{}.Get(texts.FailedPartly)}
+
+	for name, c := range map[string]struct {
+		data      any
+		senders   []string
+		erased    string
+		delivered bool
+		approved  bool
+		unguarded bool // no call needs approval
+		want      []string
+	}{
+		"she wrote first":       {data: words, senders: []string{kim, lee}, erased: kim, want: sorry},
+		"she wrote last":        {data: words, senders: []string{lee, kim}, erased: kim, want: sorry},
+		"with a person":         {data: words, senders: []string{kim, "bob"}, erased: kim, want: sorry},
+		"at his own address":    {data: words, senders: []string{kim, zelda}, erased: kim, want: sorry},
+		"a colleague was asked": {unguarded: true, data: []string{callAskBank}, senders: []string{kim, lee}, erased: kim, want: sorry},
+		"after an approval":     {data: []string{callAskBank}, senders: []string{kim, lee}, erased: kim, approved: true, want: sorry},
+		"a job waits":           {data: []string{callPay}, senders: []string{kim, lee}, erased: kim, want: sorry},
+		"a job has ended":       {data: []string{callPay, sayDone}, senders: []string{kim, lee}, erased: kim, approved: true, want: sorry},
+
+		"it was delivered":   {data: words, senders: []string{kim, lee}, erased: kim, delivered: true, want: []string{"Hello."}},
+		"she was alone":      {data: words, senders: []string{kim, kim}, erased: kim},
+		"she asked alone":    {data: []string{callAskBank}, senders: []string{kim}, erased: kim, unguarded: true},
+		"with a seat":        {data: words, senders: []string{kim, "bank"}, erased: kim},
+		"at her own address": {data: words, senders: []string{zelda, lee}, erased: zelda},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inChat(t, func(r *rig) {
+				if c.unguarded {
+					r.apply(strings.Replace(chatCompany(), "approve: [send]", "approve: []", 1))
+					r.Advance(r.TTL)
+				}
+				if !c.delivered {
+					r.failPosts(100)
+				}
+				r.together(c.data, c.senders...)
+				if c.approved {
+					r.must(r.decide(r.jobs()[0].ID(), job.Approve))
+					r.Advance(time.Second)
+				}
+
+				r.until("she is erased", r.erase(c.erased))
+				r.takeOver()
+				r.wantGone(c.erased)
+				r.wantChat(c.want...)
+
+				if slices.ContainsFunc(r.ran(), func(id string) bool { return strings.HasPrefix(id, "apology") }) {
+					t.Errorf("the agent ran %q", r.ran())
+				}
+			})
+		})
+	}
+}
