@@ -2,9 +2,11 @@ package sim
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
 )
 
 // TakingTally counts the takings of conversations, and what they met.
@@ -171,7 +173,8 @@ func (j *Judge) checkPosts() {
 	for _, p := range j.takings.posts {
 		at := j.takings.attempts[p.Seq]
 		x := j.takings.around(p.Seat, p.Conversation, at)
-		if x != nil && j.holderAt(p.Seat, at) == p.Owner {
+		ofErasure := strings.HasPrefix(p.ID, job.ApologyPrefix) // it does not speak for the agent
+		if x != nil && !ofErasure && j.holderAt(p.Seat, at) == p.Owner {
 			j.fault("at %s %s began to post for %s in conversation %s of %s, which a person has had since %s", clockOf(at), p.Owner, p.ID, p.Conversation, p.Seat, clockOf(x.from))
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/turn"
 )
 
@@ -69,7 +70,7 @@ func (s *service) mayBeErased(m *message) bool {
 // toldOfErasure reports whether a message has lost its answer with another customer's, and has had an apology for that. A seat
 // that was removed sends none.
 func (s *service) toldOfErasure(m *message) bool {
-	apology := func(a arrival) bool { return strings.HasPrefix(a.ID, "apology-") && a.at.After(m.at) }
+	apology := func(a arrival) bool { return strings.HasPrefix(a.ID, job.ApologyPrefix) && a.at.After(m.at) }
 	return s.sharesErasedWork(m) && (slices.ContainsFunc(s.arrivals[m.channel()], apology) || s.lackedSince(m.seat, m.at))
 }
 

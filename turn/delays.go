@@ -54,6 +54,9 @@ func (x *Inboxes) NextWaiting(ctx context.Context, handle string, after uint64) 
 	if unreadable != nil || o.Running || msg.Seq <= c.Read && !open {
 		return nil, msg.Seq, nil
 	}
+	if !x.worker.takes(mail.Type) {
+		return nil, msg.Seq, nil
+	}
 	if _, done, err := x.worker.completion(ctx, mail); done || err != nil { // a repeat, or its reply is being posted
 		return nil, msg.Seq, err
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
@@ -17,13 +18,16 @@ type answerState struct {
 
 	// Of waiting mail, and of a job that waits for that mail or has yet to post the answer.
 	replyTo, replyFor string
+	byChain           bool // only the chain says whether the answer is shared; the holder sees to those who have joined later
 
 	// Of its completion.
 	batch  []string // all the mail of the turn
 	next   string
 	silent bool // the turn had nothing to post
 
-	posted bool // of a post's last step: the answer was delivered, or given up
+	// Of a step of its post.
+	part  string // tells apart the parts of a long answer; "" if the message is no such step
+	ended bool   // the part was delivered, or given up
 }
 
 func answerOfMail(subjects events.Subjects, msg events.Message) answerState {
@@ -32,23 +36,29 @@ func answerOfMail(subjects events.Subjects, msg events.Message) answerState {
 }
 
 // answerOfPost takes only a reply or an apology for an answer, and no notice.
-func answerOfPost(p events.ReplyPosted) answerState {
-	return answerState{mail: p.EventID, posted: p.Kind == "" || p.Kind == "apology"}
+func answerOfPost(p events.ReplyBody, ended bool) answerState {
+	if kind, _, _ := strings.Cut(p.Kind, "+"); kind != "" && kind != "apology" {
+		return answerState{}
+	}
+	return answerState{mail: p.EventID, part: cmp.Or(p.Kind, "+0"), ended: ended}
 }
 
 func answerOfTurn(c events.TurnCompleted) answerState {
-	silent := c.Next != "" || c.Outcome == events.OutcomeDone && len(c.Reply) == 0
-	return answerState{mail: c.EventID, batch: c.EventIDs, next: c.Next, silent: silent}
+	a := answerState{mail: c.EventID, batch: c.EventIDs, next: c.Next, silent: c.Next != ""}
+	if c.Outcome == events.OutcomeDone && (len(c.Reply) == 0 || events.IsSilent(c.Reply)) {
+		a.silent = true
+	}
+	return a
 }
 
-// answerOfJob leaves out open jobs and takings, for which the seat's holder apologizes when it ends them.
 func answerOfJob(j job.Record) answerState {
 	a := answerState{replyTo: j.Baggage.ReplyTo, replyFor: j.Baggage.ReplyFor}
 	switch {
 	case j.Kind == events.JobContinuation:
 		a.mail = j.Awaits
-	case j.Taking == nil && j.Post == job.FinishedID(j.ID()):
-		a.mail = j.Post
+	case job.Counts(j) || j.Post == job.FinishedID(j.ID()):
+		a.mail = job.FinishedID(j.ID())
+		a.byChain = job.Open(j) || j.Taking != nil
 	}
 	return a
 }
@@ -58,16 +68,17 @@ type mailID struct{ seat, id string }
 // answers is what the messages that a search has found tell about answers.
 type answers struct {
 	completed map[mailID]answerState
-	awaited   map[mailID]bool // mail with which a finished turn's work goes on
-	posted    map[mailID]bool
-	others    map[string]bool // senders who had a turn together with the customer
-	shared    map[string]bool // the chains of those turns
+	awaited   map[mailID]bool            // mail with which a finished turn's work goes on
+	parts     map[mailID]map[string]bool // whether each has ended
+	newest    map[string]uint64          // the position of each job's newest version, by its key
+	others    map[string]bool            // senders who had a turn together with the customer
+	shared    map[string]bool            // the chains of those turns
 }
 
 // Apologies returns mail for each answer that the erasure takes from other senders: one of a finished turn that they shared
 // with the customer, or of the work that followed from it. Such an answer may quote her, so it is never sent. Call Apologies after
-// Take.
-func (s *Search) Apologies() []events.Mail {
+// Take. erasedBefore reports whether another erasure was the first to name a chain: the other sender is then erased too.
+func (s *Search) Apologies(erasedBefore func(chain string) bool) []events.Mail {
 	if s.kind != events.EraseSender {
 		return nil
 	}
@@ -77,7 +88,7 @@ func (s *Search) Apologies() []events.Mail {
 	for _, c := range s.candidates {
 		id, owed := all.owedBy(c)
 		recipient := identity.Recipient(c.answer.replyTo)
-		if !owed || s.is(events.EraseSender, recipient) {
+		if !owed || s.is(events.EraseSender, recipient) || slices.ContainsFunc(c.Chains, erasedBefore) {
 			continue
 		}
 
@@ -93,13 +104,14 @@ func (s *Search) Apologies() []events.Mail {
 
 func (s *Search) answers() answers {
 	all := answers{
-		completed: map[mailID]answerState{}, awaited: map[mailID]bool{}, posted: map[mailID]bool{},
-		others: map[string]bool{}, shared: map[string]bool{},
+		completed: map[mailID]answerState{}, awaited: map[mailID]bool{}, parts: map[mailID]map[string]bool{},
+		newest: map[string]uint64{}, others: map[string]bool{}, shared: map[string]bool{},
 	}
 	for _, c := range s.candidates {
 		mail := mailID{c.Seat, c.answer.mail}
-		if c.answer.posted {
-			all.posted[mail] = true
+		all.addPart(mail, c.answer)
+		if c.Place == streams.Jobs {
+			all.newest[c.work[0]] = max(all.newest[c.work[0]], c.Seq)
 		}
 		if !c.taken || c.Place != streams.Completions {
 			continue
@@ -118,7 +130,32 @@ func (s *Search) answers() answers {
 	return all
 }
 
-// othersIn returns the senders, but for seats, whom a message names beside the customer.
+func (all answers) addPart(mail mailID, step answerState) {
+	if step.part == "" {
+		return
+	}
+	if all.parts[mail] == nil {
+		all.parts[mail] = map[string]bool{}
+	}
+	all.parts[mail][step.part] = all.parts[mail][step.part] || step.ended
+}
+
+// posted reports whether the answer to some mail has been attempted, and no part of it is still under way.
+func (all answers) posted(mail mailID) bool {
+	ended := slices.Collect(maps.Values(all.parts[mail]))
+	return len(ended) > 0 && !slices.Contains(ended, false)
+}
+
+// isShared reports whether another sender waits for the answer that a message tells of.
+func (all answers) isShared(c *candidate) bool {
+	chains := c.Chains
+	if c.firstChain != "" { // the mail that a taking keeps has answers of its own
+		chains = []string{c.firstChain}
+	}
+	return c.SharedJob != "" && !c.answer.byChain || slices.ContainsFunc(chains, func(chain string) bool { return all.shared[chain] })
+}
+
+// othersIn returns the senders, except seats, whom a message names beside the customer.
 func (s *Search) othersIn(c *candidate) []string {
 	if !c.mixed {
 		return nil
@@ -131,15 +168,15 @@ func (s *Search) othersIn(c *candidate) []string {
 // owedBy reports whether a message shows that shared work has yet to post an answer. id is the same for all that show it.
 func (all answers) owedBy(c *candidate) (id string, owed bool) {
 	waits := c.taken && c.answer.mail != "" && c.answer.replyTo != ""
-	shared := c.SharedJob != "" || slices.ContainsFunc(c.Chains, func(chain string) bool { return all.shared[chain] })
-	if !waits || !shared {
+	outdated := c.Place == streams.Jobs && c.Seq < all.newest[c.work[0]]
+	if !waits || outdated || !all.isShared(c) {
 		return "", false
 	}
 
 	mail := mailID{c.Seat, c.answer.mail}
 	turn, completed := all.completed[mail]
 	batch := append([]string{mail.id}, turn.batch...)
-	posted := slices.ContainsFunc(batch, func(id string) bool { return all.posted[mailID{c.Seat, id}] })
+	posted := slices.ContainsFunc(batch, func(id string) bool { return all.posted(mailID{c.Seat, id}) })
 	begun := completed || all.awaited[mail] || c.Place == streams.Jobs
 
 	return slices.Max(batch), begun && !turn.silent && !posted

@@ -182,7 +182,7 @@ func (s *Search) accept() (more bool) {
 		c.taken, more, s.found = true, true, append(s.found, c)
 		for _, key := range c.work {
 			s.known[workLink(s.key.work(c.Seat, key))] = true
-			if c.mixed {
+			if c.mixed || c.Place != streams.Jobs && slices.ContainsFunc(c.Mail, ResumesJob) { // a resume names one of its senders
 				s.known[sharedLink(s.key.work(c.Seat, key))] = true
 			}
 		}

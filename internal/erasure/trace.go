@@ -265,9 +265,10 @@ func (t *Trace) event(e events.Event) {
 		}
 	case events.ReplyAttempted:
 		t.post(e.ReplyBody)
+		t.answer = answerOfPost(e.ReplyBody, false)
 	case events.ReplyPosted:
 		t.post(e.ReplyBody)
-		t.answer = answerOfPost(e)
+		t.answer = answerOfPost(e.ReplyBody, true)
 	case events.JobRecorded:
 		t.job(e)
 		t.answer = answerOfJob(e)

@@ -10,17 +10,20 @@ import (
 // the apology outlasts an outage of the channel and a change of holder.
 const ApologyDue = "apology_due"
 
+// ApologyPrefix begins the id of that mail, and of its post.
+const ApologyPrefix = "apology-"
+
 // Apology returns the mail that apologizes for the erased answer to the mail with that id. It is in no erased chain, and
 // all its copies lead to one post.
 func Apology(seat, id, conversation string, to events.Baggage) events.Mail {
 	return events.Mail{
-		Handle: seat, Mailbox: events.Inbox, ID: "apology-" + events.DigestAll(seat, id), Type: ApologyDue, Data: []byte("{}"),
+		Handle: seat, Mailbox: events.Inbox, ID: ApologyPrefix + events.DigestAll(seat, id), Type: ApologyDue, Data: []byte("{}"),
 		Conversation: conversation, Baggage: events.Baggage{ReplyTo: to.ReplyTo, ReplyFor: to.ReplyFor},
 	}
 }
 
-// RetryApology reports whether an erasure waits and tries again if sending an apology fails with err. It does not for a full
-// inbox, which would then keep the mail that fills it from being erased.
+// RetryApology reports whether an erasure waits and tries again if sending an apology fails with err. A full inbox is not
+// retried, because the erasure may be what empties it.
 func RetryApology(err error) bool {
 	return errors.Is(err, events.ErrUnknown) || errors.Is(err, events.ErrUnavailable)
 }

@@ -10,8 +10,8 @@ import (
 
 // apologize tells other customers of the answers that they are about to lose. Call it before the search's result is recorded:
 // holders then settle the mail that shows those answers to be owed, so a successor could not find them.
-func (s *scan) apologize(ctx context.Context) error {
-	for _, m := range s.Apologies() {
+func (s *scan) apologize(ctx context.Context, id string) error {
+	for _, m := range s.Apologies(func(chain string) bool { return s.namedByOther(id, chain) }) {
 		if s.apologized[m.ID] || !s.Fleet.IsSeat(m.Handle) {
 			continue
 		}

@@ -35,7 +35,7 @@ func (e *Eraser) drive(ctx context.Context, id string) error {
 			err = s.keepCopies(ctx, id, traces)
 		}
 		if err == nil {
-			err = s.apologize(ctx)
+			err = s.apologize(ctx, id)
 		}
 		switch {
 		case err != nil:

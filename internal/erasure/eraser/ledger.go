@@ -27,7 +27,7 @@ type ledger struct {
 	loaded  bool
 	running map[string]bool // erasures that this process has seen unfinished, and whether it was told to stop for them
 	states  map[string]erasure.State
-	chains  map[string]bool
+	chains  map[string]string // tokens of chains, with the first erasure that named each
 	waiting map[uint64]bool
 	mail    map[string]string // tokens of mail, with their erasure until that ends: ids may be used again
 	changed chan struct{}     // closed and replaced at every change
@@ -49,7 +49,10 @@ func (l *ledger) init(store broker.Store) {
 	l.aftercare = map[string]erasure.Aftercare{}
 	l.owing = map[string]bool{}
 	l.restored = map[string]time.Time{}
-	l.running, l.states, l.chains, l.waiting = map[string]bool{}, map[string]erasure.State{}, map[string]bool{}, map[uint64]bool{}
+	l.running = map[string]bool{}
+	l.states = map[string]erasure.State{}
+	l.chains = map[string]string{}
+	l.waiting = map[uint64]bool{}
 }
 
 // load reads the events that are new, from the leader.
@@ -92,7 +95,7 @@ func (l *ledger) apply(r events.Recorded) {
 		l.running[id] = false
 	case events.ErasureFound:
 		for _, token := range e.Chains {
-			l.chains[token] = true
+			l.chains[token] = cmp.Or(l.chains[token], id)
 		}
 		for _, seq := range e.Waiting {
 			l.waiting[seq] = true
@@ -118,7 +121,14 @@ func (l *ledger) apply(r events.Recorded) {
 func (l *ledger) HasChain(chain string) bool {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
-	return len(l.chains) > 0 && l.chains[events.ChainToken(chain)]
+	return len(l.chains) > 0 && l.chains[events.ChainToken(chain)] != ""
+}
+
+// namedByOther reports whether an erasure other than id was the first to name a chain.
+func (l *ledger) namedByOther(id, chain string) bool {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	return cmp.Or(l.chains[events.ChainToken(chain)], id) != id
 }
 
 // HasMail implements turn.Erasures. A sender's mail is known by its chains, which no other sender can have. But a job

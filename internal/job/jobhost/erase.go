@@ -215,16 +215,17 @@ func (d *Deps) postToOthers(ctx context.Context, t commands.Tenure, j job.Record
 	}
 	j = job.End(j, events.JobCancelled, job.WhyMayBeDone, utcNow())
 	j.Baggage.Chain = "" // nothing is posted in an erased chain
+
+	m := job.Apology(j.Handle, job.FinishedID(j.ID()), j.Conversation, j.Baggage)
 	posting, cancel := context.WithTimeout(ctx, tellFor)
 	defer cancel()
 	// An open job has no reply to load, so this fails only when time is up.
-	err = d.post(posting, t, j, job.Effect{Kind: job.Post, ID: job.FinishedID(j.ID())}, d.Worker.Deliver)
+	err = d.post(posting, t, j, job.Effect{Kind: job.Post, ID: m.ID}, d.Worker.Deliver)
 	if err == nil || ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
 
-	// The erasure stops all posts of the job, so the inbox takes this one over.
-	m := job.Apology(j.Handle, job.FinishedID(j.ID()), j.Conversation, j.Baggage)
+	// The job is about to go, so the inbox takes the post over. It has the same id there, and is sent once.
 	m.Time = utcNow()
 	if err = d.Worker.Send(ctx, m); err != nil && !job.RetryApology(err) {
 		d.Log.Warn("erasure_apology_unsent", "seat", j.Handle, "err", err)

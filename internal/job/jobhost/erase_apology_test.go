@@ -88,3 +88,45 @@ func TestAnAnswerThatIsErasedWithAnothersLeavesAnApology(t *testing.T) {
 		})
 	}
 }
+
+func TestAReturnedEscalationOfTwoLeavesAnApology(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.together([]string{callEscalate, sayDone}, "site:kim", "site:lee")
+		r.failPosts(100)
+		r.giveBack()
+		r.Advance(time.Second)
+
+		r.until("she is erased", r.erase("site:kim"))
+		r.takeOver()
+		r.wantChat(willAnswer, texts.Set{}.Get(texts.FailedPartly))
+	})
+}
+
+func TestAnErasureTakesTheNotesOfASharedResume(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.together([]string{callAsk, `remember {"text":"Kim prefers Monday"}`}, "site:kim", "site:lee")
+		r.must(r.decide(r.jobs()[0].ID(), job.Answer))
+		r.Advance(r.TTL)
+		if !slices.ContainsFunc(r.History(events.StreamMemories), func(e events.Recorded) bool { _, is := e.Event.(events.NoteKept); return is }) {
+			t.Fatal("the resume has kept no note")
+		}
+
+		r.until("she is erased", r.erase("site:kim"))
+		r.wantGone("Kim prefers")
+	})
+}
+
+func TestNoApologyGoesToACustomerWhoWasErasedBefore(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.failPosts(100)
+		r.together(map[string]string{"text": "Hello."}, zelda, "site:lee")
+		r.must(r.operate(graph.PauseSeat{Handle: "dev"})) // so that his mail stays in the inbox
+		r.Advance(time.Second)
+
+		r.until("she is erased", r.erase(zelda))
+		r.until("he is erased", r.erase("site:lee"))
+		r.takeOver()
+		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+		r.wantChat()
+	})
+}
