@@ -70,7 +70,11 @@ func trial(s site, stores stores) *fleet {
 	f := startFleet(s, stores, shop.company(s.t))
 	traffic := startTraffic(f, shop)
 	traffic.refund(5)
-	served := time.Now() // by now, the first customers are on record
+	for _, o := range shop.orders()[:2] {
+		f.until("an early customer is on record", func() error { return f.checkCallShown(o) })
+	}
+
+	served := time.Now()
 	f.suffer(traffic)
 	traffic.stop()
 
@@ -87,6 +91,10 @@ func trial(s site, stores stores) *fleet {
 	if len(report.Chapters) != 1 {
 		f.t.Errorf("the faults opened chapters: %+v", report.Chapters)
 	}
+	if report.Calls < uint64(len(seen)) || report.Unjudged > 0 {
+		f.t.Errorf("the shop saw %d calls; the audit found %d, and left %d unjudged", len(seen), report.Calls, report.Unjudged)
+	}
+
 	f.checkCalls(seen)
 	f.checkTampering(report.head())
 	f.restore(served, erased, spared)
@@ -151,6 +159,15 @@ func (f *fleet) keepBackupAfter(after time.Time) {
 		}
 		return fmt.Errorf("none of %d has", len(backups))
 	})
+}
+
+// checkCallShown fails until the record of turns has the call of an order.
+func (f *fleet) checkCallShown(o order) error {
+	shown, err := f.try("--addr", f.nodes[0].api, "call", "ls", o.desk().seat, "--until", time.Now().Format(time.RFC3339Nano), "--limit", "500", "-o", "json")
+	if err == nil && !strings.Contains(shown, o.text()) {
+		return fmt.Errorf("order %d is not listed", o)
+	}
+	return err
 }
 
 // expectWords checks whether a node shows a customer's words in its jobs and its first recorded calls. A search in an

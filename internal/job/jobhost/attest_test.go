@@ -40,6 +40,14 @@ func (r *rig) attested() (calls []events.CallAttested, outcomes map[events.CallR
 		}
 	}
 
+	r.audited()
+
+	return calls, outcomes
+}
+
+// audited returns the report on a history that must be legal.
+func (r *rig) audited() audit.Report {
+	r.t.Helper()
 	auditor := audit.New(r.Subjects)
 	for _, st := range []events.Stream{events.StreamFleet, events.StreamMemories, events.StreamTurns} {
 		for _, rec := range r.History(st) {
@@ -48,11 +56,13 @@ func (r *rig) attested() (calls []events.CallAttested, outcomes map[events.CallR
 			auditor.Add(m)
 		}
 	}
-	if report := auditor.Finish(); !report.OK() {
+
+	report := auditor.Finish()
+	if !report.OK() {
 		r.t.Errorf("the audit found %q", report.Violations)
 	}
 
-	return calls, outcomes
+	return report
 }
 
 // copies returns the decisions on the steps of approved calls.
@@ -86,6 +96,15 @@ func TestTheStepCopiesTheDecisionFromLevelFive(t *testing.T) {
 			}
 			if calls, _ := r.attested(); len(calls) > 0 {
 				r.t.Errorf("without an archive it attested %+v", calls)
+			}
+
+			for _, rec := range r.History(events.StreamMemories) {
+				if _, is := rec.Event.(events.JobRecorded); is {
+					r.must(nil, r.Conn.Stream(events.StreamMemories).Erase(t.Context(), rec.Seq))
+				}
+			}
+			if unjudged := r.audited().Unjudged; (unjudged == 0) != (at == level.Five) {
+				r.t.Errorf("level %d: without the job, %d calls are not judged", at, unjudged)
 			}
 		})
 	}
