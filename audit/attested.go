@@ -34,7 +34,7 @@ type approvalUse struct {
 	kept outline
 }
 
-// outline stands for the kept arguments of a call, in a few bytes.
+// outline summarizes the kept arguments of a call in a few bytes.
 type outline struct {
 	names  unique.Handle[string] // one in a line
 	values uint64                // a fingerprint

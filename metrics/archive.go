@@ -9,7 +9,7 @@ import (
 var (
 	archiveEnabled = prometheus.NewDesc("tenure_archive_enabled", "1 while the company has an archive.", nil, nil)
 	segmentAge     = prometheus.NewDesc("tenure_archive_segment_age_seconds",
-		"The age of the archive's newest segment. An idle fleet writes one every hour. There is no such series before the first segment, while the archive is off, or while the event log does not answer.",
+		"The age of the archive's newest segment. An idle fleet writes one every hour. It is absent before the first segment, while the archive is off, or while the event log does not answer.",
 		nil, nil)
 )
 

@@ -21,9 +21,9 @@ func (s *Set) ReadBackups(status func() (age, every time.Duration)) {
 	s.registry.MustRegister(backups{
 		status: status,
 		age: prometheus.NewDesc("tenure_backup_age_seconds",
-			"The age of the newest scheduled backup in the store. There is no such series while there is none, or this node does not know.", nil, nil),
+			"The age of the newest scheduled backup in the store. It is absent if there is no backup, or if this node cannot tell.", nil, nil),
 		tick: prometheus.NewDesc("tenure_backup_tick_seconds",
-			"The time between two scheduled backups. There is no such series in a fleet that has never scheduled any.", nil, nil),
+			"The time between two scheduled backups. It is absent if the fleet has never scheduled a backup.", nil, nil),
 	})
 }
 

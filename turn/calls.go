@@ -222,7 +222,8 @@ func (c *fencedCalls) begin(ctx context.Context, t tool.Tool, call events.Outsid
 	return call, err
 }
 
-// end records what became of a call. The agent waits briefly for the memory, and for an election at most for the archive.
+// end records what became of a call. The agent waits briefly for the memory, and for the archive at most as long as an
+// election takes.
 func (c *fencedCalls) end(ctx context.Context, ended events.CallReturned, why error) {
 	concluded := c.concluding(ctx, ended.OutsideCall, ended.Outcome)
 	defer concluded()

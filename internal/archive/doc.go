@@ -3,7 +3,7 @@
 //
 // An archive is a set of chapters. A chapter copies the stream FLEET from its beginning into numbered segments. Each
 // segment has a signed note, which names the segment's place, the hash of its events and the hash of the note before
-// it. The hash of a note is called a head, and so stands for all of the chapter up to there.
+// it. The hash of a note is called a head, and covers the whole chapter up to there.
 //
 // A Reader finds a segment that was altered, removed, moved or signed by a key that is not trusted, and a chapter that
 // was removed after a later one began. Without a head that was kept elsewhere, it cannot find that the newest segments

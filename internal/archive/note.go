@@ -15,7 +15,7 @@ import (
 // format is the first line of every note.
 const format = "tenure-archive/1"
 
-// NoPrevious stands for the previous head in a chapter's first note.
+// NoPrevious is the previous head in a chapter's first note.
 const NoPrevious = "0000000000000000000000000000000000000000000000000000000000000000"
 
 // A Note is what the signature of a segment covers. Its hashes are SHA-256, in lower-case hexadecimal.

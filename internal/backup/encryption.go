@@ -73,7 +73,7 @@ func (d decrypted) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// cipherDamage refuses a file for an error of age. Those have no types, so it goes by the errors that are not age's.
+// cipherDamage reports a decryption error as damage. Package age has no error types, so all errors count except I/O and cancellation.
 func cipherDamage(err error) error {
 	if errors.As(err, new(*fs.PathError)) || errors.Is(err, context.Canceled) {
 		return err

@@ -66,7 +66,7 @@ seat runs. A bucket is reached as s3 in the node file says, or the --s3 flags.`,
 	r.add(cmd)
 	r.identity.add(cmd)
 	r.archive.addLocation(cmd)
-	flags.BoolVar(&r.acceptDamage, "accept-damage", false, "if the archive is damaged, go by the segments that verify")
+	flags.BoolVar(&r.acceptDamage, "accept-damage", false, "if the archive is damaged, use only the segments that verify")
 	r.archive.dependent = append(r.archive.dependent, "accept-damage")
 
 	flags.StringVarP(&r.file, "file", "f", "", "the backup")

@@ -70,7 +70,7 @@ func warnOfErasures(w io.Writer, f *backup.File) {
 	told := map[string]bool{}
 	for _, e := range q.Repeated {
 		told[e.ID] = true
-		fmt.Fprintf(w, "note: before they run any seat, the nodes will repeat %s\n", describeErasure(e))
+		fmt.Fprintf(w, "note: the nodes will repeat %s\n", describeErasure(e))
 	}
 
 	if len(q.Unrepeated) > 0 {

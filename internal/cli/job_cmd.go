@@ -120,7 +120,7 @@ jobs of the last seven days. FOR is the person who decides. If it shows -, any o
 decide. ABOUT begins with the job's marks, such as [SAME_CALL_WAITS]; "tenure job show"
 explains them.
 
---since and --until go by when a job was created, and imply --all. For the approvals of jobs
+--since and --until select by a job's creation time, and imply --all. For the approvals of jobs
 that are no longer kept, use "tenure call ls --since".`,
 		Example: "  tenure job ls\n  tenure job ls --for ada --state waiting\n  tenure job ls --seat dev --all -o json\n  tenure job ls --since 2h",
 		RunE: c.connected(func(cmd *cobra.Command, cl *client.Client, _ []string) error {

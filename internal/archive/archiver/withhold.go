@@ -8,7 +8,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
-// withheld stands for a text that the archive does not keep.
+// withheld replaces a text that the archive does not keep.
 const withheld = "withheld"
 
 // withhold returns an event as the archive may keep it. No erasure reaches the archive, so it gets nothing that might

@@ -49,7 +49,7 @@ func otherFleets(chapters []archive.Chapter) (damages []*archive.Damage) {
 			first = c
 		}
 		if c.Segments > 0 && c.CreatedAt != first.CreatedAt {
-			why := "it is of another fleet than chapter " + first.Name + "; move one of them away, since each fleet needs its own store"
+			why := "chapter " + first.Name + " comes from another fleet; move one of them away, since each fleet needs its own store"
 			damages = append(damages, &archive.Damage{Chapter: c.Name, Number: 1, Why: why})
 		}
 	}

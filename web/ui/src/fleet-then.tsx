@@ -61,5 +61,5 @@ export function FleetThen({ when }: { when: string }) {
 function Unheld({ when, all, room }: { when: string; all: number; room: number }) {
   const { got, why } = useAnswer<{ fleet: Fleet }>(placing, { at: moment(when) })
   const dark = got?.fleet.unplaceable.map((handle) => ({ handle, state: 'UNPLACEABLE' }) as Seat) ?? []
-  return <Column id="" title="No node" state={why ? 'no node ran these; whether one could is not known' : 'no node ran these'} held={dark} all={all} room={room} />
+  return <Column id="" title="No node" state={why ? 'no node ran these; it is not known whether any could have' : 'no node ran these'} held={dark} all={all} room={room} />
 }

@@ -82,7 +82,7 @@ async function load(handles: string[]) {
   const one = (h: string, n: number) => `s${n}: seat(handle: "${h}") { tenures(first: ${pageSize}, after: ${JSON.stringify(after[n])}) { ${fields} } }`
   let got: Record<string, { tenures: Page } | null> = {}
   try {
-    got = await ask(`{ ${handles.map(one).join(' ')} }`, undefined, undefined, patience, true) // a lapse that cannot be read is not none
+    got = await ask(`{ ${handles.map(one).join(' ')} }`, undefined, undefined, patience, true) // an unreadable lapse must not look like no lapse
   } finally {
     const now = new Map(lanes.value)
     handles.forEach((h, n) => {

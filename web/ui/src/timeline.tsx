@@ -87,7 +87,7 @@ const restoring = gql`{ fleet { restores { backupAt restoredAt } } }`
 
 /** Restores reads which times are lost, and says so if it cannot. */
 function Restores() {
-  const { got, why } = useAnswer<{ fleet: Fleet }>(restoring, {})
+  const { got, why } = useAnswer<{ fleet: Fleet }>(restoring, {}, 60_000)
   useEffect(() => { if (got) fleetRestores.value = got.fleet.restores }, [got])
   return why ? <p class="warn" role="status">It is not known whether a restore lost some of this time: {why}</p> : null
 }

@@ -50,19 +50,20 @@ test('the past shows when a killed node was last seen, and what a restore lost',
   await shows(`fleet?when=${at('23')}`, 'dead or cut off, last seen')
 
   const restore = JSON.stringify({ backupAt: at('10'), restoredAt: at('20') })
-  let failures = 1
+  let failing = true
   await page.route('**/graphql', async (route) => {
     const query = route.request().postData() ?? ''
     if (!/restores? {/.test(query)) return route.continue()
     const response = await route.fetch()
     let body = await response.text()
     if (!query.includes('tenures(')) body = body.replace('"restore":null', `"restore":${restore}`).replace('"restores":[]', `"restores":[${restore}]`)
-    else if (failures-- > 0) body = body.replace('{', '{"errors":[{"message":"no leader","path":["s0","tenures","edges",0,"node","lapse"]}],')
+    else if (failing) body = body.replace('{', '{"errors":[{"message":"no leader","path":["s0","tenures","edges",0,"node","lapse"]}],')
     return route.fulfill({ response, body })
   })
   await page.reload()
   await shows(`fleet?when=${at('15')}`, 'The fleet at this time is not known')
   await shows(timeline('15'), 'the node cannot see all tenures now')
+  failing = false
   await shows(timeline('15'), 'Who held lead is not known')
 })
 
