@@ -18,7 +18,7 @@ type answerState struct {
 
 	// Of waiting mail, and of a job that waits for that mail or has yet to post the answer.
 	replyTo, replyFor string
-	byChain           bool // only the chain says whether the answer is shared; the holder sees to those who have joined later
+	byChain           bool // only the chain says whether the answer is shared
 
 	// Of its completion.
 	batch  []string // all the mail of the turn
@@ -58,7 +58,8 @@ func answerOfJob(j job.Record) answerState {
 		a.mail = j.Awaits
 	case job.Counts(j) || j.Post == job.FinishedID(j.ID()):
 		a.mail = job.FinishedID(j.ID())
-		a.byChain = job.Open(j) || j.Taking != nil
+		// The holder apologizes to those who have joined an open job. Nobody joins a taking, but they may have joined the job before it.
+		a.byChain = job.Open(j) || j.Taking != nil && j.Previous == ""
 	}
 	return a
 }
@@ -88,7 +89,7 @@ func (s *Search) Apologies(erasedBefore func(chain string) bool) []events.Mail {
 	for _, c := range s.candidates {
 		id, owed := all.owedBy(c)
 		recipient := identity.Recipient(c.answer.replyTo)
-		if !owed || s.is(events.EraseSender, recipient) || slices.ContainsFunc(c.Chains, erasedBefore) {
+		if !owed || s.beganWithOther(c) || s.is(events.EraseSender, recipient) || slices.ContainsFunc(c.Chains, erasedBefore) {
 			continue
 		}
 

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/channel"
 )
 
 func TestWhichRepliesAreOwedAnApology(t *testing.T) {
@@ -14,6 +15,7 @@ func TestWhichRepliesAreOwedAnApology(t *testing.T) {
 	}
 	posted := func(kind string) events.Event { return events.ReplyPosted{ReplyBody: step(kind)} }
 	attempted := func(kind string) events.Event { return events.ReplyAttempted{ReplyBody: step(kind)} }
+	second := channel.Post{Part: 1}.Label()
 
 	for name, c := range map[string]struct {
 		reply string
@@ -21,9 +23,10 @@ func TestWhichRepliesAreOwedAnApology(t *testing.T) {
 		want  int
 	}{
 		"held":           {`"Hi"`, nil, 1},
-		"only a notice":  {`"Hi"`, []events.Event{posted("delayed")}, 1},
-		"half delivered": {`"Hi"`, []events.Event{posted(""), attempted("+1")}, 1},
-		"delivered":      {`"Hi"`, []events.Event{attempted(""), posted(""), attempted("+1"), posted("+1")}, 0},
+		"only a notice":  {`"Hi"`, []events.Event{posted(channel.KindDelayed)}, 1},
+		"apologized":     {`"Hi"`, []events.Event{posted(channel.KindApology)}, 0},
+		"half delivered": {`"Hi"`, []events.Event{posted(""), attempted(second)}, 1},
+		"delivered":      {`"Hi"`, []events.Event{attempted(""), posted(""), attempted(second), posted(second)}, 0},
 		"silent":         {events.SilentReply, nil, 0},
 	} {
 		s := newStore()
