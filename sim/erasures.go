@@ -48,7 +48,7 @@ func (d drawing) erasures(s Script) (steps []Step) {
 			Step{At: at + d.ms(1, 2000), Do: Reply})
 	}
 	add(first.In,
-		Step{At: at - d.ms(0, 2)*d.ms(1, 4000), Do: Write, How: "guest", Times: 1},
+		Step{At: at - time.Duration(d.r.IntN(2))*d.ms(1, 4000), Do: Write, How: "guest", Times: 1},
 		Step{At: at, Do: Write, Times: 1},
 		Step{At: at, Do: Outage, For: d.ms(1, 12_000)},
 		Step{At: at + d.ms(1, 5000), Do: Erase},
