@@ -1,6 +1,7 @@
 package jobhost_test
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/turn"
 )
 
 func TestATakingNamesTheCallsOfMailThatWaits(t *testing.T) {
@@ -78,5 +80,20 @@ func TestALaterTurnKnowsTheCallsOfParkedMail(t *testing.T) {
 		r.inThread("site:lee", "of-lee") // in another scope
 		r.wantRan("pay", "news", "of-lee")
 		r.wantKnown(key, false)
+	})
+}
+
+func TestATakingNamesTheCallsOfAnEscalationWhoseReplyIsUndelivered(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.apply(strings.Replace(chatCompany(), "approve: [send]", "approve: []", 1))
+		r.Advance(r.TTL)
+		r.onTurn(func(ctx context.Context, _ turn.Request, calls turn.Calls) error { return makeCall(ctx, calls, callPay) })
+		r.chat(zelda, "help", callEscalate)
+		r.wantChat(willAnswer)
+
+		r.failPosts(20)
+		r.reply("One moment.")
+		r.must(r.decide(r.jobs()[0].ID(), job.Cancel))
+		r.wantUnderWay(r.take(), "written to bank", "not delivered yet")
 	})
 }

@@ -93,7 +93,7 @@ func (s *seat) unfinishedCalls(ctx context.Context, conversation string, running
 				mail = append(mail, m.ID)
 			}
 		}
-		if j.State == events.JobEnded {
+		if j.State == events.JobEnded && (j.Closed || !job.Answering(*j)) { // a person's reply finishes the work only when it arrives
 			continue
 		}
 
