@@ -21,18 +21,20 @@ func TestWhichRepliesAreOwedAnApology(t *testing.T) {
 		reply string
 		steps []events.Event
 		want  int
+		to    string
 	}{
-		"held":           {`"Hi"`, nil, 1},
-		"only a notice":  {`"Hi"`, []events.Event{posted(channel.KindDelayed)}, 1},
-		"apologized":     {`"Hi"`, []events.Event{posted(channel.KindApology)}, 0},
-		"half delivered": {`"Hi"`, []events.Event{posted(""), attempted(second)}, 1},
-		"delivered":      {`"Hi"`, []events.Event{attempted(""), posted(""), attempted(second), posted(second)}, 0},
-		"silent":         {events.SilentReply, nil, 0},
+		"held":            {`"Hi"`, nil, 1, "slack:C1"},
+		"only a notice":   {`"Hi"`, []events.Event{posted(channel.KindDelayed)}, 1, "slack:C1"},
+		"apologized":      {`"Hi"`, []events.Event{posted(channel.KindApology)}, 0, "slack:C1"},
+		"half delivered":  {`"Hi"`, []events.Event{posted(""), attempted(second)}, 1, "slack:C1"},
+		"delivered":       {`"Hi"`, []events.Event{attempted(""), posted(""), attempted(second), posted(second)}, 0, "slack:C1"},
+		"silent":          {events.SilentReply, nil, 0, "slack:C1"},
+		"her own address": {`"Hi"`, nil, 0, "slack:kim"},
 	} {
 		s := newStore()
 		mail := events.Mail{
 			Handle: "dev", Mailbox: events.Inbox, ID: "kim", Type: events.TaskAssigned, Sender: "slack:kim", Data: []byte("{}"),
-			Baggage: events.Baggage{ReplyTo: "slack:C1"},
+			Baggage: events.Baggage{ReplyTo: c.to},
 		}
 		w, err := events.EncodeMail(searchSubjects, mail, "1")
 		s.put("", events.StreamMail, w, err)

@@ -27,7 +27,8 @@ func (r *rig) together(data any, senders ...string) {
 
 	r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
 	r.Advance(time.Second)
-	if got := len(r.requests()[0].Events); got != len(senders) {
+	turns := r.requests()
+	if got := len(turns[len(turns)-1].Events); got != len(senders) {
 		r.t.Fatalf("the turn has %d mails", got)
 	}
 }
@@ -119,14 +120,13 @@ func TestAnErasureTakesTheNotesOfASharedResume(t *testing.T) {
 func TestNoApologyGoesToACustomerWhoWasErasedBefore(t *testing.T) {
 	inOneChat(t, func(r *rig) {
 		r.failPosts(100)
-		r.together(map[string]string{"text": "Hello."}, zelda, "site:lee")
-		r.must(r.operate(graph.PauseSeat{Handle: "dev"})) // so that his mail stays in the inbox
+		r.chat(boris, "open") // while it is, no later mail is purged
 		r.Advance(time.Second)
+		r.together(map[string]string{"text": "Hello."}, zelda, "site:lee")
 
 		r.until("she is erased", r.erase(zelda))
 		r.until("he is erased", r.erase("site:lee"))
 		r.takeOver()
-		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
 		r.wantChat()
 	})
 }
