@@ -17,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/metrics"
 	node "github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/sim"
@@ -82,6 +83,25 @@ func (w *world) eraseAt(ctx context.Context, l *lane, seq uint64) error {
 	}
 
 	return nil
+}
+
+// takingsErasedOpen returns the subjects of the takings that were erased on a seat without a holder, where no end is recorded first.
+// No export has them, and to an audit they would seem to last for ever. The caller holds w.mu.
+func (w *world) takingsErasedOpen() map[string]bool {
+	open := map[string]bool{}
+	for _, msg := range w.history[events.StreamMemories] {
+		delete(open, msg.Subject)
+		if _, erased := w.erased.Load(position{msg.Stream, msg.Seq}); !erased {
+			continue
+		}
+
+		r, _ := events.Decode(w.f.Subjects, msg) // landed has reported what cannot be read
+		if j, is := r.Event.(events.JobRecorded); is && job.Taken(j) {
+			open[msg.Subject] = true
+		}
+	}
+
+	return open
 }
 
 // checkErased checks that a fleet at rest has nothing left of erased customers.

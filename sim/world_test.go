@@ -477,9 +477,13 @@ func (w *world) audited() audit.Report {
 			auditor.Add(msg)
 		}
 	}
+
+	unended := w.takingsErasedOpen()
 	for _, st := range []events.Stream{events.StreamCursor, events.StreamWork, events.StreamDead, events.StreamMemories} {
 		for _, msg := range w.history[st] {
-			auditor.Add(msg)
+			if !unended[msg.Subject] {
+				auditor.Add(msg)
+			}
 		}
 	}
 	for _, st := range []events.Stream{events.StreamUsage, events.StreamTurns} {
