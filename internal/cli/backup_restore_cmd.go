@@ -50,7 +50,8 @@ E-mail that arrived between the backup and the restore is parked, because the ol
 have answered it. With --stopped-at, what arrived after that time is answered as usual.
 
 With --archive and --key, the command lists the calls since the backup, and warns of waiting
-approvals that those have used. Customers who were erased since are erased again when the nodes start. A bucket is reached as s3 in the node file says, or the --s3 flags.`,
+approvals that those have used. Customers who were erased since are erased again when the
+nodes start. A bucket is reached as s3 in the node file says, or the --s3 flags.`,
 		Example: `  tenure backup restore --config node.yaml --file fleet.backup --reason 'the disks are lost'
   tenure backup restore --file fleet.age --identity backup.key --archive evidence --key keys.pub --reason fire
   tenure backup restore --config node.yaml --join`,

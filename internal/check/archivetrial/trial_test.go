@@ -91,10 +91,7 @@ func trial(s site, stores stores) *fleet {
 	if len(report.Chapters) != 1 {
 		f.t.Errorf("the faults opened chapters: %+v", report.Chapters)
 	}
-	if report.Calls < uint64(len(seen)) || report.Unjudged > 0 {
-		f.t.Errorf("the shop saw %d calls; the audit found %d, and left %d unjudged", len(seen), report.Calls, report.Unjudged)
-	}
-
+	f.checkJudged(report, len(seen))
 	f.checkCalls(seen)
 	f.checkTampering(report.head())
 	f.restore(served, erased, spared)
@@ -159,6 +156,21 @@ func (f *fleet) keepBackupAfter(after time.Time) {
 		}
 		return fmt.Errorf("none of %d has", len(backups))
 	})
+}
+
+// checkJudged fails if the audit lacked proof for anything but takeovers, whose renewals the archive does not keep.
+func (f *fleet) checkJudged(r report, calls int) {
+	var takeovers uint64
+	for _, note := range r.Notes {
+		if strings.Contains(note.Message, "rests on the renewal") {
+			takeovers++
+		}
+	}
+
+	f.t.Logf("the audit has %d calls, and lacks the renewals of %d takeovers", r.Calls, takeovers)
+	if r.Calls < uint64(calls) || r.Unjudged != takeovers {
+		f.t.Errorf("the shop saw %d calls, and the audit left %d events unjudged: %v", calls, r.Unjudged, r.Notes)
+	}
 }
 
 // checkCallShown fails until the record of turns has the call of an order.
