@@ -98,6 +98,7 @@ func (w *world) befall(p *process, s sim.Step) {
 		w.after(s.For, func() { w.revive(s.Node) })
 	case sim.Stop:
 		if !p.stopped {
+			p.everFrozen.Store(true)
 			p.halt(s.How == "uncounted")
 			w.after(s.For, func() { p.wake() })
 		}

@@ -32,6 +32,8 @@ type process struct {
 
 	rejects atomic.Int32 // revisions fail to apply while it is positive
 
+	everFrozen atomic.Bool // by a step that names its node, or as the archiver
+
 	mu      sync.Mutex
 	trouble map[sim.Verb][]trouble // of hooks to come; guarded by mu
 

@@ -60,13 +60,12 @@ func (p *process) acceptRevision(revision uint64) error {
 func (p *process) integrate(ctx context.Context, kind string, revision, epoch uint64) ([]events.PassFinding, error) {
 	entry, _ := p.w.postures.newest.LoadOrStore(kind, &newestPass{})
 	w, newest := p.w, entry.(*newestPass)
-	frozen := slices.ContainsFunc(w.script.Steps, func(s sim.Step) bool { return s.Do == sim.Stop && s.Node == p.ID })
 	for range 1 + drawFor(w.script.Seed, "pass", int(epoch)).IntN(40) {
 		if p.gate.wait(); p.dead.Load() || ctx.Err() != nil {
 			return nil, errNobody
 		}
 		newest.mu.Lock()
-		if (epoch < newest.epoch || revision < newest.revision) && !frozen {
+		if (epoch < newest.epoch || revision < newest.revision) && !p.everFrozen.Load() {
 			w.fault("%s runs pass %d of %s on revision %d, after pass %d on revision %d", p.Self, epoch, kind, revision, newest.epoch, newest.revision)
 		}
 		newest.epoch, newest.revision = max(newest.epoch, epoch), max(newest.revision, revision)

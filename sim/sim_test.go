@@ -26,7 +26,7 @@ var (
 	minimise = flag.Bool("sim.minimise", true, "make the script of a seed that failed smaller")
 
 	// A rare fault takes hours to minimise, and the test's timeout would bury its report under the stacks of a fleet.
-	minimiseFor = flag.Duration("sim.minimise-for", 2*time.Minute, "how long to try that")
+	minimiseFor = flag.Duration("sim.minimise-for", 2*time.Minute, "how long to minimise a failing script")
 )
 
 // tries is how often a script is played before it is said not to fail: a seed

@@ -469,7 +469,7 @@ func (w *world) verdict() []string {
 
 // audited audits the history as an export has it now: renewals that were pruned are
 // not in it, and what is said of the events before them holds for it alone. Of
-// CURSOR and MEMORIES it has all that was ever read. The caller holds w.mu.
+// CURSOR and MEMORIES it has all that was ever read, except takings that were erased open. The caller holds w.mu.
 func (w *world) audited() audit.Report {
 	auditor, fleet := audit.New(w.f.Subjects), w.f.Conn.Stream(events.StreamFleet)
 	for _, msg := range w.history[events.StreamFleet] {
