@@ -6,8 +6,8 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
-// ApologyDue is the type of mail that runs no turn. It stays in the inbox until an apology is posted at its reply address, so
-// the apology outlasts an outage of the channel and a change of holder.
+// ApologyDue is the type of mail that asks for an apology at its reply address. It runs no turn, and stays in the inbox until
+// that is posted. So the apology outlasts an outage of the channel and a change of holder.
 const ApologyDue = "apology_due"
 
 // ApologyPrefix begins the id of that mail, and of its post.

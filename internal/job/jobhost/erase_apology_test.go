@@ -27,8 +27,7 @@ func (r *rig) together(data any, senders ...string) {
 
 	r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
 	r.Advance(time.Second)
-	turns := r.requests()
-	if got := len(turns[len(turns)-1].Events); got != len(senders) {
+	if got := len(r.lastTurn().Events); got != len(senders) {
 		r.t.Fatalf("the turn has %d mails", got)
 	}
 }
@@ -120,7 +119,7 @@ func TestAnErasureTakesTheNotesOfASharedResume(t *testing.T) {
 func TestNoApologyGoesToACustomerWhoWasErasedBefore(t *testing.T) {
 	inOneChat(t, func(r *rig) {
 		r.failPosts(100)
-		r.chat(boris, "open") // while it is, no later mail is purged
+		r.chat(boris, "open") // while this mail is open, no later mail is purged
 		r.Advance(time.Second)
 		r.together(map[string]string{"text": "Hello."}, zelda, "site:lee")
 
@@ -129,4 +128,32 @@ func TestNoApologyGoesToACustomerWhoWasErasedBefore(t *testing.T) {
 		r.takeOver()
 		r.wantChat()
 	})
+}
+
+func TestAnEscalationAfterAJobIsErasedOnlyIfSheHadJoined(t *testing.T) {
+	for joins, want := range map[bool]string{true: texts.Set{}.Get(texts.FailedPartly), false: "Done."} {
+		inOneChat(t, func(r *rig) {
+			r.model.Store(true) // only a model joins jobs
+			r.takeOver()
+			r.together([]string{callPay, callEscalate, sayDone}, "site:lee")
+			if joins {
+				to := events.Baggage{ReplyTo: zelda, Scope: "conversation:" + zelda}
+				r.post(events.Mail{ID: "too", Sender: "site:kim", Conversation: zelda, Data: asJSON([]string{callPay}), Baggage: to})
+				r.Advance(time.Second)
+			}
+			r.must(r.decide(r.jobs()[0].ID(), job.Approve))
+			r.Advance(r.TTL)
+			r.inThread("site:kim", "of-kim")
+			r.Advance(time.Second)
+			notices := r.transcript(zelda)
+
+			r.failPosts(100)
+			r.giveBack()
+			r.Advance(time.Second)
+			r.until("she is erased", r.erase("site:kim"))
+			r.takeOver()
+			r.wantGone("site:kim")
+			r.wantChat(append(notices, want)...)
+		})
+	}
 }

@@ -87,7 +87,9 @@ func TestATakingNamesTheCallsOfAnEscalationWhoseReplyIsUndelivered(t *testing.T)
 	inOneChat(t, func(r *rig) {
 		r.apply(strings.Replace(chatCompany(), "approve: [send]", "approve: []", 1))
 		r.Advance(r.TTL)
-		r.onTurn(func(ctx context.Context, _ turn.Request, calls turn.Calls) error { return makeCall(ctx, calls, callPay) })
+		r.onTurn(func(ctx context.Context, _ turn.Request, calls turn.Calls) error {
+			return makeCall(ctx, calls, callPay)
+		})
 		r.chat(zelda, "help", callEscalate)
 		r.wantChat(willAnswer)
 
