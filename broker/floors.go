@@ -95,7 +95,7 @@ func (f Facts) newest(ctx context.Context, filter string) (events.Message, error
 	}
 }
 
-// nextSeen is Next, but it does not believe that there is no further event if this process has seen one.
+// nextSeen is like Next, but waits for a lagging leader if this process has already seen a later event.
 func (f Facts) nextSeen(ctx context.Context, filter string, from uint64) (events.Message, error) {
 	m, err := f.Next(ctx, filter, from)
 	if !errors.Is(err, events.ErrNotFound) || f.store.floors().of(filter) < from {

@@ -26,7 +26,7 @@ type answerState struct {
 	silent bool // the turn had nothing to post
 
 	// Of a step of its post.
-	part  string // tells apart the parts of a long answer; "" if the message is no such step
+	part  string // identifies one part of a long answer; "" for other messages
 	ended bool   // the part was delivered, or given up
 }
 
