@@ -95,7 +95,7 @@ func (f Facts) newest(ctx context.Context, filter string) (events.Message, error
 	}
 }
 
-// nextSeen is like Next, but waits for a lagging leader if this process has already seen a later event.
+// nextSeen is like Next, but waits for a lagging leader if this process has already seen an event at or after from.
 func (f Facts) nextSeen(ctx context.Context, filter string, from uint64) (events.Message, error) {
 	m, err := f.Next(ctx, filter, from)
 	if !errors.Is(err, events.ErrNotFound) || f.store.floors().of(filter) < from {

@@ -26,7 +26,7 @@ type answerState struct {
 	silent bool // the turn had nothing to post
 
 	// Of a step of its post.
-	part  string // identifies one part of a long answer; "" for other messages
+	part  string // identifies one part of a long answer; "" unless the message is such a step
 	ended bool   // the part was delivered, or given up
 }
 
