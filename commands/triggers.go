@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 )
 
 // LastFired reads a schedule's newest record from the leader. seq is 0 if it has none.
@@ -30,6 +31,11 @@ func (s *Shell) LastReplyStep(ctx context.Context, of events.ReplyBody) (events.
 
 // RecordReplyStep appends a step of a post. It fails if another writer took that step.
 func (s *Shell) RecordReplyStep(ctx context.Context, step events.Event) error {
+	if end, ended := step.(events.ReplyPosted); ended && s.Level() < level.Five {
+		end.More = false
+		step = end
+	}
+
 	w, err := s.write(s.meta(), step, nil)
 	if err == nil {
 		w.Check = &events.Check{Subject: w.Subject}

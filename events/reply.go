@@ -36,6 +36,7 @@ type ReplyPosted struct {
 	ReplyBody
 	Message string `json:"message,omitempty"` // the chat's id of the message
 	Why     string `json:"why,omitempty"`     // it was given up
+	More    bool   `json:"more,omitempty"`    // another part of the same text follows; from feature level 5
 }
 
 // Step returns the step's number; 0 for the zero value.

@@ -79,6 +79,28 @@ func TestNoPartFollowsOneThatWasGivenUp(t *testing.T) {
 	})
 }
 
+func TestTheEndOfAPartSaysWhetherMoreFollow(t *testing.T) {
+	for text, want := range map[string][]bool{"one": {false}, "one two three": {true, true, false}, "one refused three": {true, false}} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFake(channel.SameID)
+			f.fail = func(p channel.Post) error {
+				return map[string]error{"refused": channel.Permanent(errors.New("refused"))}[p.Text]
+			}
+			journal := new(channeltest.Journal)
+			outbox := channel.NewOutbox(journal, slog.New(slog.DiscardHandler))
+			_, _ = outbox.Deliver(t.Context(), splitting{f}, channel.Post{Seat: "desk", ID: "m", To: "fake:ada", Text: text})
+			synctest.Wait()
+
+			for part, more := range want {
+				last, err := journal.LastReplyStep(t.Context(), events.ReplyBody{Handle: "desk", EventID: "m", Kind: channel.Post{Part: part}.Label()})
+				if end, ended := last.(events.ReplyPosted); !ended || end.More != more {
+					t.Errorf("part %d of %q ends with %+v, %v", part, text, last, err)
+				}
+			}
+		})
+	}
+}
+
 func TestRefusalsLeaveRoomForReplies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake(channel.SameID)

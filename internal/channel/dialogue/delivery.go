@@ -90,8 +90,8 @@ func Last(f Facts, earlier bool, now time.Time, read func(Message) error) (Deliv
 	return "", nil
 }
 
-// delivery judges by the last part that was begun: the outbox begins one only when those before have arrived. It does
-// not record how many there are, so a long message has arrived only once the seat is done with it.
+// delivery judges by the last part that was begun: the outbox begins one only when those before have arrived. Below feature
+// level 5 it does not record whether more follow, so a long message has arrived only once the seat is done with it.
 func (m Message) delivery(now time.Time) (_ Delivery, why string) {
 	p := m.Post
 	if len(p.Steps) == 0 {
@@ -120,6 +120,8 @@ func (m Message) delivery(now time.Time) (_ Delivery, why string) {
 		return Sending, ""
 	case len(p.Steps) >= MaxParts:
 		return Unknown, "it has more parts than are read"
+	case end.More && m.MayHaveParts(): // otherwise only the first part was read
+		return Unknown, "only the delivery of its beginning is on record"
 	}
 	return Delivered, ""
 }

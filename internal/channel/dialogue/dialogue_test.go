@@ -37,6 +37,7 @@ func TestDelivery(t *testing.T) {
 		"abandoned":           {steps: []events.Event{events.ReplyAttempted{Since: now.Add(-25 * time.Hour)}}, want: dialogue.Unknown},
 		"short, not settled":  {text: "hi", post: dialogue.Post{Owed: true}, steps: []events.Event{posted}, want: dialogue.Delivered},
 		"between two parts":   {text: long, post: dialogue.Post{Owed: true}, steps: []events.Event{posted}, want: dialogue.Sending},
+		"the rest never left": {text: long, steps: []events.Event{events.ReplyPosted{More: true}}, want: dialogue.Unknown},
 		"all parts":           {text: long, steps: []events.Event{posted, posted}, want: dialogue.Delivered},
 		"a part failed":       {text: long, steps: []events.Event{posted, end("2", "gone")}, want: dialogue.Failed},
 		"too many parts":      {text: long, steps: slices.Repeat([]events.Event{posted}, dialogue.MaxParts), want: dialogue.Unknown},
