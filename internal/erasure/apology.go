@@ -28,6 +28,7 @@ type answerState struct {
 	// Of a step of its post.
 	part  string // identifies one part of a long answer; "" unless the message is such a step
 	ended bool   // the part was delivered, or given up
+	last  bool   // it has ended, and names no part that follows
 }
 
 func answerOfMail(subjects events.Subjects, msg events.Message) answerState {
@@ -71,6 +72,7 @@ type answers struct {
 	completed map[mailID]answerState
 	awaited   map[mailID]bool            // mail with which a finished turn's work goes on
 	parts     map[mailID]map[string]bool // whether each has ended
+	finished  map[mailID]bool            // its last part has ended
 	newest    map[string]uint64          // the position of each job's newest version, by its key
 	others    map[string]bool            // senders who had a turn together with the customer
 	shared    map[string]bool            // the chains of those turns
@@ -93,10 +95,11 @@ func (s *Search) Apologies(erasedBefore func(chain string) bool) []events.Mail {
 			continue
 		}
 
-		m := job.Apology(c.Seat, id, c.Conversation, events.Baggage{ReplyTo: c.answer.replyTo, ReplyFor: c.answer.replyFor})
+		var sender string
 		if all.others[recipient] || slices.Contains(c.Senders, recipient) { // so that his own erasure finds it
-			m.Sender = recipient
+			sender = recipient
 		}
+		m := job.Apology(c.Seat, id, c.Conversation, sender, events.Baggage{ReplyTo: c.answer.replyTo, ReplyFor: c.answer.replyFor})
 		due[m.ID] = m
 	}
 
@@ -106,7 +109,7 @@ func (s *Search) Apologies(erasedBefore func(chain string) bool) []events.Mail {
 func (s *Search) answers() answers {
 	all := answers{
 		completed: map[mailID]answerState{}, awaited: map[mailID]bool{}, parts: map[mailID]map[string]bool{},
-		newest: map[string]uint64{}, others: map[string]bool{}, shared: map[string]bool{},
+		finished: map[mailID]bool{}, newest: map[string]uint64{}, others: map[string]bool{}, shared: map[string]bool{},
 	}
 	for _, c := range s.candidates {
 		mail := mailID{c.Seat, c.answer.mail}
@@ -139,12 +142,13 @@ func (all answers) addPart(mail mailID, step answerState) {
 		all.parts[mail] = map[string]bool{}
 	}
 	all.parts[mail][step.part] = all.parts[mail][step.part] || step.ended
+	all.finished[mail] = all.finished[mail] || step.last
 }
 
-// posted reports whether the answer to some mail has been attempted, and no part of it is still under way.
+// posted reports whether the answer to some mail has ended with all its parts. Below feature level 5 each part counts as the last.
 func (all answers) posted(mail mailID) bool {
 	ended := slices.Collect(maps.Values(all.parts[mail]))
-	return len(ended) > 0 && !slices.Contains(ended, false)
+	return all.finished[mail] && !slices.Contains(ended, false)
 }
 
 // isShared reports whether another sender waits for the answer that a message tells of.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/job"
 )
 
 func TestWhichRepliesAreOwedAnApology(t *testing.T) {
@@ -15,6 +16,7 @@ func TestWhichRepliesAreOwedAnApology(t *testing.T) {
 	}
 	posted := func(kind string) events.Event { return events.ReplyPosted{ReplyBody: step(kind)} }
 	attempted := func(kind string) events.Event { return events.ReplyAttempted{ReplyBody: step(kind)} }
+	notLast := events.ReplyPosted{ReplyBody: step(""), More: true}
 	second := channel.Post{Part: 1}.Label()
 
 	for name, c := range map[string]struct {
@@ -28,6 +30,8 @@ func TestWhichRepliesAreOwedAnApology(t *testing.T) {
 		"apologized":      {`"Hi"`, []events.Event{posted(channel.KindApology)}, 0, "slack:C1"},
 		"half delivered":  {`"Hi"`, []events.Event{posted(""), attempted(second)}, 1, "slack:C1"},
 		"delivered":       {`"Hi"`, []events.Event{attempted(""), posted(""), attempted(second), posted(second)}, 0, "slack:C1"},
+		"between parts":   {`"Hi"`, []events.Event{attempted(""), notLast}, 1, "slack:C1"},
+		"all parts":       {`"Hi"`, []events.Event{notLast, posted(second)}, 0, "slack:C1"},
 		"silent":          {events.SilentReply, nil, 0, "slack:C1"},
 		"her own address": {`"Hi"`, nil, 0, "slack:kim"},
 	} {
@@ -49,6 +53,62 @@ func TestWhichRepliesAreOwedAnApology(t *testing.T) {
 		search, _, _ := s.search(t, rand.New(rand.NewPCG(1, 1)), nil, events.EraseSender, "slack:kim")
 		if got := search.Apologies(func(string) bool { return false }); len(got) != c.want {
 			t.Errorf("%s: got %+v, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestWhichJobsAreOwedAnApology(t *testing.T) {
+	t.Parallel()
+	unposted := events.JobRecorded{
+		Handle: "dev", Key: events.RowKey("j"), Change: "c", Epoch: 1, Owner: "a:00000000", Kind: events.JobConversation, To: "ada",
+		State: events.JobEnded, End: events.JobCompleted, Conversation: "thread", Sender: "slack:kim", Taking: &events.JobTaking{},
+		Baggage: events.Baggage{Chain: "hers", ReplyTo: "slack:C1"},
+	}
+	posted := unposted
+	unposted.Post = job.FinishedID(unposted.ID())
+
+	// It follows another job of his, and only keeps a message of hers.
+	his := unposted
+	his.Sender = "slack:lee"
+	his.Baggage.Chain = "his alone"
+	his.Previous = "job-" + events.RowKey("earlier")
+	his.Taking = &events.JobTaking{Count: 1, Messages: []events.JobMessage{{N: 1, Seq: 1, ID: "k", Sender: "slack:kim", Chain: "k"}}}
+
+	for name, c := range map[string]struct {
+		versions []events.JobRecorded
+		want     int
+	}{
+		"its answer waits":    {[]events.JobRecorded{unposted}, 1},
+		"it has posted since": {[]events.JobRecorded{unposted, posted}, 0},
+		"its successor posts": {[]events.JobRecorded{his}, 0},
+	} {
+		s := newStore()
+		s.add("", events.StreamWork, events.TurnCompleted{
+			Handle: "dev", EventID: "kim", EventIDs: []string{"kim", "lee"}, WorkKey: "w", Epoch: 1, Owner: "a:00000000", Outcome: "done",
+			Detail: &events.TurnDetail{From: []string{"slack:kim", "slack:lee"}, Chains: []string{"hers", "his"}},
+		})
+		for _, j := range c.versions {
+			s.add("", events.StreamMemories, j)
+		}
+
+		search, _, _ := s.search(t, rand.New(rand.NewPCG(1, 1)), nil, events.EraseSender, "slack:kim")
+		if got := search.Apologies(func(string) bool { return false }); len(got) != c.want {
+			t.Errorf("%s: got %+v, want %d", name, got, c.want)
+		}
+
+		search, _, _ = s.search(t, rand.New(rand.NewPCG(1, 1)), nil, events.EraseConversation, "thread")
+		if got := search.Apologies(func(string) bool { return false }); len(got) > 0 {
+			t.Errorf("%s: an erased conversation gets %+v", name, got)
+		}
+	}
+}
+
+func TestAnApologyCanBeSentForAnyStoredName(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"", "a\u00a0", "\u2003a", "a\rb\n"} {
+		m := job.Apology("dev", name, name, name, events.Baggage{ReplyTo: "slack:C1"})
+		if _, err := events.EncodeMail(searchSubjects, m, "1"); err != nil {
+			t.Errorf("%q: %v", name, err)
 		}
 	}
 }

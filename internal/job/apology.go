@@ -1,7 +1,7 @@
 package job
 
 import (
-	"errors"
+	"strings"
 
 	"github.com/seat-tenure/tenure/events"
 )
@@ -15,15 +15,15 @@ const ApologyPrefix = "apology-"
 
 // Apology returns the mail that apologizes for the erased answer to the mail with that id. It is in no erased chain, and
 // all its copies lead to one post.
-func Apology(seat, id, conversation string, to events.Baggage) events.Mail {
+func Apology(seat, id, conversation, sender string, to events.Baggage) events.Mail {
 	return events.Mail{
 		Handle: seat, Mailbox: events.Inbox, ID: ApologyPrefix + events.DigestAll(seat, id), Type: ApologyDue, Data: []byte("{}"),
-		Conversation: conversation, Baggage: events.Baggage{ReplyTo: to.ReplyTo, ReplyFor: to.ReplyFor},
+		Conversation: headerValue(conversation), Sender: headerValue(sender), Baggage: events.Baggage{ReplyTo: to.ReplyTo, ReplyFor: to.ReplyFor},
 	}
 }
 
-// RetryApology reports whether an erasure waits and tries again if sending an apology fails with err. A full inbox is not
-// retried, because the erasure may be what empties it.
-func RetryApology(err error) bool {
-	return errors.Is(err, events.ErrUnknown) || errors.Is(err, events.ErrUnavailable)
+// headerValue returns s as events.EncodeMail accepts it. A sender on plain NATS can store white space that it refuses, and an
+// erasure waits until its apologies are sent.
+func headerValue(s string) string {
+	return strings.TrimSpace(strings.NewReplacer("\r", " ", "\n", " ").Replace(s))
 }

@@ -92,3 +92,11 @@ func TestAReplyThatWasMovedIsNotDeliveredYet(t *testing.T) {
 		t.Errorf("the agent's reply: %v", err)
 	}
 }
+
+func TestAnEndedJobLeadsToTheSuccessorThatHasItsWork(t *testing.T) {
+	j := job.Record{Key: "j", Kind: events.JobConversation, State: events.JobEnded}
+	next := job.Record{Key: job.SuccessorKey(j.Key), Mail: []events.JobMail{{EventIDs: []string{"m"}}}}
+	if got := job.Moved(j, next).Next; got != next.ID() {
+		t.Errorf("it leads to %q, want %s", got, next.ID())
+	}
+}

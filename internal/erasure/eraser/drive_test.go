@@ -2,6 +2,7 @@ package eraser_test
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -9,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
 	"github.com/seat-tenure/tenure/internal/erasure/eraser"
@@ -155,6 +157,48 @@ func TestAnErasureWaitsForALeaderThatIsBehind(t *testing.T) {
 		f.Advance(time.Minute)
 		if _, err := e.Search(t.Context(), "era-1"); err != nil {
 			t.Error(err)
+		}
+	})
+}
+
+// wire is a bus to one node.
+type wire struct{ handle broker.CommandHandler }
+
+func (w *wire) Answer(_ string, fn broker.CommandHandler) { w.handle = fn }
+
+func (w *wire) Inquire(ctx context.Context, _, _ string, args, _ any) error {
+	raw, err := json.Marshal(args)
+	if err == nil {
+		_, err = w.handle(ctx, broker.Request{Args: raw})
+	}
+	return err
+}
+
+func TestANewHolderTakesNoStepWithLessThanTheDriverKnows(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, node, holder := erasing(t)
+		holder.Bus = new(wire)
+		holder.Serve()
+		driver := eraser.New(holder.Deps)
+		driver.Self = f.Boot("b")
+		if _, err := holder.LoadKey(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		f.Advance(time.Minute)
+
+		store(t, f, events.ErasureFound{ID: "era-1", Seats: []string{"dev"}})
+		if err := driver.Load(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+
+		f.Conn.Faults.Lag(50 * time.Second)
+		if err := eraser.Reread(driver, t.Context(), "era-1", "dev", nil); !errors.Is(err, events.ErrUnavailable) || node.calls > 0 {
+			t.Errorf("it took %d steps, with %v", node.calls, err)
+		}
+
+		f.Conn.Faults.Lag(0)
+		if err := eraser.Reread(driver, t.Context(), "era-1", "dev", nil); err != nil || node.calls != 1 {
+			t.Errorf("it took %d steps, with %v", node.calls, err)
 		}
 	})
 }

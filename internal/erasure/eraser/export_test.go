@@ -15,6 +15,7 @@ func (e *Eraser) CatchUp(ctx context.Context, id string) error { return e.catchU
 var (
 	Record      = (*Eraser).record
 	State       = (*Eraser).state
+	Reread      = (*Eraser).reread
 	BlankJobs   = (*Eraser).blankJobs
 	SearchAgain = (*Eraser).searchAgain
 )

@@ -216,7 +216,7 @@ func (d *Deps) postToOthers(ctx context.Context, t commands.Tenure, j job.Record
 	j = job.End(j, events.JobCancelled, job.WhyMayBeDone, utcNow())
 	j.Baggage.Chain = "" // nothing is posted in an erased chain
 
-	m := job.Apology(j.Handle, job.FinishedID(j.ID()), j.Conversation, j.Baggage)
+	m := job.Apology(j.Handle, job.FinishedID(j.ID()), j.Conversation, "", j.Baggage)
 	posting, cancel := context.WithTimeout(ctx, tellFor)
 	defer cancel()
 	// An open job has no reply to load, so this fails only when time is up.
@@ -227,10 +227,7 @@ func (d *Deps) postToOthers(ctx context.Context, t commands.Tenure, j job.Record
 
 	// The job is about to go, so the inbox takes the post over. It has the same id there, and is sent once.
 	m.Time = utcNow()
-	if err = d.Worker.Send(ctx, m); err != nil && !job.RetryApology(err) {
-		d.Log.Warn("erasure_apology_unsent", "seat", j.Handle, "err", err)
-		return nil
-	}
+	_, err = d.Shell.Send(ctx, m) // Worker.Send refuses a removed seat
 
 	return err
 }

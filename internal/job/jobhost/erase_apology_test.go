@@ -7,8 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/texts"
 )
@@ -156,4 +158,101 @@ func TestAnEscalationAfterAJobIsErasedOnlyIfSheHadJoined(t *testing.T) {
 			r.wantChat(append(notices, want)...)
 		})
 	}
+}
+
+// duringAnOutage runs a test while Kim and Lee wait for a reply, and again while they wait for a job that she has joined. The
+// eraser apologizes for the first, and the holder for the second.
+func duringAnOutage(t *testing.T, test func(*rig)) {
+	t.Helper()
+	inOneChat(t, func(r *rig) {
+		r.failPosts(100)
+		r.together(map[string]string{"text": "Hello."}, "site:kim", "site:lee")
+		test(r)
+	})
+
+	inOneChat(t, func(r *rig) {
+		r.model.Store(true)
+		r.takeOver()
+		r.failPosts(100)
+		r.together([]string{callPay}, "site:lee")
+
+		to := events.Baggage{ReplyTo: zelda, Scope: "conversation:" + zelda}
+		r.post(events.Mail{ID: "too", Sender: "site:kim", Conversation: zelda, Data: asJSON([]string{callPay}), Baggage: to})
+		r.Advance(time.Second)
+		test(r)
+	})
+}
+
+func TestAnErasureRepeatsAnApologyThatTheInboxRefuses(t *testing.T) {
+	duringAnOutage(t, func(r *rig) {
+		r.node().Conn.Faults.Refuse(events.StreamMail, ">", 3, &broker.RefusedError{})
+		r.until("she is erased", r.erase("site:kim"))
+		r.takeOver()
+		r.wantGone("site:kim")
+		r.wantChat(texts.Set{}.Get(texts.FailedPartly))
+	})
+}
+
+func TestARemovedSeatApologizesOnItsReturn(t *testing.T) {
+	duringAnOutage(t, func(r *rig) {
+		r.apply(strings.Replace(chatCompany(), "handle: dev", "handle: other", 1))
+		r.Advance(r.TTL)
+
+		r.until("she is erased", r.erase("site:kim"))
+		r.wantGone("site:kim")
+		r.apply(chatCompany())
+		r.takeOver()
+		r.wantChat(texts.Set{}.Get(texts.FailedPartly))
+	})
+}
+
+func TestAReplyThatIsStoppedBetweenItsPartsLeavesAnApology(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		for _, id := range []string{"0", "1"} {
+			second := events.ReplyBody{Handle: "dev", EventID: id, Kind: channel.Post{Part: 1}.Label()}
+			r.node().Conn.Faults.Refuse(events.StreamWork, r.Subjects.ReplySteps(second), 100, &broker.RefusedError{})
+		}
+		r.together(map[string]string{"text": strings.Repeat("a", 129<<10)}, "site:kim", "site:lee")
+
+		r.until("she is erased", r.erase("site:kim"))
+		r.Advance(r.TTL)
+		if got := r.transcript(zelda); len(got) != 2 || got[1] != (texts.Set{}).Get(texts.FailedPartly) {
+			r.t.Errorf("the visitor got %.40q", got)
+		}
+	})
+}
+
+func TestAWaitingApologyGetsNoNoticeOfDelay(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+		r.Advance(time.Second)
+		r.must(r.Op.Send(r.t.Context(), job.Apology("dev", "m", zelda, zelda, events.Baggage{ReplyTo: zelda})))
+		r.Advance(3 * time.Minute)
+
+		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+		r.wantChat(texts.Set{}.Get(texts.FailedPartly))
+	})
+}
+
+// The holder dies after it has stored the second job, and before it has ended the first.
+func TestAnUnheldSeatEndsAJobWithTheOneThatFollowsIt(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.together([]string{callAsk}, "site:kim", "site:lee")
+		r.node().kill()
+
+		first := r.jobs()[0]
+		second := first
+		second.Key = events.RowKey("second")
+		second.Previous = first.ID()
+		second.Mail = slices.Clone(first.Mail)
+		second.Mail[0].EventIDs = []string{job.FinishedID(first.ID())}
+		storeAt(t, r.Fleet, second.Epoch, second)
+
+		r.apply(chatCompany("placement: {node: nowhere}"))
+		r.boot(nil)
+		r.until("she is erased", r.erase("site:kim"))
+		if got := r.completion(job.FinishedID(first.ID())); got.Outcome != events.OutcomeDone {
+			r.t.Errorf("the first job ends with %+v, although its work went on", got)
+		}
+	})
 }

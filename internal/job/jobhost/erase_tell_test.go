@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
@@ -56,10 +57,8 @@ func TestOthersHearThatASharedJobIsErased(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			told := false
 			d := jobhost.Deps{Company: func() company.Company { return acme }, Worker: &turn.Worker{Erasures: c.erasures}}
-			d.Worker.Send = func(_ context.Context, m events.Mail) error {
-				told = m.Baggage.ReplyTo == c.address
-				return nil
-			}
+			f := seattest.New(t, 15*time.Second)
+			d.Shell = f.Op
 			d.Worker.Deliver = func(_ context.Context, p turn.Delivery) (again time.Time, _ error) {
 				told = !c.down
 				if p.ReplyTo != c.address || p.Chain != "" || p.Completion.Outcome != events.OutcomeStopped {
@@ -71,13 +70,19 @@ func TestOthersHearThatASharedJobIsErased(t *testing.T) {
 				return again, nil
 			}
 			j := job.Record{
-				Kind: events.JobApproval, State: events.JobWaiting, Baggage: events.Baggage{ReplyTo: c.address, Chain: "chain"},
+				Handle: "dev", Kind: events.JobApproval, State: events.JobWaiting, Baggage: events.Baggage{ReplyTo: c.address, Chain: "chain"},
 				Context: c.turn, Mail: []events.JobMail{{Context: c.joined}},
 			}
 			if c.ended {
 				j.State = events.JobEnded
 			}
-			if err := jobhost.TellOthers(&d, t.Context(), commands.Tenure{}, j, job.Record{}); err != nil || told != c.told {
+			err := jobhost.TellOthers(&d, t.Context(), commands.Tenure{}, j, job.Record{})
+			if c.down {
+				stored, _ := broker.FactsOf(f.Conn, events.StreamMail).Last(t.Context(), f.Subjects.Mail("dev", events.Inbox))
+				m, _ := events.DecodeMail(f.Subjects, stored)
+				told = m.Baggage.ReplyTo == c.address
+			}
+			if err != nil || told != c.told {
 				t.Errorf("%s: told is %t, with %v", name, told, err)
 			}
 			stopped, stop := context.WithCancel(t.Context())
