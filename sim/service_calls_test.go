@@ -131,7 +131,7 @@ func (s *service) callsDue(b brief) (mail []string) {
 	for _, c := range s.calls {
 		m := s.messages[c.mail]
 		earlier := m != nil && m.desk == b.desk && c.at.Before(b.asked)
-		if !earlier || s.mayBeErased(m) || s.sharesErasedWork(m) {
+		if !earlier || s.mayBeErased(m) || s.turnErasedBy(c.mail, b.told) {
 			continue
 		}
 

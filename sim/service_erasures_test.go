@@ -39,6 +39,8 @@ type erasure struct {
 	requested, completed time.Time
 }
 
+func (e *erasure) mayTake(m *message) bool { return e.completed.IsZero() || !m.at.After(e.completed) }
+
 // request returns the reason by which the log will tell whom an erasure is for.
 func (s *service) request(t target) (reason string) {
 	s.locked(func() {
@@ -64,14 +66,45 @@ func (s *service) anyErasure(m *message, is func(*erasure) bool) bool {
 }
 
 func (s *service) mayBeErased(m *message) bool {
-	return s.anyErasure(m, func(e *erasure) bool { return e.completed.IsZero() || !m.at.After(e.completed) })
+	return s.anyErasure(m, func(e *erasure) bool { return e.mayTake(m) })
 }
 
-// toldOfErasure reports whether a message has lost its answer with another customer's, and has had an apology for that. A seat
-// that was removed sends none.
+// toldOfErasure reports whether a message has lost its answer with another customer's, and its channel has had an apology for each
+// answer that was lost from then on.
 func (s *service) toldOfErasure(m *message) bool {
-	apology := func(a arrival) bool { return strings.HasPrefix(a.ID, job.ApologyPrefix) && a.at.After(m.at) }
-	return s.sharesErasedWork(m) && (slices.ContainsFunc(s.arrivals[m.channel()], apology) || s.lackedSince(m.seat, m.at))
+	if !s.sharesErasedWork(m) {
+		return false
+	}
+
+	lost := map[string]bool{}
+	for key, other := range s.messages {
+		later := other.desk == m.desk && !other.at.Before(m.at)
+		if later && s.lostAnswer(other) {
+			last := s.lastOf(key)
+			lost[cmp.Or(s.completed[last].WorkKey, last.id)] = true
+		}
+	}
+
+	apologies := map[string]bool{}
+	for _, a := range s.arrivals[m.channel()] {
+		if strings.HasPrefix(a.ID, job.ApologyPrefix) && a.at.After(m.at) {
+			apologies[a.ID] = true
+		}
+	}
+
+	return len(apologies) >= len(lost)
+}
+
+func (s *service) lostAnswer(m *message) bool {
+	return !s.mayBeErased(m) && !s.answered(m) && !s.askerLeft(m) && s.sharesErasedWork(m)
+}
+
+// turnErasedBy reports whether the turn on a message had mail whose erasure was requested by some time.
+func (s *service) turnErasedBy(key mailKey, at time.Time) bool {
+	return slices.ContainsFunc(s.completed[key].EventIDs, func(id string) bool {
+		m := s.messages[mailKey{key.seat, id}]
+		return m != nil && s.anyErasure(m, func(e *erasure) bool { return e.mayTake(m) && !e.requested.After(at) })
+	})
 }
 
 // sharesErasedWork reports whether the work on a message ends in the same turn or job as that on an erased one. Such work is

@@ -65,9 +65,12 @@ func (v *visit) erases(sender string) {
 // sharesTurn has one turn complete Kim's message and one of Lee's.
 func (v *visit) sharesTurn() {
 	v.writes("w2", "lee")
-	both := []string{"w1", "w2"}
-	for _, id := range both {
-		v.logged(events.TurnCompleted{Handle: v.seat, EventID: id, EventIDs: both}, v.next())
+	v.completes("", "w1", "w2")
+}
+
+func (v *visit) completes(next string, ids ...string) {
+	for _, id := range ids {
+		v.logged(events.TurnCompleted{Handle: v.seat, EventID: id, EventIDs: ids, Next: next}, v.next())
 	}
 }
 
@@ -134,6 +137,22 @@ var visits = map[string]struct {
 	"she returns, and is kept":      {func(v *visit) { v.erases("kim"); v.writes("w2", "kim"); v.gets(v.agent("w2")); v.keeps("w2") }, ""},
 	"she returns, and is erased":    {func(v *visit) { v.erases("kim"); v.writes("w2", "kim"); v.erased(v.episode("w2")) }, "nobody had asked"},
 	"she returns, and is not heard": {func(v *visit) { v.erases("kim"); v.writes("w2", "kim") }, "message w2"},
+
+	"one apology for two answers": {func(v *visit) {
+		v.sharesTurn()
+		v.writes("w3", "kim")
+		v.writes("w4", "lee")
+		v.completes("", "w3", "w4")
+		v.erases("kim")
+		v.apologizes()
+	}, "message w2"},
+	"a call is kept from a person before an erasure": {func(v *visit) {
+		v.writes("w2", "lee")
+		v.orders()
+		v.completes("job", "w1", "w2")
+		v.tells(brief{})
+		v.erases("lee")
+	}, "was told of 0 calls"},
 }
 
 // TestJudgeOfService proves that each check of how customers are served can fail, and allows what is right.
