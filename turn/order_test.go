@@ -191,3 +191,24 @@ func TestHeldMailKeepsItsPlace(t *testing.T) {
 		})
 	}
 }
+
+// After two crashes the mail of a batch runs singly. A repeat that lies within it then begins a batch of its own.
+func TestARepeatTakesNoMailPastAnUnfinishedAttempt(t *testing.T) {
+	for _, n := range []int{1, 2} {
+		t.Run(fmt.Sprint("concurrency ", n), func(t *testing.T) {
+			withWide(t, n, func(w *wide) {
+				w.play("pause a1 1h a1 a2 resume")
+				for range 2 {
+					w.kill()
+					w.sit(w.t, w.f)
+					synctest.Wait()
+				}
+
+				w.play("a3 1m")
+				if got := strings.Join(w.began(), " "); !strings.HasSuffix(got, "a1 a2 a3") {
+					w.t.Errorf("it ran %s", got)
+				}
+			})
+		})
+	}
+}

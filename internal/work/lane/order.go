@@ -2,6 +2,7 @@ package lane
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -29,8 +30,31 @@ func Order(waiting []*Mail, now time.Time) []*Mail {
 	if first.GivesWay(now) && due[len(due)-1].isNew() {
 		first = due[slices.IndexFunc(due, func(m *Mail) bool { return !m.yields() })]
 	}
-	joining := slices.DeleteFunc(due, func(m *Mail) bool { return m == first || !first.Admits(m) })
+
+	limit := first.Limit(waiting)
+	joining := slices.DeleteFunc(due, func(m *Mail) bool { return m == first || !first.Admits(m) || m.Seq > limit })
+
 	return slices.Insert(joining, 0, first)
+}
+
+// NoLimit is what Limit returns if mail at any position may join.
+const NoLimit uint64 = math.MaxUint64
+
+// Limit returns the position beyond which no mail may join a batch that begins with m. A new batch does not admit mail whose
+// attempt was cut off, so what follows that mail would overtake it.
+func (m *Mail) Limit(waiting []*Mail) uint64 {
+	if Unfinished(m.OpenMail) {
+		return NoLimit
+	}
+
+	limit := NoLimit
+	for _, other := range waiting {
+		if other.Seq > m.Seq && Unfinished(other.OpenMail) {
+			limit = min(limit, other.Seq)
+		}
+	}
+
+	return limit
 }
 
 func compare(a, b *Mail) int {

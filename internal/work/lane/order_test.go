@@ -30,6 +30,7 @@ func TestOrder(t *testing.T) {
 		"and in no other batch":          {[]*lane.Mail{{OpenMail: failedTwice, Due: now}, {}}, []uint64{2}},
 		"an unfinished batch as it was":  {[]*lane.Mail{{OpenMail: cutOff(7)}, {OpenMail: cutOff(8)}, {OpenMail: cutOff(7)}, {}}, []uint64{1, 3}},
 		"and not as part of another one": {[]*lane.Mail{{}, {OpenMail: cutOff(7)}}, []uint64{1}},
+		"nor is it overtaken by one":     {[]*lane.Mail{{}, {}, {OpenMail: cutOff(7)}, {}}, []uint64{1, 2}},
 	} {
 		for i, m := range c.mail {
 			m.Seq = uint64(i + 1)
