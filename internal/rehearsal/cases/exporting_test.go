@@ -44,12 +44,16 @@ func FuzzExport(f *testing.F) {
 			t.Fatal(err)
 		}
 		c := parseCase(t, string(doc))
-		script, args := c.Script(), past.Steps[2].Input
+		script := c.Script()
+		args := past.Steps[2].Input
 		first, _ := script.Take(0, "crm__get", args)
 		second, _ := script.Take(0, "crm__get", args)
-		if c.Name != text || c.Turns[0].Say != text || c.Earlier[0] != past.Earlier[0] || first.Text() != text || second.Text() != "changed" ||
-			len(c.Turns[0].Documents) != 1 || c.Turns[0].Documents[0].Text != text ||
-			len(c.Expect.Calls) != 2 || c.Expect.Calls[1].Verdict != cases.NeedsApproval {
+
+		words := c.Name == text && c.Turns[0].Say == text && c.Earlier[0] == past.Earlier[0]
+		results := first.Text() == text && second.Text() == "changed"
+		documents := len(c.Turns[0].Documents) == 1 && c.Turns[0].Documents[0].Text == text
+		calls := len(c.Expect.Calls) == 2 && c.Expect.Calls[1].Verdict == cases.NeedsApproval
+		if !words || !results || !documents || !calls {
 			t.Errorf("%q came back as %+v from:\n%s", text, c, doc)
 		}
 	})
@@ -75,7 +79,8 @@ func TestExportRefuses(t *testing.T) {
 
 func TestExportLeavesOutWhatCannotBePlayed(t *testing.T) {
 	past := pastWith("a")
-	past.Name, past.Earlier = "a\xff", slices.Repeat(past.Earlier, 101)
+	past.Name = "a\xff"
+	past.Earlier = slices.Repeat(past.Earlier, 101)
 	past.Steps[0].Input = []byte(`{"data":{"text":"a"},"attachments":[{"name":"a.png"}]}`)
 	past.Steps[6].Output = []byte(`[{"path":1}]`)
 	call := func(name, args, result string) events.TurnStep {
@@ -89,6 +94,7 @@ func TestExportLeavesOutWhatCannotBePlayed(t *testing.T) {
 		events.TurnStep{Kind: events.StepCall, Tool: "crm__fail", Error: jobhost.ApprovalRequired + ", says the server"},
 		call("remember", `{"text":"in its own words"}`, "kept"), call("crm__get", `{"q":1}`, ""), call("crm__get", `{"q":2}`, `"quoted"`),
 	)
+
 	doc, err := cases.Export(past)
 	if err != nil {
 		t.Fatal(err)
@@ -101,6 +107,7 @@ func TestExportLeavesOutWhatCannotBePlayed(t *testing.T) {
 			t.Errorf("having %s should be %t:\n%s", text, want, doc)
 		}
 	}
+
 	script := parseCase(t, string(doc)).Script()
 	for name, want := range map[string]bool{"crm__fail": true, "crm__drop": false, "crm__pay": false} {
 		if _, has := script.Take(0, name, []byte(`{}`)); has != want {
