@@ -126,6 +126,36 @@ func (s *seat) before(k *knowledge.Seat, mail []string) (all []tool.Past) {
 	return slices.DeleteFunc(all, func(p tool.Past) bool { return taken[effect{p.Work, p.Same, p.Nth}] })
 }
 
+// settled lists the calls that the episode about some mail takes over. Mail that is being erased will have no episode, so a call
+// does not wait for it: the erasure would remove the call's record, and later turns would not know of the call.
+func (m *Memories) settled(k *knowledge.Seat, handle string, mail []string) (calls []knowledge.Called) {
+	own := func(id string) bool { return slices.Contains(mail, id) }
+	erased := func(id string) bool { return m.Erasing != nil && !own(id) && m.Erasing(handle, id) }
+
+	ended := slices.Clone(mail)
+	for _, c := range k.Calls(mail...) {
+		for _, id := range c.EventIDs {
+			if erased(id) && !slices.Contains(ended, id) {
+				ended = append(ended, id)
+			}
+		}
+	}
+	if len(ended) == len(mail) {
+		return k.Settled(mail)
+	}
+
+	for _, c := range k.Settled(ended) {
+		if slices.ContainsFunc(c.EventIDs, erased) {
+			c.Args = nil // as in erasure.Blank
+		}
+		if slices.ContainsFunc(c.EventIDs, own) {
+			calls = append(calls, c)
+		}
+	}
+
+	return calls
+}
+
 // finishCalls drops the records of calls of finished work, and the totals of past periods.
 func (m *Memories) finishCalls(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, writeEvery)

@@ -84,8 +84,10 @@ type Memories struct {
 	EraseRecord func(ctx context.Context, handle, workKey string) error
 	// Forgotten, if not nil, returns what makes the digest that a person's tombstone keeps of its row's scope.
 	Forgotten func(context.Context) (func(scope string) string, error)
-	openings  openings
-	meanings  meanings
+	// Erasing, if not nil, reports whether an erasure that is under way has found that mail. It must not block.
+	Erasing  func(handle, id string) bool
+	openings openings
+	meanings meanings
 
 	preloaded sync.Map // *takeover by commands.Tenure
 

@@ -82,7 +82,7 @@ func (m *Memories) Record(ctx context.Context, tenure commands.Tenure, t turn.Tu
 	var told *knowledge.Job
 	if s := m.of(t.Seat); s != nil {
 		s.ask(func(k *knowledge.Seat) {
-			calls = k.Settled(c.EventIDs)
+			calls = m.settled(k, t.Seat, c.EventIDs)
 			if r := s.runs.of(t.Run); r != nil {
 				e.Skills, told = both(e.Skills, r.skills), r.told
 				s.runs.end(r)

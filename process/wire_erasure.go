@@ -42,6 +42,8 @@ func (n *Node) wireErasure(
 		err := n.Views.View(func(v projections.View) (err error) { erased, err = v.MailErased(seat, id); return err })
 		return erased, err
 	}
+
+	memories.Erasing = e.Erasing
 	memories.Forgotten = func(ctx context.Context) (func(string) string, error) {
 		key, err := e.LoadKey(ctx)
 		return key.Forgotten, err

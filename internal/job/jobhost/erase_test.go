@@ -149,6 +149,42 @@ func TestErasureRepeatsNoCallOfASharedTurn(t *testing.T) {
 	}
 }
 
+// His mail runs again at once, and is done before the erasure gets to the records of the calls.
+func TestHisHistoryKeepsTheCallsOfAStoppedSharedTurn(t *testing.T) {
+	withRig(t, 15*time.Second, func(r *rig) {
+		s := new(shop)
+		s.open(r)
+		r.apply(strings.Replace(rigCompany, "approve: [send]", "approve: []", 1))
+		r.onTurn(func(ctx context.Context, req turn.Request, calls turn.Calls) error {
+			if len(req.Events) == 2 {
+				_ = makeCall(ctx, calls, callPay)
+				_ = makeCall(ctx, calls, `shop__order {"For":"zelda"}`)
+				<-ctx.Done()
+			}
+			return ctx.Err()
+		})
+		r.writeAs("zelda", "c")
+		his := r.writeAs("boris", "c")
+		r.takeOver()
+		r.until("the order is made", func() bool { return s.count("zelda") == 1 })
+
+		r.node().Conn.Faults.Slow(events.StreamTurns, ">", 5, 2*time.Second) // the erasure waits for the turn's record
+		r.until("she is erased", r.erase("chat:zelda"))
+		r.completion(his)
+		r.wantGone("zelda")
+
+		var calls []events.CallDone
+		for _, e := range r.History(events.StreamMemories) {
+			if episode, is := e.Event.(events.EpisodeRecorded); is && slices.Contains(episode.EventIDs, his) {
+				calls = episode.Calls
+			}
+		}
+		if len(calls) != 2 || calls[0].To != "" {
+			r.t.Errorf("his turn has %+v, want both calls without their arguments", calls)
+		}
+	})
+}
+
 // The agent may have done anything for him, and no record would tell the next attempt.
 func TestErasureFailsASharedTurnOfAnAgentThatActs(t *testing.T) {
 	for _, lanes := range []string{"1", "4"} {
