@@ -24,6 +24,7 @@ type answerState struct {
 	batch  []string // all the mail of the turn
 	next   string
 	silent bool // the turn had nothing to post
+	long   bool // a channel may have split its reply
 
 	// Of a step of its post.
 	part  string // identifies one part of a long answer; "" unless the message is such a step
@@ -45,7 +46,7 @@ func answerOfPost(p events.ReplyBody, ended bool) answerState {
 }
 
 func answerOfTurn(c events.TurnCompleted) answerState {
-	a := answerState{mail: c.EventID, batch: c.EventIDs, next: c.Next, silent: c.Next != ""}
+	a := answerState{mail: c.EventID, batch: c.EventIDs, next: c.Next, silent: c.Next != "", long: len(c.Reply) > job.OnePart}
 	if c.Outcome == events.OutcomeDone && (len(c.Reply) == 0 || events.IsSilent(c.Reply)) {
 		a.silent = true
 	}
@@ -89,7 +90,7 @@ func (s *Search) Apologies(erasedBefore func(chain string) bool) []events.Mail {
 	all := s.answers()
 	due := map[string]events.Mail{}
 	for _, c := range s.candidates {
-		id, owed := all.owedBy(c)
+		id, owed := all.owedBy(c, s.PartsUnknown)
 		recipient := identity.Recipient(c.answer.replyTo)
 		if !owed || s.beganWithOther(c) || s.is(events.EraseSender, recipient) || slices.ContainsFunc(c.Chains, erasedBefore) {
 			continue
@@ -145,7 +146,7 @@ func (all answers) addPart(mail mailID, step answerState) {
 	all.finished[mail] = all.finished[mail] || step.last
 }
 
-// posted reports whether the answer to some mail has ended with all its parts. Below feature level 5 each part counts as the last.
+// posted reports whether the answer to some mail has ended with all its parts.
 func (all answers) posted(mail mailID) bool {
 	ended := slices.Collect(maps.Values(all.parts[mail]))
 	return all.finished[mail] && !slices.Contains(ended, false)
@@ -171,7 +172,7 @@ func (s *Search) othersIn(c *candidate) []string {
 }
 
 // owedBy reports whether a message shows that shared work has yet to post an answer. id is the same for all that show it.
-func (all answers) owedBy(c *candidate) (id string, owed bool) {
+func (all answers) owedBy(c *candidate, partsUnknown bool) (id string, owed bool) {
 	waits := c.taken && c.answer.mail != "" && c.answer.replyTo != ""
 	outdated := c.Place == streams.Jobs && c.Seq < all.newest[c.work[0]]
 	if !waits || outdated || !all.isShared(c) {
@@ -182,7 +183,8 @@ func (all answers) owedBy(c *candidate) (id string, owed bool) {
 	turn, completed := all.completed[mail]
 	batch := append([]string{mail.id}, turn.batch...)
 	posted := slices.ContainsFunc(batch, func(id string) bool { return all.posted(mailID{c.Seat, id}) })
+	inDoubt := partsUnknown && turn.long
 	begun := completed || all.awaited[mail] || c.Place == streams.Jobs
 
-	return slices.Max(batch), begun && !turn.silent && !posted
+	return slices.Max(batch), begun && !turn.silent && (!posted || inDoubt)
 }

@@ -2,6 +2,8 @@ package erasure_test
 
 import (
 	"math/rand/v2"
+	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/seat-tenure/tenure/events"
@@ -16,6 +18,7 @@ func TestWhichRepliesAreOwedAnApology(t *testing.T) {
 	}
 	posted := func(kind string) events.Event { return events.ReplyPosted{ReplyBody: step(kind)} }
 	attempted := func(kind string) events.Event { return events.ReplyAttempted{ReplyBody: step(kind)} }
+	long := strconv.Quote(strings.Repeat("a", job.OnePart))
 	notLast := events.ReplyPosted{ReplyBody: step(""), More: true}
 	second := channel.Post{Part: 1}.Label()
 
@@ -32,6 +35,7 @@ func TestWhichRepliesAreOwedAnApology(t *testing.T) {
 		"delivered":       {`"Hi"`, []events.Event{attempted(""), posted(""), attempted(second), posted(second)}, 0, "slack:C1"},
 		"between parts":   {`"Hi"`, []events.Event{attempted(""), notLast}, 1, "slack:C1"},
 		"all parts":       {`"Hi"`, []events.Event{notLast, posted(second)}, 0, "slack:C1"},
+		"long":            {long, []events.Event{posted("")}, 0, "slack:C1"},
 		"silent":          {events.SilentReply, nil, 0, "slack:C1"},
 		"her own address": {`"Hi"`, nil, 0, "slack:kim"},
 	} {
@@ -53,6 +57,11 @@ func TestWhichRepliesAreOwedAnApology(t *testing.T) {
 		search, _, _ := s.search(t, rand.New(rand.NewPCG(1, 1)), nil, events.EraseSender, "slack:kim")
 		if got := search.Apologies(func(string) bool { return false }); len(got) != c.want {
 			t.Errorf("%s: got %+v, want %d", name, got, c.want)
+		}
+
+		search.PartsUnknown = true
+		if got := search.Apologies(func(string) bool { return false }); (len(got) > 0) != (c.want > 0 || c.reply == long) {
+			t.Errorf("%s, with unknown parts: got %+v", name, got)
 		}
 	}
 }

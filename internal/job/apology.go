@@ -13,6 +13,9 @@ const ApologyDue = "apology_due"
 // ApologyPrefix begins the id of that mail, and of its post.
 const ApologyPrefix = "apology-"
 
+// OnePart is a length of a reply, in bytes, that no channel splits.
+const OnePart = 1000
+
 // Apology returns the mail that apologizes for the erased answer to the mail with that id. It is in no erased chain, and
 // all its copies lead to one post.
 func Apology(seat, id, conversation, sender string, to events.Baggage) events.Mail {

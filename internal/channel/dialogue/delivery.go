@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 )
 
@@ -26,8 +27,6 @@ const (
 const (
 	// MaxParts is how many parts of one post are read.
 	MaxParts = 100
-	// onePart is a number of bytes that no channel splits.
-	onePart = 1000
 	// stepsKept is for how long WORK certainly has the steps of a post.
 	stepsKept = 7*24*time.Hour - time.Hour
 )
@@ -49,7 +48,7 @@ func Label(kind string, part int) string { return channel.Post{Kind: kind, Part:
 var Answers = []string{channel.KindReply, channel.KindApology, channel.KindPerson}
 
 // MayHaveParts reports whether a channel may have split m.
-func (m Message) MayHaveParts() bool { return len(m.Text) > onePart || m.Text == "" }
+func (m Message) MayHaveParts() bool { return len(m.Text) > job.OnePart || m.Text == "" }
 
 // Settle gives the messages that go out their Delivery, and leaves out the notices that were never sent.
 func Settle(all []Message, now time.Time) (settled []Message) {

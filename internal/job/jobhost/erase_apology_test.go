@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/texts"
 )
@@ -207,19 +208,23 @@ func TestARemovedSeatApologizesOnItsReturn(t *testing.T) {
 }
 
 func TestAReplyThatIsStoppedBetweenItsPartsLeavesAnApology(t *testing.T) {
-	inOneChat(t, func(r *rig) {
-		for _, id := range []string{"0", "1"} {
-			second := events.ReplyBody{Handle: "dev", EventID: id, Kind: channel.Post{Part: 1}.Label()}
-			r.node().Conn.Faults.Refuse(events.StreamWork, r.Subjects.ReplySteps(second), 100, &broker.RefusedError{})
-		}
-		r.together(map[string]string{"text": strings.Repeat("a", 129<<10)}, "site:kim", "site:lee")
+	for _, at := range []int{level.Four, level.Five} {
+		withRigAt(t, 15*time.Second, at, func(r *rig) {
+			r.apply(chatCompany())
+			r.takeOver()
+			for _, id := range []string{"0", "1"} {
+				second := events.ReplyBody{Handle: "dev", EventID: id, Kind: channel.Post{Part: 1}.Label()}
+				r.node().Conn.Faults.Refuse(events.StreamWork, r.Subjects.ReplySteps(second), 100, &broker.RefusedError{})
+			}
+			r.together(map[string]string{"text": strings.Repeat("a", 129<<10)}, "site:kim", "site:lee")
 
-		r.until("she is erased", r.erase("site:kim"))
-		r.Advance(r.TTL)
-		if got := r.transcript(zelda); len(got) != 2 || got[1] != (texts.Set{}).Get(texts.FailedPartly) {
-			r.t.Errorf("the visitor got %.40q", got)
-		}
-	})
+			r.until("she is erased", r.erase("site:kim"))
+			r.Advance(r.TTL)
+			if got := r.transcript(zelda); len(got) != 2 || got[1] != (texts.Set{}).Get(texts.FailedPartly) {
+				r.t.Errorf("at level %d the visitor got %.40q", at, got)
+			}
+		})
+	}
 }
 
 func TestAWaitingApologyGetsNoNoticeOfDelay(t *testing.T) {
