@@ -21,15 +21,16 @@ import (
 // be written in an expression.
 type typeCheck struct {
 	name, wants string
+	schemaType  string // as JSON Schema names it
 	types       []ref.Type
 }
 
-var stringCheck = typeCheck{"@string", "a string", []ref.Type{types.StringType}}
+var stringCheck = typeCheck{"@string", "a string", "string", []ref.Type{types.StringType}}
 
 var checks = []typeCheck{
-	{"@bool", "true or false", []ref.Type{types.BoolType}},
+	{"@bool", "true or false", "boolean", []ref.Type{types.BoolType}},
 	stringCheck,
-	{"@number", "a number", []ref.Type{types.DoubleType, types.IntType, types.UintType}},
+	{"@number", "a number", "number", []ref.Type{types.DoubleType, types.IntType, types.UintType}},
 }
 
 func typeChecks() (functions []cel.EnvOption) {
