@@ -10,6 +10,8 @@ import (
 var (
 	// dotted matches an amount such as 500.000, whose dot separates thousands in much of the world.
 	dotted = regexp.MustCompile(`^(?i)[$ ]*([1-9]\d{0,2})\.(\d{3})[$ ]*(?:usd)? *$`)
+	// stringOrWord matches the names and numbers of an expression, and its strings and comments as a whole.
+	stringOrWord = regexp.MustCompile(`"(\\.|[^"\\])*"|'(\\.|[^'\\])*'|//.*|[\w.]+`)
 	// counted matches the paths of amounts that are whole numbers.
 	counted = regexp.MustCompile(`^(company|roles\[\d+\])\.(budget\.(tokens|turns)\.\w+|loop_limit)$`)
 )
@@ -31,12 +33,31 @@ func warnOfDottedDollars(fields strictyaml.Map) {
 		return
 	}
 	budget.EachScalar(func(n strictyaml.Place, text string) {
-		if m := dotted.FindStringSubmatch(text); m != nil && strings.Contains(n.Path(), ".usd.") {
-			decimal := strings.TrimSuffix(m[1]+"."+m[2], "0")
-			if !strings.HasSuffix(m[2], "0") {
-				decimal += "0"
-			}
-			n.Warn(strictyaml.Quote(text)+" is ambiguous, and is read with a decimal point", "write "+m[1]+m[2]+" or "+decimal)
+		if strings.Contains(n.Path(), ".usd.") {
+			warnOfDotted(n, text)
 		}
 	})
+}
+
+// warnOfDottedLiterals warns of numbers such as 1.500 in an expression or a schema. Factors such as 1.075 are usual there,
+// so only a needless 0 at the end raises a doubt.
+func warnOfDottedLiterals(n strictyaml.Place, source string) {
+	for _, text := range stringOrWord.FindAllString(source, -1) {
+		if strings.HasSuffix(text, "0") {
+			warnOfDotted(n, text)
+		}
+	}
+}
+
+func warnOfDotted(n strictyaml.Place, text string) {
+	m := dotted.FindStringSubmatch(text)
+	if m == nil {
+		return
+	}
+
+	decimal := strings.TrimSuffix(m[1]+"."+m[2], "0")
+	if !strings.HasSuffix(m[2], "0") {
+		decimal += "0"
+	}
+	n.Warn(strictyaml.Quote(text)+" is ambiguous, and is read with a decimal point", "write "+m[1]+m[2]+" or "+decimal)
 }

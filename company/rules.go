@@ -174,6 +174,7 @@ func readTotalLimit(n strictyaml.Place) float64 {
 	if ok && (!valid || limit > MaxTotal) {
 		n.Refuse(strictyaml.Quote(written)+" is not a valid limit", "write a number without a currency, such as 300 or 99.50, from 0 up to 1,000,000,000,000")
 	}
+	warnOfDotted(n, written)
 	return limit
 }
 

@@ -14,13 +14,31 @@ func Warnings(name string, doc []byte) Problems {
 	if !ok {
 		return nil
 	}
+
 	c := readCompany(root)
 	warnOfExposure(root, c)
 	warnOfSharedWrites(root, c)
 	warnOfRisks(root, c)
+	warnOfSchemas(root)
+	warnOfArguments(root, c)
 	suggestChat(root, c)
 	root.EachText(warnOfPlaceholders)
+
 	return report.Warnings()
+}
+
+// placesAt returns the values at a path of keys below n. A * stands for every key of a map and every item of a list.
+func placesAt(n strictyaml.Place, path ...string) (found []strictyaml.Place) {
+	if len(path) == 0 {
+		return []strictyaml.Place{n}
+	}
+
+	for key, child := range n.Children() {
+		if path[0] == key || path[0] == "*" {
+			found = append(found, placesAt(child, path[1:]...)...)
+		}
+	}
+	return found
 }
 
 var (

@@ -63,7 +63,7 @@ var folders = map[string]folderRule{
 	"sagas":       {[]string{"events", "refusal", "aggregates"}, "a saga decides from facts and commands; who runs it is not its business"},
 	"projections": {[]string{"events", "placement"}, "views fold events; a view that sees decisions could disagree with the log"},
 	"audit":       {[]string{"internal/job/rules", "events", "aggregates", "sagas", "projections", "plain", "company", "tool", "internal/job/approval", "internal/support/identity", "internal/job", "internal/estate/records"}, "an audit recomputes history and must work without a running node"},
-	"company":     {[]string{"internal/agent/rest", "internal/estate/records", "internal/support/hostlist", "internal/support/expr", "internal/budget", "internal/support/cron", "internal/support/identity", "events"}, "the company document is read by every layer and may know none of them"},
+	"company":     {[]string{"internal/work/requester", "internal/agent/rest", "internal/estate/records", "internal/support/hostlist", "internal/support/expr", "internal/budget", "internal/support/cron", "internal/support/identity", "events"}, "the company document is read by every layer and may know none of them"},
 	"clock":       {nil, "the clock seam sits under everything that waits"},
 	"lines":       {nil, "a log and a last word wait for no reader, whatever they say"},
 	"watchdog":    {[]string{"clock", "lines"}, "it watches the loops of all packages above it"},

@@ -23,6 +23,9 @@ const (
 	API      = "api"
 )
 
+// Channels lists them.
+var Channels = []string{Web, Email, Slack, Webhook, Schedule, API}
+
 // Headers of mail. Package events neither writes nor reads them, so decoding mail never yields a user who is not proved.
 const (
 	Header      = "requester"
