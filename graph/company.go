@@ -67,7 +67,39 @@ func (m mutationResolver) ApplyCompany(ctx context.Context, document string, exp
 	if slices.Contains(graphql.CollectAllFields(ctx), "warnings") { // they take another pass over the document
 		out.Warnings = shownProblems(company.Warnings("", []byte(document)))
 	}
+
+	wouldChange := is(dryRun) && !done.Unchanged && len(done.Problems) == 0
+	if wouldChange && slices.Contains(graphql.CollectAllFields(ctx), "review") {
+		out.Review = m.review(ctx, document, done.Before)
+	}
+
 	return out, nil
+}
+
+// maxChanges bounds the settings that a review lists.
+const maxChanges = 1000
+
+// review says what a document would do to the running fleet, or returns nil if this API cannot ask nodes.
+func (m mutationResolver) review(ctx context.Context, document string, over uint64) *model.ApplyReview {
+	if m.deps.Hooks.ReviewCompany == nil {
+		return nil
+	}
+
+	report := m.deps.Hooks.ReviewCompany(ctx, actorOf(ctx), []byte(document), over)
+	out := &model.ApplyReview{
+		ChangeCount: len(report.Changes),
+		Stops:       shownProblems(report.Stops),
+		Warnings:    shownProblems(report.Warnings),
+		Unchecked:   shownProblems(report.Unchecked),
+	}
+	for _, c := range report.Changes[:min(len(report.Changes), maxChanges)] {
+		out.Changes = append(out.Changes, &model.SettingChange{Path: c.Path, Before: c.Before, After: c.After})
+	}
+	for _, e := range report.Undoes {
+		out.Undoes = append(out.Undoes, &model.UndoneEdit{Revision: *number(e.Revision), Actor: e.Actor, Paths: e.Paths})
+	}
+
+	return out
 }
 
 // applyError returns the error of an apply, or says that its outcome is not known.

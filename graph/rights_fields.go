@@ -3,6 +3,8 @@ package graph
 // closedFields are hidden from narrow callers who may see their parent, by type.
 var closedFields = map[string]string{
 	"Seat": "holder", // a node has other seats; owner names it
+
+	"ApplyResult": "review", // it is about the whole company
 }
 
 // openFields are shown to whoever may see their parent, by type. List a field here only if it says nothing of another

@@ -28,7 +28,8 @@ type module struct {
 	loops []task
 	// parts come up with each seat, before its inbox, and go down in reverse.
 	parts []part.Part
-	// preflight returns what this node lacks to run a seat, which it then refuses or releases (H8).
+	// preflight returns what this node lacks to run a seat, which it then refuses or releases (H8). It is also asked
+	// about roles that are not applied yet, so it must start nothing.
 	preflight func(context.Context, company.Role) error
 
 	// worker has what the module adds to every turn.

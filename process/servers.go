@@ -2,6 +2,7 @@ package process
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"os"
 	"slices"
@@ -32,6 +33,49 @@ func emptyServersFolders(seats string) (old []string) {
 		old = append(old, isolation.EmptyServerFolders(folderOf(seats, seat.Name()))...)
 	}
 	return old
+}
+
+// checkServers returns the user, secret or program that this node lacks for a role's servers. Unlike agents.servers, it
+// makes no folders.
+func (n *Node) checkServers(ctx context.Context, role company.Role) error {
+	for _, s := range role.Servers {
+		if err := n.checkServer(ctx, role, s); err != nil {
+			return fmt.Errorf("the server %s: %w", s.Name, err)
+		}
+	}
+
+	return nil
+}
+
+func (n *Node) checkServer(ctx context.Context, role company.Role, s company.ToolServer) error {
+	texts := []map[string]string{s.Env, s.Headers}
+	if o := s.OAuth; o != nil {
+		texts = append(texts, map[string]string{"id": o.ClientID, "secret": o.ClientSecret})
+	}
+	for _, named := range texts {
+		if _, _, err := n.withSecrets(ctx, role, named); err != nil {
+			return err
+		}
+	}
+
+	user, err := userOf(role)
+	if err != nil {
+		return err
+	}
+	if len(s.Command) == 0 || strings.Contains(s.Command[0], company.SeatDir) { // the seat's folder may not exist yet
+		return nil
+	}
+
+	program := child.Program{Command: s.Command, User: user, Limits: child.Limits(role.Limits)}
+	if role.Confine {
+		program.Confined = &child.Confinement{}
+	}
+
+	if err := program.Check(); err != nil {
+		return fmt.Errorf("%s: %w", s.Command[0], err)
+	}
+
+	return nil
 }
 
 // servers returns the MCP servers that the company gives to a seat, with the node's secrets.

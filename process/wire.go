@@ -60,6 +60,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 		n.wireRetirement(retirer, jobs),
 		n.wireAskTimeout(jobs, meter),
 		n.wireRuleChecks(jobs, servers),
+		n.wireReviews(servers),
 		n.wireSchedules(posture),
 		n.wireIntegrations(posture, slack.Check),
 		estateModule, n.wirePrograms(), sessionsModule,

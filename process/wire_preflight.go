@@ -23,6 +23,13 @@ func (n *Node) checkSeat(ctx context.Context, handle string) error {
 	if !ok || role.Kind != company.Agent {
 		return nil // the seat is leaving the company
 	}
+
+	return n.checkRole(ctx, role)
+}
+
+// checkRole returns what this node lacks to run an agent's role. The role may come from a file that nobody has applied,
+// so no check may start its programs or call its addresses.
+func (n *Node) checkRole(ctx context.Context, role company.Role) error {
 	if err := n.modules.preflight(ctx, role); err != nil {
 		return err
 	}

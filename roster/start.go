@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/fleet/settings"
 	"github.com/seat-tenure/tenure/internal/fleet/upgrade"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/projections"
@@ -160,16 +161,17 @@ func (r *Keeper) lostBy(ctx context.Context, doc *Document, newest events.Record
 			break
 		}
 	}
-	return dropped(storedSettings(base), storedSettings(newest.Event.(events.CompanyApplied)), settingsOf(doc.Text)), nil
+
+	return dropped(storedSettings(base), storedSettings(newest.Event.(events.CompanyApplied)), settings.Of(doc.Text)), nil
 }
 
 // storedSettings returns none for a revision that cannot be read, which must not keep a start from replacing it.
-func storedSettings(e events.CompanyApplied) settings {
+func storedSettings(e events.CompanyApplied) settings.Values {
 	doc, err := company.Unpack(e.Document)
 	if err != nil {
 		return nil
 	}
-	return settingsOf(doc)
+	return settings.Of(doc)
 }
 
 // diffOf returns the first changes as one value of a log line.

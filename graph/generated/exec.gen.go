@@ -65,9 +65,19 @@ type ComplexityRoot struct {
 		Problems  func(childComplexity int) int
 		Removed   func(childComplexity int) int
 		Renamed   func(childComplexity int) int
+		Review    func(childComplexity int) int
 		Revision  func(childComplexity int) int
 		Unchanged func(childComplexity int) int
 		Warnings  func(childComplexity int) int
+	}
+
+	ApplyReview struct {
+		ChangeCount func(childComplexity int) int
+		Changes     func(childComplexity int) int
+		Stops       func(childComplexity int) int
+		Unchecked   func(childComplexity int) int
+		Undoes      func(childComplexity int) int
+		Warnings    func(childComplexity int) int
 	}
 
 	Approval struct {
@@ -1338,6 +1348,12 @@ type ComplexityRoot struct {
 		Digest  func(childComplexity int) int
 	}
 
+	SettingChange struct {
+		After  func(childComplexity int) int
+		Before func(childComplexity int) int
+		Path   func(childComplexity int) int
+	}
+
 	SharedRow struct {
 		Handle func(childComplexity int) int
 		ID     func(childComplexity int) int
@@ -1533,6 +1549,12 @@ type ComplexityRoot struct {
 		ID   func(childComplexity int) int
 		Kind func(childComplexity int) int
 		Text func(childComplexity int) int
+	}
+
+	UndoneEdit struct {
+		Actor    func(childComplexity int) int
+		Paths    func(childComplexity int) int
+		Revision func(childComplexity int) int
 	}
 
 	Usage struct {
@@ -1883,6 +1905,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ApplyResult.Renamed(childComplexity), true
+	case "ApplyResult.review":
+		if e.ComplexityRoot.ApplyResult.Review == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ApplyResult.Review(childComplexity), true
 	case "ApplyResult.revision":
 		if e.ComplexityRoot.ApplyResult.Revision == nil {
 			break
@@ -1901,6 +1929,43 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ApplyResult.Warnings(childComplexity), true
+
+	case "ApplyReview.changeCount":
+		if e.ComplexityRoot.ApplyReview.ChangeCount == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ApplyReview.ChangeCount(childComplexity), true
+	case "ApplyReview.changes":
+		if e.ComplexityRoot.ApplyReview.Changes == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ApplyReview.Changes(childComplexity), true
+	case "ApplyReview.stops":
+		if e.ComplexityRoot.ApplyReview.Stops == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ApplyReview.Stops(childComplexity), true
+	case "ApplyReview.unchecked":
+		if e.ComplexityRoot.ApplyReview.Unchecked == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ApplyReview.Unchecked(childComplexity), true
+	case "ApplyReview.undoes":
+		if e.ComplexityRoot.ApplyReview.Undoes == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ApplyReview.Undoes(childComplexity), true
+	case "ApplyReview.warnings":
+		if e.ComplexityRoot.ApplyReview.Warnings == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ApplyReview.Warnings(childComplexity), true
 
 	case "Approval.access":
 		if e.ComplexityRoot.Approval.Access == nil {
@@ -7803,6 +7868,25 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.SenderBlock.Digest(childComplexity), true
 
+	case "SettingChange.after":
+		if e.ComplexityRoot.SettingChange.After == nil {
+			break
+		}
+
+		return e.ComplexityRoot.SettingChange.After(childComplexity), true
+	case "SettingChange.before":
+		if e.ComplexityRoot.SettingChange.Before == nil {
+			break
+		}
+
+		return e.ComplexityRoot.SettingChange.Before(childComplexity), true
+	case "SettingChange.path":
+		if e.ComplexityRoot.SettingChange.Path == nil {
+			break
+		}
+
+		return e.ComplexityRoot.SettingChange.Path(childComplexity), true
+
 	case "SharedRow.handle":
 		if e.ComplexityRoot.SharedRow.Handle == nil {
 			break
@@ -8608,6 +8692,25 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.UnderWay.Text(childComplexity), true
+
+	case "UndoneEdit.actor":
+		if e.ComplexityRoot.UndoneEdit.Actor == nil {
+			break
+		}
+
+		return e.ComplexityRoot.UndoneEdit.Actor(childComplexity), true
+	case "UndoneEdit.paths":
+		if e.ComplexityRoot.UndoneEdit.Paths == nil {
+			break
+		}
+
+		return e.ComplexityRoot.UndoneEdit.Paths(childComplexity), true
+	case "UndoneEdit.revision":
+		if e.ComplexityRoot.UndoneEdit.Revision == nil {
+			break
+		}
+
+		return e.ComplexityRoot.UndoneEdit.Revision(childComplexity), true
 
 	case "Usage.cachedTokens":
 		if e.ComplexityRoot.Usage.CachedTokens == nil {
@@ -10438,6 +10541,44 @@ type ApplyResult {
   problems: [Problem!]!
   "What the document may say but probably does not mean, as tenure company validate reports it. Warnings never keep it from being applied."
   warnings: [Problem!]!
+  "What the document would do to the running fleet. Only a dry run of applyCompany has it, for a document that has no problems and is not in force. The nodes are asked only if this field is selected. applyCompany itself refuses nothing because of it."
+  review: ApplyReview
+}
+
+"What a document would do to the running fleet."
+type ApplyReview {
+  "The first 1,000 settings that change, by path. Comments, layout and the order of roles do not count."
+  changes: [SettingChange!]!
+  "How many settings change."
+  changeCount: Int!
+  "Edits that the document undoes, newest first. At most the last 50 revisions are searched."
+  undoes: [UndoneEdit!]!
+  "Why seats that run now would stop."
+  stops: [Problem!]!
+  "Data that would be deleted, and why seats that do not run now could not start."
+  warnings: [Problem!]!
+  "What could not be checked, and so may or may not work."
+  unchecked: [Problem!]!
+}
+
+"One setting that a document changes. A value that may hold a credential reads (hidden)."
+type SettingChange {
+  "Such as roles[support].runner.model.prompt."
+  path: String!
+  "The value in force; null if it is not set."
+  before: String
+  "The document's value; null if it is not set."
+  after: String
+}
+
+"Settings that a person has changed, and that a document would replace."
+type UndoneEdit {
+  "The revision that changed them."
+  revision: Int!
+  "Who applied it."
+  actor: String!
+  "The paths of the settings."
+  paths: [String!]!
 }
 
 "One thing that is wrong with a document."
@@ -13245,8 +13386,28 @@ func (ec *executionContext) childFields_ApplyResult(ctx context.Context, field g
 		return ec.fieldContext_ApplyResult_problems(ctx, field)
 	case "warnings":
 		return ec.fieldContext_ApplyResult_warnings(ctx, field)
+	case "review":
+		return ec.fieldContext_ApplyResult_review(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type ApplyResult", field.Name)
+}
+
+func (ec *executionContext) childFields_ApplyReview(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "changes":
+		return ec.fieldContext_ApplyReview_changes(ctx, field)
+	case "changeCount":
+		return ec.fieldContext_ApplyReview_changeCount(ctx, field)
+	case "undoes":
+		return ec.fieldContext_ApplyReview_undoes(ctx, field)
+	case "stops":
+		return ec.fieldContext_ApplyReview_stops(ctx, field)
+	case "warnings":
+		return ec.fieldContext_ApplyReview_warnings(ctx, field)
+	case "unchecked":
+		return ec.fieldContext_ApplyReview_unchecked(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type ApplyReview", field.Name)
 }
 
 func (ec *executionContext) childFields_Approval(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -15451,6 +15612,18 @@ func (ec *executionContext) childFields_SenderBlock(ctx context.Context, field g
 	return nil, fmt.Errorf("no field named %q was found under type SenderBlock", field.Name)
 }
 
+func (ec *executionContext) childFields_SettingChange(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "path":
+		return ec.fieldContext_SettingChange_path(ctx, field)
+	case "before":
+		return ec.fieldContext_SettingChange_before(ctx, field)
+	case "after":
+		return ec.fieldContext_SettingChange_after(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type SettingChange", field.Name)
+}
+
 func (ec *executionContext) childFields_SharedRow(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 	switch field.Name {
 	case "handle":
@@ -15811,6 +15984,18 @@ func (ec *executionContext) childFields_UnderWay(ctx context.Context, field grap
 		return ec.fieldContext_UnderWay_text(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type UnderWay", field.Name)
+}
+
+func (ec *executionContext) childFields_UndoneEdit(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "revision":
+		return ec.fieldContext_UndoneEdit_revision(ctx, field)
+	case "actor":
+		return ec.fieldContext_UndoneEdit_actor(ctx, field)
+	case "paths":
+		return ec.fieldContext_UndoneEdit_paths(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type UndoneEdit", field.Name)
 }
 
 func (ec *executionContext) childFields_Usage(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -20434,6 +20619,221 @@ func (ec *executionContext) _ApplyResult_warnings(ctx context.Context, field gra
 func (ec *executionContext) fieldContext_ApplyResult_warnings(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	fc = &graphql.FieldContext{
 		Object:     "ApplyResult",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Problem(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _ApplyResult_review(ctx context.Context, field graphql.CollectedField, obj *model.ApplyResult) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ApplyResult_review(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Review, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.ApplyReview) graphql.Marshaler {
+			return ec.marshalOApplyReview2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐApplyReview(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ApplyResult_review(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "ApplyResult",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_ApplyReview(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _ApplyReview_changes(ctx context.Context, field graphql.CollectedField, obj *model.ApplyReview) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ApplyReview_changes(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Changes, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.SettingChange) graphql.Marshaler {
+			return ec.marshalNSettingChange2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSettingChangeᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ApplyReview_changes(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "ApplyReview",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_SettingChange(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _ApplyReview_changeCount(ctx context.Context, field graphql.CollectedField, obj *model.ApplyReview) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ApplyReview_changeCount(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.ChangeCount, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ApplyReview_changeCount(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ApplyReview", field, false, false, "Int")
+}
+
+func (ec *executionContext) _ApplyReview_undoes(ctx context.Context, field graphql.CollectedField, obj *model.ApplyReview) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ApplyReview_undoes(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Undoes, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.UndoneEdit) graphql.Marshaler {
+			return ec.marshalNUndoneEdit2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUndoneEditᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ApplyReview_undoes(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "ApplyReview",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_UndoneEdit(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _ApplyReview_stops(ctx context.Context, field graphql.CollectedField, obj *model.ApplyReview) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ApplyReview_stops(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Stops, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.Problem) graphql.Marshaler {
+			return ec.marshalNProblem2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐProblemᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ApplyReview_stops(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "ApplyReview",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Problem(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _ApplyReview_warnings(ctx context.Context, field graphql.CollectedField, obj *model.ApplyReview) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ApplyReview_warnings(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Warnings, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.Problem) graphql.Marshaler {
+			return ec.marshalNProblem2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐProblemᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ApplyReview_warnings(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "ApplyReview",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Problem(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _ApplyReview_unchecked(ctx context.Context, field graphql.CollectedField, obj *model.ApplyReview) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ApplyReview_unchecked(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Unchecked, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.Problem) graphql.Marshaler {
+			return ec.marshalNProblem2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐProblemᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ApplyReview_unchecked(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "ApplyReview",
 		Field:      field,
 		IsMethod:   false,
 		IsResolver: false,
@@ -44110,6 +44510,75 @@ func (ec *executionContext) fieldContext_SenderBlock_at(_ context.Context, field
 	return graphql.NewScalarFieldContext("SenderBlock", field, false, false, "Time")
 }
 
+func (ec *executionContext) _SettingChange_path(ctx context.Context, field graphql.CollectedField, obj *model.SettingChange) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_SettingChange_path(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Path, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_SettingChange_path(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("SettingChange", field, false, false, "String")
+}
+
+func (ec *executionContext) _SettingChange_before(ctx context.Context, field graphql.CollectedField, obj *model.SettingChange) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_SettingChange_before(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Before, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_SettingChange_before(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("SettingChange", field, false, false, "String")
+}
+
+func (ec *executionContext) _SettingChange_after(ctx context.Context, field graphql.CollectedField, obj *model.SettingChange) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_SettingChange_after(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.After, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_SettingChange_after(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("SettingChange", field, false, false, "String")
+}
+
 func (ec *executionContext) _SharedRow_handle(ctx context.Context, field graphql.CollectedField, obj *model.SharedRow) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -47360,6 +47829,75 @@ func (ec *executionContext) fieldContext_UnderWay_text(_ context.Context, field 
 	return graphql.NewScalarFieldContext("UnderWay", field, false, false, "String")
 }
 
+func (ec *executionContext) _UndoneEdit_revision(ctx context.Context, field graphql.CollectedField, obj *model.UndoneEdit) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_UndoneEdit_revision(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Revision, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_UndoneEdit_revision(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("UndoneEdit", field, false, false, "Int")
+}
+
+func (ec *executionContext) _UndoneEdit_actor(ctx context.Context, field graphql.CollectedField, obj *model.UndoneEdit) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_UndoneEdit_actor(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Actor, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_UndoneEdit_actor(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("UndoneEdit", field, false, false, "String")
+}
+
+func (ec *executionContext) _UndoneEdit_paths(ctx context.Context, field graphql.CollectedField, obj *model.UndoneEdit) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_UndoneEdit_paths(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Paths, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []string) graphql.Marshaler {
+			return ec.marshalNString2ᚕstringᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_UndoneEdit_paths(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("UndoneEdit", field, false, false, "String")
+}
+
 func (ec *executionContext) _Usage_handle(ctx context.Context, field graphql.CollectedField, obj *model.Usage) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -50114,6 +50652,69 @@ func (ec *executionContext) _ApplyResult(ctx context.Context, sel ast.SelectionS
 			}
 		case "warnings":
 			out.Values[i] = ec._ApplyResult_warnings(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "review":
+			out.Values[i] = ec._ApplyResult_review(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var applyReviewImplementors = []string{"ApplyReview"}
+
+func (ec *executionContext) _ApplyReview(ctx context.Context, sel ast.SelectionSet, obj *model.ApplyReview) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, applyReviewImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("ApplyReview")
+		case "changes":
+			out.Values[i] = ec._ApplyReview_changes(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "changeCount":
+			out.Values[i] = ec._ApplyReview_changeCount(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "undoes":
+			out.Values[i] = ec._ApplyReview_undoes(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "stops":
+			out.Values[i] = ec._ApplyReview_stops(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "warnings":
+			out.Values[i] = ec._ApplyReview_warnings(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "unchecked":
+			out.Values[i] = ec._ApplyReview_unchecked(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
@@ -58443,6 +59044,49 @@ func (ec *executionContext) _SenderBlock(ctx context.Context, sel ast.SelectionS
 	return out
 }
 
+var settingChangeImplementors = []string{"SettingChange"}
+
+func (ec *executionContext) _SettingChange(ctx context.Context, sel ast.SelectionSet, obj *model.SettingChange) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, settingChangeImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("SettingChange")
+		case "path":
+			out.Values[i] = ec._SettingChange_path(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "before":
+			out.Values[i] = ec._SettingChange_before(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "after":
+			out.Values[i] = ec._SettingChange_after(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
 var sharedRowImplementors = []string{"SharedRow"}
 
 func (ec *executionContext) _SharedRow(ctx context.Context, sel ast.SelectionSet, obj *model.SharedRow) graphql.Marshaler {
@@ -59690,6 +60334,49 @@ func (ec *executionContext) _UnderWay(ctx context.Context, sel ast.SelectionSet,
 			}
 		case "text":
 			out.Values[i] = ec._UnderWay_text(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var undoneEditImplementors = []string{"UndoneEdit"}
+
+func (ec *executionContext) _UndoneEdit(ctx context.Context, sel ast.SelectionSet, obj *model.UndoneEdit) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, undoneEditImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("UndoneEdit")
+		case "revision":
+			out.Values[i] = ec._UndoneEdit_revision(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "actor":
+			out.Values[i] = ec._UndoneEdit_actor(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "paths":
+			out.Values[i] = ec._UndoneEdit_paths(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
@@ -62467,6 +63154,30 @@ func (ec *executionContext) marshalNSenderBlock2ᚖgithubᚗcomᚋseatᚑtenure�
 	return ec._SenderBlock(ctx, sel, v)
 }
 
+func (ec *executionContext) marshalNSettingChange2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSettingChangeᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.SettingChange) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNSettingChange2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSettingChange(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNSettingChange2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSettingChange(ctx context.Context, sel ast.SelectionSet, v *model.SettingChange) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "SettingChange!")
+		return graphql.Null
+	}
+	return ec._SettingChange(ctx, sel, v)
+}
+
 func (ec *executionContext) marshalNSharedRow2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSharedRowᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.SharedRow) graphql.Marshaler {
 	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
 		fc := graphql.GetFieldContext(ctx)
@@ -62780,6 +63491,30 @@ func (ec *executionContext) marshalNUnderWayKind2githubᚗcomᚋseatᚑtenureᚋ
 	return v
 }
 
+func (ec *executionContext) marshalNUndoneEdit2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUndoneEditᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.UndoneEdit) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNUndoneEdit2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUndoneEdit(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNUndoneEdit2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUndoneEdit(ctx context.Context, sel ast.SelectionSet, v *model.UndoneEdit) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "UndoneEdit!")
+		return graphql.Null
+	}
+	return ec._UndoneEdit(ctx, sel, v)
+}
+
 func (ec *executionContext) marshalNUsage2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUsageᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.Usage) graphql.Marshaler {
 	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
 		fc := graphql.GetFieldContext(ctx)
@@ -63026,6 +63761,13 @@ func (ec *executionContext) marshalN__TypeKind2string(ctx context.Context, sel a
 		graphql.AddInvalidNullFromMarshaler(ctx, "__TypeKind!")
 	}
 	return res
+}
+
+func (ec *executionContext) marshalOApplyReview2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐApplyReview(ctx context.Context, sel ast.SelectionSet, v *model.ApplyReview) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._ApplyReview(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalOApproval2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐApproval(ctx context.Context, sel ast.SelectionSet, v *explain.Approval) graphql.Marshaler {

@@ -63,6 +63,24 @@ type ApplyResult struct {
 	Problems []*Problem `json:"problems"`
 	// What the document may say but probably does not mean, as tenure company validate reports it. Warnings never keep it from being applied.
 	Warnings []*Problem `json:"warnings"`
+	// What the document would do to the running fleet. Only a dry run of applyCompany has it, for a document that has no problems and is not in force. The nodes are asked only if this field is selected. applyCompany itself refuses nothing because of it.
+	Review *ApplyReview `json:"review,omitempty"`
+}
+
+// What a document would do to the running fleet.
+type ApplyReview struct {
+	// The first 1,000 settings that change, by path. Comments, layout and the order of roles do not count.
+	Changes []*SettingChange `json:"changes"`
+	// How many settings change.
+	ChangeCount int `json:"changeCount"`
+	// Edits that the document undoes, newest first. At most the last 50 revisions are searched.
+	Undoes []*UndoneEdit `json:"undoes"`
+	// Why seats that run now would stop.
+	Stops []*Problem `json:"stops"`
+	// Data that would be deleted, and why seats that do not run now could not start.
+	Warnings []*Problem `json:"warnings"`
+	// What could not be checked, and so may or may not work.
+	Unchecked []*Problem `json:"unchecked"`
 }
 
 // How far the archive has been written. All fields are null before its first segment.
@@ -1694,6 +1712,16 @@ type SenderBlock struct {
 	At *time.Time `json:"at,omitempty"`
 }
 
+// One setting that a document changes. A value that may hold a credential reads (hidden).
+type SettingChange struct {
+	// Such as roles[support].runner.model.prompt.
+	Path string `json:"path"`
+	// The value in force; null if it is not set.
+	Before *string `json:"before,omitempty"`
+	// The document's value; null if it is not set.
+	After *string `json:"after,omitempty"`
+}
+
 // A row of a seat's memory.
 type SharedRow struct {
 	// The seat.
@@ -1976,6 +2004,16 @@ type UnderWay struct {
 	ID *string `json:"id,omitempty"`
 	// A sentence about it.
 	Text string `json:"text"`
+}
+
+// Settings that a person has changed, and that a document would replace.
+type UndoneEdit struct {
+	// The revision that changed them.
+	Revision int `json:"revision"`
+	// Who applied it.
+	Actor string `json:"actor"`
+	// The paths of the settings.
+	Paths []string `json:"paths"`
 }
 
 // What a seat or the company used in one window.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/review"
 )
 
 // Hooks are what the modules of a node add to its API. They are set before the API is served, and only read after
@@ -19,6 +20,8 @@ type Hooks struct {
 	NextOfFleet func(ctx context.Context, subject string, from uint64) (events.Message, error)
 	// LastWrote returns the stamp of the newest event of FLEET that a process wrote, or zero. Only a replay knows it.
 	LastWrote func(events.Incarnation) time.Time
+	// ReviewCompany says what would follow if actor applied a valid document over a revision, which is 0 for none.
+	ReviewCompany func(ctx context.Context, actor string, document []byte, over uint64) review.Report
 	// ViewsChanged returns a channel that is closed at the next change of the views.
 	ViewsChanged func() <-chan struct{}
 }

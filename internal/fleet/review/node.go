@@ -1,0 +1,120 @@
+package review
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/refusal"
+)
+
+const (
+	// checkTimeout is how long a node checks seats, and askTimeout how long its answer is waited for.
+	checkTimeout = 6 * time.Second
+	askTimeout   = checkTimeout + 2*time.Second
+	// maxLacks bounds a node's reason, in bytes.
+	maxLacks = 500
+)
+
+// A Question asks a node about some seats of a file.
+type Question struct {
+	Document []byte   `json:"document"` // packed
+	Handles  []string `json:"handles"`
+}
+
+// An Answer has the seats that the node has checked in time, by handle. Of the others, nothing is known.
+type Answer struct {
+	Seats map[string]Checked `json:"seats"`
+	Err   error              `json:"-"` // set by the asker if no answer came
+}
+
+// Checked is what one node has found out about one seat.
+type Checked struct {
+	Lacks string `json:"lacks,omitempty"` // why it cannot run the seat; "" if it can
+	// Tools has the tools of the MCP servers that the file leaves as they are, by server. Only the holder has any.
+	Tools map[string][]string `json:"tools,omitempty"`
+}
+
+// whySilent says why the answer lacks a seat. It follows the node's name in a sentence.
+func (a Answer) whySilent() string {
+	switch {
+	case a.Err == nil:
+		return "did not finish its check in time"
+	case refusal.Is(a.Err, refusal.UnknownCommand):
+		return "runs an older release, which cannot answer"
+	}
+
+	return "did not answer (" + a.Err.Error() + ")"
+}
+
+// Local answers questions about this node.
+type Local struct {
+	// Company returns the company in force here.
+	Company func() company.Company
+	// Check returns what this node lacks to run a role. It must start nothing.
+	Check func(context.Context, company.Role) error
+	// Listed returns the names of the tools of a seat's servers, if this node holds the seat.
+	Listed func(handle string) []string
+}
+
+// Answer checks as many of the seats as it has time for.
+func (l Local) Answer(ctx context.Context, q Question) (Answer, error) {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+
+	document, err := company.Unpack(q.Document)
+	if err != nil {
+		return Answer{}, err
+	}
+	draft, err := company.ParseApplied("", document)
+	if err != nil {
+		return Answer{}, err
+	}
+
+	answer := Answer{Seats: map[string]Checked{}}
+	for _, handle := range q.Handles {
+		role, _ := draft.Role(handle)
+		found := Checked{Tools: l.keptTools(role)}
+		if err := l.Check(ctx, withoutArguments(role)); err != nil {
+			found.Lacks = events.Shorten(err.Error(), maxLacks)
+		}
+
+		if ctx.Err() != nil { // a slow vault does not show that a secret is missing
+			break
+		}
+		answer.Seats[handle] = found
+	}
+
+	return answer, nil
+}
+
+// withoutArguments drops the arguments of the runner's program. No check needs them, and its error would quote them, with any
+// credential that the diff hides.
+func withoutArguments(role company.Role) company.Role {
+	for _, command := range []*[]string{&role.Runner.Exec.Program, &role.Runner.Agent.Command} {
+		*command = (*command)[:min(len(*command), 1)]
+	}
+
+	return role
+}
+
+func (l Local) keptTools(role company.Role) map[string][]string {
+	inForce, _ := l.Company().Role(role.Handle)
+	listed := l.Listed(role.Handle)
+
+	tools := map[string][]string{}
+	for _, server := range role.Servers {
+		if len(server.Operations) > 0 || !keepsServer(inForce, role, server) {
+			continue
+		}
+		for _, name := range listed {
+			if strings.HasPrefix(name, server.Name+"__") {
+				tools[server.Name] = append(tools[server.Name], name)
+			}
+		}
+	}
+
+	return tools
+}

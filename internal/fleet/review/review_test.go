@@ -1,0 +1,184 @@
+package review_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/fleet/review"
+	"github.com/seat-tenure/tenure/refusal"
+)
+
+// shop returns a file whose seat has an MCP server, a REST server, and these further keys.
+func shop(keys string) string {
+	return `company: {name: Shop}
+servers:
+  mcp: {command: [serve]}
+  api: {url: "https://shop.example", operations: {refund: {method: POST, path: /refund}}}
+roles:
+  - {handle: desk, servers: [mcp, api], runner: {exec: [sh]}, ` + keys + "}\n"
+}
+
+func parse(t *testing.T, document string) company.Company {
+	t.Helper()
+	c, err := company.Parse("", []byte(document))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	return c
+}
+
+// holderSays returns the answer about a document of a node that runs shop("").
+func holderSays(t *testing.T, document string, check func(context.Context, company.Role) error) review.Answer {
+	t.Helper()
+	packed, _, _ := company.Pack([]byte(document), company.MaxDocument)
+	local := review.Local{
+		Company: func() company.Company { return parse(t, shop("")) },
+		Check:   check,
+		Listed:  func(string) []string { return []string{"mcp__order", "api__refund"} },
+	}
+
+	answer, err := local.Answer(t.Context(), review.Question{Document: packed, Handles: []string{"desk"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	return answer
+}
+
+// want checks that the findings mention a text, or that there are none if it is "".
+func want(t *testing.T, kind string, found company.Problems, text string) {
+	t.Helper()
+	if (len(found) == 0) != (text == "") || !strings.Contains(fmt.Sprint([]company.Problem(found)), text) {
+		t.Errorf("%s: got %v, want %q", kind, []company.Problem(found), text)
+	}
+}
+
+var older = review.Answer{Err: refusal.New(refusal.UnknownCommand, "unknown")}
+
+func TestEntriesMustMatchATool(t *testing.T) {
+	for name, c := range map[string]struct {
+		keys, from, to   string
+		olderHolder      bool
+		stops, unchecked string
+	}{
+		"all match":          {keys: "approve: [send, mcp__order, 'api__ref*']"},
+		"rule":               {keys: "rules: [{tool: mcp__ordr, then: deny}]", stops: "did you mean mcp__order?"},
+		"binding":            {keys: "bind: {api__refnd: {who: requester.user}}", stops: "did you mean api__refund?"},
+		"pattern":            {keys: "approve: ['api__x*']", stops: "api__x*"},
+		"no such server":     {keys: "approve: [other__order]", stops: "other__order"},
+		"renamed operation":  {keys: "approve: [api__refund]", from: "{refund:", to: "{repay:", stops: "api__refund"},
+		"another timeout":    {keys: "approve: [mcp__new]", from: "[serve]", to: "[serve], timeout: 9s", stops: "mcp__new"},
+		"another program":    {keys: "approve: [mcp__new]", from: "[serve]", to: "[serve2]", unchecked: `"mcp__new" matches a tool`},
+		"tool may be gone":   {keys: "approve: [mcp__order]", from: "[serve]", to: "[serve2]", unchecked: `"mcp__order" matches a tool`},
+		"server may fail":    {from: "[serve]", to: "[serve2]", unchecked: "mcp works"},
+		"older holder, MCP":  {keys: "approve: [mcp__ordr]", olderHolder: true, unchecked: "the holder, node a, runs an older release"},
+		"older holder, REST": {keys: "approve: [api__refnd]", olderHolder: true, stops: "api__refnd", unchecked: "older release"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			document := strings.Replace(shop(c.keys), c.from, c.to, 1)
+			answer := holderSays(t, document, func(context.Context, company.Role) error { return nil })
+			if c.olderHolder {
+				answer = older
+			}
+
+			var r review.Report
+			seat := review.Seat{Before: parse(t, shop("")).Roles[0], After: parse(t, document).Roles[0], Holder: "a", Runs: true, Nodes: []string{"a"}}
+			r.AddSeat(seat, map[string]review.Answer{"a": answer})
+			want(t, "stops", r.Stops, c.stops)
+			want(t, "unchecked", r.Unchecked, c.unchecked)
+		})
+	}
+}
+
+func TestASeatStopsOnlyIfAllItsNodesSaySo(t *testing.T) {
+	answers := map[string]review.Answer{"older": older, "silent": {Err: errors.New("timeout")}}
+	synctest.Test(t, func(t *testing.T) {
+		answers["able"] = holderSays(t, shop(""), func(context.Context, company.Role) error { return nil })
+		answers["lacking"] = holderSays(t, shop(""), func(context.Context, company.Role) error { return errors.New("no secret") })
+		answers["slow"] = holderSays(t, shop(""), func(ctx context.Context, _ company.Role) error {
+			<-ctx.Done()
+			return ctx.Err()
+		})
+	})
+
+	for nodes, c := range map[string]struct{ fails, unchecked string }{
+		"":                   {fails: "placement"},
+		"lacking":            {fails: "on node lacking: no secret"},
+		"lacking older able": {},
+		"lacking older":      {unchecked: "older release"},
+		"lacking silent":     {unchecked: "did not answer"},
+		"slow":               {unchecked: "in time"},
+	} {
+		t.Run(nodes, func(t *testing.T) {
+			var idle, running review.Report
+			seat := review.Seat{After: company.Role{Handle: "desk"}, Nodes: strings.Fields(nodes)}
+			idle.AddSeat(seat, answers)
+			want(t, "stops of an idle seat", idle.Stops, "")
+			want(t, "warnings", idle.Warnings, c.fails)
+
+			seat.Runs = true
+			running.AddSeat(seat, answers)
+			want(t, "stops", running.Stops, c.fails)
+			want(t, "unchecked", running.Unchecked, c.unchecked)
+		})
+	}
+}
+
+func TestUndoneEdits(t *testing.T) {
+	history := []review.Revision{
+		{Number: 4, Actor: "start:a", Document: []byte("{a: 2, b: 2, c: 2, d: 1}")},
+		{Number: 3, Actor: "me", Document: []byte("{a: 2, b: 2, c: 1, d: 1}")},
+		{Number: 2, Actor: "ada", Document: []byte("{a: 2, b: 1, c: 1, d: 1}")},
+		{Number: 1, Actor: "bob", Document: []byte("{a: 1, b: 1, c: 1, d: 1}")},
+	}
+	for file, edits := range map[string]string{
+		"{a: 1, b: 1, c: 1, d: 1}": "[{3 me [b]} {2 ada [a]}]",
+		"{a: 3, b: 3, c: 3, d: 3}": "[{2 ada [a]}]",
+		"{a: 2, b: 2, c: 2, e: 1}": "[]",
+	} {
+		if _, got := review.Compare("me", []byte(file), history); fmt.Sprint(got) != edits {
+			t.Errorf("%s undoes %v, want %s", file, got, edits)
+		}
+	}
+}
+
+func TestChangesHideCredentials(t *testing.T) {
+	file := shop(`env: {when: hunter2}, rules: [{when: "args.eur > 50"}, {when: "args.code == 'hunter2'"}]`)
+	changes, _ := review.Compare("me", []byte(file), []review.Revision{{Document: []byte(shop(""))}})
+
+	var got []string
+	for _, c := range changes {
+		got = append(got, *c.After)
+	}
+	if fmt.Sprint(got) != "[(hidden) args.eur > 50 (hidden)]" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestShorterRetention(t *testing.T) {
+	before := parse(t, shop("")+"estate: {}\nretention: {turns: 400d}")
+	for retention, warning := range map[string]string{
+		"{turns: 500d, files_size: 1GiB}": "",
+		"{}":                              "retention.turns:",
+		"{turns: 0}":                      "retention.turns:",
+		"{turns: 400d, turns_size: 1GiB}": "retention.turns_size:",
+		"{turns: 400d, versions: 1h}":     "retention.versions:",
+	} {
+		after := parse(t, shop("")+"estate: {}\nretention: "+retention)
+		want(t, retention, review.Deletions(before, after), warning)
+		want(t, "a first revision", review.Deletions(company.Company{}, after), "")
+	}
+}
+
+func TestUnreadableHistoryIsUnchecked(t *testing.T) {
+	reviewer := review.Reviewer{CatchUp: func(context.Context) error { return errors.New("no broker") }}
+	r := reviewer.Review(t.Context(), "me", []byte(shop("")), 3)
+	want(t, "stops", r.Stops, "")
+	want(t, "unchecked", r.Unchecked, "no broker")
+}

@@ -1,0 +1,207 @@
+package review
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/placement"
+	"github.com/seat-tenure/tenure/projections"
+)
+
+// Limits of the search for undone edits.
+const (
+	maxRevisions    = 50
+	maxHistoryBytes = 2 * company.MaxDocument
+	historyTimeout  = 10 * time.Second
+)
+
+// A Reviewer gathers what a review needs from the views, the event log and the nodes. It is safe for concurrent use.
+type Reviewer struct {
+	// CatchUp waits until the views have the newest revision.
+	CatchUp func(context.Context) error
+	View    func(func(projections.Reader) error) error
+	// Document reads the revision at a position of the event log.
+	Document func(ctx context.Context, position uint64) (string, error)
+	Lapsed   func(events.Incarnation) bool
+	Ask      func(ctx context.Context, node string, q Question) (Answer, error)
+}
+
+// Review says what would follow if actor applied a valid document over a revision, which is 0 for none. It returns no
+// error, because a fleet in trouble must still take the file that repairs it.
+func (v Reviewer) Review(ctx context.Context, actor string, document []byte, over uint64) (r Report) {
+	history, err := v.history(ctx, over)
+	if err != nil {
+		r.failed("what the file changes, and whether a seat would stop", err)
+		return r
+	}
+
+	r.Changes, r.Undoes = Compare(actor, document, history)
+	if err := v.addEffects(ctx, &r, document, history); err != nil {
+		r.failed("whether a seat would stop", err)
+	}
+
+	return r
+}
+
+func (r *Report) failed(what string, err error) {
+	r.Unchecked = append(r.Unchecked, company.Problem{Message: what + ": " + err.Error()})
+}
+
+// history reads revisions from newest backwards.
+func (v Reviewer) history(ctx context.Context, newest uint64) (history []Revision, _ error) {
+	if newest == 0 {
+		return nil, nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
+	defer cancel()
+	if err := v.CatchUp(ctx); err != nil {
+		return nil, fmt.Errorf("wait for revision %d: %w", newest, err)
+	}
+
+	var page projections.Page[projections.Company]
+	err := v.View(func(views projections.Reader) (err error) {
+		page, err = views.CompanyRevisions(newest+1, maxRevisions+1) // an edit shows only beside the revision before it
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	size := 0
+	for _, stored := range page.Items {
+		text, err := v.Document(ctx, stored.Position)
+		if err != nil {
+			return nil, fmt.Errorf("read revision %d: %w", stored.Revision, err)
+		}
+
+		size += len(text)
+		if size > maxHistoryBytes {
+			break
+		}
+		history = append(history, Revision{Number: stored.Revision, Actor: stored.Actor, Document: []byte(text)})
+	}
+
+	return history, nil
+}
+
+// addEffects adds what the document would do to stored data and to seats.
+func (v Reviewer) addEffects(ctx context.Context, r *Report, document []byte, history []Revision) error {
+	var before company.Company
+	after, err := company.ParseApplied("", document)
+	if err == nil && len(history) > 0 {
+		before, err = company.ParseApplied("", history[0].Document)
+	}
+	if err != nil {
+		return err
+	}
+	r.Warnings = Deletions(before, after)
+
+	var seats []Seat
+	err = v.View(func(views projections.Reader) (err error) {
+		seats, err = v.affected(views, before, after)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+
+	packed, _, err := company.Pack(document, company.MaxDocument)
+	if err != nil {
+		return err
+	}
+	answers := v.askNodes(ctx, packed, seats)
+	for _, seat := range seats {
+		r.AddSeat(seat, answers)
+	}
+
+	return nil
+}
+
+// affected returns the seats that nodes would check after the change. They leave the others alone.
+func (v Reviewer) affected(views projections.Reader, before, after company.Company) (seats []Seat, _ error) {
+	fleet, err := views.Fleet()
+	if err != nil {
+		return nil, err
+	}
+	live := slices.DeleteFunc(slices.Clone(fleet.Nodes), func(n projections.Node) bool { return n.Holder == nil || v.Lapsed(n.Holder.Owner) })
+
+	diff := company.Diff(before, after)
+	handles := slices.Concat(diff.Added, diff.Moved, diff.Changed)
+	slices.Sort(handles)
+
+	for _, handle := range slices.Compact(handles) {
+		now, _, err := views.Seat(handle)
+		if err != nil {
+			return nil, err
+		}
+
+		var s Seat
+		s.Before, _ = before.Role(handle)
+		s.After, _ = after.Role(handle)
+		if now.Holder != nil && !v.Lapsed(now.Holder.Owner) {
+			s.Holder = now.Holder.NodeID()
+		}
+
+		s.Runs = s.Holder != "" && now.Retrying == "" || now.HandoffAt != 0
+		s.Nodes = s.candidates(live)
+		seats = append(seats, s)
+	}
+
+	return seats, nil
+}
+
+// candidates returns the nodes that could hold the seat. A cordoned or draining node claims none, but may keep its own.
+func (s Seat) candidates(live []projections.Node) (ids []string) {
+	wanted := placement.Seat{Node: s.After.Placement.Node, Labels: s.After.Placement.Labels}
+	for _, n := range live {
+		claims := slices.Contains(n.Roles, events.RoleSeats) && !n.Cordoned && !n.Draining
+		if (claims || n.ID == s.Holder) && wanted.Fits(placement.Node{ID: n.ID, Labels: n.Labels}) {
+			ids = append(ids, n.ID)
+		}
+	}
+
+	return ids
+}
+
+// askNodes asks all nodes at once, each about the seats that it holds or could hold.
+func (v Reviewer) askNodes(ctx context.Context, packed []byte, seats []Seat) map[string]Answer {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+
+	handles := map[string][]string{}
+	for _, s := range seats {
+		for _, node := range s.Nodes {
+			handles[node] = append(handles[node], s.After.Handle)
+		}
+		if s.Holder != "" && !slices.Contains(s.Nodes, s.Holder) {
+			handles[s.Holder] = append(handles[s.Holder], s.After.Handle)
+		}
+	}
+
+	var (
+		asking sync.WaitGroup
+		mu     sync.Mutex // guards answers
+	)
+	answers := map[string]Answer{}
+	for node, asked := range handles {
+		asking.Go(func() {
+			answer, err := v.Ask(ctx, node, Question{Document: packed, Handles: asked})
+			if err != nil {
+				answer = Answer{Err: err}
+			}
+
+			mu.Lock()
+			defer mu.Unlock()
+			answers[node] = answer
+		})
+	}
+	asking.Wait()
+
+	return answers
+}

@@ -1,0 +1,147 @@
+package review
+
+import (
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/company/strictyaml"
+)
+
+// maxNodesNamed is how many nodes' reasons one finding has.
+const maxNodesNamed = 3
+
+// A Seat is one that a file adds, moves or changes.
+type Seat struct {
+	Before, After company.Role
+	Holder        string   // the node that holds it now; "" for none
+	Runs          bool     // it has a holder and has not failed to start, or it is being handed over
+	Nodes         []string // the live nodes that could hold it afterwards
+}
+
+// AddSeat adds to the report whether a seat could run. answers has those of its nodes and its holder, by node.
+func (r *Report) AddSeat(s Seat, answers map[string]Answer) {
+	r.checkNodes(s, answers)
+	r.checkTools(s, answers[s.Holder])
+}
+
+// checkNodes reports a seat that no node can run. That is certain only if all of its nodes say so.
+func (r *Report) checkNodes(s Seat, answers map[string]Answer) {
+	var lacking, silent []string
+	for _, node := range s.Nodes {
+		found, answered := answers[node].Seats[s.After.Handle]
+		switch {
+		case !answered:
+			silent = append(silent, "node "+node+" "+answers[node].whySilent())
+		case found.Lacks != "":
+			lacking = append(lacking, "on node "+node+": "+found.Lacks)
+		default:
+			return
+		}
+	}
+
+	reasons := slices.Concat(silent[:min(len(silent), maxNodesNamed)], lacking[:min(len(lacking), maxNodesNamed)])
+	why := strings.Join(reasons, "; ")
+
+	switch {
+	case len(s.Nodes) == 0:
+		r.cannotRun(s, "no node that takes seats matches its placement", "correct the placement, or start such a node first")
+	case len(silent) > 0:
+		r.unknown(s, "whether a node can run the seat: "+why)
+	default:
+		r.cannotRun(s, "no node can run it; "+why, "")
+	}
+}
+
+// checkTools reports the entries of approve, rules and bind that match no tool, since a node refuses such a seat.
+func (r *Report) checkTools(s Seat, holder Answer) {
+	role := s.After
+	tools, unlisted := knownTools(role, holder.Seats[role.Handle].Tools)
+	for _, server := range unlisted {
+		if s.Runs && !keepsServer(s.Before, role, server) {
+			r.unknown(s, "whether the MCP server "+server.Name+" works: it is new or changed, and is not tried before the file is applied")
+		}
+	}
+
+	entries := slices.Concat(role.UnmatchedApprovals(tools), role.UnmatchedRules(tools))
+	slices.Sort(entries)
+	for _, entry := range slices.Compact(entries) {
+		mayHave := slices.IndexFunc(unlisted, func(server company.ToolServer) bool { return mayOffer(server, entry) })
+		if mayHave >= 0 {
+			r.unknown(s, fmt.Sprintf("whether %q matches a tool: %s", entry, whyUnlisted(s, unlisted[mayHave], holder)))
+			continue
+		}
+
+		fix := "correct or remove it"
+		if near := strictyaml.Nearest(entry, tools, 1); len(near) == 1 {
+			fix = "did you mean " + near[0] + "?"
+		}
+		r.cannotRun(s, fmt.Sprintf("%q in its rules, bind or approve matches no tool", entry), fix)
+	}
+}
+
+// knownTools returns the role's REST operations and the MCP tools that its holder has listed, and the servers that remain.
+func knownTools(role company.Role, listed map[string][]string) (tools []string, unlisted []company.ToolServer) {
+	for _, server := range role.Servers {
+		for _, operation := range server.Operations {
+			if name := server.Name + "__" + operation.Name; mayOffer(server, name) {
+				tools = append(tools, name)
+			}
+		}
+
+		tools = append(tools, listed[server.Name]...)
+		if len(server.Operations) == 0 && len(listed[server.Name]) == 0 {
+			unlisted = append(unlisted, server)
+		}
+	}
+
+	return tools, unlisted
+}
+
+func mayOffer(server company.ToolServer, entry string) bool {
+	return !company.Role{Servers: []company.ToolServer{server}}.LacksServerTool(entry)
+}
+
+// keepsServer reports whether the role already uses this MCP server, in a way that gives it the same tools. Credentials count,
+// because a server may show each client other tools.
+func keepsServer(before, after company.Role, server company.ToolServer) bool {
+	identity := func(s company.ToolServer) []any {
+		return []any{s.Name, s.Command, s.Env, s.URL, s.Headers, s.OAuth, s.Tools, len(s.Operations)}
+	}
+	same := func(s company.ToolServer) bool { return reflect.DeepEqual(identity(s), identity(server)) }
+	mayUseSecrets := len(server.Env)+len(server.Headers) > 0 || server.OAuth != nil
+
+	return slices.ContainsFunc(before.Servers, same) && (!mayUseSecrets || maps.Equal(before.Secrets, after.Secrets))
+}
+
+func whyUnlisted(s Seat, server company.ToolServer, holder Answer) string {
+	_, answered := holder.Seats[s.After.Handle]
+	switch {
+	case s.Holder == "":
+		return "only a seat's holder knows its MCP tools, and this seat has none"
+	case !keepsServer(s.Before, s.After, server):
+		return "the server " + server.Name + " is new or changed"
+	case !answered:
+		return "the holder, node " + s.Holder + ", " + holder.whySilent()
+	}
+
+	return "the holder has listed no tools of the server " + server.Name
+}
+
+// cannotRun only warns of a seat that does not run now, so that a partial repair needs no force.
+func (r *Report) cannotRun(s Seat, why, fix string) {
+	if s.Runs {
+		r.Stops = append(r.Stops, s.problem("the seat would stop, because "+why, fix))
+	} else {
+		r.Warnings = append(r.Warnings, s.problem("the seat cannot start, because "+why, fix))
+	}
+}
+
+func (r *Report) unknown(s Seat, what string) { r.Unchecked = append(r.Unchecked, s.problem(what, "")) }
+
+func (s Seat) problem(message, fix string) company.Problem {
+	return company.Problem{Path: "roles[" + s.After.Handle + "]", Message: message, Fix: fix}
+}

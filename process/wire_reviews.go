@@ -1,0 +1,48 @@
+package process
+
+import (
+	"context"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/fleet/peer"
+	"github.com/seat-tenure/tenure/internal/fleet/review"
+	"github.com/seat-tenure/tenure/servers"
+)
+
+// wireReviews lets the API say what a company file would do, and answers whether this node could run the file's seats.
+func (n *Node) wireReviews(servers *servers.Servers) module {
+	local := review.Local{
+		Company: n.company,
+		Check: func(ctx context.Context, role company.Role) error {
+			if err := n.checkRole(ctx, role); err != nil {
+				return err
+			}
+
+			return n.checkServers(ctx, role)
+		},
+		Listed: func(handle string) (names []string) {
+			for _, t := range servers.Listed(handle) {
+				names = append(names, t.Name)
+			}
+
+			return names
+		},
+	}
+	method := peer.Method[review.Question, review.Answer]{Name: "company-review", Bus: n.bus, Self: n.self, Handle: local.Answer}
+
+	reviewer := review.Reviewer{
+		View: n.view, Document: answers{n}.Document, Lapsed: answers{n}.lapsed, Ask: method.Call,
+		CatchUp: func(ctx context.Context) error {
+			newest, _, err := n.shell.Company(ctx) // not the stream's end, which the views of a quiet fleet do not reach
+			if err != nil {
+				return err
+			}
+
+			return n.Views.AwaitPosition(ctx, events.StreamFleet, newest.Seq)
+		},
+	}
+
+	return module{peers: []func(){method.Serve}, api: func(d *graph.Deps) { d.Hooks.ReviewCompany = reviewer.Review }}
+}
