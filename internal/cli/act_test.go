@@ -53,7 +53,7 @@ func TestApplySaysThatItRenames(t *testing.T) {
 	node := newRecordedNode(t)
 	node.replies = []reply{
 		{200, would, false}, {200, `{"data":{"company":{"name":"Production"}}}`, false},
-		{200, strings.Replace(would, "null", "8", 1), false}, {200, `{"data":{"company":{"name":"Production"}}}`, false},
+		{200, strings.Replace(would, "null", "8", 1), false},
 	}
 	c := program()
 	c.terminal = func() bool { return true }
@@ -67,7 +67,7 @@ func TestApplySaysThatItRenames(t *testing.T) {
 	if code != exit.Fine || !strings.Contains(out.String(), renamed) {
 		t.Errorf("exit %d, %s", code, out.String())
 	}
-	if len(node.asked) != 4 || !strings.Contains(node.asked[2], `"dry":false`) || !strings.Contains(node.asked[2], `"expected":7`) {
+	if len(node.asked) != 3 || !strings.Contains(node.asked[2], `"dry":false`) || !strings.Contains(node.asked[2], `"expected":7`) {
 		t.Errorf("it asked the node %q", node.asked)
 	}
 }

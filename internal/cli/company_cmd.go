@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -139,7 +140,7 @@ const applyMutation = `mutation($document: String!, $expected: Int, $dry: Boolea
   applyCompany(document: $document, expectedRevision: $expected, dryRun: $dry, reason: $reason) {
     ` + applyFields + ` } }`
 
-const applyFields = `revision unchanged before added removed moved changed renamed problems { ` + problemFields + ` }`
+const applyFields = `revision unchanged before added removed moved changed renamed problems { ` + problemFields + ` } review { ` + reviewFields + ` }`
 
 type applyResult struct {
 	model.ApplyResult
@@ -157,7 +158,7 @@ func applyCompany(ctx context.Context, cl *client.Client, doc []byte, expected i
 	}
 	got, err := ask[struct{ ApplyCompany applyResult }](ctx, cl, applyMutation, variables)
 	var lost *client.LostError
-	if errors.As(err, &lost) {
+	if errors.As(err, &lost) && !dry {
 		err = fmt.Errorf("%w; the document may have been applied: apply it again; if it was, this changes nothing", err)
 	}
 	return got.ApplyCompany, err
@@ -213,23 +214,38 @@ func (c *cli) companyDiffCommand() *cobra.Command {
 		Long: `Compares a company file (- is stdin) with the revision in force, and changes nothing. MOVED
 lists the seats whose placement changes. CHANGED lists the seats that get a new title, or
 whose turns will run differently. A role that passes from an agent to a person is listed as
-REMOVED.`,
+REMOVED.
+
+The settings that change follow, with their old and new values. Values that may hold a
+credential are hidden. The command makes the same checks as "tenure company apply", but only
+warns of a seat that would stop.`,
 		Example: "  tenure company diff company.yaml\n  tenure company diff company.yaml -o json | jq .removed",
 		Args:    oneArg("company file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return c.applyFile(cmd, args[0], int(noRevision), &act{dryRun: true})
+			return c.applyFile(cmd, args[0], int(noRevision), &applyFlags{act: act{dryRun: true}, force: true})
 		},
 	}
 }
 
+type applyFlags struct {
+	act
+	force bool // a seat that would stop is a warning, and no error
+}
+
 func (c *cli) companyApplyCommand() *cobra.Command {
-	var a act
+	var a applyFlags
 	expected := noRevision
 	cmd := &cobra.Command{
 		Use:   "apply FILE",
 		Short: "make a company file the newest revision",
 		Long: `Makes a company file (- is stdin) the company's newest revision. If the file has
 problems, the command lists all of them, changes nothing, and ends with exit code 78.
+
+The command prints each setting that changes. It warns if the file undoes somebody's edit,
+or if a shorter retention would delete records. It also asks the nodes whether they could
+run the changed seats, and says what it could not check. If a running seat would stop, it
+changes nothing and ends with exit code 78, unless you give --force. --dry-run ends with
+the same code.
 
 If two people apply at once, one wins; the other is refused and told which revision is
 in force. --expected-revision names the revision that you edited ("tenure company
@@ -247,12 +263,14 @@ period. A running turn ends with the old runner.`,
 			return c.applyFile(cmd, args[0], int(expected), &a)
 		},
 	}
+
 	a.add(cmd)
+	cmd.Flags().BoolVar(&a.force, "force", false, "apply the file even if it would stop a running seat")
 	cmd.Flags().Var(&expected, "expected-revision", "refuse unless this revision is in force; 0: no revision yet (default the one in force now)")
 	return cmd
 }
 
-func (c *cli) applyFile(cmd *cobra.Command, path string, expected int, a *act) error {
+func (c *cli) applyFile(cmd *cobra.Command, path string, expected int, a *applyFlags) error {
 	name, doc, err := readDocument(cmd, path)
 	if err != nil {
 		return err
@@ -270,39 +288,54 @@ func (c *cli) applyFile(cmd *cobra.Command, path string, expected int, a *act) e
 	if err != nil {
 		return err
 	}
-	if !a.dryRun && !a.yes && path != "-" && c.attended(cmd) { // stdin is taken
-		if expected, err = c.confirmApply(cmd, cl, a, path, doc, next.Name, expected); err != nil {
+
+	would, err := applyCompany(cmd.Context(), cl, doc, expected, true, lookOnly)
+	if err != nil {
+		return err
+	}
+	if len(would.Problems) > 0 {
+		return badDocument(name, would.Problems)
+	}
+
+	d := draft{name: name, doc: doc, would: would, renamed: renaming(cmd.Context(), cl, would, next.Name)}
+	refused := would.refusal(a.force)
+	if a.dryRun || would.Unchanged || refused != nil {
+		return cmp.Or(d.show(cmd, c.output(cmd), would, a.force), refused)
+	}
+
+	asks := !a.yes && path != "-" && c.attended(cmd) // with "-", stdin is taken
+
+	return c.applyDraft(cmd, cl, a, d, asks)
+}
+
+// applyDraft applies a file over the revision that it was reviewed against, or not at all. If asks is set, it first shows the
+// review to the person at the terminal, and asks for a yes.
+func (c *cli) applyDraft(cmd *cobra.Command, cl *client.Client, a *applyFlags, d draft, asks bool) error {
+	if asks {
+		if err := d.show(cmd, output{format: formatText, w: cmd.ErrOrStderr()}, d.would, a.force); err != nil {
+			return err
+		}
+		if err := c.confirm(cmd, &a.act, d.question()); err != nil {
 			return err
 		}
 	}
-	reason := a.reason
-	if a.dryRun {
-		reason = lookOnly
+
+	over := 0
+	if d.would.Before != nil {
+		over = *d.would.Before
 	}
-	got, err := applyCompany(cmd.Context(), cl, doc, expected, a.dryRun, reason)
+	got, err := applyCompany(cmd.Context(), cl, d.doc, over, false, a.reason)
 	if err != nil {
 		return err
 	}
 	if len(got.Problems) > 0 {
-		return badDocument(name, got.Problems)
+		return badDocument(d.name, got.Problems)
 	}
-	return c.output(cmd).changes(got, renaming(cmd.Context(), cl, got, next.Name))
-}
 
-// confirmApply tells the person at the terminal what the apply would do, and asks for a
-// yes. It returns the revision that the answer holds for.
-func (c *cli) confirmApply(cmd *cobra.Command, cl *client.Client, a *act, path string, doc []byte, name string, expected int) (int, error) {
-	would, err := applyCompany(cmd.Context(), cl, doc, expected, true, lookOnly)
-	if err != nil || would.Unchanged || len(would.Problems) > 0 {
-		return expected, err // the apply says so itself
+	got.Review = d.would.Review
+	if asks { // the person has read the review
+		return c.output(cmd).changes(got, d.renamed)
 	}
-	shown := output{format: formatText, w: cmd.ErrOrStderr()}
-	if err := shown.changes(would, renaming(cmd.Context(), cl, would, name)); err != nil {
-		return expected, err
-	}
-	if expected = 0; would.Before != nil {
-		expected = *would.Before
-	}
-	return expected, c.confirm(cmd, a, fmt.Sprintf("apply %s, which adds %s and removes %s",
-		path, plain.Count(len(would.Added), "seat"), plain.Count(len(would.Removed), "seat")))
+
+	return d.show(cmd, c.output(cmd), got, a.force)
 }

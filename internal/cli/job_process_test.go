@@ -267,7 +267,7 @@ func TestSandboxArrivesByApply(t *testing.T) {
 	if j = n.jobEnd(j.ID); j.Epoch != "1" || *j.Outcome != model.JobOutcomeDone {
 		t.Errorf("got %s", j.raw)
 	}
-	n.must(nil, "company", "apply", fileOf(t, "missing.yaml", without+"    sandbox: {command: [work], provider: [no-such-provider]}\n"), "--reason", "test")
+	n.must(nil, "company", "apply", fileOf(t, "missing.yaml", without+"    sandbox: {command: [work], provider: [no-such-provider]}\n"), "--reason", "test", "--force")
 	n.await(fleetLimit, `msg=seat_agent_missing .*no-such-provider`)
 }
 

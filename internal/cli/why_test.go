@@ -138,7 +138,7 @@ func TestSeatStaysWhileItsVaultIsSilent(t *testing.T) {
 	p := startNode(t, "run", "--api-listen", "127.0.0.1:0", "--data-dir", t.TempDir(), "--company", running("sh"), "--secrets-command", "sh,"+vault)
 	p.awaitHeld(0, 2, startLimit)
 	writeFile(t, silent, "")
-	p.must(nil, "company", "apply", running("/no/such/agent"), "--reason", "another agent for the writer")
+	p.must(nil, "company", "apply", running("/no/such/agent"), "--reason", "another agent for the writer", "--force")
 	// The node looks at its seats in the order of their names.
 	if first := p.await(startLimit, `msg=seat_agent_missing `); !strings.Contains(first, "seat=writer") {
 		t.Errorf("the artist's role is the same, but: %s", first)

@@ -1,0 +1,143 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/plain"
+	"github.com/seat-tenure/tenure/plain/exit"
+)
+
+const reviewFields = `changes { path before after } changeCount undoes { revision actor paths }
+  stops { ` + problemFields + ` } warnings { ` + problemFields + ` } unchecked { ` + problemFields + ` }`
+
+// maxUndoneNamed is how many settings a warning names of one undone edit.
+const maxUndoneNamed = 5
+
+// A draft is a valid company file, with the answer to its dry run.
+type draft struct {
+	name    string
+	doc     []byte
+	would   applyResult
+	renamed string // see renaming
+}
+
+// question is what the person at the terminal says yes to.
+func (d draft) question() string {
+	does := fmt.Sprintf("adds %s and removes %s", plain.Count(len(d.would.Added), "seat"), plain.Count(len(d.would.Removed), "seat"))
+	if review := d.would.Review; review != nil && review.ChangeCount > 0 {
+		does = "changes " + plain.Count(review.ChangeCount, "setting") + ", " + does
+	}
+
+	return "apply " + plain.Text(d.name) + ", which " + does
+}
+
+// show prints a result with its diff. The warnings come last, so that a long diff does not push them off the screen.
+func (d draft) show(cmd *cobra.Command, out output, r applyResult, force bool) error {
+	if err := out.changes(r, d.renamed); err != nil || r.Unchanged {
+		return err
+	}
+
+	stderr := cmd.ErrOrStderr()
+	if r.Review == nil {
+		fmt.Fprintln(stderr, "not checked: the node is too old to list the changed settings, or to say whether a seat would stop")
+		return nil
+	}
+	if out.format == formatText {
+		printDiff(out.w, r.Review)
+	}
+
+	for _, edit := range r.Review.Undoes {
+		fmt.Fprintln(stderr, "warning:", sayUndone(edit))
+	}
+	fmt.Fprint(stderr, problemLines("not checked: ", r.Review.Unchecked), problemLines("warning: ", r.Review.Warnings))
+	if force { // otherwise they are the command's error
+		fmt.Fprint(stderr, problemLines("warning: ", r.Review.Stops))
+	}
+
+	return nil
+}
+
+// refusal returns the error for a file that would stop a running seat, or nil.
+func (r applyResult) refusal(force bool) error {
+	if force || r.Review == nil || len(r.Review.Stops) == 0 {
+		return nil
+	}
+
+	text := problemLines("", r.Review.Stops) + "nothing was applied; correct the file or the nodes, or apply it anyway with --force"
+
+	return &exit.Error{Code: exit.BadConfig, Err: errors.New(text)}
+}
+
+func problemLines(prefix string, findings []*model.Problem) string {
+	var lines strings.Builder
+	for _, p := range findings {
+		fmt.Fprintln(&lines, prefix+apiProblem(*p).say(""))
+	}
+
+	return lines.String()
+}
+
+func sayUndone(edit *model.UndoneEdit) string {
+	paths := plain.Text(strings.Join(edit.Paths[:min(len(edit.Paths), maxUndoneNamed)], ", "))
+	if more := len(edit.Paths) - maxUndoneNamed; more > 0 {
+		paths += fmt.Sprintf(" and %d more", more)
+	}
+
+	return fmt.Sprintf("the file undoes what %s changed in revision %d: %s; `tenure company show --revision %[2]d` has that edit",
+		plain.Text(edit.Actor), edit.Revision, paths)
+}
+
+func printDiff(w io.Writer, review *model.ApplyReview) {
+	if review.ChangeCount > 0 {
+		fmt.Fprintln(w)
+	}
+
+	for _, change := range review.Changes {
+		fmt.Fprintln(w, plain.Text(change.Path))
+
+		removed, added := withoutCommonLines(valueLines(change.Before), valueLines(change.After))
+		for _, line := range removed {
+			fmt.Fprintln(w, "-", plain.Text(line))
+		}
+		for _, line := range added {
+			fmt.Fprintln(w, "+", plain.Text(line))
+		}
+	}
+
+	if more := review.ChangeCount - len(review.Changes); more > 0 {
+		fmt.Fprintf(w, "and %d more\n", more)
+	}
+}
+
+func valueLines(value *string) []string {
+	switch {
+	case value == nil:
+		return nil
+	case *value == "":
+		return []string{"(empty)"}
+	}
+
+	return strings.Split(strings.TrimSuffix(*value, "\n"), "\n")
+}
+
+// withoutCommonLines drops the lines with which both texts begin or end. It never drops everything, since two hidden values
+// look the same.
+func withoutCommonLines(a, b []string) (removed, added []string) {
+	canDrop := func() bool { return min(len(a), len(b)) > 0 && max(len(a), len(b)) > 1 }
+	for canDrop() && a[0] == b[0] {
+		a = a[1:]
+		b = b[1:]
+	}
+	for canDrop() && a[len(a)-1] == b[len(b)-1] {
+		a = a[:len(a)-1]
+		b = b[:len(b)-1]
+	}
+
+	return a, b
+}
