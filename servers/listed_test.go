@@ -2,6 +2,7 @@ package servers_test
 
 import (
 	"slices"
+	"sync/atomic"
 	"testing"
 
 	"github.com/seat-tenure/tenure/internal/agent/mcpclient/mcptest"
@@ -26,5 +27,29 @@ func TestListedHasTheNextTurnsToolsAndReplacesNoServer(t *testing.T) {
 	}
 	if _, err := kit.Call(t.Context(), "bank__pay", nil); err != nil {
 		t.Errorf("the turn under way: %v", err)
+	}
+}
+
+func TestRelistHasCurrentToolsOrNone(t *testing.T) {
+	t.Parallel()
+	var list atomic.Value
+	list.Store(mcptest.Tools("old"))
+	b := upWith(t, bankAt(mcptest.New(t, mcptest.Handlers{"tools/list": func(r *mcptest.Request) { r.Reply(list.Load().(string)) }})))
+
+	list.Store(mcptest.Tools("new"))
+	if got := b.Relist(t.Context(), "writer"); len(got) != 1 || got[0].Name != "bank__new" {
+		t.Errorf("after a deployment: %v", got)
+	}
+
+	list.Store(`{"tools":1}`)
+	if got := b.Relist(t.Context(), "writer"); got != nil {
+		t.Errorf("of a server that fails: %v", got)
+	}
+
+	b = upWith(t, bankAt(mcptest.New(t, nil)))
+	b.desire(bankAt(mcptest.New(t, mcptest.Handlers{"tools/list": replies(`{"tools":1}`)})))
+	b.Applied()
+	if got := b.Relist(t.Context(), "writer"); got != nil {
+		t.Errorf("of a server that was not replaced: %v", got)
 	}
 }

@@ -60,9 +60,10 @@ type signals struct {
 	retry   bool // it is time to retry servers that did not start
 	check   bool // a server seems unreachable
 	turns   []turnRequest
+	lists   []chan<- []tool.Tool // of Relist; each has room for its answer
 }
 
-func (p signals) any() bool { return p.revised || p.retry || p.check || len(p.turns) > 0 }
+func (p signals) any() bool { return p.revised || p.retry || p.check || len(p.turns)+len(p.lists) > 0 }
 
 // turnRequest is a turn that waits for its tools.
 type turnRequest struct {
@@ -152,6 +153,7 @@ func (st *seat) run(ctx context.Context) {
 			for _, turn := range todo.turns {
 				st.serve(turn)
 			}
+			st.relist(ctx, todo.lists)
 		}
 	}
 }
