@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"sync"
 
 	"github.com/99designs/gqlgen/graphql"
 
@@ -51,6 +52,7 @@ func (m mutationResolver) ApplyCompany(ctx context.Context, document string, exp
 	if leave == nil {
 		return nil, errRunning
 	}
+	leave = sync.OnceFunc(leave)
 	defer leave()
 	done, err := m.deps.Operator.Apply(ctx, Act{Actor: actorOf(ctx), Reason: reason}, document, over, is(dryRun))
 	var stale *aggregates.StaleRevisionError
@@ -70,7 +72,7 @@ func (m mutationResolver) ApplyCompany(ctx context.Context, document string, exp
 
 	wouldChange := is(dryRun) && !done.Unchanged && len(done.Problems) == 0
 	if wouldChange && slices.Contains(graphql.CollectAllFields(ctx), "review") {
-		out.Review = m.review(ctx, document, done.Before)
+		out.Review = m.review(ctx, document, done.Before, leave)
 	}
 
 	return out, nil
@@ -80,12 +82,12 @@ func (m mutationResolver) ApplyCompany(ctx context.Context, document string, exp
 const maxChanges = 1000
 
 // review says what a document would do to the running fleet, or returns nil if this API cannot ask nodes.
-func (m mutationResolver) review(ctx context.Context, document string, over uint64) *model.ApplyReview {
+func (m mutationResolver) review(ctx context.Context, document string, over uint64, beforeWait func()) *model.ApplyReview {
 	if m.deps.Hooks.ReviewCompany == nil {
 		return nil
 	}
 
-	report := m.deps.Hooks.ReviewCompany(ctx, actorOf(ctx), []byte(document), over)
+	report := m.deps.Hooks.ReviewCompany(ctx, actorOf(ctx), []byte(document), over, beforeWait)
 	out := &model.ApplyReview{
 		ChangeCount: len(report.Changes),
 		Stops:       shownProblems(report.Stops),

@@ -39,6 +39,13 @@ func (r runners) of(role company.Role) turn.Runner {
 	return turn.Echo{} // the role has no runner
 }
 
+// ofDraft returns the runner of a role that is not applied. Its models leave no breakers in the node's pool.
+func (r runners) ofDraft(role company.Role) turn.Runner {
+	r.providers = r.providers.Aside(r.n.company)
+
+	return r.of(role)
+}
+
 // program returns how the role's program is run, without naming it.
 func (r runners) program(role company.Role) turn.Exec {
 	program := turn.Exec{

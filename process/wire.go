@@ -36,8 +36,11 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	erasureModule := n.wireErasure(channels, notices, memories, jobs, steps, transcripts, sessions, conversations)
 
 	n.exposed = exposed{posture, backups, estate}
+	draftRunner := n.Runner
 	if n.Runner == nil {
-		n.Runner = runners{n, transcripts, providers, memories}.of
+		builtIn := runners{n, transcripts, providers, memories}
+		n.Runner = builtIn.of
+		draftRunner = builtIn.ofDraft
 	}
 
 	// Seat parts, tools, checks, steps of duties, and the wrappers and limits of a turn take effect in this order.
@@ -60,7 +63,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 		n.wireRetirement(retirer, jobs),
 		n.wireAskTimeout(jobs, meter),
 		n.wireRuleChecks(jobs, servers),
-		n.wireReviews(servers),
+		n.wireReviews(servers, draftRunner),
 		n.wireSchedules(posture),
 		n.wireIntegrations(posture, slack.Check),
 		estateModule, n.wirePrograms(), sessionsModule,

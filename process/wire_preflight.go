@@ -6,6 +6,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/agent/preflight"
 	"github.com/seat-tenure/tenure/part"
+	"github.com/seat-tenure/tenure/turn"
 )
 
 // wirePreflight keeps seats off this node that fail a module's check, or their runner's.
@@ -24,16 +25,16 @@ func (n *Node) checkSeat(ctx context.Context, handle string) error {
 		return nil // the seat is leaving the company
 	}
 
-	return n.checkRole(ctx, role)
+	return n.checkRole(ctx, role, n.Runner)
 }
 
 // checkRole returns what this node lacks to run an agent's role. The role may come from a file that nobody has applied,
 // so no check may start its programs or call its addresses.
-func (n *Node) checkRole(ctx context.Context, role company.Role) error {
+func (n *Node) checkRole(ctx context.Context, role company.Role, runnerOf func(company.Role) turn.Runner) error {
 	if err := n.modules.preflight(ctx, role); err != nil {
 		return err
 	}
-	if runner, ok := n.Runner(role).(interface{ Check(context.Context) error }); ok {
+	if runner, ok := runnerOf(role).(interface{ Check(context.Context) error }); ok {
 		return runner.Check(ctx)
 	}
 	return nil

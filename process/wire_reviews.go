@@ -3,27 +3,29 @@ package process
 import (
 	"context"
 
+	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/fleet/peer"
 	"github.com/seat-tenure/tenure/internal/fleet/review"
 	"github.com/seat-tenure/tenure/servers"
+	"github.com/seat-tenure/tenure/turn"
 )
 
 // wireReviews lets the API say what a company file would do, and answers whether this node could run the file's seats.
-func (n *Node) wireReviews(servers *servers.Servers) module {
+func (n *Node) wireReviews(servers *servers.Servers, runnerOf func(company.Role) turn.Runner) module {
 	local := review.Local{
 		Company: n.company,
 		Check: func(ctx context.Context, role company.Role) error {
-			if err := n.checkRole(ctx, role); err != nil {
+			if err := n.checkRole(ctx, role, runnerOf); err != nil {
 				return err
 			}
 
 			return n.checkServers(ctx, role)
 		},
-		Listed: func(handle string) (names []string) {
-			for _, t := range servers.Listed(handle) {
+		Listed: func(ctx context.Context, handle string) (names []string) {
+			for _, t := range servers.Relist(ctx, handle) {
 				names = append(names, t.Name)
 			}
 
@@ -33,7 +35,7 @@ func (n *Node) wireReviews(servers *servers.Servers) module {
 	method := peer.Method[review.Question, review.Answer]{Name: "company-review", Bus: n.bus, Self: n.self, Handle: local.Answer}
 
 	reviewer := review.Reviewer{
-		View: n.view, Document: answers{n}.Document, Lapsed: answers{n}.lapsed, Ask: method.Call,
+		View: n.view, Document: answers{n}.Document, Lapsed: answers{n}.lapsed, Ask: method.Call, MaxQuestion: broker.MaxBusPayload,
 		CatchUp: func(ctx context.Context) error {
 			newest, _, err := n.shell.Company(ctx) // not the stream's end, which the views of a quiet fleet do not reach
 			if err != nil {

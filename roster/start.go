@@ -121,7 +121,7 @@ func (r *Keeper) bringOnce(ctx context.Context, doc *Document, next events.Compa
 	if len(lost) > 0 {
 		reason += fmt.Sprintf(", which drops changes of revision %d", now.Revision)
 	}
-	applied, err := r.Shell.ApplyAtStart(commands.Acting(ctx, startActor+r.Node, reason), now.Revision, next)
+	applied, err := r.Shell.ApplyAtStart(commands.Acting(ctx, settings.StartActor+r.Node, reason), now.Revision, next)
 	if refusal.Is(err, refusal.NeedsUpgrade) {
 		r.Log.Warn("company_file_needs_upgrade", "file", doc.Name, "revision", now.Revision, "err", err,
 			"do", level.Advice+" and `tenure company apply FILE`; until then the stored revision stays in force")
@@ -143,9 +143,6 @@ func (r *Keeper) bringOnce(ctx context.Context, doc *Document, next events.Compa
 	return nil
 }
 
-// startActor and a node's id are the actor of a revision that the node's start has applied.
-const startActor = "start:"
-
 // lostBy returns the changes that people have applied since a start last brought a document, and that doc lacks. That
 // document is the best guess at what doc was edited from. If there is none, all of the newest revision counts as changed.
 func (r *Keeper) lostBy(ctx context.Context, doc *Document, newest events.Recorded) ([]string, error) {
@@ -154,7 +151,7 @@ func (r *Keeper) lostBy(ctx context.Context, doc *Document, newest events.Record
 		if err != nil {
 			return nil, err
 		}
-		if strings.HasPrefix(rev.Meta.Actor, startActor) {
+		if strings.HasPrefix(rev.Meta.Actor, settings.StartActor) {
 			base = rev.Event.(events.CompanyApplied)
 		}
 		if rev.Seq >= newest.Seq {

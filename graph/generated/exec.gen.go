@@ -10553,9 +10553,9 @@ type ApplyReview {
   changeCount: Int!
   "Edits that the document undoes, newest first. At most the last 50 revisions are searched."
   undoes: [UndoneEdit!]!
-  "Why seats that run now would stop."
+  "Why seats that run now would stop, or fail at their next start."
   stops: [Problem!]!
-  "Data that would be deleted, and why seats that do not run now could not start."
+  "Data that would be deleted, running seats that are removed, edits of other people that change, and why seats that do not run now could not start."
   warnings: [Problem!]!
   "What could not be checked, and so may or may not work."
   unchecked: [Problem!]!
@@ -10571,7 +10571,7 @@ type SettingChange {
   after: String
 }
 
-"Settings that a person has changed, and that a document would replace."
+"Settings that a person has changed, and that a document would set back to earlier values."
 type UndoneEdit {
   "The revision that changed them."
   revision: Int!

@@ -75,9 +75,9 @@ type ApplyReview struct {
 	ChangeCount int `json:"changeCount"`
 	// Edits that the document undoes, newest first. At most the last 50 revisions are searched.
 	Undoes []*UndoneEdit `json:"undoes"`
-	// Why seats that run now would stop.
+	// Why seats that run now would stop, or fail at their next start.
 	Stops []*Problem `json:"stops"`
-	// Data that would be deleted, and why seats that do not run now could not start.
+	// Data that would be deleted, running seats that are removed, edits of other people that change, and why seats that do not run now could not start.
 	Warnings []*Problem `json:"warnings"`
 	// What could not be checked, and so may or may not work.
 	Unchecked []*Problem `json:"unchecked"`
@@ -2006,7 +2006,7 @@ type UnderWay struct {
 	Text string `json:"text"`
 }
 
-// Settings that a person has changed, and that a document would replace.
+// Settings that a person has changed, and that a document would set back to earlier values.
 type UndoneEdit struct {
 	// The revision that changed them.
 	Revision int `json:"revision"`

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -102,16 +103,65 @@ func printDiff(w io.Writer, review *model.ApplyReview) {
 		fmt.Fprintln(w, plain.Text(change.Path))
 
 		removed, added := withoutCommonLines(valueLines(change.Before), valueLines(change.After))
-		for _, line := range removed {
-			fmt.Fprintln(w, "-", plain.Text(line))
-		}
-		for _, line := range added {
-			fmt.Fprintln(w, "+", plain.Text(line))
-		}
+		printChangedLines(w, removed, added)
 	}
 
 	if more := review.ChangeCount - len(review.Changes); more > 0 {
 		fmt.Fprintf(w, "and %d more\n", more)
+	}
+}
+
+// maxLinePairs bounds the work of comparing two texts. Beyond it, more lines are printed than have changed.
+const maxLinePairs = 4 << 20
+
+// printChangedLines prints the lines that are not in the longest common subsequence of two texts.
+func printChangedLines(w io.Writer, a, b []string) {
+	if len(a)*len(b) > maxLinePairs || slices.Equal(a, b) { // two hidden values look the same
+		printMarked(w, "-", a...)
+		printMarked(w, "+", b...)
+		return
+	}
+
+	common := commonLengths(a, b)
+	var i, j int
+	for i < len(a) && j < len(b) {
+		switch {
+		case a[i] == b[j]:
+			i++
+			j++
+		case common[i+1][j] >= common[i][j+1]:
+			printMarked(w, "-", a[i])
+			i++
+		default:
+			printMarked(w, "+", b[j])
+			j++
+		}
+	}
+
+	printMarked(w, "-", a[i:]...)
+	printMarked(w, "+", b[j:]...)
+}
+
+// commonLengths returns at [i][j] the length of the longest common subsequence of a[i:] and b[j:].
+func commonLengths(a, b []string) [][]int {
+	common := make([][]int, len(a)+1)
+	common[len(a)] = make([]int, len(b)+1)
+	for i := range slices.Backward(a) {
+		common[i] = make([]int, len(b)+1)
+		for j := range slices.Backward(b) {
+			common[i][j] = max(common[i+1][j], common[i][j+1])
+			if a[i] == b[j] {
+				common[i][j] = common[i+1][j+1] + 1
+			}
+		}
+	}
+
+	return common
+}
+
+func printMarked(w io.Writer, mark string, lines ...string) {
+	for _, line := range lines {
+		fmt.Fprintln(w, mark, plain.Text(line))
 	}
 }
 

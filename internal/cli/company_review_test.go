@@ -51,6 +51,7 @@ roles:
 		{"apply --dry-run", "tenure, demo-shop", "touch, " + started, exit.Fine, "not checked: roles[desk]"},
 		{"apply --dry-run", "[sh]", "[touch, " + started + "]", exit.Fine, "exec\n- (hidden)\n+ (hidden)\n"},
 		{"diff", "Two.", `\e[2J`, exit.Fine, `+ "\x1b[2J"`},
+		{"diff", `One.\nTwo.\nThree.`, `1\nTwo.\n3\n4`, exit.Fine, "prompt\n- One.\n+ 1\n- Three.\n+ 3\n+ 4\n"},
 		{"diff", "roles:", "retention: {turns: 1m}\nroles:", exit.Fine, "deleted for good"},
 		// Nothing has been applied so far.
 		{apply + " --expected-revision 1", "Two.", "Be kind.", exit.Fine, "prompt\n- Two.\n+ Be kind.\nwarning: roles[clerk]: the seat cannot start"},

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"regexp"
 	"strings"
@@ -60,6 +61,10 @@ func TestCompanyApplyOnAFleet(t *testing.T) {
 	first := companyFile(t, "company.yaml", seatLine("lead", ", placement: {node: a}"), seatLine("writer", ", placement: {node: a}"))
 	a, b := startFleetNode(t, "a", url, first), startFleetNode(t, "b", url, first)
 	a.awaitHeld(0, 2, 30*time.Second)
+	fleettest.Eventually(t, 30*time.Second, "b knows both nodes", func() bool {
+		_, _, code := b.tenure("seat", "ls") // it fails until b has read the event log
+		return code == exit.Fine && maps.Equal(revisions(b), map[string]int{"a": 1, "b": 1})
+	})
 
 	second := companyFile(t, "second.yaml", seatLine("lead", ", placement: {node: b}"), seatLine("editor", ""))
 	var diff applyResult

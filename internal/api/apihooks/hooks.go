@@ -21,7 +21,8 @@ type Hooks struct {
 	// LastWrote returns the stamp of the newest event of FLEET that a process wrote, or zero. Only a replay knows it.
 	LastWrote func(events.Incarnation) time.Time
 	// ReviewCompany says what would follow if actor applied a valid document over a revision, which is 0 for none.
-	ReviewCompany func(ctx context.Context, actor string, document []byte, over uint64) review.Report
+	// It calls beforeWait when it begins to wait for the nodes.
+	ReviewCompany func(ctx context.Context, actor string, document []byte, over uint64, beforeWait func()) review.Report
 	// ViewsChanged returns a channel that is closed at the next change of the views.
 	ViewsChanged func() <-chan struct{}
 }

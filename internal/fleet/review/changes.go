@@ -1,10 +1,13 @@
 package review
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/settings"
 )
 
@@ -29,14 +32,16 @@ type Revision struct {
 }
 
 // byPerson is false for a file that a node has brought along at its start.
-func (r Revision) byPerson() bool { return r.Actor != "" && !strings.HasPrefix(r.Actor, "start:") }
+func (r Revision) byPerson() bool {
+	return r.Actor != "" && !strings.HasPrefix(r.Actor, settings.StartActor)
+}
 
-// Compare returns what actor's file changes, and which edits it undoes. history has consecutive revisions, from the one in
+// Compare returns a report of what actor's file changes, and whose edits. history has consecutive revisions, from the one in
 // force backwards.
 //
-// A file undoes the last edit of a setting if another person made that edit, or if the file goes back to an earlier value.
-// The second case finds an outdated file where everybody has the same name, as on a node without tokens.
-func Compare(actor string, document []byte, history []Revision) (changes []Change, undone []Edit) {
+// A file undoes the last edit of a setting if it goes back to an earlier value. The actor's own edits count too, which finds
+// an outdated file where everybody has the same name. A new value gets a warning only if another person made that edit.
+func Compare(actor string, document []byte, history []Revision) (r Report) {
 	file := settings.Of(document)
 	past := make([]settings.Values, max(len(history), 1))
 	for i, revision := range history {
@@ -45,32 +50,44 @@ func Compare(actor string, document []byte, history []Revision) (changes []Chang
 
 	inForce := past[0]
 	undonePaths := make([][]string, len(history))
+	changedPaths := make([][]string, len(history))
 	for _, path := range inForce.Changed(file) {
-		changes = append(changes, Change{Path: path, Before: shown(inForce, path), After: shown(file, path)})
+		r.Changes = append(r.Changes, Change{Path: path, Before: shown(inForce, path), After: shown(file, path)})
 
 		edit := slices.IndexFunc(past, func(v settings.Values) bool { return !v.Same(inForce, path) }) - 1
 		if edit < 0 || !history[edit].byPerson() {
 			continue
 		}
 		goesBack := slices.ContainsFunc(past, func(v settings.Values) bool { return v.Same(file, path) })
-		if goesBack || history[edit].Actor != actor {
+		if goesBack {
 			undonePaths[edit] = append(undonePaths[edit], path)
+		} else if history[edit].Actor != actor {
+			changedPaths[edit] = append(changedPaths[edit], path)
 		}
 	}
 
-	for i, paths := range undonePaths {
-		if len(paths) > 0 {
-			undone = append(undone, Edit{Revision: history[i].Number, Actor: history[i].Actor, Paths: paths})
+	for i, revision := range history {
+		if paths := undonePaths[i]; len(paths) > 0 {
+			r.Undoes = append(r.Undoes, Edit{Revision: revision.Number, Actor: revision.Actor, Paths: paths})
+		}
+		if paths := changedPaths[i]; len(paths) > 0 {
+			text := fmt.Sprintf("the file changes what %s last edited in revision %d: %s", revision.Actor, revision.Number, strings.Join(paths, ", "))
+			r.Warnings = append(r.Warnings, company.Problem{Message: events.Shorten(text, maxMessage)})
 		}
 	}
 
-	return changes, undone
+	return r
 }
 
-var ruleCondition = regexp.MustCompile(`^roles\[[^\]]+\]\.rules\[[^\]]+\]\.(when|unless)$`)
+var (
+	ruleCondition = regexp.MustCompile(`^roles\[[^\]]+\]\.rules\[[^\]]+\]\.(when|unless)$`)
+	restSchema    = regexp.MustCompile(`^(roles\[[^\]]+\]\.)?servers[.\[][^.]+\.operations\.[^.]+\.args($|\.)`)
+	schemaValue   = regexp.MustCompile(`\.(const|default|enum|examples?)($|[.\[])`)
+)
 
 // shown returns a value as people may see it. A rule's condition is hidden only if it quotes a text, which may be a
-// credential, because a changed limit is what the reader most needs to see.
+// credential, because a changed limit is what the reader most needs to see. Of a REST operation's schema, only the values
+// that it gives for arguments are hidden.
 func shown(values settings.Values, path string) *string {
 	value, has := values[path]
 	if !has {
@@ -78,7 +95,8 @@ func shown(values settings.Values, path string) *string {
 	}
 
 	plainCondition := ruleCondition.MatchString(path) && !strings.ContainsAny(value, "\"'`")
-	if settings.Private(path) && !plainCondition {
+	plainSchema := restSchema.MatchString(path) && !schemaValue.MatchString(path)
+	if settings.Private(path) && !plainCondition && !plainSchema {
 		value = settings.Hidden
 	}
 

@@ -2,7 +2,9 @@ package review
 
 import (
 	"context"
+	"errors"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
@@ -14,9 +16,13 @@ const (
 	// checkTimeout is how long a node checks seats, and askTimeout how long its answer is waited for.
 	checkTimeout = 6 * time.Second
 	askTimeout   = checkTimeout + 2*time.Second
-	// maxLacks bounds a node's reason, in bytes.
-	maxLacks = 500
+	// listTimeout is the part of checkTimeout in which MCP servers can list their tools.
+	listTimeout = checkTimeout / 2
+	// maxMessage bounds a node's reason or a list of settings, in bytes.
+	maxMessage = 500
 )
+
+var errTooLarge = errors.New("the file is too large to send to other nodes")
 
 // A Question asks a node about some seats of a file.
 type Question struct {
@@ -24,17 +30,17 @@ type Question struct {
 	Handles  []string `json:"handles"`
 }
 
-// An Answer has the seats that the node has checked in time, by handle. Of the others, nothing is known.
+// An Answer has what the node has found out in time, by handle. Of other seats, nothing is known.
 type Answer struct {
 	Seats map[string]Checked `json:"seats"`
-	Err   error              `json:"-"` // set by the asker if no answer came
+	// Tools has the tools of the MCP servers that the file leaves as they are, by handle and server. Only a holder has any.
+	Tools map[string]map[string][]string `json:"tools,omitempty"`
+	Err   error                          `json:"-"` // set by the asker if no answer came
 }
 
 // Checked is what one node has found out about one seat.
 type Checked struct {
 	Lacks string `json:"lacks,omitempty"` // why it cannot run the seat; "" if it can
-	// Tools has the tools of the MCP servers that the file leaves as they are, by server. Only the holder has any.
-	Tools map[string][]string `json:"tools,omitempty"`
 }
 
 // whySilent says why the answer lacks a seat. It follows the node's name in a sentence.
@@ -42,6 +48,8 @@ func (a Answer) whySilent() string {
 	switch {
 	case a.Err == nil:
 		return "did not finish its check in time"
+	case errors.Is(a.Err, errTooLarge):
+		return "was not asked, because " + a.Err.Error()
 	case refusal.Is(a.Err, refusal.UnknownCommand):
 		return "runs an older release, which cannot answer"
 	}
@@ -55,8 +63,8 @@ type Local struct {
 	Company func() company.Company
 	// Check returns what this node lacks to run a role. It must start nothing.
 	Check func(context.Context, company.Role) error
-	// Listed returns the names of the tools of a seat's servers, if this node holds the seat.
-	Listed func(handle string) []string
+	// Listed returns the names of the tools of a seat's servers, if this node holds the seat and can list them now.
+	Listed func(ctx context.Context, handle string) []string
 }
 
 // Answer checks as many of the seats as it has time for.
@@ -73,12 +81,12 @@ func (l Local) Answer(ctx context.Context, q Question) (Answer, error) {
 		return Answer{}, err
 	}
 
-	answer := Answer{Seats: map[string]Checked{}}
+	answer := Answer{Seats: map[string]Checked{}, Tools: l.listTools(ctx, draft, q.Handles)}
 	for _, handle := range q.Handles {
 		role, _ := draft.Role(handle)
-		found := Checked{Tools: l.keptTools(role)}
+		var found Checked
 		if err := l.Check(ctx, withoutArguments(role)); err != nil {
-			found.Lacks = events.Shorten(err.Error(), maxLacks)
+			found.Lacks = events.Shorten(err.Error(), maxMessage)
 		}
 
 		if ctx.Err() != nil { // a slow vault does not show that a secret is missing
@@ -100,9 +108,39 @@ func withoutArguments(role company.Role) company.Role {
 	return role
 }
 
-func (l Local) keptTools(role company.Role) map[string][]string {
+// listTools asks for all seats at once, so that a slow server holds up only its own seat.
+func (l Local) listTools(ctx context.Context, draft company.Company, handles []string) map[string]map[string][]string {
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
+	defer cancel()
+
+	var (
+		listing sync.WaitGroup
+		mu      sync.Mutex // guards tools
+	)
+	tools := map[string]map[string][]string{}
+	for _, handle := range handles {
+		role, _ := draft.Role(handle)
+		operations, _ := knownTools(role, nil)
+		if len(unmatched(role, operations)) == 0 { // no entry needs an MCP tool
+			continue
+		}
+
+		listing.Go(func() {
+			kept := l.keptTools(ctx, role)
+
+			mu.Lock()
+			defer mu.Unlock()
+			tools[handle] = kept
+		})
+	}
+	listing.Wait()
+
+	return tools
+}
+
+func (l Local) keptTools(ctx context.Context, role company.Role) map[string][]string {
 	inForce, _ := l.Company().Role(role.Handle)
-	listed := l.Listed(role.Handle)
+	listed := l.Listed(ctx, role.Handle)
 
 	tools := map[string][]string{}
 	for _, server := range role.Servers {

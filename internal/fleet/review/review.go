@@ -1,7 +1,7 @@
 // Package review says what a company file would do to a running fleet, before anybody applies it.
 //
 // A review is advice for the person who applies. It stores nothing, and nodes never consult it when they load a revision.
-// It starts no program of the file and calls none of its addresses. What it cannot find out, it reports as unchecked.
+// It starts no program of the file and calls only MCP servers that are in use. What it cannot find out, it reports as unchecked.
 package review
 
 import (
@@ -14,8 +14,8 @@ import (
 type Report struct {
 	Changes   []Change
 	Undoes    []Edit
-	Stops     company.Problems // why seats that run now would stop
-	Warnings  company.Problems // data that would be deleted, and why other seats could not start
+	Stops     company.Problems // why seats that run now would stop, or fail at their next start
+	Warnings  company.Problems // data that would be deleted, removed seats, others' edits that change, and why other seats could not start
 	Unchecked company.Problems // what may or may not work
 }
 

@@ -9,7 +9,9 @@ import (
 	"testing/synctest"
 
 	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/review"
+	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -40,7 +42,7 @@ func holderSays(t *testing.T, document string, check func(context.Context, compa
 	local := review.Local{
 		Company: func() company.Company { return parse(t, shop("")) },
 		Check:   check,
-		Listed:  func(string) []string { return []string{"mcp__order", "api__refund"} },
+		Listed:  func(context.Context, string) []string { return []string{"mcp__order", "api__refund"} },
 	}
 
 	answer, err := local.Answer(t.Context(), review.Question{Document: packed, Handles: []string{"desk"}})
@@ -139,18 +141,21 @@ func TestUndoneEdits(t *testing.T) {
 	}
 	for file, edits := range map[string]string{
 		"{a: 1, b: 1, c: 1, d: 1}": "[{3 me [b]} {2 ada [a]}]",
-		"{a: 3, b: 3, c: 3, d: 3}": "[{2 ada [a]}]",
+		"{a: 3, b: 3, c: 3, d: 3}": "[]",
 		"{a: 2, b: 2, c: 2, e: 1}": "[]",
 	} {
-		if _, got := review.Compare("me", []byte(file), history); fmt.Sprint(got) != edits {
+		if got := review.Compare("me", []byte(file), history).Undoes; fmt.Sprint(got) != edits {
 			t.Errorf("%s undoes %v, want %s", file, got, edits)
 		}
 	}
+
+	want(t, "another's edit", review.Compare("me", []byte("{a: 3}"), history).Warnings, "changes what ada last edited in revision 2: a")
+	want(t, "one's own edit", review.Compare("me", []byte("{a: 2, b: 3}"), history).Warnings, "")
 }
 
 func TestChangesHideCredentials(t *testing.T) {
 	file := shop(`env: {when: hunter2}, rules: [{when: "args.eur > 50"}, {when: "args.code == 'hunter2'"}]`)
-	changes, _ := review.Compare("me", []byte(file), []review.Revision{{Document: []byte(shop(""))}})
+	changes := review.Compare("me", []byte(file), []review.Revision{{Document: []byte(shop(""))}}).Changes
 
 	var got []string
 	for _, c := range changes {
@@ -178,7 +183,107 @@ func TestShorterRetention(t *testing.T) {
 
 func TestUnreadableHistoryIsUnchecked(t *testing.T) {
 	reviewer := review.Reviewer{CatchUp: func(context.Context) error { return errors.New("no broker") }}
-	r := reviewer.Review(t.Context(), "me", []byte(shop("")), 3)
+	r := reviewer.Review(t.Context(), "me", []byte(shop("")), 3, func() {})
 	want(t, "stops", r.Stops, "")
 	want(t, "unchecked", r.Unchecked, "no broker")
+}
+
+func TestSchemasAreShownWithoutValues(t *testing.T) {
+	schema := "{properties: {url: {type: string, const: x, default: x, enum: [x], examples: [{a: x}]}}, required: [url]}"
+	file := "servers: {api: {args: [x], operations: {get: {args: " + schema + "}}}}"
+
+	var got strings.Builder
+	for _, c := range review.Compare("me", []byte(file), nil).Changes {
+		got.WriteString(*c.After + " ")
+	}
+	if got.String() != strings.Repeat("(hidden) ", 5)+"string url " {
+		t.Errorf("got %s", &got)
+	}
+}
+
+func TestSlowVaultKeepsTheTools(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		answer := holderSays(t, shop("approve: [mcp__ordr]"), func(ctx context.Context, _ company.Role) error {
+			<-ctx.Done()
+			return ctx.Err()
+		})
+		if len(answer.Tools["desk"]["mcp"]) != 1 {
+			t.Errorf("got %+v", answer)
+		}
+	})
+}
+
+// views has one node, one seat and three revisions.
+type views struct {
+	projections.Reader
+	tenancy projections.Tenancy
+}
+
+func (views) Fleet() (projections.Fleet, error) {
+	var node projections.Node
+	node.ID = "a"
+	node.Holder = &projections.Holder{}
+	node.Roles = append(node.Roles, events.RoleSeats)
+
+	return projections.Fleet{Nodes: []projections.Node{node}}, nil
+}
+
+func (v views) Seat(string) (projections.Seat, bool, error) {
+	return projections.Seat{AgentID: "id", Tenancy: v.tenancy}, true, nil
+}
+
+func (views) CompanyRevisions(uint64, int) (projections.Page[projections.Company], error) {
+	return projections.Page[projections.Company]{Items: []projections.Company{{Revision: 3, Position: 3}, {Revision: 2}, {Revision: 1}}}, nil
+}
+
+func TestReviewOfAFleet(t *testing.T) {
+	typo := shop("approve: [api__refnd]")
+	released := projections.Tenancy{Epoch: 1}
+	failed := projections.Tenancy{Epoch: 1, Ended: &projections.Ended{Reason: string(events.ReasonAcquireFailed) + ": no"}}
+	held := projections.Tenancy{Epoch: 1, Holder: &projections.Holder{}}
+
+	for name, c := range map[string]struct {
+		tenancy                    projections.Tenancy
+		file, keysInForce, old     string
+		oldErr, askErr             error
+		stops, warnings, unchecked string
+	}{
+		"between holders": {file: typo, tenancy: released, stops: "api__refnd"},
+		"never held":      {file: typo, warnings: "cannot start"},
+		"failed to start": {file: typo, tenancy: failed, warnings: "cannot start"},
+		"placed nowhere":  {file: typo, tenancy: released, keysInForce: "placement: {node: z}", warnings: "cannot start"},
+		"lost revision":   {file: typo, tenancy: released, oldErr: errors.New("lost"), stops: "api__refnd", unchecked: "revision 3 or earlier"},
+		"large revisions": {file: typo, tenancy: released, old: strings.Repeat("#", company.MaxDocument), stops: "api__refnd", unchecked: "8 MiB"},
+		"large file":      {file: shop("title: New"), askErr: errors.New("refused"), unchecked: "not asked, because the file is too large"},
+		"removed":         {file: "company: {name: Shop}\nroles: [{handle: till, runner: {echo: {}}}]", tenancy: held, warnings: "removes this running seat"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			waits := false
+			reviewer := review.Reviewer{
+				MaxQuestion: 10,
+				CatchUp:     func(context.Context) error { return nil },
+				View:        func(read func(projections.Reader) error) error { return read(views{tenancy: c.tenancy}) },
+				Lapsed:      func(events.Incarnation) bool { return false },
+				Document: func(_ context.Context, position uint64) (string, error) {
+					if position == 3 {
+						return shop(c.keysInForce), nil
+					}
+
+					return c.old, c.oldErr
+				},
+				Ask: func(context.Context, string, review.Question) (review.Answer, error) {
+					if !waits {
+						t.Error("a node is asked before beforeWait was called")
+					}
+
+					return review.Answer{Seats: map[string]review.Checked{"desk": {}, "till": {}}}, c.askErr
+				},
+			}
+
+			r := reviewer.Review(t.Context(), "me", []byte(c.file), 3, func() { waits = true })
+			want(t, "stops", r.Stops, c.stops)
+			want(t, "warnings", r.Warnings, c.warnings)
+			want(t, "unchecked", r.Unchecked, c.unchecked)
+		})
+	}
 }

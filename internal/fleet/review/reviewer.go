@@ -2,6 +2,7 @@ package review
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"sync"
@@ -29,19 +30,26 @@ type Reviewer struct {
 	Document func(ctx context.Context, position uint64) (string, error)
 	Lapsed   func(events.Incarnation) bool
 	Ask      func(ctx context.Context, node string, q Question) (Answer, error)
+	// MaxQuestion is the size of the largest question that Ask can send to another node, in bytes of JSON.
+	MaxQuestion int
 }
 
 // Review says what would follow if actor applied a valid document over a revision, which is 0 for none. It returns no
-// error, because a fleet in trouble must still take the file that repairs it.
-func (v Reviewer) Review(ctx context.Context, actor string, document []byte, over uint64) (r Report) {
+// error, because a fleet in trouble must still take the file that repairs it. It calls beforeWait when the costly work
+// is done, and it begins to wait for the nodes.
+func (v Reviewer) Review(ctx context.Context, actor string, document []byte, over uint64, beforeWait func()) (r Report) {
 	history, err := v.history(ctx, over)
-	if err != nil {
+	if err != nil && len(history) == 0 {
 		r.failed("what the file changes, and whether a seat would stop", err)
 		return r
 	}
 
-	r.Changes, r.Undoes = Compare(actor, document, history)
-	if err := v.addEffects(ctx, &r, document, history); err != nil {
+	r = Compare(actor, document, history)
+	if err != nil {
+		r.failed(fmt.Sprintf("whether the file undoes an edit of revision %d or earlier", history[len(history)-1].Number), err)
+	}
+
+	if err := v.addEffects(ctx, &r, document, history, beforeWait); err != nil {
 		r.failed("whether a seat would stop", err)
 	}
 
@@ -52,7 +60,7 @@ func (r *Report) failed(what string, err error) {
 	r.Unchecked = append(r.Unchecked, company.Problem{Message: what + ": " + err.Error()})
 }
 
-// history reads revisions from newest backwards.
+// history reads revisions from newest backwards. With an error, it returns those that it has read.
 func (v Reviewer) history(ctx context.Context, newest uint64) (history []Revision, _ error) {
 	if newest == 0 {
 		return nil, nil
@@ -77,12 +85,12 @@ func (v Reviewer) history(ctx context.Context, newest uint64) (history []Revisio
 	for _, stored := range page.Items {
 		text, err := v.Document(ctx, stored.Position)
 		if err != nil {
-			return nil, fmt.Errorf("read revision %d: %w", stored.Revision, err)
+			return history, fmt.Errorf("read revision %d: %w", stored.Revision, err)
 		}
 
 		size += len(text)
 		if size > maxHistoryBytes {
-			break
+			return history, fmt.Errorf("only %d MiB of revisions are searched", maxHistoryBytes>>20)
 		}
 		history = append(history, Revision{Number: stored.Revision, Actor: stored.Actor, Document: []byte(text)})
 	}
@@ -91,7 +99,7 @@ func (v Reviewer) history(ctx context.Context, newest uint64) (history []Revisio
 }
 
 // addEffects adds what the document would do to stored data and to seats.
-func (v Reviewer) addEffects(ctx context.Context, r *Report, document []byte, history []Revision) error {
+func (v Reviewer) addEffects(ctx context.Context, r *Report, document []byte, history []Revision, beforeWait func()) error {
 	var before company.Company
 	after, err := company.ParseApplied("", document)
 	if err == nil && len(history) > 0 {
@@ -100,12 +108,16 @@ func (v Reviewer) addEffects(ctx context.Context, r *Report, document []byte, hi
 	if err != nil {
 		return err
 	}
-	r.Warnings = Deletions(before, after)
+	r.Warnings = append(r.Warnings, Deletions(before, after)...)
 
 	var seats []Seat
 	err = v.View(func(views projections.Reader) (err error) {
 		seats, err = v.affected(views, before, after)
-		return err
+		if err != nil {
+			return err
+		}
+
+		return r.addRemoved(views, company.Diff(before, after).Removed)
 	})
 	if err != nil {
 		return err
@@ -115,9 +127,28 @@ func (v Reviewer) addEffects(ctx context.Context, r *Report, document []byte, hi
 	if err != nil {
 		return err
 	}
+
+	beforeWait()
 	answers := v.askNodes(ctx, packed, seats)
 	for _, seat := range seats {
 		r.AddSeat(seat, answers)
+	}
+
+	return nil
+}
+
+// addRemoved warns of each removed seat that a node holds.
+func (r *Report) addRemoved(views projections.Reader, handles []string) error {
+	for _, handle := range handles {
+		now, _, err := views.Seat(handle)
+		if err != nil {
+			return err
+		}
+
+		if now.Holder != nil {
+			text := "the file removes this running seat; its mail is deleted after the grace period"
+			r.Warnings = append(r.Warnings, company.Problem{Path: "roles[" + handle + "]", Message: text})
+		}
 	}
 
 	return nil
@@ -148,17 +179,26 @@ func (v Reviewer) affected(views projections.Reader, before, after company.Compa
 			s.Holder = now.Holder.NodeID()
 		}
 
-		s.Runs = s.Holder != "" && now.Retrying == "" || now.HandoffAt != 0
-		s.Nodes = s.candidates(live)
+		s.Runs = s.runs(now, live)
+		s.Nodes = s.candidates(s.After.Placement, live)
 		seats = append(seats, s)
 	}
 
 	return seats, nil
 }
 
+// runs reports whether the seat is served, or would soon be served again without the file.
+func (s Seat) runs(now projections.Seat, live []projections.Node) bool {
+	_, failed := now.StartError()
+	betweenHolders := now.Listed() && now.Epoch > 0 && len(s.candidates(s.Before.Placement, live)) > 0
+	placed := s.Holder != "" || betweenHolders
+
+	return placed && !failed || now.HandoffAt != 0
+}
+
 // candidates returns the nodes that could hold the seat. A cordoned or draining node claims none, but may keep its own.
-func (s Seat) candidates(live []projections.Node) (ids []string) {
-	wanted := placement.Seat{Node: s.After.Placement.Node, Labels: s.After.Placement.Labels}
+func (s Seat) candidates(at company.Placement, live []projections.Node) (ids []string) {
+	wanted := placement.Seat{Node: at.Node, Labels: at.Labels}
 	for _, n := range live {
 		claims := slices.Contains(n.Roles, events.RoleSeats) && !n.Cordoned && !n.Draining
 		if (claims || n.ID == s.Holder) && wanted.Fits(placement.Node{ID: n.ID, Labels: n.Labels}) {
@@ -191,10 +231,7 @@ func (v Reviewer) askNodes(ctx context.Context, packed []byte, seats []Seat) map
 	answers := map[string]Answer{}
 	for node, asked := range handles {
 		asking.Go(func() {
-			answer, err := v.Ask(ctx, node, Question{Document: packed, Handles: asked})
-			if err != nil {
-				answer = Answer{Err: err}
-			}
+			answer := v.ask(ctx, node, Question{Document: packed, Handles: asked})
 
 			mu.Lock()
 			defer mu.Unlock()
@@ -204,4 +241,19 @@ func (v Reviewer) askNodes(ctx context.Context, packed []byte, seats []Seat) map
 	asking.Wait()
 
 	return answers
+}
+
+// ask returns a node's answer, or one that says why there is none.
+func (v Reviewer) ask(ctx context.Context, node string, q Question) Answer {
+	answer, err := v.Ask(ctx, node, q)
+	if err == nil {
+		return answer
+	}
+
+	encoded, _ := json.Marshal(q) // bytes and strings always encode
+	if len(encoded) > v.MaxQuestion {
+		err = fmt.Errorf("%w (%d KiB when packed; the limit is %d KiB)", errTooLarge, len(encoded)>>10, v.MaxQuestion>>10)
+	}
+
+	return Answer{Err: err}
 }

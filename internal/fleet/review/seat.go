@@ -18,7 +18,7 @@ const maxNodesNamed = 3
 type Seat struct {
 	Before, After company.Role
 	Holder        string   // the node that holds it now; "" for none
-	Runs          bool     // it has a holder and has not failed to start, or it is being handed over
+	Runs          bool     // it is served, or is only between two holders
 	Nodes         []string // the live nodes that could hold it afterwards
 }
 
@@ -59,16 +59,14 @@ func (r *Report) checkNodes(s Seat, answers map[string]Answer) {
 // checkTools reports the entries of approve, rules and bind that match no tool, since a node refuses such a seat.
 func (r *Report) checkTools(s Seat, holder Answer) {
 	role := s.After
-	tools, unlisted := knownTools(role, holder.Seats[role.Handle].Tools)
+	tools, unlisted := knownTools(role, holder.Tools[role.Handle])
 	for _, server := range unlisted {
 		if s.Runs && !keepsServer(s.Before, role, server) {
 			r.unknown(s, "whether the MCP server "+server.Name+" works: it is new or changed, and is not tried before the file is applied")
 		}
 	}
 
-	entries := slices.Concat(role.UnmatchedApprovals(tools), role.UnmatchedRules(tools))
-	slices.Sort(entries)
-	for _, entry := range slices.Compact(entries) {
+	for _, entry := range unmatched(role, tools) {
 		mayHave := slices.IndexFunc(unlisted, func(server company.ToolServer) bool { return mayOffer(server, entry) })
 		if mayHave >= 0 {
 			r.unknown(s, fmt.Sprintf("whether %q matches a tool: %s", entry, whyUnlisted(s, unlisted[mayHave], holder)))
@@ -81,6 +79,13 @@ func (r *Report) checkTools(s Seat, holder Answer) {
 		}
 		r.cannotRun(s, fmt.Sprintf("%q in its rules, bind or approve matches no tool", entry), fix)
 	}
+}
+
+func unmatched(role company.Role, tools []string) []string {
+	entries := slices.Concat(role.UnmatchedApprovals(tools), role.UnmatchedRules(tools))
+	slices.Sort(entries)
+
+	return slices.Compact(entries)
 }
 
 // knownTools returns the role's REST operations and the MCP tools that its holder has listed, and the servers that remain.
@@ -118,23 +123,22 @@ func keepsServer(before, after company.Role, server company.ToolServer) bool {
 }
 
 func whyUnlisted(s Seat, server company.ToolServer, holder Answer) string {
-	_, answered := holder.Seats[s.After.Handle]
 	switch {
 	case s.Holder == "":
 		return "only a seat's holder knows its MCP tools, and this seat has none"
 	case !keepsServer(s.Before, s.After, server):
 		return "the server " + server.Name + " is new or changed"
-	case !answered:
+	case holder.Err != nil:
 		return "the holder, node " + s.Holder + ", " + holder.whySilent()
 	}
 
-	return "the holder has listed no tools of the server " + server.Name
+	return "the holder could not list the tools of the server " + server.Name
 }
 
 // cannotRun only warns of a seat that does not run now, so that a partial repair needs no force.
 func (r *Report) cannotRun(s Seat, why, fix string) {
 	if s.Runs {
-		r.Stops = append(r.Stops, s.problem("the seat would stop, because "+why, fix))
+		r.Stops = append(r.Stops, s.problem("the seat would stop or fail at its next start, because "+why, fix))
 	} else {
 		r.Warnings = append(r.Warnings, s.problem("the seat cannot start, because "+why, fix))
 	}

@@ -91,6 +91,9 @@ func (s Values) Changed(o Values) []string {
 	return slices.Compact(paths)
 }
 
+// StartActor and a node's id are the actor of a revision that the node's start has applied.
+const StartActor = "start:"
+
 // Hidden is shown in place of a private value.
 const Hidden = "(hidden)"
 
