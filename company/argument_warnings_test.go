@@ -155,13 +155,22 @@ func TestSlipsInSchemas(t *testing.T) {
 }
 
 // The checks pair what was read with its place in the document, which must not panic if a part could not be read.
-func TestSlipsInRefusedDocuments(*testing.T) {
+func FuzzSlips(f *testing.F) {
 	for _, keys := range []string{
 		"rules: [7, {when: 'args.', total: {of: []}}, {tool: velo__waive, when: args.eur}]",
 		"rules: {a: b}, bind: [[a]], approval_titles: {velo__waive: '{eur}'}",
 		"approval_titles: {velo__waive: '{eur}'}, approval_titles: {}",
 		"rules: [{tool: send}], rules: []",
 	} {
-		company.Warnings("", []byte(rental(keys)))
+		f.Add(keys)
 	}
+	f.Add(`rules: [{tool: 'velo__*', then: deny, when: 'args.items.exists(i, i["a"] in [1]) || has(args.b)'}], bind: {'*': {id: requester.user}}`)
+
+	f.Fuzz(func(t *testing.T, keys string) {
+		for _, w := range company.Warnings("", []byte(rental(keys))) {
+			if w.Message == "" {
+				t.Errorf("a warning says nothing: %+v", w)
+			}
+		}
+	})
 }

@@ -27,7 +27,7 @@ func Warnings(name string, doc []byte) Problems {
 	return report.Warnings()
 }
 
-// placesAt returns the values at a path of keys below n. A * stands for every key of a map and every item of a list.
+// placesAt returns the values at a path of keys below n. A * matches every key of a map and every item of a list.
 func placesAt(n strictyaml.Place, path ...string) (found []strictyaml.Place) {
 	if len(path) == 0 {
 		return []strictyaml.Place{n}

@@ -8,7 +8,7 @@ import (
 	"cel.dev/cel-go/common/types"
 )
 
-// AnyItem stands for an item of a list in the path of a Use.
+// AnyItem is the step from a list to one of its items, in the path of a Use.
 const AnyItem = "[]"
 
 // A Use is one thing that an expression expects of the arguments or the requester.
