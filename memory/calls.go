@@ -130,7 +130,7 @@ func (s *seat) before(k *knowledge.Seat, mail []string) (all []tool.Past) {
 // does not wait for it: the erasure would remove the call's record, and later turns would not know of the call.
 func (m *Memories) settled(k *knowledge.Seat, handle string, mail []string) (calls []knowledge.Called) {
 	own := func(id string) bool { return slices.Contains(mail, id) }
-	erased := func(id string) bool { return m.Erasing != nil && !own(id) && m.Erasing(handle, id) }
+	erased := func(id string) bool { return !own(id) && m.erasing(handle, id) }
 
 	ended := slices.Clone(mail)
 	for _, c := range k.Calls(mail...) {
@@ -140,6 +140,7 @@ func (m *Memories) settled(k *knowledge.Seat, handle string, mail []string) (cal
 			}
 		}
 	}
+
 	if len(ended) == len(mail) {
 		return k.Settled(mail)
 	}
@@ -155,6 +156,8 @@ func (m *Memories) settled(k *knowledge.Seat, handle string, mail []string) (cal
 
 	return calls
 }
+
+func (d *Deps) erasing(handle, id string) bool { return d.Erasing != nil && d.Erasing(handle, id) }
 
 // finishCalls drops the records of calls of finished work, and the totals of past periods.
 func (m *Memories) finishCalls(ctx context.Context) {
@@ -200,7 +203,12 @@ func (s *seat) dropCalls(ctx context.Context, calls []knowledge.Called) error {
 		}
 		return !done[mail]
 	}
+	erased := func(mail string) bool { return s.erasing(s.handle, mail) }
+
 	for _, c := range calls {
+		if slices.ContainsFunc(c.EventIDs, erased) { // after a crash, only this record may show the erasure that its turn was shared
+			continue
+		}
 		if time.Since(c.Row.At) < broker.CompletionsStay && slices.ContainsFunc(c.EventIDs, open) {
 			continue
 		}
@@ -209,6 +217,7 @@ func (s *seat) dropCalls(ctx context.Context, calls []knowledge.Called) error {
 		}
 		s.ask(func(k *knowledge.Seat) { k.Drop(c.ID()) })
 	}
+
 	return nil
 }
 

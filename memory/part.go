@@ -71,6 +71,8 @@ type Deps struct {
 	Now clock.Source
 	// ForgetJobs, if not nil, erases the ended jobs of the turn on some mail, and describes those that remain.
 	ForgetJobs func(ctx context.Context, handle string, mail []string) (copies []string, err error)
+	// Erasing, if not nil, reports whether an erasure that is under way has found that mail. It must not block.
+	Erasing func(handle, id string) bool
 }
 
 // Memories has the memory of each seat that this node holds. It is a part of the seat. The rows are in
@@ -84,10 +86,8 @@ type Memories struct {
 	EraseRecord func(ctx context.Context, handle, workKey string) error
 	// Forgotten, if not nil, returns what makes the digest that a person's tombstone keeps of its row's scope.
 	Forgotten func(context.Context) (func(scope string) string, error)
-	// Erasing, if not nil, reports whether an erasure that is under way has found that mail. It must not block.
-	Erasing  func(handle, id string) bool
-	openings openings
-	meanings meanings
+	openings  openings
+	meanings  meanings
 
 	preloaded sync.Map // *takeover by commands.Tenure
 

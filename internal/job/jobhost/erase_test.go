@@ -168,9 +168,16 @@ func TestHisHistoryKeepsTheCallsOfAStoppedSharedTurn(t *testing.T) {
 		r.takeOver()
 		r.until("the order is made", func() bool { return s.count("zelda") == 1 })
 
-		r.node().Conn.Faults.Slow(events.StreamTurns, ">", 5, 2*time.Second) // the erasure waits for the turn's record
-		r.until("she is erased", r.erase("chat:zelda"))
+		r.node().Conn.Faults.Refuse(events.StreamTurns, ">", 1<<30, events.ErrUnavailable) // the erasure waits for the turn's record
+		erased := r.erase("chat:zelda")
 		r.completion(his)
+		r.Advance(40 * time.Second)
+		if r.count(events.StreamMemories, "acme.memories.dev.call.*") == 0 {
+			r.t.Error("the records of the calls are gone, although the erasure may have to search again")
+		}
+
+		r.takeOver()
+		r.until("she is erased", erased)
 		r.wantGone("zelda")
 
 		var calls []events.CallDone
