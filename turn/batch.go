@@ -55,7 +55,7 @@ func (b *mailbox) nextBatch(ctx context.Context, waiting []*lane.Mail) (batch, e
 		}
 		first.Message = &msg
 	}
-	return b.gather(ctx, first, order[1:], first.Limit(waiting))
+	return b.gather(ctx, first, order[1:], first.Limit(waiting) == lane.NoLimit)
 }
 
 // openMail lists the open mail that waits for a turn.
@@ -109,8 +109,7 @@ func (b *mailbox) after(ctx context.Context, seq uint64) (events.Message, error)
 }
 
 // gather adds to a message what waits with it in its conversation: the open mail that may join it, then unread mail.
-// limit is that of lane.Mail.Limit.
-func (b *mailbox) gather(ctx context.Context, first *lane.Mail, joining []*lane.Mail, limit uint64) (batch, error) {
+func (b *mailbox) gather(ctx context.Context, first *lane.Mail, joining []*lane.Mail, takesUnread bool) (batch, error) {
 	g := b.gathering(*first.Message)
 	looked := 0
 	for _, m := range joining {
@@ -126,7 +125,7 @@ func (b *mailbox) gather(ctx context.Context, first *lane.Mail, joining []*lane.
 			g.take(ctx, msg)
 		}
 	}
-	if unread := new(lane.Mail); !g.full() && first.Admits(unread) && limit == lane.NoLimit {
+	if unread := new(lane.Mail); !g.full() && first.Admits(unread) && takesUnread {
 		if err := b.ahead(ctx, g, max(first.Seq, b.cursor().Read), maxLook-looked); err != nil {
 			return batch{}, err
 		}

@@ -41,7 +41,7 @@ func Order(waiting []*Mail, now time.Time) []*Mail {
 const NoLimit uint64 = math.MaxUint64
 
 // Limit returns the position beyond which no mail may join a batch that begins with m. A new batch does not admit mail whose
-// attempt was cut off, so what follows that mail would overtake it.
+// attempt was cut off, so what follows that mail would overtake it. Without lanes, this also ends the batches of other conversations.
 func (m *Mail) Limit(waiting []*Mail) uint64 {
 	if Unfinished(m.OpenMail) {
 		return NoLimit
