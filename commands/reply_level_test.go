@@ -13,7 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/seat/seattest"
 )
 
-func TestMoreIsStoredFromLevelFive(t *testing.T) {
+func TestMoreAndLastAreStoredFromLevelFive(t *testing.T) {
 	for at, want := range map[int]bool{level.Four: false, level.Five: true} {
 		synctest.Test(t, func(t *testing.T) {
 			f := seattest.New(t, 15*time.Second)
@@ -23,12 +23,12 @@ func TestMoreIsStoredFromLevelFive(t *testing.T) {
 			}
 
 			step := events.ReplyBody{Handle: "dev", Key: "1", EventID: "m", To: "slack:C1"}
-			if err := f.Op.RecordReplyStep(t.Context(), events.ReplyPosted{ReplyBody: step, More: true}); err != nil {
+			if err := f.Op.RecordReplyStep(t.Context(), events.ReplyPosted{ReplyBody: step, More: true, Last: true}); err != nil {
 				t.Fatal(err)
 			}
 
 			last, err := broker.FactsOf(f.Conn, events.StreamWork).Last(t.Context(), f.Subjects.ReplySteps(step))
-			if err != nil || bytes.Contains(last.Data, []byte(`"more":true`)) != want {
+			if err != nil || bytes.Contains(last.Data, []byte(`"more":true`)) != want || bytes.Contains(last.Data, []byte(`"last":true`)) != want {
 				t.Errorf("level %d has %s, %v", at, last.Data, err)
 			}
 		})

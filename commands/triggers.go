@@ -33,6 +33,7 @@ func (s *Shell) LastReplyStep(ctx context.Context, of events.ReplyBody) (events.
 func (s *Shell) RecordReplyStep(ctx context.Context, step events.Event) error {
 	if end, ended := step.(events.ReplyPosted); ended && s.Level() < level.Five {
 		end.More = false
+		end.Last = false
 		step = end
 	}
 

@@ -36,7 +36,10 @@ type ReplyPosted struct {
 	ReplyBody
 	Message string `json:"message,omitempty"` // the chat's id of the message
 	Why     string `json:"why,omitempty"`     // it was given up
-	More    bool   `json:"more,omitempty"`    // another part of the same text follows; from feature level 5
+
+	// From feature level 5, one of these is set.
+	More bool `json:"more,omitempty"` // another part of the same text follows
+	Last bool `json:"last,omitempty"` // none does
 }
 
 // Step returns the step's number; 0 for the zero value.

@@ -93,7 +93,7 @@ func TestTheEndOfAPartSaysWhetherMoreFollow(t *testing.T) {
 
 			for part, more := range want {
 				last, err := journal.LastReplyStep(t.Context(), events.ReplyBody{Handle: "desk", EventID: "m", Kind: channel.Post{Part: part}.Label()})
-				if end, ended := last.(events.ReplyPosted); !ended || end.More != more {
+				if end, ended := last.(events.ReplyPosted); !ended || end.More != more || end.Last == more {
 					t.Errorf("part %d of %q ends with %+v, %v", part, text, last, err)
 				}
 			}

@@ -151,6 +151,7 @@ func (p *posting) advance(ctx context.Context) (done bool, _ error) {
 func (p *posting) record(ctx context.Context) error {
 	end := events.ReplyPosted{ReplyBody: p.step(p.attempts + 1), Message: p.message, Why: events.Shorten(p.why, maxWhy)}
 	end.More = p.why == "" && p.Part+1 < len(p.task.parts)
+	end.Last = !end.More
 	if err := p.outbox.journal.RecordReplyStep(ctx, end); err != nil {
 		return err
 	}

@@ -24,12 +24,12 @@ type answerState struct {
 	batch  []string // all the mail of the turn
 	next   string
 	silent bool // the turn had nothing to post
-	long   bool // a channel may have split its reply
+	long   bool // a channel may have split its reply; also set for a job
 
 	// Of a step of its post.
 	part  string // identifies one part of a long answer; "" unless the message is such a step
 	ended bool   // the part was delivered, or given up
-	last  bool   // it has ended, and names no part that follows
+	last  bool   // it has ended, and says that no part follows
 }
 
 func answerOfMail(subjects events.Subjects, msg events.Message) answerState {
@@ -55,6 +55,8 @@ func answerOfTurn(c events.TurnCompleted) answerState {
 
 func answerOfJob(j job.Record) answerState {
 	a := answerState{replyTo: j.Baggage.ReplyTo, replyFor: j.Baggage.ReplyFor}
+	a.long = len(j.Reply.Bytes) > job.OnePart || len(j.Reply.Parts) > 0
+
 	switch {
 	case j.Kind == events.JobContinuation:
 		a.mail = j.Awaits
@@ -63,6 +65,7 @@ func answerOfJob(j job.Record) answerState {
 		// The holder apologizes to those who have joined an open job. Nobody joins a taking, but they may have joined the job before it.
 		a.byChain = job.Open(j) || j.Taking != nil && j.Previous == ""
 	}
+
 	return a
 }
 
@@ -90,7 +93,7 @@ func (s *Search) Apologies(erasedBefore func(chain string) bool) []events.Mail {
 	all := s.answers()
 	due := map[string]events.Mail{}
 	for _, c := range s.candidates {
-		id, owed := all.owedBy(c, s.PartsUnknown)
+		id, owed := all.owedBy(c)
 		recipient := identity.Recipient(c.answer.replyTo)
 		if !owed || s.beganWithOther(c) || s.is(events.EraseSender, recipient) || slices.ContainsFunc(c.Chains, erasedBefore) {
 			continue
@@ -146,10 +149,12 @@ func (all answers) addPart(mail mailID, step answerState) {
 	all.finished[mail] = all.finished[mail] || step.last
 }
 
-// posted reports whether the answer to some mail has ended with all its parts.
-func (all answers) posted(mail mailID) bool {
+// posted reports whether the answer to some mail has ended with all its parts. Below feature level 5 no part says that it is
+// the last, so a long answer stays in doubt.
+func (all answers) posted(mail mailID, long bool) bool {
 	ended := slices.Collect(maps.Values(all.parts[mail]))
-	return all.finished[mail] && !slices.Contains(ended, false)
+	whole := all.finished[mail] || !long && len(ended) > 0
+	return whole && !slices.Contains(ended, false)
 }
 
 // isShared reports whether another sender waits for the answer that a message tells of.
@@ -172,7 +177,7 @@ func (s *Search) othersIn(c *candidate) []string {
 }
 
 // owedBy reports whether a message shows that shared work has yet to post an answer. id is the same for all that show it.
-func (all answers) owedBy(c *candidate, partsUnknown bool) (id string, owed bool) {
+func (all answers) owedBy(c *candidate) (id string, owed bool) {
 	waits := c.taken && c.answer.mail != "" && c.answer.replyTo != ""
 	outdated := c.Place == streams.Jobs && c.Seq < all.newest[c.work[0]]
 	if !waits || outdated || !all.isShared(c) {
@@ -182,9 +187,8 @@ func (all answers) owedBy(c *candidate, partsUnknown bool) (id string, owed bool
 	mail := mailID{c.Seat, c.answer.mail}
 	turn, completed := all.completed[mail]
 	batch := append([]string{mail.id}, turn.batch...)
-	posted := slices.ContainsFunc(batch, func(id string) bool { return all.posted(mailID{c.Seat, id}) })
-	inDoubt := partsUnknown && turn.long
+	posted := slices.ContainsFunc(batch, func(id string) bool { return all.posted(mailID{c.Seat, id}, turn.long || c.answer.long) })
 	begun := completed || all.awaited[mail] || c.Place == streams.Jobs
 
-	return slices.Max(batch), begun && !turn.silent && (!posted || inDoubt)
+	return slices.Max(batch), begun && !turn.silent && !posted
 }

@@ -33,9 +33,9 @@ func TestWhichRepliesAreOwedAnApology(t *testing.T) {
 		"apologized":      {`"Hi"`, []events.Event{posted(channel.KindApology)}, 0, "slack:C1"},
 		"half delivered":  {`"Hi"`, []events.Event{posted(""), attempted(second)}, 1, "slack:C1"},
 		"delivered":       {`"Hi"`, []events.Event{attempted(""), posted(""), attempted(second), posted(second)}, 0, "slack:C1"},
-		"between parts":   {`"Hi"`, []events.Event{attempted(""), notLast}, 1, "slack:C1"},
-		"all parts":       {`"Hi"`, []events.Event{notLast, posted(second)}, 0, "slack:C1"},
-		"long":            {long, []events.Event{posted("")}, 0, "slack:C1"},
+		"between parts":   {long, []events.Event{attempted(""), notLast}, 1, "slack:C1"},
+		"all parts":       {long, []events.Event{notLast, events.ReplyPosted{ReplyBody: step(second), Last: true}}, 0, "slack:C1"},
+		"unknown parts":   {long, []events.Event{posted("")}, 1, "slack:C1"},
 		"silent":          {events.SilentReply, nil, 0, "slack:C1"},
 		"her own address": {`"Hi"`, nil, 0, "slack:kim"},
 	} {
@@ -57,11 +57,6 @@ func TestWhichRepliesAreOwedAnApology(t *testing.T) {
 		search, _, _ := s.search(t, rand.New(rand.NewPCG(1, 1)), nil, events.EraseSender, "slack:kim")
 		if got := search.Apologies(func(string) bool { return false }); len(got) != c.want {
 			t.Errorf("%s: got %+v, want %d", name, got, c.want)
-		}
-
-		search.PartsUnknown = true
-		if got := search.Apologies(func(string) bool { return false }); (len(got) > 0) != (c.want > 0 || c.reply == long) {
-			t.Errorf("%s, with unknown parts: got %+v", name, got)
 		}
 	}
 }

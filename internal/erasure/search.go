@@ -39,8 +39,6 @@ type Search struct {
 	Name string
 	// IsSeat, if set, tells the senders that are seats.
 	IsSeat func(handle string) bool
-	// PartsUnknown says that the record of a post does not tell whether more parts follow.
-	PartsUnknown bool
 }
 
 var searched = streams.Searched()

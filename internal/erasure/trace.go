@@ -269,7 +269,7 @@ func (t *Trace) event(e events.Event) {
 	case events.ReplyPosted:
 		t.post(e.ReplyBody)
 		t.answer = answerOfPost(e.ReplyBody, true)
-		t.answer.last = !e.More
+		t.answer.last = e.Last
 	case events.JobRecorded:
 		t.job(e)
 		t.answer = answerOfJob(e)

@@ -9,7 +9,6 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
 	"github.com/seat-tenure/tenure/internal/fleet/follow"
-	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
 )
 
@@ -31,7 +30,6 @@ type scan struct {
 func (e *Eraser) newScan(set erasure.Set, kind events.ErasureKind, subject, name string) *scan {
 	s := &scan{Eraser: e, Search: erasure.NewSearch(set, kind, subject), set: set, read: map[events.Stream]uint64{}}
 	s.Name, s.IsSeat = name, e.Fleet.IsSeat
-	s.PartsUnknown = e.Shell.Level() < level.Five
 	s.apologized = map[string]bool{}
 	return s
 }
