@@ -111,6 +111,11 @@ func (b *mailbox) after(ctx context.Context, seq uint64) (events.Message, error)
 // gather adds to a message what waits with it in its conversation: the open mail that may join it, then unread mail.
 func (b *mailbox) gather(ctx context.Context, first *lane.Mail, joining []*lane.Mail, takesUnread bool) (batch, error) {
 	g := b.gathering(*first.Message)
+	if _, behind := b.yieldingBefore(g.mail.Conversation, first.Seq, b.cursor().Open); behind {
+		// With only some of the earlier mail, the batch would pass behindYielding and overtake the rest.
+		joining = slices.DeleteFunc(joining, func(m *lane.Mail) bool { return m.Seq < first.Seq })
+	}
+
 	looked := 0
 	for _, m := range joining {
 		if !m.Passed || looked == maxLook || g.full() { // unread mail is last, and ahead takes it
@@ -130,6 +135,7 @@ func (b *mailbox) gather(ctx context.Context, first *lane.Mail, joining []*lane.
 			return batch{}, err
 		}
 	}
+
 	return g.ordered(), nil
 }
 

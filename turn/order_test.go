@@ -212,3 +212,33 @@ func TestARepeatTakesNoMailPastAnUnfinishedAttempt(t *testing.T) {
 		})
 	}
 }
+
+// callInA is a memory in which a former holder's call in the conversation a may be under way for ten seconds.
+type callInA struct{ turn.Memory }
+
+func (callInA) Open(*turn.Turn) {}
+func (callInA) Record(context.Context, commands.Tenure, turn.Turn, events.TurnCompleted) error {
+	return nil
+}
+func (callInA) Returned(context.Context, commands.Tenure, *turn.Turn, events.CallReturned) {}
+
+func (callInA) Unreturned(_ context.Context, _ commands.Tenure, thread string, _ []string) (events.OutsideCall, uint64, bool) {
+	return events.OutsideCall{Wait: events.MillisOf(10 * time.Second)}, 1, thread == events.TurnToken("a")
+}
+
+// More mail than one batch takes has waited for a call. The wait ends during another conversation's turn, and new mail arrives.
+func TestNewMailOvertakesNoneThatHasWaitedForACall(t *testing.T) {
+	withWide(t, 1, func(w *wide) {
+		var want []string
+		for i := range 40 {
+			want = append(want, fmt.Sprint("a", i))
+		}
+		w.say(want...)
+		w.play("9500ms b1 a40 2m")
+
+		got := strings.Fields(strings.ReplaceAll(strings.Join(w.began(), " "), "+", " "))
+		if !slices.Equal(got, slices.Concat([]string{"b1"}, want, []string{"a40"})) {
+			w.t.Errorf("it ran %v", got)
+		}
+	}, func(w *turn.Worker) { w.Memory = callInA{} })
+}

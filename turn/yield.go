@@ -2,7 +2,6 @@ package turn
 
 import (
 	"maps"
-	"slices"
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates"
@@ -51,17 +50,25 @@ func (b *mailbox) yieldsUntil() (until time.Time) {
 // behindYielding makes the triggers wait if earlier mail of their conversation yields, and reports whether some does. They
 // become due together with that mail, which then runs first because of its position.
 func (b *mailbox) behindYielding(todo []trigger, open []events.OpenMail) bool {
-	conversation := todo[0].mail.Conversation
+	earlier, found := b.yieldingBefore(todo[0].mail.Conversation, todo[0].seq, open)
+	if found {
+		b.yield(todo, b.due[earlier])
+	}
+	return found
+}
+
+// yieldingBefore returns the position of the first mail of a conversation that yields, if that lies before seq.
+func (b *mailbox) yieldingBefore(conversation string, seq uint64, open []events.OpenMail) (_ uint64, found bool) {
 	if len(b.yielding) == 0 || conversation == "" {
-		return false
+		return 0, false
 	}
-	i := slices.IndexFunc(open, func(o events.OpenMail) bool {
-		return b.yielding[o.Seq] == conversation && o.Seq < todo[0].seq && b.waits(o)
-	})
-	if i >= 0 {
-		b.yield(todo, b.due[open[i].Seq])
+
+	for _, o := range open {
+		if b.yielding[o.Seq] == conversation && o.Seq < seq && b.waits(o) {
+			return o.Seq, true
+		}
 	}
-	return i >= 0
+	return 0, false
 }
 
 // forgetYielding drops the mail that is settled, or has failed since.
