@@ -157,7 +157,7 @@ func (m *Memories) settled(k *knowledge.Seat, handle string, mail []string) (cal
 	return calls
 }
 
-func (d *Deps) erasing(handle, id string) bool { return d.Erasing != nil && d.Erasing(handle, id) }
+func (d Deps) erasing(handle, id string) bool { return d.Erasing != nil && d.Erasing(handle, id) }
 
 // finishCalls drops the records of calls of finished work, and the totals of past periods.
 func (m *Memories) finishCalls(ctx context.Context) {
@@ -194,7 +194,7 @@ func (s *seat) finishCalls(ctx context.Context) {
 // a seat that runs many.
 const maxDropping = 8
 
-// dropCalls drops the records of those calls whose mail the ledger has.
+// dropCalls drops the records of those calls whose mail the ledger has, unless an erasure needs them.
 func (s *seat) dropCalls(ctx context.Context, calls []knowledge.Called) error {
 	done := map[string]bool{}
 	open := func(mail string) bool {
@@ -206,7 +206,7 @@ func (s *seat) dropCalls(ctx context.Context, calls []knowledge.Called) error {
 	erased := func(mail string) bool { return s.erasing(s.handle, mail) }
 
 	for _, c := range calls {
-		if slices.ContainsFunc(c.EventIDs, erased) { // after a crash, only this record may show the erasure that its turn was shared
+		if slices.ContainsFunc(c.EventIDs, erased) { // after a crash, it may be the only sign that the turn was shared
 			continue
 		}
 		if time.Since(c.Row.At) < broker.CompletionsStay && slices.ContainsFunc(c.EventIDs, open) {

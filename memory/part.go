@@ -72,6 +72,7 @@ type Deps struct {
 	// ForgetJobs, if not nil, erases the ended jobs of the turn on some mail, and describes those that remain.
 	ForgetJobs func(ctx context.Context, handle string, mail []string) (copies []string, err error)
 	// Erasing, if not nil, reports whether an erasure that is under way has found that mail. It must not block.
+	// Set it before the node runs.
 	Erasing func(handle, id string) bool
 }
 

@@ -24,7 +24,7 @@ type answerState struct {
 	batch  []string // all the mail of the turn
 	next   string
 	silent bool // the turn had nothing to post
-	long   bool // a channel may have split its reply; also set for a job
+	long   bool // a channel may have split its reply; also set for a job, and for a part that more follow
 
 	// Of a step of its post.
 	part  string // identifies one part of a long answer; "" unless the message is such a step
@@ -77,6 +77,7 @@ type answers struct {
 	awaited   map[mailID]bool            // mail with which a finished turn's work goes on
 	parts     map[mailID]map[string]bool // whether each has ended
 	finished  map[mailID]bool            // its last part has ended
+	split     map[mailID]bool            // a part says that more follow
 	newest    map[string]uint64          // the position of each job's newest version, by its key
 	others    map[string]bool            // senders who had a turn together with the customer
 	shared    map[string]bool            // the chains of those turns
@@ -113,7 +114,8 @@ func (s *Search) Apologies(erasedBefore func(chain string) bool) []events.Mail {
 func (s *Search) answers() answers {
 	all := answers{
 		completed: map[mailID]answerState{}, awaited: map[mailID]bool{}, parts: map[mailID]map[string]bool{},
-		finished: map[mailID]bool{}, newest: map[string]uint64{}, others: map[string]bool{}, shared: map[string]bool{},
+		finished: map[mailID]bool{}, split: map[mailID]bool{},
+		newest: map[string]uint64{}, others: map[string]bool{}, shared: map[string]bool{},
 	}
 	for _, c := range s.candidates {
 		mail := mailID{c.Seat, c.answer.mail}
@@ -147,13 +149,14 @@ func (all answers) addPart(mail mailID, step answerState) {
 	}
 	all.parts[mail][step.part] = all.parts[mail][step.part] || step.ended
 	all.finished[mail] = all.finished[mail] || step.last
+	all.split[mail] = all.split[mail] || step.long
 }
 
 // posted reports whether the answer to some mail has ended with all its parts. Below feature level 5 no part says that it is
 // the last, so a long answer stays in doubt.
 func (all answers) posted(mail mailID, long bool) bool {
 	ended := slices.Collect(maps.Values(all.parts[mail]))
-	whole := all.finished[mail] || !long && len(ended) > 0
+	whole := all.finished[mail] || !long && !all.split[mail] && len(ended) > 0
 	return whole && !slices.Contains(ended, false)
 }
 

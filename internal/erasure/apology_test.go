@@ -33,7 +33,7 @@ func TestWhichRepliesAreOwedAnApology(t *testing.T) {
 		"apologized":      {`"Hi"`, []events.Event{posted(channel.KindApology)}, 0, "slack:C1"},
 		"half delivered":  {`"Hi"`, []events.Event{posted(""), attempted(second)}, 1, "slack:C1"},
 		"delivered":       {`"Hi"`, []events.Event{attempted(""), posted(""), attempted(second), posted(second)}, 0, "slack:C1"},
-		"between parts":   {long, []events.Event{attempted(""), notLast}, 1, "slack:C1"},
+		"between parts":   {`"Hi"`, []events.Event{attempted(""), notLast}, 1, "slack:C1"},
 		"all parts":       {long, []events.Event{notLast, events.ReplyPosted{ReplyBody: step(second), Last: true}}, 0, "slack:C1"},
 		"unknown parts":   {long, []events.Event{posted("")}, 1, "slack:C1"},
 		"silent":          {events.SilentReply, nil, 0, "slack:C1"},
@@ -68,6 +68,7 @@ func TestWhichJobsAreOwedAnApology(t *testing.T) {
 		State: events.JobEnded, End: events.JobCompleted, Conversation: "thread", Sender: "slack:kim", Taking: &events.JobTaking{},
 		Baggage: events.Baggage{Chain: "hers", ReplyTo: "slack:C1"},
 	}
+	unposted.Reply.Bytes = []byte(strconv.Quote(strings.Repeat("a", job.OnePart)))
 	posted := unposted
 	unposted.Post = job.FinishedID(unposted.ID())
 
@@ -82,7 +83,7 @@ func TestWhichJobsAreOwedAnApology(t *testing.T) {
 		versions []events.JobRecorded
 		want     int
 	}{
-		"its answer waits":    {[]events.JobRecorded{unposted}, 1},
+		"a part may wait":     {[]events.JobRecorded{unposted}, 1},
 		"it has posted since": {[]events.JobRecorded{unposted, posted}, 0},
 		"its successor posts": {[]events.JobRecorded{his}, 0},
 	} {
@@ -91,6 +92,7 @@ func TestWhichJobsAreOwedAnApology(t *testing.T) {
 			Handle: "dev", EventID: "kim", EventIDs: []string{"kim", "lee"}, WorkKey: "w", Epoch: 1, Owner: "a:00000000", Outcome: "done",
 			Detail: &events.TurnDetail{From: []string{"slack:kim", "slack:lee"}, Chains: []string{"hers", "his"}},
 		})
+		s.add("", events.StreamWork, events.ReplyPosted{ReplyBody: events.ReplyBody{Handle: "dev", Key: "1", EventID: unposted.Post, To: "slack:C1"}})
 		for _, j := range c.versions {
 			s.add("", events.StreamMemories, j)
 		}

@@ -179,6 +179,7 @@ func TestHisHistoryKeepsTheCallsOfAStoppedSharedTurn(t *testing.T) {
 		r.takeOver()
 		r.until("she is erased", erased)
 		r.wantGone("zelda")
+		r.until("the records are dropped", func() bool { return r.count(events.StreamMemories, "acme.memories.dev.call.*") == 0 })
 
 		var calls []events.CallDone
 		for _, e := range r.History(events.StreamMemories) {
