@@ -55,6 +55,7 @@ func (b *mailbox) nextBatch(ctx context.Context, waiting []*lane.Mail) (batch, e
 		}
 		first.Message = &msg
 	}
+
 	return b.gather(ctx, first, order[1:], first.Limit(waiting) == lane.NoLimit)
 }
 
@@ -112,7 +113,7 @@ func (b *mailbox) after(ctx context.Context, seq uint64) (events.Message, error)
 func (b *mailbox) gather(ctx context.Context, first *lane.Mail, joining []*lane.Mail, takesUnread bool) (batch, error) {
 	g := b.gathering(*first.Message)
 	if _, behind := b.yieldingBefore(g.mail.Conversation, first.Seq, b.cursor().Open); behind {
-		// With only some of the earlier mail, the batch would pass behindYielding and overtake the rest.
+		// Leave the earlier mail out, so that behindYielding makes this batch wait. With only some of it, it would overtake the rest.
 		joining = slices.DeleteFunc(joining, func(m *lane.Mail) bool { return m.Seq < first.Seq })
 	}
 

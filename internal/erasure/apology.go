@@ -24,12 +24,13 @@ type answerState struct {
 	batch  []string // all the mail of the turn
 	next   string
 	silent bool // the turn had nothing to post
-	long   bool // a channel may have split its reply; also set for a job, and for a part that more follow
+	long   bool // a channel may have split its reply; also set for a job
 
 	// Of a step of its post.
 	part  string // identifies one part of a long answer; "" unless the message is such a step
 	ended bool   // the part was delivered, or given up
 	last  bool   // it has ended, and says that no part follows
+	more  bool   // it says that another part follows
 }
 
 func answerOfMail(subjects events.Subjects, msg events.Message) answerState {
@@ -149,7 +150,7 @@ func (all answers) addPart(mail mailID, step answerState) {
 	}
 	all.parts[mail][step.part] = all.parts[mail][step.part] || step.ended
 	all.finished[mail] = all.finished[mail] || step.last
-	all.split[mail] = all.split[mail] || step.long
+	all.split[mail] = all.split[mail] || step.more
 }
 
 // posted reports whether the answer to some mail has ended with all its parts. Below feature level 5 no part says that it is

@@ -270,7 +270,7 @@ func (t *Trace) event(e events.Event) {
 		t.post(e.ReplyBody)
 		t.answer = answerOfPost(e.ReplyBody, true)
 		t.answer.last = e.Last
-		t.answer.long = e.More
+		t.answer.more = e.More
 	case events.JobRecorded:
 		t.job(e)
 		t.answer = answerOfJob(e)
