@@ -131,6 +131,13 @@ func (s *service) toErased(r *reply) bool {
 	return s.mayBeErased(&to)
 }
 
+// replacedByApology reports whether a person's reply answered work that was erased with another customer's, and an apology followed.
+func (s *service) replacedByApology(r *reply) bool {
+	m := s.senders[r.chain]
+	apology := func(a arrival) bool { return strings.HasPrefix(a.ID, job.ApologyPrefix) && !a.at.Before(r.begun) }
+	return m != nil && s.sharesErasedWork(m) && slices.ContainsFunc(s.arrivals[r.channel()], apology)
+}
+
 // mayStop reports whether an erasure may stop a turn on that mail, which can also be a colleague's work for the customer.
 func (s *service) mayStop(seat string, mail []turn.TriggerEvent) bool {
 	s.mu.Lock()

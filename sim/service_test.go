@@ -215,7 +215,7 @@ func (s *service) owed() (all []string) {
 
 	for text, r := range s.replies {
 		arrived := slices.ContainsFunc(s.arrivals[r.channel()], func(a arrival) bool { return a.text == text })
-		if r.accepted && !arrived && !s.toErased(r) {
+		if r.accepted && !arrived && !s.toErased(r) && !s.replacedByApology(r) {
 			all = append(all, fmt.Sprintf("%q in %v, of %s, was accepted, and has no post", text, r.desk, clock(r.stored)))
 		}
 	}

@@ -65,9 +65,23 @@ func answerOfJob(j job.Record) answerState {
 		a.mail = job.FinishedID(j.ID())
 		// The holder apologizes to those who have joined an open job. Nobody joins a taking, but they may have joined the job before it.
 		a.byChain = job.Open(j) || j.Taking != nil && j.Previous == ""
+	default:
+		a.mail = unpostedReply(j)
+		a.byChain = true
 	}
 
 	return a
+}
+
+// unpostedReply returns the id of the newest undelivered reply in j's first chain, or "". If that
+// chain has had a shared turn, the reply is erased with it.
+func unpostedReply(j job.Record) string {
+	for _, m := range slices.Backward(job.Messages(j)) {
+		if job.Unposted(m) && m.Chain == j.Baggage.Chain {
+			return m.ID
+		}
+	}
+	return ""
 }
 
 type mailID struct{ seat, id string }

@@ -261,3 +261,34 @@ func TestAnUnheldSeatEndsAJobWithTheOneThatFollowsIt(t *testing.T) {
 		}
 	})
 }
+
+func TestAPersonsReplyToASharedTurnLeavesAnApology(t *testing.T) {
+	for _, keepAgent := range []bool{false, true} {
+		for failures, want := range map[int]string{0: "Call me.", 100: texts.Set{}.Get(texts.FailedPartly)} {
+			inOneChat(t, func(r *rig) {
+				r.together(map[string]string{"text": "Hello."}, "site:kim", "site:lee")
+				if failures > 0 {
+					r.failPosts(failures)
+				}
+				r.must(r.intervene(job.Intervention{Verb: job.Write, Text: "Call me.", ID: "1", KeepAgent: keepAgent}))
+				r.Advance(time.Second)
+
+				r.until("she is erased", r.erase("site:kim"))
+				r.takeOver()
+				r.wantChat("Hello.", want)
+			})
+		}
+	}
+}
+
+func TestAReplyToWorkThatIsBeingErasedIsRefused(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.node().Conn.Faults.Refuse(events.StreamTurns, ">", 1<<30, events.ErrUnavailable) // the erasure waits for the turn's record
+		r.together(map[string]string{"text": "Hello."}, "site:kim", "site:lee")
+		r.erase("site:kim")
+		r.Advance(5 * time.Second)
+
+		_, err := r.intervene(job.Intervention{Verb: job.Write, Text: "Call me.", ID: "1"})
+		r.wantFull(err, "is being erased")
+	})
+}

@@ -215,6 +215,10 @@ func (s *seat) addReply(ctx context.Context, j job.Record, in job.Intervention) 
 	if to.Baggage.ReplyTo == "" || s.Reaches != nil && !s.Reaches(role, to.Baggage.ReplyTo) {
 		return j, refusal.New(refusal.NoReplyAddress, "nothing was sent, because this conversation has no reply address that seat %q can post to", s.handle())
 	}
+	if s.erased(events.Mail{Handle: j.Handle, Baggage: to.Baggage}) { // the reply would be accepted, and never posted
+		return j, refusal.New(refusal.WrongState, "nothing was sent, because the message that this answers is being erased; reply when a customer has written again")
+	}
+
 	data, _ := plainjson.Marshal(map[string]string{"text": in.Text, "by": in.By}) // strings always encode
 	mailEnd, err := s.mailEnd(ctx)
 	if err != nil {
