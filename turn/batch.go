@@ -137,7 +137,23 @@ func (b *mailbox) gather(ctx context.Context, first *lane.Mail, joining []*lane.
 		}
 	}
 
+	if !lane.Unfinished(first.OpenMail) { // an unfinished batch runs again as it was
+		b.endAtYielding(g, first.Seq)
+	}
+
 	return g.ordered(), nil
+}
+
+// endAtYielding removes from a batch the mail that would overtake yielding mail of its conversation behind first.
+func (b *mailbox) endAtYielding(g *gathering, first uint64) {
+	for _, o := range b.cursor().Open {
+		conversation, yields := b.yielding[o.Seq]
+		behind := yields && conversation == g.mail.Conversation && o.Seq > first
+		if behind && b.waits(o) && !slices.Contains(g.seqs(), o.Seq) {
+			g.msgs = slices.DeleteFunc(g.msgs, func(msg events.Message) bool { return msg.Seq > o.Seq })
+			return
+		}
+	}
 }
 
 // gathering begins a batch. It is full if the message has to run alone, as mail without a conversation does.

@@ -242,3 +242,28 @@ func TestNewMailOvertakesNoneThatHasWaitedForACall(t *testing.T) {
 		}
 	}, func(w *turn.Worker) { w.Memory = callInA{} })
 }
+
+// callOfA1 is callInA for a call that was made for the mail a1, which does not wait for it.
+type callOfA1 struct{ callInA }
+
+func (c callOfA1) Unreturned(ctx context.Context, t commands.Tenure, thread string, mail []string) (events.OutsideCall, uint64, bool) {
+	call, epoch, found := c.callInA.Unreturned(ctx, t, thread, mail)
+	return call, epoch, found && !slices.Contains(mail, "a1")
+}
+
+func TestFailedMailTakesNonePastMailThatWaitsForACall(t *testing.T) {
+	withWide(t, 1, func(w *wide) {
+		var turns atomic.Int32
+		w.onTurn(func(context.Context, turn.Request, turn.Calls) error {
+			if turns.Add(1) <= 2 {
+				return errors.New("no")
+			}
+			return nil
+		})
+
+		w.play("8s a1 400ms a2 pause 200ms b1 a3 b2 resume 2m")
+		if got := strings.Join(w.began(), " "); got != "a1 b1+b2 a1 b1+b2 a2+a3" {
+			w.t.Errorf("it ran %s", got)
+		}
+	}, func(w *turn.Worker) { w.Memory = callOfA1{} })
+}
