@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"maps"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -134,7 +135,23 @@ func (s *service) toErased(r *reply) bool {
 // replacedByApology reports whether a person's reply answered work that was erased with another customer's, and an apology followed.
 func (s *service) replacedByApology(r *reply) bool {
 	m := s.senders[r.chain]
-	apology := func(a arrival) bool { return strings.HasPrefix(a.ID, job.ApologyPrefix) && !a.at.Before(r.begun) }
+
+	// One apology covers the replies in a chain, and the escalation that they answer.
+	due := map[string]bool{}
+	for _, other := range s.replies {
+		if other.desk != r.desk || other.chain != r.chain {
+			continue
+		}
+		for _, id := range other.ids {
+			numbered := strings.TrimSuffix(id, path.Ext(id))
+			taking := strings.TrimSuffix(numbered, path.Ext(numbered))
+			for _, answer := range []string{id, job.FinishedID(taking)} {
+				due[job.Apology(r.seat, answer, "", "", events.Baggage{}).ID] = true
+			}
+		}
+	}
+	apology := func(a arrival) bool { return due[a.ID] }
+
 	return m != nil && s.sharesErasedWork(m) && slices.ContainsFunc(s.arrivals[r.channel()], apology)
 }
 

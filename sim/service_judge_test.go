@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/job"
 )
 
 // A visit tells a service of one conversation. Each thing happens a second after the one before.
@@ -78,6 +79,19 @@ func (v *visit) apologizes() {
 	v.gets(arrival{slackPost: slackPost{"apology-1", channel.KindApology}, at: v.next()})
 }
 
+// losesReply erases a person's reply to a shared turn, and apologizes for the answer with an id.
+func (v *visit) losesReply(id string) {
+	v.sharesTurn()
+	v.apologizes()
+
+	chain := events.Mail{Handle: v.seat, ID: "w2"}.ChainAt(1)
+	v.replies["lost"] = &reply{desk: v.desk, accepted: true, chain: chain, ids: []string{"job.1.reply"}}
+	v.erases("kim")
+
+	apology := job.Apology(v.seat, id, "", "", events.Baggage{})
+	v.gets(arrival{slackPost: slackPost{apology.ID, channel.KindApology}, at: v.next()})
+}
+
 func (v *visit) keeps(id string) {
 	data, _ := json.Marshal([]byte(markerOf(v.seat, id)))
 	v.left = v.remnants("a job", string(data))
@@ -138,6 +152,8 @@ var visits = map[string]struct {
 	"she returns, and is erased":    {func(v *visit) { v.erases("kim"); v.writes("w2", "kim"); v.erased(v.episode("w2")) }, "nobody had asked"},
 	"she returns, and is not heard": {func(v *visit) { v.erases("kim"); v.writes("w2", "kim") }, "message w2"},
 
+	"a reply leaves an apology":  {func(v *visit) { v.losesReply("job.1.reply") }, ""},
+	"the apology is for another": {func(v *visit) { v.losesReply("w2") }, "has no post"},
 	"one apology for two answers": {func(v *visit) {
 		v.sharesTurn()
 		v.writes("w3", "kim")

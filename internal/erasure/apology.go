@@ -96,12 +96,22 @@ type answers struct {
 	newest    map[string]uint64          // the position of each job's newest version, by its key
 	others    map[string]bool            // senders who had a turn together with the customer
 	shared    map[string]bool            // the chains of those turns
+	recalled  map[string]bool            // the chains of shared turns in memory, which outlasts completions
 }
 
 // Apologies returns mail for each answer that the erasure takes from other senders: one of a finished turn that they shared
 // with the customer, or of the work that followed from it. Such an answer may quote her, so it is never sent. Call Apologies after
 // Take. erasedBefore reports whether another erasure was the first to name a chain: the other sender is then erased too.
 func (s *Search) Apologies(erasedBefore func(chain string) bool) []events.Mail {
+	return s.apologies(func(c *candidate) bool { return !slices.ContainsFunc(c.Chains, erasedBefore) })
+}
+
+// ApologiesOfTakings is Apologies for the takings that began in a stopped chain. It needs no Take.
+func (s *Search) ApologiesOfTakings(stopped func(chain string) bool) []events.Mail {
+	return s.apologies(func(c *candidate) bool { return c.firstChain != "" && stopped(c.firstChain) })
+}
+
+func (s *Search) apologies(include func(*candidate) bool) []events.Mail {
 	if s.kind != events.EraseSender {
 		return nil
 	}
@@ -111,7 +121,7 @@ func (s *Search) Apologies(erasedBefore func(chain string) bool) []events.Mail {
 	for _, c := range s.candidates {
 		id, owed := all.owedBy(c)
 		recipient := identity.Recipient(c.answer.replyTo)
-		if !owed || s.beganWithOther(c) || s.is(events.EraseSender, recipient) || slices.ContainsFunc(c.Chains, erasedBefore) {
+		if !owed || s.beganWithOther(c) || s.is(events.EraseSender, recipient) || !include(c) {
 			continue
 		}
 
@@ -131,12 +141,16 @@ func (s *Search) answers() answers {
 		completed: map[mailID]answerState{}, awaited: map[mailID]bool{}, parts: map[mailID]map[string]bool{},
 		finished: map[mailID]bool{}, split: map[mailID]bool{},
 		newest: map[string]uint64{}, others: map[string]bool{}, shared: map[string]bool{},
+		recalled: map[string]bool{},
 	}
 	for _, c := range s.candidates {
 		mail := mailID{c.Seat, c.answer.mail}
 		all.addPart(mail, c.answer)
 		if c.Place == streams.Jobs {
 			all.newest[c.work[0]] = max(all.newest[c.work[0]], c.Seq)
+		}
+		if c.taken && c.Place == streams.Memory && len(s.othersIn(c)) > 0 {
+			all.recall(c.Chains, s.othersIn(c))
 		}
 		if !c.taken || c.Place != streams.Completions {
 			continue
@@ -153,6 +167,15 @@ func (s *Search) answers() answers {
 	}
 
 	return all
+}
+
+func (all answers) recall(chains, others []string) {
+	for _, chain := range chains {
+		all.recalled[chain] = true
+	}
+	for _, sender := range others {
+		all.others[sender] = true
+	}
 }
 
 func (all answers) addPart(mail mailID, step answerState) {
@@ -177,10 +200,15 @@ func (all answers) posted(mail mailID, long bool) bool {
 
 // isShared reports whether another sender waits for the answer that a message tells of.
 func (all answers) isShared(c *candidate) bool {
+	if all.recalled[c.firstChain] {
+		return true
+	}
+
 	chains := c.Chains
 	if c.firstChain != "" { // the mail that a taking keeps has answers of its own
 		chains = []string{c.firstChain}
 	}
+
 	return c.SharedJob != "" && !c.answer.byChain || slices.ContainsFunc(chains, func(chain string) bool { return all.shared[chain] })
 }
 

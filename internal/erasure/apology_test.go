@@ -118,3 +118,27 @@ func TestAnApologyCanBeSentForAnyStoredName(t *testing.T) {
 		}
 	}
 }
+
+func TestAReplyIsOwedAnApologyAfterTheSharedTurnsCompletionHasExpired(t *testing.T) {
+	t.Parallel()
+	for want, people := range [][]string{{"slack:kim"}, {"slack:kim", "slack:lee"}} {
+		s := newStore()
+		s.add("", events.StreamMemories, events.EpisodeRecorded{
+			RowBody: row("dev", "w", turnOf("slack:kim", "w")), People: people, Chains: []string{"hers"}, Outcome: "done",
+		})
+		s.add("", events.StreamMemories, events.JobRecorded{
+			Handle: "dev", Key: events.RowKey("j"), Change: "c", Epoch: 1, Owner: "a:00000000", Kind: events.JobConversation, To: "ada",
+			State: events.JobEnded, End: events.JobCompleted, Conversation: "thread", Sender: "slack:kim",
+			Baggage: events.Baggage{Chain: "hers", ReplyTo: "slack:C1"},
+			Taking:  &events.JobTaking{Count: 1, Messages: []events.JobMessage{{N: 1, ID: "j.1.reply", By: "ada", Token: events.RowKey("t"), Chain: "hers"}}},
+		})
+
+		search, _, _ := s.search(t, rand.New(rand.NewPCG(1, 1)), nil, events.EraseSender, "slack:kim")
+		if got := search.ApologiesOfTakings(func(string) bool { return true }); len(got) != want {
+			t.Errorf("after a turn for %q: got %+v, want %d", people, got, want)
+		}
+		if got := search.ApologiesOfTakings(func(string) bool { return false }); len(got) > 0 {
+			t.Errorf("a reply that may still be posted gets %+v", got)
+		}
+	}
+}

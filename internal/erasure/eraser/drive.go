@@ -102,6 +102,9 @@ func (s *scan) remove(ctx context.Context, id string, traces []erasure.Trace, un
 	if err := s.onNodes(ctx, call{Step: stepStop, ID: id, UpTo: state.Last}); err != nil {
 		return err
 	}
+	if err := s.apologizeAgain(ctx, state); err != nil {
+		return err
+	}
 	if err := s.blankJobs(ctx, traces); err != nil {
 		return err
 	}

@@ -22,15 +22,21 @@ var (
 
 // Remove takes the steps of one round.
 func (e *Eraser) Remove(ctx context.Context, id string, traces []erasure.Trace) error {
-	return (&scan{Eraser: e}).remove(ctx, id, traces, nil)
+	return e.newScan(erasure.NewSet(nil, nil), events.EraseSender, "digest", "").remove(ctx, id, traces, nil)
 }
 
-// Search reads the streams once for what belongs to an erasure.
+// Search reads the streams for what belongs to an erasure. After an error it goes on once, as insist does.
 func (e *Eraser) Search(ctx context.Context, id string) ([]erasure.Trace, error) {
 	set, err := e.recorded(ctx, id)
 	if err != nil {
 		return nil, err
 	}
-	traces, _, err := e.newScan(set, events.EraseSender, "digest", "").next(ctx)
+
+	s := e.newScan(set, events.EraseSender, "digest", "")
+	traces, _, err := s.next(ctx)
+	if err != nil {
+		traces, _, err = s.next(ctx)
+	}
+
 	return traces, err
 }

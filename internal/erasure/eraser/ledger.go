@@ -124,6 +124,14 @@ func (l *ledger) HasChain(chain string) bool {
 	return len(l.chains) > 0 && l.chains[events.ChainToken(chain)] != ""
 }
 
+// ErasingChain reports whether the first erasure that named a chain is still under way.
+func (l *ledger) ErasingChain(chain string) bool {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	id, named := l.chains[events.ChainToken(chain)]
+	return named && !l.states[id].Done()
+}
+
 // namedByOther reports whether an erasure other than id was the first to name a chain.
 func (l *ledger) namedByOther(id, chain string) bool {
 	l.mu.RLock()

@@ -25,6 +25,7 @@ type scan struct {
 	sharing *erasure.Sharing
 
 	apologized map[string]bool // by the id of the mail
+	unfetched  []erasure.Ref   // kept after an error, because Wanted asks for each message once
 }
 
 func (e *Eraser) newScan(set erasure.Set, kind events.ErasureKind, subject, name string) *scan {
@@ -36,16 +37,10 @@ func (e *Eraser) newScan(set erasure.Set, kind events.ErasureKind, subject, name
 
 // next reads what is new in the streams, and returns what was not found before.
 func (s *scan) next(ctx context.Context) ([]erasure.Trace, events.ErasureFound, error) {
-	for _, st := range s.Streams() {
-		if err := s.follow(ctx, st); err != nil {
-			return nil, events.ErasureFound{}, fmt.Errorf("search %s: %w", st, err)
-		}
+	if err := s.search(ctx); err != nil {
+		return nil, events.ErasureFound{}, err
 	}
-	for wanted := s.Wanted(); len(wanted) > 0; wanted = s.Wanted() {
-		if err := s.fetch(ctx, wanted); err != nil {
-			return nil, events.ErasureFound{}, err
-		}
-	}
+
 	chat, err := s.Files.HasVisitor(ctx, s.Name)
 	if chat {
 		s.Count(streams.WebChats, s.Name)
@@ -57,6 +52,26 @@ func (s *scan) next(ctx context.Context) ([]erasure.Trace, events.ErasureFound, 
 	}
 
 	return found, e, err
+}
+
+// search reads what is new in the streams. What it finds is left for next to return.
+func (s *scan) search(ctx context.Context) error {
+	for _, st := range s.Streams() {
+		if err := s.follow(ctx, st); err != nil {
+			return fmt.Errorf("search %s: %w", st, err)
+		}
+	}
+
+	for {
+		if err := s.fetch(ctx, s.unfetched); err != nil {
+			return err
+		}
+
+		s.unfetched = s.Wanted()
+		if len(s.unfetched) == 0 {
+			return nil
+		}
+	}
 }
 
 func (s *scan) follow(ctx context.Context, st events.Stream) error {

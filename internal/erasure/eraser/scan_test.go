@@ -52,3 +52,41 @@ func TestSearchFindsARowThatIsReplacedMeanwhile(t *testing.T) {
 		}
 	})
 }
+
+// flakyStore fails the first read of single messages.
+type flakyStore struct {
+	broker.Store
+	failed bool
+}
+
+func (s *flakyStore) Stream(st events.Stream) broker.Stream {
+	return flakyStream{s.Store.Stream(st), s}
+}
+
+type flakyStream struct {
+	broker.Stream
+	store *flakyStore
+}
+
+func (s flakyStream) GetEach(ctx context.Context, seqs ...uint64) ([]events.Message, error) {
+	if s.store.failed {
+		return s.Stream.GetEach(ctx, seqs...)
+	}
+	s.store.failed = true
+	return nil, events.ErrUnavailable
+}
+
+func TestSearchReadsAgainWhatItFailedToRead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, _, e := erasing(t)
+		store(t, f, events.ErasureFound{ID: "era-1", Chains: []string{events.ChainToken("hers")}, Seats: []string{"dev"}})
+		row := events.RowBody{Handle: "dev", Key: events.RowKey("w"), Origin: events.Origin{By: events.ByTurn, WorkKey: "w", Trust: events.TrustTold}}
+		store(t, f, events.EpisodeRecorded{RowBody: row, Outcome: events.OutcomeDone, Chains: []string{"hers"}})
+
+		flaky := &flakyStore{Store: f.Conn}
+		e.Store = flaky
+		if traces, err := e.Search(t.Context(), "era-1"); err != nil || len(traces) != 1 || !flaky.failed {
+			t.Errorf("found %v (%v), want the row; a read failed: %t", traces, err, flaky.failed)
+		}
+	})
+}

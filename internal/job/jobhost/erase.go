@@ -19,6 +19,8 @@ import (
 
 const (
 	owedPoll = 20 * time.Millisecond
+	// erasingPoll is how often a reply that an erasure has stopped looks whether its job has ended.
+	erasingPoll = 250 * time.Millisecond
 	// tellFor bounds how long an erasure waits for a post to other customers.
 	tellFor = 2 * time.Second
 
@@ -60,6 +62,12 @@ func (h *Host) Erase(ctx context.Context, handle string, epoch uint64, erased fu
 	}
 	defer s.writes.Release(allWrites)
 	return s.dropUnfinished(ctx, s.tenure, s.needs)
+}
+
+// erasing reports whether an erasure that is under way has named a chain.
+func (d *Deps) erasing(chain string) bool {
+	erasures, ok := d.Worker.Erasures.(interface{ ErasingChain(chain string) bool })
+	return ok && erasures.ErasingChain(chain)
 }
 
 // needs reports whether a job has a part, or would have it if a write landed late.

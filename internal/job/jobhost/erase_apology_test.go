@@ -292,3 +292,51 @@ func TestAReplyToWorkThatIsBeingErasedIsRefused(t *testing.T) {
 		r.wantFull(err, "is being erased")
 	})
 }
+
+// searchedFor begins an erasure whose search takes a second to be recorded, and returns within that second.
+func (r *rig) searchedFor(sender string) (done func() bool) {
+	r.node().Conn.Faults.Slow(events.StreamFleet, r.Subjects.Erasure("*"), 2, time.Second)
+	done = r.erase(sender)
+	r.Advance(1500 * time.Millisecond)
+	return done
+}
+
+func TestAReplyThatFollowsTheSearchLeavesAnApology(t *testing.T) {
+	for _, at := range []int{level.Four, level.Five} {
+		for _, taken := range []bool{false, true} {
+			withRigAt(t, 15*time.Second, at, func(r *rig) {
+				r.apply(chatCompany())
+				r.takeOver()
+				r.together(map[string]string{"text": "Hello."}, "site:kim", "site:lee")
+				if taken {
+					r.must(r.intervene(job.Intervention{Verb: job.Take}))
+				}
+				r.failPosts(100)
+
+				done := r.searchedFor("site:kim")
+				r.node().Conn.Faults.Refuse(events.StreamMail, ">", 3, &broker.RefusedError{})
+				r.must(r.intervene(job.Intervention{Verb: job.Write, Text: "Call me.", ID: "1", KeepAgent: !taken}))
+
+				r.until("she is erased", done)
+				r.takeOver()
+				r.wantGone("Call me")
+				r.wantChat("Hello.", texts.Set{}.Get(texts.FailedPartly))
+			})
+		}
+	}
+}
+
+func TestAReplyThatIsStoredAfterTheStopIsRefused(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.together(map[string]string{"text": "Hello."}, "site:kim", "site:lee")
+		r.must(r.intervene(job.Intervention{Verb: job.Take}))
+
+		done := r.searchedFor("site:kim")
+		r.node().Conn.Faults.Slow(events.StreamMemories, ">", 1, time.Second)
+		_, err := r.intervene(job.Intervention{Verb: job.Write, Text: "Call me.", ID: "1"})
+		r.wantFull(err, "is being erased")
+
+		r.until("she is erased", done)
+		r.wantGone("Call me")
+	})
+}

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/seat-tenure/tenure/commands"
@@ -44,6 +45,9 @@ func (h *Host) Intervene(ctx context.Context, handle string, epoch uint64, in jo
 		var r result
 		r.err = s.floors.with(ctx, in.Conversation, wholeFloor, func() (err error) {
 			r.Position, err = s.intervene(life, in)
+			if err == nil && s.replyErased(in, r.Position > 0) {
+				return beingErased()
+			}
 			return err
 		})
 		if r.err == nil && !in.KeepAgent && taking(s.jobs(), in.Conversation) != nil {
@@ -118,6 +122,22 @@ func (s *seat) intervene(ctx context.Context, in job.Intervention) (position uin
 		}
 	}
 	return position, err
+}
+
+// replyErased reports whether the stored reply of an intervention will not be posted. If the erasure began while the reply was
+// being stored, its search may have missed it, and the customer gets no apology. fresh is false for a repeat.
+func (s *seat) replyErased(in job.Intervention, fresh bool) bool {
+	stopped := func(m events.JobMessage) bool {
+		undelivered := fresh || job.Unposted(m) || m.Failed
+		return m.Token == in.Token() && undelivered && s.erased(events.Mail{Handle: s.handle(), Baggage: events.Baggage{Chain: m.Chain}})
+	}
+	return in.Verb == job.Write && slices.ContainsFunc(takingsOf(s.jobs(), in.Conversation), func(j *job.Record) bool {
+		return slices.ContainsFunc(job.Messages(*j), stopped)
+	})
+}
+
+func beingErased() error {
+	return refusal.New(refusal.WrongState, "nothing was sent, because the message that this answers is being erased; reply when a customer has written again")
 }
 
 // answerEarlier applies an answer of j to the other takings of its conversation.
@@ -216,7 +236,7 @@ func (s *seat) addReply(ctx context.Context, j job.Record, in job.Intervention) 
 		return j, refusal.New(refusal.NoReplyAddress, "nothing was sent, because this conversation has no reply address that seat %q can post to", s.handle())
 	}
 	if s.erased(events.Mail{Handle: j.Handle, Baggage: to.Baggage}) { // the reply would be accepted, and never posted
-		return j, refusal.New(refusal.WrongState, "nothing was sent, because the message that this answers is being erased; reply when a customer has written again")
+		return j, beingErased()
 	}
 
 	data, _ := plainjson.Marshal(map[string]string{"text": in.Text, "by": in.By}) // strings always encode

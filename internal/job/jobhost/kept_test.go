@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -222,4 +223,26 @@ func TestAfterAnErasureThePersonKeepsTheNewestOtherCustomer(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAReplyThatIsStoredAfterAWholeErasureIsRefused(t *testing.T) {
+	taken := takenBy("ada")
+	taken.Baggage = events.Baggage{ReplyTo: "slack:C1", Chain: "hers"}
+
+	withJobs(t, "", func(h *floorHost) {
+		erased := erasedNames{"another"}
+		h.Worker.Erasures = erased
+		h.onMailEnd = sync.OnceValue(func() error {
+			erased[0] = "hers"
+			return nil
+		})
+
+		for range 2 {
+			_, err := h.intervene(job.Intervention{Verb: job.Write, Text: "Call me.", ID: "1"})
+			if err == nil || !strings.Contains(err.Error(), "is being erased") {
+				h.t.Errorf("the person is told: %v", err)
+			}
+			synctest.Wait()
+		}
+	}, taken)
 }

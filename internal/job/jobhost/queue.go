@@ -208,6 +208,9 @@ func (s *seat) postInOrder(ctx context.Context, j job.Record, e job.Effect) erro
 		}
 
 		again, failed := s.Worker.Deliver(ctx, d)
+		if e.Kind == job.PostReply && s.erasing(d.Chain) { // the erasure has to find it undelivered, and then ends the job
+			return time.Now().Add(erasingPoll), nil
+		}
 		if again.IsZero() {
 			s.dequeue(ctx, d, failed)
 		}
