@@ -46,7 +46,7 @@ func (h *Host) Intervene(ctx context.Context, handle string, epoch uint64, in jo
 		r.err = s.floors.with(ctx, in.Conversation, wholeFloor, func() (err error) {
 			r.Position, err = s.intervene(life, in)
 			if err == nil && s.replyErased(in, r.Position > 0) {
-				return beingErased()
+				return beingErased("the reply may not have been sent")
 			}
 			return err
 		})
@@ -136,8 +136,8 @@ func (s *seat) replyErased(in job.Intervention, fresh bool) bool {
 	})
 }
 
-func beingErased() error {
-	return refusal.New(refusal.WrongState, "nothing was sent, because the message that this answers is being erased; reply when a customer has written again")
+func beingErased(outcome string) error {
+	return refusal.New(refusal.WrongState, "%s, because the message that this answers is being erased; reply when a customer has written again", outcome)
 }
 
 // answerEarlier applies an answer of j to the other takings of its conversation.
@@ -236,7 +236,7 @@ func (s *seat) addReply(ctx context.Context, j job.Record, in job.Intervention) 
 		return j, refusal.New(refusal.NoReplyAddress, "nothing was sent, because this conversation has no reply address that seat %q can post to", s.handle())
 	}
 	if s.erased(events.Mail{Handle: j.Handle, Baggage: to.Baggage}) { // the reply would be accepted, and never posted
-		return j, beingErased()
+		return j, beingErased("nothing was sent")
 	}
 
 	data, _ := plainjson.Marshal(map[string]string{"text": in.Text, "by": in.By}) // strings always encode
