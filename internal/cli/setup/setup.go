@@ -71,6 +71,8 @@ func Init(dir string, servers []Server, company []byte, now time.Time) (Result, 
 	token := rand.Text()
 	f := fleet{servers: servers, base: config.Default(), company: company, tokens: []byte("admin:" + token + " admin\n")}
 	f.base.API.Tokens = tokensFile
+	f.base.Company.KeepApplied = true
+
 	out := files{adminFile: []byte(token + "\n")}
 	if len(servers) == 0 {
 		return f.write(dir, out, now, Server{ID: f.base.Node.ID, Host: "127.0.0.1", Port: defaultPort})
@@ -131,6 +133,8 @@ func render(c config.Config) []byte {
 	yaml := func(c config.Config, paths ...string) []byte {
 		var b bytes.Buffer
 		_ = config.Write(&b, c, paths, map[string]string{ // a buffer does not fail
+			"company.keep_applied": "a restart ignores a company file that lacks changes which somebody has applied",
+
 			"node.id":       "never change it",
 			"data_dir":      "paths are relative to the working directory: run the node in this one",
 			"stream.listen": "unless require_secret is true, any client of this port can send mail to seats",

@@ -107,6 +107,9 @@ func TestInitAndReplace(t *testing.T) {
 		if c.Node.ID != s.ID || c.Stream.Replicas != 5 || !slices.Equal(c.Stream.Cluster.Routes, routes) {
 			t.Errorf("%s: got %+v, want the routes %v", s, c, routes)
 		}
+		if !c.Company.KeepApplied {
+			t.Errorf("%s: a restart would undo applied changes", s)
+		}
 		if c.Stream.RequireSecret == (s.Host == "localhost") {
 			t.Errorf("%s: stream.require_secret is %t", s, c.Stream.RequireSecret)
 		}
