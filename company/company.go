@@ -63,6 +63,8 @@ type Role struct {
 	Reflects bool
 	// ReflectsOnChat: the node's chat does that, although the role's model has a provider.
 	ReflectsOnChat bool
+	// NoReflection: no model reflects on the seat's turns, or summarizes them.
+	NoReflection bool
 	// MemoryScope says whose turns share what the seat remembers.
 	MemoryScope events.ScopeMode
 	// SharesMemory: the file says `scope: seat`, so turns share the memory even if their mail carries a scope.

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/support/maildomain"
 	"github.com/seat-tenure/tenure/internal/support/units"
 )
@@ -21,11 +22,11 @@ const (
 	maxMaxReplies     = 100_000
 )
 
-// EmailAccount is the mailbox that a seat reads and answers from.
+// EmailAccount is the account that a seat sends from, and may read.
 type EmailAccount struct {
-	Address    string // in lower case
-	Name       string // shown beside the address; may be ""
-	IMAP, SMTP EmailServer
+	Address    string      // in lower case
+	Name       string      // shown beside the address; may be ""
+	IMAP, SMTP EmailServer // IMAP is the zero value if the account only sends
 	Folder     string
 	Sent       string // the folder for copies of replies; "" for none
 	User       string
@@ -108,10 +109,6 @@ func readEmailAccount(n strictyaml.Place) *EmailAccount {
 	if at, ok := fields.Require("address", "write the mailbox's address, such as support@shop.example"); ok {
 		a.Address, a.Name = readEmailAddress(at)
 	}
-	if at, ok := fields.Require("imap", "write a URL such as imaps://imap.shop.example"); ok {
-		a.IMAP, a.Folder = readEmailServer(at, "imap", "143", "993")
-		a.Folder = cmp.Or(a.Folder, "INBOX")
-	}
 	if at, ok := fields.Require("smtp", "write a URL such as smtps://smtp.shop.example"); ok {
 		a.SMTP, _ = readEmailServer(at, "smtp", "587", "465")
 	}
@@ -123,21 +120,39 @@ func readEmailAccount(n strictyaml.Place) *EmailAccount {
 		}
 	}
 	readEmailLogin(a, fields)
-	if at, ok := fields.Require("allow", `write who may wake the seat, such as [ada@shop.example, "@shop.example"], or ["*"]`); ok {
-		a.Allow = readAllowedSenders(at)
-	}
-	if at, ok := fields.Get("forms"); ok {
-		a.Forms = readForms(at)
-	}
-	if at, ok := fields.Get("sent"); ok {
-		a.Sent = readSentFolder(at, a.Folder)
-	}
+	readInbound(a, n, fields)
 	if at, ok := fields.Get("max_replies"); ok {
 		if a.MaxReplies, ok = at.Int(); ok && (a.MaxReplies < 1 || a.MaxReplies > maxMaxReplies) {
 			at.Refuse(fmt.Sprintf("must be between 1 and %d", maxMaxReplies), "write how many replies one sender may get in a day, such as 50")
 		}
 	}
 	return a
+}
+
+// readInbound reads the keys that concern the IMAP server. An account without one only sends.
+func readInbound(a *EmailAccount, account strictyaml.Place, fields strictyaml.Map) {
+	if at, ok := fields.Get("allow"); ok {
+		a.Allow = readAllowedSenders(at)
+	}
+	if at, ok := fields.Get("forms"); ok {
+		a.Forms = readForms(at)
+	}
+
+	sent, hasSent := fields.Get("sent")
+	_, hasIMAP := fields.Get("imap")
+	if !hasIMAP && !hasSent && len(a.Allow)+len(a.Forms) == 0 {
+		account.NeedsLevel(level.Five)
+		return
+	}
+
+	if at, ok := fields.Require("imap", "write a URL such as imaps://imap.shop.example; to send only, remove allow, forms and sent"); ok {
+		a.IMAP, a.Folder = readEmailServer(at, "imap", "143", "993")
+		a.Folder = cmp.Or(a.Folder, "INBOX")
+		fields.Require("allow", `write who may wake the seat, such as [ada@shop.example, "@shop.example"], or ["*"]`)
+	}
+	if hasSent {
+		a.Sent = readSentFolder(sent, a.Folder)
+	}
 }
 
 var (

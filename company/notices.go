@@ -173,7 +173,9 @@ func (c Company) readNotify(person *Role, fields keys) {
 		return
 	}
 	for _, seat := range c.Roles { // readEmail has refused the very same address
-		if a := seat.EmailAccount; a != nil && a.Address != person.Email && slices.Contains([]string{mailboxOf(a.Address), mailboxOf(a.User)}, mailboxOf(person.Email)) {
+		a := seat.EmailAccount
+		reads := a != nil && a.IMAP.Addr != ""
+		if reads && a.Address != person.Email && slices.Contains([]string{mailboxOf(a.Address), mailboxOf(a.User)}, mailboxOf(person.Email)) {
 			n.Refuse(seat.Handle+" reads this mailbox, so its agent would get the person's notices", "give the person a mailbox that no seat logs in to")
 		}
 	}

@@ -56,3 +56,14 @@ func TestNoticeKeys(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAccountThatOnlySendsMayUseThePersonsLogin(t *testing.T) {
+	const doc = `company: {name: Shop, url: "https://t.example", notices_from: a}
+roles:
+  - {handle: ada, kind: human, email: ada@shop.example}
+  - {handle: a, runner: {echo: {}}, email_account: {address: n@shop.example, user: ada@shop.example, smtp: "smtps://m", password: p}}
+`
+	if _, err := company.Parse("", []byte(doc)); err != nil {
+		t.Error(err)
+	}
+}

@@ -240,14 +240,17 @@ func (r *Role) readLearning(n strictyaml.Place) {
 	if !ok {
 		return
 	}
-	by, ok := fields.Require("by", "write {by: runner}")
+	by, ok := fields.Require("by", "write {by: runner}, or {by: none} to turn reflection off")
 	if !ok {
 		return
 	}
-	switch what, ok := by.Word("runner", "chat"); {
+	switch what, ok := by.Word("runner", "chat", "none"); {
 	case !ok:
+	case what == "none":
+		by.NeedsLevel(level.Five)
+		r.NoReflection = true
 	case what != "runner" && what != "chat":
-		by.Refuse(strictyaml.Quote(what)+" cannot look back at a seat's turns", "write runner, or chat for the model in the node file, or remove learning")
+		by.Refuse(strictyaml.Quote(what)+" cannot look back at a seat's turns", "write runner, chat for the model in the node file, or none to turn reflection off")
 	case !r.Runner.Traits().Tools:
 		n.Refuse("an echo learns nothing", "remove learning, or give the seat a program")
 	case what == "chat":

@@ -36,3 +36,24 @@ func TestSeatsOwnModelsWordItsSummaries(t *testing.T) {
 		}
 	})
 }
+
+func TestWithoutReflectionNoModelWordsASummary(t *testing.T) {
+	play(t, func(t *testing.T, f *seattest.Fleet) {
+		a := deskOf(t, f, "a")
+		a.Chat = &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: words("By the node.")}}}
+		a.NoReflection = func(string) bool { return true }
+		a.up()
+		for i := range 501 {
+			if err := a.turned(a.tenure, fmt.Sprint("w", i), fmt.Sprint("r", i), "restart the nightly build"); err != nil {
+				t.Fatal(err)
+			}
+		}
+
+		f.Advance(31 * 24 * time.Hour)
+		a.learns()
+		answer, _ := a.call("recall", `{"query":"nightly build","limit":20}`)
+		if !strings.Contains(answer, `"searched":6}`) || strings.Contains(answer, "By the node.") {
+			t.Errorf("want summaries without words, got %s", answer)
+		}
+	})
+}

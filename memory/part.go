@@ -52,6 +52,8 @@ type Deps struct {
 	GiveBack func(handle string)
 	// Reflects reports whether the seat's agent looks back at its turns. If it is nil, none does.
 	Reflects func(handle string) bool
+	// NoReflection, if not nil, reports whether the role has turned reflection off. No model then summarizes its turns either.
+	NoReflection func(handle string) bool
 	// ScopeMode returns how a seat's memory is divided. If it is nil, none is.
 	ScopeMode func(handle string) (mode events.ScopeMode, known bool)
 	// Shares reports whether all turns of an undivided seat use one memory. Otherwise, and if it is nil, a turn keeps

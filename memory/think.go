@@ -136,6 +136,9 @@ func (s *seat) word(ctx context.Context, knows *knowledge.Seat, changes []knowle
 
 // wordsWith returns the models that word the seat's summaries, or nil.
 func (s *seat) wordsWith() *provider.Chain {
+	if s.NoReflection != nil && s.NoReflection(s.handle) {
+		return nil
+	}
 	if s.Models != nil {
 		if own := s.Models(s.handle); own != nil {
 			return own

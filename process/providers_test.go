@@ -251,6 +251,23 @@ func TestWhichModelReflects(t *testing.T) {
 	}
 }
 
+func TestASeatWithoutReflectionAsksNoModelWhileIdle(t *testing.T) {
+	t.Parallel()
+	for model, want := range map[string]string{"{prompt: Help., provider: openai, name: m}": "maker", "{prompt: Help.}": "chat"} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFleet(t)
+			p := &providers{}
+			awaitShares(t, time.Minute, []*hosted{p.boot(t, f, "a", "{handle: support, learning: {by: none}, runner: {model: "+model+"}}", true)}, 1)
+
+			mailTo(t, f, "support", "e1")
+			f.Advance(3 * time.Minute)
+			if p.hosts() != want {
+				t.Errorf("%s: asked %q, want %q", model, p.hosts(), want)
+			}
+		})
+	}
+}
+
 func TestSeatToolsAreChosen(t *testing.T) {
 	t.Parallel()
 	const memory, colleague = "remember recall forget person skill conversation", ", {handle: sink, runner: {echo: {}}}"

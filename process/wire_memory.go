@@ -25,7 +25,7 @@ func (n *Node) wireMemory(ctx context.Context, meter *meter.Meter, providers *pr
 	memories := memory.New(memory.Deps{
 		Subjects: n.Store.Subjects(), Shell: n.shell, Rows: rows, Embeddings: n.Embeddings, Chat: n.Chat, Models: r.ownModels, Meter: meter, Now: n.Now, Log: n.Log,
 		Place: a.place, Revision: n.roster.Applied, Reflects: r.reflects, ScopeMode: a.scopeMode, Served: answers{n}.served,
-		Shares:   a.sharesMemory,
+		Shares: a.sharesMemory, NoReflection: r.off,
 		GiveBack: func(handle string) { _ = n.host.GiveBackUnprepared(ctx, handle) }, // it may be leaving already
 	})
 	r.memories = memories
@@ -77,7 +77,7 @@ func (r *reflecting) Agent(handle string) (turn.Agent, error) {
 func (r *reflecting) thinker(handle string) turn.Runner {
 	role, ok := r.n.company().Role(handle)
 	switch {
-	case !ok || role.Kind != company.Agent || !role.Runner.Traits().Tools:
+	case !ok || role.Kind != company.Agent || !role.Runner.Traits().Tools || role.NoReflection:
 		return nil
 	case role.Reflects:
 		return r.memories.Thinking(r.n.Runner(role))
@@ -89,6 +89,11 @@ func (r *reflecting) thinker(handle string) turn.Runner {
 }
 
 func (r *reflecting) reflects(handle string) bool { return r.thinker(handle) != nil }
+
+func (r *reflecting) off(handle string) bool {
+	role, _ := r.n.company().Role(handle)
+	return role.NoReflection
+}
 
 // ownModels returns the models of a seat that learns with them, or nil if it learns with the node's chat. So what a
 // role says to a provider goes to no other model, unless the role asks for that.

@@ -40,7 +40,7 @@ func seatKeys() keys {
 		}).exactlyOne("node", "labels").doc("The nodes that may run the seat; by default any."),
 		"runner": runner().doc("What works on the seat."),
 		"learning": object(keys{
-			"by": enum("runner", "chat").doc("runner is the seat's own agent, and chat the model in the node file."),
+			"by": enum("runner", "chat", "none").doc("runner is the seat's own agent, and chat the model in the node file. none turns reflection off."),
 		}, "by").doc("Who reflects on the seat's turns, to learn from them."),
 		"memory": object(keys{
 			"scope": enum("seat", "sender", "conversation").doc("Which turns share what the seat remembers: all, or those of one sender or one conversation. Without it, a turn keeps the scope that its mail carries."),
@@ -166,7 +166,7 @@ func channelKeys() keys {
 		}, "token", "allow").doc("The seat's Slack app."),
 		"email_account": object(keys{
 			"address":  text.doc("The mailbox's address, such as support@shop.example or Shop <support@shop.example>."),
-			"imap":     text.doc("imaps://HOST[:993][/FOLDER], or imap://HOST[:143][/FOLDER] for STARTTLS."),
+			"imap":     text.doc("imaps://HOST[:993][/FOLDER], or imap://HOST[:143][/FOLDER] for STARTTLS. Without it the account only sends."),
 			"smtp":     text.doc("smtps://HOST[:465], or smtp://HOST[:587] for STARTTLS."),
 			"user":     scalar.doc("Who logs in to both servers; by default the address."),
 			"password": secret.doc("The name of the secret with the password."),
@@ -181,6 +181,6 @@ func channelKeys() keys {
 			"sent":        text.doc("The folder that gets a copy of each reply."),
 			"allow":       oneOrMore(text).doc(`The addresses and "@domains" that may wake the seat, or "*". With [] it only sends reports.`),
 			"max_replies": integer(1, 100_000).byDefault(50).doc("How many messages of one sender are answered in a day."),
-		}, "address", "imap", "smtp", "allow").exactlyOne("password", "oauth").doc("The mailbox that the seat reads and answers from."),
+		}, "address", "smtp").exactlyOne("password", "oauth").doc("The mailbox that the seat reads and answers from."),
 	}
 }

@@ -50,6 +50,7 @@ var samples = []string{
 	  email_account: {address: a@a.example, imap: "imaps://a", smtp: "smtps://a", user: u, password: p, allow: ["*"], max_replies: 1}}]`,
 	`roles: [{handle: a, runner: {echo: {}}, email_account: {address: a@a.example, imap: "imaps://a", smtp: "smtps://a", allow: ["*"], forms: [f@a.example], sent: Sent,
 	  oauth: {token_url: "https://a", client_id: a, client_secret: "${secret:a}", refresh_token: "${secret:b}", scopes: [a]}}}]`,
+	`roles: [{handle: a, runner: {echo: {}}, email_account: {address: a@a.example, smtp: "smtps://a", password: p}}]`,
 	`{company: {name: a, notices_from: a, alerts: [h]}, roles: [
 	  {handle: h, kind: human, access: read, seats: [a], slack_user: U024BE7LH, email: h@a.example, notify: [slack]},
 	  {handle: a, runner: {exec: [a]}, slack: {token: t, signing_secret: s, app_token: a, allow: ["*"]}, supervisor: h, deputies: [h], remind_after: 1h, decide_within: 2h}]}`,

@@ -96,6 +96,26 @@ func TestARevisionChangesTheAccount(t *testing.T) {
 	})
 }
 
+func TestAnAccountWithoutIMAPOnlySends(t *testing.T) {
+	atDesk(t, func(t *testing.T, d *desk) {
+		d.start(t.Context())
+		d.apply(`imap: "imaps://`+emailtest.Host+`", `, "", `, allow: ["*"]`, "")
+		d.deliver(letter(ada, 1))
+		advance(5 * time.Minute)
+
+		d.expect()
+		if why := d.readers.Unread(); len(why) > 0 {
+			t.Errorf("it tries to read: %v", why)
+		}
+
+		notice := (&filingDesk{desk: d}).post(channel.KindDirect)
+		if _, err := d.mailer().Send(t.Context(), notice); err != nil {
+			t.Error(err)
+		}
+		advance(time.Minute)
+	})
+}
+
 func TestTheBoundOnRepliesSurvivesAMove(t *testing.T) {
 	atDesk(t, func(t *testing.T, d *desk) {
 		d.start(t.Context())

@@ -111,6 +111,10 @@ func (rs *Readers) follow(s *reading, c company.Company) {
 	if s.account, s.reader = role.EmailAccount, nil; s.account == nil {
 		return
 	}
+	if s.account.IMAP.Addr == "" { // it only sends
+		return
+	}
+
 	r := &reader{Readers: rs, tenure: s.Tenure, account: s.account, notices: map[string]channel.Post{}}
 	ctx, stop := s.start()
 	previous, done := s.done, make(chan struct{})
