@@ -61,7 +61,7 @@ func answerOfJob(j job.Record) answerState {
 	switch {
 	case j.Kind == events.JobContinuation:
 		a.mail = j.Awaits
-	case job.Counts(j) || j.Post == job.FinishedID(j.ID()):
+	case job.Awaited(j) || j.Post == job.FinishedID(j.ID()):
 		a.mail = job.FinishedID(j.ID())
 		// The holder apologizes to those who have joined an open job. Nobody joins a taking, but they may have joined the job before it.
 		a.byChain = job.Open(j) || j.Taking != nil && j.Previous == ""

@@ -166,6 +166,9 @@ func IsReplyID(id string) bool {
 // stays open until she gives it back, and has a limit of its own.
 func Counts(j Record) bool { return Open(j) && (j.Taking == nil || unattended(j)) }
 
+// Awaited reports whether j is open and its customers have had no answer. A reply that is on its way may never arrive.
+func Awaited(j Record) bool { return Open(j) && (j.Taking == nil || unheard(j)) }
+
 // unheard reports whether the customer of j has asked for a person, and has had no reply.
 func unheard(j Record) bool { return j.Taking != nil && j.Taking.Escalated && j.Taking.Answer.ID == "" }
 

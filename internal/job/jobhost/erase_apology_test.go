@@ -340,3 +340,25 @@ func TestAReplyThatIsStoredAfterTheStopIsRefused(t *testing.T) {
 		r.wantGone("Call me")
 	})
 }
+
+// The reply follows a later message of Kim's, so it is erased as hers. Lee has only heard that a person will answer.
+func TestAnUndeliveredReplyDoesNotAnswerASharedEscalation(t *testing.T) {
+	for _, returned := range []bool{false, true} {
+		inOneChat(t, func(r *rig) {
+			r.together([]string{callEscalate, sayDone}, "site:kim", "site:lee")
+			r.post(events.Mail{ID: "again", Sender: "site:kim", Conversation: zelda, Data: asJSON("Well?"), Baggage: events.Baggage{ReplyTo: zelda}})
+			r.Advance(time.Second)
+
+			r.failPosts(100)
+			r.must(r.intervene(job.Intervention{Verb: job.Write, Text: "Call me.", ID: "1"}))
+			if returned {
+				r.giveBack()
+			}
+			r.Advance(time.Second)
+
+			r.until("she is erased", r.erase("site:kim"))
+			r.takeOver()
+			r.wantChat(willAnswer, texts.Set{}.Get(texts.FailedPartly))
+		})
+	}
+}
