@@ -74,10 +74,12 @@ func answerOfJob(j job.Record) answerState {
 }
 
 // unpostedReply returns the id of the newest undelivered reply in j's first chain, or "". If that
-// chain has had a shared turn, the reply is erased with it.
+// chain has had a shared turn, the reply is erased with it. Below feature level 5, an escalation's Answer may be undelivered too,
+// and in any chain.
 func unpostedReply(j job.Record) string {
 	for _, m := range slices.Backward(job.Messages(j)) {
-		if job.Unposted(m) && m.Chain == j.Baggage.Chain {
+		answers := j.Taking.Escalated && m.ID == j.Taking.Answer.ID
+		if job.Unposted(m) && (answers || m.Chain == j.Baggage.Chain) {
 			return m.ID
 		}
 	}

@@ -214,7 +214,7 @@ func (d *Deps) answerOther(ctx context.Context, j job.Record, q events.OpenQuest
 // postToOthers posts that an open job is cancelled, if several customers wait for it at one address, as in a chat's
 // thread. An address that reaches one of them alone may be that of the erased customer, and gets nothing.
 func (d *Deps) postToOthers(ctx context.Context, t commands.Tenure, j job.Record) error {
-	if !job.Awaited(j) || j.Baggage.ReplyTo == "" { // nobody waits for an escalation that a person has answered
+	if !job.Awaited(j) || j.Baggage.ReplyTo == "" { // nobody waits for an escalation once a person's reply is delivered
 		return nil
 	}
 	senders, err := d.sendersOf(ctx, j)

@@ -343,15 +343,21 @@ func TestAReplyThatIsStoredAfterTheStopIsRefused(t *testing.T) {
 
 // The reply follows a later message of Kim's, so it is erased as hers. Lee has only heard that a person will answer.
 func TestAnUndeliveredReplyDoesNotAnswerASharedEscalation(t *testing.T) {
-	for _, returned := range []bool{false, true} {
-		inOneChat(t, func(r *rig) {
+	for _, c := range []struct {
+		level    int
+		returned bool
+	}{{level.Five, false}, {level.Five, true}, {level.Four, false}, {level.Four, true}} {
+		withRigAt(t, 15*time.Second, c.level, func(r *rig) {
+			r.t.Logf("%+v", c)
+			r.apply(chatCompany())
+			r.takeOver()
 			r.together([]string{callEscalate, sayDone}, "site:kim", "site:lee")
 			r.post(events.Mail{ID: "again", Sender: "site:kim", Conversation: zelda, Data: asJSON("Well?"), Baggage: events.Baggage{ReplyTo: zelda}})
 			r.Advance(time.Second)
 
 			r.failPosts(100)
 			r.must(r.intervene(job.Intervention{Verb: job.Write, Text: "Call me.", ID: "1"}))
-			if returned {
+			if c.returned {
 				r.giveBack()
 			}
 			r.Advance(time.Second)
