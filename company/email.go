@@ -126,6 +126,7 @@ func readEmailAccount(n strictyaml.Place) *EmailAccount {
 			at.Refuse(fmt.Sprintf("must be between 1 and %d", maxMaxReplies), "write how many replies one sender may get in a day, such as 50")
 		}
 	}
+
 	return a
 }
 
