@@ -76,6 +76,11 @@ func (w *world) eraseAt(ctx context.Context, l *lane, seq uint64) error {
 		return err
 	}
 
+	// The judges must first know the message and the erasure that named it, which may have landed in this same instant.
+	for _, flush := range w.flushes {
+		flush()
+	}
+
 	w.erased.Store(position{l.st, seq}, true)
 	if r, err := events.Decode(w.f.Subjects, msg); err == nil {
 		w.judge.Erased(r, time.Now())

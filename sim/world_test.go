@@ -66,6 +66,7 @@ type world struct {
 	people        people
 	archiving     archiving
 	erased        sync.Map // has the positions that nodes have erased
+	flushes       []func() // each tells the judges what has landed in one stream; set before the first node starts
 
 	mu      sync.Mutex
 	history map[events.Stream][]events.Message // guarded by mu
@@ -169,18 +170,29 @@ func (w *world) watch(st events.Stream) {
 		default:
 		}
 	})
+
+	var telling sync.Mutex // keeps the batches in order
+	flush := func() {
+		telling.Lock()
+		defer telling.Unlock()
+
+		mu.Lock()
+		batch := landed
+		landed = nil
+		mu.Unlock()
+
+		w.landed(st, batch)
+	}
+	w.flushes = append(w.flushes, flush)
+
 	w.parts.Go(func() {
 		for {
 			select {
 			case <-w.ctx.Done():
 				return
 			case <-news:
+				flush()
 			}
-			mu.Lock()
-			batch := landed
-			landed = nil
-			mu.Unlock()
-			w.landed(st, batch)
 		}
 	})
 }
