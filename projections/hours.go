@@ -10,7 +10,8 @@ func hourKey(handle string, at time.Time) string {
 
 // countTurn adds a turn to its seat's hour, or takes it away. So the counts expire with the completions.
 func countTurn(rows Rows, c Completion, by int) error {
-	if !standsForTurn(c) {
+	byPerson := c.Detail != nil && c.Detail.Person != "" // no cap counts it either
+	if !standsForTurn(c) || byPerson {
 		return nil
 	}
 	key := hourKey(c.Handle, c.At)
