@@ -197,6 +197,7 @@ func (q queryResolver) conversationOf(ctx context.Context, s conversation.Status
 		Handle: s.Handle, Conversation: text(s.Key), EventID: text(s.Mail), Customer: text(s.Customer), CustomerName: text(s.Name), Channel: s.Channel,
 		State: upperCase[model.ConversationState](s.State), At: s.At, Summary: s.Summary, Job: text(s.Job), OpenKnown: openKnown,
 		Unanswered: []*model.Message{}, Question: text(s.Question), Taking: taking, MayReply: s.Key != "" && mayReply(ctx, taking != nil),
+		CallFailed: s.CallFailed,
 	}
 	if s.LastTurn > 0 {
 		out.LastTurn = new(model.Position(s.LastTurn))

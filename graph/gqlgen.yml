@@ -86,6 +86,7 @@ models:
       turns: {resolver: true}
       messages: {resolver: true}
       flags: {resolver: true}
+      failedCalls: {resolver: true}
   Fleet:
     fields:
       nodes: {resolver: true}

@@ -34,16 +34,16 @@ var rootRules = map[string][]rule{
 	"Query": {
 		{ofNobody, 0, "asOf caller __schema __type"},
 		{filtered, RoleSend, "completion lastCompletion"},
-		{filtered, RoleDecide, "jobs jobsBetween jobsForPeople job jobLog findConversations editablePrompts"},
+		{filtered, RoleDecide, "jobs jobsBetween jobsForPeople job jobLog findConversations editablePrompts alarms"},
 		{ofSeat, RoleDecide, "rehearsalPlan"}, // its resolver refuses her unless she may edit the seat's prompt
 		{ofSeat, RoleDecide, "conversation"},  // its resolver shows her only those that are with her
-		{filtered, 0, "seats usage flaggedConversations"},
+		{filtered, 0, "seats usage flaggedConversations conversationsWithFailedCalls"},
 		{ofSeat, 0, `seat holderAt tenures events turns attempts turnRecord mailbox sagas waitingMail parkedMail parkedContent
 			pausedTurn memory memoryRow recall conversations recurringWork usageByDay calls
 			holding turnsBetween attemptsBetween callsBetween`},
 		{ofCompany, 0, `fleet node nextSchedules schedules mailboxes company integrations duties logServers companyRevisions
 			explainPlacement explainTurn topUsage memoryOverview sharedSkills task tasks page file paths search estate retention erasure erasures
-			checkCall senderBlock senderBlocks`},
+			checkCall senderBlock senderBlocks week`},
 	},
 	"Subscription": {
 		{filtered, RoleSend, "previews"},
@@ -51,7 +51,7 @@ var rootRules = map[string][]rule{
 	},
 	"Mutation": {
 		{filtered, RoleSend, "sendMessage"},
-		{filtered, RoleDecide, "answerJob approveJob approveChangedJob denyJob"},
+		{filtered, RoleDecide, "answerJob approveJob approveChangedJob denyJob markAlarmSeen"},
 		{ofSeat, RoleDecide, "replyToConversation"},                      // the holder refuses those that are not with her
 		{ofSeat, RoleDecide, "applyPrompt rehearseTurn rehearseMessage"}, // as for rehearsalPlan
 		{filtered, 0, "cancelJob retryJob"},

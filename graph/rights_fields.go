@@ -11,6 +11,7 @@ var closedFields = map[string]string{
 // seat, token or person. Types that no narrow caller can reach need no entry.
 var openFields = map[string]string{
 	"Accepted":               "position sagaId dryRun copies turn underWay",
+	"Alarm":                  "id kind handle node name status since text link",
 	"AsOf":                   "answeredBy position cursor asOf lag copy",
 	"Attempt":                "run handle eventIds conversation sender number epoch node began stepCount outcome took error usage",
 	"AttemptConnection":      "edges pageInfo recordsBegin",
@@ -27,7 +28,7 @@ var openFields = map[string]string{
 	"ConversationEdge":       "cursor node",
 
 	"ConversationStatus": `handle conversation eventId customer customerName channel state at summary lastTurn job
-		unanswered openKnown turns question taking messages mayReply delivery flags`,
+		unanswered openKnown turns question taking messages mayReply delivery flags callFailed failedCalls`,
 	"ConversationMessage":          "id author from fromName at text attachments delivery why waitsForPerson eventId",
 	"Taking":                       "job person by escalated reason since waitingSince returnsAt",
 	"UnderWay":                     "kind id text",

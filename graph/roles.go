@@ -95,6 +95,8 @@ var needs = map[string]TokenRole{
 	"flagReply":   RoleOperate,
 	"unflagReply": RoleOperate,
 
+	"markAlarmSeen": RoleOperate,
+
 	// Their resolvers ask for more: a prompt is for admins and its editors, and a whole draft for admins.
 	"applyPrompt":     RoleOperate,
 	"rehearseTurn":    RoleOperate,

@@ -14,6 +14,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget"
+	"github.com/seat-tenure/tenure/internal/fleet/alarm"
 	"github.com/seat-tenure/tenure/metrics"
 	"github.com/seat-tenure/tenure/placement"
 	"github.com/seat-tenure/tenure/projections"
@@ -52,6 +53,8 @@ func whole() *metrics.Set {
 	m.Seats().Swept(seat.Swept{End: seat.SweepDone, Counted: true, Groups: []placement.Group{{Name: "anywhere", Held: 1, Room: 1}}})
 	m.Turns().Started("dev", 1, time.Second)
 	m.ReadLoads(func() []string { return []string{"dev"} }, func(string) (turn.Load, bool) { return turn.Load{Counted: true}, true })
+	m.ReadAlarms(func() ([]alarm.Alarm, bool) { return nil, true })
+
 	m.ReadBackups(func() (age, every time.Duration) { return time.Minute, time.Hour })
 	m.ReadArchive(func() bool { return true }, func() (time.Duration, bool) { return time.Minute, true })
 	return m

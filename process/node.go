@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"sync"
 
 	"golang.org/x/sync/errgroup"
 
@@ -50,7 +51,8 @@ type Node struct {
 	twin     twin
 	stay     func() // see Start.Stay
 
-	seenSecrets secret.Seen
+	seenSecrets   secret.Seen
+	unreadSecrets sync.Map // see alarm.Probes
 }
 
 // Assemble makes a node from what it is given. It reads the log and claims nothing yet.

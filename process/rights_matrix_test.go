@@ -291,7 +291,7 @@ func (m *rightsMatrix) arguments(f *ast.FieldDefinition, a aim) string {
 			value = fmt.Sprintf("%q", m.turn)
 		case arg.Name == "first" && f.Name == "findConversations": // the messages of more would cost too much
 			value = "3"
-		case arg.Name == "first" && f.Name == "flaggedConversations":
+		case arg.Name == "first" && (f.Name == "flaggedConversations" || f.Name == "conversationsWithFailedCalls"):
 			value = "2"
 		case arg.Name == "conversation" && f.Name == "conversation":
 			value = cmp.Or(value, `"x"`)

@@ -99,6 +99,9 @@ func (n *Node) env(role company.Role) func(context.Context) (turn.Env, error) {
 func (n *Node) secret(ctx context.Context, name string) (string, error) {
 	value, err := n.Secrets.Get(ctx, name)
 	n.seenSecrets.Add(value)
+	if err != nil {
+		n.unreadSecrets.Store(name, true)
+	}
 	return value, err
 }
 

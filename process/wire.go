@@ -12,26 +12,29 @@ import (
 func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	// First come the modules that others need. The compiler checks this order.
 	secrets := (&hook.SecretCache{Read: n.secret}).Get
+	alarms := n.newAlarms()
 	slack := n.slackAPI(secrets)
 	posture, postureModule := n.wirePosture()
 	backups, backupsModule := n.wireBackups()
 	allowances, allowancesModule := n.wireAllowances()
 	blocks, blocksModule := n.wireBlocks()
 	flags, flagsModule := n.wireFlags()
+
 	meter, budgetModule := n.wireBudget(allowances)
-	providers, providersModule := n.wireProviders(secrets)
+	providers, providersModule := n.wireProviders(secrets, alarms.Report)
 	transcripts, transcriptsModule := n.wireTranscripts()
 	previews, previewsModule := n.wirePreviews()
 	sandboxes, sandboxesModule := n.wireSandboxes()
-	channels, channelsModule := n.wireChannels(posture)
+	channels, channelsModule := n.wireChannels(posture, alarms.Report)
 	memories, asker, memoryModule := n.wireMemory(ctx, meter, providers)
+
 	steps, recordsModule := n.wireRecords(memories)
 	conversations, conversationsModule := n.wireConversations()
 	jobs, jobsModule := n.wireJobs(memories, sandboxes, meter, allowances, channels)
 	notices, noticesModule := n.wireNotices(secrets, channels.Outbox, directMessages(slack), posture)
 	files, attachmentsModule := n.wireAttachments(memories, allowances, notices)
 	sessions, sessionsModule := n.wireSessions(memories)
-	servers, serversModule := n.wireMCP(ctx)
+	servers, serversModule := n.wireMCP(ctx, alarms.Report)
 	estate, estateModule := n.wireEstate(posture, meter, backups, asker)
 	erasureModule := n.wireErasure(channels, notices, memories, jobs, steps, transcripts, sessions, conversations)
 
@@ -56,7 +59,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 		n.wireSlack(slack, channels, files, notices, posture, blocks),
 		n.wireCallbacks(secrets, channels),
 		n.wireWebChat(secrets, channels, files, previews, allowances, meter, posture, blocks, flags),
-		n.wireEmail(secrets, channels, files, allowances, blocks, jobs),
+		n.wireEmail(secrets, channels, files, allowances, blocks, jobs, alarms.Report),
 		budgetModule, memoryModule, recordsModule, conversationsModule,
 		jobsModule, noticesModule, attachmentsModule,
 		n.wireLearning(memories, jobs),
@@ -70,6 +73,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 		erasureModule,
 		n.wireRehearsals(providers, channels, memories, meter, files, servers, estate, erasureModule.worker.erasures),
 		n.wireSignIn(),
-		n.wireAlerts(notices.Sender, meter, allowances, posture),
+		n.wireAlarms(alarms, jobs, notices),
+		n.wireAlerts(notices.Sender, meter, allowances, alarms, posture),
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget/meter"
+	"github.com/seat-tenure/tenure/internal/fleet/alarm"
 	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
 	"github.com/seat-tenure/tenure/internal/fleet/posture"
 	"github.com/seat-tenure/tenure/internal/notify"
@@ -15,14 +16,14 @@ import (
 )
 
 // wireAlerts tells company.alerts of what needs a person. Its duty is claimed only while the company names somebody.
-func (n *Node) wireAlerts(sender *notify.Sender, meter *meter.Meter, allowances allowances, posture *posture.Monitor) module {
+func (n *Node) wireAlerts(sender *notify.Sender, meter *meter.Meter, allowances allowances, alarms *alarm.Board, posture *posture.Monitor) module {
 	if !slices.Contains(n.Config.Node.Roles, roleWorkers) {
 		return module{}
 	}
 	a := answers{n}
 	sources := alert.Sources{
 		View: n.view, Copy: a.Copy, Liveness: a.Liveness, Usage: meter.Overview, Jobs: n.newJobReader().Summaries, Cursors: n.failingCursors,
-		Allowances: allowances.Recent,
+		Allowances: allowances.Recent, Alarms: alarms.List, URL: func() string { return n.company().URL },
 	}
 	d := &alert.Duty{
 		Observe: sources.Observe, People: func() []string { return n.company().Alerts }, CanSend: sender.Check, Log: n.Log,

@@ -6,10 +6,11 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/fleet/posture"
+	"github.com/seat-tenure/tenure/internal/support/health"
 )
 
 // wireChannels posts replies and notices. Other modules add their channels to the router.
-func (n *Node) wireChannels(monitor *posture.Monitor) (*channel.Router, module) {
+func (n *Node) wireChannels(monitor *posture.Monitor, report health.Reporter) (*channel.Router, module) {
 	router := &channel.Router{
 		Outbox: channel.NewOutbox(n.shell, n.Log), Self: n.self,
 		Role: func(ctx context.Context, handle string) (company.Role, bool) {
@@ -23,6 +24,7 @@ func (n *Node) wireChannels(monitor *posture.Monitor) (*channel.Router, module) 
 			return monitor.Confirm(ctx, n.roster.Applied()) != nil
 		},
 	}
+	router.Outbox.Health = report
 	tellOfDelays := func(ctx context.Context) error { return router.TellOfDelays(ctx, n.inboxes) }
 	return router, module{loops: []task{router.Outbox.Run, tellOfDelays}, worker: workerHooks{channels: router}, channelErrors: router.Outbox.Delayed}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel/email"
 	"github.com/seat-tenure/tenure/internal/erasure/blocklist"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/internal/work/attach"
 	"github.com/seat-tenure/tenure/part"
 )
@@ -16,13 +17,14 @@ import (
 // wireEmail reads the e-mail accounts of the seats that this node holds, and sends their replies.
 func (n *Node) wireEmail(
 	secrets secretReader, channels *channel.Router, files *attach.Store, allowances allowances, blocks *blocklist.List, jobs *jobhost.Host,
+	report health.Reporter,
 ) module {
 	access := email.Access{Secret: secrets, Tokens: new(email.TokenCache), Dial: n.EmailDial}
 	filer := email.NewFiler(access, n.Log)
 	channels.Add(&email.Mailer{Access: access, Company: n.company, Filer: filer})
 	readers := &email.Readers{
 		Access: access, Company: n.company, Fleet: n.shell, Files: files, Notices: channels,
-		Party: allowances.Of, Blocked: blocks.Has, Taken: jobs.Taken, Source: string(n.self), Log: n.Log,
+		Party: allowances.Of, Blocked: blocks.Has, Taken: jobs.Taken, Source: string(n.self), Log: n.Log, Health: report,
 	}
 	return module{
 		loops: []task{filer.Run}, parts: []part.Part{readers}, channelErrors: readers.Unread,

@@ -4,14 +4,16 @@ import (
 	"context"
 
 	"github.com/seat-tenure/tenure/internal/agent/isolation"
+	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/servers"
 )
 
 // wireMCP gives each seat its MCP servers and their tools.
-func (n *Node) wireMCP(ctx context.Context) (*servers.Servers, module) {
+func (n *Node) wireMCP(ctx context.Context, report health.Reporter) (*servers.Servers, module) {
 	var old removal // of what the servers left
 	s := servers.New(ctx, agents{n}.servers, n.mark(), n.Log)
+	s.Health = report
 	s.Gone = func(handle string) { old.start(isolation.EmptyServerFolders(folderOf(n.SeatsDir, handle))) }
 	// Another node may reach the server. Where none does the seat fails to start, which operators see, and its mail waits.
 	s.Unreachable = func(handle string) { _ = n.host.GiveBackUnprepared(ctx, handle) } // it may be leaving already

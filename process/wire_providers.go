@@ -5,12 +5,13 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/internal/model/provider"
+	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/secret"
 )
 
 // wireProviders lets roles reach the language models of providers. A model's runner checks their keys in the preflight.
-func (n *Node) wireProviders(secrets secretReader) (*provider.Pool, module) {
+func (n *Node) wireProviders(secrets secretReader, report health.Reporter) (*provider.Pool, module) {
 	getenv := func(name string) string {
 		value := n.getenv(name)
 		if strings.HasSuffix(name, "_KEY") {
@@ -18,7 +19,7 @@ func (n *Node) wireProviders(secrets secretReader) (*provider.Pool, module) {
 		}
 		return value
 	}
-	return &provider.Pool{Chat: n.Chat, Secret: secrets, Getenv: getenv, Transport: n.modelTransport, Log: n.Log}, module{}
+	return &provider.Pool{Chat: n.Chat, Secret: secrets, Getenv: getenv, Transport: n.modelTransport, Log: n.Log, Health: report}, module{}
 }
 
 // OpenProviders returns the providers as a node with that configuration would reach them, and starts nothing.

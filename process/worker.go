@@ -7,6 +7,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/internal/work/live"
 	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/projections"
@@ -35,6 +36,7 @@ type workerHooks struct {
 	refresh   turn.RefreshFunc
 	documents turn.DocumentsFunc
 	erasures  turn.Erasures
+	health    health.Reporter
 	blocked   func(ctx context.Context, sender string) (bool, error)
 
 	requesters *turn.Requesters
@@ -124,5 +126,9 @@ func (h workerHooks) addTo(w *turn.Worker) {
 	}
 	if h.blocked != nil {
 		w.Blocked = h.blocked
+	}
+
+	if h.health != nil {
+		w.Hooks.Health = h.health
 	}
 }

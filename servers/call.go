@@ -11,6 +11,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/mcpclient"
+	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/internal/support/tracing"
 	"github.com/seat-tenure/tenure/tool"
 )
@@ -121,7 +122,13 @@ func (s *server) serve(ctx context.Context, name string, call func() (json.RawMe
 		if err != nil {
 			return nil, s.failure(ctx, name, err)
 		}
-		return s.result(raw)
+
+		value, err := s.result(raw)
+		if err != nil {
+			return nil, &health.Error{Err: err, Status: health.Failed, OfRequest: true}
+		}
+
+		return value, nil
 	})
 }
 
@@ -132,15 +139,17 @@ func (s *server) failure(ctx context.Context, name string, err error) error {
 	}
 	isRefused := errors.As(err, new(*mcpclient.RefusedError))
 	if !isRefused && errors.As(err, new(*mcpclient.RPCError)) {
-		return s.hidden(err)
+		return &health.Error{Err: s.hidden(err), Status: health.Failed, OfRequest: true}
 	}
 	if ctx.Err() == nil && unreachable(err) && (isRefused || s.URL != "") { // a program is restarted by the next call
 		s.stale.Store(true)
 		s.failed()
 	}
+
+	cause := err
 	switch {
 	case isRefused:
-		return tool.Refuse(name, "%w", s.hidden(err))
+		return health.Like(tool.Refuse(name, "%w", s.hidden(err)), cause, health.NotReached)
 	case ctx.Err() != nil:
 		err = context.Cause(ctx)
 	case errors.Is(err, mcpclient.ErrExited):
@@ -148,7 +157,8 @@ func (s *server) failure(ctx context.Context, name string, err error) error {
 	default:
 		err = fmt.Errorf("the server %s may have done the call, and its answer did not arrive: %w", s.Name, s.hidden(err))
 	}
-	return &tool.UnheardError{Err: err}
+
+	return health.Like(&tool.UnheardError{Err: err}, cause, health.NoAnswer)
 }
 
 // unreachable reports whether an error suggests that no request gets through, as opposed to this one alone.

@@ -23,6 +23,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/mcpclient"
 	"github.com/seat-tenure/tenure/internal/agent/rest"
 	"github.com/seat-tenure/tenure/internal/support/charsets"
+	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/internal/support/tracing"
 	"github.com/seat-tenure/tenure/tool"
 )
@@ -81,20 +82,32 @@ func (s *server) callOperation(ctx context.Context, e *rest.Endpoint, reads bool
 		return nil, fenced.refusal(e.Name)
 	}
 	if errors.As(err, new(*mcpclient.RefusedError)) {
-		return nil, tool.Refuse(e.Name, "the server %s was not reached: %w", s.Name, s.hidden(err))
+		return nil, &health.Error{Err: tool.Refuse(e.Name, "the server %s was not reached: %w", s.Name, s.hidden(err)), Status: health.NotReached}
 	}
 	if err != nil {
-		return nil, unknown("gave no answer", err)
+		return nil, &health.Error{Err: unknown("gave no answer", err), Status: health.NoAnswer}
 	}
 	defer response.Body.Close()
+
+	status := response.StatusCode
 	answer, err := s.readAnswer(response)
-	switch status := response.StatusCode; {
-	case err != nil && !mcpclient.Refuses(status):
-		return nil, unknown("answered "+statusLine(status)+", but the rest was lost", cmp.Or(context.Cause(ctx), err))
-	case answer.IsError && !reads && !notMade(status):
-		return nil, unknown("answered", errors.New(answer.text()))
+	if err != nil && !mcpclient.Refuses(status) {
+		err = unknown("answered "+health.StatusLine(status)+", but the rest was lost", cmp.Or(context.Cause(ctx), err))
+		return nil, &health.Error{Err: err, Status: health.NoAnswer}
 	}
-	return s.outcome(answer)
+
+	value, err := s.outcome(answer)
+	if !answer.IsError {
+		return value, err
+	}
+	if !reads && !notMade(status) {
+		err = unknown("answered", errors.New(answer.text()))
+	}
+
+	failed := health.HTTPError(err, status)
+	failed.Request = s.brief(r.Method+" "+r.URL.EscapedPath(), "")
+
+	return nil, failed
 }
 
 // notMade reports whether a status says that the request had no effect. 301 to 303 do not: servers send them after a form
@@ -191,10 +204,6 @@ func (s *server) withinAPI(next *http.Request, via []*http.Request) error {
 	return nil
 }
 
-func statusLine(status int) string {
-	return strings.TrimSpace(fmt.Sprint(status, " ", http.StatusText(status)))
-}
-
 // readAnswer returns a response as the result of a tool. A success is its body alone, so that programs can parse it, and
 // then the headers that say how to go on. After an error of reading, the result has what arrived.
 func (s *server) readAnswer(response *http.Response) (result, error) {
@@ -211,7 +220,7 @@ func (s *server) readAnswer(response *http.Response) (result, error) {
 	status := response.StatusCode
 	made := status/100 == 2
 	if !made || body == "" {
-		r := textResult(strings.TrimSpace(strings.Join(slices.Concat([]string{statusLine(status)}, headers, []string{body}), "\n")))
+		r := textResult(strings.TrimSpace(strings.Join(slices.Concat([]string{health.StatusLine(status)}, headers, []string{body}), "\n")))
 		r.IsError = !made
 		return r, err
 	}

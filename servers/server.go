@@ -15,6 +15,7 @@ import (
 
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/internal/agent/mcpclient"
+	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/internal/support/oauth"
 )
 
@@ -28,7 +29,8 @@ type server struct {
 	slots    slots           // of the calls in flight; nil: any number
 	life     context.Context // ends when it is to end, and with it what waits for the server
 	kill     context.CancelCauseFunc
-	failed   func() // is called when a request could not reach the server
+	failed   func()                       // is called when a request could not reach the server
+	checked  func(context.Context, error) // is called with the result of each start and each listing of tools
 
 	catalog catalog     // owned by the seat's loop
 	stale   atomic.Bool // the tools are to be listed again
@@ -123,11 +125,12 @@ func (s *server) spawn(ctx context.Context) (*child.Child, error) {
 
 // abort ends a server that did not start, and returns why.
 func (s *server) abort(ctx context.Context, what string, err error) error {
+	cause := err
 	if err = cmp.Or(context.Cause(ctx), s.hidden(err)); errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		err = fmt.Errorf("%w (if it needs longer, raise its start_timeout)", err)
 	}
 	left := s.drop(context.WithoutCancel(ctx))
-	return errors.Join(fmt.Errorf("the server %s %s: %w%s", s.Name, what, err, s.why), left)
+	return errors.Join(health.Like(fmt.Errorf("the server %s %s: %w%s", s.Name, what, err, s.why), cause, health.NotReached), left)
 }
 
 // drop ends the connection, and the program. What is left of that is remembered, and ended with the seat. The

@@ -24,6 +24,7 @@ import (
 
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/internal/agent/rest"
+	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/tool"
 )
@@ -89,6 +90,8 @@ type Servers struct {
 	// Overlap, if set, reports whether the seat runs several turns at once. Each then keeps the servers that it began
 	// with until the context that it gave to Tools ends.
 	Overlap func(handle string) bool
+	// Health, if set, is told whether MCP servers start and list their tools.
+	Health health.Reporter
 
 	of     func(ctx context.Context, handle string) ([]Spec, error)
 	mark   child.Mark

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/internal/agent/mcpclient"
+	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/tool"
 )
 
@@ -26,13 +27,18 @@ func (s *Servers) startThese(ctx context.Context, handle string, epoch uint64, s
 	for _, spec := range specs {
 		srv := newServer(ctx, spec, s.log.With("seat", handle, "server", spec.Name))
 		srv.failed = func() { s.signal(handle, func(p *signals) { p.check = true }) }
+		srv.checked = func(ctx context.Context, err error) { s.report(ctx, handle, spec, err) }
 		srv.program = child.Program{
 			Command: spec.Command, Dir: spec.Dir, Env: spec.Env, User: spec.User, Limits: spec.Limits, Confined: spec.Confined,
 			Mark: s.mark, Of: owner(handle), Epoch: epoch, Log: srv.log, Hide: srv.hide, Skims: true, MaxLine: mcpclient.MaxMessage,
 		}
 		one.servers = append(one.servers, srv)
 	}
-	err := each(one.servers, func(srv *server) error { return srv.open(ctx) })
+	err := each(one.servers, func(srv *server) error {
+		err := srv.open(ctx)
+		srv.checked(ctx, err)
+		return err
+	})
 	if err == nil {
 		err = one.gather()
 	}
@@ -40,6 +46,19 @@ func (s *Servers) startThese(ctx context.Context, handle string, epoch uint64, s
 		return nil, errors.Join(err, one.end(context.WithoutCancel(ctx)))
 	}
 	return one, nil
+}
+
+// report says how a request of the node's own went. A seat whose server stays unreachable is released, and makes no calls
+// that could raise or end the alarm.
+func (s *Servers) report(ctx context.Context, handle string, spec Spec, err error) {
+	if spec.isREST() || errors.Is(ctx.Err(), context.Canceled) {
+		return
+	}
+	if err != nil {
+		err = health.Like(err, err, health.NotReached)
+	}
+
+	s.Health.Report(health.Use{Kind: health.Server, Seat: handle, Name: spec.Name}.Ended(err, ""))
 }
 
 // gather joins the tools of the servers. After an error the set keeps those that it had.
@@ -77,7 +96,9 @@ func (one *set) refresh(ctx context.Context, forTurn bool) (down bool, err error
 	err = each(outdated, func(srv *server) error {
 		ctx, cancel := srv.withinStart(ctx)
 		defer cancel()
-		if err := srv.list(ctx); err != nil {
+		err := srv.list(ctx)
+		srv.checked(ctx, err)
+		if err != nil {
 			anyDown.CompareAndSwap(false, unreachable(err))
 			return fmt.Errorf("%s: %w", srv.Name, srv.hidden(err))
 		}

@@ -135,6 +135,7 @@ func play(t *testing.T, s sim.Script) outcome {
 
 	if well {
 		w.checkErased()
+		w.checkAlarms()
 	}
 	if len(w.found()) == 0 {
 		w.checkFailover()

@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/rules"
+	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/internal/support/tracing"
 	"github.com/seat-tenure/tenure/refusal"
@@ -38,6 +39,7 @@ type fencedCalls struct {
 	earlier   *tool.Earlier
 	memory    Memory // nil: nothing is recorded
 	called    func(t tool.Tool, how events.CallOutcome, took time.Duration)
+	health    health.Reporter
 	outliving *outliving // nil: calls end with the tenure
 	attester  attester   // nil: nothing is attested
 	log       *slog.Logger
@@ -176,6 +178,7 @@ func (c *fencedCalls) do(ctx context.Context, t tool.Tool, name string, args jso
 	value, err = c.tools.Repeat(tool.WithFence(ctx, c.fence), name, args, of)
 	outcome = callOutcome(err)
 	c.called(t, outcome, time.Since(began))
+	c.report(ctx, t, err)
 	return value, outcome, err
 }
 

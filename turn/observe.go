@@ -1,9 +1,13 @@
 package turn
 
 import (
+	"cmp"
+	"context"
+	"errors"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/tool"
 )
 
@@ -73,4 +77,22 @@ func (w *Worker) parked() {
 	if w.Observe != nil {
 		w.Observe.Parked()
 	}
+}
+
+// report says what a call has shown of its server. One that was stopped, or never sent, has shown nothing.
+func (c *fencedCalls) report(ctx context.Context, t tool.Tool, err error) {
+	_, suspends := t.Decide(ctx, nil) // the context has the answer
+	answered := err == nil && !suspends
+	failed := errors.As(err, new(*health.Error)) && !errors.Is(ctx.Err(), context.Canceled)
+	if t.Server() == "" || !answered && !failed {
+		return
+	}
+
+	run := c.turn.Caller()
+	customer := cmp.Or(run.Conversation, run.WorkKey, run.ID)
+	if run.Outside { // she can open any number of conversations
+		customer = cmp.Or(cmp.Or(run.From...), customer)
+	}
+
+	c.health.Report(health.Use{Kind: health.Server, Seat: run.Seat, Name: t.Server(), Tool: t.Name}.Ended(err, customer))
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job/rules"
+	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/refusal"
@@ -175,6 +176,9 @@ func callStep(began time.Time, id, name string, args, value json.RawMessage, err
 	}
 	if err != nil {
 		s.Error = err.Error()
+	}
+	if failed, ok := errors.AsType[*health.Error](err); ok && failed.Request != "" {
+		s.Error = failed.Request + ": " + s.Error
 	}
 	if refused := refusal.Of(err); refused != nil {
 		s.Refusal = string(refused.Code)

@@ -267,7 +267,7 @@ func (w *Worker) callsOf(a *attempt, t *Turn, r Runner, before []tool.Past) (*fe
 	tools, err := tool.NewKit(caller, t.Tools)
 	attests, _ := a.jobs.(attester)
 	return &fencedCalls{
-		attester: attests, log: a.log,
+		attester: attests, log: a.log, health: w.Hooks.Health,
 		fence: func() error { return w.fence(t) }, unlessTaken: w.unlessTaken(t), tools: tools, turn: t,
 		earlier: tool.NewEarlier(caller, before, rewords(r)), memory: w.Memory, called: w.called, outliving: w.outliving(a, t),
 	}, err

@@ -57,6 +57,18 @@ type ComplexityRoot struct {
 		UnderWay func(childComplexity int) int
 	}
 
+	Alarm struct {
+		Handle func(childComplexity int) int
+		ID     func(childComplexity int) int
+		Kind   func(childComplexity int) int
+		Link   func(childComplexity int) int
+		Name   func(childComplexity int) int
+		Node   func(childComplexity int) int
+		Since  func(childComplexity int) int
+		Status func(childComplexity int) int
+		Text   func(childComplexity int) int
+	}
+
 	ApplyResult struct {
 		Added     func(childComplexity int) int
 		Before    func(childComplexity int) int
@@ -293,12 +305,14 @@ type ComplexityRoot struct {
 
 	ConversationStatus struct {
 		At           func(childComplexity int) int
+		CallFailed   func(childComplexity int) int
 		Channel      func(childComplexity int) int
 		Conversation func(childComplexity int) int
 		Customer     func(childComplexity int) int
 		CustomerName func(childComplexity int) int
 		Delivery     func(childComplexity int) int
 		EventID      func(childComplexity int) int
+		FailedCalls  func(childComplexity int) int
 		Flags        func(childComplexity int) int
 		Handle       func(childComplexity int) int
 		Job          func(childComplexity int) int
@@ -326,6 +340,14 @@ type ComplexityRoot struct {
 	ConversationStatusEdge struct {
 		Cursor func(childComplexity int) int
 		Node   func(childComplexity int) int
+	}
+
+	Day struct {
+		BadMarks      func(childComplexity int) int
+		Conversations func(childComplexity int) int
+		Escalations   func(childComplexity int) int
+		FailedCalls   func(childComplexity int) int
+		Usage         func(childComplexity int) int
 	}
 
 	DryRun struct {
@@ -848,6 +870,7 @@ type ComplexityRoot struct {
 		FenceSeat           func(childComplexity int, handle string, dryRun *bool, reason string) int
 		FlagReply           func(childComplexity int, handle string, eventID string, note string) int
 		ForgetMemory        func(childComplexity int, handle string, id string, dryRun *bool, reason string) int
+		MarkAlarmSeen       func(childComplexity int, id string) int
 		MoveSeat            func(childComplexity int, handle string, to string, dryRun *bool, reason string) int
 		PauseSeat           func(childComplexity int, handle string, stopTurn *bool, dryRun *bool, reason string) int
 		PinSkill            func(childComplexity int, handle string, name string, pinned *bool, dryRun *bool, reason string) int
@@ -1047,74 +1070,77 @@ type ComplexityRoot struct {
 	}
 
 	Query struct {
-		AsOf                 func(childComplexity int) int
-		Attempts             func(childComplexity int, handle *string, conversation *string, failed *bool, first *int, after *string) int
-		AttemptsBetween      func(childComplexity int, since *time.Time, until *time.Time, handle *string, conversation *string, failed *bool, first *int, after *string) int
-		Caller               func(childComplexity int) int
-		Calls                func(childComplexity int, handle string, outcomes []model.CallOutcome, first *int, after *string) int
-		CallsBetween         func(childComplexity int, since *time.Time, until *time.Time, handle string, outcomes []model.CallOutcome, first *int, after *string) int
-		CheckCall            func(childComplexity int, handle string, tool string, arguments string, requester *model.RequesterInput) int
-		Company              func(childComplexity int, revision *int) int
-		CompanyRevisions     func(childComplexity int, first *int, after *string) int
-		Completion           func(childComplexity int, handle string, eventID string) int
-		Conversation         func(childComplexity int, handle string, conversation *string, eventID *string) int
-		Conversations        func(childComplexity int, handle string, first *int, after *string) int
-		Duties               func(childComplexity int) int
-		EditablePrompts      func(childComplexity int) int
-		Erasure              func(childComplexity int, id string) int
-		Erasures             func(childComplexity int, first *int, after *string) int
-		Estate               func(childComplexity int) int
-		Events               func(childComplexity int, filter *model.EventFilter, first *int, after *string, last *int, before *string) int
-		ExplainPlacement     func(childComplexity int, handle string, without []string) int
-		ExplainTurn          func(childComplexity int, handle string, eventID string) int
-		File                 func(childComplexity int, path string) int
-		FindConversations    func(childComplexity int, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) int
-		FlaggedConversations func(childComplexity int, kinds []model.FlagKind, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) int
-		Fleet                func(childComplexity int, at *model.PointInTime) int
-		HolderAt             func(childComplexity int, handle string, at model.PointInTime) int
-		Holding              func(childComplexity int, handle string, at *model.PointInTime) int
-		Integrations         func(childComplexity int) int
-		Job                  func(childComplexity int, id string) int
-		JobLog               func(childComplexity int, id string) int
-		Jobs                 func(childComplexity int, handle *string, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) int
-		JobsBetween          func(childComplexity int, since *time.Time, until *time.Time, handle *string, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) int
-		JobsForPeople        func(childComplexity int, handle *string, first *int, after *string) int
-		LastCompletion       func(childComplexity int, handle string, eventID string) int
-		LogServers           func(childComplexity int) int
-		Mailbox              func(childComplexity int, handle string) int
-		Mailboxes            func(childComplexity int, filter *model.MailboxFilter, first *int, after *string) int
-		Memory               func(childComplexity int, handle string, kinds []model.MemoryKind, conversation *string, at *model.PointInTime, first *int, after *string) int
-		MemoryOverview       func(childComplexity int, first *int, after *string) int
-		MemoryRow            func(childComplexity int, handle string, id string, at *model.PointInTime) int
-		NextSchedules        func(childComplexity int, first *int) int
-		Node                 func(childComplexity int, id string) int
-		Page                 func(childComplexity int, path string, version *int) int
-		ParkedContent        func(childComplexity int, handle string, position model.Position) int
-		ParkedMail           func(childComplexity int, handle string, decided *bool, first *int, after *string) int
-		Paths                func(childComplexity int, prefix *string, kind *string, first *int, after *string) int
-		PausedTurn           func(childComplexity int, handle string, position model.Position) int
-		Recall               func(childComplexity int, handle string, query string, kinds []model.MemoryKind, since *time.Time, outcome *string, first *int) int
-		RecurringWork        func(childComplexity int, handle string) int
-		RehearsalPlan        func(childComplexity int, handle string, draft *model.Draft, last *int, conversation *string, flagged *bool) int
-		Retention            func(childComplexity int) int
-		Sagas                func(childComplexity int, kind *model.SagaKind, open *bool, handle *string, first *int, after *string) int
-		Schedules            func(childComplexity int, first *int, after *string) int
-		Search               func(childComplexity int, query string, kind *string, limit *int) int
-		Seat                 func(childComplexity int, handle string) int
-		Seats                func(childComplexity int, filter *model.SeatFilter, first *int, after *string) int
-		SenderBlock          func(childComplexity int, id string) int
-		SenderBlocks         func(childComplexity int) int
-		SharedSkills         func(childComplexity int, first *int) int
-		Task                 func(childComplexity int, id string) int
-		Tasks                func(childComplexity int, state *string, owner *string, label *string, ready *bool, first *int, after *string) int
-		Tenures              func(childComplexity int, handle *string, node *string, first *int, after *string) int
-		TopUsage             func(childComplexity int, window *model.UsageWindow, at *time.Time, first *int) int
-		TurnRecord           func(childComplexity int, handle string, eventID string) int
-		Turns                func(childComplexity int, handle *string, conversation *string, chain *string, first *int, after *string) int
-		TurnsBetween         func(childComplexity int, since *time.Time, until *time.Time, handle *string, conversation *string, chain *string, first *int, after *string) int
-		Usage                func(childComplexity int, handle *string, window *model.UsageWindow, at *time.Time) int
-		UsageByDay           func(childComplexity int, handle *string, days *int) int
-		WaitingMail          func(childComplexity int, handle string, first *int, after *string) int
+		Alarms                       func(childComplexity int) int
+		AsOf                         func(childComplexity int) int
+		Attempts                     func(childComplexity int, handle *string, conversation *string, failed *bool, first *int, after *string) int
+		AttemptsBetween              func(childComplexity int, since *time.Time, until *time.Time, handle *string, conversation *string, failed *bool, first *int, after *string) int
+		Caller                       func(childComplexity int) int
+		Calls                        func(childComplexity int, handle string, outcomes []model.CallOutcome, first *int, after *string) int
+		CallsBetween                 func(childComplexity int, since *time.Time, until *time.Time, handle string, outcomes []model.CallOutcome, first *int, after *string) int
+		CheckCall                    func(childComplexity int, handle string, tool string, arguments string, requester *model.RequesterInput) int
+		Company                      func(childComplexity int, revision *int) int
+		CompanyRevisions             func(childComplexity int, first *int, after *string) int
+		Completion                   func(childComplexity int, handle string, eventID string) int
+		Conversation                 func(childComplexity int, handle string, conversation *string, eventID *string) int
+		Conversations                func(childComplexity int, handle string, first *int, after *string) int
+		ConversationsWithFailedCalls func(childComplexity int, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) int
+		Duties                       func(childComplexity int) int
+		EditablePrompts              func(childComplexity int) int
+		Erasure                      func(childComplexity int, id string) int
+		Erasures                     func(childComplexity int, first *int, after *string) int
+		Estate                       func(childComplexity int) int
+		Events                       func(childComplexity int, filter *model.EventFilter, first *int, after *string, last *int, before *string) int
+		ExplainPlacement             func(childComplexity int, handle string, without []string) int
+		ExplainTurn                  func(childComplexity int, handle string, eventID string) int
+		File                         func(childComplexity int, path string) int
+		FindConversations            func(childComplexity int, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) int
+		FlaggedConversations         func(childComplexity int, kinds []model.FlagKind, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) int
+		Fleet                        func(childComplexity int, at *model.PointInTime) int
+		HolderAt                     func(childComplexity int, handle string, at model.PointInTime) int
+		Holding                      func(childComplexity int, handle string, at *model.PointInTime) int
+		Integrations                 func(childComplexity int) int
+		Job                          func(childComplexity int, id string) int
+		JobLog                       func(childComplexity int, id string) int
+		Jobs                         func(childComplexity int, handle *string, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) int
+		JobsBetween                  func(childComplexity int, since *time.Time, until *time.Time, handle *string, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) int
+		JobsForPeople                func(childComplexity int, handle *string, first *int, after *string) int
+		LastCompletion               func(childComplexity int, handle string, eventID string) int
+		LogServers                   func(childComplexity int) int
+		Mailbox                      func(childComplexity int, handle string) int
+		Mailboxes                    func(childComplexity int, filter *model.MailboxFilter, first *int, after *string) int
+		Memory                       func(childComplexity int, handle string, kinds []model.MemoryKind, conversation *string, at *model.PointInTime, first *int, after *string) int
+		MemoryOverview               func(childComplexity int, first *int, after *string) int
+		MemoryRow                    func(childComplexity int, handle string, id string, at *model.PointInTime) int
+		NextSchedules                func(childComplexity int, first *int) int
+		Node                         func(childComplexity int, id string) int
+		Page                         func(childComplexity int, path string, version *int) int
+		ParkedContent                func(childComplexity int, handle string, position model.Position) int
+		ParkedMail                   func(childComplexity int, handle string, decided *bool, first *int, after *string) int
+		Paths                        func(childComplexity int, prefix *string, kind *string, first *int, after *string) int
+		PausedTurn                   func(childComplexity int, handle string, position model.Position) int
+		Recall                       func(childComplexity int, handle string, query string, kinds []model.MemoryKind, since *time.Time, outcome *string, first *int) int
+		RecurringWork                func(childComplexity int, handle string) int
+		RehearsalPlan                func(childComplexity int, handle string, draft *model.Draft, last *int, conversation *string, flagged *bool) int
+		Retention                    func(childComplexity int) int
+		Sagas                        func(childComplexity int, kind *model.SagaKind, open *bool, handle *string, first *int, after *string) int
+		Schedules                    func(childComplexity int, first *int, after *string) int
+		Search                       func(childComplexity int, query string, kind *string, limit *int) int
+		Seat                         func(childComplexity int, handle string) int
+		Seats                        func(childComplexity int, filter *model.SeatFilter, first *int, after *string) int
+		SenderBlock                  func(childComplexity int, id string) int
+		SenderBlocks                 func(childComplexity int) int
+		SharedSkills                 func(childComplexity int, first *int) int
+		Task                         func(childComplexity int, id string) int
+		Tasks                        func(childComplexity int, state *string, owner *string, label *string, ready *bool, first *int, after *string) int
+		Tenures                      func(childComplexity int, handle *string, node *string, first *int, after *string) int
+		TopUsage                     func(childComplexity int, window *model.UsageWindow, at *time.Time, first *int) int
+		TurnRecord                   func(childComplexity int, handle string, eventID string) int
+		Turns                        func(childComplexity int, handle *string, conversation *string, chain *string, first *int, after *string) int
+		TurnsBetween                 func(childComplexity int, since *time.Time, until *time.Time, handle *string, conversation *string, chain *string, first *int, after *string) int
+		Usage                        func(childComplexity int, handle *string, window *model.UsageWindow, at *time.Time) int
+		UsageByDay                   func(childComplexity int, handle *string, days *int) int
+		WaitingMail                  func(childComplexity int, handle string, first *int, after *string) int
+		Week                         func(childComplexity int) int
 	}
 
 	Recalled struct {
@@ -1633,6 +1659,8 @@ type CompanyRevisionResolver interface {
 	Document(ctx context.Context, obj *model.CompanyRevision) (string, error)
 }
 type ConversationStatusResolver interface {
+	FailedCalls(ctx context.Context, obj *model.ConversationStatus) ([]*model.RecordedCall, error)
+
 	Flags(ctx context.Context, obj *model.ConversationStatus) ([]*model.Flag, error)
 
 	Messages(ctx context.Context, obj *model.ConversationStatus, last *int) ([]*model.ConversationMessage, error)
@@ -1672,6 +1700,7 @@ type MutationResolver interface {
 	RehearseTurn(ctx context.Context, handle string, eventID string, draft *model.Draft, liveReads *bool, id string) (*model.Rehearsal, error)
 	RehearseMessage(ctx context.Context, handle string, text string, earlier []*model.RehearsedExchange, draft *model.Draft, liveReads *bool, id string) (*model.Rehearsal, error)
 	FlagReply(ctx context.Context, handle string, eventID string, note string) (*model.Flag, error)
+	MarkAlarmSeen(ctx context.Context, id string) (bool, error)
 	UnflagReply(ctx context.Context, handle string, eventID string) (bool, error)
 	RetireMailbox(ctx context.Context, handle string, now *bool, dryRun *bool, reason string) (model.OperationResult, error)
 	ResumeSeat(ctx context.Context, handle string, dryRun *bool, reason string) (model.OperationResult, error)
@@ -1726,6 +1755,9 @@ type QueryResolver interface {
 	Turns(ctx context.Context, handle *string, conversation *string, chain *string, first *int, after *string) (*model.TurnConnection, error)
 	TurnsBetween(ctx context.Context, since *time.Time, until *time.Time, handle *string, conversation *string, chain *string, first *int, after *string) (*model.TurnConnection, error)
 	FindConversations(ctx context.Context, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) (*model.ConversationStatusConnection, error)
+	ConversationsWithFailedCalls(ctx context.Context, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) (*model.ConversationStatusConnection, error)
+	Alarms(ctx context.Context) ([]*model.Alarm, error)
+	Week(ctx context.Context) ([]*model.Day, error)
 	FlaggedConversations(ctx context.Context, kinds []model.FlagKind, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) (*model.ConversationStatusConnection, error)
 	EditablePrompts(ctx context.Context) ([]*model.EditablePrompt, error)
 	RehearsalPlan(ctx context.Context, handle string, draft *model.Draft, last *int, conversation *string, flagged *bool) (*model.RehearsalPlan, error)
@@ -1862,6 +1894,61 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Accepted.UnderWay(childComplexity), true
+
+	case "Alarm.handle":
+		if e.ComplexityRoot.Alarm.Handle == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Alarm.Handle(childComplexity), true
+	case "Alarm.id":
+		if e.ComplexityRoot.Alarm.ID == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Alarm.ID(childComplexity), true
+	case "Alarm.kind":
+		if e.ComplexityRoot.Alarm.Kind == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Alarm.Kind(childComplexity), true
+	case "Alarm.link":
+		if e.ComplexityRoot.Alarm.Link == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Alarm.Link(childComplexity), true
+	case "Alarm.name":
+		if e.ComplexityRoot.Alarm.Name == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Alarm.Name(childComplexity), true
+	case "Alarm.node":
+		if e.ComplexityRoot.Alarm.Node == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Alarm.Node(childComplexity), true
+	case "Alarm.since":
+		if e.ComplexityRoot.Alarm.Since == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Alarm.Since(childComplexity), true
+	case "Alarm.status":
+		if e.ComplexityRoot.Alarm.Status == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Alarm.Status(childComplexity), true
+	case "Alarm.text":
+		if e.ComplexityRoot.Alarm.Text == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Alarm.Text(childComplexity), true
 
 	case "ApplyResult.added":
 		if e.ComplexityRoot.ApplyResult.Added == nil {
@@ -2814,6 +2901,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ConversationStatus.At(childComplexity), true
+	case "ConversationStatus.callFailed":
+		if e.ComplexityRoot.ConversationStatus.CallFailed == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.CallFailed(childComplexity), true
 	case "ConversationStatus.channel":
 		if e.ComplexityRoot.ConversationStatus.Channel == nil {
 			break
@@ -2850,6 +2943,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ConversationStatus.EventID(childComplexity), true
+	case "ConversationStatus.failedCalls":
+		if e.ComplexityRoot.ConversationStatus.FailedCalls == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.FailedCalls(childComplexity), true
 	case "ConversationStatus.flags":
 		if e.ComplexityRoot.ConversationStatus.Flags == nil {
 			break
@@ -2988,6 +3087,37 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ConversationStatusEdge.Node(childComplexity), true
+
+	case "Day.badMarks":
+		if e.ComplexityRoot.Day.BadMarks == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Day.BadMarks(childComplexity), true
+	case "Day.conversations":
+		if e.ComplexityRoot.Day.Conversations == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Day.Conversations(childComplexity), true
+	case "Day.escalations":
+		if e.ComplexityRoot.Day.Escalations == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Day.Escalations(childComplexity), true
+	case "Day.failedCalls":
+		if e.ComplexityRoot.Day.FailedCalls == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Day.FailedCalls(childComplexity), true
+	case "Day.usage":
+		if e.ComplexityRoot.Day.Usage == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Day.Usage(childComplexity), true
 
 	case "DryRun.asOf":
 		if e.ComplexityRoot.DryRun.AsOf == nil {
@@ -5261,6 +5391,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Mutation.ForgetMemory(childComplexity, args["handle"].(string), args["id"].(string), args["dryRun"].(*bool), args["reason"].(string)), true
+	case "Mutation.markAlarmSeen":
+		if e.ComplexityRoot.Mutation.MarkAlarmSeen == nil {
+			break
+		}
+
+		args, err := ec.field_Mutation_markAlarmSeen_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Mutation.MarkAlarmSeen(childComplexity, args["id"].(string)), true
 	case "Mutation.moveSeat":
 		if e.ComplexityRoot.Mutation.MoveSeat == nil {
 			break
@@ -6265,6 +6406,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.Problem.Path(childComplexity), true
 
+	case "Query.alarms":
+		if e.ComplexityRoot.Query.Alarms == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Query.Alarms(childComplexity), true
 	case "Query.asOf":
 		if e.ComplexityRoot.Query.AsOf == nil {
 			break
@@ -6387,6 +6534,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.Conversations(childComplexity, args["handle"].(string), args["first"].(*int), args["after"].(*string)), true
+	case "Query.conversationsWithFailedCalls":
+		if e.ComplexityRoot.Query.ConversationsWithFailedCalls == nil {
+			break
+		}
+
+		args, err := ec.field_Query_conversationsWithFailedCalls_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.ConversationsWithFailedCalls(childComplexity, args["handle"].(*string), args["state"].(*model.ConversationState), args["channel"].(*string), args["search"].(*string), args["first"].(*int), args["after"].(*string)), true
 	case "Query.duties":
 		if e.ComplexityRoot.Query.Duties == nil {
 			break
@@ -6969,6 +7127,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.WaitingMail(childComplexity, args["handle"].(string), args["first"].(*int), args["after"].(*string)), true
+	case "Query.week":
+		if e.ComplexityRoot.Query.Week == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Query.Week(childComplexity), true
 
 	case "Recalled.asOf":
 		if e.ComplexityRoot.Recalled.AsOf == nil {
@@ -9240,6 +9404,25 @@ type Query {
     "A cursor: the list goes on after it."
     after: String
   ): ConversationStatusConnection!
+  "As findConversations, for those whose callFailed is true. REFUSED below feature level 3."
+  conversationsWithFailedCalls(
+    "Only those of this seat."
+    handle: ID
+    "Only those in this state."
+    state: ConversationState
+    "Only those of this channel; see ConversationStatus."
+    channel: String
+    "Words that must all occur in the conversation, as for findConversations."
+    search: String
+    "How many at most, 1 to 100."
+    first: Int = 30
+    "A cursor: the list goes on after it."
+    after: String
+  ): ConversationStatusConnection!
+  "What keeps failing, and then the approved calls that went wrong, newest first. The role decide gets only the calls that it approved or was asked for."
+  alarms: [Alarm!]!
+  "What the company's seats did on each of the last seven days, oldest first, today included."
+  week: [Day!]!
   "As findConversations, for those that have a flagged reply. A page may be short or empty although the list goes on."
   flaggedConversations(
     "Only those with a flag of one of these kinds."
@@ -10189,6 +10372,11 @@ type Mutation {
     "What is wrong with the reply: 1 to 2,000 bytes."
     note: String!
   ): Flag!
+  "Ends an alarm, and returns whether the caller had one with that id. An alarm about a dependency comes back if the failures go on."
+  markAlarmSeen(
+    "The id of the alarm."
+    id: ID!
+  ): Boolean!
   "Takes a reply's note away, and returns whether it had one. A visitor's mark stays."
   unflagReply(
     "Handle of the seat."
@@ -11408,6 +11596,10 @@ type ConversationStatus {
   channel: String!
   "How far it is."
   state: ConversationState!
+  "Its records have a call of a server's tool that failed, could not be sent, or has an unknown outcome. This does not change its state."
+  callFailed: Boolean!
+  "The newest 10 of those calls, newest first. Needs the role read."
+  failedCalls: [RecordedCall!]
   "When its open work came, or else when its newest turn completed."
   at: Time!
   "The beginning of what was said last."
@@ -12531,7 +12723,7 @@ enum CallOutcome {
   REFUSED
   "The agent waits for it now."
   RUNNING
-  "Nothing says whether it was made: the server did not answer, or the node ended or lost the seat before it could record that."
+  "Nothing says whether it was made: the server gave no answer or an error such as 500, or the node ended or lost the seat before it could record that."
   UNKNOWN
 }
 
@@ -12587,6 +12779,42 @@ type RecordedCall {
   approved: Boolean!
   "The decision that allowed the call; null if it needed none, or the record lacks it, as below feature level 5."
   approval: Approval
+}
+
+"Something that seats depend on and that keeps failing, or an approved call that went wrong."
+type Alarm {
+  "Its name. For an approved call, this is the id of the job."
+  id: ID!
+  "provider, server, mailbox, channel, secret, disk or approved_call. More may be added."
+  kind: String!
+  "The seat; null for the alarm of a node."
+  handle: ID
+  "The node; null for the alarm of a seat."
+  node: ID
+  "The model, server, channel, secret or tool; null for a mailbox or a disk."
+  name: String
+  "How it failed last, such as 401 Unauthorized. For an approved call, failed or unknown."
+  status: String!
+  "When the failures began."
+  since: Time!
+  "What is wrong, for people. It quotes no customer and no server."
+  text: String!
+  "The screen of the console that says more, from its # on."
+  link: String!
+}
+
+"What the company's seats did on one day. Only usage still counts an erased customer."
+type Day {
+  "The day in the company's time zone, and what it cost."
+  usage: Usage!
+  "Conversations in which a turn was completed."
+  conversations: Int!
+  "Conversations that an agent or a visitor passed to a person. A visitor's request counts for as long as its job is kept. Null if retention.turns does not reach back to this day."
+  escalations: Int
+  "Calls as in ConversationStatus.callFailed. Null if retention.turns does not reach back to this day."
+  failedCalls: Int
+  "Replies that visitors marked as bad."
+  badMarks: Int!
 }
 
 "A page of recorded calls."
@@ -13364,6 +13592,30 @@ var parsedSchema = gqlparser.MustLoadSchema(sources...)
 // Each function is generated once per unique object type, deduplicating the
 // switch statements that were previously inlined in every fieldContext_* function.
 
+func (ec *executionContext) childFields_Alarm(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "id":
+		return ec.fieldContext_Alarm_id(ctx, field)
+	case "kind":
+		return ec.fieldContext_Alarm_kind(ctx, field)
+	case "handle":
+		return ec.fieldContext_Alarm_handle(ctx, field)
+	case "node":
+		return ec.fieldContext_Alarm_node(ctx, field)
+	case "name":
+		return ec.fieldContext_Alarm_name(ctx, field)
+	case "status":
+		return ec.fieldContext_Alarm_status(ctx, field)
+	case "since":
+		return ec.fieldContext_Alarm_since(ctx, field)
+	case "text":
+		return ec.fieldContext_Alarm_text(ctx, field)
+	case "link":
+		return ec.fieldContext_Alarm_link(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type Alarm", field.Name)
+}
+
 func (ec *executionContext) childFields_ApplyResult(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 	switch field.Name {
 	case "revision":
@@ -13848,6 +14100,10 @@ func (ec *executionContext) childFields_ConversationStatus(ctx context.Context, 
 		return ec.fieldContext_ConversationStatus_channel(ctx, field)
 	case "state":
 		return ec.fieldContext_ConversationStatus_state(ctx, field)
+	case "callFailed":
+		return ec.fieldContext_ConversationStatus_callFailed(ctx, field)
+	case "failedCalls":
+		return ec.fieldContext_ConversationStatus_failedCalls(ctx, field)
 	case "at":
 		return ec.fieldContext_ConversationStatus_at(ctx, field)
 	case "summary":
@@ -13904,6 +14160,22 @@ func (ec *executionContext) childFields_ConversationStatusEdge(ctx context.Conte
 		return ec.fieldContext_ConversationStatusEdge_node(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type ConversationStatusEdge", field.Name)
+}
+
+func (ec *executionContext) childFields_Day(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "usage":
+		return ec.fieldContext_Day_usage(ctx, field)
+	case "conversations":
+		return ec.fieldContext_Day_conversations(ctx, field)
+	case "escalations":
+		return ec.fieldContext_Day_escalations(ctx, field)
+	case "failedCalls":
+		return ec.fieldContext_Day_failedCalls(ctx, field)
+	case "badMarks":
+		return ec.fieldContext_Day_badMarks(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type Day", field.Name)
 }
 
 func (ec *executionContext) childFields_DryRun(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -17058,6 +17330,20 @@ func (ec *executionContext) field_Mutation_forgetMemory_args(ctx context.Context
 	return args, nil
 }
 
+func (ec *executionContext) field_Mutation_markAlarmSeen_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "id",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["id"] = arg0
+	return args, nil
+}
+
 func (ec *executionContext) field_Mutation_moveSeat_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
 	var err error
 	args := map[string]any{}
@@ -18543,6 +18829,60 @@ func (ec *executionContext) field_Query_conversation_args(ctx context.Context, r
 		return nil, err
 	}
 	args["eventId"] = arg2
+	return args, nil
+}
+
+func (ec *executionContext) field_Query_conversationsWithFailedCalls_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOID2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "state",
+		func(ctx context.Context, v any) (*model.ConversationState, error) {
+			return ec.unmarshalOConversationState2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationState(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["state"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "channel",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["channel"] = arg2
+	arg3, err := graphql.ProcessArgField(ctx, rawArgs, "search",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["search"] = arg3
+	arg4, err := graphql.ProcessArgField(ctx, rawArgs, "first",
+		func(ctx context.Context, v any) (*int, error) {
+			return ec.unmarshalOInt2ᚖint(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["first"] = arg4
+	arg5, err := graphql.ProcessArgField(ctx, rawArgs, "after",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["after"] = arg5
 	return args, nil
 }
 
@@ -20379,6 +20719,213 @@ func (ec *executionContext) fieldContext_Accepted_underWay(_ context.Context, fi
 		},
 	}
 	return fc, nil
+}
+
+func (ec *executionContext) _Alarm_id(ctx context.Context, field graphql.CollectedField, obj *model.Alarm) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Alarm_id(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.ID, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Alarm_id(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Alarm", field, false, false, "ID")
+}
+
+func (ec *executionContext) _Alarm_kind(ctx context.Context, field graphql.CollectedField, obj *model.Alarm) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Alarm_kind(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Kind, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Alarm_kind(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Alarm", field, false, false, "String")
+}
+
+func (ec *executionContext) _Alarm_handle(ctx context.Context, field graphql.CollectedField, obj *model.Alarm) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Alarm_handle(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Handle, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOID2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Alarm_handle(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Alarm", field, false, false, "ID")
+}
+
+func (ec *executionContext) _Alarm_node(ctx context.Context, field graphql.CollectedField, obj *model.Alarm) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Alarm_node(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Node, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOID2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Alarm_node(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Alarm", field, false, false, "ID")
+}
+
+func (ec *executionContext) _Alarm_name(ctx context.Context, field graphql.CollectedField, obj *model.Alarm) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Alarm_name(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Name, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Alarm_name(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Alarm", field, false, false, "String")
+}
+
+func (ec *executionContext) _Alarm_status(ctx context.Context, field graphql.CollectedField, obj *model.Alarm) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Alarm_status(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Status, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Alarm_status(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Alarm", field, false, false, "String")
+}
+
+func (ec *executionContext) _Alarm_since(ctx context.Context, field graphql.CollectedField, obj *model.Alarm) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Alarm_since(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Since, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v time.Time) graphql.Marshaler {
+			return ec.marshalNTime2timeᚐTime(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Alarm_since(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Alarm", field, false, false, "Time")
+}
+
+func (ec *executionContext) _Alarm_text(ctx context.Context, field graphql.CollectedField, obj *model.Alarm) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Alarm_text(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Text, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Alarm_text(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Alarm", field, false, false, "String")
+}
+
+func (ec *executionContext) _Alarm_link(ctx context.Context, field graphql.CollectedField, obj *model.Alarm) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Alarm_link(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Link, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Alarm_link(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Alarm", field, false, false, "String")
 }
 
 func (ec *executionContext) _ApplyResult_revision(ctx context.Context, field graphql.CollectedField, obj *model.ApplyResult) (ret graphql.Marshaler) {
@@ -24322,6 +24869,61 @@ func (ec *executionContext) fieldContext_ConversationStatus_state(_ context.Cont
 	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "ConversationState")
 }
 
+func (ec *executionContext) _ConversationStatus_callFailed(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_callFailed(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.CallFailed, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_callFailed(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _ConversationStatus_failedCalls(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_failedCalls(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.ConversationStatus().FailedCalls(ctx, obj)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.RecordedCall) graphql.Marshaler {
+			return ec.marshalORecordedCall2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRecordedCallᚄ(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_failedCalls(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "ConversationStatus",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_RecordedCall(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _ConversationStatus_at(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -24899,6 +25501,130 @@ func (ec *executionContext) fieldContext_ConversationStatusEdge_node(_ context.C
 		},
 	}
 	return fc, nil
+}
+
+func (ec *executionContext) _Day_usage(ctx context.Context, field graphql.CollectedField, obj *model.Day) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Day_usage(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Usage, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Usage) graphql.Marshaler {
+			return ec.marshalNUsage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐUsage(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Day_usage(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Day",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Usage(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Day_conversations(ctx context.Context, field graphql.CollectedField, obj *model.Day) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Day_conversations(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Conversations, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Day_conversations(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Day", field, false, false, "Int")
+}
+
+func (ec *executionContext) _Day_escalations(ctx context.Context, field graphql.CollectedField, obj *model.Day) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Day_escalations(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Escalations, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *int) graphql.Marshaler {
+			return ec.marshalOInt2ᚖint(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Day_escalations(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Day", field, false, false, "Int")
+}
+
+func (ec *executionContext) _Day_failedCalls(ctx context.Context, field graphql.CollectedField, obj *model.Day) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Day_failedCalls(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.FailedCalls, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *int) graphql.Marshaler {
+			return ec.marshalOInt2ᚖint(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Day_failedCalls(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Day", field, false, false, "Int")
+}
+
+func (ec *executionContext) _Day_badMarks(ctx context.Context, field graphql.CollectedField, obj *model.Day) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Day_badMarks(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.BadMarks, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Day_badMarks(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Day", field, false, false, "Int")
 }
 
 func (ec *executionContext) _DryRun_would(ctx context.Context, field graphql.CollectedField, obj *model.DryRun) (ret graphql.Marshaler) {
@@ -33869,6 +34595,50 @@ func (ec *executionContext) fieldContext_Mutation_flagReply(ctx context.Context,
 	return fc, nil
 }
 
+func (ec *executionContext) _Mutation_markAlarmSeen(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Mutation_markAlarmSeen(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Mutation().MarkAlarmSeen(ctx, fc.Args["id"].(string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Mutation_markAlarmSeen(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Mutation",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return nil, errors.New("field of type Boolean does not have child fields")
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Mutation_markAlarmSeen_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Mutation_unflagReply(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -38507,6 +39277,114 @@ func (ec *executionContext) fieldContext_Query_findConversations(ctx context.Con
 	if fc.Args, err = ec.field_Query_findConversations_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
 		ec.Error(ctx, err)
 		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Query_conversationsWithFailedCalls(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_conversationsWithFailedCalls(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().ConversationsWithFailedCalls(ctx, fc.Args["handle"].(*string), fc.Args["state"].(*model.ConversationState), fc.Args["channel"].(*string), fc.Args["search"].(*string), fc.Args["first"].(*int), fc.Args["after"].(*string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.ConversationStatusConnection) graphql.Marshaler {
+			return ec.marshalNConversationStatusConnection2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐConversationStatusConnection(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Query_conversationsWithFailedCalls(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_ConversationStatusConnection(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_conversationsWithFailedCalls_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Query_alarms(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_alarms(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.Query().Alarms(ctx)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.Alarm) graphql.Marshaler {
+			return ec.marshalNAlarm2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAlarmᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Query_alarms(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Alarm(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Query_week(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_week(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.Query().Week(ctx)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.Day) graphql.Marshaler {
+			return ec.marshalNDay2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDayᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Query_week(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Day(ctx, field)
+		},
 	}
 	return fc, nil
 }
@@ -50594,6 +51472,79 @@ func (ec *executionContext) _Accepted(ctx context.Context, sel ast.SelectionSet,
 	return out
 }
 
+var alarmImplementors = []string{"Alarm"}
+
+func (ec *executionContext) _Alarm(ctx context.Context, sel ast.SelectionSet, obj *model.Alarm) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, alarmImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("Alarm")
+		case "id":
+			out.Values[i] = ec._Alarm_id(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "kind":
+			out.Values[i] = ec._Alarm_kind(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "handle":
+			out.Values[i] = ec._Alarm_handle(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "node":
+			out.Values[i] = ec._Alarm_node(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "name":
+			out.Values[i] = ec._Alarm_name(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "status":
+			out.Values[i] = ec._Alarm_status(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "since":
+			out.Values[i] = ec._Alarm_since(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "text":
+			out.Values[i] = ec._Alarm_text(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "link":
+			out.Values[i] = ec._Alarm_link(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
 var applyResultImplementors = []string{"ApplyResult"}
 
 func (ec *executionContext) _ApplyResult(ctx context.Context, sel ast.SelectionSet, obj *model.ApplyResult) graphql.Marshaler {
@@ -52163,6 +53114,17 @@ func (ec *executionContext) _ConversationStatus(ctx context.Context, sel ast.Sel
 			if out.Values[i] == graphql.Null {
 				atomic.AddUint32(&out.Invalids, 1)
 			}
+		case "callFailed":
+			out.Values[i] = ec._ConversationStatus_callFailed(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "failedCalls":
+			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._ConversationStatus_failedCalls(ctx, field, obj)
+				})
 		case "at":
 			out.Values[i] = ec._ConversationStatus_at(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
@@ -52324,6 +53286,59 @@ func (ec *executionContext) _ConversationStatusEdge(ctx context.Context, sel ast
 			}
 		case "node":
 			out.Values[i] = ec._ConversationStatusEdge_node(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var dayImplementors = []string{"Day"}
+
+func (ec *executionContext) _Day(ctx context.Context, sel ast.SelectionSet, obj *model.Day) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, dayImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("Day")
+		case "usage":
+			out.Values[i] = ec._Day_usage(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "conversations":
+			out.Values[i] = ec._Day_conversations(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "escalations":
+			out.Values[i] = ec._Day_escalations(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "failedCalls":
+			out.Values[i] = ec._Day_failedCalls(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "badMarks":
+			out.Values[i] = ec._Day_badMarks(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
@@ -55731,6 +56746,13 @@ func (ec *executionContext) _Mutation(ctx context.Context, sel ast.SelectionSet)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
+		case "markAlarmSeen":
+			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
+				return ec._Mutation_markAlarmSeen(ctx, field)
+			})
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
 		case "unflagReply":
 			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
 				return ec._Mutation_unflagReply(ctx, field)
@@ -57151,6 +58173,24 @@ func (ec *executionContext) _Query(ctx context.Context, sel ast.SelectionSet) gr
 				true, true,
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_findConversations(ctx, field)
+				})
+		case "conversationsWithFailedCalls":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_conversationsWithFailedCalls(ctx, field)
+				})
+		case "alarms":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_alarms(ctx, field)
+				})
+		case "week":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_week(ctx, field)
 				})
 		case "flaggedConversations":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
@@ -61170,6 +62210,30 @@ func (ec *executionContext) ___Type(ctx context.Context, sel ast.SelectionSet, o
 
 // region    ***************************** type.gotpl *****************************
 
+func (ec *executionContext) marshalNAlarm2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAlarmᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.Alarm) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNAlarm2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAlarm(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNAlarm2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAlarm(ctx context.Context, sel ast.SelectionSet, v *model.Alarm) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "Alarm!")
+		return graphql.Null
+	}
+	return ec._Alarm(ctx, sel, v)
+}
+
 func (ec *executionContext) marshalNApplyResult2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐApplyResult(ctx context.Context, sel ast.SelectionSet, v *model.ApplyResult) graphql.Marshaler {
 	if v == nil {
 		graphql.AddInvalidNullError(ctx, "ApplyResult!")
@@ -61640,6 +62704,30 @@ func (ec *executionContext) marshalNCount2int64(ctx context.Context, sel ast.Sel
 		graphql.AddInvalidNullFromMarshaler(ctx, "Count!")
 	}
 	return res
+}
+
+func (ec *executionContext) marshalNDay2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDayᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.Day) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNDay2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDay(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNDay2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDay(ctx context.Context, sel ast.SelectionSet, v *model.Day) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "Day!")
+		return graphql.Null
+	}
+	return ec._Day(ctx, sel, v)
 }
 
 func (ec *executionContext) unmarshalNDuration2timeᚐDuration(ctx context.Context, v any) (time.Duration, error) {
@@ -64623,6 +65711,25 @@ func (ec *executionContext) marshalOPosition2ᚖgithubᚗcomᚋseatᚑtenureᚋt
 		return graphql.Null
 	}
 	return v
+}
+
+func (ec *executionContext) marshalORecordedCall2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRecordedCallᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.RecordedCall) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNRecordedCall2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRecordedCall(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
 }
 
 func (ec *executionContext) unmarshalORehearsedExchange2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRehearsedExchangeᚄ(ctx context.Context, v any) ([]*model.RehearsedExchange, error) {

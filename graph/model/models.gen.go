@@ -41,6 +41,28 @@ type Accepted struct {
 
 func (Accepted) IsOperationResult() {}
 
+// Something that seats depend on and that keeps failing, or an approved call that went wrong.
+type Alarm struct {
+	// Its name. For an approved call, this is the id of the job.
+	ID string `json:"id"`
+	// provider, server, mailbox, channel, secret, disk or approved_call. More may be added.
+	Kind string `json:"kind"`
+	// The seat; null for the alarm of a node.
+	Handle *string `json:"handle,omitempty"`
+	// The node; null for the alarm of a seat.
+	Node *string `json:"node,omitempty"`
+	// The model, server, channel, secret or tool; null for a mailbox or a disk.
+	Name *string `json:"name,omitempty"`
+	// How it failed last, such as 401 Unauthorized. For an approved call, failed or unknown.
+	Status string `json:"status"`
+	// When the failures began.
+	Since time.Time `json:"since"`
+	// What is wrong, for people. It quotes no customer and no server.
+	Text string `json:"text"`
+	// The screen of the console that says more, from its # on.
+	Link string `json:"link"`
+}
+
 // What an apply does, or would do: handles of seats, sorted, against the revision in force before.
 type ApplyResult struct {
 	// The revision in force afterwards; null when the document has problems, and when a dry run finds that it would become a new one.
@@ -445,6 +467,10 @@ type ConversationStatus struct {
 	Channel string `json:"channel"`
 	// How far it is.
 	State ConversationState `json:"state"`
+	// Its records have a call of a server's tool that failed, could not be sent, or has an unknown outcome. This does not change its state.
+	CallFailed bool `json:"callFailed"`
+	// The newest 10 of those calls, newest first. Needs the role read.
+	FailedCalls []*RecordedCall `json:"failedCalls,omitempty"`
 	// When its open work came, or else when its newest turn completed.
 	At time.Time `json:"at"`
 	// The beginning of what was said last.
@@ -495,6 +521,20 @@ type ConversationStatusEdge struct {
 	Cursor string `json:"cursor"`
 	// The conversation.
 	Node *ConversationStatus `json:"node"`
+}
+
+// What the company's seats did on one day. Only usage still counts an erased customer.
+type Day struct {
+	// The day in the company's time zone, and what it cost.
+	Usage *Usage `json:"usage"`
+	// Conversations in which a turn was completed.
+	Conversations int `json:"conversations"`
+	// Conversations that an agent or a visitor passed to a person. A visitor's request counts for as long as its job is kept. Null if retention.turns does not reach back to this day.
+	Escalations *int `json:"escalations,omitempty"`
+	// Calls as in ConversationStatus.callFailed. Null if retention.turns does not reach back to this day.
+	FailedCalls *int `json:"failedCalls,omitempty"`
+	// Replies that visitors marked as bad.
+	BadMarks int `json:"badMarks"`
 }
 
 // A change that is tried and not applied.
@@ -2221,7 +2261,7 @@ const (
 	CallOutcomeRefused CallOutcome = "REFUSED"
 	// The agent waits for it now.
 	CallOutcomeRunning CallOutcome = "RUNNING"
-	// Nothing says whether it was made: the server did not answer, or the node ended or lost the seat before it could record that.
+	// Nothing says whether it was made: the server gave no answer or an error such as 500, or the node ended or lost the seat before it could record that.
 	CallOutcomeUnknown CallOutcome = "UNKNOWN"
 )
 

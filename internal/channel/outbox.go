@@ -12,6 +12,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
@@ -29,6 +30,9 @@ const (
 
 // Outbox posts in the background, so that a slow service holds up no seat. The journal has all that must survive it.
 type Outbox struct {
+	// Health is told how attempts went. It is set before the first post, or not at all.
+	Health health.Reporter
+
 	journal Journal
 	log     *slog.Logger
 	running sync.WaitGroup

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
@@ -175,6 +176,7 @@ func (p *posting) search(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
 	defer cancel()
 	if p.message, err = p.channel.(Finder).Find(ctx, p.Post); err != nil {
+		p.report(ctx, err)
 		return fmt.Errorf("cannot tell whether an earlier attempt arrived: %w", err)
 	}
 	if p.ended = p.message != ""; !p.ended {
@@ -191,6 +193,9 @@ func (p *posting) post(ctx context.Context) (err error) {
 	if preparer, ok := p.channel.(Preparer); ok {
 		err = preparer.Prepare(ctx, p.Post)
 	}
+	if err != nil {
+		p.report(ctx, err)
+	}
 	if err != nil || !p.outbox.awaitTurn(ctx, p.channel, p.Post) {
 		return err
 	}
@@ -206,6 +211,8 @@ func (p *posting) post(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, p.traits.timeout())
 	defer cancel()
 	p.message, err = p.channel.Send(ctx, p.Post)
+	p.report(ctx, err)
+
 	err = withoutLinks(err)
 	p.outbox.hold(p.channel, p.Post, failureOf(err).retryAfter)
 	switch {
@@ -217,6 +224,24 @@ func (p *posting) post(ctx context.Context) (err error) {
 		p.unknown++
 	}
 	return err
+}
+
+// report says what a request has shown of the channel. A post to a customer that is refused for good may only have a bad address.
+func (p *posting) report(ctx context.Context, err error) {
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return
+	}
+
+	u := health.Use{Kind: health.Channel, Seat: p.Seat, Name: p.traits.Name}.Ended(err, p.To)
+	switch {
+	case p.traits.Machine: // all its posts have one address, which the company file names
+		u.Name = p.To
+		u.Case = ""
+	case failureOf(err).permanent:
+		u.Case = p.To
+	}
+
+	p.outbox.Health.Report(u)
 }
 
 // claim takes the right to make the next attempt. The step is write-once, so only one node gets it.

@@ -47,7 +47,7 @@ const maxCallsAsked = 100 // at once, because their results can be long
 
 const maxArchivedCalls = 10_000_000 // in one list, which is kept in memory
 
-const meansUnknown = "UNKNOWN: the call may have been made: the server did not answer, or the node ended or lost the seat too early; check what the tool has changed before you do the same by hand"
+const meansUnknown = "UNKNOWN: the call may have been made: the server gave no answer or an error such as 500, or the node ended or lost the seat too early; check what the tool has changed before you do the same by hand"
 
 func (c *cli) callListCommand() *cobra.Command {
 	var outcome word
@@ -70,9 +70,9 @@ call with its approval, and the arguments that archive.keep names. The command w
 time that the archive does not cover; "gaps" has these in JSON. If the archive is damaged, it
 lists the calls that it could verify, and exits with 1.
 
-UNKNOWN means that the call may have been made: the server did not answer, or the node
-ended or lost the seat before it could record the result. An agent that tries the same work
-again learns about this call.`,
+UNKNOWN means that the call may have been made: the server gave no answer or an error such
+as 500, or the node ended or lost the seat before it could record the result. An agent that
+tries the same work again learns about this call.`,
 		Example: "  tenure call ls writer\n  tenure call ls writer --outcome unknown\n  tenure call ls writer -o jsonl | jq .result\n" +
 			"  tenure call ls support --since 2h\n  tenure call ls support --since 2026-03-01 --until 2026-04-01 --archive evidence --key archive.key.pub",
 		Args: oneHandle,

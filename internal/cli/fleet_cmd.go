@@ -28,6 +28,8 @@ type apiFleet struct {
 	Unplaceable []string `json:"unplaceable"`
 	// Failing are the first seats whose newest turn failed; nil while nobody can tell.
 	Failing []apiSeat `json:"failing"`
+	// Alarms is nil while nobody can tell.
+	Alarms []model.Alarm `json:"alarms"`
 	// LogReplicas is nil if the event log is not replicated.
 	LogReplicas *model.LogReplicas `json:"logReplicas,omitempty"`
 	// LimitsReached are exhausted caps and stopped loops.
@@ -61,6 +63,7 @@ could not be started or whose newest turn failed, with why. REVISION is the comp
 revision that the node applies. TURNS and WAITING are the running turns and waiting
 conversations of the seats that are held, as in "tenure seat ls". If there are any, it also
 shows the age and head of the archive's newest segment, and the age of the newest backup.
+ALARM lists the services that keep failing, and the approved calls that went wrong.
 
 The answer is as current as the node that you ask: the last line, on stderr, says up to
 which position it has read the log. What it does not know is shown as unknown.`,
@@ -82,7 +85,7 @@ which position it has read the log. What it does not know is shown as unknown.`,
 			return nil
 		}),
 	}
-	cmd.AddCommand(c.fleetUpgradeCommand())
+	cmd.AddCommand(c.fleetUpgradeCommand(), c.fleetSeenCommand())
 	return cmd
 }
 
@@ -115,7 +118,10 @@ func askFleet(ctx context.Context, cl *client.Client) (apiFleet, error) {
 	default:
 		return apiFleet{}, err
 	}
-	return whole.Fleet, nil
+
+	whole.Fleet.Alarms, err = askAlarms(ctx, cl)
+
+	return whole.Fleet, err
 }
 
 // maxFailing is how many seats that fail are shown with the fleet.
@@ -169,6 +175,7 @@ func (o output) fleet(f apiFleet, now time.Time) error {
 	case f.Failing != nil:
 		failing = fmt.Sprint(n)
 	}
+
 	nodes, seats := f.counts()
 	err := o.table(nil, append([][]string{
 		{"nodes", nodes},
@@ -176,6 +183,7 @@ func (o output) fleet(f apiFleet, now time.Time) error {
 		{"turns", turnsCell(f.Load)},
 		{"waiting", waitingRow(f.Load)},
 		{"failing", failing},
+		{"alarms", f.alarmCount()},
 		{"unplaceable", unplaceable},
 		{"lease", ttl},
 	}, slices.Concat(channelRows(f.Load), replicaRows(f.LogReplicas), f.levelRows(), f.evidenceRows(), limitRows(f.LimitsReached))...))
@@ -190,6 +198,10 @@ func (o output) fleet(f apiFleet, now time.Time) error {
 		rows[i] = []string{plain.Text(n.ID), n.condition(now), known(n.SeatsHeld), turnsCell(n.Load), waitingCell(n.Load), known(n.CompanyRevision), n.roleList(), n.labelList()}
 	}
 	err = o.table([]string{"NODE", "STATE", "SEATS", "TURNS", "WAITING", "REVISION", "ROLES", "LABELS"}, rows)
+	if err == nil {
+		err = o.alarms(f.Alarms, now)
+	}
+
 	if err != nil || len(f.Failing) == 0 {
 		return err
 	}

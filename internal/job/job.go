@@ -157,8 +157,19 @@ func Called(j Record, outcome events.CallOutcome, value []byte, why string) Reco
 	default:
 		j.Outcome = events.JobUnknown
 		j.Why = "the call may have been made, or may still arrive; check before you ask for it again"
+		if why != "" {
+			j.Why = events.Shorten(j.Why+": "+why, maxWhy)
+		}
 	}
 	return j
+}
+
+// WentWrong reports whether a person approved a call that then failed, or whose outcome is unknown.
+func WentWrong(j Record) bool {
+	failed := j.Outcome == events.JobFailed || j.Outcome == events.JobUnknown
+	unsettled := j.Spent && j.Outcome == "" && j.State == events.JobEnded
+
+	return j.Kind == events.JobApproval && j.By != "" && (failed || unsettled)
 }
 
 // Failed notes why an attempt to resume j failed.
@@ -265,8 +276,15 @@ func OfMail(jobs []*Record, mail []string) (found []*Record) {
 func Expired(jobs []*Record, now time.Time) (keys []string) {
 	ended := slices.DeleteFunc(slices.Clone(jobs), func(j *Record) bool { return j.State != events.JobEnded })
 	slices.SortFunc(ended, func(a, b *Record) int { return b.Since.Compare(a.Since) })
+
+	wrong := 0
 	for i, j := range ended {
-		if (i >= keepEnded || now.Sub(j.Since) > keepEndedFor) && len(Owed(*j)) == 0 {
+		crowded := i >= keepEnded
+		if WentWrong(*j) { // an alarm leads a person to it
+			crowded = wrong >= keepEnded
+			wrong++
+		}
+		if (crowded || now.Sub(j.Since) > keepEndedFor) && len(Owed(*j)) == 0 {
 			keys = append(keys, j.Key)
 		}
 	}

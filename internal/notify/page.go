@@ -176,6 +176,9 @@ func (s *Service) page(ctx context.Context, r *http.Request) page {
 	if v.Outcome == gone {
 		return ended()
 	}
+	if v.Wrong {
+		return page{status: http.StatusOK, Company: c.Name, Title: v.Outcome, Note: v.Heading() + ". Check what the call has changed before you do the same by hand."}
+	}
 	if v.Outcome != "" { // the link shows nothing more of the job
 		return page{status: http.StatusOK, Company: c.Name, Title: v.Outcome, Note: v.Heading() + ". There is nothing left to do here."}
 	}

@@ -22,6 +22,7 @@ type View struct {
 	events.NoticeJob
 	Outcome string // what became of it; "" while the person may decide it
 	Renewed bool   // the person's earlier link was revoked
+	Wrong   bool   // see job.WentWrong
 
 	Tool      string // "" for a question
 	Title     string // of the call, from approval.Title; may be ""
@@ -110,6 +111,10 @@ func outcomeOf(c company.Company, person string, w events.NoticeJob, j job.Recor
 		return ""
 	case j.End == events.JobCancelled && !j.Spent && !answered && j.Outcome != events.JobDenied:
 		return "Ended: " + excerpt(oneLine(j.Failure), 200) + "."
+	case j.Approved && j.Outcome == events.JobFailed:
+		return "Approved" + by + ", but the call has failed."
+	case j.Approved && job.WentWrong(j):
+		return "Approved" + by + ", but it is not known whether the call was made."
 	case j.Approved && !j.Requested.IsZero():
 		return "Approved" + by + ", with changed arguments."
 	case j.Approved:
@@ -158,7 +163,7 @@ func (s *Service) views(ctx context.Context, c company.Company, person string, w
 }
 
 func (s *Service) view(ctx context.Context, c company.Company, explainer Explainer, person string, w events.NoticeJob, j job.Record) (v View, err error) {
-	v = View{NoticeJob: w, Outcome: outcomeOf(c, person, w, j), Tool: j.Tool, change: j.Change}
+	v = View{NoticeJob: w, Outcome: outcomeOf(c, person, w, j), Wrong: job.WentWrong(j), Tool: j.Tool, change: j.Change}
 	if j.Taking != nil {
 		return s.viewOfTaking(ctx, c, explainer, v, j)
 	}

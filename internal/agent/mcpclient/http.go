@@ -14,6 +14,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"syscall"
+
+	"github.com/seat-tenure/tenure/internal/support/health"
 )
 
 const (
@@ -171,7 +173,8 @@ func (t *streamable) statusError(response *http.Response) error {
 	default:
 		text += "; it needs valid credentials: give it a token in headers, or OAuth client credentials in oauth"
 	}
-	return errors.New(text)
+
+	return health.HTTPError(errors.New(text), response.StatusCode)
 }
 
 func (t *streamable) do(ctx context.Context, method string, body []byte, header http.Header) (*http.Response, error) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/alarm"
 	"github.com/seat-tenure/tenure/internal/fleet/review"
 )
 
@@ -23,6 +24,8 @@ type Hooks struct {
 	// ReviewCompany says what would follow if actor applied a valid document over a revision, which is 0 for none.
 	// It calls beforeWait when it begins to wait for the nodes.
 	ReviewCompany func(ctx context.Context, actor string, document []byte, over uint64, beforeWait func()) review.Report
+	// Alarms has the fleet's alarms.
+	Alarms *alarm.Board
 	// ViewsChanged returns a channel that is closed at the next change of the views.
 	ViewsChanged func() <-chan struct{}
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/internal/support/units"
 )
 
@@ -132,12 +133,12 @@ func (c *Channel) Send(ctx context.Context, p channel.Post) (message string, _ e
 	client := http.Client{Transport: c.Transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	resp, err := client.Do(req)
 	if err != nil {
-		return "", fmt.Errorf("%s: %w", p.To, withoutURL(err))
+		return "", &health.Error{Err: fmt.Errorf("%s: %w", p.To, withoutURL(err)), Status: health.NoAnswer}
 	}
 	defer resp.Body.Close()
 	_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, maxDrained)) // so that the connection is reused
 	if err := refusal(p.To, resp); err != nil {
-		return "", err
+		return "", health.HTTPError(err, resp.StatusCode)
 	}
 	return req.Header.Get(standardwebhooks.HeaderWebhookID), nil
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/budget/allowance"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
@@ -66,6 +67,7 @@ func (r *reader) run(ctx context.Context) {
 			r.Log.Info("email_reconnecting", "seat", r.seat(), "err", err)
 		} else {
 			r.unread.Store(new(fmt.Sprintf("%s cannot read its e-mail, and keeps trying: %v", r.seat(), err)))
+			r.report(err)
 			r.Log.Warn("email_unread", "seat", r.seat(), "err", err,
 				"do", "if this lasts, check the seat's email_account and its password; messages wait on the server")
 		}
@@ -73,6 +75,10 @@ func (r *reader) run(ctx context.Context) {
 			return
 		}
 	}
+}
+
+func (r *reader) report(err error) {
+	r.Health.Report(health.Use{Kind: health.Mailbox, Seat: r.seat()}.Ended(err, ""))
 }
 
 // session reads over one connection until something fails. It has worked if it moved the position, or waited for
@@ -91,6 +97,7 @@ func (r *reader) session(ctx context.Context) (worked bool, err error) {
 	r.unsaved = 0
 	for began, from := time.Now(), r.at.UID; err == nil; {
 		if err = r.catchUp(ctx); err == nil {
+			r.report(nil)
 			err = r.retryDeferred(ctx)
 		}
 		if err == nil {

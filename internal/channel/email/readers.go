@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget/allowance"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/part"
 )
 
@@ -52,6 +53,7 @@ type Readers struct {
 	Taken  func(seat, conversation string) bool
 	Source string // of the mail
 	Log    *slog.Logger
+	Health health.Reporter
 
 	mu    sync.Mutex // guards what follows
 	seats map[string]*reading

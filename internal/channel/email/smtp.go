@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/email/markdown"
 	"github.com/seat-tenure/tenure/internal/job/links"
+	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/internal/support/texts"
 )
 
@@ -152,7 +153,7 @@ func submit(client *smtp.Client, from, to string, raw []byte) error {
 		return channel.NotSent(err)
 	}
 	if err := client.Rcpt(to, nil); err != nil {
-		return channel.NotSent(refused(err))
+		return &health.Error{Err: channel.NotSent(refused(err)), Status: "the recipients are refused", OfRequest: true}
 	}
 	w, err := client.Data()
 	if err == nil {

@@ -20,7 +20,7 @@ var pure = []string{"internal/work/requester", "internal/support/plainjson", "in
 // shell are the folders that may start goroutines and ask the clock.
 var shell = []string{
 	"internal/estate", "internal/fleet/blob", "internal/channel/callback",
-	"internal/agent/session", "internal/fleet/review",
+	"internal/agent/session", "internal/fleet/review", "internal/fleet/alarm",
 	"internal/fleet/posture", "internal/channel/integration", "internal/job/asktimeout", "internal/agent/preflight", "internal/fleet/replicas",
 	"internal/fleet/upgrade", "internal/backup", "internal/fleet/follow", "internal/archive", "internal/archive/archiver", "internal/fleet/objects",
 	"internal/job/sandbox", "internal/agent/isolation", "internal/job/jobhost", "internal/support/platform",
@@ -51,7 +51,7 @@ type folderRule struct {
 const everything = "*"
 
 // anywhere are the folders that every other may import: tables, parsers and small helpers that keep no state.
-var anywhere = []string{"internal/support/texts", "internal/support/plainjson", "internal/support/shorten", "internal/support/timing", "internal/fleet/follow", "internal/fleet/prune", "internal/budget/allowance", "internal/support/inbound", "internal/support/maildomain", "internal/erasure", "internal/work/steps", "internal/work/preview", "internal/agent/runners", "internal/model/modeltext", "internal/support/platform", "internal/support/retry", "internal/support/units", "internal/fleet/level", "internal/fleet/streams"}
+var anywhere = []string{"internal/support/health", "internal/support/texts", "internal/support/plainjson", "internal/support/shorten", "internal/support/timing", "internal/fleet/follow", "internal/fleet/prune", "internal/budget/allowance", "internal/support/inbound", "internal/support/maildomain", "internal/erasure", "internal/work/steps", "internal/work/preview", "internal/agent/runners", "internal/model/modeltext", "internal/support/platform", "internal/support/retry", "internal/support/units", "internal/fleet/level", "internal/fleet/streams"}
 
 // folders is the table of design §8. A folder that is not in it may not exist;
 // a row whose folder does not exist yet says where it will stand.
@@ -84,7 +84,7 @@ var folders = map[string]folderRule{
 		"it edits the text of a company document, and applies nothing"},
 	"internal/model/provider": {[]string{"internal/budget", "company", "openai", "secret"},
 		"turns, learning and the command line reach a role's models in one way"},
-	"internal/work/steps": {[]string{"events"}, "runners add steps and the API reads them, so the record takes its stream as an interface"},
+	"internal/work/steps": {[]string{"refusal", "events"}, "runners add steps and the API reads them, so the record takes its stream as an interface"},
 	"internal/erasure/blocklist": {[]string{"events", "projections", "commands", "internal/fleet/fleetstate"},
 		"the ways in and the holders ask it through a function, so it knows none of them"},
 	"internal/erasure/dossier": {[]string{"events", "internal/job", "internal/fleet/blob", "internal/work/attach"},
@@ -114,11 +114,13 @@ var folders = map[string]folderRule{
 		"a backup is taken and restored from the log alone, with or without a node"},
 	"internal/budget/allowance": {nil, "every channel and every owner of a resource asks the same rule"},
 	"internal/budget/parties":   {[]string{"events", "broker", "internal/fleet/fleetstate"}, "it names parties for all channels, and knows none of them"},
+	"internal/support/health":   {nil, "every folder may import it, so that failures are reported in one way"},
+	"internal/fleet/alarm":      {[]string{"events", "company", "internal/fleet/fleetstate"}, "it is told of failures, and knows nobody who meets them"},
 	"internal/fleet/fleetstate": {[]string{"events", "broker"},
 		"it stores small values, and knows none of them"},
 	"internal/api/signin": {[]string{"events", "company", "internal/fleet/fleetstate", "internal/support/identity"},
 		"it says who a person is; the API carries its cookies and enforces her rights"},
-	"internal/notify/alert": {[]string{"events", "aggregates", "projections", "internal/budget", "internal/fleet/fleetstate", "internal/job"},
+	"internal/notify/alert": {[]string{"internal/fleet/alarm", "events", "aggregates", "projections", "internal/budget", "internal/fleet/fleetstate", "internal/job"},
 		"it says what to tell, and knows no channel"},
 	"part": {[]string{"events", "aggregates", "commands"},
 		"the host calls it, and the packages of what a seat has implement it"},
@@ -135,7 +137,7 @@ var folders = map[string]folderRule{
 	"child":                   {nil, "whatever a seat needs programs for, they are started, ended and looked for in one way"},
 	"internal/work/requester": {[]string{"events"}, "who asked for a mail follows from the mail and the fleet's key"},
 	"internal/work/turnhooks": {nil, "turn imports it, so a hook can name only types from below turn"},
-	"internal/api/apihooks":   {[]string{"internal/fleet/review", "events"}, "graph imports it, so a hook can name only types from below graph"},
+	"internal/api/apihooks":   {[]string{"internal/fleet/alarm", "internal/fleet/review", "events"}, "graph imports it, so a hook can name only types from below graph"},
 	"internal/work/lane":      {[]string{"events"}, "which conversation runs next follows from the mail that waits"},
 	"turn": {[]string{"internal/work/turnhooks", "internal/model/chatstyle", "internal/model/toolresult", "internal/support/egress", "internal/job/rules", "internal/agent/session", "internal/agent/acp", "internal/work/attach", "internal/model/provider", "internal/work/lane", "internal/support/tracing", "internal/job", "internal/budget", "internal/budget/meter", "child", "gateway", "openai", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "tool", "broker", "badgerstore"},
 		"a turn asks for admission through an interface; it may not reach into the host"},
@@ -164,7 +166,7 @@ var folders = map[string]folderRule{
 		"a node and an audit must come to the same verdict"},
 	"internal/job/approval": {[]string{"internal/support/expr", "internal/support/visible", "internal/support/identity", "events", "company", "tool", "internal/job"},
 		"the holder and the API must agree on what a revision says about a job"},
-	"internal/job/jobhost": {[]string{"internal/job/rules", "internal/support/identity", "internal/job/approval", "events", "refusal", "company", "commands", "broker", "part", "tool", "turn", "internal/job", "internal/job/sandbox"},
+	"internal/job/jobhost": {[]string{"internal/fleet/alarm", "internal/job/rules", "internal/support/identity", "internal/job/approval", "events", "refusal", "company", "commands", "broker", "part", "tool", "turn", "internal/job", "internal/job/sandbox"},
 		"jobs are a part of the seat; memory and inboxes come as interfaces"},
 	"internal/agent/mcpclient": {[]string{"child", "internal/support/oauth"}, "what became of a request is decided from that request alone, whoever made it"},
 	"internal/support/oauth":   {[]string{"secret"}, "MCP servers and mailboxes get their tokens in one way"},
@@ -182,7 +184,7 @@ var folders = map[string]folderRule{
 	"internal/channel/webchat": {[]string{"internal/work/flags", "refusal", "internal/work/outcome", "events", "company", "projections", "broker", "internal/work/attach", "internal/channel", "internal/channel/hook", "internal/support/identity", "internal/work/intake"},
 		"a visitor reaches a seat only through intake, and hears from it only through the outbox"},
 	"internal/job/links": {[]string{"events"}, "whatever lets text in or out must be able to find a link in it"},
-	"internal/notify": {[]string{"internal/support/visible", "internal/work/outcome", "events", "refusal", "company", "internal/job/approval", "internal/channel", "internal/support/identity", "internal/job", "internal/job/links"},
+	"internal/notify": {[]string{"internal/fleet/alarm", "internal/support/visible", "internal/work/outcome", "events", "refusal", "company", "internal/job/approval", "internal/channel", "internal/support/identity", "internal/job", "internal/job/links"},
 		"it reaches Slack, e-mail and the holders of seats through interfaces"},
 	"internal/channel/email": {[]string{"internal/support/charsets", "internal/support/oauth", "internal/job/links", "internal/channel", "internal/work/attach", "commands", "part", "events", "company"},
 		"messages become mail and replies become posts; it knows no turn"},
@@ -200,7 +202,7 @@ var folders = map[string]folderRule{
 		"a seat's memory is told about tenures; it may not reach into the host"},
 	"transcript": {[]string{"internal/fleet/peer", "events", "refusal", "projections", "turn", "graph", "broker"},
 		"turns write to it through an interface of their own, and the API reads it through one of the API's"},
-	"graph": {[]string{"internal/api/apihooks", "internal/rehearsal", "internal/work/flags", "internal/model/promptpatch", "internal/channel/dialogue", "internal/job/rules", "internal/work/jobinfo", "internal/work/outcome", "internal/api/companyschema", "internal/work/conversation", "internal/api/adapter", "internal/api/chatapi", "internal/api/mcpapi", "internal/api/signin", "internal/work/attach", "internal/support/identity", "internal/work/intake", "internal/work/live", "internal/work/steps", "internal/job/approval", "internal/work/explain", "internal/support/spool", "internal/estate/records", "internal/support/tracing", "internal/job", "internal/budget", "internal/fleet/posture", "internal/channel/schedule", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "knowledge"},
+	"graph": {[]string{"internal/fleet/alarm", "internal/api/apihooks", "internal/rehearsal", "internal/work/flags", "internal/model/promptpatch", "internal/channel/dialogue", "internal/job/rules", "internal/work/jobinfo", "internal/work/outcome", "internal/api/companyschema", "internal/work/conversation", "internal/api/adapter", "internal/api/chatapi", "internal/api/mcpapi", "internal/api/signin", "internal/work/attach", "internal/support/identity", "internal/work/intake", "internal/work/live", "internal/work/steps", "internal/job/approval", "internal/work/explain", "internal/support/spool", "internal/estate/records", "internal/support/tracing", "internal/job", "internal/budget", "internal/fleet/posture", "internal/channel/schedule", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "knowledge"},
 		"the API reads views and sends commands; broker, store and host come as interfaces"},
 	"internal/estate/records": {[]string{"events", "refusal"},
 		"the rules of tasks, pages and files are pure, and the same for tools, API and command line"},
@@ -227,7 +229,7 @@ var folders = map[string]folderRule{
 		"an explanation follows from recorded facts alone, so a node and a replay give the same one"},
 	"replay": {[]string{"internal/erasure/erased", "internal/work/conversation", "learning", "aggregates", "broker", "commands", "internal/estate", "internal/channel/integration", "internal/job/jobhost", "internal/budget/meter", "events", "placement", "projections", "audit", "company", "badgerstore", "knowledge", "graph", "roster", "web"},
 		"an exported history is read with what nodes read theirs with; nothing of it runs a seat"},
-	"metrics": {[]string{"internal/budget", "events", "placement", "projections", "seat", "turn"},
+	"metrics": {[]string{"internal/fleet/alarm", "internal/budget", "events", "placement", "projections", "seat", "turn"},
 		"metrics are told by whoever acts, through the actor's own interface; nobody who acts knows them"},
 	"web": {[]string{"events", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "commands", "graph"},
 		"the console talks to the API and to nothing behind it"},
@@ -273,7 +275,7 @@ var folders = map[string]folderRule{
 	"internal/rehearsal": {[]string{"internal/agent/rest", "events", "refusal", "company", "commands", "broker", "projections", "knowledge", "memory", "servers", "tool", "turn", "internal/budget", "internal/job", "internal/estate",
 		"internal/budget/meter", "internal/model/provider", "internal/job/jobhost", "internal/job/rules", "internal/channel/webchat", "internal/work/outcome", "internal/work/steps"},
 		"it runs the code of a live turn, and knows no host, no inbox and no outbox"},
-	"process": {[]string{"internal/fleet/review", "internal/archive", "internal/archive/archiver", "internal/fleet/objects", "internal/work/turnhooks", "internal/api/apihooks", "internal/rehearsal", "internal/work/flags", "internal/work/conversation", "internal/erasure/erased", "internal/erasure/blocklist", "internal/erasure/dossier", "internal/job/rules", "internal/work/jobinfo", "internal/work/outcome", "internal/support/identity", "internal/budget/parties", "internal/erasure/eraser", "internal/erasure", "internal/notify/alert", "internal/notify", "internal/api/signin", "internal/job/links", "internal/fleet/fleetstate", "internal/channel/email", "internal/channel/webchat", "internal/agent/session", "internal/fleet/blob", "internal/work/attach", "internal/model/provider", "internal/backup", "internal/estate", "internal/estate/records", "internal/support/tracing", "internal/job", "internal/job/jobhost", "internal/budget/meter", "internal/fleet/posture", "internal/channel/integration", "internal/fleet/upgrade", "internal/job/sandbox", "internal/channel/hook", "internal/channel/schedule", "internal/channel/slack", "internal/channel", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore", "internal/channel/callback",
+	"process": {[]string{"internal/support/spool", "internal/fleet/alarm", "internal/fleet/review", "internal/archive", "internal/archive/archiver", "internal/fleet/objects", "internal/work/turnhooks", "internal/api/apihooks", "internal/rehearsal", "internal/work/flags", "internal/work/conversation", "internal/erasure/erased", "internal/erasure/blocklist", "internal/erasure/dossier", "internal/job/rules", "internal/work/jobinfo", "internal/work/outcome", "internal/support/identity", "internal/budget/parties", "internal/erasure/eraser", "internal/erasure", "internal/notify/alert", "internal/notify", "internal/api/signin", "internal/job/links", "internal/fleet/fleetstate", "internal/channel/email", "internal/channel/webchat", "internal/agent/session", "internal/fleet/blob", "internal/work/attach", "internal/model/provider", "internal/backup", "internal/estate", "internal/estate/records", "internal/support/tracing", "internal/job", "internal/job/jobhost", "internal/budget/meter", "internal/fleet/posture", "internal/channel/integration", "internal/fleet/upgrade", "internal/job/sandbox", "internal/channel/hook", "internal/channel/schedule", "internal/channel/slack", "internal/channel", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "broker", "badgerstore", "internal/channel/callback",
 		"internal/model/chatstyle", "internal/agent/isolation", "internal/fleet/restart", "internal/job/asktimeout", "internal/fleet/borrow", "internal/agent/preflight", "internal/fleet/replicas", "internal/support/coalesce", "internal/fleet/peer", "lines", "reload", "duty", "seat", "child", "secret", "tool", "servers", "turn", "transcript", "knowledge", "memory", "gateway", "openai", "graph", "roster", "operate", "metrics", "web", "process/config", "plain/exit", "plain", "process/statedir", "internal/work/intake", "internal/work/live"},
 		"a node runs without a command line, and asks no other through its API"},
 	"bench":                     {[]string{everything}, "measures whatever there is"},

@@ -4,6 +4,8 @@ package replaytest
 var Refused = map[string]string{
 	"Query.waitingMail": "an export does not have the mail that waited",
 	"Query.checkCall":   "only running nodes know a seat's tools and totals",
+	"Query.alarms":      "only running nodes know the alarms",
+	"Query.week":        "an export does not have the flags of replies",
 	"Query.logServers":  "the broker's servers are no events",
 	"Query.senderBlock": "an export does not have the key that names senders",
 

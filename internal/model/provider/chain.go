@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/budget"
+	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/openai"
 	"github.com/seat-tenure/tenure/secret"
 )
@@ -37,6 +38,7 @@ type link struct {
 	open            func(context.Context) (chat *openai.Chat, secrets []string, err error)
 	breaker         *breaker // nil: the model is always asked
 	large           *largeLimit
+	health          health.Reporter
 	limits          []limit // none: requests are not counted
 }
 
@@ -194,6 +196,7 @@ func (r *Route) try(ctx context.Context, l link, ask AskFunc) (openai.ChatMessag
 	later, isLater := errors.AsType[*openai.LaterError](err)
 	switch {
 	case err == nil:
+		l.report(nil)
 		if l.breaker.succeeded(began) && r.log != nil {
 			r.log.Info("model_available", "provider", l.provider, "model", l.model)
 		}
@@ -201,12 +204,33 @@ func (r *Route) try(ctx context.Context, l link, ask AskFunc) (openai.ChatMessag
 		l.large.met(r.Size, later, time.Now())
 	case isLater && ctx.Err() == nil && (!errors.Is(err, openai.ErrAborted) || errors.Is(err, openai.ErrUnknownEnding)):
 		// A server whose word for a normal end we do not know fails every time, and a fallback would hide that.
+		l.report(later)
 		if l.breaker.failed(later, began, time.Now()) && r.log != nil {
 			r.log.Warn("model_unavailable", "provider", l.provider, "model", l.model, "err", err,
 				"do", "nothing if it passes, for roles use their fallbacks or wait; else run `tenure provider check`")
 		}
 	}
 	return answer, err
+}
+
+// report says that the model has answered, or why it is unavailable.
+func (l link) report(failed *openai.LaterError) {
+	u := health.Use{Kind: health.Provider, Name: l.String()}
+	switch {
+	case failed == nil:
+	case errors.Is(failed, openai.ErrNoCredit):
+		u.Status = "the account has no credit"
+	case failed.Refused:
+		u.Status = "its key, address or name is refused"
+	case failed.Limited:
+		u.Status = "a limit is reached"
+	default:
+		u.Status = "it is unavailable"
+	}
+
+	// After these, the next request may be minutes away.
+	u.Certain = failed != nil && (errors.Is(failed, openai.ErrNoCredit) || failed.Refused || failed.After >= maxBackoff)
+	l.health.Report(u)
 }
 
 // quiet returns an *openai.LaterError while the model has asked a request of that size to wait.

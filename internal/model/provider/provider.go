@@ -16,6 +16,7 @@ import (
 	"sync"
 
 	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/openai"
 )
 
@@ -25,6 +26,7 @@ type Pool struct {
 	Secret func(ctx context.Context, name string) (string, error)
 	Getenv func(name string) string
 	Log    *slog.Logger // nil: nothing is logged
+	Health health.Reporter
 
 	Transport http.RoundTripper // nil: the network
 
@@ -75,7 +77,7 @@ func (p *Pool) Chain(models []company.ModelChoice) *Chain {
 	}
 	c := &Chain{log: p.Log}
 	for _, m := range models {
-		l := link{provider: m.Provider.Name, model: m.Name, price: m.Price}
+		l := link{provider: m.Provider.Name, model: m.Name, price: m.Price, health: p.Health}
 		l.open = func(ctx context.Context) (*openai.Chat, []string, error) { return p.open(ctx, m) }
 		if l.provider == "" && p.Chat != nil {
 			l.model = cmp.Or(l.model, p.Chat.Model)

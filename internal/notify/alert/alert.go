@@ -14,7 +14,7 @@ import (
 // Kind is a class of conditions. It is stored.
 type Kind string
 
-// The kinds. The subject of a condition is a node, a seat, a cap, a job or an allowance.
+// The kinds. The subject of a condition is a node, a seat, a cap, a job, an allowance or an alarm.
 const (
 	NodeLost   Kind = "node_lost"
 	Unserved   Kind = "unserved"
@@ -24,6 +24,7 @@ const (
 	Parked     Kind = "parked"
 	JobStuck   Kind = "job_stuck"
 	Allowance  Kind = "allowance" // holds for an hour after the last refusal
+	Dependency Kind = "dependency"
 )
 
 const (

@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget"
+	"github.com/seat-tenure/tenure/internal/fleet/alarm"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -24,6 +25,9 @@ type Sources struct {
 	Jobs     func(context.Context) ([]*job.Summary, error)
 	// Allowances, if not nil, names the allowances that were reached lately.
 	Allowances func(context.Context) ([]string, error)
+	// Alarms, if not nil, lists the fleet's alarms. URL returns the address of the console, or "".
+	Alarms func(context.Context) ([]alarm.Alarm, error)
+	URL    func() string
 	// Cursors returns the inboxes' cursors of at least those seats whose newest turn failed; nil for one that is lost.
 	Cursors func(context.Context) (map[string]*events.CursorSnapshot, error)
 }
@@ -39,8 +43,10 @@ func (s Sources) Observe(ctx context.Context) (Findings, error) {
 		found[JobStuck] = stuck(jobs)
 	}
 	allowancesErr := s.observeAllowances(ctx, found)
+	alarmsErr := s.observeAlarms(ctx, found)
+
 	if !s.fresh(events.StreamFleet) {
-		return found, errors.Join(jobsErr, allowancesErr)
+		return found, errors.Join(jobsErr, allowancesErr, alarmsErr)
 	}
 	cursors, cursorsErr := s.Cursors(ctx)
 	viewErr := s.View(func(r projections.Reader) error {
@@ -65,7 +71,8 @@ func (s Sources) Observe(ctx context.Context) (Findings, error) {
 		}
 		return err
 	})
-	return found, errors.Join(jobsErr, allowancesErr, cursorsErr, viewErr)
+
+	return found, errors.Join(jobsErr, allowancesErr, alarmsErr, cursorsErr, viewErr)
 }
 
 func (s Sources) observeAllowances(ctx context.Context, found Findings) error {
@@ -80,6 +87,30 @@ func (s Sources) observeAllowances(ctx context.Context, found Findings) error {
 	for _, subject := range subjects {
 		found[Allowance][subject] = Finding{}
 	}
+	return nil
+}
+
+// observeAlarms leaves out approved calls, of which their approvers are told.
+func (s Sources) observeAlarms(ctx context.Context, found Findings) error {
+	if s.Alarms == nil {
+		return nil
+	}
+	alarms, err := s.Alarms(ctx)
+	if err != nil {
+		return err
+	}
+
+	found[Dependency] = map[string]Finding{}
+	for _, a := range alarms {
+		detail := a.Text()
+		if url := s.URL(); url != "" && a.Seat != "" {
+			detail += "; see " + url + "/" + a.Link() + " for the conversations"
+		}
+		if a.Kind != alarm.ApprovedCall {
+			found[Dependency][a.ID()] = Finding{Detail: detail}
+		}
+	}
+
 	return nil
 }
 

@@ -29,11 +29,18 @@ var ErrFull = errors.New("the spool is full")
 // Room returns the share of dir's disk that one user may take. Together they leave a quarter of what is free,
 // because a log that cannot write stops until its node is restarted.
 func Room(dir string) (int64, error) {
-	var disk syscall.Statfs_t
-	if err := syscall.Statfs(cmp.Or(dir, os.TempDir()), &disk); err != nil {
+	free, err := Free(cmp.Or(dir, os.TempDir()))
+	if err != nil {
 		return 0, fmt.Errorf("ask for the free space of the folder for exports: %w", err)
 	}
-	return int64(min(maxRoom, disk.Bavail/(maxUsers+1)*uint64(disk.Bsize))), nil
+	return int64(min(maxRoom, free/(maxUsers+1))), nil
+}
+
+// Free returns how many bytes an unprivileged process may still write to dir's disk.
+func Free(dir string) (uint64, error) {
+	var disk syscall.Statfs_t
+	err := syscall.Statfs(dir, &disk)
+	return disk.Bavail * uint64(disk.Bsize), err
 }
 
 // Limit bounds the total size of several files. It is safe for concurrent use.

@@ -53,6 +53,7 @@ type Status struct {
 	LastTurn   uint64    // position in WORK; 0 if no completed turn is kept
 	Job        string    // the id of its newest open job
 	Unanswered []Message // oldest first
+	CallFailed bool      // see steps.CallFailed
 
 	kept []events.Mail // see Open.AddKept
 }

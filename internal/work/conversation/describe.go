@@ -16,6 +16,8 @@ func (x *Index) describe(v View, id ID) (s Status, found bool, err error) {
 	default:
 		s, found, err = x.afterRecord(v, h)
 	}
+
+	s.CallFailed = x.callFailed(digestOf(id))
 	if origin := x.heads[h.origin]; origin != nil && h.askedBy != byParty {
 		h = origin
 	}

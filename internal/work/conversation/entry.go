@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
+	"math"
 	"slices"
 	"strings"
 
@@ -50,6 +51,8 @@ type facts struct {
 	state    uint8  // an index in endings
 	channel  uint8  // an index in Channels
 	author   author
+
+	failedCalls, escalations uint8 // among the steps of a record
 }
 
 // endings are the states in which a turn can leave its conversation. The first is for an entry that ends no turn.
@@ -109,7 +112,7 @@ func entryOfCompletion(m events.Message, t events.TurnCompleted) (e entry, ok bo
 	return e.finish(m, stateAfter(c)), true
 }
 
-// entryOfRecord reports false for steps that neither read mail nor end the work.
+// entryOfRecord reports false for steps that neither read mail nor end the work, and have nothing to count.
 func entryOfRecord(m events.Message, r events.TurnRecorded) (e entry, ok bool) {
 	if len(r.EventIDs) == 0 {
 		return e, false
@@ -141,7 +144,25 @@ func entryOfRecord(m events.Message, r events.TurnRecorded) (e entry, ok bool) {
 		reply := wordsOf(end.Output)
 		texts, e.summary = append(texts, shorten.Bytes(reply, maxSearched, "")), summary(cmp.Or(reply, end.Error))
 	}
-	return e.finish(m, state, texts...), e.author != noMail || state != ""
+
+	e.failedCalls = countSteps(r.Steps, steps.CallFailed)
+	e.escalations = countSteps(r.Steps, escalates)
+
+	return e.finish(m, state, texts...), e.author != noMail || state != "" || e.failedCalls > 0 || e.escalations > 0
+}
+
+func countSteps(all []events.TurnStep, counts func(events.TurnStep) bool) (n uint8) {
+	for _, s := range all {
+		if counts(s) && n < math.MaxUint8 {
+			n++
+		}
+	}
+
+	return n
+}
+
+func escalates(s events.TurnStep) bool {
+	return s.Kind == events.StepCall && s.Tool == "escalate" && s.Outcome == string(events.CallMade)
 }
 
 // textOf returns what is searched of a mail: its subject, the names of its files, and its words.
@@ -162,13 +183,13 @@ func textOf(m events.Mail) string {
 // come first, so that a search and a start need not decode the others.
 type stored []byte
 
-const factsSize = 51
+const factsSize = 53
 
 func (e entry) encode() stored {
 	b := binary.LittleEndian.AppendUint64(make([]byte, 0, 512+len(e.text)), e.position)
 	b = binary.LittleEndian.AppendUint64(b, uint64(e.at)) //nolint:gosec // facts converts it back
 	b = append(append(b, e.digest[:]...), e.origin[:]...)
-	b = append(b, e.state, e.channel, uint8(e.author))
+	b = append(b, e.state, e.channel, uint8(e.author), e.failedCalls, e.escalations)
 	fields := []string{e.text, e.Handle, e.Key, e.Mail, e.Customer, e.Name, e.question, e.summary, e.work}
 	for _, s := range slices.Concat(fields, e.mail, []string{""}, e.chains) { // no id is empty
 		b = append(binary.AppendUvarint(b, uint64(len(s))), s...)
@@ -185,6 +206,7 @@ func (s stored) facts() facts {
 	return facts{
 		position: binary.LittleEndian.Uint64(s), at: int64(binary.LittleEndian.Uint64(s[8:])), //nolint:gosec // see encode
 		digest: digest(s[16:32]), origin: digest(s[32:48]), state: s[48], channel: s[49], author: author(s[50]),
+		failedCalls: s[51], escalations: s[52],
 	}
 }
 

@@ -22,6 +22,8 @@ type Query struct {
 	Among   Set    // unless it is nil, only these
 	After   Cursor
 	Limit   int
+
+	CallFailed bool // only those with a failed call
 }
 
 // A Set has some conversations.
@@ -30,7 +32,9 @@ type Set map[digest]bool
 // Add adds a conversation.
 func (s Set) Add(id ID) { s[digestOf(id)] = true }
 
-func (q Query) allows(d digest) bool { return q.Among == nil || q.Among[d] }
+func (f *finder) allows(d digest) bool {
+	return (f.Among == nil || f.Among[d]) && (!f.CallFailed || f.index.callFailed(d))
+}
 
 // A Cursor is a place in the list. Cursors sort as the list does, from the greatest down: first the conversations
 // with open work, then the others, each by time.

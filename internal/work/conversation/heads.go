@@ -18,6 +18,7 @@ type head struct {
 	completedState, endedState uint8
 	asked                      place // the newest record with mail of the party, or else with any mail
 	askedBy                    author
+	failed                     place // the newest record with a failed call
 }
 
 func (x *Index) headFor(s stored, f facts) *head {
@@ -43,6 +44,9 @@ func (x *Index) note(j *journal, s stored, p place) {
 		}
 		return
 	}
+	if f.failedCalls > 0 {
+		h.failed = p
+	}
 	if f.state != 0 {
 		h.ended, h.endedState = p, f.state
 	}
@@ -61,6 +65,12 @@ func (x *Index) newest(h *head) (j *journal, _ place, _ outcome.State) {
 		return &x.records, h.ended, endings[h.endedState]
 	}
 	return nil, place{}, ""
+}
+
+// callFailed reports whether a conversation's records have a failed call.
+func (x *Index) callFailed(d digest) bool {
+	h := x.heads[d]
+	return h != nil && x.records.keeps(h.failed)
 }
 
 // dropExpired forgets the conversations of which no entry is kept.

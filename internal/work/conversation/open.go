@@ -121,6 +121,7 @@ func (x *Index) complete(v View, s Status) (Status, error) {
 		return s, err
 	}
 	s.Channel = channelOf(s.ID, s.Mail, "")
+	s.CallFailed = last.CallFailed
 	if found && s.State == "" {
 		last.Unanswered = s.Unanswered
 		return last, nil

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/follow"
+	"github.com/seat-tenure/tenure/refusal"
 )
 
 const (
@@ -35,16 +37,32 @@ type Call struct {
 // Place returns where the call is recorded.
 func (c Call) Place() Place { return Place{c.Position, c.Step.Number} }
 
+// CallFailed reports whether a step is the call of a server's tool that did not work. One that a rule denied, that waits
+// for approval or whose turn was stopped has not failed. One that did not reach its server has, although it is "refused".
+func CallFailed(s events.TurnStep) bool {
+	if s.Kind != events.StepCall || !strings.Contains(s.Tool, "__") {
+		return false
+	}
+	failed := s.Outcome == string(events.CallFailed) || s.Refusal == string(refusal.BadArguments)
+
+	return s.Outcome == string(events.CallUnknown) || failed && !s.Final
+}
+
 // CallQuery chooses calls of one seat.
 type CallQuery struct {
-	Handle   string
-	Outcomes []string // none: all
-	From     uint64   // the lowest position
-	Before   Place    // zero for no limit
-	Limit    int      // 0: MaxListed
+	Handle       string
+	Conversation string   // "": all
+	Failed       bool     // only those of CallFailed
+	Outcomes     []string // none: all
+	From         uint64   // the lowest position
+	Before       Place    // zero for no limit
+	Limit        int      // 0: MaxListed
 }
 
 func (q CallQuery) wants(c Call) bool {
+	if q.Failed && !CallFailed(c.Step) {
+		return false
+	}
 	if c.Step.Kind != events.StepCall || len(q.Outcomes) > 0 && !slices.Contains(q.Outcomes, c.Step.Outcome) {
 		return false
 	}
@@ -56,7 +74,7 @@ func (q CallQuery) wants(c Call) bool {
 //
 // Like List, it reads windows that go back from the end.
 func (r Reader) Calls(ctx context.Context, q CallQuery) (_ []Call, next Place, _ error) {
-	filter := r.filter(Query{Handle: q.Handle})
+	filter := r.filter(Query{Handle: q.Handle, Conversation: q.Conversation})
 	first, last, err := r.ends(ctx, filter, q.From)
 	if err != nil {
 		return nil, Place{}, ignoreNotFound(err)
@@ -100,7 +118,7 @@ func (r Reader) addCalls(ctx context.Context, page callPage, q CallQuery, from, 
 	newer := len(page.calls)
 	page.calls = slices.Clone(page.calls)
 
-	for m, err := range follow.Walk(ctx, r.Stream.Next, r.filter(Query{Handle: q.Handle}), from, below-1) {
+	for m, err := range follow.Walk(ctx, r.Stream.Next, r.filter(Query{Handle: q.Handle, Conversation: q.Conversation}), from, below-1) {
 		n++
 		if err != nil || n > maxInWindow {
 			return page, n, err

@@ -3,8 +3,11 @@
 // An exported field of turn.Worker must be kept for good, so a new hook is a field of [Hooks] instead.
 package turnhooks
 
+import "github.com/seat-tenure/tenure/internal/support/health"
+
 // Hooks are what the modules of a node add to its turns. They are set before the worker starts, and only read after
 // that. A worker must run without any of them, because a program outside this module leaves them all out.
 type Hooks struct {
-	_ [0]func() // forbids ==, which a field of a function type would otherwise take away from callers
+	// Health is told how the calls of servers' tools went.
+	Health health.Reporter
 }

@@ -1,0 +1,72 @@
+package graph
+
+import (
+	"context"
+	"slices"
+
+	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/work/conversation"
+	"github.com/seat-tenure/tenure/internal/work/steps"
+)
+
+const maxFailedCalls = 10 // that are shown of a conversation
+
+// ConversationsWithFailedCalls lists the conversations of the caller's seats in which a call of a server's tool has failed.
+func (q queryResolver) ConversationsWithFailedCalls(
+	ctx context.Context, handle *string, state *model.ConversationState, channel, search *string, first *int, after *string,
+) (*model.ConversationStatusConnection, error) {
+	query, err := conversationQuery(ctx, handle, state, channel, search, first, after)
+	if err != nil {
+		return nil, err
+	}
+	if q.deps.Conversations == nil {
+		return nil, errNoRecords
+	}
+	if err := q.deps.recorded(ctx); err != nil {
+		return nil, err
+	}
+	query.CallFailed = true
+
+	return q.listConversations(ctx, query, handle, after)
+}
+
+// FailedCalls returns the newest calls of a conversation that failed.
+func (r conversationResolver) FailedCalls(ctx context.Context, c *model.ConversationStatus) ([]*model.RecordedCall, error) {
+	if who := callerOf(ctx); who.role < RoleRead { // she reads what was said, and not how the agent worked
+		return nil, who.tooNarrow("failedCalls")
+	}
+
+	out := []*model.RecordedCall{}
+	if !c.CallFailed {
+		return out, nil
+	}
+
+	calls, err := r.failedCalls(ctx, conversation.IDOf(c.Handle, orZero(c.Conversation), orZero(c.EventID)))
+	for _, call := range calls {
+		out = append(out, recordedCallOf(call))
+	}
+
+	return out, err
+}
+
+func (r *resolver) failedCalls(ctx context.Context, id conversation.ID) (calls []steps.Call, err error) {
+	records, ok := r.deps.Records.(timedRecords)
+	if !ok {
+		return nil, errNotByTime
+	}
+	if id.Key != "" {
+		calls, _, err = records.Calls(ctx, steps.CallQuery{Handle: id.Handle, Conversation: id.Key, Failed: true, Limit: maxFailedCalls})
+		return calls, err
+	}
+
+	attempts, err := r.deps.Records.Mail(ctx, id.Handle, id.Mail)
+	for _, a := range slices.Backward(attempts) {
+		for _, s := range slices.Backward(a.Steps) {
+			if steps.CallFailed(s) && len(calls) < maxFailedCalls {
+				calls = append(calls, steps.Call{TurnAttempt: a.TurnAttempt, Step: s})
+			}
+		}
+	}
+
+	return calls, err
+}

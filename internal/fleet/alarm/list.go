@@ -1,0 +1,93 @@
+package alarm
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/health"
+)
+
+// ApprovedCall is the kind of the alarm about a Call. Its Name is the tool.
+const ApprovedCall health.Kind = "approved_call"
+
+// Kinds lists the kinds of alarms.
+var Kinds = []health.Kind{health.Provider, health.Server, health.Mailbox, health.Channel, health.Secret, health.Disk, ApprovedCall}
+
+// An Alarm is what people are shown.
+type Alarm struct {
+	Failure
+	Call Call // zero unless it is about an approved call
+}
+
+// List returns the alarms: first the dependencies, then the calls that nobody has marked as seen.
+func (s State) List() (all []Alarm) {
+	failures := slices.Clone(s.Failures)
+	slices.SortStableFunc(failures, func(a, b Failure) int {
+		return cmp.Or(cmp.Compare(a.ID(), b.ID()), cmp.Compare(b.Count, a.Count), cmp.Compare(a.Tool, b.Tool))
+	})
+	for _, f := range slices.CompactFunc(failures, func(a, b Failure) bool { return a.ID() == b.ID() }) {
+		all = append(all, Alarm{Failure: f})
+	}
+
+	for _, c := range slices.Backward(s.Calls) {
+		if !c.seen() {
+			all = append(all, c.alarm())
+		}
+	}
+
+	return all
+}
+
+func (c Call) alarm() Alarm {
+	f := Failure{Key: Key{Kind: ApprovedCall, Seat: c.Seat, Name: c.Tool}, Status: "failed", Count: 1, Since: c.At, Last: c.At}
+	if c.Unknown {
+		f.Status = "unknown"
+	}
+
+	return Alarm{f, c}
+}
+
+// ID names the alarm. That of an approved call has the id of its job.
+func (a Alarm) ID() string { return cmp.Or(a.Call.Job, a.Key.ID()) }
+
+// Text says what is wrong, without the seat or the node.
+func (a Alarm) Text() string {
+	switch a.Kind {
+	case health.Server:
+		return fmt.Sprintf("%d calls to %s failed: %s", a.Count, cmp.Or(a.Tool, a.Name), a.Status)
+	case health.Provider:
+		return fmt.Sprintf("requests to the model %s fail: %s", a.Name, a.Status)
+	case health.Mailbox:
+		return "its e-mail cannot be read"
+	case health.Channel:
+		return strings.TrimSuffix(fmt.Sprintf("%d attempts to post to %s failed: %s", a.Count, a.Name, a.Status), ": "+health.Failed)
+	case health.Secret:
+		return fmt.Sprintf("the secret %s cannot be read", a.Name)
+	case health.Disk:
+		return "its disk " + a.Status
+	case ApprovedCall:
+		if a.Call.Unknown {
+			return fmt.Sprintf("it is not known whether the call of %s that %s approved was made", a.Name, a.Call.Approver)
+		}
+		return fmt.Sprintf("the call of %s that %s approved has failed", a.Name, a.Call.Approver)
+	}
+
+	return a.ID() + ": " + a.Status // a newer build has raised it
+}
+
+// Link returns the screen of the console that says more, from its # on.
+func (a Alarm) Link() string {
+	switch {
+	case a.Kind == ApprovedCall:
+		return "#jobs?" + url.Values{"job": {a.Call.Job}}.Encode()
+	case a.Kind == health.Server:
+		return "#conversations?" + url.Values{"seat": {a.Seat}, "flags": {"failed"}}.Encode()
+	case a.Seat != "":
+		return "#conversations?" + url.Values{"seat": {a.Seat}}.Encode()
+	}
+
+	return "#fleet"
+}
