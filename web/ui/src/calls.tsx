@@ -1,15 +1,26 @@
+import type { JSX } from 'preact'
 import { useAnswer } from './answer'
 import { gql } from './api'
 import { inWords } from './arguments'
+import type { Which } from './conversation'
 import { Entry, List, More, said, Unseen } from './list'
+import { nodesOf, type Page } from './pages'
 import { link, note, place } from './place'
 import { mayOpen } from './rights'
-import type { Call, CallOutcome, WaitingMail } from './schema'
+import type { Call, CallOutcome, ConversationStatus, RecordedCall, WaitingMail } from './schema'
 import { clock, span, took } from './words'
 
 const fields = `position tool to outcome why arguments result began ended epoch eventIds node`
 const listing = gql`query($handle: ID!, $outcomes: [CallOutcome!], $after: String) {
   calls(handle: $handle, outcomes: $outcomes, first: 20, after: $after) { edges { node { ${fields} } } pageInfo { hasNextPage endCursor } totalCount }
+}`
+const recordedFields = `run step tool outcome why arguments result began ended epoch eventIds`
+const recorded = gql`query($handle: ID!, $outcomes: [CallOutcome!], $after: String) {
+  callsBetween(handle: $handle, outcomes: $outcomes, first: 20, after: $after) { edges { node { ${recordedFields} } } pageInfo { hasNextPage endCursor } }
+}`
+const anyRecord = gql`query($handle: ID!) { attempts(handle: $handle, first: 1) { edges { cursor } } }`
+const failed = gql`query($handle: ID!, $conversation: String, $eventId: ID) {
+  conversation(handle: $handle, conversation: $conversation, eventId: $eventId) { failedCalls { ${recordedFields} } }
 }`
 const working = gql`query($handle: ID!) {
   waitingMail(handle: $handle, first: 20) { edges { node { id state attempts data } } }
@@ -21,25 +32,57 @@ export const outcomes: Record<CallOutcome, string> = {
 }
 const ill = (o: CallOutcome) => o === 'FAILED' || o === 'UNKNOWN'
 
-export const CallName = ({ call }: { call: Call }) => <><b>{call.tool}</b>{call.to && <> to <b>{call.to}</b></>}</>
+/** AnyCall comes from the records, or from the seat's memory. */
+type AnyCall = Omit<Call, 'position' | 'to' | 'node'> & Partial<Pick<Call, 'to' | 'node'>>
 
-/** Calls is what a seat's agents did outside. */
+export const CallName = ({ call }: { call: AnyCall }) => <><b>{call.tool}</b>{call.to && <> to <b>{call.to}</b></>}</>
+
+/** Calls lists a seat's calls from the records. Only its memory has those that still run or whose node died, and those of a seat without records. */
 export function Calls({ handle }: { handle: string }) {
   const only = place.value.query.get('outcome') as CallOutcome | null
+  const { got, why } = useAnswer<{ attempts: { edges: unknown[] } }>(anyRecord, { handle }, 5000)
+  const fromRecords = !!got?.attempts.edges.length && only !== 'RUNNING' && only !== 'UNKNOWN'
+  const list = { title: 'Outside calls', none: only ? 'There is no such call.' : 'Its agents called nothing outside, as far as that is kept.', variables: { handle, outcomes: only && [only] }, every: 5000 }
   return (
     <>
       <label class="filter">Show <select value={only ?? ''} onChange={(e) => note('outcome', e.currentTarget.value)}>
         <option value="">all calls</option>
         {Object.entries(outcomes).map(([id, words]) => <option value={id}>{words}</option>)}
       </select></label>
-      <List<Call> title="Outside calls" none={only ? 'There is no such call.' : 'Its agents called nothing outside, as far as that is kept.'} query={listing} variables={{ handle, outcomes: only && [only] }} every={5000}>
-        {(c) => <OneCall key={c.position} c={c} handle={handle} />}
-      </List>
+      {fromRecords && !only && <Unsettled handle={handle} />}
+      {fromRecords && <List<RecordedCall> {...list} query={recorded}>{(c) => <OneCall key={`${c.run} ${c.step}`} c={c} handle={handle} />}</List>}
+      {!fromRecords && (got || why) && <List<Call> {...list} query={listing}>{(c) => <OneCall key={c.position} c={c} handle={handle} />}</List>}
     </>
   )
 }
 
-function OneCall({ c, handle }: { c: Call; handle: string }) {
+/** Unsettled shows the calls that a record may lack. */
+function Unsettled({ handle }: { handle: string }): JSX.Element {
+  const { got, why } = useAnswer<{ calls: Page<Call> }>(listing, { handle, outcomes: ['RUNNING', 'UNKNOWN'] }, 5000)
+  const calls = nodesOf(got?.calls)
+  if (calls.length === 0) return <Unseen why={why && `calls that still run or whose node died, because ${why}`} />
+  return (
+    <section class="list" aria-label="Calls without a known outcome">
+      <p class="soft">Without a known outcome</p>
+      <ul class="entries">{calls.map((c) => <OneCall key={c.position} c={c} handle={handle} />)}</ul>
+      <p class="soft">All recorded calls</p>
+    </section>
+  )
+}
+
+/** FailedCalls stands above a conversation, whose replies may not mention them. */
+export function FailedCalls(which: Which): JSX.Element {
+  const { got, why } = useAnswer<{ conversation: ConversationStatus | null }>(failed, which, 10_000)
+  const calls = got?.conversation?.failedCalls
+  return (
+    <section class="failed-calls" aria-label="Failed calls" tabIndex={0}>
+      <Unseen why={why ?? (calls === null ? 'its failed calls cannot be read' : null)} old={!!calls} />
+      <ul>{calls?.map((c) => <OneCall key={`${c.run} ${c.step}`} c={c} handle={which.handle} />)}</ul>
+    </section>
+  )
+}
+
+function OneCall({ c, handle }: { c: AnyCall; handle: string }) {
   return (
     <Entry what={<><CallName call={c} /> <span class={ill(c.outcome) ? 'warn' : 'soft'}>{outcomes[c.outcome]}</span></>}
       about={<>{c.began ? clock(c.began) : 'when is not known'}{c.began && c.ended && `, took ${took(Date.parse(c.ended) - Date.parse(c.began))}`}{c.node && `, its effects stay on ${c.node}`}</>}>

@@ -6,6 +6,7 @@ import { useAnswer } from './answer'
 import { gql } from './api'
 import { Badge, SeatLink } from './badge'
 import { Block } from './block'
+import { FailedCalls } from './calls'
 import { Avatar, channels, isSender, nameOf, stateOf, titleOf } from './customer'
 import type { Erasable } from './erase'
 import { Spoken } from './exchange'
@@ -28,7 +29,7 @@ const message = `id type from fromName at data attachments { name type bytes lef
 const basics = `handle conversation eventId customer customerName channel state delivery at question mayReply flags { eventId kind note by at } taking { job person escalated reason waitingSince returnsAt }`
 const status = gql`query($handle: ID!, $conversation: String, $eventId: ID) {
   conversation(handle: $handle, conversation: $conversation, eventId: $eventId) {
-    ${basics} lastTurn job openKnown unanswered { ${message} state why parked }
+    ${basics} callFailed lastTurn job openKnown unanswered { ${message} state why parked }
   }
 }`
 const statusOfHers = gql`query($handle: ID!, $conversation: String, $eventId: ID) { conversation(handle: $handle, conversation: $conversation, eventId: $eventId) { ${basics} } }`
@@ -102,6 +103,7 @@ function Whole(props: Props): JSX.Element {
   const { messages, why: unread } = useExchange(props.which, shown?.c)
   return (
     <Frame {...props} c={shown?.c} why={why ?? unread} none="Nothing is kept of this conversation: it has expired, was erased, or never existed.">
+      {shown?.c?.callFailed && <FailedCalls {...props.which} />}
       {shown?.c && <Log {...shown} c={shown.c} messages={messages ?? []} />}
     </Frame>
   )

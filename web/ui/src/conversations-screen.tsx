@@ -17,7 +17,7 @@ import { may } from './rights'
 import type { ConversationState, ConversationStatus, ConversationStatusConnection, FlagKind, Seat } from './schema'
 import { clock, excerpt, span } from './words'
 
-const row = `handle conversation eventId customer customerName channel state delivery at summary question taking { person waitingSince }`
+const row = `handle conversation eventId customer customerName channel state callFailed delivery at summary question taking { person waitingSince }`
 const totals = `pageInfo { hasNextPage endCursor } working waiting queued openKnown`
 const listing = gql`query($handle: ID, $state: ConversationState, $channel: String, $search: String, $after: String) {
   findConversations(handle: $handle, state: $state, channel: $channel, search: $search, after: $after) { edges { node { ${row} } } ${totals} }
@@ -27,6 +27,9 @@ const listingFlagged = gql`query($kinds: [FlagKind!]!, $handle: ID, $state: Conv
   findConversations: flaggedConversations(kinds: $kinds, handle: $handle, state: $state, channel: $channel, search: $search, after: $after) {
     edges { node { ${row} flags { kind } } } ${totals}
   }
+}`
+const listingFailed = gql`query($handle: ID, $state: ConversationState, $channel: String, $search: String, $after: String) {
+  findConversations: conversationsWithFailedCalls(handle: $handle, state: $state, channel: $channel, search: $search, after: $after) { edges { node { ${row} } } ${totals} }
 }`
 const troubles = gql`query($prefix: String) { seats(filter: {handlePrefix: $prefix}, first: 200) { edges { node { handle load { channelError } } } } }`
 
@@ -46,7 +49,8 @@ export function ConversationsScreen({ now }: { now: number }): JSX.Element {
   const which = handle && (conversation || eventId) ? { handle, conversation, eventId } : null
   const state = Object.keys(states).find((s) => s === param('state')?.toUpperCase()) as ConversationState | undefined
   const kinds = may('READ') && !ended.value ? flagFilters.get(param('flags')) : undefined // a replay has no flags
-  const filter = { handle: param('seat'), state, channel: param('channel'), search: param('search'), kinds }
+  const failed = may('READ') && param('flags') === 'failed'
+  const filter = { handle: param('seat'), state, channel: param('channel'), search: param('search'), kinds, failed }
   const closeErase = (erased: boolean): void => {
     setErasing(null)
     if (erased) location.replace(link('conversations')) // the address names the customer
@@ -72,14 +76,14 @@ function ChannelErrors({ seat }: { seat: string | null }): ComponentChildren {
   )
 }
 
-interface ListingProps { filter: { handle: string | null; state?: ConversationState; channel: string | null; search: string | null; kinds?: FlagKind[] }; now: number }
+interface ListingProps { filter: { handle: string | null; state?: ConversationState; channel: string | null; search: string | null; kinds?: FlagKind[]; failed: boolean }; now: number }
 
 function Listing({ filter, now }: ListingProps): JSX.Element {
   const key = JSON.stringify(filter)
   const [paged, setPaged] = useState<{ key: string; cursors: (string | null)[] }>({ key, cursors: [null] })
   const cursors = paged.key === key ? paged.cursors : [null] // of this page and those before it
   const go = (to: (string | null)[]): void => setPaged({ key, cursors: to })
-  const [query, every] = filter.kinds ? [listingFlagged, 5000] : [listing, 1500]
+  const [query, every] = filter.kinds ? [listingFlagged, 5000] : [filter.failed ? listingFailed : listing, 1500]
   const { got, why } = useAnswer<{ findConversations: ConversationStatusConnection }>(query, { ...filter, after: cursors.at(-1) }, ended.value ? 0 : every)
   const page = got?.findConversations
   const [counts, setCounts] = useState(page) // kept while another page loads
@@ -124,7 +128,7 @@ function Filters({ state, counts }: { state?: ConversationState; counts?: Conver
     <div class="filters">
       <div class="search">
         <Search />
-        {!ended.value && <Menu name="flags" label="Flags" all="All replies" options={[['flagged', 'Flagged'], ['good', 'Good']]} />}
+        {!ended.value && <Menu name="flags" label="Flags" all="All replies" options={[['flagged', 'Flagged'], ['good', 'Good'], ['failed', 'Failed calls']]} />}
       </div>
       <Menu name="channel" label="Channel" all="All channels" options={Object.entries(channels)} />
       {handles.length > maxOffered ? <Filter name="seat" label="Seat" /> : <Menu name="seat" label="Seat" all="All seats" options={handles.map((h) => [h, h])} />}
@@ -170,7 +174,7 @@ function Row({ c, now }: { c: ConversationStatus; now: number }): JSX.Element {
         <b class="ellipsis"><bdi>{name}</bdi></b>
         <time dateTime={c.at} title={clock(c.at)}>{span(now - Date.parse(c.at)).replace(/ h .*/, ' h')}</time>
         <span class="ellipsis said"><bdi>{c.question ?? excerpt(c.summary)}</bdi></span>
-        <span class="where"><span class="ellipsis">{channels[c.channel] ?? c.channel} · {c.handle}</span><FlagBadge flags={c.flags} />{status !== states.DONE && <Badge status={status} />}</span>
+        <span class="where"><span class="ellipsis">{channels[c.channel] ?? c.channel} · {c.handle}</span><FlagBadge flags={c.flags} />{c.callFailed && <Badge status={['bad', 'Call failed']} />}{status !== states.DONE && <Badge status={status} />}</span>
       </a>
     </li>
   )

@@ -1,5 +1,6 @@
 import { computed } from '@preact/signals'
 import { useLayoutEffect, useRef } from 'preact/hooks'
+import { AlarmItems, useAlarms } from './alarms'
 import { Column, healthOf, mostCells, stateOf } from './column'
 import { Drain, NodeActs } from './drain'
 import { asOf, blind, complete, nodeOf, nodes, revision, type Seat, seats } from './fleet'
@@ -7,7 +8,7 @@ import { FleetThen } from './fleet-then'
 import { failing, integrations, limits, mailSearch, parked, questions, turnSearch, unasked } from './needs'
 import { link, place } from './place'
 import { When } from './when'
-import { clock, count, span } from './words'
+import { clip, clock, count, span } from './words'
 
 export function FleetScreen({ now }: { now: number }) {
   const when = place.value.query.get('when')
@@ -66,10 +67,11 @@ function useMoves() {
 /** Needs lists what a person has to look at, or says that there is nothing. */
 export function Needs({ now }: { now: number }) {
   const needs = [...ofSight(), ...ofNodes(now), ...ofSeats.value, ...ofLimits(), ...ofIntegrations(), ...ofMail(now)]
-  if (needs.length > 0) {
+  const { alarms, known } = useAlarms()
+  if (needs.length + alarms.length > 0) {
     return (
       <section class="needs" aria-label="Needs a person">
-        <ul>{needs.slice(0, 12).map(([who, what, where]) => <li><a class="link" href={where}>{who}</a> {what}</li>)}</ul>
+        <ul><AlarmItems alarms={alarms} />{needs.slice(0, 12).map(([who, what, where]) => <li><a class="link" href={where}>{who}</a> {what}</li>)}</ul>
         {needs.length > 12 && <p>and {needs.length - 12} more</p>}
       </section>
     )
@@ -79,6 +81,7 @@ export function Needs({ now }: { now: number }) {
   const [running, dark] = [having('HELD'), having('UNKNOWN')]
   if (dark) return <p class="calm">What becomes of {count(dark, 'seat')} is not known yet: {asOf.value!.answeredBy} cannot tell which nodes live.</p>
   const sought = Object.entries({ 'turns that fail': turnSearch.value, 'mail that was set aside': mailSearch.value }).filter(([, s]) => !s.ended || s.why).map(([what]) => what)
+  if (!known && !sought.length) sought.push('services that fail')
   const calm = unasked.value ? `No alarm is known, but the old mail of ${count(unasked.value, 'seat')} was not searched for questions.` : 'No alarms.'
   return <p class="calm">{sought.length ? `Still looking for ${sought.join(' and ')}.` : calm} {count(running, 'seat')} {running === 1 ? 'runs' : 'run'} on {count(nodes.value.length, 'node')}.</p>
 }
@@ -99,7 +102,7 @@ function ofNodes(now: number): Need[] {
 }
 
 function problemOf(s: Seat): string | null {
-  if (s.startError !== null) return `could not be started: ${s.startError.slice(0, 600)}.`
+  if (s.startError !== null) return `could not be started: ${clip(s.startError, 600)}.`
   if (s.state === 'UNPLACEABLE') return 'has no node that may run it. Start one that fits its placement, or change the placement.'
   if (s.unprovenSeconds !== null) return `cannot be torn down, for ${span(1000 * s.unprovenSeconds)} now${s.unprovenWhy ? ': ' + s.unprovenWhy : '.'}`
   return null
@@ -113,7 +116,7 @@ function ofLimits(): Need[] {
 
 function ofIntegrations(): Need[] {
   return integrations.value.flatMap(({ kind, why, findings }) => [
-    ...(why ? [`failed its check: ${why.slice(0, 200)}`] : []),
+    ...(why ? [`failed its check: ${clip(why, 600)}`] : []),
     ...findings.map((f) => `needs action${f.seat ? ` for ${f.seat}` : ''}: ${f.problem}${f.fix ? `; ${f.fix}` : ''}`),
   ].map((what): Need => [kind, what, link('company')]))
 }
@@ -122,7 +125,7 @@ function ofMail(now: number): Need[] {
   const set = [...parked.value].map(([handle, n]): Need => [handle, `has ${count(n, 'message')} that ${n === 1 ? 'was' : 'were'} set aside.`, link('mail', { handle })])
   const failed = failing.value.map(({ handle, lastError: e }): Need => {
     const again = e.nextAttempt && Date.parse(e.nextAttempt) > now ? ` It tries again at ${clock(e.nextAttempt)}.` : ''
-    return [handle, `failed a turn${e.why ? ': ' + e.why.slice(0, 200) : ''}.${again}`, link('seat', { handle })]
+    return [handle, `failed a turn${e.why ? ': ' + clip(e.why, 600) : ''}.${again}`, link('seat', { handle })]
   })
   const asked = questions.value.map(({ source, to, at }): Need => [to, `has not answered ${source && seats.value.has(source) ? source : 'a question'} for ${span(now - Date.parse(at))}.`, link('seat', { handle: to })])
   return [...set, ...asked, ...failed]

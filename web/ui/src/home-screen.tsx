@@ -1,5 +1,6 @@
 // Does anything wait for me, what are they doing, what did they say, and what does it cost?
 import type { ComponentChildren, JSX } from 'preact'
+import { Alarms } from './alarms'
 import { useAnswer } from './answer'
 import { gql } from './api'
 import { Badge, SeatLink } from './badge'
@@ -12,9 +13,10 @@ import { activityOf, DayChart, Figures, type ForPeople, useForPeople } from './l
 import { nodesOf, type Page } from './pages'
 import { link } from './place'
 import { may, mayOpen, wholeCompany } from './rights'
-import type { Fleet, Job, Seat, SeatSchedule, Turn } from './schema'
+import type { Day, Fleet, Job, Seat, SeatSchedule, Turn } from './schema'
 import { Caps, Totals, useSpending } from './spending'
 import { jobOf, personReplied, questionOf, replyOf, statusOf, wentToPerson } from './turn'
+import { Week, weekQuery } from './week'
 import { clock, count, excerpt, span } from './words'
 
 const seatsPerPage = 10
@@ -39,10 +41,11 @@ export function HomeScreen({ now }: { now: number }): JSX.Element {
   const waiting = may('DECIDE') ? 'Waiting for you' : 'Waiting for a person'
   return (
     <div class="sheet wide">
-      {all && <Needs now={now} />}
+      {all ? <Needs now={now} /> : <Alarms />}
       <div class="home">
         <div class="stack">
           <div><h2>{waiting}</h2><JobList title={waiting} none="No customer, approval or question is waiting." needPerson first={5} /></div>
+          {all && !ended.value && <LastDays />}
           {all && <LatestTurns />}
         </div>
         <div class="stack">{all && !ended.value && <Now people={people} now={now} />}<Seats people={people} now={now} />{all && <><Spending /><Schedules now={now} /></>}</div>
@@ -62,6 +65,11 @@ interface Waits { people: ForPeople; now: number }
 function Now(waits: Waits): JSX.Element {
   const { got, why } = useAnswer<{ fleet: Pick<Fleet, 'load'> }>(allLoad, {}, 1500)
   return <Panel title="Conversations now" got={got} why={why}><div class="card big"><Figures load={why ? null : got?.fleet.load ?? null} {...waits} /></div></Panel>
+}
+
+function LastDays(): JSX.Element {
+  const { got, why } = useAnswer<{ week: Day[] }>(weekQuery, {}, 30_000)
+  return <Panel title="Last seven days" got={got} why={why}>{got && <Week days={got.week} />}</Panel>
 }
 
 function summaryOf(t: Turn): ComponentChildren {

@@ -1,14 +1,28 @@
 import type { JSX } from 'preact'
+import { Alarms } from './alarms'
 import { Choice, chosen, Filter, param } from './filters'
-import { JobList } from './job'
+import { JobById, JobList } from './job'
+import { link } from './place'
+import { may } from './rights'
 import type { JobState } from './schema'
 
 const groups = { all: 'All', running: 'Running', waiting: 'Waiting', ended: 'Ended' }
 const states: Record<keyof typeof groups, JobState[] | undefined> = { all: undefined, running: ['RUNNING', 'READY', 'RESUMING'], waiting: ['WAITING', 'STUCK'], ended: ['ENDED'] }
 
 export function JobsScreen(): JSX.Element {
+  const id = param('job')
+  if (id) {
+    return (
+      <div class="sheet">
+        <Alarms />
+        <div class="toolbar"><h2>Approvals and jobs</h2><a class="link" href={link('jobs')}>Show all</a></div>
+        <JobById key={id} id={id} />
+      </div>
+    )
+  }
   return (
     <div class="sheet">
+      {!may('READ') && <Alarms />}
       <div class="toolbar"><h2>Approvals and jobs</h2><Choice name="state" label="State" options={groups} /><Filter name="handle" label="Seat" /></div>
       <p class="explains">Calls that need a person’s approval, questions and conversations for a person, and commands that run in a sandbox.</p>
       <JobList title="Jobs" none="Nothing matches." first={15} states={states[chosen('state', groups)]} handle={param('handle')} />

@@ -28,7 +28,9 @@ function Paged<T>({ title, none, query, variables, every, about, children }: Pro
   const [began, begin] = useState<string>() // position of the first page when it was left
   const { got, why, again } = useAnswer<Record<string, Page<T> | null>>(query, { ...variables, after: cursors.at(-1) }, every, about)
   const page = got && Object.values(got)[0]
-  if (page && !page.edges.length && cursors.length > 1) go(cursors.slice(0, -1)) // its entries have gone since; those before it may be there
+  const searching = !!page && !page.edges.length && page.pageInfo.hasNextPage && !!page.pageInfo.endCursor // the node has looked at a part of the list
+  if (searching) go([...cursors.slice(0, -1), page.pageInfo.endCursor])
+  else if (page && !page.edges.length && cursors.length > 1) go(cursors.slice(0, -1)) // its entries have gone since; those before it may be there
   return (
     <section class="list" aria-label={title}>
       <Unseen why={why} old={!!page} />

@@ -34,6 +34,9 @@ export const took = (ms: number) => (ms < 1000 ? `${Math.round(ms)} ms` : span(m
 
 export const dollars = (n: number): string => (n > 0 && n < 0.005 ? '<$0.01' : n.toLocaleString('en', { style: 'currency', currency: 'USD' }))
 
+/** clip shortens a text after a whole word, and shows that it did. */
+export const clip = (text: string, most: number): string => (text.length <= most ? text : text.slice(0, most + 1).replace(/\s+\S{0,40}$/, '') + ' …')
+
 /** excerpt is the start of a text for a short summary, without the commonest Markdown. */
 export const excerpt = (text: string): string => text.slice(0, 400).replace(/^#+ /gm, '').replace(/\|[-:| ]*/g, ' ').replace(/(?<!\w)(\*\*|\*|`)(\S.*?)\1/g, '$2')
 
