@@ -113,7 +113,7 @@ func TestSlipsInRoles(t *testing.T) {
 		{rule("crm__pay", "when: args.eur > 1"), ""},
 
 		{"bind: {velo__booking: {customer: requester.user}}", "write customer_id"},
-		{"bind: {'velo__*': {id: requester.user}}", "no argument of velo__stock, velo__waive"},
+		{"bind: {'velo__*': {id: requester.user}}", "cannot use velo__stock, velo__waive"},
 		{"bind: {'velo__*': {id: requester.user}}, tools: {velo: [velo__user, 'card*']}", ""},
 		{"bind: {'crm__*': {customer: requester.user}}", ""},
 		{"bind: {velo__user: {id: requester.user}}", "choose it for velo__cards"},

@@ -39,7 +39,7 @@ func (k argumentCheck) warnOfWithheld(n strictyaml.Place, b Binding) {
 	if args := k.argumentsOf(b.Tool); !args.Has(b.Argument) {
 		fix = suggestChoice(b.Argument, args.Names())
 	}
-	n.Warn(strictyaml.Quote(b.Argument)+" is no argument of "+withheld+", which the agent is therefore not offered", fix)
+	n.Warn("the agent cannot use "+withheld+", because the bound argument "+strictyaml.Quote(b.Argument)+" does not exist there", fix)
 }
 
 // withholds reports whether the agent is not offered the tool, because that lacks a bound argument.

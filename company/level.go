@@ -9,7 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 )
 
-// CheckLevel returns a refusal with the code NEEDS_UPGRADE if a document uses keys or spellings above the
+// CheckLevel returns a refusal with the code NEEDS_UPGRADE if a document uses keys, values or spellings above the
 // fleet's feature level. Other problems are left to Parse.
 func CheckLevel(doc []byte, fleet int) error {
 	check := levelCheck{fleet: fleet}
@@ -35,11 +35,12 @@ type levelCheck struct {
 // and covered is the level of the nearest key on that path.
 func (c *levelCheck) walk(n strictyaml.Place, pattern string, covered int) {
 	if n.Level() > c.fleet {
-		var advice string
+		where := cmp.Or(n.Path(), "the document")
 		if older := n.OlderSpelling(); older != "" {
-			advice = "; " + older + " works now"
+			c.add(n, n.Level(), "the spelling of "+where, "; "+older+" works now")
+		} else {
+			c.add(n, n.Level(), "what is written in "+where, "")
 		}
-		c.add(n, n.Level(), "the spelling of "+cmp.Or(n.Path(), "the document"), advice)
 	}
 	_, anyKey := level.Declared(level.Key, pattern+".*")
 	for key, child := range n.Children() {

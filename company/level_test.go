@@ -82,6 +82,8 @@ func TestDoingLessNeedsLevelFive(t *testing.T) {
 		"learning: {by: none}":             "",
 		"learning: {by: None}":             "",
 		"learning: {by: nobody}":           "or none to turn reflection off",
+		"learning: false":                  "{by: none} to turn reflection off",
+		"learning: none":                   "{by: none} to turn reflection off",
 		sender + "}":                       "",
 		sender + ", allow: []}":            "",
 		sender + ", allow: ['*']}":         "to send only",
@@ -101,6 +103,8 @@ func TestDoingLessNeedsLevelFive(t *testing.T) {
 		below := company.CheckLevel(doc, level.Four)
 		if err != nil || !refusal.Is(below, refusal.NeedsUpgrade) || company.CheckLevel(doc, level.Five) != nil {
 			t.Errorf("%s: got %v, and at level 4 %v", keys, err, below)
+		} else if strings.Contains(below.Error(), "spelling") {
+			t.Errorf("%s: a new setting is called a spelling: %v", keys, below)
 		}
 	}
 }

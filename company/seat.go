@@ -236,11 +236,17 @@ func readPrompt(prompt strictyaml.Place) string {
 
 // readLearning reads who reflects on the seat's turns.
 func (r *Role) readLearning(n strictyaml.Place) {
+	const fix = "write {by: runner}, or {by: none} to turn reflection off"
+	if isScalar(n) {
+		n.Refuse("is not a map", fix)
+		return
+	}
+
 	fields, ok := n.Fields("by")
 	if !ok {
 		return
 	}
-	by, ok := fields.Require("by", "write {by: runner}, or {by: none} to turn reflection off")
+	by, ok := fields.Require("by", fix)
 	if !ok {
 		return
 	}
@@ -259,6 +265,12 @@ func (r *Role) readLearning(n strictyaml.Place) {
 	default:
 		r.Reflects = true
 	}
+}
+
+// isScalar reports whether n is a single value, such as false or off.
+func isScalar(n strictyaml.Place) (found bool) {
+	n.EachScalar(func(at strictyaml.Place, _ string) { found = found || at.Path() == n.Path() })
+	return found
 }
 
 func readProgram(n strictyaml.Place) []string {

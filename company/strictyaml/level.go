@@ -3,7 +3,12 @@ package strictyaml
 import "iter"
 
 // NeedsLevel records that builds below that feature level would refuse the value, or read it differently.
-func (n Place) NeedsLevel(level int) { n.v.level = max(n.v.level, level) }
+func (n Place) NeedsLevel(level int) {
+	if level > n.v.level {
+		n.v.level = level
+		n.v.older = "" // another spelling would not avoid this level
+	}
+}
 
 // NeedsLevelUnless is NeedsLevel for a value that those builds read alike if it is spelled as older.
 func (n Place) NeedsLevelUnless(level int, older string) {
