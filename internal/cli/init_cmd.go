@@ -31,13 +31,18 @@ reach each other on PORT+2. Both need the cluster's secret, except that on a loo
 address anybody may send mail through PORT+1 (see stream.require_secret).
 
 DIR must be new or empty. Keep it: it has admin.token, and the authority (ca.pem, ca.key)
-that --add needs to issue a replacement server. Certificates are valid for five years.
+that --add needs to issue further nodes. Certificates are valid for five years.
 Comments at the end of each node.yaml show the keys for the archive and scheduled backups.
+
+--add writes a further node, which runs seats but has no replica of the event log. With
+--replace, it writes a server that takes the place of a lost one. Either gets the settings
+of a server in DIR, but not the files in its secrets.dir.
 
 Only you can enter DIR. If a role names a user, set data_dir to a path outside it that this
 user can reach, such as /var/lib/tenure.`,
 		Example: "  tenure init laptop\n" +
 			"  tenure init fleet --server a=10.0.0.1 --server b=10.0.0.2 --server c=10.0.0.3\n" +
+			"  tenure init fleet --add e=10.0.0.5\n" +
 			"  tenure init fleet --add d=10.0.0.4 --replace c",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
@@ -48,8 +53,12 @@ user can reach, such as /var/lib/tenure.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			write := c.initFleet
 			switch given := cmd.Flags().Changed; {
+			case given("replace") && !given("add"):
+				return exit.Usagef("--replace needs --add, which names the new server")
+			case given("replace") && f.replace == "":
+				return exit.Usagef("--replace is empty; name the lost server, or leave it out for a node without a replica")
 			case given("add"):
-				write = c.initReplacement
+				write = c.initAdded
 			case given("server") && len(f.servers) == 0:
 				return exit.Usagef("--server is empty; write ID=HOST[:PORT], or leave it out for a single node")
 			case given("company") && f.company == "":
@@ -59,15 +68,15 @@ user can reach, such as /var/lib/tenure.`,
 			if err != nil {
 				return err
 			}
-			return c.printInit(cmd, result, f.replace)
+
+			return c.printInit(cmd, result, f)
 		},
 	}
 	flags := cmd.Flags()
 	flags.StringSliceVar(&f.servers, "server", nil, "a server, as `ID=HOST[:PORT]`; repeat it for each")
 	flags.StringVar(&f.company, "company", "", "company `file` to give each node, in place of six seats that echo their mail")
-	flags.StringVar(&f.add, "add", "", "a replacement server for the fleet in DIR, as `ID=HOST[:PORT]`")
+	flags.StringVar(&f.add, "add", "", "a further node for the fleet in DIR, as `ID=HOST[:PORT]`")
 	flags.StringVar(&f.replace, "replace", "", "the `id` of the server that it replaces")
-	cmd.MarkFlagsRequiredTogether("add", "replace")
 	cmd.MarkFlagsMutuallyExclusive("add", "server")
 	cmd.MarkFlagsMutuallyExclusive("add", "company")
 	return cmd
@@ -93,15 +102,19 @@ func (c *cli) initFleet(dir string, f initFlags) (_ setup.Result, err error) {
 	return setup.Init(dir, servers, doc.Text, c.now())
 }
 
-func (c *cli) initReplacement(dir string, f initFlags) (setup.Result, error) {
+func (c *cli) initAdded(dir string, f initFlags) (setup.Result, error) {
 	added, err := setup.ParseServer(f.add)
 	if err != nil {
 		return setup.Result{}, err
 	}
+	if f.replace == "" {
+		return setup.Add(dir, added, c.now())
+	}
+
 	return setup.Replace(dir, f.replace, added, c.now())
 }
 
-func (c *cli) printInit(cmd *cobra.Command, r setup.Result, replaced string) error {
+func (c *cli) printInit(cmd *cobra.Command, r setup.Result, f initFlags) error {
 	out := c.output(cmd)
 	if out.format != formatText {
 		return out.json(r)
@@ -115,10 +128,17 @@ func (c *cli) printInit(cmd *cobra.Command, r setup.Result, replaced string) err
 	}
 	w := cmd.ErrOrStderr()
 	fmt.Fprint(w, "\nStart each node in its directory:\n  tenure run --config node.yaml --company company.yaml\n")
-	if replaced != "" {
-		fmt.Fprintf(w, "Then run `tenure server remove %s`, and give the other servers their updated node.yaml.\n", replaced)
+
+	if r.SecretsDir != "" {
+		fmt.Fprintf(w, "Before that, copy the fleet's secrets into its secrets.dir, which this command does not write:\n  %s\n", plain.Text(r.SecretsDir))
+	}
+	if f.replace != "" {
+		fmt.Fprintf(w, "Then run `tenure server remove %s`, and give the other nodes their updated node.yaml.\n", f.replace)
+	}
+	if f.add != "" {
 		return nil
 	}
+
 	fmt.Fprintf(w, "For commands, set:\n  TENURE_ADDR=%s\n  TENURE_TOKEN_FILE=%s\n", r.Nodes[0].API, plain.Text(r.TokenFile))
 	if r.CAFile != nil {
 		fmt.Fprintf(w, "  SSL_CERT_FILE=%s\nOpen the two ports after the API's to the fleet only.\n", plain.Text(*r.CAFile))

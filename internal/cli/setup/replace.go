@@ -20,11 +20,11 @@ import (
 const pending = ".new"
 
 // Replace writes the directory of a server that takes the place of old in the fleet that Init wrote into dir. It also
-// updates the routes in the other servers' node files there.
+// updates that server's address in the other node files there.
 func Replace(dir, old string, added Server, now time.Time) (Result, error) {
 	f, err := load(dir, old)
 	if err != nil {
-		return Result{}, exit.Usagef("%w; --add needs the directory that `tenure init --server` wrote", err)
+		return Result{}, notAFleet(err)
 	}
 	i := slices.IndexFunc(f.servers, func(s Server) bool { return s.ID == old })
 	switch {
@@ -33,12 +33,19 @@ func Replace(dir, old string, added Server, now time.Time) (Result, error) {
 	case added.ID == old:
 		return Result{}, exit.Usagef("--add: give the replacement an id other than %s", old)
 	}
+
+	out, err := redirectClients(dir, f.servers[i], added)
+	if err != nil {
+		return Result{}, err
+	}
+
 	oldRoute := regexp.MustCompile("@" + regexp.QuoteMeta(f.servers[i].addr(routePort)) + `\b`)
 	f.servers[i] = added
 	if err := errors.Join(checkDistinct(f.servers), checkEmpty(filepath.Join(dir, added.ID))); err != nil {
 		return Result{}, err
 	}
-	out := files{serversFile + pending: f.list()}
+
+	out[serversFile+pending] = f.list()
 	for _, s := range f.servers {
 		name := filepath.Join(s.ID, nodeFile)
 		text, err := os.ReadFile(filepath.Join(dir, name))

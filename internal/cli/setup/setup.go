@@ -38,6 +38,9 @@ type Result struct {
 	Nodes     []Node  `json:"nodes"`
 	TokenFile string  `json:"tokenFile"`
 	CAFile    *string `json:"caFile"` // nil without TLS
+	// SecretsDir is the secrets.dir of an added node. It is not created, because an empty folder would hide that the
+	// secrets are missing.
+	SecretsDir string `json:"secretsDir,omitempty"`
 }
 
 // Node is a node whose directory was written.
@@ -54,7 +57,7 @@ type fleet struct {
 	secret          *url.Userinfo
 	authority       keyPair
 	company, tokens []byte
-	storeKeys       files // those that a replacement takes over with its settings
+	storeKeys       files // those that an added node takes over with its settings
 }
 
 // files holds contents by relative path.
@@ -118,6 +121,11 @@ func (f fleet) config(s Server) config.Config {
 		return c
 	}
 	c.API.TLS = config.TLSSection{Cert: certFile, Key: keyFile}
+	if !slices.Contains(f.servers, s) {
+		c.Stream = f.clientStream()
+		return c
+	}
+
 	c.Stream.TLS = config.StreamTLSSection{Cert: certFile, Key: keyFile, CA: caFile}
 	c.Stream.Listen, c.Stream.Cluster.Listen, c.Stream.Cluster.Routes = s.listen(clientPort), s.listen(routePort), nil
 	// Mail instructs agents, so other machines must not be able to send it anonymously by default.
@@ -125,6 +133,7 @@ func (f fleet) config(s Server) config.Config {
 	for _, peer := range f.servers {
 		c.Stream.Cluster.Routes = append(c.Stream.Cluster.Routes, f.route(peer))
 	}
+
 	return c
 }
 
@@ -165,7 +174,7 @@ const storesExample = `
 
 // write adds the nodes' directories to out, and writes it.
 func (f fleet) write(dir string, out files, now time.Time, nodes ...Server) (Result, error) {
-	result := Result{TokenFile: filepath.Join(dir, adminFile)}
+	result := Result{TokenFile: filepath.Join(dir, adminFile), SecretsDir: f.base.Secrets.Dir}
 	for _, s := range nodes {
 		own, scheme := files{nodeFile: render(f.config(s)), companyFile: f.company, tokensFile: f.tokens}, "http://"
 		if len(f.servers) > 0 {

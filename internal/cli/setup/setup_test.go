@@ -156,3 +156,37 @@ func TestStoresExampleLoads(t *testing.T) {
 		t.Errorf("got %+v, %+v and %+v, want all three set", c.Archive, c.Backup, c.S3)
 	}
 }
+
+// A node without a replica reaches every server with the cluster's secret, also after one of them was replaced.
+func TestAddWritesANodeWithoutAReplica(t *testing.T) {
+	dir := t.TempDir()
+	made, err := setup.Init(dir, servers(t, "a=h b=i c=j"), nil, now)
+	check(t, err)
+	text, err := os.ReadFile(made.Nodes[0].Config)
+	check(t, err)
+	check(t, os.WriteFile(made.Nodes[0].Config, append(text, "secrets: {dir: vault}\n"...), 0o600))
+
+	added, err := setup.Add(dir, servers(t, "d=k")[0], now)
+	if err != nil || added.SecretsDir != "vault" {
+		t.Fatalf("got %+v and %v, want the folder of secrets named", added, err)
+	}
+	for _, taken := range servers(t, "a=new d=new e=h:8421") {
+		if _, err := setup.Add(dir, taken, now); exit.CodeOf(err) != exit.Usage {
+			t.Errorf("%s: got %v, want a refusal", taken, err)
+		}
+	}
+
+	_, err = setup.Replace(dir, "c", servers(t, "e=l")[0], now)
+	check(t, err)
+	server, _, err := config.Load(made.Nodes[0].Config, nil, nil)
+	check(t, err)
+	client, _, err := config.Load(added.Nodes[0].Config, nil, nil)
+	check(t, err)
+
+	_, secret := server.Stream.Cluster.Secret()
+	login := "tls://node:" + secret
+	want := []string{login + "@h:8421", login + "@i:8421", login + "@l:8421"}
+	if !slices.Equal(client.Stream.URLs, want) {
+		t.Errorf("got %v, want %v", client.Stream.URLs, want)
+	}
+}
