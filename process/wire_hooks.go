@@ -26,6 +26,8 @@ func (n *Node) wireHooks(secrets secretReader, posture *posture.Monitor) module 
 			Pages:     n.modules.pages(),
 			Ready:     func() bool { return len(n.NotReady()) == 0 },
 			Withdrawn: func() bool { return posture.State().Withdrawn() },
+
+			SecretsDir: n.Secrets.Dir,
 		}).Serve(ctx, n.Hooks)
 	}
 	return module{loops: []task{serve}, routes: map[string]hookRoute{"hooks": hook.Webhook}}

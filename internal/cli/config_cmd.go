@@ -2,12 +2,14 @@ package cli
 
 import (
 	"fmt"
+	"os"
 	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/process/config"
@@ -56,7 +58,7 @@ func configCheckCommand() *cobra.Command {
 			if err := process.CheckFiles(cfg); err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "the configuration is fine: %d of %d values set, the others default\n%s%s", sources.Given(), len(sources), fewCopies(cfg.Stream)+idleStores(cfg), abilities())
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "the configuration is fine: %d of %d values set, the others default\n%s%s", sources.Given(), len(sources), fewCopies(cfg.Stream)+idleStores(cfg)+missingSecrets(cfg.Secrets.Dir), abilities())
 			return err
 		},
 	}
@@ -79,6 +81,22 @@ func idleStores(cfg config.Config) string {
 		return ""
 	}
 	return "this node writes neither the archive nor backups, because node.roles lacks workers\n"
+}
+
+// missingSecrets warns of a folder of secrets that cannot be entered. That is no error, since a node starts without it
+// and its company may need no secret.
+func missingSecrets(dir string) string {
+	if dir == "" {
+		return ""
+	}
+
+	_, err := os.Stat(dir + "/.") // unlike dir itself, this fails for a file, and without the right to enter
+	if err == nil {
+		return ""
+	}
+
+	return fmt.Sprintf("warning: secrets.dir: %s: %v; until the node can read that folder, seats and hooks that need a secret fail here\n",
+		plain.Text(dir), plain.PathError(err))
 }
 
 // abilities says what a node that runs here, as this user, can do for roles with `user` and `limits`.

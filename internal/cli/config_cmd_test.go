@@ -73,3 +73,15 @@ coordination: {type: embedded-kv}
 		t.Errorf("got %d values, want %d", len(printed), len(config.Paths()))
 	}
 }
+
+func TestConfigCheckWarnsOfMissingSecrets(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writeFile(t, "file", "")
+
+	for dir, warns := range map[string]bool{"missing": true, "file": true, t.TempDir(): false} {
+		out, code, err := runConfig(t, "check", "--secrets-dir", dir)
+		if code != exit.Fine || strings.Contains(out, "warning: secrets.dir") != warns {
+			t.Errorf("%s: got %d %q %v", dir, code, out, err)
+		}
+	}
+}

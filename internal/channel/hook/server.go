@@ -90,6 +90,8 @@ type Deps struct {
 	Proxies   []netip.Prefix // their connections stand for many clients
 	Count     func(label string, status int)
 	Log       *slog.Logger
+
+	SecretsDir string // the folder from which Secret reads; "" if it uses none
 }
 
 // Receiver is the listener's handler.
@@ -147,7 +149,7 @@ func (s *Receiver) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var refused *refusal
 	switch ready := r.URL.Path == "/ready"; {
 	case ready && (r.Method == http.MethodGet || r.Method == http.MethodHead):
-		if !s.deps.Ready() {
+		if !s.ready(r.Context()) {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
 		return
