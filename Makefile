@@ -248,7 +248,7 @@ trial-archive: build ## 1,000 approved calls through kills, a freeze and an outa
 	@$(ARCHIVE_TRIAL) -run '^TestInAFolder$$' $(ARGS) | $(QUIET) | tools/expect '^--- PASS'
 
 # Each part is a target interop-NAME. They take too long for `make ci`.
-INTEROP := adapters agents frameworks acp archive webhooks openapi proxies containers howto portable web install race
+INTEROP := adapters agents frameworks acp archive webhooks openapi prometheus proxies containers howto portable web install race
 
 .PHONY: interop
 interop: ## slow trials against outside programs, outside CI; ONLY=part,part chooses
@@ -284,6 +284,11 @@ interop-webhooks:
 .PHONY: interop-openapi
 interop-openapi:
 	@tools/openapi/run $(CURDIR)/.cache/openapi
+
+.PHONY: interop-prometheus
+interop-prometheus:
+	@promtool test rules metrics/testdata/alerts_test.yaml
+	@TENURE_PROMETHEUS=1 CGO_ENABLED=0 go test -count=1 -v -run '^TestInteropPrometheus$$' ./internal/cli/setup | tools/expect '^--- PASS: TestInteropPrometheus'
 
 .PHONY: interop-proxies
 interop-proxies: build web/ui/node_modules

@@ -102,6 +102,46 @@ groups:
         annotations:
           summary: '{{ or $labels.seat "The company" }} has used all its {{ $labels.unit }} for the {{ $labels.window }}, and mail waits.'
 
+      # A seat with concurrency 1 knows how long mail has waited only once its turn begins.
+      - alert: TenureMailWaits
+        expr: |
+          max by (job, seat) (
+            tenure_seat_oldest_wait_seconds
+            or rate(tenure_seat_mailbox_wait_seconds_sum[30m]) / rate(tenure_seat_mailbox_wait_seconds_count[30m])
+          ) > 600
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Mail to seat {{ $labels.seat }} waits over ten minutes for its turn.'
+
+      - alert: TenureJobStuck
+        expr: sum by (job) (tenure_jobs{state="stuck"}) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A job is stuck until a person retries or cancels it.'
+
+      # In these two, `unless` finds a series that began above 0, in which `increase` sees no change.
+      - alert: TenureHookRefused
+        expr: |
+          sum by (job, hook, status) (
+            (tenure_hook_requests_total{hook!~"chat:.*|[(]unknown[)]", status=~"400|401|413|5.."} unless tenure_hook_requests_total offset 15m)
+            or increase(tenure_hook_requests_total{hook!~"chat:.*|[(]unknown[)]", status=~"400|401|413|5.."}[15m])
+          ) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'The hook {{ $labels.hook }} has refused a delivery with status {{ $labels.status }}.'
+
+      - alert: TenureCallUnknown
+        expr: |
+          sum by (job, server) (
+            (tenure_tool_calls_total{outcome="unknown"} unless tenure_tool_calls_total offset 1h)
+            or increase(tenure_tool_calls_total{outcome="unknown"}[1h])
+          ) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'A call to {{ $labels.server }} in the last hour may or may not have taken effect.'
+
       - alert: TenureMailLoop
         expr: max by (job) (tenure_mail_loops) > 0
         labels: {severity: warning}

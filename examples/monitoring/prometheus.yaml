@@ -8,6 +8,10 @@ rule_files: [alerts.yaml]
 
 scrape_configs:
   - job_name: tenure
+    # For nodes without TLS, such as a single one from `tenure init`, remove these two lines.
+    scheme: https
+    tls_config: {ca_file: ca.pem} # a copy of the ca.pem that `tenure init` wrote
     authorization: {credentials_file: tenure.token}
     static_configs:
-      - targets: [127.0.0.1:8431, 127.0.0.1:8432, 127.0.0.1:8433]
+      # Write each host as you gave it to `tenure init`, because its certificate has only that name.
+      - targets: [10.0.0.1:8420, 10.0.0.2:8420, 10.0.0.3:8420]
