@@ -66,7 +66,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 		n.wireRetirement(retirer, jobs),
 		n.wireAskTimeout(jobs, meter),
 		n.wireRuleChecks(jobs, servers),
-		n.wireReviews(servers, draftRunner),
+		n.wireReviews(servers, draftRunner, estate),
 		n.wireSchedules(posture),
 		n.wireIntegrations(posture, slack.Check),
 		estateModule, n.wirePrograms(), sessionsModule,

@@ -7,6 +7,8 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/estate"
+	"github.com/seat-tenure/tenure/internal/estate/records"
 	"github.com/seat-tenure/tenure/internal/fleet/peer"
 	"github.com/seat-tenure/tenure/internal/fleet/review"
 	"github.com/seat-tenure/tenure/servers"
@@ -14,9 +16,10 @@ import (
 )
 
 // wireReviews lets the API say what a company file would do, and answers whether this node could run the file's seats.
-func (n *Node) wireReviews(servers *servers.Servers, runnerOf func(company.Role) turn.Runner) module {
+func (n *Node) wireReviews(servers *servers.Servers, runnerOf func(company.Role) turn.Runner, pages *estate.Service) module {
 	local := review.Local{
 		Company: n.company,
+		Secret:  n.secret,
 		Check: func(ctx context.Context, role company.Role) error {
 			if err := n.checkRole(ctx, role, runnerOf); err != nil {
 				return err
@@ -36,6 +39,14 @@ func (n *Node) wireReviews(servers *servers.Servers, runnerOf func(company.Role)
 
 	reviewer := review.Reviewer{
 		View: n.view, Document: answers{n}.Document, Lapsed: answers{n}.lapsed, Ask: method.Call, MaxQuestion: broker.MaxBusPayload,
+		HasPages: func(ctx context.Context, prefix string) (bool, error) {
+			if !pages.On() { // the file is the first to have an estate
+				return false, nil
+			}
+			found, err := pages.Do(ctx, records.Request{Method: records.ListPaths, Kind: events.EstatePage, Within: []string{prefix}, Limit: new(1)})
+
+			return len(found.Paths) > 0, err
+		},
 		CatchUp: func(ctx context.Context) error {
 			newest, _, err := n.shell.Company(ctx) // not the stream's end, which the views of a quiet fleet do not reach
 			if err != nil {

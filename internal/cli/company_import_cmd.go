@@ -206,11 +206,33 @@ func (im *importing) block() ([]byte, error) {
 	if len(credentials) > 0 {
 		im.say("the API wants credentials: uncomment headers, and add each secret to the role's secrets")
 	}
-	block, err := openapi.Block(im.server, im.address(address), credentials, all)
+
+	address = im.address(address)
+	im.warnOfDoubledPrefix(address, all)
+
+	block, err := openapi.Block(im.server, address, credentials, all)
 	if err == nil { // what is printed can be applied
 		_, err = company.Parse("the block", append(slices.Clip(block), "company: {name: Import}\nroles: []\n"...))
 	}
 	return block, err
+}
+
+// warnOfDoubledPrefix names the first operation whose path begins with what the server's url ends in.
+func (im *importing) warnOfDoubledPrefix(address string, operations []rest.Operation) {
+	u, err := url.Parse(address)
+	if err != nil {
+		return // the block is refused later
+	}
+
+	base := strings.TrimRight(u.Path, "/")
+	for _, o := range operations {
+		for i, char := range base {
+			if char == '/' && strings.HasPrefix(o.Path+"/", base[i:]+"/") {
+				im.say("%s would call %s, which has %s twice; unless the API expects that, give --url without it", o.Name, base+o.Path, base[i:])
+				return
+			}
+		}
+	}
 }
 
 // importAll returns the operations that can be tools, and the address at which most of them are.

@@ -47,6 +47,7 @@ roles:
 		{apply, "tenure, demo-shop", "/no/such/server", exit.BadConfig, "/no/such/server"},
 		{apply, "[sh]", "[/no/such/agent, hunter2]", exit.BadConfig, "/no/such/agent"},
 		{apply, "exec: [sh]", "acp: [/no/such/agent, hunter2], prompt: Help.", exit.BadConfig, "would stop"},
+		{apply, "roles:", "hooks: {h: {to: desk, verify: github, secret: absent}}\nroles:", exit.BadConfig, "hooks.h.secret: no node can read"},
 		{apply, "node: a", "node: c", exit.BadConfig, "matches its placement"},
 		{"apply --dry-run", "tenure, demo-shop", "touch, " + started, exit.Fine, "not checked: roles[desk]"},
 		{"apply --dry-run", "[sh]", "[touch, " + started + "]", exit.Fine, "exec\n- (hidden)\n+ (hidden)\n"},

@@ -44,6 +44,9 @@ roles: [{handle: support, documents: [help/], runner: {exec: [sh, -c, 'read -r _
 	run(`send support --id m --data {"text":"PayPal?"} --wait`, 0, "done")
 	run("turn show support m", 0, "documents.*\n +page +│ help/payment.html, version 1\n +text +│ # Payment")
 
+	misspelt := fileOf(t, "draft.yaml", "company: {name: Acme}\nestate: {}\nroles: [{handle: support, documents: [hel, help], runner: {exec: [sh]}}]")
+	run("company apply --dry-run "+misspelt, 0, `documents: hel has no pages.*\n$`)
+
 	run("page put help/returns.md --version 1 --file DIR/a0.md", 0, "2, by")
 	writeFile(t, filepath.Join(dir, "shipping.md"), "By pigeon.")
 	writeFile(t, filepath.Join(dir, "papier.txt"), "\x00\x01")
@@ -111,6 +114,8 @@ components: {securitySchemes: {q: {type: apiKey, in: query, name: q}, a2: {type:
 		{"--server s --operations elsewhere --url ftp://s", 1, "^$", "is not a server's address"},
 		{"--server s --operations beside", 1, "^$", "--follow-files"},
 		{"--server s --operations beside --follow-files --url http://s", 0, `"http://s"(?s:.*)"?p"?: {}`, "^$"},
+		{"--server s --operations beside --follow-files --url http://s/v1/b/", 0, "path: /b", "/v1/b/b, which has /b twice"},
+		{"--server s --operations beside --follow-files --url http://b/web", 0, "path: /b", "^$"},
 		{"--server s --operations above --follow-files", 1, "^$", "within the document's folder"},
 	} {
 		out, errs, code := importOpenAPI(t, append([]string{file}, strings.Fields(c.args)...)...)

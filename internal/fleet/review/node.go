@@ -28,6 +28,7 @@ var errTooLarge = errors.New("the file is too large to send to other nodes")
 type Question struct {
 	Document []byte   `json:"document"` // packed
 	Handles  []string `json:"handles"`
+	Secrets  []string `json:"secrets,omitempty"` // names of secrets that the node is to try to read
 }
 
 // An Answer has what the node has found out in time, by handle. Of other seats, nothing is known.
@@ -36,11 +37,13 @@ type Answer struct {
 	// Tools has the tools of the MCP servers that the file leaves as they are, by handle and server. Only a holder has any.
 	Tools map[string]map[string][]string `json:"tools,omitempty"`
 	Err   error                          `json:"-"` // set by the asker if no answer came
+
+	Secrets map[string]Checked `json:"secrets,omitempty"` // by name
 }
 
-// Checked is what one node has found out about one seat.
+// Checked is what one node has found out about one seat or secret.
 type Checked struct {
-	Lacks string `json:"lacks,omitempty"` // why it cannot run the seat; "" if it can
+	Lacks string `json:"lacks,omitempty"` // why it cannot run the seat, or read the secret; "" if it can
 }
 
 // whySilent says why the answer lacks a seat. It follows the node's name in a sentence.
@@ -65,6 +68,8 @@ type Local struct {
 	Check func(context.Context, company.Role) error
 	// Listed returns the names of the tools of a seat's servers, if this node holds the seat and can list them now.
 	Listed func(ctx context.Context, handle string) []string
+	// Secret reads one of this node's secrets.
+	Secret func(ctx context.Context, name string) (string, error)
 }
 
 // Answer checks as many of the seats as it has time for.
@@ -94,6 +99,8 @@ func (l Local) Answer(ctx context.Context, q Question) (Answer, error) {
 		}
 		answer.Seats[handle] = found
 	}
+
+	answer.Secrets = l.checkSecrets(ctx, q.Secrets)
 
 	return answer, nil
 }

@@ -14,7 +14,7 @@ import (
 type Report struct {
 	Changes   []Change
 	Undoes    []Edit
-	Stops     company.Problems // why seats that run now would stop, or fail at their next start
+	Stops     company.Problems // why seats that run now would stop, or fail at their next start, and channels' new secrets that no node has
 	Warnings  company.Problems // data that would be deleted, removed seats, others' edits that change, and why other seats could not start
 	Unchecked company.Problems // what may or may not work
 }

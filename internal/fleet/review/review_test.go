@@ -287,3 +287,49 @@ func TestReviewOfAFleet(t *testing.T) {
 		})
 	}
 }
+
+func TestNewSecretsOfChannels(t *testing.T) {
+	const public = "budget: {turns: {day: 1}}, memory: {scope: conversation}, "
+	local := review.Local{
+		Check: func(context.Context, company.Role) error { return nil },
+		Secret: func(_ context.Context, name string) (string, error) {
+			return "", map[string]error{"absent": errors.New("not here")}[name]
+		},
+	}
+
+	for path, file := range map[string]string{
+		"hooks.h.secret":                   shop("") + "hooks: {h: {to: desk, verify: github, secret: NAME}}",
+		"callbacks.c.secret":               shop("") + "callbacks: {c: {url: 'https://shop.example', secret: NAME}}",
+		"roles[desk].web.secret":           shop(public + "web: {secret: NAME}"),
+		"roles[desk].slack.signing_secret": shop(public + "slack: {token: t, signing_secret: NAME, allow: ['*']}"),
+	} {
+		absent := strings.Replace(file, "NAME", "absent", 1)
+		present := strings.Replace(file, "NAME", "present", 1)
+
+		for _, c := range []struct {
+			inForce, file, stops, unchecked string
+			askErr                          error
+		}{
+			{inForce: shop(""), file: absent, stops: path},
+			{inForce: present, file: absent, stops: path},
+			{inForce: absent, file: absent},
+			{inForce: absent, file: present},
+			{inForce: present, file: absent, askErr: older.Err, unchecked: path},
+		} {
+			reviewer := review.Reviewer{
+				CatchUp:  func(context.Context) error { return nil },
+				View:     func(read func(projections.Reader) error) error { return read(views{}) },
+				Lapsed:   func(events.Incarnation) bool { return false },
+				Document: func(context.Context, uint64) (string, error) { return c.inForce, nil },
+				Ask: func(ctx context.Context, _ string, q review.Question) (review.Answer, error) {
+					answer, err := local.Answer(ctx, q)
+					return answer, errors.Join(err, c.askErr)
+				},
+			}
+
+			r := reviewer.Review(t.Context(), "me", []byte(c.file), 3, func() {})
+			want(t, path+" stops", r.Stops, c.stops)
+			want(t, path+" unchecked", r.Unchecked, c.unchecked)
+		}
+	}
+}

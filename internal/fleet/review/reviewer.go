@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -32,6 +33,8 @@ type Reviewer struct {
 	Ask      func(ctx context.Context, node string, q Question) (Answer, error)
 	// MaxQuestion is the size of the largest question that Ask can send to another node, in bytes of JSON.
 	MaxQuestion int
+	// HasPages reports whether the estate has a page that an entry of a role's documents matches.
+	HasPages func(ctx context.Context, prefix string) (bool, error)
 }
 
 // Review says what would follow if actor applied a valid document over a revision, which is 0 for none. It returns no
@@ -110,9 +113,18 @@ func (v Reviewer) addEffects(ctx context.Context, r *Report, document []byte, hi
 	}
 	r.Warnings = append(r.Warnings, Deletions(before, after)...)
 
-	var seats []Seat
-	err = v.View(func(views projections.Reader) (err error) {
-		seats, err = v.affected(views, before, after)
+	var (
+		live  []projections.Node
+		seats []Seat
+	)
+	err = v.View(func(views projections.Reader) error {
+		fleet, err := views.Fleet()
+		if err != nil {
+			return err
+		}
+		live = slices.DeleteFunc(slices.Clone(fleet.Nodes), func(n projections.Node) bool { return n.Holder == nil || v.Lapsed(n.Holder.Owner) })
+
+		seats, err = v.affected(views, live, before, after)
 		if err != nil {
 			return err
 		}
@@ -129,10 +141,15 @@ func (v Reviewer) addEffects(ctx context.Context, r *Report, document []byte, hi
 	}
 
 	beforeWait()
-	answers := v.askNodes(ctx, packed, seats)
+	secrets := newSecrets(before, after)
+	common := Question{Document: packed, Secrets: slices.Compact(slices.Sorted(maps.Values(secrets)))}
+	answers := v.askNodes(ctx, common, live, seats)
+
 	for _, seat := range seats {
 		r.AddSeat(seat, answers)
 	}
+	r.addSecrets(secrets, answers)
+	v.addDocuments(ctx, r, before, after)
 
 	return nil
 }
@@ -155,13 +172,7 @@ func (r *Report) addRemoved(views projections.Reader, handles []string) error {
 }
 
 // affected returns the seats that nodes would check after the change. They leave the others alone.
-func (v Reviewer) affected(views projections.Reader, before, after company.Company) (seats []Seat, _ error) {
-	fleet, err := views.Fleet()
-	if err != nil {
-		return nil, err
-	}
-	live := slices.DeleteFunc(slices.Clone(fleet.Nodes), func(n projections.Node) bool { return n.Holder == nil || v.Lapsed(n.Holder.Owner) })
-
+func (v Reviewer) affected(views projections.Reader, live []projections.Node, before, after company.Company) (seats []Seat, _ error) {
 	diff := company.Diff(before, after)
 	handles := slices.Concat(diff.Added, diff.Moved, diff.Changed)
 	slices.Sort(handles)
@@ -209,12 +220,19 @@ func (s Seat) candidates(at company.Placement, live []projections.Node) (ids []s
 	return ids
 }
 
-// askNodes asks all nodes at once, each about the seats that it holds or could hold.
-func (v Reviewer) askNodes(ctx context.Context, packed []byte, seats []Seat) map[string]Answer {
+// askNodes asks all nodes at once, each about the seats that it holds or could hold. Every live node is asked
+// about the secrets in common.
+func (v Reviewer) askNodes(ctx context.Context, common Question, live []projections.Node, seats []Seat) map[string]Answer {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 
 	handles := map[string][]string{}
+	if len(common.Secrets) > 0 {
+		for _, node := range live {
+			handles[node.ID] = nil
+		}
+	}
+
 	for _, s := range seats {
 		for _, node := range s.Nodes {
 			handles[node] = append(handles[node], s.After.Handle)
@@ -231,7 +249,7 @@ func (v Reviewer) askNodes(ctx context.Context, packed []byte, seats []Seat) map
 	answers := map[string]Answer{}
 	for node, asked := range handles {
 		asking.Go(func() {
-			answer := v.ask(ctx, node, Question{Document: packed, Handles: asked})
+			answer := v.ask(ctx, node, Question{Document: common.Document, Handles: asked, Secrets: common.Secrets})
 
 			mu.Lock()
 			defer mu.Unlock()

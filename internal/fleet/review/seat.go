@@ -30,30 +30,44 @@ func (r *Report) AddSeat(s Seat, answers map[string]Answer) {
 
 // checkNodes reports a seat that no node can run. That is certain only if all of its nodes say so.
 func (r *Report) checkNodes(s Seat, answers map[string]Answer) {
+	found := tally(s.Nodes, answers, func(a Answer) map[string]Checked { return a.Seats }, s.After.Handle)
+
+	switch {
+	case found.able:
+	case len(s.Nodes) == 0:
+		r.cannotRun(s, "no node that takes seats matches its placement", "correct the placement, or start such a node first")
+	case found.unsure:
+		r.unknown(s, "whether a node can run the seat: "+found.why)
+	default:
+		r.cannotRun(s, "no node can run it; "+found.why, "")
+	}
+}
+
+// A verdict sums up what some nodes have answered about one seat or secret.
+type verdict struct {
+	able   bool   // one of them lacks nothing
+	unsure bool   // otherwise: one of them has not said
+	why    string // otherwise: their reasons
+}
+
+// tally looks a name up in one part of each node's answer.
+func tally(nodes []string, answers map[string]Answer, part func(Answer) map[string]Checked, name string) verdict {
 	var lacking, silent []string
-	for _, node := range s.Nodes {
-		found, answered := answers[node].Seats[s.After.Handle]
+	for _, node := range nodes {
+		found, answered := part(answers[node])[name]
 		switch {
 		case !answered:
 			silent = append(silent, "node "+node+" "+answers[node].whySilent())
 		case found.Lacks != "":
 			lacking = append(lacking, "on node "+node+": "+found.Lacks)
 		default:
-			return
+			return verdict{able: true}
 		}
 	}
 
 	reasons := slices.Concat(silent[:min(len(silent), maxNodesNamed)], lacking[:min(len(lacking), maxNodesNamed)])
-	why := strings.Join(reasons, "; ")
 
-	switch {
-	case len(s.Nodes) == 0:
-		r.cannotRun(s, "no node that takes seats matches its placement", "correct the placement, or start such a node first")
-	case len(silent) > 0:
-		r.unknown(s, "whether a node can run the seat: "+why)
-	default:
-		r.cannotRun(s, "no node can run it; "+why, "")
-	}
+	return verdict{unsure: len(silent) > 0, why: strings.Join(reasons, "; ")}
 }
 
 // checkTools reports the entries of approve, rules and bind that match no tool, since a node refuses such a seat.
