@@ -99,12 +99,12 @@ func (r *docsRun) followGoLive() {
 	}
 	ollama := httptest.NewServer(modeltest.New(openai.ChatCompletions, goLiveModel))
 	t.Cleanup(ollama.Close)
-	addrs, err := launcher.FreeAddrs(t.Context(), 1)
+	addrs, err := launcher.FreeAddrs(t.Context(), 2)
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, port, _ := net.SplitHostPort(addrs[0])
-	page := strings.NewReplacer("http://127.0.0.1:11434", ollama.URL, "8500", port).Replace(read(t, goLivePage))
+	page := strings.NewReplacer("http://127.0.0.1:11434", ollama.URL, "8500", port, "smtp.shop.example", addrs[1]).Replace(read(t, goLivePage))
 
 	blocks, _ := docsBlocks(page)
 	for _, b := range blocks {
@@ -117,6 +117,10 @@ func (r *docsRun) followGoLive() {
 			api.await(docsLimit, `^http://`)
 		default:
 			r.follow(b)
+		}
+
+		if strings.Contains(b.text, "> draft.yaml") { // the reader's edit
+			r.bash(b.line, "sed -i '/ prompt: /s/$/ Answer in two sentences at most./' draft.yaml")
 		}
 		if strings.Contains(b.text, "tenure company apply") { // the command returns before the node has read the revision
 			r.bash(b.line, "until tenure company show | cmp -s - company.yaml; do sleep 0.1; done")
