@@ -33,6 +33,9 @@ func JobBackground(ctx context.Context, d Deps, person string, j events.JobRecor
 
 func (d *Deps) jobReader(who identity.Principal, view func(context.Context, func(projections.Reader) error) error) *jobinfo.Reader {
 	r := &jobinfo.Reader{Who: who, View: view, Jobs: d.Jobs, Records: d.Records}
+	if d.Now != nil {
+		r.Now = d.present
+	}
 	if d.Company != nil {
 		r.Company, _ = d.Company.Company()
 	}
@@ -41,6 +44,7 @@ func (d *Deps) jobReader(who identity.Principal, view func(context.Context, func
 			return d.mailAfter(ctx, handle, 0, limit)
 		}
 	}
+
 	return r
 }
 
@@ -55,12 +59,36 @@ func marksOf(marks []outcome.Mark) []*model.JobMark {
 func backgroundOf(b job.Background) *model.JobBackground {
 	out := &model.JobBackground{
 		Sender: text(b.Sender), SenderName: text(b.SenderName), Message: text(b.Message), Reason: text(b.Reason), EarlierLookups: b.EarlierLookups,
+		Totals: totalsOf(b.Totals), EarlierCalls: earlierCallsOf(b.EarlierCalls), MoreEarlierCalls: b.MoreEarlierCalls,
 	}
 	if b.Lookups != nil {
 		out.Lookups = make([]*model.JobLookup, len(b.Lookups))
 	}
 	for i, l := range b.Lookups {
 		out.Lookups[i] = &model.JobLookup{Tool: l.Tool, Arguments: text(l.Arguments), Result: text(l.Result), Failed: l.Failed, Cut: l.Cut, Withheld: l.Withheld}
+	}
+
+	return out
+}
+
+func totalsOf(totals []job.Total) []*model.JobTotal {
+	if totals == nil {
+		return nil
+	}
+	out := make([]*model.JobTotal, len(totals))
+	for i, t := range totals {
+		out[i] = &model.JobTotal{Used: t.Used, Limit: t.Limit, Text: t.String()}
+	}
+	return out
+}
+
+func earlierCallsOf(calls []job.EarlierCall) []*model.JobEarlierCall {
+	if calls == nil {
+		return nil
+	}
+	out := make([]*model.JobEarlierCall, len(calls))
+	for i, c := range calls {
+		out[i] = &model.JobEarlierCall{At: c.At, Arguments: text(c.Arguments), Outcome: c.Outcome}
 	}
 	return out
 }

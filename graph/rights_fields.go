@@ -56,6 +56,10 @@ var openFields = map[string]string{
 	"RecordedCallConnection": "edges pageInfo recordsBegin",
 	"RecordedCallEdge":       "cursor node",
 
+	"JobTotal":        "used limit text", // a sum of the job's own seat, which names nobody
+	"JobEarlierCall":  "at arguments outcome",
+	"ReflectionUsage": "tokens usd unpricedTokens unreported",
+
 	"DryRun": "would asOf",
 	"Episode": `asked answered account people tools skills outcome why conversation began ended eventIds shown knew
 		turns`,
@@ -67,7 +71,7 @@ var openFields = map[string]string{
 	"Job": `id handle kind state outcome end why to by brief question answer tool arguments argumentsText result
 		exitCode reply next launch node owner epoch conversation chain eventIds created ended marks background mayDecide
 		title rule requester requestedArgumentsText decidedAt`,
-	"JobBackground": "sender senderName message reason lookups earlierLookups",
+	"JobBackground": "sender senderName message reason lookups earlierLookups totals earlierCalls moreEarlierCalls",
 	"JobConnection": "edges pageInfo totalCount",
 	"JobEdge":       "cursor node",
 	"JobLookup":     "tool arguments result failed cut withheld",

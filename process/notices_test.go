@@ -68,7 +68,7 @@ func TestPageShowsWhatToolServersSaid(t *testing.T) {
 		s.customerWrites("c", "Never mind")
 		s.Advance(35 * time.Second)
 		s.expect(s.open("a", "GET", letter, ""), "<code>shop__get_order</code>", ">paid for A-17<", "<code>notes</code>", "!another customer",
-			"!<code>shop__refund", `<th scope="row">order</th><td>A-17</td>`, "newer mail, at Sat 1 Jan")
+			"!<code>shop__refund", `<th scope="row" class="short">order</th><td>A-17</td>`, "newer mail, at Sat 1 Jan")
 		s.expect(s.cards("UADA")[0]+letter, "newer mail", "!paid for")
 	})
 }

@@ -3,6 +3,7 @@ package process
 import (
 	"context"
 	"net/http"
+	"time"
 
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
@@ -30,7 +31,7 @@ func (n *Node) wireNotices(secrets secretReader, outbox *channel.Outbox, slack n
 		Explainer: func(person string) notify.Explainer {
 			return &jobinfo.Reader{
 				Who: identity.OfPerson(person, identity.Decide), Company: n.company(), View: inboxes.View, Jobs: jobs, Inbox: inboxes.oldestMail,
-				Records: n.turnRecords(),
+				Records: n.turnRecords(), Now: time.Now,
 			}
 		},
 		Decide: func(ctx context.Context, d job.Decision) error {

@@ -1,6 +1,11 @@
 package job
 
-import "encoding/json"
+import (
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"time"
+)
 
 // Background is what led to a job, for whoever decides it. Its texts are as strangers, agents and tools wrote them.
 type Background struct {
@@ -11,6 +16,40 @@ type Background struct {
 	// Lookups are the agent's newest calls since that mail, oldest first. It is nil if they are not recorded.
 	Lookups        []Lookup
 	EarlierLookups int // how many calls were left out
+
+	// The rest is only for approvals, and nil if it is not known. A total includes the calls of other customers, so it
+	// must never be stored in the job or told to the agent.
+	Totals           []Total
+	EarlierCalls     []EarlierCall // oldest first
+	MoreEarlierCalls bool
+}
+
+// A Total says how much of one limit of a rule's total is used, without the call that waits.
+type Total struct {
+	Of     string   // the expression that is added up, or "calls"
+	Period string   // such as "today"
+	Whose  string   // such as "this user"
+	Used   *float64 // nil: it could not be read
+	Adds   *float64 // nil: the call's amount cannot be evaluated
+	Limit  float64
+}
+
+// String returns a text such as "29 of 40 used today by the seat; this call adds 13 (args.amount)".
+func (t Total) String() string {
+	amount := func(n *float64) string {
+		if n == nil {
+			return "an unknown amount"
+		}
+		return strconv.FormatFloat(*n, 'f', -1, 64)
+	}
+	return fmt.Sprintf("%s of %s used %s by %s; this call adds %s (%s)", amount(t.Used), amount(&t.Limit), t.Period, t.Whose, amount(t.Adds), t.Of)
+}
+
+// An EarlierCall is a call of the tool that an approval is about, from the same conversation.
+type EarlierCall struct {
+	At        time.Time
+	Arguments string // JSON text, perhaps shortened; "" if the reader may not see it
+	Outcome   string // an events.CallOutcome
 }
 
 // A Lookup is a call that an agent made before it suspended.

@@ -81,9 +81,9 @@ func (s *Service) update(ctx context.Context, person string, change func(Record)
 
 func utcNow() time.Time { return time.Now().UTC() }
 
-// Screen returns data without the links in it, once they are revoked.
+// Screen returns data without the links in it, once they are revoked, and without the totals of a quoted notice.
 func (s *Service) Screen(ctx context.Context, data []byte) ([]byte, error) {
-	data, found := links.Strip(data)
+	data, found := links.Strip(links.WithoutTotals(data))
 	if found == nil {
 		return data, nil
 	}

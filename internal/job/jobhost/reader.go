@@ -52,6 +52,25 @@ func (r Reader) Load(ctx context.Context, j job.Record, v events.JobData) ([]byt
 	return Load(ctx, r.Store, j, v)
 }
 
+// Total returns the newest record of a total of a seat's rules, or the zero one if nothing was counted.
+func (r Reader) Total(ctx context.Context, handle, key string) (events.TotalCounted, error) {
+	msg, err := r.facts().Last(ctx, r.Store.Subjects().Total(handle, key))
+	if errors.Is(err, events.ErrNotFound) {
+		return events.TotalCounted{}, nil
+	}
+	if err != nil {
+		return events.TotalCounted{}, fmt.Errorf("read a total of %s: %w", handle, err)
+	}
+
+	rec, err := events.Decode(r.Store.Subjects(), msg)
+	total, ok := rec.Event.(events.TotalCounted)
+	if err == nil && !ok {
+		err = fmt.Errorf("%s holds a %s, not a total", msg.Subject, events.Name(rec.Event))
+	}
+
+	return total, err
+}
+
 // InUse reports whether a job still needs the sandbox.
 func (r Reader) InUse(ctx context.Context, ref sandbox.Ref) (bool, error) {
 	j, err := r.Get(ctx, ref.Seat, ref.Job)

@@ -39,6 +39,8 @@ type Reader struct {
 	Inbox func(ctx context.Context, handle string, limit int) (mail []outcome.WaitingMail, complete bool)
 	// Records is nil if turns are not recorded.
 	Records Records
+	// Now says which period of a total is the current one. If it is nil, totals are not known.
+	Now func() time.Time
 
 	summaries map[string]*job.Summary // of approvals, by key; nil before the first mark
 	approvals job.Approvals

@@ -50,13 +50,15 @@ func CallFailed(s events.TurnStep) bool {
 
 // CallQuery chooses calls of one seat.
 type CallQuery struct {
-	Handle       string
-	Conversation string   // "": all
-	Failed       bool     // only those of CallFailed
-	Outcomes     []string // none: all
-	From         uint64   // the lowest position
-	Before       Place    // zero for no limit
-	Limit        int      // 0: MaxListed
+	Handle   string
+	Outcomes []string // none: all
+	From     uint64   // the lowest position
+	Before   Place    // zero for no limit
+	Limit    int      // 0: MaxListed
+
+	Conversation string // "": all
+	Tool         string // "": all
+	Failed       bool   // only those of CallFailed
 }
 
 func (q CallQuery) wants(c Call) bool {
@@ -64,6 +66,9 @@ func (q CallQuery) wants(c Call) bool {
 		return false
 	}
 	if c.Step.Kind != events.StepCall || len(q.Outcomes) > 0 && !slices.Contains(q.Outcomes, c.Step.Outcome) {
+		return false
+	}
+	if q.Tool != "" && c.Step.Tool != q.Tool {
 		return false
 	}
 	return q.Before.Position == 0 || c.Place().before(q.Before)

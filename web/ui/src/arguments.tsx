@@ -21,6 +21,9 @@ function plain(token: string): JSX.Element {
   return <>{text.replaceAll('\\', '\\\\').split(/(\n+)/).map((run, i) => (i % 2 ? <><span class="soft">{'\\n'.repeat(run.length)}</span><br /></> : marked(run)))}</>
 }
 
+/** Name keeps an ordinary name whole. Any other may break anywhere, so that it cannot push its value off the screen. */
+const Name = ({ token }: { token: string }): JSX.Element => <th scope="row" class={/^"[\w.-]{1,20}"$/.test(token) ? 'short' : undefined}>{plain(token)}</th>
+
 function lines(all: string[]): JSX.Element[] {
   const out: JSX.Element[] = []
   let line: ComponentChildren[] = []
@@ -64,7 +67,7 @@ export function Arguments({ json }: { json: string }): JSX.Element {
         <table class="values" aria-label="Arguments" dir="ltr">
           <tbody>
             {rows.map(([name, , ...value]) => (
-              <tr><th scope="row">{plain(name)}</th><td>{value.length > 1 ? <div class="arguments">{lines(value)}</div> : value[0].startsWith('"') ? plain(value[0]) : value[0]}</td></tr>
+              <tr><Name token={name} /><td>{value.length > 1 ? <div class="arguments">{lines(value)}</div> : value[0].startsWith('"') ? plain(value[0]) : value[0]}</td></tr>
             ))}
           </tbody>
         </table>
@@ -108,7 +111,7 @@ export function ArgumentsForm({ fields, onChange }: { fields: Field[]; onChange:
       <tbody>
         {fields.map((f) => (
           <tr key={f.name}>
-            <th scope="row">{plain(JSON.stringify(f.name))}</th>
+            <Name token={JSON.stringify(f.name)} />
             <td>
               <textarea
                 aria-label={`New value of ${f.name}`} aria-invalid={!isValid(f)} rows={f.was.length > 60 ? 3 : 1} spellcheck={false} value={f.text}

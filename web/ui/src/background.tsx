@@ -7,11 +7,11 @@ import { inWords } from './arguments'
 import { Badge } from './badge'
 import { nameOf } from './customer'
 import { More, Unseen } from './list'
-import type { Job, JobLookup } from './schema'
-import { count, toolName } from './words'
+import type { Job, JobBackground, JobLookup } from './schema'
+import { clock, count, toolName } from './words'
 
 const query = gql`query($id: ID!) {
-  job(id: $id) { background { sender senderName message reason earlierLookups lookups { tool arguments result failed cut withheld } } }
+  job(id: $id) { background { sender senderName message reason earlierLookups lookups { tool arguments result failed cut withheld } totals { text } earlierCalls { at arguments outcome } moreEarlierCalls } }
 }`
 
 const recordLag = 60_000 // milliseconds after which a record that is missing will not come
@@ -21,9 +21,11 @@ export const Fact = ({ label, children }: { label: string; children: ComponentCh
 /** Background leaves out the message where the conversation shows it already. */
 export function Background({ job, withMessage }: { job: Job; withMessage?: boolean }): JSX.Element {
   const [whole, setWhole] = useState(false)
-  const { got, why } = useAnswer<{ job: Pick<Job, 'background'> | null }>(query, { id: job.id }, whole ? 0 : 1500)
+  const [counts, setCounts] = useState(false) // other conversations add to a total while the job waits
+  const { got, why } = useAnswer<{ job: Pick<Job, 'background'> | null }>(query, { id: job.id }, !whole ? 1500 : counts ? 10_000 : 0)
   const b = got?.job?.background
   if (got && !whole && (b?.lookups || Date.now() - Date.parse(job.created) > recordLag)) setWhole(true)
+  if (b?.totals?.length && !counts) setCounts(true)
   if (!b) return why ? <Unseen why={why} /> : <p class="soft">{!got && 'Loading'}</p>
   return (
     <>
@@ -40,6 +42,27 @@ export function Background({ job, withMessage }: { job: Job; withMessage?: boole
         {b.lookups?.length ? b.lookups.map((l, i, all) => <Lookup lookup={l} open={i >= all.length - 2 && isOutside(l)} />) : <p class="soft">{b.lookups ? 'Nothing.' : 'Not known: there is no record of this turn.'}</p>}
       </Fact>
       {b.reason && <Fact label="Its reason"><p class="verbatim prose" dir="auto" tabIndex={0}>{b.reason}</p></Fact>}
+      {job.kind === 'APPROVAL' && <SoFar of={b} />}
+      {counts && <Unseen why={why} old />}
+    </>
+  )
+}
+
+/** SoFar shows whether a large amount was split into small calls. */
+function SoFar({ of: { totals, earlierCalls, moreEarlierCalls } }: { of: JobBackground }): JSX.Element {
+  return (
+    <>
+      {totals?.length !== 0 && <Fact label="Total">{totals?.map((t) => <p class="wraps">{t.text}</p>) ?? <p class="soft">Not known.</p>}</Fact>}
+      {(earlierCalls?.length !== 0 || moreEarlierCalls) && (
+        <Fact label="Earlier calls">
+          <p class="soft">{earlierCalls ? `Of this tool, in this conversation${moreEarlierCalls ? '; older ones are left out' : ''}:` : 'The record cannot be read.'}</p>
+          {earlierCalls?.map((c) => (
+            <p class="wraps">
+              <time class="soft">{clock(c.at)}</time> <Badge status={[c.outcome === 'made' ? 'plain' : 'bad', c.outcome]} /> <bdi>{inWords(c.arguments ?? '')}</bdi>
+            </p>
+          ))}
+        </Fact>
+      )}
     </>
   )
 }

@@ -16,7 +16,7 @@ const company = {
   roles: [
     { handle: 'ada', title: 'Owner', kind: 'human' },
     // oxlint-disable-next-line unicorn/no-thenable -- then is a key of the company file
-    { handle: 'support', title: 'Customer support', runner, servers: ['shop'], supervisor: 'ada', approve: ['shop__refund'], approval_titles: { shop__refund: 'Refund {eur} for order {order}' }, rules: [{ tool: 'shop__refund', when: 'args.eur > 1000', then: 'deny' }], memory: { scope: 'conversation' }, budget: { tokens: { day: 100_000 } } },
+    { handle: 'support', title: 'Customer support', runner, servers: ['shop'], supervisor: 'ada', approve: ['shop__refund'], approval_titles: { shop__refund: 'Refund {eur} for order {order}' }, rules: [{ tool: 'shop__refund', when: 'args.eur > 1000', then: 'deny' }, { tool: 'shop__refund', total: { of: 'args.eur', per: 'seat', month: 5000 }, then: 'require_approval' }], memory: { scope: 'conversation' }, budget: { tokens: { day: 100_000 } } },
     { handle: 'stock', title: 'Warehouse', runner, documents: ['help/'] },
     { handle: 'books', title: 'Bookkeeper', runner },
     { handle: 'buyer', title: 'Purchasing', runner },
@@ -186,6 +186,32 @@ test('the box to write in is on the screen of a phone', async () => {
   await see('approved and made')
   const { y, height } = await page.getByLabel('Message to support').boundingBox()
   assert.ok(y + height <= 780, `it ends at ${y + height}`)
+})
+
+test('a phone shows the total and the earlier calls of an approval, and keeps the names of arguments whole', async () => {
+  await page.setViewportSize({ width: 320, height: 1100 })
+  await go(page, 'jobs?state=waiting')
+  await send('support', { text: 'The teapot of order A-17 arrived broken.' }, '--from', 'chat:leo', '--conversation', 'ticket-18')
+  const card = page.locator('.job').filter({ hasText: 'chat:leo' })
+  await see(/[\d.]+ of 5000 used this month by the seat; this call adds 64\.9/, card)
+  await reads(card.locator('.fact'), /Earlier calls.*made.*20\.50/s)
+
+  const lines = await card.locator('.values th').first().evaluate((th) => {
+    th.textContent = 'customer_number'
+    const range = document.createRange()
+    range.selectNodeContents(th)
+    return range.getClientRects().length
+  })
+  assert.equal(lines, 1)
+  await screenshot('total')
+  await decide(card, 'Deny')
+  await page.setViewportSize({ width: 390, height: 780 })
+})
+
+test('Usage shows reflection apart', async () => {
+  await go(page, 'usage')
+  await see(/Of that, for reflection: .*tokens\)? today/)
+  await screenshot('usage')
 })
 
 test('hostile mail, replies and arguments run nothing, load nothing and hide nothing', async () => {
