@@ -124,7 +124,7 @@ var openFields = map[string]string{
 	"TurnStep": `attempt number kind at took revision model text tool input output error outcome usage resumedSteps
 		rule approved cut redacted`,
 	"Usage": `handle from until timezone tokens inputTokens cachedTokens outputTokens usd turns unpricedTokens
-		unreported caps exhausted`,
+		unreported caps exhausted reflection`,
 	"UsageCaps": "tokens usd turns",
 	"WaitingMail": `position id type conversation chain from source at state attempts lastError run replayOf bytes data
 		undecodable`,

@@ -77,7 +77,16 @@ func usageOf(s budget.Statement) *model.Usage {
 		Handle: text(s.Seat), From: s.From, Until: s.Until, Timezone: s.From.Location().String(),
 		Tokens: u.Tokens(), InputTokens: u.Input, CachedTokens: u.Cached, OutputTokens: u.Output, Usd: budget.USD.Float(u.MicroUSD),
 		Turns: u.Turns, UnpricedTokens: u.Unpriced, Unreported: u.Unreported, Caps: caps, Exhausted: budget.Binding(s.Gauges) != nil,
+		Reflection: reflectionOf(s.Reflection),
 	}
+}
+
+func reflectionOf(r budget.Reflection) *model.ReflectionUsage {
+	if r.Unknown {
+		return nil
+	}
+	u := r.Used
+	return &model.ReflectionUsage{Tokens: u.Tokens(), Usd: budget.USD.Float(u.MicroUSD), UnpricedTokens: u.Unpriced, Unreported: u.Unreported}
 }
 
 // BudgetWait names the cap that keeps a seat from working.

@@ -27,6 +27,8 @@ type Ledger struct {
 	attempts map[attemptKey]attempt
 	sessions map[string][]session // by seat, the newest first
 	chains   map[string]*chain
+
+	reflections map[date]map[string]Reflection // a part of days
 }
 
 type attemptKey struct{ Seat, ID string }
@@ -51,6 +53,7 @@ func NewLedger(zone *time.Location) *Ledger {
 	return &Ledger{
 		zone: zone, days: map[date]map[string]events.Usage{}, attempts: map[attemptKey]attempt{},
 		sessions: map[string][]session{}, chains: map[string]*chain{}, parties: map[date]map[partyKey]events.Usage{},
+		reflections: map[date]map[string]Reflection{},
 	}
 }
 
@@ -59,6 +62,7 @@ func (l *Ledger) Apply(e events.Event, at time.Time) {
 	if day := dateOf(at, l.zone); day != l.today {
 		l.today = day
 		maps.DeleteFunc(l.days, func(d date, _ map[string]events.Usage) bool { return d < day-counterDays })
+		maps.DeleteFunc(l.reflections, func(d date, _ map[string]Reflection) bool { return d < day-counterDays })
 		maps.DeleteFunc(l.parties, func(d date, _ map[partyKey]events.Usage) bool { return d < day-partyDays })
 		maps.DeleteFunc(l.attempts, func(_ attemptKey, a attempt) bool { return a.Shares[len(a.Shares)-1].Day < day-attemptDays })
 		maps.DeleteFunc(l.chains, func(_ string, c *chain) bool { return c.Day < day-chainDays })
@@ -97,6 +101,8 @@ func (l *Ledger) charge(e events.UsageCharged) {
 		for _, seat := range [...]string{e.Handle, ""} {
 			l.days[s.Day][seat] = add(excess(l.days[s.Day][seat], s.Used), used)
 		}
+
+		l.chargeReflection(e, s, used)
 		l.chargeParty(parties, s.Day, s.Used, used)
 		a.Shares[i].Used, rest = used, excess(rest, used)
 	}

@@ -23,7 +23,8 @@ type Statement struct {
 	Seat        string // "" for the company
 	From, Until time.Time
 	Used        events.Usage
-	Gauges      []Gauge // its own caps for that window
+	Reflection  Reflection // a part of Used
+	Gauges      []Gauge    // its own caps for that window
 }
 
 // Overview is the state of the company's budgets.
@@ -49,7 +50,7 @@ func (l *Ledger) Answer(q Query, caps map[string][]Cap, now time.Time) ([]Statem
 	}
 	// Bounds is a search, and too slow to repeat for every seat.
 	statement := func(seat string, used events.Usage) Statement {
-		s := Statement{Seat: seat, From: from, Until: until, Used: used}
+		s := Statement{Seat: seat, From: from, Until: until, Used: used, Reflection: l.reflection(seat, q.Window, at)}
 		for _, c := range caps[seat] {
 			if c.Window == q.Window {
 				s.Gauges = append(s.Gauges, Gauge{Cap: c, Seat: seat, Used: c.Unit.Of(used), Until: until})

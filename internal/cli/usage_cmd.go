@@ -20,6 +20,7 @@ import (
 const usageQuery = `query($handle: ID, $window: UsageWindow, $at: Time) {
   usage(handle: $handle, window: $window, at: $at) {
     handle from until timezone tokens inputTokens cachedTokens outputTokens usd turns unpricedTokens unreported caps { tokens usd turns } exhausted
+    reflection { tokens usd unpricedTokens unreported }
   }
   fleet { limitsReached { seats why } }
 }`
@@ -43,6 +44,8 @@ type apiUsage struct {
 		Turns  *float64 `json:"turns"`
 	} `json:"caps"`
 	Exhausted bool `json:"exhausted"`
+	// Reflection is nil if it is not known.
+	Reflection *model.ReflectionUsage `json:"reflection"`
 }
 
 type usageAnswer struct {
@@ -68,7 +71,9 @@ by the company's time zone. Usage is kept for 100 days. The caps are those in fo
 
 Dollars are an estimate. UNPRICED tokens have no known cost, and UNREPORTED attempts have no
 final figures, or are still running. With either, the true cost may be higher, which a +
-after the dollars shows.`,
+after the dollars shows.
+
+REFLECTION is the part of the tokens and dollars that seats spent on learning from their turns.`,
 		Example: "  tenure usage\n  tenure usage support --window month\n  tenure usage --at yesterday -o jsonl",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
@@ -137,7 +142,7 @@ func (c *cli) writeUsage(cmd *cobra.Command, got usageAnswer) error {
 	out := c.output(cmd)
 	err := listing[apiUsage]{
 		whole: map[string]any{"usage": items}, items: items, row: apiUsage.row,
-		header: []string{"SEAT", "TOKENS", "INPUT", "CACHED", "OUTPUT", "USD", "TURNS", "UNPRICED", "UNREPORTED"},
+		header: []string{"SEAT", "TOKENS", "INPUT", "CACHED", "OUTPUT", "USD", "TURNS", "UNPRICED", "UNREPORTED", "REFLECTION"},
 	}.write(out)
 	if err != nil || out.format != formatText {
 		return err
@@ -151,19 +156,41 @@ func (c *cli) writeUsage(cmd *cobra.Command, got usageAnswer) error {
 	return nil
 }
 
+// dollarsCell shows an estimate of cost. incomplete says that the true cost may be higher.
+func dollarsCell(usd float64, incomplete bool) string {
+	dollars := fmt.Sprintf("%.2f", usd)
+	if usd > 0 && usd < 0.1 {
+		dollars = strconv.FormatFloat(usd, 'f', -1, 64)
+	}
+
+	switch {
+	case !incomplete:
+		return dollars
+	case usd == 0:
+		return unknown
+	}
+
+	return dollars + "+"
+}
+
+func reflectionCell(r *model.ReflectionUsage) string {
+	switch {
+	case r == nil:
+		return unknown
+	case r.Usd > 0:
+		return fmt.Sprintf("%d tokens, $%s", r.Tokens, dollarsCell(r.Usd, r.UnpricedTokens+r.Unreported > 0))
+	case r.Unreported > 0:
+		return fmt.Sprintf("%d+ tokens", r.Tokens)
+	}
+	return fmt.Sprintf("%d tokens", r.Tokens)
+}
+
 func (u apiUsage) row() []string {
-	seat, dollars := "(company)", fmt.Sprintf("%.2f", u.USD)
+	seat := "(company)"
 	if u.Handle != nil {
 		seat = plain.Text(*u.Handle)
 	}
-	if u.USD > 0 && u.USD < 0.1 {
-		dollars = strconv.FormatFloat(u.USD, 'f', -1, 64)
-	}
-	if u.Unpriced+u.Unreported > 0 {
-		if dollars += "+"; u.USD == 0 {
-			dollars = unknown
-		}
-	}
+	dollars := dollarsCell(u.USD, u.Unpriced+u.Unreported > 0)
 	of := func(used any, limit *float64) string {
 		if limit == nil {
 			return fmt.Sprint(used)
@@ -172,7 +199,7 @@ func (u apiUsage) row() []string {
 	}
 	return []string{
 		seat, of(u.Tokens, u.Caps.Tokens), fmt.Sprint(u.Input), fmt.Sprint(u.Cached), fmt.Sprint(u.Output),
-		of(dollars, u.Caps.USD), of(u.Turns, u.Caps.Turns), fmt.Sprint(u.Unpriced), fmt.Sprint(u.Unreported),
+		of(dollars, u.Caps.USD), of(u.Turns, u.Caps.Turns), fmt.Sprint(u.Unpriced), fmt.Sprint(u.Unreported), reflectionCell(u.Reflection),
 	}
 }
 

@@ -58,7 +58,11 @@ roles:
 	}
 	var all map[string]any
 	first, _, _ := strings.Cut(node.must(nil, "usage", "--window", "month", "--at", u.From.Format(time.DateOnly), "-o", "jsonl"), "\n")
-	if err := json.Unmarshal([]byte(first), &all); err != nil || len(all) != 13 || all["handle"] != nil || all["tokens"] != 1200.0 || all["unpricedTokens"] != 600.0 {
+	if err := json.Unmarshal([]byte(first), &all); err != nil {
+		t.Fatal(err)
+	}
+
+	if len(all) != 14 || all["handle"] != nil || all["tokens"] != 1200.0 || all["unpricedTokens"] != 600.0 {
 		t.Errorf("the company has %s", first)
 	}
 	why := "(cap: 500 tokens a month); mail waits until it resets at " + u.Until.Format(time.DateOnly) + "T00:00:00-10:00"
@@ -99,5 +103,11 @@ roles: [{handle: dev, runner: {exec: [sh, `+agent+`]}, sandbox: {command: [sh, `
 		if u := node.usage("dev"); u.Turns != 2 || [2]float64{u.USD, float64(u.Unreported)} != want {
 			t.Errorf("%s: counted %+v", usage, u)
 		}
+	}
+}
+
+func TestUsageShowsReflectionApart(t *testing.T) {
+	for reflection, want := range map[string]string{`{"tokens":620,"usd":0.25}`: "620 tokens, $0.25\n", `{"tokens":620,"unpricedTokens":620}`: "620 tokens\n", `null`: "unknown\n"} {
+		expectAnswered(t, "usage", []string{`{"data":{"usage":[{"reflection":` + reflection + `}]}}`}, 0, want)
 	}
 }

@@ -55,12 +55,18 @@ func (a *Attempt) Into(ctx context.Context) context.Context {
 // Learning returns the meter of a reflection or a learning pass. That is no turn, and is recorded only if it spends
 // something. The caller must call End. It returns nil if m is nil.
 func (m *Meter) Learning(seat string) *Attempt {
+	return m.newAttempt(seat, budget.ReflectionPrefix)
+}
+
+// newAttempt returns a meter whose records have an id with that prefix.
+func (m *Meter) newAttempt(seat, prefix string) *Attempt {
 	if m == nil {
 		return nil
 	}
+
 	c, _ := m.company()
 	role, _ := c.Role(seat)
-	id := uuid.NewString()
+	id := prefix + uuid.NewString()
 	return &Attempt{m: m, id: id, seat: seat, share: m.join(role), record: events.UsageCharged{Handle: seat, Attempt: id}, tally: budget.Tally{Price: role.Price}}
 }
 
@@ -72,7 +78,7 @@ func (m *Meter) Start(ctx context.Context, seat, workKey string) (*Attempt, erro
 
 // StartFor is Start for work that may use a party's allowance.
 func (m *Meter) StartFor(ctx context.Context, seat, workKey string, w Work) (*Attempt, error) {
-	a := m.Learning(seat)
+	a := m.newAttempt(seat, "")
 	a.record.WorkKey, a.turns, a.admitted, a.isTurn = workKey, 1, true, true
 	a.work, a.record.Party = w, w.Party.String()
 	if err := a.reserve(w, events.Usage{Turns: 1}, anyCap); err != nil {
@@ -320,7 +326,7 @@ func (a *Attempt) last() events.UsageCharged {
 
 // Launched counts a sandbox's launch as a turn. id names the launch, so repeats add nothing. party is that of its job.
 func (m *Meter) Launched(ctx context.Context, seat, id, party string) {
-	a := m.Learning(seat)
+	a := m.newAttempt(seat, "")
 	a.change(func() { a.record.Attempt, a.record.Party, a.turns = id, party, 1 })
 	a.End(ctx)
 	if a.share.load != nil {
@@ -337,7 +343,7 @@ func (m *Meter) LaunchUsed(ctx context.Context, seat, id, party string, usage []
 	if err != nil {
 		m.log.Warn("usage_invalid", "seat", seat, "launch", id, "err", err, "do", "fix what the command writes to $JOB_USAGE_FILE; this launch counts as unreported")
 	}
-	a := m.Learning(seat)
+	a := m.newAttempt(seat, "")
 	a.change(func() {
 		a.record.Attempt, a.record.Party, a.gap = id+".usage", party, err != nil
 		a.tally.Add(r)

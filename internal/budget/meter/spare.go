@@ -36,7 +36,7 @@ type spareShare struct {
 // Rehearsal returns the meter of a rehearsed turn. That is no turn, and teaches nothing about what the seat's turns cost.
 // price is that of the draft, or nil. The caller must call End.
 func (m *Meter) Rehearsal(seat string, price *budget.Price) *Attempt {
-	a := m.Learning(seat)
+	a := m.newAttempt(seat, budget.RehearsalPrefix)
 	a.share, a.spare, a.tally.Price = share{}, &spareShare{}, cmp.Or(price, a.tally.Price)
 	m.spare.mu.Lock()
 	defer m.spare.mu.Unlock()

@@ -6,7 +6,7 @@ import type { Tone } from './badge'
 import type { Usage } from './schema'
 import { dollars } from './words'
 
-const fields = `handle from until timezone usd tokens turns unpricedTokens unreported caps { usd tokens turns }`
+const fields = `handle from until timezone usd tokens turns unpricedTokens unreported caps { usd tokens turns } reflection { tokens usd unpricedTokens unreported }`
 const ofCompany = gql`query($first: Int) {
   day: topUsage(window: DAY, first: $first) { ${fields} } week: topUsage(window: WEEK, first: $first) { ${fields} } month: topUsage(window: MONTH, first: $first) { ${fields} }
 }`

@@ -6,7 +6,7 @@ import { Choice, chosen, Filter, param } from './filters'
 import { Unseen } from './list'
 import { link, note } from './place'
 import type { Usage } from './schema'
-import { amount, periods, toneOf, Totals, type Unit, units, used, useSpending } from './spending'
+import { amount, type Period, periods, type Spending, toneOf, Totals, type Unit, units, used, useSpending } from './spending'
 import { count } from './words'
 
 const byDay = gql`query($handle: ID) { usageByDay(handle: $handle, days: 31) { handle from timezone usd tokens turns caps { usd tokens turns } } }`
@@ -30,6 +30,7 @@ export function UsageScreen(): JSX.Element {
       <Unseen why={why ?? series.why} old={!!got} />
       {!got && !why && <p class="soft">Loading</p>}
       {got && <div class="card"><Totals spending={got} /></div>}
+      {got && <Reflection spending={got} />}
       {got && days && (
         <div class="charts">
           <Chart title="By day" days={days} unit={unit} cap={got.day[0].caps[unit]} />
@@ -53,6 +54,18 @@ export function UsageScreen(): JSX.Element {
       )}
     </div>
   )
+}
+
+function reflected({ reflection: r }: Usage): string {
+  if (!r) return 'not known'
+  const tokens = `${r.unreported ? 'at least ' : ''}${amount(r.tokens, 'tokens')} tokens`
+  return r.usd ? `${r.unpricedTokens || r.unreported ? 'over ' : ''}${amount(r.usd, 'usd')} (${tokens})` : tokens
+}
+
+/** Reflection shows the part of the totals that went into learning from turns, which a seat also does while it is idle. */
+function Reflection({ spending }: { spending: Spending }): JSX.Element {
+  const parts = (Object.keys(periods) as Period[]).map((p) => `${reflected(spending[p][0])} ${periods[p].toLowerCase()}`)
+  return <p class="soft">Of that, for reflection: {parts.join(', ')}.</p>
 }
 
 function Chart({ title, days, unit, cap, running }: { title: string; days: Usage[]; unit: Unit; cap: number | null; running?: boolean }): JSX.Element {
