@@ -24,6 +24,7 @@ import (
 const (
 	maxRehearsedText = 64 << 10
 	maxEarlier       = 50
+	maxRehearsedUser = 128 // as in the web chat
 	maxRehearsalID   = 256
 	// maxWork bounds a draft and its messages, as JSON, so that they fit a request to the seat's holder.
 	maxWork = 240 << 10
@@ -43,6 +44,9 @@ func rehearsalCosts(c *generated.ComplexityRoot) {
 	c.Query.RehearsalPlan = func(child int, _ string, _ *model.Draft, _ *int, _ *string, _ *bool) int { return child + costDocument }
 	c.Mutation.RehearseTurn = func(child int, _, _ string, _ *model.Draft, _ *bool, _ string) int { return child + 4*costReply }
 	c.Mutation.RehearseMessage = func(child int, _, _ string, _ []*model.RehearsedExchange, _ *model.Draft, _ *bool, _ string) int {
+		return child + 4*costReply
+	}
+	c.Mutation.RehearseUserMessage = func(child int, _, _, _ string, _ []*model.RehearsedExchange, _ *model.Draft, _ *bool, _ string) int {
 		return child + 4*costReply
 	}
 }
@@ -182,15 +186,34 @@ func (m mutationResolver) RehearseTurn(ctx context.Context, handle, eventID stri
 // RehearseMessage has a seat answer a message under a draft.
 func (m mutationResolver) RehearseMessage(ctx context.Context, handle, message string, earlier []*model.RehearsedExchange, draft *model.Draft, liveReads *bool, id string) (*model.Rehearsal, error) {
 	d, err := m.draftFor(ctx, "rehearseMessage", handle, draft)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
-	case strings.TrimSpace(message) == "" || len(message) > maxRehearsedText:
+	}
+	return m.rehearseAfter(ctx, handle, id, earlier, rehearsal.Work{Draft: d, LiveReads: is(liveReads), Text: message})
+}
+
+// RehearseUserMessage is RehearseMessage for a user who has signed in to the web chat.
+func (m mutationResolver) RehearseUserMessage(ctx context.Context, handle, user, message string, earlier []*model.RehearsedExchange, draft *model.Draft, liveReads *bool, id string) (*model.Rehearsal, error) {
+	// Nothing else lets an operator call a tool in the name of a user of her choice. An admin could remove the binding.
+	if forbidden := callerOf(ctx).lacks("liveReads in the name of a user", RoleAdmin); forbidden != nil && is(liveReads) {
+		return nil, forbidden
+	}
+
+	d, err := m.draftFor(ctx, "rehearseUserMessage", handle, draft)
+	if err = cmp.Or(err, line("user", user, maxRehearsedUser)); err != nil {
+		return nil, err
+	}
+	return m.rehearseAfter(ctx, handle, id, earlier, rehearsal.Work{Draft: d, LiveReads: is(liveReads), Text: message, User: user})
+}
+
+// rehearseAfter rehearses the message of w after some earlier ones.
+func (m mutationResolver) rehearseAfter(ctx context.Context, handle, id string, earlier []*model.RehearsedExchange, w rehearsal.Work) (*model.Rehearsal, error) {
+	switch {
+	case strings.TrimSpace(w.Text) == "" || len(w.Text) > maxRehearsedText:
 		return nil, model.Badf("text", "write a message of 1 to %d bytes", maxRehearsedText)
 	case len(earlier) > maxEarlier:
 		return nil, model.Badf("earlier", "at most %d exchanges are taken; leave out the oldest", maxEarlier)
 	}
-	w := rehearsal.Work{Draft: d, LiveReads: is(liveReads), Text: message}
 	for _, x := range earlier {
 		w.Earlier = append(w.Earlier, rehearsal.Exchange{Text: x.Text, Reply: x.Reply})
 	}
@@ -217,6 +240,11 @@ func (r *resolver) rehearse(ctx context.Context, handle, id string, w rehearsal.
 	if err != nil {
 		return nil, err
 	}
+
+	if report.After != nil && report.User != w.User {
+		report.Approximate = append(report.Approximate, "the seat's holder is of an earlier release, and has answered a visitor instead of the user")
+	}
+
 	return &model.Rehearsal{
 		State: model.RehearsalState(report.State), Why: text(report.Why), Message: text(report.Message),
 		Before: rehearsedRun(report.Before), After: rehearsedRun(report.After), SameCalls: report.SameCalls, Approximate: orEmpty(report.Approximate),

@@ -326,3 +326,27 @@ func TestWhatRehearsalsPromptsAndFlagsCost(t *testing.T) {
 		}
 	}
 }
+
+func TestWhoMayRehearseAsAUser(t *testing.T) {
+	olderHolder := func(context.Context, rehearsal.Request) (rehearsal.Report, error) {
+		return rehearsal.Report{State: rehearsal.Done, After: &rehearsal.Run{}}, nil
+	}
+	for _, c := range []struct{ role, arguments, want string }{
+		{"decide", `user: "53"`, "FORBIDDEN"}, // although she edits the prompt
+		{"read", `user: "53"`, "FORBIDDEN"},
+		{"operate seats=hidden", `user: "53"`, "FORBIDDEN"},
+		{"operate", `user: "53" liveReads: true`, "FORBIDDEN"},
+		{"operate", `user: "53"`, "a visitor instead of the user"},
+		{"admin", `user: "53" liveReads: true`, "DONE"},
+		{"admin", `user: ""`, "BAD_REQUEST"},
+	} {
+		_, deps := withRevisions(t, c.role)
+		deps.Rehearsals = func(context.Context, string) (func(context.Context, rehearsal.Request) (rehearsal.Report, error), error) {
+			return olderHolder, nil
+		}
+		query := `mutation {rehearseUserMessage(handle: "support" text: "Hi" id: "x" ` + c.arguments + `) {state approximate}}`
+		if got := post(graph.New(deps), request(query, nil)).Raw; !strings.Contains(got, c.want) {
+			t.Errorf("%s with %s: %s", c.role, c.arguments, got)
+		}
+	}
+}

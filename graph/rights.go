@@ -54,6 +54,7 @@ var rootRules = map[string][]rule{
 		{filtered, RoleDecide, "answerJob approveJob approveChangedJob denyJob markAlarmSeen"},
 		{ofSeat, RoleDecide, "replyToConversation"},                      // the holder refuses those that are not with her
 		{ofSeat, RoleDecide, "applyPrompt rehearseTurn rehearseMessage"}, // as for rehearsalPlan
+		{ofSeat, 0, "rehearseUserMessage"},                               // it reads what the seat remembers of the user
 		{filtered, 0, "cancelJob retryJob"},
 		{ofSeat, 0, `runSchedule moveSeat releaseSeat fenceSeat pauseSeat resumeSeat stopConversation replayParked dropParked
 			dropWaiting forgetMemory pinSkill teachSkill restoreSkill takeConversation returnConversation flagReply unflagReply`},

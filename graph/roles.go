@@ -101,6 +101,8 @@ var needs = map[string]TokenRole{
 	"applyPrompt":     RoleOperate,
 	"rehearseTurn":    RoleOperate,
 	"rehearseMessage": RoleOperate,
+
+	"rehearseUserMessage": RoleOperate, // and admin for live reads
 }
 
 // Needs returns the role that a mutation asks for. decided is false for a mutation that

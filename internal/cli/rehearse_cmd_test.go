@@ -103,7 +103,7 @@ func TestRehearseFindsWhatADraftChangesAndLeavesNoTrace(t *testing.T) {
 	}
 	const prompt = "Look orders up."
 	rehearse("", 0, `5 turns to rehearse, for about \$0.0200 (?s:.*)\nm2 +same +\$0.0039 +\$0.0039 +The shop says: .*The shop says(?s:.*)5 turns: 5 same\n$`)
-	rehearse("", 0, `m4 +different.*\nm3 +same.*\nm2 +same.*\nm1 +different.*Hello.\nm0 +same(?s:.*)call before: +shop__get_order {"id":"A-17"}\n +call after: +none`, prompt, "Guess.")
+	rehearse("", 0, `m4 +different.*\nm1 +different.*Hello.\nm3 +same.*\nm2 +same.*\nm0 +same(?s:.*)call before: +shop__get_order {"id":"A-17"}\n +call after: +none`, prompt, "Guess.")
 	rehearse("--last 3 --live-reads", 0, `m2 +different(?s:.*)"Z-1"} \(no result\)(?s:.*)"Z-1"} \(got the result of a call with other arguments\)`, prompt, "Refund always.")
 	rehearse("--last 1 --live-reads", 0, `\(no result\)`, prompt, "Refund always.", "method: POST", "method: GET")
 	rehearse("--last 3 -o jsonl", 0, `{"eventId":"m2".*"after":.*"fate":"DENIED","rule":"rules\[0\]: shop__refund"`,

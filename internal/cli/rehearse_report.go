@@ -86,9 +86,36 @@ func (r rehearsalReport) failure() error {
 	return nil
 }
 
+// differingFirst returns the turns with other calls, and then the rest, each in their order.
+func (r rehearsalReport) differingFirst() []rehearsedTurn {
+	var differing, rest []rehearsedTurn
+	for _, t := range r.Turns {
+		if t.differs() {
+			differing = append(differing, t)
+		} else {
+			rest = append(rest, t)
+		}
+	}
+	return append(differing, rest...)
+}
+
+func (t rehearsedTurn) differs() bool { return t.SameCalls != nil && !*t.SameCalls }
+
+// unpriced reports whether a run of the turn has tokens without a cost in dollars.
+func (t rehearsedTurn) unpriced() bool {
+	return slices.ContainsFunc([]*model.RehearsedRun{t.Before, t.After}, func(run *model.RehearsedRun) bool {
+		return run != nil && run.Usage != nil && run.Usage.Usd == nil
+	})
+}
+
 func (r rehearsalReport) write(out output, full bool) error {
+	if out.format == formatText { // programs get the turns in the order of the plan
+		r.Turns = r.differingFirst()
+	}
+	inTokens := slices.ContainsFunc(r.Turns, rehearsedTurn.unpriced) // so that all costs can be compared
+
 	l := listing[rehearsedTurn]{
-		whole: r, items: r.Turns, row: rehearsedTurn.row,
+		whole: r, items: r.Turns, row: func(t rehearsedTurn) []string { return t.row(inTokens) },
 		header: []string{"TURN", "CALLS", "COST BEFORE", "COST AFTER", "REPLY BEFORE", "REPLY AFTER"},
 	}
 	if out.format == formatText && len(r.Turns) == 0 {
@@ -134,14 +161,15 @@ func (t rehearsedTurn) verdict() string {
 	return "different"
 }
 
-func (t rehearsedTurn) row() []string {
+func (t rehearsedTurn) row(inTokens bool) []string {
 	row := []string{plain.Line(t.EventID), t.verdict(), none, none, none, none}
 	if len(t.Approximate) > 0 {
 		row[1] += " (approximate)"
 	}
 	for i, run := range []*model.RehearsedRun{t.Before, t.After} {
 		if run != nil {
-			row[2+i], row[4+i] = costCell(run.Usage), shorten.FitRunes(replyCell(run), maxReplyCell)
+			row[2+i] = costCellIn(run.Usage, inTokens)
+			row[4+i] = shorten.FitRunes(replyCell(run), maxReplyCell)
 		}
 	}
 	return row
@@ -150,7 +178,7 @@ func (t rehearsedTurn) row() []string {
 // details returns what the table has no room for.
 func (t rehearsedTurn) details(full bool) (lines []string) {
 	add := func(label, text string) { lines = append(lines, fmt.Sprintf("%-13s %s", label+":", text)) }
-	differs := t.SameCalls != nil && !*t.SameCalls
+	differs := t.differs()
 	if t.Message != nil && (full || differs) {
 		add("message", plain.Line(*t.Message))
 	}
@@ -210,11 +238,13 @@ func callCell(call *model.RehearsedCall) string {
 }
 
 // costCell shows dollars, or tokens where those are not known.
-func costCell(u *model.StepUsage) string {
+func costCell(u *model.StepUsage) string { return costCellIn(u, false) }
+
+func costCellIn(u *model.StepUsage, inTokens bool) string {
 	switch {
 	case u == nil:
 		return unknown
-	case u.Usd == nil:
+	case u.Usd == nil || inTokens:
 		return fmt.Sprint(u.InputTokens+u.OutputTokens, " tokens")
 	}
 	return fmt.Sprintf("$%.4f", *u.Usd)

@@ -90,3 +90,14 @@ func TestARehearsalWaitsForAHolderForALimitedTime(t *testing.T) {
 		}
 	})
 }
+
+func TestARehearsalsReportHasOneUnitAndDifferingTurnsFirst(t *testing.T) {
+	answers := []string{
+		`{"data":{"rehearsalPlan":{"estimate":{},"turns":[{"eventId":"m1"},{"eventId":"m2"}]}}}`,
+		`{"data":{"rehearseTurn":{"state":"DONE","sameCalls":true,"before":{"usage":{"inputTokens":7}}}}}`,
+		`{"data":{"rehearseTurn":{"state":"DONE","sameCalls":false,"after":{"usage":{"inputTokens":9,"usd":0.5}}}}}`,
+	}
+	for _, want := range []string{"REPLY AFTER\nm2 ", "9 tokens"} {
+		expectAnswered(t, "rehearse desk", answers, exit.Fine, want)
+	}
+}

@@ -48,7 +48,7 @@ type Conversation struct {
 
 // Converse begins a conversation with a seat that remembers nothing.
 func (s Seat) Converse(who Customer) *Conversation {
-	visitor := webchat.Visitor{Seat: s.Role.Handle, ID: who.User, User: who.User != ""}
+	visitor := webchat.Visitor{Seat: s.Role.Handle, ID: webchat.EscapeUser(who.User), User: who.User != ""}
 	if !visitor.User {
 		visitor.ID = rand.Text()
 	}

@@ -1,6 +1,7 @@
 package rehearsal
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"slices"
@@ -58,6 +59,8 @@ type Report struct {
 	After       *Run     `json:"after,omitempty"`
 	SameCalls   *bool    `json:"same_calls,omitempty"`
 	Approximate []string `json:"approximate,omitempty"`
+	// User repeats that of the Work. Release 0.4.0 ignores the user, and so leaves it out.
+	User string `json:"user,omitempty"`
 }
 
 // A Run is what a turn did.
@@ -109,8 +112,48 @@ func messageOf(mail []turn.TriggerEvent) string {
 	texts := make([]string, len(mail))
 	for i, e := range mail {
 		texts[i] = outcome.Words(e.Data, "question")
+		if e.Type == events.JobFinished {
+			texts[i] = cmp.Or(jobResultInWords(e.Data), texts[i])
+		}
 	}
 	return strings.Join(texts, "\n")
+}
+
+// jobResultInWords says how the job ended after which a turn goes on. It returns "" for data that it does not know.
+func jobResultInWords(data json.RawMessage) string {
+	var j struct {
+		Kind                 events.JobKind
+		Outcome              events.JobOutcome
+		Tool, By, Why, Reply string
+	}
+	if json.Unmarshal(data, &j) != nil {
+		return ""
+	}
+
+	var by, why string
+	if j.By != "" {
+		by = " by " + j.By
+	}
+	if j.Why != "" {
+		why = ": " + j.Why
+	}
+
+	switch {
+	case j.Kind == events.JobApproval && j.Outcome == events.JobMade:
+		return "(The call of " + j.Tool + " was approved" + by + ", and made" + why + ")"
+	case j.Kind == events.JobApproval && j.Outcome == events.JobDenied:
+		return "(The call of " + j.Tool + " was denied" + by + why + ")"
+	case j.Kind == events.JobApproval:
+		return "(The call of " + j.Tool + " has the outcome " + string(j.Outcome) + why + ")"
+	case j.Kind == events.JobConversation:
+		return "(The conversation is back with the agent" + why + ")"
+	case j.Outcome == events.JobAnswered:
+		return "(The agent's question was answered" + by + ": " + j.Reply + ")"
+	case j.Kind != "":
+		return "(The agent's " + string(j.Kind) + " has the outcome " + string(j.Outcome) + why + ")"
+	}
+
+	return ""
 }
 
 // callsOf lists the calls that the model has made.

@@ -75,6 +75,7 @@ type Work struct {
 	EventID   string     `json:"event_id,omitempty"`
 	Text      string     `json:"text,omitempty"`
 	Earlier   []Exchange `json:"earlier,omitempty"`
+	User      string     `json:"user,omitempty"` // who writes Text; "" for a new visitor
 }
 
 // An Exchange is a message with its reply.
@@ -254,6 +255,7 @@ func (s *Service) rehearse(ctx context.Context, seat Seat, live company.Role, w 
 	var report Report
 	if w.EventID == "" {
 		report, err = d.answer(ctx, seat, w)
+		report.User = w.User
 	} else {
 		report, err = d.rehearsePast(ctx, seat, live, w.EventID)
 	}
@@ -289,9 +291,10 @@ func finder(tools []tool.Tool) func(name string) (tool.Tool, bool) {
 	}
 }
 
-// answer plays a message of a new visitor, with the memory that she would find now.
+// answer plays a message of a user or of a new visitor, with the memory that she would find now.
 func (d *Deps) answer(ctx context.Context, seat Seat, w Work) (Report, error) {
-	c, now := seat.Converse(Customer{}), time.Now()
+	c := seat.Converse(Customer{User: w.User})
+	now := time.Now()
 	first := &turn.Turn{Request: turn.Request{Seat: seat.Role.Handle, Baggage: c.from.Baggage}}
 	if _, err := d.rewind(ctx, c.memory, first, knowledge.When{Time: now}); err != nil {
 		return Report{}, err

@@ -47,6 +47,9 @@ func (v Visitor) String() string {
 	return Scheme + ":" + v.Seat + ":" + kind + ":" + v.ID
 }
 
+// EscapeUser returns the Visitor.ID of a user whom the site knows by that id.
+func EscapeUser(id string) string { return strings.NewReplacer("%", "%25", "/", "%2F").Replace(id) }
+
 // ParseVisitor is the inverse of Visitor.String.
 func ParseVisitor(s string) (Visitor, bool) {
 	parts := strings.SplitN(s, ":", 4)
@@ -142,7 +145,7 @@ func verifyUser(seat, token, secret string) (caller, error) {
 	if number, ok := claims["sub"].(json.Number); ok { // against the standard, but that is how sites have their ids
 		id = number.String()
 	}
-	escaped := strings.NewReplacer("%", "%25", "/", "%2F").Replace(id)
+	escaped := EscapeUser(id)
 	if !isLine(escaped, maxUserID) {
 		return caller{}, errors.New("sub must be the user's id: 1 to 128 printable bytes")
 	}

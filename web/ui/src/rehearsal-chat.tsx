@@ -5,10 +5,11 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import { Badge } from './badge'
 import { rehearseMessage } from './rehearse'
 import { Caveats, Ending, RehearsedCalls, Reply } from './rehearsed'
+import { may } from './rights'
 import type { Rehearsal } from './schema'
 import { costOf } from './steps'
 
-interface Exchange { text: string; answer: Rehearsal }
+interface Exchange { user: string; text: string; answer: Rehearsal }
 
 const maxEarlier = 50 // that the node takes
 
@@ -23,7 +24,11 @@ export function RehearsalChat({ handle }: { handle: string }): JSX.Element {
   const chat = chats.value.get(handle) ?? []
   const keep = (next: Exchange[]): void => { chats.value = new Map(chats.value).set(handle, next) }
   const [text, setText] = useState('')
-  const [liveReads, setLiveReads] = useState(false)
+  const [typedUser, setUser] = useState(chat[0]?.user ?? '')
+  const user = chat[0]?.user ?? typedUser.trim() // a conversation has one customer
+  const mayRead = !user || may('ADMIN')
+  const [wantsReads, setLiveReads] = useState(false)
+  const liveReads = wantsReads && mayRead
   const [busy, setBusy] = useState(false)
   const [failed, fail] = useState('')
   const running = useRef<AbortController | null>(null)
@@ -36,7 +41,7 @@ export function RehearsalChat({ handle }: { handle: string }): JSX.Element {
     setBusy(true)
     fail('')
     try {
-      keep([...chat, { text, answer: await rehearseMessage({ handle, text, earlier: earlierOf(chat), liveReads }, stop.signal) }])
+      keep([...chat, { user, text, answer: await rehearseMessage({ handle, user: user || undefined, text, earlier: earlierOf(chat), liveReads }, stop.signal) }])
       setText('')
     } catch (error) {
       if (!stop.signal.aborted) fail(`It was not rehearsed: ${(error as Error).message}`)
@@ -49,10 +54,10 @@ export function RehearsalChat({ handle }: { handle: string }): JSX.Element {
       <section aria-label="Rehearsal">
         <div class="scroller" role="log" aria-label="Rehearsed messages" tabIndex={0}>
           <div>
-            <p class="meta">{handle} answers as it would answer a new visitor of its web chat. Only this page keeps the conversation.</p>
+            <p class="meta">{handle} answers as it would answer {user ? 'a signed-in user' : 'a new visitor'} of its web chat. Only this page keeps the conversation.</p>
             <ol class="turns">
-              {chat.map((x) => <li class="turn"><Asked text={x.text} /><Answered handle={handle} answer={x.answer} /></li>)}
-              {busy && <li class="turn"><Asked text={text} /><div class="message"><p class="meta"><span class="handle">{handle}</span><Badge status={['plain', 'rehearsing']} /></p></div></li>}
+              {chat.map((x) => <li class="turn"><Asked user={user} text={x.text} /><Answered handle={handle} answer={x.answer} /></li>)}
+              {busy && <li class="turn"><Asked user={user} text={text} /><div class="message"><p class="meta"><span class="handle">{handle}</span><Badge status={['plain', 'rehearsing']} /></p></div></li>}
             </ol>
           </div>
         </div>
@@ -62,10 +67,15 @@ export function RehearsalChat({ handle }: { handle: string }): JSX.Element {
             value={text} onInput={(e) => setText(e.currentTarget.value)} onKeyDown={(e) => { if (e.key === 'Enter' && !e.shiftKey && !e.isComposing) void submit(e) }} />
           <button class="do" disabled={busy || !text.trim()}>Rehearse</button>
           <div class="line">
-            <label><input type="checkbox" checked={liveReads} disabled={busy} onChange={(e) => setLiveReads(e.currentTarget.checked)} /> Really call tools that only read</label>
+            <label><input type="checkbox" checked={liveReads} disabled={busy || !mayRead} onChange={(e) => setLiveReads(e.currentTarget.checked)} /> Really call tools that only read</label>
             {busy && <button type="button" class="small" onClick={() => running.current?.abort()}>Cancel</button>}
             {!busy && chat.length > 0 && <button type="button" class="small" onClick={() => keep([])}>Start over</button>}
           </div>
+          <details>
+            <summary>Write as a signed-in user</summary>
+            <label>User id <input maxLength={128} value={chat.length > 0 ? user : typedUser} disabled={busy || chat.length > 0} onInput={(e) => setUser(e.currentTarget.value)} /></label>
+            <p class="soft">Bound arguments get this id. Only an admin can really call tools in a user’s name.{chat.length > 0 && ' Start over to change it.'}</p>
+          </details>
           {failed && <p class="warn" role="alert">{failed}</p>}
         </form>
       </section>
@@ -73,7 +83,7 @@ export function RehearsalChat({ handle }: { handle: string }): JSX.Element {
   )
 }
 
-const Asked = ({ text }: { text: string }): JSX.Element => <div class="message in"><p class="meta"><span class="handle">You, as a visitor</span></p><p class="verbatim" dir="auto">{text}</p></div>
+const Asked = ({ user, text }: { user: string; text: string }): JSX.Element => <div class="message in"><p class="meta"><span class="handle">You, as {user ? <>the user <bdi>{user}</bdi></> : 'a visitor'}</span></p><p class="verbatim" dir="auto">{text}</p></div>
 
 function Answered({ handle, answer }: { handle: string; answer: Rehearsal }): JSX.Element {
   const { after, state } = answer

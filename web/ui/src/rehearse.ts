@@ -17,6 +17,9 @@ const ofTurn = gql`mutation($handle: ID!, $eventId: ID!, $prompt: String!, $id: 
 const ofMessage = gql`mutation($handle: ID!, $text: String!, $earlier: [RehearsedExchange!], $liveReads: Boolean, $id: ID!) {
   rehearsal: rehearseMessage(handle: $handle, text: $text, earlier: $earlier, liveReads: $liveReads, id: $id) { state why approximate after { ${run} } }
 }`
+const ofUserMessage = gql`mutation($handle: ID!, $user: String!, $text: String!, $earlier: [RehearsedExchange!], $liveReads: Boolean, $id: ID!) {
+  rehearsal: rehearseUserMessage(handle: $handle, user: $user, text: $text, earlier: $earlier, liveReads: $liveReads, id: $id) { state why approximate after { ${run} } }
+}`
 
 const within = 20_000 // milliseconds for an answer
 const holderAwaited = 120_000 // milliseconds for a seat to move to another node
@@ -51,10 +54,10 @@ function poller(mutation: string, variables: object, stop: AbortSignal): () => P
   }
 }
 
-interface Sayings { handle: string; text: string; earlier: { text: string; reply: string }[]; liveReads: boolean }
+interface Sayings { handle: string; user?: string; text: string; earlier: { text: string; reply: string }[]; liveReads: boolean }
 
 export async function rehearseMessage(sayings: Sayings, stop: AbortSignal): Promise<Rehearsal> {
-  const poll = poller(ofMessage, sayings, stop)
+  const poll = poller(sayings.user ? ofUserMessage : ofMessage, sayings, stop)
   for (;;) {
     const rehearsal = await poll() // the node holds the request for a while
     if (rehearsal.state !== 'RUNNING') return rehearsal

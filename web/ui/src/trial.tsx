@@ -102,6 +102,13 @@ function total(parts: (StepUsage | null | undefined)[]): StepUsage | null {
   return sum
 }
 
+/** inOneUnit leaves out all prices if one is not known, so that the costs are all in tokens, and can be compared. */
+function inOneUnit(trial: Trial): Trial {
+  if (![...trial.results.values()].some((r) => r.before?.usage?.usd === null || r.after?.usage?.usd === null)) return trial
+  const unpriced = (run: RehearsedRun | null): RehearsedRun | null => run && { ...run, usage: run.usage && { ...run.usage, usd: null } }
+  return { ...trial, results: new Map([...trial.results].map(([id, r]) => [id, { ...r, before: unpriced(r.before), after: unpriced(r.after) }])) }
+}
+
 function summaryOf(trial: Trial): string {
   const all = [...trial.results.values()]
   const ran = all.filter((r) => r.after && r.state !== 'STOPPED')
@@ -119,11 +126,13 @@ function summaryOf(trial: Trial): string {
 
 /** Results shows the seat's last trial. prompt is the text that is in the editor now. */
 export function Results({ handle, prompt }: Props): ComponentChildren {
-  const trial = trials.value.get(handle)
-  if (!trial) return null
+  const last = trials.value.get(handle)
+  if (!last) return null
+  const trial = inOneUnit(last)
   const { results, stop, why } = trial
   const outdated = trial.prompt !== prompt
-  const shown = trial.plan.turns.filter((t) => t.skipped !== null || results.has(t.eventId))
+  const differs = (t: PlannedTurn): number => Number(results.get(t.eventId)?.sameCalls === false)
+  const shown = trial.plan.turns.filter((t) => t.skipped !== null || results.has(t.eventId)).toSorted((a, b) => differs(b) - differs(a))
   return (
     <section class="trial" aria-label="Results">
       <div class="line"><h3>Old and new replies</h3>{stop && <button onClick={() => stop.abort()}>Cancel</button>}</div>

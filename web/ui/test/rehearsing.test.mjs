@@ -628,6 +628,35 @@ test('the chat’s rehearsal keeps its conversation on the page, and calls tools
   assert.equal(await link(page, 'Rehearsal').or(link(page, 'Prompt')).count(), 0)
 })
 
+test('the chat rehearses as a user, in whose name only an admin really calls tools', async (t) => {
+  const page = await signedIn(t, 'olga', 'seat?handle=support&part=chat&mode=rehearsal')
+  const live = page.getByLabel('Really call tools that only read')
+  await live.check()
+  await page.getByText('Write as a signed-in user').click()
+  await page.getByLabel('User id').fill('u53')
+  await page.getByLabel('Message to rehearse').fill('When do you ship?')
+  await button(page, 'Rehearse').click()
+  await see(page.locator('.turn'), 'We ship within two days.')
+
+  assert.match(JSON.stringify(requests.at(-1)), /u53/)
+  assert.ok(await live.isDisabled() && await page.getByLabel('User id').isDisabled())
+  await looksRight(page, 'chat-user')
+})
+
+test('a trial has one unit for cost and differing turns first, and its diff can show the end', async (t) => {
+  const page = await signedIn(t, 'root', 'seat?handle=support&part=prompt')
+  await page.getByLabel('Prompt of support').fill('Be kind.\n'.repeat(160) + 'The end.')
+  await button(page, 'Show all').click()
+  await see(page.locator('.changes'), 'The end.')
+
+  await planIs(page, { turns: plannedTurns(2), parallel: 1 })
+  const run = (usd) => ({ reply: 'Yes.', calls: [], usage: { ...estimate, usd } })
+  await stub(page, 'rehearseTurn', (route, { eventId }) => answer({ route }, 'DONE', { sameCalls: eventId === 'm0', before: run(null), after: run(0.5) }))
+  await tryIt(page)
+  await see(page, 'Cost before: 2,000 tokens. Cost after: 2,000 tokens.')
+  await see(page.locator('.trial .card').first(), 'other calls')
+})
+
 test('an editor who may only decide tries and applies her prompt, and keeps her text when another change came first', async (t) => {
   const page = await signedIn(t, 'ada')
   await link(page, 'Prompts').waitFor()
