@@ -45,6 +45,18 @@ func (f fleetResolver) Backup(ctx context.Context, _ *model.Fleet) (*model.Backu
 	return &model.Backup{TakenAt: taken.TakenAt, Age: f.deps.ageOf(taken.TakenAt), Chain: taken.Chain}, nil
 }
 
+// TokenFiles compares the nodes' files of tokens.
+func (f fleetResolver) TokenFiles(ctx context.Context, _ *model.Fleet) (*model.TokenFiles, error) {
+	if f.deps.Hooks.CompareTokens == nil {
+		return nil, nil
+	}
+	c, err := f.deps.Hooks.CompareTokens(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return &model.TokenFiles{Same: orEmpty(c.Same), Different: orEmpty(c.Different), Unknown: orEmpty(c.Unknown)}, nil
+}
+
 // ageOf is never negative, although t is by another clock.
 func (d *Deps) ageOf(t time.Time) time.Duration {
 	return max(d.present().Sub(t), 0).Truncate(time.Second)
@@ -53,4 +65,5 @@ func (d *Deps) ageOf(t time.Time) time.Duration {
 func evidenceCosts(c *generated.ComplexityRoot) {
 	c.Fleet.Archive = func(child int) int { return child + costLogRead }
 	c.Fleet.Backup = c.Fleet.Archive
+	c.Fleet.TokenFiles = func(child int) int { return child + 4*costReply }
 }

@@ -95,6 +95,7 @@ models:
       restores: {resolver: true}
       archive: {resolver: true}
       backup: {resolver: true}
+      tokenFiles: {resolver: true}
       limitsReached: {resolver: true}
       load: {resolver: true}
   Node:

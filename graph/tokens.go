@@ -1,6 +1,7 @@
 package graph
 
 import (
+	"crypto/hmac"
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/hex"
@@ -39,7 +40,8 @@ type caller struct {
 // keeps the name with each act; without one it is "token-" and the beginning of the
 // token's SHA-256. A token without a role is an admin's. Empty lines and lines that begin
 // with # are ignored. ParseTokens refuses a file without tokens, a token that could be
-// guessed, one in quotes or with its role joined to it, and a repeated token or name. An error
+// guessed, one in quotes or with its role joined to it, and a repeated token. A name may have
+// several tokens, so that one can replace another, if all have the same rights. An error
 // names the line and quotes none of it.
 func ParseTokens(file, text string) (*Tokens, error) {
 	if strings.ContainsRune(text, 0) {
@@ -92,13 +94,31 @@ func (t *Tokens) add(number int, words []string) error {
 		who.name = identity.UnnamedPrefix + hex.EncodeToString(digest[:4])
 	}
 	for i, other := range t.callers {
-		if other.name == who.name || t.digests[i] == digest {
-			return errors.New("an earlier line has the same name or the same token")
+		if t.digests[i] == digest {
+			return errors.New("an earlier line has the same token")
+		}
+		if other.name == who.name && other != who { // the log could not tell which of them has acted
+			return errors.New("an earlier line has the same name with other rights; give both the same role and seats, or choose another name")
 		}
 	}
 	t.digests, t.callers = append(t.digests, digest), append(t.callers, who)
 	t.lines = append(t.lines, tokenLine{number, doubtOf(secret, named, hasRole)})
 	return nil
+}
+
+// Fingerprint is equal for files with the same tokens, names and rights, whatever their order and comments. It is for
+// nodes to compare, with a new random salt each time. Never store or show it: with the salt, it would confirm a guess
+// of the whole file.
+func (t *Tokens) Fingerprint(salt string) string {
+	lines := make([]string, len(t.callers))
+	for i, who := range t.callers {
+		lines[i] = fmt.Sprintf("%x %s %s %s", t.digests[i], who.name, who.role, strings.Join(who.seats.List(), ","))
+	}
+	slices.Sort(lines)
+
+	mac := hmac.New(sha256.New, []byte(strings.Join(lines, "\n")))
+	mac.Write([]byte("tenure token file " + salt))
+	return hex.EncodeToString(mac.Sum(nil))
 }
 
 // parseRights reads the words after a token. Earlier releases refuse every line that it takes for a narrow one, since

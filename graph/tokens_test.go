@@ -60,7 +60,9 @@ func TestTokensFile(t *testing.T) {
 		"a role that is none":  {"carol:" + secret + " root", "tokens:1: expected NAME:TOKEN ROLE"},
 		"a word too many":      {"carol:" + secret + " read only", "tokens:1: expected NAME:TOKEN ROLE"},
 		"a bad name":           {"carol@read:" + secret, "tokens:1: a name has"},
-		"a name twice":         {"carol:" + secret + "\ncarol:fedcba9876543210", "tokens:2: an earlier line"},
+		"a name twice":         {"carol:" + secret + "\ncarol:fedcba9876543210", ""},
+		"with another role":    {"carol:" + secret + " read\ncarol:fedcba9876543210", "tokens:2: an earlier line"},
+		"with other seats":     {"carol:" + secret + " read seats=a\ncarol:fedcba9876543210 read", "tokens:2: an earlier line"},
 		"a token twice":        {"carol:" + secret + "\nalice:" + secret + " read", "tokens:2: an earlier line"},
 	} {
 		_, err := graph.ParseTokens("tokens", tc.text)
@@ -184,5 +186,39 @@ func TestRevokedTokenEndsAFollower(t *testing.T) {
 	}
 	if strings.Contains(all.String(), "1048576") {
 		t.Errorf("got %s after the token was revoked", all)
+	}
+}
+
+func TestBothTokensOfANameAreThatCaller(t *testing.T) {
+	deps := acme(t).deps(t)
+	deps.Tokens = tokens(t, "carol:0123456789abcdef read", "carol:fedcba9876543210 read")
+	for _, secret := range []string{"0123456789abcdef", "fedcba9876543210"} {
+		r := request("{ caller { name } }", nil)
+		r.Header.Set("Authorization", "Bearer "+secret)
+		if got := post(graph.New(deps), r); !strings.Contains(got.Raw, `"carol"`) {
+			t.Errorf("%s: %s", secret, got.Raw)
+		}
+	}
+}
+
+func TestAFingerprintDependsOnWhatTheFileMeans(t *testing.T) {
+	const carol = "carol:0123456789abcdef read\n"
+	const dave = "dave:fedcba9876543210 read"
+	file := tokens(t, carol+dave)()
+	if file.Fingerprint("a") == file.Fingerprint("b") {
+		t.Error("the salt changes nothing")
+	}
+
+	for text, want := range map[string]bool{
+		"# ours\n" + dave + "\n" + carol:     true,
+		carol:                                false,
+		carol + dave + " seats=a":            false,
+		carol + "dave:fedcba9876543210":      false,
+		carol + "dave:fedcba9876543211 read": false,
+		carol + "dora:fedcba9876543210 read": false,
+	} {
+		if same := tokens(t, text)().Fingerprint("a") == file.Fingerprint("a"); same != want {
+			t.Errorf("%q: same is %t", text, same)
+		}
 	}
 }

@@ -43,3 +43,31 @@ func TestDoubtfulTokensAreLoggedOnce(t *testing.T) {
 		expect("after the file has changed", "shop", 1)
 	})
 }
+
+func TestTheFleetNamesNodesWithOtherTokens(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := seattest.New(t, time.Minute)
+		withFile := func(text string) func(*process.Given) {
+			tokens, err := graph.ParseTokens("tokens", text)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return func(g *process.Given) {
+				g.Config.API.Tokens = "tokens"
+				g.API.Tokens = func() *graph.Tokens { return tokens }
+			}
+		}
+
+		doc := []byte("company: {name: Acme}\nroles: [{handle: desk, runner: {echo: {}}}]")
+		api := &frontDesk{t: t, node: boot(t, f, "a", doc, withFile(memoryToken))}
+		b := boot(t, f, "b", nil, withFile(memoryToken))
+		boot(t, f, "c", nil, withFile(memoryToken+"\nold:Zq3x9Lk2Vb7Hs0Wm4Tn8Yc read"))
+		boot(t, f, "without", nil, func(*process.Given) {})
+		f.Advance(10 * time.Second)
+
+		const query = `{fleet {tokenFiles {same different unknown}}}`
+		api.graphql(query, `"same":\["a","b"\],"different":\["c"\],"unknown":\[\]`)
+		b.twin.Kill()
+		api.graphql(query, `"same":\["a"\],"different":\["c"\],"unknown":\["b"\]`)
+	})
+}

@@ -3,12 +3,13 @@ package cli
 import (
 	"time"
 
+	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 )
 
-const evidenceFields = `archive { head writtenAt age } backup { takenAt age chain }`
+const evidenceFields = `archive { head writtenAt age } backup { takenAt age chain } tokenFiles { same different unknown }`
 
-// fleetEvidence is how far the archive and the backups have come.
+// fleetEvidence is how far the archive and the backups have come, and whether the nodes accept the same tokens.
 type fleetEvidence struct {
 	// Archive is nil if the company has none. Its fields are nil before the first segment.
 	Archive *struct {
@@ -22,6 +23,8 @@ type fleetEvidence struct {
 		Age     string    `json:"age"`
 		Chain   string    `json:"chain"`
 	} `json:"backup,omitempty"`
+	// TokenFiles is nil if the node has no file of tokens, or is too old to compare it.
+	TokenFiles *model.TokenFiles `json:"tokenFiles,omitempty"`
 }
 
 func (f apiFleet) evidenceRows() (rows [][]string) {
@@ -43,5 +46,19 @@ func (f apiFleet) evidenceRows() (rows [][]string) {
 		rows = append(rows, []string{"backup", "none on record"})
 	}
 
+	return append(rows, tokenRows(f.TokenFiles)...)
+}
+
+// tokenRows has no row if all nodes accept the same tokens.
+func tokenRows(files *model.TokenFiles) (rows [][]string) {
+	if files == nil {
+		return nil
+	}
+	if len(files.Different) > 0 {
+		rows = append(rows, []string{"tokens", "the file on " + list(files.Different) + " differs from that on " + list(files.Same)})
+	}
+	if len(files.Unknown) > 0 {
+		rows = append(rows, []string{"tokens", "could not be compared with " + list(files.Unknown)})
+	}
 	return rows
 }

@@ -180,3 +180,10 @@ func TestConfigCheckReadsFiles(t *testing.T) {
 		}
 	}
 }
+
+func TestFleetShowsThatTokenFilesDiffer(t *testing.T) {
+	const fleet = `{"data":{"fleet":{"tokenFiles":{"same":["a"],"different":["d"],"unknown":["e"]}}}}`
+	for _, want := range []string{"the file on d differs from that on a", "could not be compared with e"} {
+		expectAnswered(t, "fleet", []string{fleet, fleet, `{"data":{"seats":{"edges":[]}}}`}, 0, want)
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/api/tokenfiles"
 	"github.com/seat-tenure/tenure/internal/fleet/alarm"
 	"github.com/seat-tenure/tenure/internal/fleet/review"
 )
@@ -19,6 +20,8 @@ type Hooks struct {
 	LastOfFleet func(ctx context.Context, subject string) (events.Message, error)
 	// NextOfFleet is the same for the oldest event from a position on.
 	NextOfFleet func(ctx context.Context, subject string, from uint64) (events.Message, error)
+	// CompareTokens compares this node's file of tokens with those of the live nodes. It is nil if this node has none.
+	CompareTokens func(context.Context) (tokenfiles.Comparison, error)
 	// LastWrote returns the stamp of the newest event of FLEET that a process wrote, or zero. Only a replay knows it.
 	LastWrote func(events.Incarnation) time.Time
 	// ReviewCompany says what would follow if actor applied a valid document over a revision, which is 0 for none.

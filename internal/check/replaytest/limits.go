@@ -38,6 +38,7 @@ var Unknown = map[string]string{
 	"Job.marks":                              "an export does not have the mail that waited, so a job that waits is marked MAIL_UNCHECKED",
 	"ConversationStatus.flags":               "an export does not have the flags of replies",
 	"Fleet.load":                             "only running nodes know it",
+	"Fleet.tokenFiles":                       "only running nodes know it",
 	"Node.load":                              "only running nodes know it",
 	"Seat.load":                              "only running nodes know it",
 	"Seat.unknownCalls":                      "only its node knows that a call without a result still runs",
