@@ -117,6 +117,7 @@ type TurnStep struct {
 	Requester Requester `json:"requester,omitzero"` // of the work, in the first step
 	Rule      string    `json:"rule,omitempty"`     // that denied the call, or made it wait for approval
 	Approval  Approval  `json:"approval,omitzero"`  // of an approved call, from feature level 5
+	Trace     string    `json:"trace,omitempty"`    // the id of the attempt's trace, in its mail steps, from feature level 5
 
 	// The rest is for the attempt that resumes this one.
 	Calls   int             `json:"calls,omitempty"`   // that the answer asks for

@@ -157,7 +157,8 @@ func (q queryResolver) TurnRecord(ctx context.Context, handle, eventID string) (
 	}
 	out := make([]*model.AttemptRecord, len(attempts))
 	for i, a := range attempts {
-		out[i] = &model.AttemptRecord{Attempt: attemptOf(a), Steps: stepsOf(a), MissingSteps: a.Missing()}
+		mail, _ := a.Step(events.StepMail)
+		out[i] = &model.AttemptRecord{Attempt: attemptOf(a), Steps: stepsOf(a), MissingSteps: a.Missing(), TraceID: text(mail.Trace)}
 	}
 	return out, err
 }

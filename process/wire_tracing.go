@@ -8,6 +8,7 @@ import (
 	"runtime/debug"
 
 	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/support/tracing"
 	"github.com/seat-tenure/tenure/internal/support/tracing/otlp"
 	"github.com/seat-tenure/tenure/plain/exit"
@@ -17,13 +18,15 @@ import (
 
 // wireTracing records a span for each attempt of the worker.
 func (n *Node) wireTracing() module {
-	return module{worker: workerHooks{tracing: &tracedTurns{n.tracer, agents{n}.provider}}}
+	recorded := func() bool { return n.shell.Level() >= level.Five }
+	return module{worker: workerHooks{tracing: &tracedTurns{n.tracer, agents{n}.provider, recorded}}}
 }
 
 // tracedTurns has the arguments of turn.Worker.Trace.
 type tracedTurns struct {
 	tracer   tracing.Tracer
 	provider func(handle string) (provider, model string)
+	recorded func() bool // for turnhooks.Hooks.RecordsTraces
 }
 
 // openTracing starts the export of spans, if the node file names a collector.

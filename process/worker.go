@@ -95,6 +95,7 @@ func (h workerHooks) addTo(w *turn.Worker) {
 	}
 	if h.tracing != nil {
 		w.Trace(h.tracing.tracer, h.tracing.provider)
+		w.Hooks.RecordsTraces = h.tracing.recorded
 	}
 	if h.channels != nil {
 		w.Deliver, w.SecondKey, w.FromChannel = h.channels.Deliver, h.channels.SecondKey, h.channels.Received

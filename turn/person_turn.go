@@ -45,7 +45,7 @@ func (w *Worker) Transcribe(ctx context.Context, tenure commands.Tenure, p Perso
 	t := a.turn
 	t.Began = p.At
 	w.startRecord(ctx, t, tenure.Owner)
-	a.recordInput()
+	a.recordInput("")
 	c := p.completion(tenure, t)
 	if r := t.recording; r != nil {
 		if t.Recollection != nil {

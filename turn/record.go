@@ -94,7 +94,7 @@ func (w *Worker) startRecord(ctx context.Context, t *Turn, owner events.Incarnat
 }
 
 // recordInput records the mail, which for a job is complete only once the turn is prepared, and the agent's instructions.
-func (a *attempt) recordInput() {
+func (a *attempt) recordInput(traceID string) {
 	r := a.turn.recording
 	if r == nil {
 		return
@@ -102,7 +102,7 @@ func (a *attempt) recordInput() {
 	// Unlike agents, readers of the record need a file's digest, to ask for its bytes.
 	for _, e := range a.turn.editFiles(func(f *events.Attachment) { f.Scope, f.Mail = "", "" }).Events {
 		mail, _ := json.Marshal(e) // its data was checked when the mail was read
-		r.Add(events.TurnStep{Kind: events.StepMail, Input: mail})
+		r.Add(events.TurnStep{Kind: events.StepMail, Input: mail, Trace: traceID})
 	}
 	if agent, ok := a.agent.Runner.(interface {
 		Instructions(Request) (model, text string)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/support/tracing"
@@ -46,7 +47,21 @@ func (w *Worker) describe(t *Turn) tracing.Attempt {
 		}
 		a.Conversation = e.Conversation
 	}
+
+	if len(t.Events) > 0 { // with the time, because an id can be used again, and a webhook's sender can choose it
+		first := t.Events[0]
+		a.Origin = events.DigestAll(t.AgentID, t.Seat, first.ID, first.Time.UTC().Format(time.RFC3339Nano))
+	}
+
 	return a
+}
+
+// recordedTrace returns the id of the trace that an attempt's record names, or "".
+func (w *Worker) recordedTrace(ctx context.Context) string {
+	if w.Hooks.RecordsTraces == nil || !w.Hooks.RecordsTraces() {
+		return ""
+	}
+	return tracing.SampledID(ctx)
 }
 
 // errorType classifies an error for a span, which must not hold its text.

@@ -186,9 +186,12 @@ func (w *Worker) prepareAndInvoke(ctx context.Context, a *attempt) (Reply, error
 	if err == nil {
 		err = w.checkTaken(a.turn)
 	}
-	if a.recordInput(); err != nil {
+
+	a.recordInput(w.recordedTrace(ctx))
+	if err != nil {
 		return Reply{}, err
 	}
+
 	expect(ctx, stepFor+longest(a.agent.Runner))
 	w.openDocuments(ctx, a.turn)
 	run := func(ctx context.Context) (Reply, error) { return w.invoke(ctx, a) }

@@ -178,3 +178,7 @@ roles:
 		})
 	}
 }
+
+func TestTurnShowNamesTheTrace(t *testing.T) {
+	expectAnswered(t, "turn show desk m", []string{`{"data":{"turnRecord":[{"attempt":{"number":1},"traceId":"0af7"}]}}`}, 0, "\ntrace 0af7\n")
+}

@@ -22,14 +22,16 @@ const shownOfValue = 2000
 
 const recordFields = `attempt { ` + attemptFields + ` }
   steps { number kind at took revision model text tool input output error outcome ` + stepUsageFields + ` resumedSteps rule approved cut redacted }
-  missingSteps`
+  missingSteps traceId`
 
 const turnRecordQuery = `query($handle: ID!, $id: ID!) { turnRecord(handle: $handle, eventId: $id) { ` + recordFields + ` } }`
 
 type attemptRecord model.AttemptRecord
 
 func (r *attemptRecord) UnmarshalJSON(b []byte) error { return unmarshalModel(b, r) }
-func (r attemptRecord) MarshalJSON() ([]byte, error)  { return marshalModel(r, recordFields, "rule") }
+func (r attemptRecord) MarshalJSON() ([]byte, error) {
+	return marshalModel(r, recordFields, "rule", "traceId")
+}
 
 func (c *cli) turnShowCommand() *cobra.Command {
 	var full bool
@@ -92,6 +94,10 @@ func (p *recordPage) attempt(r attemptRecord) {
 		p.WriteByte('\n')
 	}
 	fmt.Fprintf(p, "attempt %d on %s, epoch %s, began %s\n", a.Number, plain.Text(a.Node), cell(a.Epoch), wallTime(&a.Began))
+	if r.TraceID != nil {
+		fmt.Fprintf(p, "trace %s\n", plain.Text(*r.TraceID))
+	}
+
 	for _, s := range r.Steps {
 		fmt.Fprintf(p, "%4d  %s\n", s.Number, strings.Join(headline(s), "  "))
 		if p.passages(s) {

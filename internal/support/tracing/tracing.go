@@ -7,6 +7,8 @@ package tracing
 
 import (
 	"context"
+	"crypto/rand"
+	"crypto/sha256"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -33,6 +35,8 @@ type Attempt struct {
 
 	Parent string   // a traceparent; if it is invalid, a trace begins
 	Links  []string // traceparents of other causes; invalid ones are ignored
+	// Origin names the mail. If the provider uses IDs, attempts with one Origin and no Parent share a trace.
+	Origin string
 }
 
 // Span is a span in progress. The zero value does nothing.
@@ -60,7 +64,43 @@ func (t Tracer) StartAttempt(ctx context.Context, a Attempt) (context.Context, S
 			links = append(links, trace.Link{SpanContext: cause})
 		}
 	}
+
+	ctx = context.WithValue(ctx, originKey{}, a.Origin)
+
 	return start(ctx, t.Provider, "invoke_agent "+a.Seat, trace.WithAttributes(attrs...), trace.WithLinks(links...))
+}
+
+type originKey struct{}
+
+// IDs generates the ids of spans for the SDK. It derives the id of a new trace from Attempt.Origin, so that all nodes
+// put the attempts at one mail into one trace, and sample them alike.
+type IDs struct{}
+
+// NewIDs returns the ids of a span that has no parent.
+func (g IDs) NewIDs(ctx context.Context) (trace.TraceID, trace.SpanID) {
+	origin, _ := ctx.Value(originKey{}).(string)
+	if origin == "" {
+		origin = rand.Text()
+	}
+
+	digest := sha256.Sum256([]byte(origin))
+	id := trace.TraceID(digest[:16])
+	return id, g.NewSpanID(ctx, id)
+}
+
+// NewSpanID returns a random id.
+func (IDs) NewSpanID(context.Context, trace.TraceID) (id trace.SpanID) {
+	_, _ = rand.Read(id[:]) // it never fails
+	return id
+}
+
+// SampledID returns the id of ctx's trace. It is "" if there is none, or if no collector gets that trace.
+func SampledID(ctx context.Context) string {
+	span := trace.SpanContextFromContext(ctx)
+	if !span.IsValid() || !span.IsSampled() {
+		return ""
+	}
+	return span.TraceID().String()
 }
 
 // StartChat starts the span of a request to a model that speaks OpenAI's protocol. Of the endpoint's URL, only the host

@@ -10,4 +10,7 @@ import "github.com/seat-tenure/tenure/internal/support/health"
 type Hooks struct {
 	// Health is told how the calls of servers' tools went.
 	Health health.Reporter
+
+	// RecordsTraces reports whether the fleet's level lets a turn's record name its trace.
+	RecordsTraces func() bool
 }

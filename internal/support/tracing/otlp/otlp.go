@@ -69,6 +69,7 @@ func (c Collector) Open(ctx context.Context) (_ tracing.Tracer, shutdown func(),
 		sdktrace.WithBatcher(&loggingExporter{exporter, life, c.Log, rate.Sometimes{Interval: time.Minute}}, sdktrace.WithBatchTimeout(batchDelay)),
 		sdktrace.WithSampler(sdktrace.ParentBased(sdktrace.TraceIDRatioBased(c.Sample))),
 		sdktrace.WithResource(node),
+		sdktrace.WithIDGenerator(tracing.IDs{}),
 	)
 	return tracing.Tracer{Provider: provider}, func() {
 		defer abort()

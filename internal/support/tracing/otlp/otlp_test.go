@@ -86,3 +86,22 @@ func FuzzParseHeaders(f *testing.F) {
 		}
 	})
 }
+
+func TestAttemptsWithOneOriginShareATrace(t *testing.T) {
+	collector := httptest.NewServer(http.NotFoundHandler())
+	defer collector.Close()
+	tracer, shutdown, err := otlp.Collector{URL: collector.URL, Sample: 1, Log: slog.New(slog.DiscardHandler)}.Open(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer shutdown()
+
+	var ids []string
+	for _, origin := range []string{"m1", "m1", "m2"} {
+		ctx, _ := tracer.StartAttempt(t.Context(), tracing.Attempt{Origin: origin})
+		ids = append(ids, tracing.SampledID(ctx))
+	}
+	if ids[0] != ids[1] || ids[0] == ids[2] {
+		t.Errorf("got the traces %q, want the first two alike", ids)
+	}
+}
