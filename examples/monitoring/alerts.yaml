@@ -154,6 +154,13 @@ groups:
         annotations:
           summary: 'Mail was set aside in the last hour, because its turns failed or it cannot be read.'
 
+      - alert: TenureAlarm
+        expr: max by (job, kind) (tenure_alarms) > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: 'The fleet has {{ $value }} alarms of the kind {{ $labels.kind }}. See `tenure fleet`.'
+
       - alert: TenureSeatFails
         expr: sum by (job, seat) (increase(tenure_seat_turns_failed_total[3h])) > 3
         labels: {severity: warning}

@@ -156,6 +156,7 @@ type ComplexityRoot struct {
 		Attempt      func(childComplexity int) int
 		MissingSteps func(childComplexity int) int
 		Steps        func(childComplexity int) int
+		TraceID      func(childComplexity int) int
 	}
 
 	AttemptsEnded struct {
@@ -583,6 +584,7 @@ type ComplexityRoot struct {
 		Restore       func(childComplexity int) int
 		Restores      func(childComplexity int) int
 		SeatCount     func(childComplexity int) int
+		TokenFiles    func(childComplexity int) int
 		Unplaceable   func(childComplexity int) int
 	}
 
@@ -657,18 +659,27 @@ type ComplexityRoot struct {
 	}
 
 	JobBackground struct {
-		EarlierLookups func(childComplexity int) int
-		Lookups        func(childComplexity int) int
-		Message        func(childComplexity int) int
-		Reason         func(childComplexity int) int
-		Sender         func(childComplexity int) int
-		SenderName     func(childComplexity int) int
+		EarlierCalls     func(childComplexity int) int
+		EarlierLookups   func(childComplexity int) int
+		Lookups          func(childComplexity int) int
+		Message          func(childComplexity int) int
+		MoreEarlierCalls func(childComplexity int) int
+		Reason           func(childComplexity int) int
+		Sender           func(childComplexity int) int
+		SenderName       func(childComplexity int) int
+		Totals           func(childComplexity int) int
 	}
 
 	JobConnection struct {
 		Edges      func(childComplexity int) int
 		PageInfo   func(childComplexity int) int
 		TotalCount func(childComplexity int) int
+	}
+
+	JobEarlierCall struct {
+		Arguments func(childComplexity int) int
+		At        func(childComplexity int) int
+		Outcome   func(childComplexity int) int
 	}
 
 	JobEdge struct {
@@ -689,6 +700,12 @@ type ComplexityRoot struct {
 		Job  func(childComplexity int) int
 		Kind func(childComplexity int) int
 		Text func(childComplexity int) int
+	}
+
+	JobTotal struct {
+		Limit func(childComplexity int) int
+		Text  func(childComplexity int) int
+		Used  func(childComplexity int) int
 	}
 
 	KnownPerson struct {
@@ -878,6 +895,7 @@ type ComplexityRoot struct {
 		Reanchor            func(childComplexity int, from *string, fromLog *bool, dryRun *bool, reason string) int
 		RehearseMessage     func(childComplexity int, handle string, text string, earlier []*model.RehearsedExchange, draft *model.Draft, liveReads *bool, id string) int
 		RehearseTurn        func(childComplexity int, handle string, eventID string, draft *model.Draft, liveReads *bool, id string) int
+		RehearseUserMessage func(childComplexity int, handle string, user string, text string, earlier []*model.RehearsedExchange, draft *model.Draft, liveReads *bool, id string) int
 		ReleaseSeat         func(childComplexity int, handle string, dryRun *bool, reason string) int
 		RemoveLogServer     func(childComplexity int, id string, dryRun *bool, reason string) int
 		ReplayParked        func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
@@ -1188,6 +1206,13 @@ type ComplexityRoot struct {
 	RecurringWork struct {
 		AsOf  func(childComplexity int) int
 		Works func(childComplexity int) int
+	}
+
+	ReflectionUsage struct {
+		Tokens         func(childComplexity int) int
+		UnpricedTokens func(childComplexity int) int
+		Unreported     func(childComplexity int) int
+		Usd            func(childComplexity int) int
 	}
 
 	Refused struct {
@@ -1506,6 +1531,12 @@ type ComplexityRoot struct {
 		Node   func(childComplexity int) int
 	}
 
+	TokenFiles struct {
+		Different func(childComplexity int) int
+		Same      func(childComplexity int) int
+		Unknown   func(childComplexity int) int
+	}
+
 	Turn struct {
 		Began        func(childComplexity int) int
 		Chains       func(childComplexity int) int
@@ -1591,6 +1622,7 @@ type ComplexityRoot struct {
 		Handle         func(childComplexity int) int
 		InputTokens    func(childComplexity int) int
 		OutputTokens   func(childComplexity int) int
+		Reflection     func(childComplexity int) int
 		Timezone       func(childComplexity int) int
 		Tokens         func(childComplexity int) int
 		Turns          func(childComplexity int) int
@@ -1677,6 +1709,7 @@ type FleetResolver interface {
 	Restores(ctx context.Context, obj *model.Fleet) ([]*model.Restore, error)
 	Archive(ctx context.Context, obj *model.Fleet) (*model.Archive, error)
 	Backup(ctx context.Context, obj *model.Fleet) (*model.Backup, error)
+	TokenFiles(ctx context.Context, obj *model.Fleet) (*model.TokenFiles, error)
 }
 type MutationResolver interface {
 	RunIntegration(ctx context.Context, kind string) (*model.Integration, error)
@@ -1699,6 +1732,7 @@ type MutationResolver interface {
 	ApplyPrompt(ctx context.Context, handle string, prompt string, expectedPrompt *string, dryRun *bool, reason string) (*model.ApplyResult, error)
 	RehearseTurn(ctx context.Context, handle string, eventID string, draft *model.Draft, liveReads *bool, id string) (*model.Rehearsal, error)
 	RehearseMessage(ctx context.Context, handle string, text string, earlier []*model.RehearsedExchange, draft *model.Draft, liveReads *bool, id string) (*model.Rehearsal, error)
+	RehearseUserMessage(ctx context.Context, handle string, user string, text string, earlier []*model.RehearsedExchange, draft *model.Draft, liveReads *bool, id string) (*model.Rehearsal, error)
 	FlagReply(ctx context.Context, handle string, eventID string, note string) (*model.Flag, error)
 	MarkAlarmSeen(ctx context.Context, id string) (bool, error)
 	UnflagReply(ctx context.Context, handle string, eventID string) (bool, error)
@@ -2313,6 +2347,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.AttemptRecord.Steps(childComplexity), true
+	case "AttemptRecord.traceId":
+		if e.ComplexityRoot.AttemptRecord.TraceID == nil {
+			break
+		}
+
+		return e.ComplexityRoot.AttemptRecord.TraceID(childComplexity), true
 
 	case "AttemptsEnded.at":
 		if e.ComplexityRoot.AttemptsEnded.At == nil {
@@ -4103,6 +4143,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Fleet.SeatCount(childComplexity), true
+	case "Fleet.tokenFiles":
+		if e.ComplexityRoot.Fleet.TokenFiles == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Fleet.TokenFiles(childComplexity), true
 	case "Fleet.unplaceable":
 		if e.ComplexityRoot.Fleet.Unplaceable == nil {
 			break
@@ -4428,6 +4474,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.Job.Why(childComplexity), true
 
+	case "JobBackground.earlierCalls":
+		if e.ComplexityRoot.JobBackground.EarlierCalls == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobBackground.EarlierCalls(childComplexity), true
 	case "JobBackground.earlierLookups":
 		if e.ComplexityRoot.JobBackground.EarlierLookups == nil {
 			break
@@ -4446,6 +4498,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.JobBackground.Message(childComplexity), true
+	case "JobBackground.moreEarlierCalls":
+		if e.ComplexityRoot.JobBackground.MoreEarlierCalls == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobBackground.MoreEarlierCalls(childComplexity), true
 	case "JobBackground.reason":
 		if e.ComplexityRoot.JobBackground.Reason == nil {
 			break
@@ -4464,6 +4522,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.JobBackground.SenderName(childComplexity), true
+	case "JobBackground.totals":
+		if e.ComplexityRoot.JobBackground.Totals == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobBackground.Totals(childComplexity), true
 
 	case "JobConnection.edges":
 		if e.ComplexityRoot.JobConnection.Edges == nil {
@@ -4483,6 +4547,25 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.JobConnection.TotalCount(childComplexity), true
+
+	case "JobEarlierCall.arguments":
+		if e.ComplexityRoot.JobEarlierCall.Arguments == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobEarlierCall.Arguments(childComplexity), true
+	case "JobEarlierCall.at":
+		if e.ComplexityRoot.JobEarlierCall.At == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobEarlierCall.At(childComplexity), true
+	case "JobEarlierCall.outcome":
+		if e.ComplexityRoot.JobEarlierCall.Outcome == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobEarlierCall.Outcome(childComplexity), true
 
 	case "JobEdge.cursor":
 		if e.ComplexityRoot.JobEdge.Cursor == nil {
@@ -4552,6 +4635,25 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.JobMark.Text(childComplexity), true
+
+	case "JobTotal.limit":
+		if e.ComplexityRoot.JobTotal.Limit == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobTotal.Limit(childComplexity), true
+	case "JobTotal.text":
+		if e.ComplexityRoot.JobTotal.Text == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobTotal.Text(childComplexity), true
+	case "JobTotal.used":
+		if e.ComplexityRoot.JobTotal.Used == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobTotal.Used(childComplexity), true
 
 	case "KnownPerson.facts":
 		if e.ComplexityRoot.KnownPerson.Facts == nil {
@@ -5479,6 +5581,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Mutation.RehearseTurn(childComplexity, args["handle"].(string), args["eventId"].(string), args["draft"].(*model.Draft), args["liveReads"].(*bool), args["id"].(string)), true
+	case "Mutation.rehearseUserMessage":
+		if e.ComplexityRoot.Mutation.RehearseUserMessage == nil {
+			break
+		}
+
+		args, err := ec.field_Mutation_rehearseUserMessage_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Mutation.RehearseUserMessage(childComplexity, args["handle"].(string), args["user"].(string), args["text"].(string), args["earlier"].([]*model.RehearsedExchange), args["draft"].(*model.Draft), args["liveReads"].(*bool), args["id"].(string)), true
 	case "Mutation.releaseSeat":
 		if e.ComplexityRoot.Mutation.ReleaseSeat == nil {
 			break
@@ -7314,6 +7427,31 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.RecurringWork.Works(childComplexity), true
 
+	case "ReflectionUsage.tokens":
+		if e.ComplexityRoot.ReflectionUsage.Tokens == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ReflectionUsage.Tokens(childComplexity), true
+	case "ReflectionUsage.unpricedTokens":
+		if e.ComplexityRoot.ReflectionUsage.UnpricedTokens == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ReflectionUsage.UnpricedTokens(childComplexity), true
+	case "ReflectionUsage.unreported":
+		if e.ComplexityRoot.ReflectionUsage.Unreported == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ReflectionUsage.Unreported(childComplexity), true
+	case "ReflectionUsage.usd":
+		if e.ComplexityRoot.ReflectionUsage.Usd == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ReflectionUsage.Usd(childComplexity), true
+
 	case "Refused.code":
 		if e.ComplexityRoot.Refused.Code == nil {
 			break
@@ -8550,6 +8688,25 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.TenureEdge.Node(childComplexity), true
 
+	case "TokenFiles.different":
+		if e.ComplexityRoot.TokenFiles.Different == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TokenFiles.Different(childComplexity), true
+	case "TokenFiles.same":
+		if e.ComplexityRoot.TokenFiles.Same == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TokenFiles.Same(childComplexity), true
+	case "TokenFiles.unknown":
+		if e.ComplexityRoot.TokenFiles.Unknown == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TokenFiles.Unknown(childComplexity), true
+
 	case "Turn.began":
 		if e.ComplexityRoot.Turn.Began == nil {
 			break
@@ -8918,6 +9075,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Usage.OutputTokens(childComplexity), true
+	case "Usage.reflection":
+		if e.ComplexityRoot.Usage.Reflection == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Usage.Reflection(childComplexity), true
 	case "Usage.timezone":
 		if e.ComplexityRoot.Usage.Timezone == nil {
 			break
@@ -10363,6 +10526,23 @@ type Mutation {
     "Any name for this rehearsal, of 1 to 256 bytes."
     id: ID!
   ): Rehearsal!
+  "As rehearseMessage, for a user whom the site has signed in to the web chat. The seat finds what it remembers of her, and bound arguments get her id. It needs the role operate."
+  rehearseUserMessage(
+    "Handle of the seat."
+    handle: ID!
+    "The user's id, as the site names her."
+    user: String!
+    "The message: at most 64 KiB."
+    text: String!
+    "What was said before it, oldest first: at most 50 exchanges."
+    earlier: [RehearsedExchange!] = []
+    "What to try; the company in force if it is left out."
+    draft: Draft
+    "Call tools that only read, in her name. It needs the role admin."
+    liveReads: Boolean = false
+    "Any name for this rehearsal, of 1 to 256 bytes."
+    id: ID!
+  ): Rehearsal!
   "Flags an agent's reply with a note, or replaces the note that it has. It needs feature level 4."
   flagReply(
     "Handle of the seat."
@@ -10741,7 +10921,7 @@ type ApplyReview {
   changeCount: Int!
   "Edits that the document undoes, newest first. At most the last 50 revisions are searched."
   undoes: [UndoneEdit!]!
-  "Why seats that run now would stop, or fail at their next start."
+  "Why seats that run now would stop, or fail at their next start. Also the new secrets of hooks, callbacks, web chats and Slack apps that no node can read."
   stops: [Problem!]!
   "Data that would be deleted, running seats that are removed, edits of other people that change, and why seats that do not run now could not start."
   warnings: [Problem!]!
@@ -11040,6 +11220,18 @@ type Fleet {
   archive: Archive
   "The newest backup; null if none is on record. UNAVAILABLE while that is not known. Fleets record backups from feature level 2."
   backup: Backup
+  "Whether the live nodes accept the same tokens. Always as of now; null if the node that answers has no file of tokens."
+  tokenFiles: TokenFiles
+}
+
+"Compares the tokens, names and rights that nodes have read from api.tokens. Nodes without that setting are left out."
+type TokenFiles {
+  "The ids of the nodes whose file means the same as that of the node that answers, which is among them."
+  same: [ID!]!
+  "The nodes whose file differs from it."
+  different: [ID!]!
+  "The nodes that did not answer, or are too old to."
+  unknown: [ID!]!
 }
 
 "How far the archive has been written. All fields are null before its first segment."
@@ -11128,6 +11320,20 @@ type Usage {
   caps: UsageCaps!
   "Whether one of these caps is reached."
   exhausted: Boolean!
+  "The part that reflection used. Null if the window has charges of release 0.4.0 or earlier that may be for reflection."
+  reflection: ReflectionUsage
+}
+
+"What seats spent on reflection and on summarizing old turns. It is included in the figures of Usage."
+type ReflectionUsage {
+  "Input plus output."
+  tokens: Count!
+  "Estimated cost."
+  usd: Float!
+  "Tokens whose cost is not in usd."
+  unpricedTokens: Count!
+  "Reflections without final figures."
+  unreported: Count!
 }
 
 "Caps for one window. Null is unlimited."
@@ -11814,6 +12020,8 @@ type AttemptRecord {
   steps: [TurnStep!]!
   "How many steps before the last one were lost, or have expired."
   missingSteps: Int!
+  "The id of its OpenTelemetry trace. Null if it was not traced or not sampled, and below feature level 5."
+  traceId: String
 }
 
 "What became of a message. Texts are shortened to 1,000 bytes; turnRecord has them whole."
@@ -13075,6 +13283,32 @@ type JobBackground {
   lookups: [JobLookup!]
   "How many calls before those were left out."
   earlierLookups: Int!
+  "The totals of the seat's rules that the call would count for, as of this request. Null if they are not known, or the job is no approval."
+  totals: [JobTotal!]
+  "The conversation's last 10 calls of the same tool that are on record, oldest first, without refused ones. Null if the record cannot be read, or the job is no approval."
+  earlierCalls: [JobEarlierCall!]
+  "The record may have calls before those."
+  moreEarlierCalls: Boolean!
+}
+
+"How much of one limit of a rule's total is used."
+type JobTotal {
+  "The sum in the current period, without this call; null if it cannot be read."
+  used: Float
+  "The rule's limit for that period."
+  limit: Float!
+  "The same for people, with the period and what the call adds."
+  text: String!
+}
+
+"A call of the tool that an approval is about, from the same conversation."
+type JobEarlierCall {
+  "When it began."
+  at: Time!
+  "Its arguments as JSON text, shortened to 2,000 bytes. Null if they are withheld, as in JobLookup."
+  arguments: String
+  "made, failed or unknown."
+  outcome: String!
 }
 
 "A call that an agent made before it suspended."
@@ -13790,6 +14024,8 @@ func (ec *executionContext) childFields_AttemptRecord(ctx context.Context, field
 		return ec.fieldContext_AttemptRecord_steps(ctx, field)
 	case "missingSteps":
 		return ec.fieldContext_AttemptRecord_missingSteps(ctx, field)
+	case "traceId":
+		return ec.fieldContext_AttemptRecord_traceId(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type AttemptRecord", field.Name)
 }
@@ -14610,6 +14846,8 @@ func (ec *executionContext) childFields_Fleet(ctx context.Context, field graphql
 		return ec.fieldContext_Fleet_archive(ctx, field)
 	case "backup":
 		return ec.fieldContext_Fleet_backup(ctx, field)
+	case "tokenFiles":
+		return ec.fieldContext_Fleet_tokenFiles(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Fleet", field.Name)
 }
@@ -14758,6 +14996,12 @@ func (ec *executionContext) childFields_JobBackground(ctx context.Context, field
 		return ec.fieldContext_JobBackground_lookups(ctx, field)
 	case "earlierLookups":
 		return ec.fieldContext_JobBackground_earlierLookups(ctx, field)
+	case "totals":
+		return ec.fieldContext_JobBackground_totals(ctx, field)
+	case "earlierCalls":
+		return ec.fieldContext_JobBackground_earlierCalls(ctx, field)
+	case "moreEarlierCalls":
+		return ec.fieldContext_JobBackground_moreEarlierCalls(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type JobBackground", field.Name)
 }
@@ -14772,6 +15016,18 @@ func (ec *executionContext) childFields_JobConnection(ctx context.Context, field
 		return ec.fieldContext_JobConnection_totalCount(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type JobConnection", field.Name)
+}
+
+func (ec *executionContext) childFields_JobEarlierCall(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "at":
+		return ec.fieldContext_JobEarlierCall_at(ctx, field)
+	case "arguments":
+		return ec.fieldContext_JobEarlierCall_arguments(ctx, field)
+	case "outcome":
+		return ec.fieldContext_JobEarlierCall_outcome(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type JobEarlierCall", field.Name)
 }
 
 func (ec *executionContext) childFields_JobEdge(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -14812,6 +15068,18 @@ func (ec *executionContext) childFields_JobMark(ctx context.Context, field graph
 		return ec.fieldContext_JobMark_text(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type JobMark", field.Name)
+}
+
+func (ec *executionContext) childFields_JobTotal(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "used":
+		return ec.fieldContext_JobTotal_used(ctx, field)
+	case "limit":
+		return ec.fieldContext_JobTotal_limit(ctx, field)
+	case "text":
+		return ec.fieldContext_JobTotal_text(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type JobTotal", field.Name)
 }
 
 func (ec *executionContext) childFields_Label(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -15526,6 +15794,20 @@ func (ec *executionContext) childFields_RecurringWork(ctx context.Context, field
 	return nil, fmt.Errorf("no field named %q was found under type RecurringWork", field.Name)
 }
 
+func (ec *executionContext) childFields_ReflectionUsage(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "tokens":
+		return ec.fieldContext_ReflectionUsage_tokens(ctx, field)
+	case "usd":
+		return ec.fieldContext_ReflectionUsage_usd(ctx, field)
+	case "unpricedTokens":
+		return ec.fieldContext_ReflectionUsage_unpricedTokens(ctx, field)
+	case "unreported":
+		return ec.fieldContext_ReflectionUsage_unreported(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type ReflectionUsage", field.Name)
+}
+
 func (ec *executionContext) childFields_Rehearsal(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 	switch field.Name {
 	case "state":
@@ -16116,6 +16398,18 @@ func (ec *executionContext) childFields_TenureEdge(ctx context.Context, field gr
 	return nil, fmt.Errorf("no field named %q was found under type TenureEdge", field.Name)
 }
 
+func (ec *executionContext) childFields_TokenFiles(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "same":
+		return ec.fieldContext_TokenFiles_same(ctx, field)
+	case "different":
+		return ec.fieldContext_TokenFiles_different(ctx, field)
+	case "unknown":
+		return ec.fieldContext_TokenFiles_unknown(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type TokenFiles", field.Name)
+}
+
 func (ec *executionContext) childFields_Turn(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 	switch field.Name {
 	case "position":
@@ -16300,6 +16594,8 @@ func (ec *executionContext) childFields_Usage(ctx context.Context, field graphql
 		return ec.fieldContext_Usage_caps(ctx, field)
 	case "exhausted":
 		return ec.fieldContext_Usage_exhausted(ctx, field)
+	case "reflection":
+		return ec.fieldContext_Usage_reflection(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Usage", field.Name)
 }
@@ -17631,6 +17927,68 @@ func (ec *executionContext) field_Mutation_rehearseTurn_args(ctx context.Context
 		return nil, err
 	}
 	args["id"] = arg4
+	return args, nil
+}
+
+func (ec *executionContext) field_Mutation_rehearseUserMessage_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "user",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["user"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "text",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["text"] = arg2
+	arg3, err := graphql.ProcessArgField(ctx, rawArgs, "earlier",
+		func(ctx context.Context, v any) ([]*model.RehearsedExchange, error) {
+			return ec.unmarshalORehearsedExchange2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRehearsedExchangeᚄ(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["earlier"] = arg3
+	arg4, err := graphql.ProcessArgField(ctx, rawArgs, "draft",
+		func(ctx context.Context, v any) (*model.Draft, error) {
+			return ec.unmarshalODraft2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDraft(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["draft"] = arg4
+	arg5, err := graphql.ProcessArgField(ctx, rawArgs, "liveReads",
+		func(ctx context.Context, v any) (*bool, error) {
+			return ec.unmarshalOBoolean2ᚖbool(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["liveReads"] = arg5
+	arg6, err := graphql.ProcessArgField(ctx, rawArgs, "id",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["id"] = arg6
 	return args, nil
 }
 
@@ -22409,6 +22767,29 @@ func (ec *executionContext) _AttemptRecord_missingSteps(ctx context.Context, fie
 }
 func (ec *executionContext) fieldContext_AttemptRecord_missingSteps(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("AttemptRecord", field, false, false, "Int")
+}
+
+func (ec *executionContext) _AttemptRecord_traceId(ctx context.Context, field graphql.CollectedField, obj *model.AttemptRecord) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_AttemptRecord_traceId(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.TraceID, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_AttemptRecord_traceId(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("AttemptRecord", field, false, false, "String")
 }
 
 func (ec *executionContext) _AttemptsEnded_epoch(ctx context.Context, field graphql.CollectedField, obj *model.AttemptsEnded) (ret graphql.Marshaler) {
@@ -29582,6 +29963,38 @@ func (ec *executionContext) fieldContext_Fleet_backup(_ context.Context, field g
 	return fc, nil
 }
 
+func (ec *executionContext) _Fleet_tokenFiles(ctx context.Context, field graphql.CollectedField, obj *model.Fleet) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Fleet_tokenFiles(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.Fleet().TokenFiles(ctx, obj)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.TokenFiles) graphql.Marshaler {
+			return ec.marshalOTokenFiles2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTokenFiles(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Fleet_tokenFiles(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Fleet",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_TokenFiles(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Forgotten_by(ctx context.Context, field graphql.CollectedField, obj *model.Forgotten) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -30979,6 +31392,93 @@ func (ec *executionContext) fieldContext_JobBackground_earlierLookups(_ context.
 	return graphql.NewScalarFieldContext("JobBackground", field, false, false, "Int")
 }
 
+func (ec *executionContext) _JobBackground_totals(ctx context.Context, field graphql.CollectedField, obj *model.JobBackground) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobBackground_totals(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Totals, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.JobTotal) graphql.Marshaler {
+			return ec.marshalOJobTotal2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobTotalᚄ(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_JobBackground_totals(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "JobBackground",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_JobTotal(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _JobBackground_earlierCalls(ctx context.Context, field graphql.CollectedField, obj *model.JobBackground) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobBackground_earlierCalls(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.EarlierCalls, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.JobEarlierCall) graphql.Marshaler {
+			return ec.marshalOJobEarlierCall2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobEarlierCallᚄ(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_JobBackground_earlierCalls(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "JobBackground",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_JobEarlierCall(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _JobBackground_moreEarlierCalls(ctx context.Context, field graphql.CollectedField, obj *model.JobBackground) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobBackground_moreEarlierCalls(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.MoreEarlierCalls, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobBackground_moreEarlierCalls(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobBackground", field, false, false, "Boolean")
+}
+
 func (ec *executionContext) _JobConnection_edges(ctx context.Context, field graphql.CollectedField, obj *model.JobConnection) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -31064,6 +31564,75 @@ func (ec *executionContext) _JobConnection_totalCount(ctx context.Context, field
 }
 func (ec *executionContext) fieldContext_JobConnection_totalCount(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("JobConnection", field, false, false, "Int")
+}
+
+func (ec *executionContext) _JobEarlierCall_at(ctx context.Context, field graphql.CollectedField, obj *model.JobEarlierCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobEarlierCall_at(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.At, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v time.Time) graphql.Marshaler {
+			return ec.marshalNTime2timeᚐTime(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobEarlierCall_at(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobEarlierCall", field, false, false, "Time")
+}
+
+func (ec *executionContext) _JobEarlierCall_arguments(ctx context.Context, field graphql.CollectedField, obj *model.JobEarlierCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobEarlierCall_arguments(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Arguments, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_JobEarlierCall_arguments(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobEarlierCall", field, false, false, "String")
+}
+
+func (ec *executionContext) _JobEarlierCall_outcome(ctx context.Context, field graphql.CollectedField, obj *model.JobEarlierCall) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobEarlierCall_outcome(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Outcome, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobEarlierCall_outcome(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobEarlierCall", field, false, false, "String")
 }
 
 func (ec *executionContext) _JobEdge_cursor(ctx context.Context, field graphql.CollectedField, obj *model.JobEdge) (ret graphql.Marshaler) {
@@ -31326,6 +31895,75 @@ func (ec *executionContext) _JobMark_text(ctx context.Context, field graphql.Col
 }
 func (ec *executionContext) fieldContext_JobMark_text(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("JobMark", field, false, false, "String")
+}
+
+func (ec *executionContext) _JobTotal_used(ctx context.Context, field graphql.CollectedField, obj *model.JobTotal) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobTotal_used(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Used, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *float64) graphql.Marshaler {
+			return ec.marshalOFloat2ᚖfloat64(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_JobTotal_used(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobTotal", field, false, false, "Float")
+}
+
+func (ec *executionContext) _JobTotal_limit(ctx context.Context, field graphql.CollectedField, obj *model.JobTotal) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobTotal_limit(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Limit, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v float64) graphql.Marshaler {
+			return ec.marshalNFloat2float64(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobTotal_limit(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobTotal", field, false, false, "Float")
+}
+
+func (ec *executionContext) _JobTotal_text(ctx context.Context, field graphql.CollectedField, obj *model.JobTotal) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobTotal_text(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Text, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobTotal_text(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobTotal", field, false, false, "String")
 }
 
 func (ec *executionContext) _KnownPerson_person(ctx context.Context, field graphql.CollectedField, obj *model.KnownPerson) (ret graphql.Marshaler) {
@@ -34545,6 +35183,50 @@ func (ec *executionContext) fieldContext_Mutation_rehearseMessage(ctx context.Co
 	}()
 	ctx = graphql.WithFieldContext(ctx, fc)
 	if fc.Args, err = ec.field_Mutation_rehearseMessage_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Mutation_rehearseUserMessage(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Mutation_rehearseUserMessage(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Mutation().RehearseUserMessage(ctx, fc.Args["handle"].(string), fc.Args["user"].(string), fc.Args["text"].(string), fc.Args["earlier"].([]*model.RehearsedExchange), fc.Args["draft"].(*model.Draft), fc.Args["liveReads"].(*bool), fc.Args["id"].(string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Rehearsal) graphql.Marshaler {
+			return ec.marshalNRehearsal2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRehearsal(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Mutation_rehearseUserMessage(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Mutation",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Rehearsal(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Mutation_rehearseUserMessage_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
 		ec.Error(ctx, err)
 		return fc, err
 	}
@@ -42461,6 +43143,98 @@ func (ec *executionContext) fieldContext_RecurringWork_works(_ context.Context, 
 	return fc, nil
 }
 
+func (ec *executionContext) _ReflectionUsage_tokens(ctx context.Context, field graphql.CollectedField, obj *model.ReflectionUsage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ReflectionUsage_tokens(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Tokens, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int64) graphql.Marshaler {
+			return ec.marshalNCount2int64(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ReflectionUsage_tokens(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ReflectionUsage", field, false, false, "Count")
+}
+
+func (ec *executionContext) _ReflectionUsage_usd(ctx context.Context, field graphql.CollectedField, obj *model.ReflectionUsage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ReflectionUsage_usd(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Usd, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v float64) graphql.Marshaler {
+			return ec.marshalNFloat2float64(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ReflectionUsage_usd(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ReflectionUsage", field, false, false, "Float")
+}
+
+func (ec *executionContext) _ReflectionUsage_unpricedTokens(ctx context.Context, field graphql.CollectedField, obj *model.ReflectionUsage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ReflectionUsage_unpricedTokens(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.UnpricedTokens, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int64) graphql.Marshaler {
+			return ec.marshalNCount2int64(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ReflectionUsage_unpricedTokens(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ReflectionUsage", field, false, false, "Count")
+}
+
+func (ec *executionContext) _ReflectionUsage_unreported(ctx context.Context, field graphql.CollectedField, obj *model.ReflectionUsage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ReflectionUsage_unreported(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Unreported, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int64) graphql.Marshaler {
+			return ec.marshalNCount2int64(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ReflectionUsage_unreported(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ReflectionUsage", field, false, false, "Count")
+}
+
 func (ec *executionContext) _Refused_code(ctx context.Context, field graphql.CollectedField, obj *model.Refusal) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -47431,6 +48205,75 @@ func (ec *executionContext) fieldContext_TenureEdge_node(_ context.Context, fiel
 	return fc, nil
 }
 
+func (ec *executionContext) _TokenFiles_same(ctx context.Context, field graphql.CollectedField, obj *model.TokenFiles) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TokenFiles_same(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Same, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []string) graphql.Marshaler {
+			return ec.marshalNID2ᚕstringᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_TokenFiles_same(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TokenFiles", field, false, false, "ID")
+}
+
+func (ec *executionContext) _TokenFiles_different(ctx context.Context, field graphql.CollectedField, obj *model.TokenFiles) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TokenFiles_different(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Different, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []string) graphql.Marshaler {
+			return ec.marshalNID2ᚕstringᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_TokenFiles_different(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TokenFiles", field, false, false, "ID")
+}
+
+func (ec *executionContext) _TokenFiles_unknown(ctx context.Context, field graphql.CollectedField, obj *model.TokenFiles) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TokenFiles_unknown(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Unknown, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []string) graphql.Marshaler {
+			return ec.marshalNID2ᚕstringᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_TokenFiles_unknown(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TokenFiles", field, false, false, "ID")
+}
+
 func (ec *executionContext) _Turn_position(ctx context.Context, field graphql.CollectedField, obj *model.Turn) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -49105,6 +49948,38 @@ func (ec *executionContext) _Usage_exhausted(ctx context.Context, field graphql.
 }
 func (ec *executionContext) fieldContext_Usage_exhausted(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("Usage", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _Usage_reflection(ctx context.Context, field graphql.CollectedField, obj *model.Usage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Usage_reflection(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Reflection, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.ReflectionUsage) graphql.Marshaler {
+			return ec.marshalOReflectionUsage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐReflectionUsage(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Usage_reflection(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Usage",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_ReflectionUsage(ctx, field)
+		},
+	}
+	return fc, nil
 }
 
 func (ec *executionContext) _UsageCaps_tokens(ctx context.Context, field graphql.CollectedField, obj *model.UsageCaps) (ret graphql.Marshaler) {
@@ -52103,6 +52978,11 @@ func (ec *executionContext) _AttemptRecord(ctx context.Context, sel ast.Selectio
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
+		case "traceId":
+			out.Values[i] = ec._AttemptRecord_traceId(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -54855,6 +55735,12 @@ func (ec *executionContext) _Fleet(ctx context.Context, sel ast.SelectionSet, ob
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Fleet_backup(ctx, field, obj)
 				})
+		case "tokenFiles":
+			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Fleet_tokenFiles(ctx, field, obj)
+				})
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -55341,6 +56227,21 @@ func (ec *executionContext) _JobBackground(ctx context.Context, sel ast.Selectio
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
+		case "totals":
+			out.Values[i] = ec._JobBackground_totals(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "earlierCalls":
+			out.Values[i] = ec._JobBackground_earlierCalls(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "moreEarlierCalls":
+			out.Values[i] = ec._JobBackground_moreEarlierCalls(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -55382,6 +56283,49 @@ func (ec *executionContext) _JobConnection(ctx context.Context, sel ast.Selectio
 		case "totalCount":
 			out.Values[i] = ec._JobConnection_totalCount(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var jobEarlierCallImplementors = []string{"JobEarlierCall"}
+
+func (ec *executionContext) _JobEarlierCall(ctx context.Context, sel ast.SelectionSet, obj *model.JobEarlierCall) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, jobEarlierCallImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("JobEarlierCall")
+		case "at":
+			out.Values[i] = ec._JobEarlierCall_at(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "arguments":
+			out.Values[i] = ec._JobEarlierCall_arguments(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "outcome":
+			out.Values[i] = ec._JobEarlierCall_outcome(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
 		default:
@@ -55520,6 +56464,49 @@ func (ec *executionContext) _JobMark(ctx context.Context, sel ast.SelectionSet, 
 			}
 		case "text":
 			out.Values[i] = ec._JobMark_text(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var jobTotalImplementors = []string{"JobTotal"}
+
+func (ec *executionContext) _JobTotal(ctx context.Context, sel ast.SelectionSet, obj *model.JobTotal) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, jobTotalImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("JobTotal")
+		case "used":
+			out.Values[i] = ec._JobTotal_used(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "limit":
+			out.Values[i] = ec._JobTotal_limit(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "text":
+			out.Values[i] = ec._JobTotal_text(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
@@ -56735,6 +57722,13 @@ func (ec *executionContext) _Mutation(ctx context.Context, sel ast.SelectionSet)
 		case "rehearseMessage":
 			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
 				return ec._Mutation_rehearseMessage(ctx, field)
+			})
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "rehearseUserMessage":
+			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
+				return ec._Mutation_rehearseUserMessage(ctx, field)
 			})
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
@@ -58854,6 +59848,54 @@ func (ec *executionContext) _RecurringWork(ctx context.Context, sel ast.Selectio
 	return out
 }
 
+var reflectionUsageImplementors = []string{"ReflectionUsage"}
+
+func (ec *executionContext) _ReflectionUsage(ctx context.Context, sel ast.SelectionSet, obj *model.ReflectionUsage) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, reflectionUsageImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("ReflectionUsage")
+		case "tokens":
+			out.Values[i] = ec._ReflectionUsage_tokens(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "usd":
+			out.Values[i] = ec._ReflectionUsage_usd(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "unpricedTokens":
+			out.Values[i] = ec._ReflectionUsage_unpricedTokens(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "unreported":
+			out.Values[i] = ec._ReflectionUsage_unreported(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
 var refusedImplementors = []string{"Refused", "OperationResult"}
 
 func (ec *executionContext) _Refused(ctx context.Context, sel ast.SelectionSet, obj *model.Refusal) graphql.Marshaler {
@@ -60948,6 +61990,49 @@ func (ec *executionContext) _TenureEdge(ctx context.Context, sel ast.SelectionSe
 	return out
 }
 
+var tokenFilesImplementors = []string{"TokenFiles"}
+
+func (ec *executionContext) _TokenFiles(ctx context.Context, sel ast.SelectionSet, obj *model.TokenFiles) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, tokenFilesImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("TokenFiles")
+		case "same":
+			out.Values[i] = ec._TokenFiles_same(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "different":
+			out.Values[i] = ec._TokenFiles_different(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "unknown":
+			out.Values[i] = ec._TokenFiles_unknown(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
 var turnImplementors = []string{"Turn"}
 
 func (ec *executionContext) _Turn(ctx context.Context, sel ast.SelectionSet, obj *model.Turn) graphql.Marshaler {
@@ -61516,6 +62601,11 @@ func (ec *executionContext) _Usage(ctx context.Context, sel ast.SelectionSet, ob
 		case "exhausted":
 			out.Values[i] = ec._Usage_exhausted(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "reflection":
+			out.Values[i] = ec._Usage_reflection(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
 		default:
@@ -63229,6 +64319,14 @@ func (ec *executionContext) marshalNJobConnection2ᚖgithubᚗcomᚋseatᚑtenur
 	return ec._JobConnection(ctx, sel, v)
 }
 
+func (ec *executionContext) marshalNJobEarlierCall2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobEarlierCall(ctx context.Context, sel ast.SelectionSet, v *model.JobEarlierCall) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "JobEarlierCall!")
+		return graphql.Null
+	}
+	return ec._JobEarlierCall(ctx, sel, v)
+}
+
 func (ec *executionContext) marshalNJobEdge2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobEdgeᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.JobEdge) graphql.Marshaler {
 	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
 		fc := graphql.GetFieldContext(ctx)
@@ -63297,6 +64395,14 @@ func (ec *executionContext) unmarshalNJobState2githubᚗcomᚋseatᚑtenureᚋte
 
 func (ec *executionContext) marshalNJobState2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobState(ctx context.Context, sel ast.SelectionSet, v model.JobState) graphql.Marshaler {
 	return v
+}
+
+func (ec *executionContext) marshalNJobTotal2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobTotal(ctx context.Context, sel ast.SelectionSet, v *model.JobTotal) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "JobTotal!")
+		return graphql.Null
+	}
+	return ec._JobTotal(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalNLabel2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐLabelᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.Label) graphql.Marshaler {
@@ -65302,6 +66408,25 @@ func (ec *executionContext) marshalOJobBackground2ᚖgithubᚗcomᚋseatᚑtenur
 	return ec._JobBackground(ctx, sel, v)
 }
 
+func (ec *executionContext) marshalOJobEarlierCall2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobEarlierCallᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.JobEarlierCall) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNJobEarlierCall2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobEarlierCall(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
 func (ec *executionContext) unmarshalOJobEnd2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobEnd(ctx context.Context, v any) (*model.JobEnd, error) {
 	if v == nil {
 		return nil, nil
@@ -65413,6 +66538,25 @@ func (ec *executionContext) marshalOJobState2ᚕgithubᚗcomᚋseatᚑtenureᚋt
 		fc := graphql.GetFieldContext(ctx)
 		fc.Result = &v[i]
 		return ec.marshalNJobState2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobState(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalOJobTotal2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobTotalᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.JobTotal) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNJobTotal2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobTotal(ctx, sel, v[i])
 	})
 
 	for _, e := range ret {
@@ -65732,6 +66876,13 @@ func (ec *executionContext) marshalORecordedCall2ᚕᚖgithubᚗcomᚋseatᚑten
 	return ret
 }
 
+func (ec *executionContext) marshalOReflectionUsage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐReflectionUsage(ctx context.Context, sel ast.SelectionSet, v *model.ReflectionUsage) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._ReflectionUsage(ctx, sel, v)
+}
+
 func (ec *executionContext) unmarshalORehearsedExchange2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRehearsedExchangeᚄ(ctx context.Context, v any) ([]*model.RehearsedExchange, error) {
 	if v == nil {
 		return nil, nil
@@ -65992,6 +67143,13 @@ func (ec *executionContext) marshalOTime2ᚖtimeᚐTime(ctx context.Context, sel
 	_ = ctx
 	res := model.MarshalTime(*v)
 	return res
+}
+
+func (ec *executionContext) marshalOTokenFiles2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTokenFiles(ctx context.Context, sel ast.SelectionSet, v *model.TokenFiles) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._TokenFiles(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalOTurnExplanation2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐTurnExplanation(ctx context.Context, sel ast.SelectionSet, v *explain.TurnExplanation) graphql.Marshaler {

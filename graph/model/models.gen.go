@@ -97,7 +97,7 @@ type ApplyReview struct {
 	ChangeCount int `json:"changeCount"`
 	// Edits that the document undoes, newest first. At most the last 50 revisions are searched.
 	Undoes []*UndoneEdit `json:"undoes"`
-	// Why seats that run now would stop, or fail at their next start.
+	// Why seats that run now would stop, or fail at their next start. Also the new secrets of hooks, callbacks, web chats and Slack apps that no node can read.
 	Stops []*Problem `json:"stops"`
 	// Data that would be deleted, running seats that are removed, edits of other people that change, and why seats that do not run now could not start.
 	Warnings []*Problem `json:"warnings"`
@@ -203,6 +203,8 @@ type AttemptRecord struct {
 	Steps []*TurnStep `json:"steps"`
 	// How many steps before the last one were lost, or have expired.
 	MissingSteps int `json:"missingSteps"`
+	// The id of its OpenTelemetry trace. Null if it was not traced or not sampled, and below feature level 5.
+	TraceID *string `json:"traceId,omitempty"`
 }
 
 // Attempts on one mail that ended in the same way.
@@ -910,6 +912,12 @@ type JobBackground struct {
 	Lookups []*JobLookup `json:"lookups,omitempty"`
 	// How many calls before those were left out.
 	EarlierLookups int `json:"earlierLookups"`
+	// The totals of the seat's rules that the call would count for, as of this request. Null if they are not known, or the job is no approval.
+	Totals []*JobTotal `json:"totals,omitempty"`
+	// The conversation's last 10 calls of the same tool that are on record, oldest first, without refused ones. Null if the record cannot be read, or the job is no approval.
+	EarlierCalls []*JobEarlierCall `json:"earlierCalls,omitempty"`
+	// The record may have calls before those.
+	MoreEarlierCalls bool `json:"moreEarlierCalls"`
 }
 
 // A page of jobs.
@@ -920,6 +928,16 @@ type JobConnection struct {
 	PageInfo *PageInfo `json:"pageInfo"`
 	// Length of the whole list.
 	TotalCount *int `json:"totalCount,omitempty"`
+}
+
+// A call of the tool that an approval is about, from the same conversation.
+type JobEarlierCall struct {
+	// When it began.
+	At time.Time `json:"at"`
+	// Its arguments as JSON text, shortened to 2,000 bytes. Null if they are withheld, as in JobLookup.
+	Arguments *string `json:"arguments,omitempty"`
+	// made, failed or unknown.
+	Outcome string `json:"outcome"`
 }
 
 // A job in a list.
@@ -953,6 +971,16 @@ type JobMark struct {
 	// The other job, if there is one.
 	Job *string `json:"job,omitempty"`
 	// The same as a sentence.
+	Text string `json:"text"`
+}
+
+// How much of one limit of a rule's total is used.
+type JobTotal struct {
+	// The sum in the current period, without this call; null if it cannot be read.
+	Used *float64 `json:"used,omitempty"`
+	// The rule's limit for that period.
+	Limit float64 `json:"limit"`
+	// The same for people, with the period and what the call adds.
 	Text string `json:"text"`
 }
 
@@ -1484,6 +1512,18 @@ type RecurringWork struct {
 	Works []*Work `json:"works"`
 }
 
+// What seats spent on reflection and on summarizing old turns. It is included in the figures of Usage.
+type ReflectionUsage struct {
+	// Input plus output.
+	Tokens int64 `json:"tokens"`
+	// Estimated cost.
+	Usd float64 `json:"usd"`
+	// Tokens whose cost is not in usd.
+	UnpricedTokens int64 `json:"unpricedTokens"`
+	// Reflections without final figures.
+	Unreported int64 `json:"unreported"`
+}
+
 // A turn that was run under a draft.
 type Rehearsal struct {
 	// How far it is.
@@ -1932,6 +1972,16 @@ type TenureEdge struct {
 	Node *Tenure `json:"node"`
 }
 
+// Compares the tokens, names and rights that nodes have read from api.tokens. Nodes without that setting are left out.
+type TokenFiles struct {
+	// The ids of the nodes whose file means the same as that of the node that answers, which is among them.
+	Same []string `json:"same"`
+	// The nodes whose file differs from it.
+	Different []string `json:"different"`
+	// The nodes that did not answer, or are too old to.
+	Unknown []string `json:"unknown"`
+}
+
 // A completed turn. Records of older builds lack chains, conversation, type, from, began, usage and retries.
 type Turn struct {
 	// Position of its record among the completions; 0 if the completion has expired, and then next and retries are not known.
@@ -2086,6 +2136,8 @@ type Usage struct {
 	Caps *UsageCaps `json:"caps"`
 	// Whether one of these caps is reached.
 	Exhausted bool `json:"exhausted"`
+	// The part that reflection used. Null if the window has charges of release 0.4.0 or earlier that may be for reflection.
+	Reflection *ReflectionUsage `json:"reflection,omitempty"`
 }
 
 // Caps for one window. Null is unlimited.

@@ -17,12 +17,14 @@ tests:
       - {series: 'tenure_tool_calls_total{server="first", outcome="unknown"}', values: _x70 1x110}
       - {series: 'tenure_tool_calls_total{server="again", outcome="unknown"}', values: 1x70 2x110}
       - {series: 'tenure_tool_calls_total{server="fine", outcome="unknown"}', values: _x70 0x110}
+      - {series: 'tenure_alarms{kind="channel"}', values: 0x70 1x10 0x100}
     promql_expr_test:
       - {expr: ALERTS, eval_time: 65m, exp_samples: []}
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 75m
         exp_samples:
           - {labels: '{alertname="TenureMailWaits"}', value: 2}
+          - {labels: '{alertname="TenureAlarm"}', value: 1}
           - {labels: '{alertname="TenureJobStuck"}', value: 1}
           - {labels: '{alertname="TenureHookRefused"}', value: 2}
           - {labels: '{alertname="TenureCallUnknown"}', value: 2}

@@ -82,9 +82,10 @@ export function FailedCalls(which: Which): JSX.Element {
   )
 }
 
+/** OneCall does not say that a recorded call may have had an effect, since the records also have calls that only read. */
 function OneCall({ c, handle }: { c: AnyCall; handle: string }) {
   return (
-    <Entry what={<><CallName call={c} /> <span class={ill(c.outcome) ? 'warn' : 'soft'}>{outcomes[c.outcome]}</span></>}
+    <Entry what={<><CallName call={c} /> <span class={ill(c.outcome) ? 'warn' : 'soft'}>{c.outcome === 'FAILED' && 'run' in c ? 'failed' : outcomes[c.outcome]}</span></>}
       about={<>{c.began ? clock(c.began) : 'when is not known'}{c.began && c.ended && `, took ${took(Date.parse(c.ended) - Date.parse(c.began))}`}{c.node && `, its effects stay on ${c.node}`}</>}>
       {c.arguments !== null && <p class="clip soft">{inWords(JSON.stringify(c.arguments))}</p>}
       {c.why && <p class={ill(c.outcome) ? 'warn' : ''}>{c.why}</p>}

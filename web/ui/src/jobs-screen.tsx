@@ -16,7 +16,7 @@ export function JobsScreen(): JSX.Element {
       <div class="sheet">
         <Alarms />
         <div class="toolbar"><h2>Approvals and jobs</h2><a class="link" href={link('jobs')}>Show all</a></div>
-        <JobById key={id} id={id} />
+        <div class="card"><JobById key={id} id={id} /></div>
       </div>
     )
   }
