@@ -80,6 +80,9 @@ func recordedCallOf(c steps.Call) *model.RecordedCall {
 	if !outcome.IsValid() {
 		outcome = model.CallOutcomeUnknown
 	}
+	if s.Text != "" { // the request that a REST API has refused
+		s.Error = s.Text + ": " + s.Error
+	}
 
 	return &model.RecordedCall{
 		Run: c.Run, Step: s.Number, Tool: s.Tool, Outcome: outcome, Why: text(s.Error), Arguments: model.JSON(s.Input), Result: model.JSON(s.Output),

@@ -177,8 +177,8 @@ func callStep(began time.Time, id, name string, args, value json.RawMessage, err
 	if err != nil {
 		s.Error = err.Error()
 	}
-	if failed, ok := errors.AsType[*health.Error](err); ok && failed.Request != "" {
-		s.Error = failed.Request + ": " + s.Error
+	if failed, ok := errors.AsType[*health.Error](err); ok {
+		s.Text = failed.Request // not in Error, which a resumed attempt and a rehearsal show to the model
 	}
 	if refused := refusal.Of(err); refused != nil {
 		s.Refusal = string(refused.Code)

@@ -12182,7 +12182,7 @@ type TurnStep {
   revision: Count
   "The model that was instructed or asked."
   model: String
-  "The instructions, the model's answer, or what it was told of that."
+  "The instructions, the model's answer, or what it was told of that. For a call that a REST API answered with an error, the method and the path."
   text: String
   "The tool that was called."
   tool: String
@@ -13017,9 +13017,9 @@ type Day {
   usage: Usage!
   "Conversations in which a turn was completed."
   conversations: Int!
-  "Conversations that an agent or a visitor passed to a person. A visitor's request counts for as long as its job is kept. Null if retention.turns does not reach back to this day."
+  "Conversations that an agent or a visitor passed to a person. A visitor's request counts for as long as its job is kept. Null if the record of turns does not reach back to this day."
   escalations: Int
-  "Calls as in ConversationStatus.callFailed. Null if retention.turns does not reach back to this day."
+  "Calls as in ConversationStatus.callFailed. Null if the record of turns does not reach back to this day."
   failedCalls: Int
   "Replies that visitors marked as bad."
   badMarks: Int!

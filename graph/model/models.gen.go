@@ -531,9 +531,9 @@ type Day struct {
 	Usage *Usage `json:"usage"`
 	// Conversations in which a turn was completed.
 	Conversations int `json:"conversations"`
-	// Conversations that an agent or a visitor passed to a person. A visitor's request counts for as long as its job is kept. Null if retention.turns does not reach back to this day.
+	// Conversations that an agent or a visitor passed to a person. A visitor's request counts for as long as its job is kept. Null if the record of turns does not reach back to this day.
 	Escalations *int `json:"escalations,omitempty"`
-	// Calls as in ConversationStatus.callFailed. Null if retention.turns does not reach back to this day.
+	// Calls as in ConversationStatus.callFailed. Null if the record of turns does not reach back to this day.
 	FailedCalls *int `json:"failedCalls,omitempty"`
 	// Replies that visitors marked as bad.
 	BadMarks int `json:"badMarks"`
@@ -2060,7 +2060,7 @@ type TurnStep struct {
 	Revision *int64 `json:"revision,omitempty"`
 	// The model that was instructed or asked.
 	Model *string `json:"model,omitempty"`
-	// The instructions, the model's answer, or what it was told of that.
+	// The instructions, the model's answer, or what it was told of that. For a call that a REST API answered with an error, the method and the path.
 	Text *string `json:"text,omitempty"`
 	// The tool that was called.
 	Tool *string `json:"tool,omitempty"`

@@ -201,6 +201,12 @@ func (r *rental) ask(name, query, pattern string) string {
 	return r.match(name+" asks "+query, string(got), pattern)
 }
 
+func (r *rental) apply(doc string) {
+	r.t.Helper()
+	r.ask("root", fmt.Sprintf(`mutation { applyCompany(document: %q, reason: "a test") { problems { message } } }`, doc), `"problems":\[\]`)
+	r.Advance(r.TTL)
+}
+
 // write has a customer ask for a call.
 func (r *rental) write(customer, tool string) {
 	r.t.Helper()

@@ -168,3 +168,26 @@ func TestAnApproverHearsOfHerFailedCall(t *testing.T) {
 		})
 	}
 }
+
+func TestAModelThatRejectsEverybodyRaisesAnAlarm(t *testing.T) {
+	inRental(t, func(r *rental) {
+		r.apply(strings.Replace(r.doc, "    supervisor:", "    concurrency: 8\n    supervisor:", 1))
+		r.statuses.Store("model", http.StatusBadRequest)
+		for i := range 5 {
+			r.write(fmt.Sprint("customer-", i), strings.Repeat("x", 100*i))
+		}
+		r.ask("reader", homeAlarms, `main/big fail: it rejects them as invalid`)
+	})
+}
+
+func TestADayWithoutRecordsIsUnknown(t *testing.T) {
+	inRental(t, func(r *rental) {
+		r.apply(r.doc + "retention: {turns: 0s}\n")
+		r.write("unrecorded", "velo__booking")
+		r.Advance(5 * time.Minute)
+
+		r.apply(r.doc)
+		r.write("recorded", "velo__booking")
+		r.ask("reader", `{ week { conversations failedCalls } }`, `:0},{"conversations":2,"failedCalls":null}\]`)
+	})
+}

@@ -169,7 +169,7 @@ func WentWrong(j Record) bool {
 	failed := j.Outcome == events.JobFailed || j.Outcome == events.JobUnknown
 	unsettled := j.Spent && j.Outcome == "" && j.State == events.JobEnded
 
-	return j.Kind == events.JobApproval && j.By != "" && (failed || unsettled)
+	return j.Approved && (failed || unsettled)
 }
 
 // Failed notes why an attempt to resume j failed.

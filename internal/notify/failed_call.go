@@ -3,7 +3,9 @@ package notify
 import (
 	"context"
 	"fmt"
+	"time"
 
+	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/fleet/alarm"
 )
 
@@ -12,6 +14,10 @@ func (s *Service) TellApprover(ctx context.Context, a alarm.Alarm) (ended bool) 
 	c := s.Company()
 	if c.NoticesFrom == "" || !s.Sends(c.NoticesFrom) {
 		return false
+	}
+
+	if time.Since(a.Since) > channel.GiveUpAfter { // as when notices have just been turned on
+		return true
 	}
 
 	m := Message{ID: "failed-" + a.ID(), Person: a.Call.Approver, Subject: "An approved call has failed"}
@@ -26,7 +32,8 @@ func (s *Service) TellApprover(ctx context.Context, a alarm.Alarm) (ended bool) 
 	if c.URL != "" {
 		details = c.URL + "/" + a.Link()
 	}
-	m.Text = fmt.Sprintf("%s, %s: %s.\n\nTenure does not repeat it. Check what it has changed before you do the same by hand.\n\nThe call and its error: %s",
+	m.Text = fmt.Sprintf("%s, %s: %s.\n\nTenure does not repeat it, but the agent may ask for a new approval. "+
+		"Check what the call has changed before you approve that, or do the same by hand.\n\nThe call and its error: %s",
 		a.Seat, localTime(a.Since, c.Timezone), a.Text(), details)
 
 	again, _ := s.Send(ctx, m) // the outbox logs a failure, and Home has the alarm in any case

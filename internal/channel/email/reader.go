@@ -78,6 +78,10 @@ func (r *reader) run(ctx context.Context) {
 }
 
 func (r *reader) report(err error) {
+	if errors.As(err, new(storeError)) {
+		return
+	}
+
 	r.Health.Report(health.Use{Kind: health.Mailbox, Seat: r.seat()}.Ended(err, ""))
 }
 
@@ -87,7 +91,7 @@ func (r *reader) session(ctx context.Context) (worked bool, err error) {
 	brief, cancel := context.WithTimeout(ctx, logTimeout)
 	defer cancel()
 	if r.at.EmailRead, err = r.Fleet.LastEmailRead(brief, r.seat()); err != nil {
-		return false, fmt.Errorf("read the position: %w", err)
+		return false, storeError{fmt.Errorf("read the position: %w", err)}
 	}
 	if r.folder, err = r.open(ctx, r.account); err != nil {
 		return false, err

@@ -92,9 +92,11 @@ func TestABrokenToolAmongOthersThatWork(t *testing.T) {
 		if err := f.board("b").MarkSeen(f.t.Context(), "server/support/velo", "ada"); err != nil {
 			f.t.Fatal(err)
 		}
-		f.shows(a, "")
-		a.Report(call("waive", "500"))
-		f.shows(a, "")
+		for range 3 {
+			f.shows(a, "")
+			a.Report(call("waive", "500"))
+		}
+		f.shows(a, "3 calls to velo failed: 500")
 	})
 }
 
@@ -206,5 +208,24 @@ func TestTheStateFitsAMessage(t *testing.T) {
 
 	if data, _ := json.Marshal(alarm.State{}.Merge(news, now)); len(data) > 700<<10 {
 		t.Errorf("it has %d bytes", len(data))
+	}
+}
+
+func TestMoreCallsThanFitAreEachShownOnce(t *testing.T) {
+	now := time.Now()
+	var news alarm.News
+	for i := range 1100 {
+		news.Calls = append(news.Calls, alarm.Call{Job: fmt.Sprint("job-", i), At: now.Add(time.Duration(i))})
+	}
+
+	var state alarm.State
+	for _, want := range []int{1000, 100, 0} {
+		state = state.Merge(news, now)
+		if got := len(state.List()); got != want {
+			t.Fatalf("%d alarms, want %d", got, want)
+		}
+		for _, a := range state.List() {
+			state = state.MarkSeen(a.ID(), now)
+		}
 	}
 }

@@ -46,6 +46,12 @@ func NeedsSecret(c company.Company, name string, runs func(handle string) bool, 
 		}
 	}
 
+	for _, callback := range c.Callbacks {
+		if callback.Secret == name {
+			return true
+		}
+	}
+
 	return slices.ContainsFunc(c.Roles, func(r company.Role) bool {
 		return listens && verifiesWith(r, name) || slices.Contains(holderSecrets(r), name) && runs(r.Handle)
 	})

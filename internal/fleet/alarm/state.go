@@ -74,6 +74,8 @@ type Call struct {
 type State struct {
 	Failures []Failure `json:"failures,omitempty"`
 	Calls    []Call    `json:"calls,omitempty"` // in the order of their reports
+	// Evicted is the time of the newest call that was seen, and then dropped to make room. Nodes may still report it.
+	Evicted time.Time `json:"evicted,omitzero"`
 }
 
 // News is what one node has to add. A key that is in Worked and in Failing worked first.
@@ -101,7 +103,9 @@ func (s State) Merge(n News, now time.Time) State {
 		}
 	}
 
-	return State{Failures: failures, Calls: mergeCalls(s.Calls, n.Calls, now)}
+	s.Failures = failures
+
+	return s.mergeCalls(n.Calls, now)
 }
 
 func (n News) ends(f Failure, now time.Time) bool {
@@ -113,28 +117,31 @@ func (n News) ends(f Failure, now time.Time) bool {
 	return n.Worked[f.Key] || worksHere || quiet >= forgetAfter || n.Removed(f.Key)
 }
 
-func mergeCalls(had, reported []Call, now time.Time) []Call {
+func (s State) mergeCalls(reported []Call, now time.Time) State {
 	known := map[string]bool{}
-	for _, c := range had {
+	for _, c := range s.Calls {
 		known[c.Job] = true
 	}
 
-	calls := slices.DeleteFunc(slices.Clone(had), func(c Call) bool { return c.seen() && now.Sub(c.Seen) >= rememberFor })
+	s.Calls = slices.DeleteFunc(slices.Clone(s.Calls), func(c Call) bool { return c.seen() && now.Sub(c.Seen) >= rememberFor })
 	for _, c := range reported {
-		if known[c.Job] || now.Sub(c.At) >= reportFor {
+		if known[c.Job] || now.Sub(c.At) >= reportFor || !c.At.After(s.Evicted) {
 			continue
 		}
-		if len(calls) >= maxCalls {
-			oldest := slices.IndexFunc(calls, Call.seen)
+		if len(s.Calls) >= maxCalls {
+			oldest := slices.IndexFunc(s.Calls, Call.seen)
 			if oldest < 0 {
 				break
 			}
-			calls = slices.Delete(calls, oldest, oldest+1)
+			if at := s.Calls[oldest].At; at.After(s.Evicted) {
+				s.Evicted = at
+			}
+			s.Calls = slices.Delete(s.Calls, oldest, oldest+1)
 		}
-		calls = append(calls, c)
+		s.Calls = append(s.Calls, c)
 	}
 
-	return calls
+	return s
 }
 
 func (c Call) seen() bool { return !c.Seen.IsZero() }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -200,6 +201,9 @@ func (r *Route) try(ctx context.Context, l link, ask AskFunc) (openai.ChatMessag
 		if l.breaker.succeeded(began) && r.log != nil {
 			r.log.Info("model_available", "provider", l.provider, "model", l.model)
 		}
+	case errors.Is(err, openai.ErrBadRequest) && !errors.Is(err, openai.ErrContextLength) && !errors.Is(err, openai.ErrDeclined):
+		// A route knows no customer, but different conversations nearly always differ in size.
+		l.health.Report(health.Use{Kind: health.Provider, Name: l.String(), Status: "it rejects them as invalid", Case: strconv.Itoa(r.Size)})
 	case isLater && later.Limited && r.Size > Large && !errors.Is(err, openai.ErrNoCredit):
 		l.large.met(r.Size, later, time.Now())
 	case isLater && ctx.Err() == nil && (!errors.Is(err, openai.ErrAborted) || errors.Is(err, openai.ErrUnknownEnding)):

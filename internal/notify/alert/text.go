@@ -21,7 +21,7 @@ var wording = []struct {
 	{NodeLost, "lost node", "Lost nodes", "Nodes no longer missing", "Start them again; `tenure fleet` shows the nodes."},
 	{Unserved, "unserved seat", "Seats unserved for five minutes", "Seats no longer unserved", "`tenure seat explain SEAT` says why."},
 	{Failing, "failing seat", "Seats failing for five minutes", "Seats no longer failing", "`tenure seat show SEAT` says why."},
-	{Dependency, "failing service", "Failing", "Alarms that have ended", "Home and `tenure fleet` show the alarms."},
+	{Dependency, "failing service", "Failing", "Alarms that have ended (repaired, marked as seen, or no longer in use)", "Home and `tenure fleet` show the alarms."},
 	{CapReached, "cap reached", "Caps reached", "Caps with room again", "Mail waits until the cap resets or is raised."},
 	{CapLow, "cap at 80%", "Caps at 80% or more", "Caps below 80% again", "`tenure usage` shows who used them."},
 	{Allowance, "allowance reached", "Allowances reached", "Allowances not reached for an hour", "If these are real customers, raise `allowance` in the role."},

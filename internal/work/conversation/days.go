@@ -9,11 +9,14 @@ import (
 	"github.com/seat-tenure/tenure/internal/job"
 )
 
+// recordedWithin is how long after a turn's completion its record may be stored.
+const recordedWithin = time.Minute
+
 // Day is what the seats did on one day.
 type Day struct {
 	Conversations Set // in which a turn was completed
 
-	// Recorded says that the retention of turns reaches back to the day's start. If not, what follows is incomplete.
+	// Recorded says that the records reach back to the day's first turn. If not, what follows is incomplete.
 	Recorded    bool
 	Escalated   Set
 	FailedCalls int
@@ -54,13 +57,22 @@ func (x *Index) Days(ctx context.Context, starts []time.Time, jobs []*job.Summar
 
 // count adds each entry to its day, which is nil for an older one.
 func (x *Index) count(dayOf func(at int64) *Day) error {
-	for _, j := range x.journals() {
+	recordsBegin := time.Now().UnixNano()
+	for _, j := range []*journal{&x.records, &x.completions} { // in this order, for recordsBegin
 		recent := *j
 		recent.files = slices.DeleteFunc(slices.Clone(j.files), func(f *file) bool { return dayOf(f.newest.at) == nil })
+		if j == &x.records && len(recent.files) < len(j.files) {
+			recordsBegin = 0
+		}
+
 		err := recent.scan(0, 1, func(s stored) {
 			f := s.facts()
+			if j == &x.records {
+				recordsBegin = min(recordsBegin, f.at)
+			}
 			if d := dayOf(f.at); d != nil {
 				d.add(f, j == &x.completions)
+				d.Recorded = d.Recorded && f.at > recordsBegin-int64(recordedWithin)
 			}
 		})
 		if err != nil {

@@ -39,15 +39,17 @@ export const CallName = ({ call }: { call: AnyCall }) => <><b>{call.tool}</b>{ca
 
 /** Calls lists a seat's calls from the records. Only its memory has those that still run or whose node died, and those of a seat without records. */
 export function Calls({ handle }: { handle: string }) {
-  const only = place.value.query.get('outcome') as CallOutcome | null
+  const chosen = place.value.query.get('outcome') as CallOutcome | 'remembered' | null
+  const only = chosen === 'remembered' ? null : chosen
   const { got, why } = useAnswer<{ attempts: { edges: unknown[] } }>(anyRecord, { handle }, 5000)
-  const fromRecords = !!got?.attempts.edges.length && only !== 'RUNNING' && only !== 'UNKNOWN'
+  const fromRecords = !!got?.attempts.edges.length && !['RUNNING', 'UNKNOWN', 'remembered'].includes(chosen ?? '')
   const list = { title: 'Outside calls', none: only ? 'There is no such call.' : 'Its agents called nothing outside, as far as that is kept.', variables: { handle, outcomes: only && [only] }, every: 5000 }
   return (
     <>
-      <label class="filter">Show <select value={only ?? ''} onChange={(e) => note('outcome', e.currentTarget.value)}>
+      <label class="filter">Show <select value={chosen ?? ''} onChange={(e) => note('outcome', e.currentTarget.value)}>
         <option value="">all calls</option>
         {Object.entries(outcomes).map(([id, words]) => <option value={id}>{words}</option>)}
+        <option value="remembered">calls that the seat remembers</option>
       </select></label>
       {fromRecords && !only && <Unsettled handle={handle} />}
       {fromRecords && <List<RecordedCall> {...list} query={recorded}>{(c) => <OneCall key={`${c.run} ${c.step}`} c={c} handle={handle} />}</List>}

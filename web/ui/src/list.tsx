@@ -28,14 +28,12 @@ function Paged<T>({ title, none, query, variables, every, about, children }: Pro
   const [began, begin] = useState<string>() // position of the first page when it was left
   const { got, why, again } = useAnswer<Record<string, Page<T> | null>>(query, { ...variables, after: cursors.at(-1) }, every, about)
   const page = got && Object.values(got)[0]
-  const searching = !!page && !page.edges.length && page.pageInfo.hasNextPage && !!page.pageInfo.endCursor // the node has looked at a part of the list
-  if (searching) go([...cursors.slice(0, -1), page.pageInfo.endCursor])
-  else if (page && !page.edges.length && cursors.length > 1) go(cursors.slice(0, -1)) // its entries have gone since; those before it may be there
+  if (page && !page.edges.length && !page.pageInfo.hasNextPage && cursors.length > 1) go(cursors.slice(0, -1)) // its entries have gone since; those before it may be there
   return (
     <section class="list" aria-label={title}>
       <Unseen why={why} old={!!page} />
       {!got && !why && <p class="soft">Loading</p>}
-      {got && !page?.edges.length && <p class="soft">{none}</p>}
+      {got && !page?.edges.length && <p class="soft">{page?.pageInfo.hasNextPage ? 'Nothing was found so far. Next searches on.' : none}</p>}
       {page && cursors.length > 1 && page.asOf?.position !== began && (
         <p class="warn" role="status">The list has changed since its first page, and some entries may have moved there. <button class="small" onClick={() => go([null])}>Begin again</button></p>
       )}

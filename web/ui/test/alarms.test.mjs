@@ -6,7 +6,7 @@ import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { text } from 'node:stream/consumers'
 import { after, before, test } from 'node:test'
-import { accessible, go, reads, start } from './fleet.mjs'
+import { accessible, go, reads, start, until } from './fleet.mjs'
 
 const dir = mkdtempSync(tmpdir() + '/tenure-alarms-')
 const sizes = { desktop: { viewport: { width: 1280, height: 860 } }, phone: { viewport: { width: 360, height: 680 }, hasTouch: true, isMobile: true } }
@@ -63,6 +63,7 @@ roles:
   fleet.screen = 'home'
   status = 401
   for (const id of [150, 151, 152]) write(`guest-${id}`, `Until when is booking ${id}?`)
+  await until(() => JSON.parse(fleet.tenure('call', 'ls', 'support', '--since', '1h', '-o', 'json')).calls.length === 3)
 })
 
 after(async () => {
