@@ -122,10 +122,11 @@ groups:
           summary: 'A job is stuck until a person retries or cancels it.'
 
       # In these two, `unless` finds a series that began above 0, in which `increase` sees no change.
+      # `last_over_time` keeps a series from looking new after a failed scrape.
       - alert: TenureHookRefused
         expr: |
           sum by (job, hook, status) (
-            (tenure_hook_requests_total{hook!~"chat:.*|[(]unknown[)]", status=~"400|401|413|5.."} unless tenure_hook_requests_total offset 15m)
+            (tenure_hook_requests_total{hook!~"chat:.*|[(]unknown[)]", status=~"400|401|413|5.."} unless last_over_time(tenure_hook_requests_total[1h] offset 15m))
             or increase(tenure_hook_requests_total{hook!~"chat:.*|[(]unknown[)]", status=~"400|401|413|5.."}[15m])
           ) > 0
         labels: {severity: warning}
@@ -135,7 +136,7 @@ groups:
       - alert: TenureCallUnknown
         expr: |
           sum by (job, server) (
-            (tenure_tool_calls_total{outcome="unknown"} unless tenure_tool_calls_total offset 1h)
+            (tenure_tool_calls_total{outcome="unknown"} unless last_over_time(tenure_tool_calls_total[1h] offset 1h))
             or increase(tenure_tool_calls_total{outcome="unknown"}[1h])
           ) > 0
         labels: {severity: warning}

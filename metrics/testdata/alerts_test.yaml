@@ -29,3 +29,12 @@ tests:
           - {labels: '{alertname="TenureHookRefused"}', value: 2}
           - {labels: '{alertname="TenureCallUnknown"}', value: 2}
       - {expr: ALERTS, eval_time: 140m, exp_samples: []}
+
+  - name: one failed scrape raises no alert later
+    interval: 1m
+    input_series:
+      - {series: 'tenure_hook_requests_total{hook="old", status="503"}', values: 1x69 stale 1x70}
+      - {series: 'tenure_tool_calls_total{server="old", outcome="unknown"}', values: 1x69 stale 1x70}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 85m, exp_samples: []}
+      - {expr: ALERTS, eval_time: 130m, exp_samples: []}
