@@ -1,12 +1,15 @@
 package setup
 
 import (
+	"crypto/tls"
 	"errors"
+	"net"
 	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/seat-tenure/tenure/plain/exit"
@@ -22,11 +25,40 @@ func Add(dir string, added Server, now time.Time) (Result, error) {
 	}
 
 	all := append(slices.Clone(f.servers), added)
-	if err := errors.Join(checkDistinct(all), checkEmpty(filepath.Join(dir, added.ID))); err != nil {
+	if err := errors.Join(checkDistinct(all), checkEmpty(filepath.Join(dir, added.ID)), checkAddressFree(dir, added)); err != nil {
 		return Result{}, err
 	}
 
 	return f.write(dir, files{}, now, added)
+}
+
+// checkAddressFree refuses the address of a node whose directory is in dir, since the list of servers lacks the nodes
+// that Add wrote. A node may listen on every interface, so its certificate says which host it has.
+func checkAddressFree(dir string, added Server) error {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return err
+	}
+
+	for _, entry := range entries {
+		node := filepath.Join(dir, entry.Name())
+		c, _, err := config.Load(filepath.Join(node, nodeFile), nil, nil)
+		if err != nil { // most entries are not nodes
+			continue
+		}
+		host, port, _ := net.SplitHostPort(c.API.Listen)
+		if c.Stream.Type != config.StreamExternal || port != strconv.Itoa(added.Port) {
+			continue
+		}
+
+		pair, err := tls.LoadX509KeyPair(filepath.Join(node, certFile), filepath.Join(node, keyFile))
+		certified := err == nil && pair.Leaf.VerifyHostname(added.Host) == nil
+		if certified || host == added.ip().String() {
+			return exit.Usagef("the node %s already has the address %s; choose another host or port", entry.Name(), added.addr(apiPort))
+		}
+	}
+
+	return nil
 }
 
 func notAFleet(err error) error {

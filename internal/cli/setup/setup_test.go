@@ -170,7 +170,7 @@ func TestAddWritesANodeWithoutAReplica(t *testing.T) {
 	if err != nil || added.SecretsDir != "vault" {
 		t.Fatalf("got %+v and %v, want the folder of secrets named", added, err)
 	}
-	for _, taken := range servers(t, "a=new d=new e=h:8421") {
+	for _, taken := range servers(t, "a=new d=new e=h:8421 f=k") {
 		if _, err := setup.Add(dir, taken, now); exit.CodeOf(err) != exit.Usage {
 			t.Errorf("%s: got %v, want a refusal", taken, err)
 		}
