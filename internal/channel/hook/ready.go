@@ -17,7 +17,7 @@ func (s *Receiver) ready(ctx context.Context) bool {
 
 	err := s.checkSecrets(ctx)
 	if err != nil {
-		s.logging.Do(func() {
+		s.readyLog.Do(func() {
 			s.deps.Log.Warn("hook_refused", "hook", "/ready", "status", http.StatusServiceUnavailable, "reason", err.Error())
 		})
 	}

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/seat-tenure/tenure/company"
@@ -49,5 +50,24 @@ func TestReadyNoticesUnreadableSecrets(t *testing.T) {
 		if w.Code != c.want {
 			t.Errorf("%s: got %d, want %d", name, w.Code, c.want)
 		}
+	}
+}
+
+func TestReadyDoesNotHideRefusalsInTheLog(t *testing.T) {
+	var log strings.Builder
+	c := company.Company{Hooks: map[string]company.Hook{"a": {Secret: "bad"}}}
+	receiver := hook.NewReceiver(hook.Deps{
+		SecretsDir: t.TempDir(), Log: slog.New(slog.NewTextHandler(&log, nil)),
+		Ready:   func() bool { return true },
+		Company: func() (company.Company, bool) { return c, true },
+		Count:   func(string, int) {},
+		Secret:  func(context.Context, string) (string, error) { return "", fs.ErrNotExist },
+	})
+
+	for _, path := range []string{"/ready", "/ready", "/nowhere"} {
+		receiver.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, path, nil))
+	}
+	if got := log.String(); strings.Count(got, "hook=/ready") != 1 || !strings.Contains(got, "status=404") {
+		t.Errorf("got %s", got)
 	}
 }

@@ -99,6 +99,7 @@ type Receiver struct {
 	deps     Deps
 	buffered atomic.Int64 // bytes of large bodies
 	logging  rate.Sometimes
+	readyLog rate.Sometimes // apart, so that health checks do not hide refused deliveries
 	conns    connections
 	guesses  *rate.Limiter
 	short    sync.Map // names of the secrets that were warned of
@@ -107,7 +108,7 @@ type Receiver struct {
 // NewReceiver returns the handler of the listener.
 func NewReceiver(deps Deps) *Receiver {
 	return &Receiver{
-		deps: deps, logging: rate.Sometimes{Interval: time.Second},
+		deps: deps, logging: rate.Sometimes{Interval: time.Second}, readyLog: rate.Sometimes{Interval: time.Minute},
 		conns: connections{proxies: deps.Proxies, open: map[net.Conn]connection{}}, guesses: rate.NewLimiter(promptGuesses, promptGuesses),
 	}
 }
