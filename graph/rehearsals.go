@@ -200,9 +200,11 @@ func (m mutationResolver) RehearseUserMessage(ctx context.Context, handle, user,
 	}
 
 	d, err := m.draftFor(ctx, "rehearseUserMessage", handle, draft)
-	if err = cmp.Or(err, line("user", user, maxRehearsedUser)); err != nil {
+	escaped := rehearsal.Customer{User: user}.EscapedUser()
+	if err = cmp.Or(err, line("user", escaped, maxRehearsedUser)); err != nil {
 		return nil, err
 	}
+
 	return m.rehearseAfter(ctx, handle, id, earlier, rehearsal.Work{Draft: d, LiveReads: is(liveReads), Text: message, User: user})
 }
 

@@ -339,6 +339,7 @@ func TestWhoMayRehearseAsAUser(t *testing.T) {
 		{"operate", `user: "53"`, "a visitor instead of the user"},
 		{"admin", `user: "53" liveReads: true`, "DONE"},
 		{"admin", `user: ""`, "BAD_REQUEST"},
+		{"admin", `user: "` + strings.Repeat("/", 43) + `"`, "BAD_REQUEST"}, // 129 bytes when escaped
 	} {
 		_, deps := withRevisions(t, c.role)
 		deps.Rehearsals = func(context.Context, string) (func(context.Context, rehearsal.Request) (rehearsal.Report, error), error) {

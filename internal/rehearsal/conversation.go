@@ -46,9 +46,12 @@ type Conversation struct {
 	turns   int
 }
 
+// EscapedUser returns the user's id in the form whose length the web chat limits.
+func (c Customer) EscapedUser() string { return webchat.EscapeUser(c.User) }
+
 // Converse begins a conversation with a seat that remembers nothing.
 func (s Seat) Converse(who Customer) *Conversation {
-	visitor := webchat.Visitor{Seat: s.Role.Handle, ID: webchat.EscapeUser(who.User), User: who.User != ""}
+	visitor := webchat.Visitor{Seat: s.Role.Handle, ID: who.EscapedUser(), User: who.User != ""}
 	if !visitor.User {
 		visitor.ID = rand.Text()
 	}
