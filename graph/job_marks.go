@@ -56,10 +56,10 @@ func marksOf(marks []outcome.Mark) []*model.JobMark {
 	return out
 }
 
-func backgroundOf(b job.Background) *model.JobBackground {
+func backgroundOf(b job.Background, s job.SoFar) *model.JobBackground {
 	out := &model.JobBackground{
 		Sender: text(b.Sender), SenderName: text(b.SenderName), Message: text(b.Message), Reason: text(b.Reason), EarlierLookups: b.EarlierLookups,
-		Totals: totalsOf(b.Totals), EarlierCalls: earlierCallsOf(b.EarlierCalls), MoreEarlierCalls: b.MoreEarlierCalls,
+		Totals: totalsOf(s.Totals), EarlierCalls: earlierCallsOf(s.EarlierCalls), MoreEarlierCalls: s.MoreEarlierCalls,
 	}
 	if b.Lookups != nil {
 		out.Lookups = make([]*model.JobLookup, len(b.Lookups))
@@ -69,6 +69,16 @@ func backgroundOf(b job.Background) *model.JobBackground {
 	}
 
 	return out
+}
+
+// soFarIfSelected reads totals and earlier calls only for a query that asks for them.
+func soFarIfSelected(ctx context.Context, r *jobinfo.Reader, j job.Record, path string) job.SoFar {
+	for _, field := range []string{"totals", "earlierCalls", "moreEarlierCalls"} {
+		if selects(ctx, path+"background."+field) {
+			return r.SoFar(ctx, j)
+		}
+	}
+	return job.SoFar{}
 }
 
 func totalsOf(totals []job.Total) []*model.JobTotal {

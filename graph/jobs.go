@@ -243,7 +243,7 @@ func (q queryResolver) loadJob(ctx context.Context, r *jobinfo.Reader, j job.Rec
 	if err == nil && selects(ctx, path+"background") && job.Summarize(j, "").Waits() {
 		var b job.Background
 		b, err = r.Background(ctx, j)
-		out.Background = backgroundOf(b)
+		out.Background = backgroundOf(b, soFarIfSelected(ctx, r, j, path))
 	}
 	return out, size, err
 }

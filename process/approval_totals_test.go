@@ -23,7 +23,7 @@ func TestAnApproverSeesTheTotalAndTheEarlierCalls(t *testing.T) {
 		s.Advance(5 * time.Second)
 
 		got := s.graphql(`{jobs(states: [WAITING]) {edges {node {background {totals {text} earlierCalls {arguments outcome}}}}}}`, `"background":(.*)`)[1]
-		const want = `{"totals":[{"text":"29.125 of 40 used today by the seat; this call adds 13 (args.eur)"}],` +
+		const want = `{"totals":[{"text":"29.125 of 40 used today by the seat; this call adds 13 (args.eur). Above the limit, rules[0] asks for approval."}],` +
 			`"earlierCalls":[{"arguments":"{\"eur\":14,\"order\":\"K-1\"}","outcome":"made"}]}`
 		if !strings.HasPrefix(got, want) {
 			s.t.Errorf("got %s, want %s", got, want)

@@ -16,9 +16,11 @@ type Background struct {
 	// Lookups are the agent's newest calls since that mail, oldest first. It is nil if they are not recorded.
 	Lookups        []Lookup
 	EarlierLookups int // how many calls were left out
+}
 
-	// The rest is only for approvals, and nil if it is not known. A total includes the calls of other customers, so it
-	// must never be stored in the job or told to the agent.
+// SoFar helps an approver to notice that a large amount was split. A list is nil if it is not known. A total includes
+// the calls of other customers, so it must never be stored in the job, sent in a notice or told to the agent.
+type SoFar struct {
 	Totals           []Total
 	EarlierCalls     []EarlierCall // oldest first
 	MoreEarlierCalls bool
@@ -30,22 +32,37 @@ type Total struct {
 	Period string   // such as "today"
 	Whose  string   // such as "this user"
 	Used   *float64 // nil: it could not be read
-	Adds   *float64 // nil: the call's amount cannot be evaluated
+	Adds   float64
 	Limit  float64
+
+	Rule        string // such as "rules[2]"
+	Denies      bool   // otherwise the rule asks for approval
+	Unevaluated bool   // the call's amount cannot be evaluated, so Adds fills the total
 }
 
-// String returns a text such as "29 of 40 used today by the seat; this call adds 13 (args.amount)".
+// String returns a text such as "29 of 40 used today by the seat; this call adds 13 (args.amount). Above the limit,
+// rules[2] denies the call."
 func (t Total) String() string {
-	amount := func(n *float64) string {
-		if n == nil {
-			return "an unknown amount"
-		}
-		return strconv.FormatFloat(*n, 'f', -1, 64)
+	number := func(n float64) string { return strconv.FormatFloat(n, 'f', -1, 64) }
+	used := "an unknown amount"
+	if t.Used != nil {
+		used = number(*t.Used)
 	}
-	return fmt.Sprintf("%s of %s used %s by %s; this call adds %s (%s)", amount(t.Used), amount(&t.Limit), t.Period, t.Whose, amount(t.Adds), t.Of)
+
+	of := t.Of
+	if t.Unevaluated {
+		of += " cannot be evaluated, so it fills the total"
+	}
+	effect := "asks for approval"
+	if t.Denies {
+		effect = "denies the call"
+	}
+
+	return fmt.Sprintf("%s of %s used %s by %s; this call adds %s (%s). Above the limit, %s %s.",
+		used, number(t.Limit), t.Period, t.Whose, number(t.Adds), of, t.Rule, effect)
 }
 
-// An EarlierCall is a call of the tool that an approval is about, from the same conversation.
+// An EarlierCall is a call of the tool that an approval is about, from the same conversation and memory scope.
 type EarlierCall struct {
 	At        time.Time
 	Arguments string // JSON text, perhaps shortened; "" if the reader may not see it

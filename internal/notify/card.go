@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/internal/channel"
-	"github.com/seat-tenure/tenure/internal/job/links"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/internal/support/visible"
 )
@@ -77,25 +76,9 @@ func fields(v View, n, room int) (all []channel.Field, whole bool) {
 			add("Not ASCII", lookalikes(asked.Text), maxProse)
 		}
 	}
-
 	add("Rule", v.Rule, prose)
-	for i, total := range v.Totals {
-		if i == max(maxTotalsSent/n, 1) {
-			add(links.TotalLabel, fmt.Sprintf("and %d more", len(v.Totals)-i), prose)
-			break
-		}
-		add(links.TotalLabel, total.String(), max(prose, 120))
-	}
 
 	theirs := len(all) // strangers choose these words, or can talk the agent into them
-	older := max(len(v.Earlier)-max(maxEarlierSent/n, 1), 0)
-	for _, call := range v.Earlier[older:] {
-		add("Earlier call", call, min(prose, 200))
-	}
-	if older > 0 || v.MoreEarlier {
-		add("Earlier call", "older ones are left out", prose)
-	}
-
 	add("Requester", v.Requester, min(prose, 200))
 	add("Agent's reason", v.Reason, prose)
 	add("Mail from", v.From, min(prose, 200))

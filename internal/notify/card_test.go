@@ -163,6 +163,8 @@ func (o oneJob) Background(context.Context, job.Record) (job.Background, error) 
 	return job.Background{Message: o.view.Request, Reason: o.view.Reason, Lookups: o.view.Lookups}, nil
 }
 
+func (oneJob) SoFar(context.Context, job.Record) job.SoFar { return job.SoFar{} }
+
 func serviceOf(t *testing.T, v notify.View) (*notify.Service, links.Token) {
 	return oneJob{view: v, unmarked: errors.New("no view")}.service(t)
 }
@@ -198,7 +200,7 @@ func TestPageGivesTheTimesOfMarksInTheCompanysZone(t *testing.T) {
 }
 
 // slowMarks cannot read marks in time.
-type slowMarks struct{}
+type slowMarks struct{ oneJob }
 
 func (slowMarks) Marks(ctx context.Context, _ job.Record) ([]outcome.Mark, error) {
 	<-ctx.Done()

@@ -67,6 +67,8 @@ type page struct {
 	Problem string // with what the person has just sent
 	Typed   string
 	View    *View
+
+	SoFar *soFar // nil unless an approval waits
 }
 
 func unavailable() page {
@@ -185,7 +187,12 @@ func (s *Service) page(ctx context.Context, r *http.Request) page {
 	for i, m := range v.Marks { // the page is in the company's zone
 		v.Marks[i].Text = strings.Replace(m.Text, m.At.UTC().Format(time.RFC3339), localTime(m.At, c.Timezone), 1)
 	}
+
 	p.Title, p.View = v.Heading(), &v
+	if v.Tool != "" {
+		p.SoFar = s.soFar(ctx, c, g)
+	}
+
 	return p
 }
 

@@ -68,6 +68,10 @@ func withOffice(t *testing.T, via string, test func(*office)) {
 	})
 }
 
+func (*office) SoFar(context.Context, job.Record) job.SoFar {
+	panic("a notice must not read totals or earlier calls")
+}
+
 func (*office) Marks(context.Context, job.Record) ([]outcome.Mark, error) { return nil, nil }
 
 func (o *office) Background(context.Context, job.Record) (job.Background, error) {

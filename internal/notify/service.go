@@ -40,6 +40,7 @@ type Jobs interface {
 type Explainer interface {
 	Marks(ctx context.Context, j job.Record) ([]outcome.Mark, error)
 	Background(ctx context.Context, j job.Record) (job.Background, error)
+	SoFar(ctx context.Context, j job.Record) job.SoFar
 }
 
 // Service is a node's part in notices about jobs.
@@ -81,9 +82,9 @@ func (s *Service) update(ctx context.Context, person string, change func(Record)
 
 func utcNow() time.Time { return time.Now().UTC() }
 
-// Screen returns data without the links in it, once they are revoked, and without the totals of a quoted notice.
+// Screen returns data without the links in it, once they are revoked.
 func (s *Service) Screen(ctx context.Context, data []byte) ([]byte, error) {
-	data, found := links.Strip(links.WithoutTotals(data))
+	data, found := links.Strip(data)
 	if found == nil {
 		return data, nil
 	}

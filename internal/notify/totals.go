@@ -1,14 +1,38 @@
 package notify
 
 import (
+	"context"
+
+	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/job"
 )
 
-const (
-	// How many totals, and how many earlier calls, a message about one job has. The page has all.
-	maxTotalsSent  = 6
-	maxEarlierSent = 3
-)
+// soFar is only for the page, because a notice may be quoted to an agent.
+type soFar struct {
+	Totals        []job.Total
+	TotalsUnknown bool
+	Earlier       []string // oldest first
+	EarlierNote   string   // why Earlier may not be all
+}
+
+func (s *Service) soFar(ctx context.Context, c company.Company, g grant) *soFar {
+	var read job.SoFar
+	if j, err := s.record(ctx, g.wait); err == nil {
+		read = s.Explainer(g.person).SoFar(ctx, j)
+	}
+
+	shown := &soFar{Totals: read.Totals, TotalsUnknown: read.Totals == nil, Earlier: earlierLines(read.EarlierCalls, c.Timezone)}
+	switch {
+	case c.Retention().Turns == 0:
+		shown.EarlierNote = "They are not on record."
+	case read.EarlierCalls == nil:
+		shown.EarlierNote = "The earlier calls are not known."
+	case read.MoreEarlierCalls:
+		shown.EarlierNote = "There may be older ones."
+	}
+
+	return shown
+}
 
 // earlierLines describes each call in a line. The arguments come last, because a stranger may have chosen them.
 func earlierLines(calls []job.EarlierCall, timezone string) (all []string) {

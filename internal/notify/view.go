@@ -36,11 +36,6 @@ type View struct {
 	Marks     []outcome.Mark
 	Deadline  string
 
-	Totals         []job.Total
-	Earlier        []string // the conversation's calls of Tool, oldest first
-	MoreEarlier    bool     // there may be calls before those
-	EarlierUnknown bool     // the record of calls could not be read
-
 	Conversation *Conversation // nil unless the job gives one to a person
 
 	// Lookups are only for the page, since Slack and mailboxes keep what they are sent. Nil: not recorded.
@@ -197,12 +192,6 @@ func (s *Service) view(ctx context.Context, c company.Company, explainer Explain
 	b, err := explainer.Background(ctx, j)
 	v.From = writer(b.Sender, b.SenderName)
 	v.Request, v.Reason, v.Lookups, v.EarlierLookups = b.Message, b.Reason, b.Lookups, b.EarlierLookups
-
-	v.Totals = b.Totals
-	v.Earlier = earlierLines(b.EarlierCalls, c.Timezone)
-	v.MoreEarlier = b.MoreEarlierCalls
-	v.EarlierUnknown = j.Kind == events.JobApproval && b.EarlierCalls == nil
-
 	return v, err
 }
 

@@ -51,10 +51,4 @@ func TestCardHasNoMarkup(t *testing.T) {
 	if err != nil || len(thread.Messages) != 1 || thread.Messages[0].Text != links.Removed {
 		t.Errorf("an agent would read %+v, %v", thread, err)
 	}
-
-	pasted = proxy.Say(t.Context(), "UADA", "DUADA", "", links.TotalLabel+": 29 of 40 used today")
-	thread, err = api.Thread(t.Context(), "BOT", slack.Address{Channel: "DUADA"}, pasted.TS)
-	if err != nil || !strings.HasSuffix(thread.Messages[len(thread.Messages)-1].Text, "[removed] used today") {
-		t.Errorf("an agent would read %+v, %v", thread, err)
-	}
 }

@@ -67,7 +67,7 @@ func (t *Thread) add(m object, own bool) {
 	if _, kind := postOf(m); own && kind == channel.KindDirect {
 		return // a notice tells of other conversations
 	}
-	shown := ThreadMessage{TS: m.text("ts"), Sender: "slack:" + cmp.Or(m.text("user"), m.text("bot_id")), Text: links.Without(string(links.WithoutTotals([]byte(words(m))))), Own: own}
+	shown := ThreadMessage{TS: m.text("ts"), Sender: "slack:" + cmp.Or(m.text("user"), m.text("bot_id")), Text: links.Without(words(m)), Own: own}
 	for _, f := range m.list("files") {
 		shown.Files = append(shown.Files, fileName(f))
 	}

@@ -129,8 +129,14 @@ func foresee(c company.Company, role company.Role, call Call) Outlook {
 		o.Fate, o.Rule = NeedsApproval, "approve"
 	}
 	for _, charge := range v.Totals { // each has a limit, since the call is not approved
-		before, _ := Charge(call.Total(charge.Key), events.TotalCharge{Until: charge.Until})
-		o.Totals = append(o.Totals, TotalOutlook{new(float64(before.Sum) / unit), float64(charge.Amount) / unit, float64(*charge.Limit) / unit, before.Until})
+		o.Totals = append(o.Totals, OutlookOf(charge, call.Total(charge.Key)))
 	}
+
 	return o
+}
+
+// OutlookOf describes a charge that has a limit, given the newest record of its total.
+func OutlookOf(charge events.TotalCharge, total events.TotalCounted) TotalOutlook {
+	before, _ := Charge(total, events.TotalCharge{Until: charge.Until}) // only a limit makes it fail
+	return TotalOutlook{new(float64(before.Sum) / unit), float64(charge.Amount) / unit, float64(*charge.Limit) / unit, before.Until}
 }

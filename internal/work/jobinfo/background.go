@@ -55,12 +55,6 @@ func (r *Reader) Background(ctx context.Context, j job.Record) (b job.Background
 		b.Lookups = all[b.EarlierLookups:]
 	}
 	b.Message, b.Reason = events.Shorten(b.Message, maxProse), events.Shorten(b.Reason, maxProse)
-
-	if j.Kind == events.JobApproval {
-		b.Totals = r.totals(ctx, j)
-		b.EarlierCalls, b.MoreEarlierCalls = r.earlierCalls(ctx, j)
-	}
-
 	return b, nil
 }
 

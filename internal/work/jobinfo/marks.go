@@ -46,6 +46,8 @@ type Reader struct {
 	approvals job.Approvals
 	inboxes   map[string]inboxSample // by seat
 	turns     map[projections.TurnFilter]projections.Page[projections.Completion]
+
+	soFarSpent time.Duration // of soFarTimeout
 }
 
 // Jobs reads the fleet's jobs, as graph.Jobs does. It may have the methods Summaries and Background too.

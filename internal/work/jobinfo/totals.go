@@ -3,8 +3,10 @@ package jobinfo
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
@@ -14,7 +16,11 @@ import (
 	"github.com/seat-tenure/tenure/internal/work/steps"
 )
 
-const maxEarlierCalls = 10
+const (
+	maxEarlierCalls = 10
+	// soFarTimeout is for all jobs of a request together. The search of one long conversation can take thousands of reads.
+	soFarTimeout = time.Second
+)
 
 // totalReader is a Jobs that can read a call's arguments, and the totals of a seat's rules.
 type totalReader interface {
@@ -28,6 +34,22 @@ type callReader interface {
 }
 
 var periods = map[string]string{"day": "today", "week": "this week", "month": "this month"}
+
+// SoFar returns the totals and the earlier calls of an approval. What it cannot read in time is not known.
+func (r *Reader) SoFar(ctx context.Context, j job.Record) (s job.SoFar) {
+	if j.Kind != events.JobApproval {
+		return s
+	}
+	ctx, cancel := context.WithTimeout(ctx, soFarTimeout-r.soFarSpent)
+	defer cancel()
+
+	began := time.Now()
+	s.Totals = r.totals(ctx, j)
+	s.EarlierCalls, s.MoreEarlierCalls = r.earlierCalls(ctx, j)
+	r.soFarSpent += time.Since(began)
+
+	return s
+}
 
 // totals returns those that an approval's call would count for if it were made now, or nil if they are not known.
 func (r *Reader) totals(ctx context.Context, j job.Record) []job.Total {
@@ -44,11 +66,18 @@ func (r *Reader) totals(ctx context.Context, j job.Record) []job.Total {
 	all := []job.Total{}
 	call := rules.Call{Tool: j.Tool, Args: args, Requester: j.Baggage.Requester, At: r.Now()}
 	for _, l := range rules.Limits(r.Company, role, call) {
-		t := job.Total{Of: cmp.Or(l.Total.Of, "calls"), Period: periods[l.Window.String()], Whose: whose(l.Total, call.Requester), Adds: l.Adds, Limit: l.Max}
-		if counted, err := stored.Total(ctx, j.Handle, l.Charge.Key); err == nil {
-			t.Used = new(l.Used(counted))
+		counted, err := stored.Total(ctx, j.Handle, l.Charge.Key)
+		outlook := rules.OutlookOf(l.Charge, counted)
+		if err != nil {
+			outlook.Counted = nil
 		}
-		all = append(all, t)
+
+		rule := role.Rules[l.Rule]
+		all = append(all, job.Total{
+			Of: cmp.Or(rule.Total.Of, "calls"), Period: periods[l.Window.String()], Whose: whose(*rule.Total, call.Requester),
+			Used: outlook.Counted, Adds: outlook.Adds, Limit: outlook.Limit,
+			Rule: fmt.Sprintf("rules[%d]", l.Rule), Denies: rule.Then == company.Deny, Unevaluated: l.Unevaluated,
+		})
 	}
 
 	return all
@@ -65,24 +94,36 @@ func whose(t company.Total, who events.Requester) string {
 	return "this user"
 }
 
-// earlierCalls returns the newest calls of an approval's tool in its conversation, oldest first, or nil if the record
-// cannot be read. Their arguments are withheld as in lookupsIn.
+// earlierCalls returns the newest calls of an approval's tool in its conversation and memory scope, oldest first, or
+// nil if they are not known. Their arguments are withheld as in lookupsIn.
 func (r *Reader) earlierCalls(ctx context.Context, j job.Record) (all []job.EarlierCall, more bool) {
 	records, readable := r.Records.(callReader)
-	if !readable || r.Company.Retention().Turns == 0 || j.Conversation == "" { // "" would match every customer's calls
+	if !readable || r.Company.Retention().Turns == 0 {
 		return nil, false
 	}
+
+	// Mail without a conversation gets a job's id as one, but its calls until then are not recorded under that id.
+	_, ofJob := events.JobKey(j.Conversation)
+	matchesOthers := j.Conversation == "" || j.Baggage.Scope == events.MixedScope
+	if ofJob || matchesOthers {
+		return nil, false
+	}
+
 	calls, next, err := records.Calls(ctx, steps.CallQuery{
-		Handle: j.Handle, Conversation: j.Conversation, Tool: j.Tool, Limit: maxEarlierCalls,
+		Handle: j.Handle, Conversation: j.Conversation, Tool: j.Tool,
 		Outcomes: []string{string(events.CallMade), string(events.CallFailed), string(events.CallUnknown)},
 	})
 	if err != nil {
 		return nil, false
 	}
 
+	calls = slices.DeleteFunc(calls, func(c steps.Call) bool { return c.Scope != j.Baggage.Scope })
+	more = next != steps.Place{} || len(calls) > maxEarlierCalls
+	calls = calls[:min(len(calls), maxEarlierCalls)]
+
 	all = []job.EarlierCall{}
 	slices.Reverse(calls)
-	for _, c := range withoutRepeats(calls) {
+	for _, c := range calls {
 		earlier := job.EarlierCall{At: c.Step.At, Outcome: c.Step.Outcome}
 		if r.Who.Has(identity.Read) || j.Tool == "ask" || strings.Contains(j.Tool, "__") {
 			earlier.Arguments = events.Shorten(string(c.Step.Input), maxLookupText)
@@ -90,25 +131,5 @@ func (r *Reader) earlierCalls(ctx context.Context, j job.Record) (all []job.Earl
 		all = append(all, earlier)
 	}
 
-	return all, next != steps.Place{}
-}
-
-// withoutRepeats leaves out the calls for which a later attempt only got the result of an earlier attempt at the same
-// work. Equal calls within one attempt were each made, so they stay.
-func withoutRepeats(calls []steps.Call) (distinct []steps.Call) {
-	type key struct{ within, args, outcome string }
-	inRun := map[key]int{}
-	inWork := map[key]int{}
-
-	for _, c := range calls {
-		run := key{c.Run, string(c.Step.Input), c.Step.Outcome}
-		work := key{c.WorkKey, run.args, run.outcome}
-		inRun[run]++
-		if inRun[run] > inWork[work] {
-			inWork[work]++
-			distinct = append(distinct, c)
-		}
-	}
-
-	return distinct
+	return all, more
 }

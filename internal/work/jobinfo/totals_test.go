@@ -4,12 +4,14 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/identity"
+	"github.com/seat-tenure/tenure/internal/work/jobinfo"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -20,22 +22,27 @@ type withTotal struct {
 	recorded
 	total events.TotalCounted
 	calls []steps.Call
+	slow  bool
 }
 
-func (withTotal) Load(context.Context, job.Record, events.JobData) ([]byte, error) {
-	return []byte(`{"eur":13}`), nil
+func (withTotal) Load(_ context.Context, _ job.Record, args events.JobData) ([]byte, error) {
+	return args.Bytes, nil
 }
 
 func (c withTotal) Total(context.Context, string, string) (events.TotalCounted, error) {
 	return c.total, c.err
 }
 
-func (c withTotal) Calls(context.Context, steps.CallQuery) ([]steps.Call, steps.Place, error) {
+func (c withTotal) Calls(ctx context.Context, _ steps.CallQuery) ([]steps.Call, steps.Place, error) {
+	if c.slow {
+		<-ctx.Done()
+		return nil, steps.Place{}, ctx.Err()
+	}
 	return c.calls, steps.Place{}, c.err
 }
 
-// background returns what a person who may only decide is told of a call of the tool.
-func (c withTotal) background(t *testing.T, tool string) job.Background {
+// reader is that of a person who may only decide.
+func (c withTotal) reader(t *testing.T) *jobinfo.Reader {
 	t.Helper()
 	r := readerOf(c, ledger{turns: make([]projections.Completion, 1)})
 	r.Who = identity.OfPerson("ada", identity.Decide)
@@ -44,19 +51,20 @@ func (c withTotal) background(t *testing.T, tool string) job.Background {
 
 	var err error
 	r.Company, err = company.Parse("", []byte(`{company: {name: Shop}, roles: [{handle: desk, runner: {exec: [agent]},
-		rules: [{tool: shop__refund, total: {of: args.eur, per: seat, day: 40}, then: require_approval}]}]}`))
+		rules: [{tool: shop__refund, total: {of: args.eur, per: seat, day: 40}, then: require_approval},
+			{tool: shop__refund, total: {of: args.eur, per: seat, day: 90}, then: deny}]}]}`))
 	if err != nil {
 		t.Fatal(err)
 	}
 
+	return r
+}
+
+func approvalToCall(tool string) job.Record {
 	j := approvalOf("new")
 	j.Tool = tool
-	b, err := r.Background(t.Context(), j)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	return b
+	j.Args.Bytes = []byte(`{"eur":13}`)
+	return j
 }
 
 func TestATotalIsOfItsPeriodOrUnknown(t *testing.T) {
@@ -66,21 +74,72 @@ func TestATotalIsOfItsPeriodOrUnknown(t *testing.T) {
 		"0 of 40 used today":      {total: events.TotalCounted{Sum: 29e6, Until: midnight}},
 		"an unknown amount of 40": {jobs: jobs{err: events.ErrUnavailable}},
 	} {
-		b := c.background(t, "shop__refund")
-		if len(b.Totals) != 1 || !strings.HasPrefix(b.Totals[0].String(), want) || (b.EarlierCalls == nil) != (c.err != nil) {
+		b := c.reader(t).SoFar(t.Context(), approvalToCall("shop__refund"))
+		if len(b.Totals) != 2 || !strings.HasPrefix(b.Totals[0].String(), want) || (b.EarlierCalls == nil) != (c.err != nil) {
 			t.Errorf("got %+v, want %q", b, want)
 		}
 	}
 }
 
-func TestEarlierCallsAreListedOnceAndAsTheReaderMaySeeThem(t *testing.T) {
+func TestEarlierCallsAreAllListedAsTheReaderMaySeeThem(t *testing.T) {
 	var c withTotal
 	for _, run := range []string{"retry", "retry", "first", "first"} {
 		c.calls = append(c.calls, steps.Call{TurnAttempt: events.TurnAttempt{Run: run, WorkKey: "w"}, Step: events.TurnStep{Input: []byte(`{}`)}})
 	}
 	for tool, want := range map[string]string{"shop__refund": "{}", "write_page": ""} {
-		if got := c.background(t, tool).EarlierCalls; len(got) != 2 || got[0].Arguments != want {
-			t.Errorf("%s: got %+v, want two calls with the arguments %q", tool, got, want)
+		if got := c.reader(t).SoFar(t.Context(), approvalToCall(tool)).EarlierCalls; len(got) != 4 || got[0].Arguments != want {
+			t.Errorf("%s: got %+v, want four calls with the arguments %q", tool, got, want)
 		}
 	}
+}
+
+func TestATotalNamesItsRuleAndWhatAnUnknownAmountAdds(t *testing.T) {
+	j := approvalToCall("shop__refund")
+	j.Args.Bytes = []byte(`{}`)
+	got := withTotal{}.reader(t).SoFar(t.Context(), j).Totals
+
+	const want = "0 of 90 used today by the seat; this call adds 90 (args.eur cannot be evaluated, so it fills the total). Above the limit, rules[1] denies the call."
+	if len(got) != 2 || got[0].Denies || got[1].String() != want {
+		t.Errorf("got %v", got)
+	}
+}
+
+func TestEarlierCallsAreOfTheJobsScope(t *testing.T) {
+	var c withTotal
+	for _, scope := range []string{"sender:a", "sender:b", ""} {
+		c.calls = append(c.calls, steps.Call{TurnAttempt: events.TurnAttempt{Scope: scope}, Step: events.TurnStep{Input: []byte(scope)}})
+	}
+
+	j := approvalToCall("shop__refund")
+	j.Baggage.Scope = "sender:b"
+	if got := c.reader(t).SoFar(t.Context(), j).EarlierCalls; len(got) != 1 || got[0].Arguments != "sender:b" {
+		t.Errorf("got %+v, want only the call for b", got)
+	}
+}
+
+func TestEarlierCallsAreUnknownWithoutAConversationOrASingleScope(t *testing.T) {
+	alone := approvalToCall("shop__refund")
+	alone.Key = events.RowKey("new")
+	alone.Conversation = alone.ID()
+	mixed := approvalToCall("shop__refund")
+	mixed.Baggage.Scope = events.MixedScope
+
+	r := withTotal{}.reader(t)
+	for _, j := range []job.Record{alone, mixed} {
+		if got := r.SoFar(t.Context(), j).EarlierCalls; got != nil {
+			t.Errorf("%s: got %#v, want nil", j.Conversation, got)
+		}
+	}
+}
+
+func TestEarlierCallsTakeASecondForAllJobs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := withTotal{slow: true}.reader(t)
+		began := time.Now()
+		for range 3 {
+			if got := r.SoFar(t.Context(), approvalToCall("shop__refund")); got.EarlierCalls != nil || time.Since(began) > time.Second {
+				t.Errorf("got %+v after %s", got, time.Since(began))
+			}
+		}
+	})
 }
