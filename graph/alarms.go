@@ -10,7 +10,11 @@ import (
 
 // Alarms lists what keeps failing, as far as the caller may know of it.
 func (q queryResolver) Alarms(ctx context.Context) ([]*model.Alarm, error) {
-	all, err := q.alarms(ctx)
+	return q.deps.alarmsShown(ctx)
+}
+
+func (d *Deps) alarmsShown(ctx context.Context) ([]*model.Alarm, error) {
+	all, err := d.alarms(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -26,6 +30,12 @@ func (q queryResolver) Alarms(ctx context.Context) ([]*model.Alarm, error) {
 	return out, nil
 }
 
+// Alarms lets the rest of the fleet be shown while they cannot be read.
+func (f fleetResolver) Alarms(ctx context.Context, _ *model.Fleet) ([]*model.Alarm, error) {
+	all, _ := f.deps.alarmsShown(ctx) // null says that they are not known
+	return all, nil
+}
+
 // MarkAlarmSeen ends an alarm. One that the caller may not see is like one that does not exist.
 func (m mutationResolver) MarkAlarmSeen(ctx context.Context, id string) (bool, error) {
 	ctx, end, err := m.begin(ctx)
@@ -34,7 +44,7 @@ func (m mutationResolver) MarkAlarmSeen(ctx context.Context, id string) (bool, e
 	}
 	defer end()
 
-	all, err := m.alarms(ctx)
+	all, err := m.deps.alarms(ctx)
 	if err != nil || !slices.ContainsFunc(all, func(a alarm.Alarm) bool { return a.ID() == id }) {
 		return false, err
 	}
@@ -42,11 +52,11 @@ func (m mutationResolver) MarkAlarmSeen(ctx context.Context, id string) (bool, e
 	return true, m.deps.Hooks.Alarms.MarkSeen(ctx, id, actorOf(ctx))
 }
 
-func (r *resolver) alarms(ctx context.Context) ([]alarm.Alarm, error) {
-	if r.deps.Hooks.Alarms == nil {
+func (d *Deps) alarms(ctx context.Context) ([]alarm.Alarm, error) {
+	if d.Hooks.Alarms == nil {
 		return nil, model.Unavailablef("only running nodes know the alarms")
 	}
-	all, err := r.deps.Hooks.Alarms.List(ctx)
+	all, err := d.Hooks.Alarms.List(ctx)
 	if err != nil {
 		return nil, err
 	}

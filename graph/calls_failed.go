@@ -1,6 +1,7 @@
 package graph
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -31,17 +32,14 @@ func (q queryResolver) ConversationsWithFailedCalls(
 }
 
 // FailedCalls returns the newest calls of a conversation that failed.
-func (r conversationResolver) FailedCalls(ctx context.Context, c *model.ConversationStatus) ([]*model.RecordedCall, error) {
-	if who := callerOf(ctx); who.role < RoleRead { // she reads what was said, and not how the agent worked
-		return nil, who.tooNarrow("failedCalls")
+func (q queryResolver) FailedCalls(ctx context.Context, handle string, key, eventID *string) ([]*model.RecordedCall, error) {
+	id, err := conversationID(handle, key, eventID)
+	if err := cmp.Or(err, q.deps.recorded(ctx)); err != nil {
+		return nil, err
 	}
 
 	out := []*model.RecordedCall{}
-	if !c.CallFailed {
-		return out, nil
-	}
-
-	calls, err := r.failedCalls(ctx, conversation.IDOf(c.Handle, orZero(c.Conversation), orZero(c.EventID)))
+	calls, err := q.failedCalls(ctx, id)
 	for _, call := range calls {
 		out = append(out, recordedCallOf(call))
 	}

@@ -124,17 +124,22 @@ func conversationQuery(ctx context.Context, handle *string, state *model.Convers
 	return q, cmp.Or(badHandle, badChannel, badSearch, badSize, err)
 }
 
+// conversationID checks the arguments that name a conversation.
+func conversationID(handle string, key, eventID *string) (conversation.ID, error) {
+	id := conversation.IDOf(handle, orZero(key), orZero(eventID))
+	switch {
+	case key != nil:
+		return id, cmp.Or(token("handle", handle), line("conversation", *key, events.MaxMailText))
+	case eventID != nil:
+		return id, cmp.Or(token("handle", handle), line("eventId", *eventID, events.MaxMailID))
+	}
+
+	return id, model.Badf("conversation", "write its key, or the eventId of mail that has none")
+}
+
 // Conversation describes one conversation.
 func (q queryResolver) Conversation(ctx context.Context, handle string, key, eventID *string) (*model.ConversationStatus, error) {
-	id, err := conversation.ID{Handle: handle}, token("handle", handle)
-	switch {
-	case key == nil && eventID == nil:
-		return nil, model.Badf("conversation", "write its key, or the eventId of mail that has none")
-	case key != nil:
-		id.Key, err = *key, cmp.Or(err, line("conversation", *key, events.MaxMailText))
-	default:
-		id.Mail, err = *eventID, cmp.Or(err, line("eventId", *eventID, events.MaxMailID))
-	}
+	id, err := conversationID(handle, key, eventID)
 	if err != nil {
 		return nil, err
 	}

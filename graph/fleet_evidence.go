@@ -65,5 +65,5 @@ func (d *Deps) ageOf(t time.Time) time.Duration {
 func evidenceCosts(c *generated.ComplexityRoot) {
 	c.Fleet.Archive = func(child int) int { return child + costLogRead }
 	c.Fleet.Backup = c.Fleet.Archive
-	c.Fleet.TokenFiles = func(child int) int { return child + 4*costReply }
+	c.Fleet.TokenFiles = func(child int) int { return child + costNodes*costLogRead }
 }

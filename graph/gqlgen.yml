@@ -86,7 +86,6 @@ models:
       turns: {resolver: true}
       messages: {resolver: true}
       flags: {resolver: true}
-      failedCalls: {resolver: true}
   Fleet:
     fields:
       nodes: {resolver: true}
@@ -97,6 +96,7 @@ models:
       backup: {resolver: true}
       tokenFiles: {resolver: true}
       limitsReached: {resolver: true}
+      alarms: {resolver: true}
       load: {resolver: true}
   Node:
     fields:

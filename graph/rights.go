@@ -40,7 +40,7 @@ var rootRules = map[string][]rule{
 		{filtered, 0, "seats usage flaggedConversations conversationsWithFailedCalls"},
 		{ofSeat, 0, `seat holderAt tenures events turns attempts turnRecord mailbox sagas waitingMail parkedMail parkedContent
 			pausedTurn memory memoryRow recall conversations recurringWork usageByDay calls
-			holding turnsBetween attemptsBetween callsBetween`},
+			holding turnsBetween attemptsBetween callsBetween failedCalls`},
 		{ofCompany, 0, `fleet node nextSchedules schedules mailboxes company integrations duties logServers companyRevisions
 			explainPlacement explainTurn topUsage memoryOverview sharedSkills task tasks page file paths search estate retention erasure erasures
 			checkCall senderBlock senderBlocks week`},

@@ -68,5 +68,6 @@ func troubleCosts(c *generated.ComplexityRoot) {
 	c.Query.ConversationsWithFailedCalls = func(child int, _ *string, _ *model.ConversationState, _, _ *string, first *int, _ *string) int {
 		return c.Query.FindConversations(child, nil, nil, nil, nil, first, nil)
 	}
-	c.ConversationStatus.FailedCalls = func(child int) int { return times(child, maxFailedCalls) + costDocument }
+	c.Fleet.Alarms = func(child int) int { return child + costLogRead }
+	c.Query.FailedCalls = func(child int, _ string, _, _ *string) int { return times(child, maxFailedCalls) + costDocument }
 }

@@ -293,7 +293,7 @@ func (m *rightsMatrix) arguments(f *ast.FieldDefinition, a aim) string {
 			value = "3"
 		case arg.Name == "first" && (f.Name == "flaggedConversations" || f.Name == "conversationsWithFailedCalls"):
 			value = "2"
-		case arg.Name == "conversation" && f.Name == "conversation":
+		case arg.Name == "conversation" && (f.Name == "conversation" || f.Name == "failedCalls"):
 			value = cmp.Or(value, `"x"`)
 		case arg.Name == "dryRun", arg.Name == "first", !required && arg.Name == "handle" && a["bare"] == "":
 		case !required:

@@ -313,7 +313,6 @@ type ComplexityRoot struct {
 		CustomerName func(childComplexity int) int
 		Delivery     func(childComplexity int) int
 		EventID      func(childComplexity int) int
-		FailedCalls  func(childComplexity int) int
 		Flags        func(childComplexity int) int
 		Handle       func(childComplexity int) int
 		Job          func(childComplexity int) int
@@ -571,6 +570,7 @@ type ComplexityRoot struct {
 	}
 
 	Fleet struct {
+		Alarms        func(childComplexity int) int
 		Archive       func(childComplexity int) int
 		AsOf          func(childComplexity int) int
 		Backup        func(childComplexity int) int
@@ -1110,6 +1110,7 @@ type ComplexityRoot struct {
 		Events                       func(childComplexity int, filter *model.EventFilter, first *int, after *string, last *int, before *string) int
 		ExplainPlacement             func(childComplexity int, handle string, without []string) int
 		ExplainTurn                  func(childComplexity int, handle string, eventID string) int
+		FailedCalls                  func(childComplexity int, handle string, conversation *string, eventID *string) int
 		File                         func(childComplexity int, path string) int
 		FindConversations            func(childComplexity int, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) int
 		FlaggedConversations         func(childComplexity int, kinds []model.FlagKind, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) int
@@ -1691,8 +1692,6 @@ type CompanyRevisionResolver interface {
 	Document(ctx context.Context, obj *model.CompanyRevision) (string, error)
 }
 type ConversationStatusResolver interface {
-	FailedCalls(ctx context.Context, obj *model.ConversationStatus) ([]*model.RecordedCall, error)
-
 	Flags(ctx context.Context, obj *model.ConversationStatus) ([]*model.Flag, error)
 
 	Messages(ctx context.Context, obj *model.ConversationStatus, last *int) ([]*model.ConversationMessage, error)
@@ -1703,6 +1702,7 @@ type FleetResolver interface {
 
 	Unplaceable(ctx context.Context, obj *model.Fleet) ([]string, error)
 	LimitsReached(ctx context.Context, obj *model.Fleet) ([]*model.LimitReached, error)
+	Alarms(ctx context.Context, obj *model.Fleet) ([]*model.Alarm, error)
 	LogReplicas(ctx context.Context, obj *model.Fleet) (*model.LogReplicas, error)
 	Load(ctx context.Context, obj *model.Fleet) (*model.Load, error)
 
@@ -1790,6 +1790,7 @@ type QueryResolver interface {
 	TurnsBetween(ctx context.Context, since *time.Time, until *time.Time, handle *string, conversation *string, chain *string, first *int, after *string) (*model.TurnConnection, error)
 	FindConversations(ctx context.Context, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) (*model.ConversationStatusConnection, error)
 	ConversationsWithFailedCalls(ctx context.Context, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) (*model.ConversationStatusConnection, error)
+	FailedCalls(ctx context.Context, handle string, conversation *string, eventID *string) ([]*model.RecordedCall, error)
 	Alarms(ctx context.Context) ([]*model.Alarm, error)
 	Week(ctx context.Context) ([]*model.Day, error)
 	FlaggedConversations(ctx context.Context, kinds []model.FlagKind, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) (*model.ConversationStatusConnection, error)
@@ -2983,12 +2984,6 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ConversationStatus.EventID(childComplexity), true
-	case "ConversationStatus.failedCalls":
-		if e.ComplexityRoot.ConversationStatus.FailedCalls == nil {
-			break
-		}
-
-		return e.ComplexityRoot.ConversationStatus.FailedCalls(childComplexity), true
 	case "ConversationStatus.flags":
 		if e.ComplexityRoot.ConversationStatus.Flags == nil {
 			break
@@ -4065,6 +4060,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.Flag.Note(childComplexity), true
 
+	case "Fleet.alarms":
+		if e.ComplexityRoot.Fleet.Alarms == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Fleet.Alarms(childComplexity), true
 	case "Fleet.archive":
 		if e.ComplexityRoot.Fleet.Archive == nil {
 			break
@@ -6731,6 +6732,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.ExplainTurn(childComplexity, args["handle"].(string), args["eventId"].(string)), true
+	case "Query.failedCalls":
+		if e.ComplexityRoot.Query.FailedCalls == nil {
+			break
+		}
+
+		args, err := ec.field_Query_failedCalls_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.FailedCalls(childComplexity, args["handle"].(string), args["conversation"].(*string), args["eventId"].(*string)), true
 	case "Query.file":
 		if e.ComplexityRoot.Query.File == nil {
 			break
@@ -9582,6 +9594,15 @@ type Query {
     "A cursor: the list goes on after it."
     after: String
   ): ConversationStatusConnection!
+  "The newest 10 calls of a conversation that make its callFailed true, newest first. REFUSED below feature level 3."
+  failedCalls(
+    "Handle of the seat."
+    handle: ID!
+    "The key of the conversation."
+    conversation: String
+    "The id of mail that has no conversation."
+    eventId: ID
+  ): [RecordedCall!]!
   "What keeps failing, and then the approved calls that went wrong, newest first. The role decide gets only the calls that it approved or was asked for."
   alarms: [Alarm!]!
   "What the company's seats did on each of the last seven days, oldest first, today included."
@@ -11204,6 +11225,8 @@ type Fleet {
   unplaceable: [ID!]!
   "Up to 10 caps that are exhausted, and up to 10 mail loops that were stopped in the last 24 hours. Always as of now; null while that is not known."
   limitsReached: [LimitReached!]
+  "The same as Query.alarms. Always as of now; null while they are not known."
+  alarms: [Alarm!]
   "Whether the event log has all its replicas. Always as of now; null if it is not replicated."
   logReplicas: LogReplicas
   "The load of all seats that nodes hold. Null while that of a node is not known."
@@ -11804,8 +11827,6 @@ type ConversationStatus {
   state: ConversationState!
   "Its records have a call of a server's tool that failed, could not be sent, or has an unknown outcome. This does not change its state."
   callFailed: Boolean!
-  "The newest 10 of those calls, newest first. Needs the role read."
-  failedCalls: [RecordedCall!]
   "When its open work came, or else when its newest turn completed."
   at: Time!
   "The beginning of what was said last."
@@ -13285,7 +13306,7 @@ type JobBackground {
   earlierLookups: Int!
   "The totals of the seat's rules that the call would count for, as of this request. Null if they are not known, or the job is no approval."
   totals: [JobTotal!]
-  "The conversation's last 10 calls of the same tool that are on record, oldest first, without refused ones. Null if the record cannot be read, or the job is no approval."
+  "The conversation's last 10 calls of the same tool that are on record, oldest first, without refused ones and those of another memory scope. Null if they are not known, or the job is no approval."
   earlierCalls: [JobEarlierCall!]
   "The record may have calls before those."
   moreEarlierCalls: Boolean!
@@ -14338,8 +14359,6 @@ func (ec *executionContext) childFields_ConversationStatus(ctx context.Context, 
 		return ec.fieldContext_ConversationStatus_state(ctx, field)
 	case "callFailed":
 		return ec.fieldContext_ConversationStatus_callFailed(ctx, field)
-	case "failedCalls":
-		return ec.fieldContext_ConversationStatus_failedCalls(ctx, field)
 	case "at":
 		return ec.fieldContext_ConversationStatus_at(ctx, field)
 	case "summary":
@@ -14830,6 +14849,8 @@ func (ec *executionContext) childFields_Fleet(ctx context.Context, field graphql
 		return ec.fieldContext_Fleet_unplaceable(ctx, field)
 	case "limitsReached":
 		return ec.fieldContext_Fleet_limitsReached(ctx, field)
+	case "alarms":
+		return ec.fieldContext_Fleet_alarms(ctx, field)
 	case "logReplicas":
 		return ec.fieldContext_Fleet_logReplicas(ctx, field)
 	case "load":
@@ -19397,6 +19418,36 @@ func (ec *executionContext) field_Query_explainTurn_args(ctx context.Context, ra
 		return nil, err
 	}
 	args["eventId"] = arg1
+	return args, nil
+}
+
+func (ec *executionContext) field_Query_failedCalls_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "conversation",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["conversation"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "eventId",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOID2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["eventId"] = arg2
 	return args, nil
 }
 
@@ -25273,38 +25324,6 @@ func (ec *executionContext) fieldContext_ConversationStatus_callFailed(_ context
 	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "Boolean")
 }
 
-func (ec *executionContext) _ConversationStatus_failedCalls(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
-	return graphql.ResolveField(
-		ctx,
-		ec.OperationContext,
-		field,
-		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
-			return ec.fieldContext_ConversationStatus_failedCalls(ctx, field)
-		},
-		func(ctx context.Context) (any, error) {
-			return ec.Resolvers.ConversationStatus().FailedCalls(ctx, obj)
-		},
-		nil,
-		func(ctx context.Context, selections ast.SelectionSet, v []*model.RecordedCall) graphql.Marshaler {
-			return ec.marshalORecordedCall2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRecordedCallᚄ(ctx, selections, v)
-		},
-		true,
-		false,
-	)
-}
-func (ec *executionContext) fieldContext_ConversationStatus_failedCalls(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
-	fc = &graphql.FieldContext{
-		Object:     "ConversationStatus",
-		Field:      field,
-		IsMethod:   true,
-		IsResolver: true,
-		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
-			return ec.childFields_RecordedCall(ctx, field)
-		},
-	}
-	return fc, nil
-}
-
 func (ec *executionContext) _ConversationStatus_at(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -29720,6 +29739,38 @@ func (ec *executionContext) fieldContext_Fleet_limitsReached(_ context.Context, 
 		IsResolver: true,
 		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 			return ec.childFields_LimitReached(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Fleet_alarms(ctx context.Context, field graphql.CollectedField, obj *model.Fleet) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Fleet_alarms(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.Fleet().Alarms(ctx, obj)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.Alarm) graphql.Marshaler {
+			return ec.marshalOAlarm2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAlarmᚄ(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Fleet_alarms(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Fleet",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Alarm(ctx, field)
 		},
 	}
 	return fc, nil
@@ -40001,6 +40052,50 @@ func (ec *executionContext) fieldContext_Query_conversationsWithFailedCalls(ctx 
 	}()
 	ctx = graphql.WithFieldContext(ctx, fc)
 	if fc.Args, err = ec.field_Query_conversationsWithFailedCalls_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Query_failedCalls(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_failedCalls(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().FailedCalls(ctx, fc.Args["handle"].(string), fc.Args["conversation"].(*string), fc.Args["eventId"].(*string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.RecordedCall) graphql.Marshaler {
+			return ec.marshalNRecordedCall2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRecordedCallᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Query_failedCalls(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_RecordedCall(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_failedCalls_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
 		ec.Error(ctx, err)
 		return fc, err
 	}
@@ -53999,12 +54094,6 @@ func (ec *executionContext) _ConversationStatus(ctx context.Context, sel ast.Sel
 			if out.Values[i] == graphql.Null {
 				atomic.AddUint32(&out.Invalids, 1)
 			}
-		case "failedCalls":
-			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
-				true, false,
-				func(ctx context.Context) graphql.Marshaler {
-					return ec._ConversationStatus_failedCalls(ctx, field, obj)
-				})
 		case "at":
 			out.Values[i] = ec._ConversationStatus_at(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
@@ -55689,6 +55778,12 @@ func (ec *executionContext) _Fleet(ctx context.Context, sel ast.SelectionSet, ob
 				true, false,
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Fleet_limitsReached(ctx, field, obj)
+				})
+		case "alarms":
+			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Fleet_alarms(ctx, field, obj)
 				})
 		case "logReplicas":
 			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
@@ -59173,6 +59268,12 @@ func (ec *executionContext) _Query(ctx context.Context, sel ast.SelectionSet) gr
 				true, true,
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_conversationsWithFailedCalls(ctx, field)
+				})
+		case "failedCalls":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, true,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_failedCalls(ctx, field)
 				})
 		case "alarms":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
@@ -64955,6 +65056,22 @@ func (ec *executionContext) marshalNRecalledRow2ᚖgithubᚗcomᚋseatᚑtenure�
 	return ec._RecalledRow(ctx, sel, v)
 }
 
+func (ec *executionContext) marshalNRecordedCall2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRecordedCallᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.RecordedCall) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNRecordedCall2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRecordedCall(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
 func (ec *executionContext) marshalNRecordedCall2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRecordedCall(ctx context.Context, sel ast.SelectionSet, v *model.RecordedCall) graphql.Marshaler {
 	if v == nil {
 		graphql.AddInvalidNullError(ctx, "RecordedCall!")
@@ -65957,6 +66074,25 @@ func (ec *executionContext) marshalN__TypeKind2string(ctx context.Context, sel a
 	return res
 }
 
+func (ec *executionContext) marshalOAlarm2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAlarmᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.Alarm) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNAlarm2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐAlarm(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
 func (ec *executionContext) marshalOApplyReview2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐApplyReview(ctx context.Context, sel ast.SelectionSet, v *model.ApplyReview) graphql.Marshaler {
 	if v == nil {
 		return graphql.Null
@@ -66855,25 +66991,6 @@ func (ec *executionContext) marshalOPosition2ᚖgithubᚗcomᚋseatᚑtenureᚋt
 		return graphql.Null
 	}
 	return v
-}
-
-func (ec *executionContext) marshalORecordedCall2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRecordedCallᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.RecordedCall) graphql.Marshaler {
-	if v == nil {
-		return graphql.Null
-	}
-	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
-		fc := graphql.GetFieldContext(ctx)
-		fc.Result = &v[i]
-		return ec.marshalNRecordedCall2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRecordedCall(ctx, sel, v[i])
-	})
-
-	for _, e := range ret {
-		if e == graphql.Null {
-			return graphql.Null
-		}
-	}
-
-	return ret
 }
 
 func (ec *executionContext) marshalOReflectionUsage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐReflectionUsage(ctx context.Context, sel ast.SelectionSet, v *model.ReflectionUsage) graphql.Marshaler {

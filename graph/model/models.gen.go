@@ -471,8 +471,6 @@ type ConversationStatus struct {
 	State ConversationState `json:"state"`
 	// Its records have a call of a server's tool that failed, could not be sent, or has an unknown outcome. This does not change its state.
 	CallFailed bool `json:"callFailed"`
-	// The newest 10 of those calls, newest first. Needs the role read.
-	FailedCalls []*RecordedCall `json:"failedCalls,omitempty"`
 	// When its open work came, or else when its newest turn completed.
 	At time.Time `json:"at"`
 	// The beginning of what was said last.
@@ -914,7 +912,7 @@ type JobBackground struct {
 	EarlierLookups int `json:"earlierLookups"`
 	// The totals of the seat's rules that the call would count for, as of this request. Null if they are not known, or the job is no approval.
 	Totals []*JobTotal `json:"totals,omitempty"`
-	// The conversation's last 10 calls of the same tool that are on record, oldest first, without refused ones. Null if the record cannot be read, or the job is no approval.
+	// The conversation's last 10 calls of the same tool that are on record, oldest first, without refused ones and those of another memory scope. Null if they are not known, or the job is no approval.
 	EarlierCalls []*JobEarlierCall `json:"earlierCalls,omitempty"`
 	// The record may have calls before those.
 	MoreEarlierCalls bool `json:"moreEarlierCalls"`

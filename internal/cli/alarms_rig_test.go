@@ -156,7 +156,8 @@ func (r *rental) start(id string) {
 
 	node := r.node
 	r.t.Cleanup(func() {
-		if err := node.Stop(); r.t.Failed() {
+		err := node.Stop()
+		if r.t.Failed() {
 			r.t.Log(err, node.Log)
 		}
 	})

@@ -76,7 +76,7 @@ func TestEachBrokenDependencyRaisesAnAlarm(t *testing.T) {
 				r.Advance(6 * time.Minute)
 
 				r.ask("reader", homeAlarms, noAlarms)
-				r.match("tenure fleet", r.fleet(), `alarms +0\n`)
+				r.match("tenure fleet", r.fleet(), `lease +45s\n\nNODE`)
 				r.match("the metric", r.metric(), `"`+kind+`"} 0`)
 				r.match("its end", r.sent(), `^ada@velo.example Resolved: failing service .*$`)
 			})
@@ -94,12 +94,13 @@ func TestOneCustomersMistakeRaisesNoAlarm(t *testing.T) {
 		}
 		r.Advance(10 * time.Second)
 
-		const failed = `{ conversationsWithFailedCalls(first: 2) { edges { node { conversation state failedCalls { why } } } } }`
+		const failed = `{ conversationsWithFailedCalls(first: 2) { edges { node { conversation state } } } }`
 		const week = `{ week { conversations escalations failedCalls } }`
 		r.ask("reader", homeAlarms, noAlarms)
-		r.ask("reader", failed, `\[{"node":{"conversation":"mistaken","state":"DONE","failedCalls":\[({"why":"GET /rest/booking: 404[^"]*"},?){6}\]}}\]`)
+		r.ask("reader", failed, `\[{"node":{"conversation":"mistaken","state":"DONE"}}\]`)
+		r.ask("reader", `{ failedCalls(handle: "support", conversation: "mistaken") { why } }`, `\[({"why":"GET /rest/booking: 404[^"]*"},?){6}\]`)
 		r.ask("limited", failed, `"edges":\[\]`)
-		r.ask("ada", `{ conversation(handle: "support", conversation: "angry") { failedCalls { why } } }`, `^error: .*failedCalls`)
+		r.ask("ada", `{ failedCalls(handle: "support", conversation: "angry") { why } }`, `^error: .*failedCalls`)
 		r.ask("reader", week, `\[({"conversations":0,"escalations":0,"failedCalls":0},){6}{"conversations":3,"escalations":1,"failedCalls":6}\]`)
 
 		for i := range 4 { // so the path is wrong
@@ -189,5 +190,25 @@ func TestADayWithoutRecordsIsUnknown(t *testing.T) {
 		r.apply(r.doc)
 		r.write("recorded", "velo__booking")
 		r.ask("reader", `{ week { conversations failedCalls } }`, `:0},{"conversations":2,"failedCalls":null}\]`)
+	})
+}
+
+func TestAStrangersAlarmHidesNoOutage(t *testing.T) {
+	inRental(t, func(r *rental) {
+		r.statuses.Store("rest", http.StatusNotFound)
+		for i := range 5 {
+			r.write(fmt.Sprint("stranger-", i), "velo__booking")
+		}
+		r.Advance(2 * time.Minute)
+		r.match("her alert", r.sent(), `^ada.*5 calls to velo failed: 404.*$`)
+
+		for range 3 {
+			r.statuses.Store("rest", http.StatusServiceUnavailable)
+			r.write("customer", "velo__booking")
+			r.statuses.Store("rest", http.StatusNotFound)
+			r.write("stranger-0", "velo__booking")
+		}
+		r.Advance(4 * time.Minute)
+		r.match("the outage", r.sent(), `^ada.*Alert.*3 calls to velo failed: 503.*$`)
 	})
 }

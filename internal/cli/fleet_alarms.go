@@ -2,37 +2,26 @@ package cli
 
 import (
 	"cmp"
-	"context"
-	"errors"
 	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/plain"
 )
 
-const alarmsQuery = `query { alarms { id kind handle node name status since text link } }`
+const alarmFields = `alarms { id kind handle node name status since text link }`
 
-// askAlarms returns nil if the node is too old to know the alarms, or cannot read them now.
-func askAlarms(ctx context.Context, cl *client.Client) ([]model.Alarm, error) {
-	got, err := ask[struct{ Alarms []model.Alarm }](ctx, cl, alarmsQuery, nil)
-	refused, isRefused := errors.AsType[*client.APIError](err)
-	if errors.As(err, new(*client.TooOldError)) || isRefused && refused.Extensions.Code == client.CodeUnavailable {
-		return nil, nil
+func (f apiFleet) alarmRows() [][]string {
+	switch {
+	case f.Alarms == nil:
+		return [][]string{{"alarms", unknown}}
+	case len(f.Alarms) > 0:
+		return [][]string{{"alarms", fmt.Sprint(len(f.Alarms))}}
 	}
 
-	return got.Alarms, err
-}
-
-func (f apiFleet) alarmCount() string {
-	if f.Alarms == nil {
-		return unknown
-	}
-
-	return fmt.Sprint(len(f.Alarms))
+	return nil
 }
 
 func (o output) alarms(all []model.Alarm, now time.Time) error {

@@ -46,7 +46,7 @@ type loadedNode struct{ apiNode }
 
 func (n loadedNode) MarshalJSON() ([]byte, error) { return marshalModel(n, nodeFields+" load") }
 
-const fleetQuery = `query { fleet { ` + asOfFields + ` nodes { ` + nodeFields + ` ` + client.LoadFields + ` } ` + client.LoadFields + ` limitsReached { seats why } logReplicas { wanted current } seatCount heldCount leaseTtl level ` + evidenceFields + ` } }`
+const fleetQuery = `query { fleet { ` + asOfFields + ` nodes { ` + nodeFields + ` ` + client.LoadFields + ` } ` + client.LoadFields + ` limitsReached { seats why } logReplicas { wanted current } seatCount heldCount leaseTtl level ` + alarmFields + ` ` + evidenceFields + ` } }`
 
 // Asked alone: while one node may be alive or not, this part cannot be seen, and
 // must not take the rest of the fleet with it.
@@ -118,10 +118,7 @@ func askFleet(ctx context.Context, cl *client.Client) (apiFleet, error) {
 	default:
 		return apiFleet{}, err
 	}
-
-	whole.Fleet.Alarms, err = askAlarms(ctx, cl)
-
-	return whole.Fleet, err
+	return whole.Fleet, nil
 }
 
 // maxFailing is how many seats that fail are shown with the fleet.
@@ -183,10 +180,9 @@ func (o output) fleet(f apiFleet, now time.Time) error {
 		{"turns", turnsCell(f.Load)},
 		{"waiting", waitingRow(f.Load)},
 		{"failing", failing},
-		{"alarms", f.alarmCount()},
 		{"unplaceable", unplaceable},
 		{"lease", ttl},
-	}, slices.Concat(channelRows(f.Load), replicaRows(f.LogReplicas), f.levelRows(), f.evidenceRows(), limitRows(f.LimitsReached))...))
+	}, slices.Concat(f.alarmRows(), channelRows(f.Load), replicaRows(f.LogReplicas), f.levelRows(), f.evidenceRows(), limitRows(f.LimitsReached))...))
 	if err != nil || len(f.Nodes) == 0 {
 		return err
 	}

@@ -31,7 +31,7 @@ const (
 	jobMarks = ` marks { kind job text }`
 	jobQuery = `query($id: ID!) { job(id: $id) { ` + jobFields + jobMarks + ` } }`
 	// jobShowQuery makes the node read the record of turns, so commands that poll do not use it.
-	jobShowQuery = `query($id: ID!) { job(id: $id) { ` + jobFields + jobMarks + ` requester { sender channel user issuer } background { sender senderName message reason } } }`
+	jobShowQuery = `query($id: ID!) { job(id: $id) { ` + jobFields + jobMarks + ` requester { sender channel user issuer } background { sender senderName message reason totals { used limit text } earlierCalls { at arguments outcome } } } }`
 	jobsQuery    = `query($handle: ID, $to: ID, $kind: JobKind, $states: [JobState!], $after: String) {
   jobs(handle: $handle, to: $to, kind: $kind, states: $states, first: 500, after: $after) {
     edges { node { ` + jobFields + jobMarks + ` } } pageInfo { hasNextPage endCursor }
@@ -238,6 +238,12 @@ func (o output) job(j apiJob) error {
 		add("senderName", *cmp.Or(b.SenderName, empty))
 		add("message", *cmp.Or(b.Message, empty))
 		add("reason", *cmp.Or(b.Reason, empty))
+		for _, total := range b.Totals {
+			add("total", total.Text)
+		}
+		for _, call := range b.EarlierCalls {
+			add("earlier call", utc(&call.At)+" "+call.Outcome+" "+*cmp.Or(call.Arguments, empty))
+		}
 	}
 	for _, m := range j.Marks {
 		rows = append(rows, []string{"mark", printableLine(m.Text)})

@@ -46,7 +46,7 @@ var (
 	noReads = []string{
 		"archive keygen", "backup create", "backup restore", "backup verify", "company apply", "company diff", "company import-openapi", "company schema", "company validate", "config check", "config print",
 		"conversation flag", "conversation reply", "conversation return", "conversation take", "conversation unflag",
-		"dev", "erase", "estate evict", "estate readmit", "event tail", "file put", "file rm", "fleet upgrade", "inbox drop", "inbox replay", "init",
+		"dev", "erase", "estate evict", "estate readmit", "event tail", "file put", "file rm", "fleet seen", "fleet upgrade", "inbox drop", "inbox replay", "init",
 		"integration run", "job answer", "job approve", "job cancel", "job deny", "job retry", "mailbox retire", "mcp", "memory draft",
 		"memory forget", "memory pin", "memory restore", "memory teach", "node cordon", "node drain", "node uncordon", "open", "page put", "ready",
 		"page rm", "page sync", "provider check", "rehearse", "replay", "retention reanchor", "run", "schedule next", "schedule run", "seat fence", "seat move",

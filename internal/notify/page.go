@@ -178,11 +178,8 @@ func (s *Service) page(ctx context.Context, r *http.Request) page {
 	if v.Outcome == gone {
 		return ended()
 	}
-	if v.Wrong {
-		return page{status: http.StatusOK, Company: c.Name, Title: v.Outcome, Note: v.Heading() + ". Check what the call has changed before you do the same by hand."}
-	}
 	if v.Outcome != "" { // the link shows nothing more of the job
-		return page{status: http.StatusOK, Company: c.Name, Title: v.Outcome, Note: v.Heading() + ". There is nothing left to do here."}
+		return page{status: http.StatusOK, Company: c.Name, Title: v.Outcome, Note: v.Heading() + ". " + v.advice()}
 	}
 	for i, m := range v.Marks { // the page is in the company's zone
 		v.Marks[i].Text = strings.Replace(m.Text, m.At.UTC().Format(time.RFC3339), localTime(m.At, c.Timezone), 1)
@@ -215,4 +212,16 @@ func (s *Service) submit(ctx context.Context, g grant, name, text string) (statu
 		s.Log.Warn("notice_decision_failed", "person", g.person, "job", g.wait.Job, "err", err)
 		return http.StatusServiceUnavailable, "Your decision was not confirmed. Send it again in a moment; it counts only once."
 	}
+}
+
+// advice says what is left to do after a decision.
+func (v View) advice() string {
+	switch {
+	case v.Wrong:
+		return "Check what the call has changed before you do the same by hand."
+	case v.Pending:
+		return "The call has not been made yet. It waits while the agent is busy, paused or at a cap."
+	}
+
+	return "There is nothing left to do here."
 }

@@ -20,7 +20,7 @@ var pure = []string{"internal/work/requester", "internal/support/plainjson", "in
 // shell are the folders that may start goroutines and ask the clock.
 var shell = []string{
 	"internal/estate", "internal/fleet/blob", "internal/channel/callback",
-	"internal/agent/session", "internal/fleet/review", "internal/fleet/alarm",
+	"internal/agent/session", "internal/fleet/review", "internal/fleet/alarm", "internal/work/jobinfo",
 	"internal/fleet/posture", "internal/channel/integration", "internal/job/asktimeout", "internal/agent/preflight", "internal/fleet/replicas",
 	"internal/fleet/upgrade", "internal/backup", "internal/fleet/follow", "internal/archive", "internal/archive/archiver", "internal/fleet/objects",
 	"internal/job/sandbox", "internal/agent/isolation", "internal/job/jobhost", "internal/support/platform",

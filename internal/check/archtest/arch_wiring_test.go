@@ -98,7 +98,7 @@ func listedModules(file goFile) (names []string) {
 // coreFields are all named fields of process.Node. Every module may use them, so no module makes one.
 var coreFields = []string{
 	"self", "modules", "exposed", "mail", "logClock", "gate", "shell", "cursors", "bus", "feed", "foreign", "roster", "inboxes", "pauses",
-	"host", "duties", "operator", "failing", "twin", "stay", "seenSecrets",
+	"host", "duties", "operator", "failing", "twin", "stay", "seenSecrets", "unreadSecrets",
 }
 
 // checkModuleNeeds: what a module needs of another is an argument of its function, and what it adds to turns is in the

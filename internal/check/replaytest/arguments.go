@@ -86,6 +86,7 @@ func survey(ask Asker) (have inventory, failed error) {
 	have["explainTurn"] = slices.Compact(slices.Sorted(slices.Values(slices.Concat(have["explainTurn"], have["handle eventId"]))))
 	have["holding"] = have["holderAt"]
 	have["conversation"] = have["handle eventId"]
+	have["failedCalls"] = have["handle eventId"]
 	each("jobs", "id kind state", func(n map[string]any) {
 		if add("job", "id: %q", n["id"]); n["state"] != "RUNNING" { // only its sandbox has the log so far
 			add("jobLog", "id: %q", n["id"])
@@ -106,7 +107,7 @@ func survey(ask Asker) (have inventory, failed error) {
 }
 
 // byField are the fields for which survey finds arguments, if the fleet has what they ask for.
-const byField = "recall pausedTurn memoryRow parkedContent node holderAt holding explainTurn findConversations conversation erasure job jobLog task search page file"
+const byField = "recall pausedTurn memoryRow parkedContent node holderAt holding explainTurn findConversations conversation failedCalls erasure job jobLog task search page file"
 
 // arguments returns the arguments with which to ask a field of Query, once each.
 func (have inventory) arguments(f *ast.FieldDefinition) ([]string, error) {

@@ -37,6 +37,7 @@ var Unknown = map[string]string{
 	"ConversationStatusConnection.openKnown": "an export does not have the mail that waited",
 	"Job.marks":                              "an export does not have the mail that waited, so a job that waits is marked MAIL_UNCHECKED",
 	"ConversationStatus.flags":               "an export does not have the flags of replies",
+	"Fleet.alarms":                           "only running nodes know them",
 	"Fleet.load":                             "only running nodes know it",
 	"Fleet.tokenFiles":                       "only running nodes know it",
 	"Node.load":                              "only running nodes know it",

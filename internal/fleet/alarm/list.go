@@ -26,7 +26,7 @@ type Alarm struct {
 func (s State) List() (all []Alarm) {
 	failures := slices.Clone(s.Failures)
 	slices.SortStableFunc(failures, func(a, b Failure) int {
-		return cmp.Or(cmp.Compare(a.ID(), b.ID()), cmp.Compare(b.Count, a.Count), cmp.Compare(a.Tool, b.Tool))
+		return cmp.Or(cmp.Compare(a.ID(), b.ID()), cmp.Compare(b.Severity(), a.Severity()), cmp.Compare(b.Count, a.Count), cmp.Compare(a.Tool, b.Tool))
 	})
 	for _, f := range slices.CompactFunc(failures, func(a, b Failure) bool { return a.ID() == b.ID() }) {
 		all = append(all, Alarm{Failure: f})

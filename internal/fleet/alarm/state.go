@@ -54,6 +54,20 @@ type Failure struct {
 	Count  int       `json:"count"`  // the most uses in a row that one node has seen fail
 	Since  time.Time `json:"since"`
 	Last   time.Time `json:"last"`
+
+	OfRequests bool `json:"of_requests,omitempty"` // the requests may be at fault, so a stranger can cause it
+}
+
+// Severity is higher for a fault of the service than for refused requests, and for a whole server than for one tool.
+func (f Failure) Severity() (n int) {
+	if !f.OfRequests {
+		n += 2
+	}
+	if f.Tool == "" {
+		n++
+	}
+
+	return n
 }
 
 // A Call is an approved call that failed, or whose outcome is unknown.
@@ -94,6 +108,9 @@ func (s State) Merge(n News, now time.Time) State {
 	for _, f := range n.Failing {
 		i := slices.IndexFunc(failures, func(had Failure) bool { return had.Key == f.Key })
 		switch {
+		case i >= 0 && f.Severity() < failures[i].Severity():
+		case i >= 0 && f.Severity() > failures[i].Severity():
+			failures[i] = f
 		case i >= 0:
 			f.Since = failures[i].Since
 			f.Count = max(f.Count, failures[i].Count)

@@ -19,15 +19,23 @@ const (
 
 // A streak is the failures of one key since it last worked on this node.
 type streak struct {
-	Failure
-	faults int
-	cases  []string // digests; at most minCases
+	// These are counted apart, so that a stranger's bad requests cannot disguise a fault of the service.
+	faults, refusals Failure
+	certain          bool
+	cases            []string // digests; at most minCases
 
 	// The numbers of the newest uses that worked and that failed; 0 for none.
 	worked, failed uint64
 }
 
-func (s *streak) alarming() bool { return s.faults >= minFaults || len(s.cases) >= minCases }
+// failure returns what to show of the streak, and whether it is worth an alarm.
+func (s *streak) failure() (_ Failure, alarming bool) {
+	if s.certain || s.faults.Count >= minFaults {
+		return s.faults, true
+	}
+
+	return s.refusals, len(s.cases) >= minCases
+}
 
 // streaks has what one node has seen. Uses are numbered, and those up to saved are in the shared state. A node reports
 // only later ones, so that a former holder does not raise an alarm again that its successor has ended.
@@ -64,17 +72,17 @@ func (t *streaks) count(k Key, u health.Use, now time.Time) {
 		return
 	}
 
-	s.Failure = Failure{Key: k, Status: u.Status, Count: s.Count + 1, Since: cmp.Or(s.Since, now), Last: now}
-	s.failed = t.uses
-
-	switch digest := events.RowKey(u.Case); {
-	case u.Certain:
-		s.faults = minFaults
-	case u.Case == "":
-		s.faults++
-	case len(s.cases) < minCases && !slices.Contains(s.cases, digest):
-		s.cases = append(s.cases, digest)
+	f := &s.faults
+	if u.Case != "" {
+		f = &s.refusals
+		if digest := events.RowKey(u.Case); len(s.cases) < minCases && !slices.Contains(s.cases, digest) {
+			s.cases = append(s.cases, digest)
+		}
 	}
+
+	*f = Failure{Key: k, Status: u.Status, Count: f.Count + 1, Since: cmp.Or(f.Since, now), Last: now, OfRequests: u.Case != ""}
+	s.certain = s.certain || u.Certain
+	s.failed = t.uses
 }
 
 // news returns what is not saved yet.
@@ -84,8 +92,8 @@ func (t *streaks) news() News {
 		if s.worked > t.saved {
 			n.Worked[k] = true
 		}
-		if s.failed > t.saved && s.alarming() {
-			n.Failing = append(n.Failing, s.Failure)
+		if f, alarming := s.failure(); alarming && s.failed > t.saved {
+			n.Failing = append(n.Failing, f)
 		}
 	}
 	slices.SortFunc(n.Failing, func(a, b Failure) int { return cmp.Or(cmp.Compare(a.ID(), b.ID()), cmp.Compare(a.Tool, b.Tool)) })
@@ -102,7 +110,9 @@ func (t *streaks) settle(upTo uint64, state State, now time.Time) {
 
 	t.saved = upTo
 	maps.DeleteFunc(t.byKey, func(k Key, s *streak) bool {
-		over := s.Count == 0 || now.Sub(s.Last) >= forgetAfter || s.alarming() && !raised[k]
+		_, alarming := s.failure()
+		quiet := min(now.Sub(s.faults.Last), now.Sub(s.refusals.Last))
+		over := quiet >= forgetAfter || alarming && !raised[k]
 		return over && max(s.worked, s.failed) <= upTo
 	})
 }

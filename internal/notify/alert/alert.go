@@ -43,6 +43,8 @@ const (
 type Finding struct {
 	Detail string // for people; may be ""
 	Unsure bool   // it leaves the condition as it was last seen
+	// Severity tells people of the condition again when it rises.
+	Severity int
 }
 
 // Findings has the conditions by kind and subject. Of a kind without an entry, nothing is known.
@@ -61,6 +63,8 @@ type Condition struct {
 	Since time.Time `json:"since"`
 	Gone  time.Time `json:"gone,omitzero"` // since when it has not been found
 	Told  bool      `json:"told,omitempty"`
+	// Severity is the lowest since people were last told.
+	Severity int `json:"severity,omitempty"`
 }
 
 // A Digest is one message about some changes.
@@ -85,7 +89,7 @@ func Decide(s State, found Findings, to []string, now time.Time) State {
 		for _, subject := range slices.Sorted(maps.Keys(conditions[kind])) {
 			c := conditions[kind][subject]
 			switch f, holds := findings[subject]; {
-			case holds && !f.Unsure && !c.Told && now.Sub(c.Since) >= kind.delay():
+			case holds && !f.Unsure && !c.Told && now.Sub(c.Since) >= kind.delay(), c.Told && f.Severity > c.Severity:
 				began[kind] = append(began[kind], subject)
 			case c.Told && c.over(now):
 				ended[kind] = append(ended[kind], subject)
@@ -102,7 +106,7 @@ func Decide(s State, found Findings, to []string, now time.Time) State {
 	case s.Gathering.IsZero():
 		s.Gathering = now
 	case now.Sub(s.Gathering) >= gatherFor:
-		s.settle(began, ended)
+		s.settle(began, ended, found)
 		s.Messages++
 		// The time keeps ids apart after a restore has set the count back.
 		m := Digest{ID: fmt.Sprintf("alert-%d-%d", s.Messages, now.Unix()), At: now, To: to}
@@ -113,10 +117,10 @@ func Decide(s State, found Findings, to []string, now time.Time) State {
 	return s
 }
 
-func (s *State) settle(began, ended changes) {
+func (s *State) settle(began, ended changes, found Findings) {
 	for kind, subjects := range began {
 		for _, subject := range subjects {
-			s.Conditions[kind][subject] = Condition{Since: s.Conditions[kind][subject].Since, Told: true}
+			s.Conditions[kind][subject] = Condition{Since: s.Conditions[kind][subject].Since, Told: true, Severity: found[kind][subject].Severity}
 		}
 	}
 	for kind, subjects := range ended {
@@ -136,6 +140,7 @@ func track(before map[string]Condition, findings map[string]Finding, now time.Ti
 		}
 		if f, holds := findings[subject]; holds && !f.Unsure {
 			c.Gone = time.Time{}
+			c.Severity = min(c.Severity, f.Severity)
 		} else if !holds && c.Gone.IsZero() {
 			c.Gone = now
 		}

@@ -7,7 +7,7 @@ import { Entry, List, More, said, Unseen } from './list'
 import { nodesOf, type Page } from './pages'
 import { link, note, place } from './place'
 import { mayOpen } from './rights'
-import type { Call, CallOutcome, ConversationStatus, RecordedCall, WaitingMail } from './schema'
+import type { Call, CallOutcome, RecordedCall, WaitingMail } from './schema'
 import { clock, span, took } from './words'
 
 const fields = `position tool to outcome why arguments result began ended epoch eventIds node`
@@ -20,7 +20,7 @@ const recorded = gql`query($handle: ID!, $outcomes: [CallOutcome!], $after: Stri
 }`
 const anyRecord = gql`query($handle: ID!) { attempts(handle: $handle, first: 1) { edges { cursor } } }`
 const failed = gql`query($handle: ID!, $conversation: String, $eventId: ID) {
-  conversation(handle: $handle, conversation: $conversation, eventId: $eventId) { failedCalls { ${recordedFields} } }
+  failedCalls(handle: $handle, conversation: $conversation, eventId: $eventId) { ${recordedFields} }
 }`
 const working = gql`query($handle: ID!) {
   waitingMail(handle: $handle, first: 20) { edges { node { id state attempts data } } }
@@ -74,11 +74,11 @@ function Unsettled({ handle }: { handle: string }): JSX.Element {
 
 /** FailedCalls stands above a conversation, whose replies may not mention them. */
 export function FailedCalls(which: Which): JSX.Element {
-  const { got, why } = useAnswer<{ conversation: ConversationStatus | null }>(failed, which, 10_000)
-  const calls = got?.conversation?.failedCalls
+  const { got, why } = useAnswer<{ failedCalls: RecordedCall[] }>(failed, which, 10_000)
+  const calls = got?.failedCalls
   return (
     <section class="failed-calls" aria-label="Failed calls" tabIndex={0}>
-      <Unseen why={why ?? (calls === null ? 'its failed calls cannot be read' : null)} old={!!calls} />
+      <Unseen why={why} old={!!calls} />
       <ul>{calls?.map((c) => <OneCall key={`${c.run} ${c.step}`} c={c} handle={which.handle} />)}</ul>
     </section>
   )
