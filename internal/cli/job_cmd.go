@@ -31,7 +31,7 @@ const (
 	jobMarks = ` marks { kind job text }`
 	jobQuery = `query($id: ID!) { job(id: $id) { ` + jobFields + jobMarks + ` } }`
 	// jobShowQuery makes the node read the record of turns, so commands that poll do not use it.
-	jobShowQuery = `query($id: ID!) { job(id: $id) { ` + jobFields + jobMarks + ` requester { sender channel user issuer } background { sender senderName message reason totals { used limit text } earlierCalls { at arguments outcome } } } }`
+	jobShowQuery = `query($id: ID!) { job(id: $id) { ` + jobFields + jobMarks + ` requester { sender channel user issuer } background { sender senderName message reason totals { used limit text } earlierCalls { at arguments outcome } moreEarlierCalls } } }`
 	jobsQuery    = `query($handle: ID, $to: ID, $kind: JobKind, $states: [JobState!], $after: String) {
   jobs(handle: $handle, to: $to, kind: $kind, states: $states, first: 500, after: $after) {
     edges { node { ` + jobFields + jobMarks + ` } } pageInfo { hasNextPage endCursor }
@@ -238,11 +238,8 @@ func (o output) job(j apiJob) error {
 		add("senderName", *cmp.Or(b.SenderName, empty))
 		add("message", *cmp.Or(b.Message, empty))
 		add("reason", *cmp.Or(b.Reason, empty))
-		for _, total := range b.Totals {
-			add("total", total.Text)
-		}
-		for _, call := range b.EarlierCalls {
-			add("earlier call", utc(&call.At)+" "+call.Outcome+" "+*cmp.Or(call.Arguments, empty))
+		if j.Kind == model.JobKindApproval {
+			addSoFar(add, b)
 		}
 	}
 	for _, m := range j.Marks {
@@ -269,4 +266,24 @@ func describeRequester(r model.Requester) string {
 // printableLine keeps a line of a job's text from controlling the terminal.
 func printableLine(line string) string {
 	return plain.Text(strings.ReplaceAll(strings.TrimRight(line, "\r\n"), "\t", "    "))
+}
+
+// addSoFar adds the rows by which an approver notices an amount that was split.
+func addSoFar(add func(name, value string), b *model.JobBackground) {
+	if b.Totals == nil {
+		add("total", unknown)
+	}
+	for _, total := range b.Totals {
+		add("total", total.Text)
+	}
+
+	switch {
+	case b.EarlierCalls == nil:
+		add("earlier", unknown)
+	case b.MoreEarlierCalls:
+		add("earlier", "there may be older calls")
+	}
+	for _, call := range b.EarlierCalls {
+		add("earlier", utc(&call.At)+" "+call.Outcome+" "+*cmp.Or(call.Arguments, new("")))
+	}
 }

@@ -220,7 +220,7 @@ func (v View) advice() string {
 	case v.Wrong:
 		return "Check what the call has changed before you do the same by hand."
 	case v.Pending:
-		return "The call has not been made yet. It waits while the agent is busy, paused or at a cap."
+		return "The call has not finished yet. It waits while the agent is busy, paused or at a cap."
 	}
 
 	return "There is nothing left to do here."

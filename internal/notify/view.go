@@ -23,7 +23,7 @@ type View struct {
 	Outcome string // what became of it; "" while the person may decide it
 	Renewed bool   // the person's earlier link was revoked
 	Wrong   bool   // see job.WentWrong
-	Pending bool   // its call is approved, and not made yet
+	Pending bool   // its call is approved, and has no outcome yet
 
 	Tool      string // "" for a question
 	Title     string // of the call, from approval.Title; may be ""
@@ -164,7 +164,7 @@ func (s *Service) views(ctx context.Context, c company.Company, person string, w
 }
 
 func (s *Service) view(ctx context.Context, c company.Company, explainer Explainer, person string, w events.NoticeJob, j job.Record) (v View, err error) {
-	v = View{NoticeJob: w, Outcome: outcomeOf(c, person, w, j), Wrong: job.WentWrong(j), Pending: j.Approved && job.Summarize(j, "").Waits(), Tool: j.Tool, change: j.Change}
+	v = View{NoticeJob: w, Outcome: outcomeOf(c, person, w, j), Wrong: job.WentWrong(j), Pending: j.Approved && j.Outcome == "" && job.Open(j), Tool: j.Tool, change: j.Change}
 	if j.Taking != nil {
 		return s.viewOfTaking(ctx, c, explainer, v, j)
 	}

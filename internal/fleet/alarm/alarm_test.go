@@ -229,3 +229,14 @@ func TestMoreCallsThanFitAreEachShownOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestABrokenToolHidesNoRefusalOfEverybody(t *testing.T) {
+	tool := alarm.Failure{Key: alarm.Key{Kind: health.Server, Name: "velo", Tool: "waive"}, Count: 3, Status: "500"}
+	server := alarm.Failure{Key: alarm.Key{Kind: health.Server, Name: "velo"}, Count: 5, Status: "403", OfRequests: true}
+
+	alone := alarm.State{Failures: []alarm.Failure{tool}}.List()[0]
+	both := alarm.State{Failures: []alarm.Failure{server, tool}}.List()[0]
+	if both.Severity <= alone.Severity || both.Text() != "3 calls to waive failed: 500, and 5 calls to velo failed: 403" {
+		t.Errorf("%q has the severity %d, after %d", both.Text(), both.Severity, alone.Severity)
+	}
+}

@@ -20,16 +20,28 @@ var Kinds = []health.Kind{health.Provider, health.Server, health.Mailbox, health
 type Alarm struct {
 	Failure
 	Call Call // zero unless it is about an approved call
+
+	// Severity rises when a failure of another rank joins those of the alarm.
+	Severity int
+	server   Failure // of the whole server, if Failure is that of one tool; else zero
 }
 
 // List returns the alarms: first the dependencies, then the calls that nobody has marked as seen.
 func (s State) List() (all []Alarm) {
 	failures := slices.Clone(s.Failures)
 	slices.SortStableFunc(failures, func(a, b Failure) int {
-		return cmp.Or(cmp.Compare(a.ID(), b.ID()), cmp.Compare(b.Severity(), a.Severity()), cmp.Compare(b.Count, a.Count), cmp.Compare(a.Tool, b.Tool))
+		return cmp.Or(cmp.Compare(a.ID(), b.ID()), cmp.Compare(b.rank(), a.rank()), cmp.Compare(b.Count, a.Count), cmp.Compare(a.Tool, b.Tool))
 	})
-	for _, f := range slices.CompactFunc(failures, func(a, b Failure) bool { return a.ID() == b.ID() }) {
-		all = append(all, Alarm{Failure: f})
+	for i, f := range failures {
+		if i == 0 || f.ID() != failures[i-1].ID() {
+			all = append(all, Alarm{Failure: f})
+		}
+
+		a := &all[len(all)-1]
+		a.Severity |= 1 << f.rank()
+		if a.Tool != "" && f.Tool == "" {
+			a.server = f
+		}
 	}
 
 	for _, c := range slices.Backward(s.Calls) {
@@ -47,7 +59,7 @@ func (c Call) alarm() Alarm {
 		f.Status = "unknown"
 	}
 
-	return Alarm{f, c}
+	return Alarm{Failure: f, Call: c}
 }
 
 // ID names the alarm. That of an approved call has the id of its job.
@@ -57,7 +69,11 @@ func (a Alarm) ID() string { return cmp.Or(a.Call.Job, a.Key.ID()) }
 func (a Alarm) Text() string {
 	switch a.Kind {
 	case health.Server:
-		return fmt.Sprintf("%d calls to %s failed: %s", a.Count, cmp.Or(a.Tool, a.Name), a.Status)
+		text := fmt.Sprintf("%d calls to %s failed: %s", a.Count, cmp.Or(a.Tool, a.Name), a.Status)
+		if a.server.Count > 0 {
+			text += ", and " + Alarm{Failure: a.server}.Text()
+		}
+		return text
 	case health.Provider:
 		return fmt.Sprintf("requests to the model %s fail: %s", a.Name, a.Status)
 	case health.Mailbox:

@@ -7,6 +7,7 @@ package alarm
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -58,8 +59,8 @@ type Failure struct {
 	OfRequests bool `json:"of_requests,omitempty"` // the requests may be at fault, so a stranger can cause it
 }
 
-// Severity is higher for a fault of the service than for refused requests, and for a whole server than for one tool.
-func (f Failure) Severity() (n int) {
+// rank is higher for a fault of the service than for refused requests, and for a whole server than for one tool.
+func (f Failure) rank() (n int) {
 	if !f.OfRequests {
 		n += 2
 	}
@@ -88,8 +89,8 @@ type Call struct {
 type State struct {
 	Failures []Failure `json:"failures,omitempty"`
 	Calls    []Call    `json:"calls,omitempty"` // in the order of their reports
-	// Evicted is the time of the newest call that was seen, and then dropped to make room. Nodes may still report it.
-	Evicted time.Time `json:"evicted,omitzero"`
+	// Evicted has for each seat the time of the newest call that was seen, and then dropped to make room. Nodes may still report it.
+	Evicted map[string]time.Time `json:"evicted,omitempty"`
 }
 
 // News is what one node has to add. A key that is in Worked and in Failing worked first.
@@ -108,8 +109,9 @@ func (s State) Merge(n News, now time.Time) State {
 	for _, f := range n.Failing {
 		i := slices.IndexFunc(failures, func(had Failure) bool { return had.Key == f.Key })
 		switch {
-		case i >= 0 && f.Severity() < failures[i].Severity():
-		case i >= 0 && f.Severity() > failures[i].Severity():
+		case i >= 0 && f.rank() < failures[i].rank():
+			failures[i].Last = f.Last
+		case i >= 0 && f.rank() > failures[i].rank():
 			failures[i] = f
 		case i >= 0:
 			f.Since = failures[i].Since
@@ -140,9 +142,12 @@ func (s State) mergeCalls(reported []Call, now time.Time) State {
 		known[c.Job] = true
 	}
 
+	s.Evicted = maps.Collect(maps.All(s.Evicted)) // unlike a clone, it is not nil
+	maps.DeleteFunc(s.Evicted, func(_ string, at time.Time) bool { return now.Sub(at) >= reportFor })
+
 	s.Calls = slices.DeleteFunc(slices.Clone(s.Calls), func(c Call) bool { return c.seen() && now.Sub(c.Seen) >= rememberFor })
 	for _, c := range reported {
-		if known[c.Job] || now.Sub(c.At) >= reportFor || !c.At.After(s.Evicted) {
+		if known[c.Job] || now.Sub(c.At) >= reportFor || !c.At.After(s.Evicted[c.Seat]) {
 			continue
 		}
 		if len(s.Calls) >= maxCalls {
@@ -150,8 +155,8 @@ func (s State) mergeCalls(reported []Call, now time.Time) State {
 			if oldest < 0 {
 				break
 			}
-			if at := s.Calls[oldest].At; at.After(s.Evicted) {
-				s.Evicted = at
+			if gone := s.Calls[oldest]; gone.At.After(s.Evicted[gone.Seat]) {
+				s.Evicted[gone.Seat] = gone.At
 			}
 			s.Calls = slices.Delete(s.Calls, oldest, oldest+1)
 		}

@@ -81,6 +81,7 @@ func (t *streaks) count(k Key, u health.Use, now time.Time) {
 	}
 
 	*f = Failure{Key: k, Status: u.Status, Count: f.Count + 1, Since: cmp.Or(f.Since, now), Last: now, OfRequests: u.Case != ""}
+	s.faults.Last = now // a refusal does not show that a fault is over
 	s.certain = s.certain || u.Certain
 	s.failed = t.uses
 }
@@ -111,8 +112,7 @@ func (t *streaks) settle(upTo uint64, state State, now time.Time) {
 	t.saved = upTo
 	maps.DeleteFunc(t.byKey, func(k Key, s *streak) bool {
 		_, alarming := s.failure()
-		quiet := min(now.Sub(s.faults.Last), now.Sub(s.refusals.Last))
-		over := quiet >= forgetAfter || alarming && !raised[k]
+		over := now.Sub(s.faults.Last) >= forgetAfter || alarming && !raised[k]
 		return over && max(s.worked, s.failed) <= upTo
 	})
 }

@@ -31,6 +31,7 @@ const (
 	seatDelay  = 5 * time.Minute  // how long a seat must be unserved or failing
 	clearDelay = time.Minute      // how long a condition must be gone, so that flapping is one alert
 	gatherFor  = 30 * time.Second // how long a change waits for others
+	steadyFor  = time.Hour        // see Condition.Steady
 
 	// These keep the state within one message of the broker.
 	maxTracked = 400 // conditions of one kind; more are taken in as these end
@@ -63,8 +64,9 @@ type Condition struct {
 	Since time.Time `json:"since"`
 	Gone  time.Time `json:"gone,omitzero"` // since when it has not been found
 	Told  bool      `json:"told,omitempty"`
-	// Severity is the lowest since people were last told.
-	Severity int `json:"severity,omitempty"`
+	// Severity is that of which people were told. It follows the finding down only from Steady on, so that flapping is one alert.
+	Severity int       `json:"severity,omitempty"`
+	Steady   time.Time `json:"steady,omitzero"`
 }
 
 // A Digest is one message about some changes.
@@ -106,7 +108,7 @@ func Decide(s State, found Findings, to []string, now time.Time) State {
 	case s.Gathering.IsZero():
 		s.Gathering = now
 	case now.Sub(s.Gathering) >= gatherFor:
-		s.settle(began, ended, found)
+		s.settle(began, ended, found, now)
 		s.Messages++
 		// The time keeps ids apart after a restore has set the count back.
 		m := Digest{ID: fmt.Sprintf("alert-%d-%d", s.Messages, now.Unix()), At: now, To: to}
@@ -117,10 +119,10 @@ func Decide(s State, found Findings, to []string, now time.Time) State {
 	return s
 }
 
-func (s *State) settle(began, ended changes, found Findings) {
+func (s *State) settle(began, ended changes, found Findings, now time.Time) {
 	for kind, subjects := range began {
 		for _, subject := range subjects {
-			s.Conditions[kind][subject] = Condition{Since: s.Conditions[kind][subject].Since, Told: true, Severity: found[kind][subject].Severity}
+			s.Conditions[kind][subject] = Condition{Since: s.Conditions[kind][subject].Since, Told: true, Severity: found[kind][subject].Severity, Steady: now.Add(steadyFor)}
 		}
 	}
 	for kind, subjects := range ended {
@@ -140,7 +142,9 @@ func track(before map[string]Condition, findings map[string]Finding, now time.Ti
 		}
 		if f, holds := findings[subject]; holds && !f.Unsure {
 			c.Gone = time.Time{}
-			c.Severity = min(c.Severity, f.Severity)
+			if !now.Before(c.Steady) {
+				c.Severity = min(c.Severity, f.Severity)
+			}
 		} else if !holds && c.Gone.IsZero() {
 			c.Gone = now
 		}

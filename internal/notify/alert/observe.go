@@ -107,7 +107,7 @@ func (s Sources) observeAlarms(ctx context.Context, found Findings) error {
 			detail += "; see " + url + "/" + a.Link() + " for the conversations"
 		}
 		if a.Kind != alarm.ApprovedCall {
-			found[Dependency][a.ID()] = Finding{Detail: detail, Severity: a.Severity()}
+			found[Dependency][a.ID()] = Finding{Detail: detail, Severity: a.Severity}
 		}
 	}
 

@@ -25,7 +25,8 @@ export function Background({ job, withMessage }: { job: Job; withMessage?: boole
   const { got, why } = useAnswer<{ job: Pick<Job, 'background'> | null }>(query, { id: job.id }, !whole ? 1500 : counts ? 10_000 : 0)
   const b = got?.job?.background
   if (got && !whole && (b?.lookups || Date.now() - Date.parse(job.created) > recordLag)) setWhole(true)
-  if (b?.totals?.length && !counts) setCounts(true)
+  const unknown = job.kind === 'APPROVAL' && (b?.totals === null || b?.earlierCalls === null) // the node may have run out of time
+  if ((b?.totals?.length || unknown) && !counts) setCounts(true)
   if (!b) return why ? <Unseen why={why} /> : <p class="soft">{!got && 'Loading'}</p>
   return (
     <>
