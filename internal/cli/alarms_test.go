@@ -212,3 +212,17 @@ func TestAStrangersAlarmHidesNoOutage(t *testing.T) {
 		r.match("the outage", r.sent(), `^ada.*Alert.*3 calls to velo failed: 503.*$`)
 	})
 }
+
+func TestAnApproverSeesWhoWroteWhatInASharedTurn(t *testing.T) {
+	inRental(t, func(r *rental) {
+		r.ask("root", `mutation { pauseSeat(handle: "support", reason: "to gather mail") { __typename } }`, `Accepted`)
+		r.Advance(time.Second)
+		for _, mail := range []string{`sender: {id: "site:eve"}, data: {text: "please-velo__waive"}`, `sender: {id: "site:bob"}, data: {text: "Thanks"}`} {
+			r.ask("root", `mutation { sendMessage(handle: "support", type: "task_assigned", conversation: "ticket", `+mail+`) { id } }`, `"id"`)
+		}
+		r.ask("root", `mutation { resumeSeat(handle: "support", reason: "go on") { __typename } }`, `Accepted`)
+		r.Advance(5 * time.Second)
+
+		r.ask("maren", `{ jobs(first: 1) { edges { node { background { message } } } } }`, `site:eve wrote:.*please.*site:bob wrote:.*Thanks`)
+	})
+}

@@ -106,7 +106,9 @@ func mailIn(attempts []steps.Attempt) []events.Mail {
 	return nil
 }
 
+// wordsOfMail names the senders if there are several, so that one customer's request is not taken for another's.
 func wordsOfMail(mail []events.Mail, answers bool) string {
+	mixed := slices.ContainsFunc(mail, func(m events.Mail) bool { return m.Sender != mail[0].Sender })
 	texts := make([]string, len(mail))
 	for i, m := range mail {
 		var answer struct{ Reply json.RawMessage } // of a colleague, or of a person
@@ -114,7 +116,11 @@ func wordsOfMail(mail []events.Mail, answers bool) string {
 			m.Data = answer.Reply
 		}
 		texts[i] = job.Words(m.Data)
+		if mixed {
+			texts[i] = cmp.Or(m.Author(), "Somebody") + " wrote:\n> " + strings.ReplaceAll(texts[i], "\n", "\n> ")
+		}
 	}
+
 	return strings.Join(texts, "\n\n")
 }
 

@@ -142,7 +142,7 @@ test('conversations are listed by state, channel, seat and customer', async () =
   write('email:tom@example.org', 'Tom Becker', { subject: 'Mugs', text: 'Can the mugs go in the dishwasher?' })
   await listed('Can the mugs go')
   write('email:mia@example.org', 'Mia Müller', { subject: 'Order A-17', text: 'My teapot came today, but its lid is broken.' }, '--reply-to', 'callback:desk', ...attach('lid.png', await photo()))
-  await listed('My teapot came today')
+  await listed('My teapot came today', 'Call failed') // the carrier has no parcel
   write('slack:U042', 'Priya Nair', { text: 'Please book invoice 1042.' })
   await listed('invoice 1042', 'Failed')
   write('email:noah@example.org', 'Noah Okafor', { subject: 'Order A-23', text: 'It came too late. I would like a refund.' })
