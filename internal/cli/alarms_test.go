@@ -217,7 +217,7 @@ func TestAnApproverSeesWhoWroteWhatInASharedTurn(t *testing.T) {
 	inRental(t, func(r *rental) {
 		r.ask("root", `mutation { pauseSeat(handle: "support", reason: "to gather mail") { __typename } }`, `Accepted`)
 		r.Advance(time.Second)
-		for _, mail := range []string{`sender: {id: "site:eve"}, data: {text: "please-velo__waive"}`, `sender: {id: "site:bob"}, data: {text: "Thanks"}`} {
+		for _, mail := range []string{`sender: {platform: "site", id: "eve"}, data: {text: "please-velo__waive"}`, `sender: {platform: "site", id: "bob"}, data: {text: "Thanks"}`} {
 			r.ask("root", `mutation { sendMessage(handle: "support", type: "task_assigned", conversation: "ticket", `+mail+`) { id } }`, `"id"`)
 		}
 		r.ask("root", `mutation { resumeSeat(handle: "support", reason: "go on") { __typename } }`, `Accepted`)

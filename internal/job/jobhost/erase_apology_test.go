@@ -368,3 +368,18 @@ func TestAnUndeliveredReplyDoesNotAnswerASharedEscalation(t *testing.T) {
 		})
 	}
 }
+
+// The eraser's apology is mail, which waits in a paused seat. The holder's does not.
+func TestAPausedSeatApologizesForASharedEscalation(t *testing.T) {
+	inOneChat(t, func(r *rig) {
+		r.together([]string{callEscalate, sayDone}, "site:kim", "site:lee")
+		r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+		r.Advance(time.Second)
+		r.failPosts(1)
+		r.must(r.intervene(job.Intervention{Verb: job.Write, Text: "Call me.", ID: "1"}))
+		r.Advance(10 * time.Millisecond) // the reply waits for its second attempt
+
+		r.until("she is erased", r.erase("site:kim"))
+		r.wantChat(willAnswer, texts.Set{}.Get(texts.FailedPartly))
+	})
+}
