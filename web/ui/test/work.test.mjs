@@ -285,9 +285,9 @@ test('a job is cancelled', async () => {
 test('what has expired or cannot be read is not shown as empty', async () => {
   await go(page, 'thread?chain=gone')
   await see('This message has expired')
-  await page.route('**/graphql', (route) => (/jobs(ForPeople)?\(|turns\(|topUsage/.test(route.request().postData()) ? route.abort() : route.continue()))
+  await page.route('**/graphql', (route) => (/jobs(ForPeople)?\(|turns\(|topUsage|\{ week \{/.test(route.request().postData()) ? route.abort() : route.continue()))
   await go(page, 'home')
-  for (const name of ['Waiting for you', 'Latest turns', 'Spending']) await see('This cannot be seen now', region(name))
+  for (const name of ['Waiting for you', 'Latest turns', 'Spending', 'Last seven days']) await see('This cannot be seen now', region(name))
   await see('between turns', region('Seats'))
   assert.equal(await page.getByText(/No customer|No turn|\$0|idle/).count(), 0)
 })
