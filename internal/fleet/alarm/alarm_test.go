@@ -240,3 +240,14 @@ func TestABrokenToolHidesNoRefusalOfEverybody(t *testing.T) {
 		t.Errorf("%q has the severity %d, after %d", both.Text(), both.Severity, alone.Severity)
 	}
 }
+
+func TestAnOutageGetsNoWorseWithEachTool(t *testing.T) {
+	server := alarm.Failure{Key: alarm.Key{Kind: health.Server, Name: "velo"}}
+	tool := alarm.Failure{Key: alarm.Key{Kind: health.Server, Name: "velo", Tool: "waive"}}
+
+	alone := alarm.State{Failures: []alarm.Failure{server}}.List()[0]
+	both := alarm.State{Failures: []alarm.Failure{server, tool}}.List()[0]
+	if both != alone {
+		t.Errorf("got %+v, want %+v", both, alone)
+	}
+}

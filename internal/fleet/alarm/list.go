@@ -21,7 +21,7 @@ type Alarm struct {
 	Failure
 	Call Call // zero unless it is about an approved call
 
-	// Severity rises when a failure of another rank joins those of the alarm.
+	// Severity has a bit for the rank of each failure that Text names.
 	Severity int
 	server   Failure // of the whole server, if Failure is that of one tool; else zero
 }
@@ -34,13 +34,13 @@ func (s State) List() (all []Alarm) {
 	})
 	for i, f := range failures {
 		if i == 0 || f.ID() != failures[i-1].ID() {
-			all = append(all, Alarm{Failure: f})
+			all = append(all, Alarm{Failure: f, Severity: 1 << f.rank()})
 		}
 
 		a := &all[len(all)-1]
-		a.Severity |= 1 << f.rank()
 		if a.Tool != "" && f.Tool == "" {
 			a.server = f
+			a.Severity |= 1 << f.rank()
 		}
 	}
 

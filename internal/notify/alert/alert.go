@@ -122,7 +122,11 @@ func Decide(s State, found Findings, to []string, now time.Time) State {
 func (s *State) settle(began, ended changes, found Findings, now time.Time) {
 	for kind, subjects := range began {
 		for _, subject := range subjects {
-			s.Conditions[kind][subject] = Condition{Since: s.Conditions[kind][subject].Since, Told: true, Severity: found[kind][subject].Severity, Steady: now.Add(steadyFor)}
+			c := Condition{Since: s.Conditions[kind][subject].Since, Told: true, Severity: found[kind][subject].Severity}
+			if c.Severity > 0 {
+				c.Steady = now.Add(steadyFor)
+			}
+			s.Conditions[kind][subject] = c
 		}
 	}
 	for kind, subjects := range ended {

@@ -108,7 +108,7 @@ func mailIn(attempts []steps.Attempt) []events.Mail {
 
 // wordsOfMail names the senders if there are several, so that one customer's request is not taken for another's.
 func wordsOfMail(mail []events.Mail, answers bool) string {
-	mixed := slices.ContainsFunc(mail, func(m events.Mail) bool { return m.Sender != mail[0].Sender })
+	mixed := slices.ContainsFunc(mail, func(m events.Mail) bool { return m.Author() != mail[0].Author() })
 	texts := make([]string, len(mail))
 	for i, m := range mail {
 		var answer struct{ Reply json.RawMessage } // of a colleague, or of a person
