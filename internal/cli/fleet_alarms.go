@@ -47,7 +47,7 @@ func (c *cli) fleetSeenCommand() *cobra.Command {
 		Long: `Ends an alarm that "tenure fleet" lists. The alarm about an approved call ends only in
 this way. Any other alarm also ends by itself after a repair, and comes back if the
 failures go on.`,
-		Example: "  tenure fleet seen \n  tenure fleet seen server/support/shop",
+		Example: "  tenure fleet seen JOB\n  tenure fleet seen server/support/shop",
 		Args:    oneArg("alarm"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			got, err := askNode[struct{ MarkAlarmSeen bool }](c, cmd, `mutation($id: ID!) { markAlarmSeen(id: $id) }`, map[string]any{"id": args[0]})
