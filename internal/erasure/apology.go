@@ -20,6 +20,10 @@ type answerState struct {
 	replyTo, replyFor string
 	byChain           bool // only the chain says whether the answer is shared
 
+	// Of a taking. Below feature level 5, an escalation ends as soon as a reply is stored, which may be in a later taking.
+	answeredBy string   // that reply's id
+	unposted   []string // the ids of its own undelivered replies
+
 	// Of its completion.
 	batch  []string // all the mail of the turn
 	next   string
@@ -70,16 +74,23 @@ func answerOfJob(j job.Record) answerState {
 		a.byChain = true
 	}
 
+	if j.Taking != nil && j.Taking.Escalated {
+		a.answeredBy = j.Taking.Answer.ID
+	}
+	for _, m := range job.Messages(j) {
+		if job.Unposted(m) {
+			a.unposted = append(a.unposted, m.ID)
+		}
+	}
+
 	return a
 }
 
 // unpostedReply returns the id of the newest undelivered reply in j's first chain, or "". If that
-// chain has had a shared turn, the reply is erased with it. Below feature level 5, an escalation's Answer may be undelivered too,
-// and in any chain.
+// chain has had a shared turn, the reply is erased with it.
 func unpostedReply(j job.Record) string {
 	for _, m := range slices.Backward(job.Messages(j)) {
-		answers := j.Taking.Escalated && m.ID == j.Taking.Answer.ID
-		if job.Unposted(m) && (answers || m.Chain == j.Baggage.Chain) {
+		if job.Unposted(m) && m.Chain == j.Baggage.Chain {
 			return m.ID
 		}
 	}
@@ -96,6 +107,7 @@ type answers struct {
 	finished  map[mailID]bool            // its last part has ended
 	split     map[mailID]bool            // a part says that more follow
 	newest    map[string]uint64          // the position of each job's newest version, by its key
+	unposted  map[mailID]bool            // people's replies in the takings that are erased
 	others    map[string]bool            // senders who had a turn together with the customer
 	shared    map[string]bool            // the chains of those turns
 	recalled  map[string]bool            // the chains of shared turns in memory, which outlasts completions
@@ -143,7 +155,7 @@ func (s *Search) answers() answers {
 		completed: map[mailID]answerState{}, awaited: map[mailID]bool{}, parts: map[mailID]map[string]bool{},
 		finished: map[mailID]bool{}, split: map[mailID]bool{},
 		newest: map[string]uint64{}, others: map[string]bool{}, shared: map[string]bool{},
-		recalled: map[string]bool{},
+		recalled: map[string]bool{}, unposted: map[mailID]bool{},
 	}
 	for _, c := range s.candidates {
 		mail := mailID{c.Seat, c.answer.mail}
@@ -168,7 +180,20 @@ func (s *Search) answers() answers {
 		}
 	}
 
+	for _, c := range s.candidates {
+		if c.taken && !all.outdated(c) {
+			for _, id := range c.answer.unposted {
+				all.unposted[mailID{c.Seat, id}] = true
+			}
+		}
+	}
+
 	return all
+}
+
+// outdated reports whether a message is a job that has a newer version.
+func (all answers) outdated(c *candidate) bool {
+	return c.Place == streams.Jobs && c.Seq < all.newest[c.work[0]]
 }
 
 func (all answers) recall(chains, others []string) {
@@ -226,13 +251,16 @@ func (s *Search) othersIn(c *candidate) []string {
 
 // owedBy reports whether a message shows that shared work has yet to post an answer. id is the same for all that show it.
 func (all answers) owedBy(c *candidate) (id string, owed bool) {
-	waits := c.taken && c.answer.mail != "" && c.answer.replyTo != ""
-	outdated := c.Place == streams.Jobs && c.Seq < all.newest[c.work[0]]
-	if !waits || outdated || !all.isShared(c) {
+	mail := mailID{c.Seat, c.answer.mail}
+	if reply := (mailID{c.Seat, c.answer.answeredBy}); all.unposted[reply] {
+		mail = reply
+	}
+
+	waits := c.taken && mail.id != "" && c.answer.replyTo != ""
+	if !waits || all.outdated(c) || !all.isShared(c) {
 		return "", false
 	}
 
-	mail := mailID{c.Seat, c.answer.mail}
 	turn, completed := all.completed[mail]
 	batch := append([]string{mail.id}, turn.batch...)
 	posted := slices.ContainsFunc(batch, func(id string) bool { return all.posted(mailID{c.Seat, id}, turn.long || c.answer.long) })

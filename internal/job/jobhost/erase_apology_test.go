@@ -383,3 +383,32 @@ func TestAPausedSeatApologizesForASharedEscalation(t *testing.T) {
 		r.wantChat(willAnswer, texts.Set{}.Get(texts.FailedPartly))
 	})
 }
+
+// The reply is in a second taking, which is Kim's alone.
+func TestAReplyAfterASharedEscalationHasLapsed(t *testing.T) {
+	for _, at := range []int{level.Four, level.Five} {
+		for failures, want := range map[int]string{0: "Call me.", 100: texts.Set{}.Get(texts.FailedPartly)} {
+			withRigAt(t, 15*time.Second, at, func(r *rig) {
+				r.t.Logf("level %d", at)
+				r.apply(chatCompany())
+				r.takeOver()
+				r.together([]string{callEscalate, sayDone}, "site:kim", "site:lee")
+				r.post(events.Mail{ID: "again", Sender: "site:kim", Conversation: zelda, Data: asJSON("Well?"), Baggage: events.Baggage{ReplyTo: zelda}})
+				r.Advance(time.Second)
+				r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+				r.Advance(6 * time.Minute)
+
+				if failures > 0 {
+					r.failPosts(failures)
+				}
+				r.must(r.intervene(job.Intervention{Verb: job.Write, Text: "Call me.", ID: "1"}))
+				r.Advance(time.Second)
+
+				r.until("she is erased", r.erase("site:kim"))
+				r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+				r.takeOver()
+				r.wantChat(willAnswer, want)
+			})
+		}
+	}
+}
