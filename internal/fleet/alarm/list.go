@@ -21,7 +21,7 @@ type Alarm struct {
 	Failure
 	Call Call // zero unless it is about an approved call
 
-	// Severity has a bit for the rank of each failure that Text names.
+	// Severity has a bit for the rank of each failure that Text names, so a greater value is worse.
 	Severity int
 	server   Failure // of the whole server, if Failure is that of one tool; else zero
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 
 	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/company/strictyaml"
 )
 
 // A Report is the result of a review.
@@ -32,7 +33,8 @@ func Deletions(before, after company.Company) (found company.Problems) {
 	is := after.Retention()
 
 	if is.Turns < was.Turns {
-		warn("turns", "falls from %v to %v, so older records of turns, sessions and attachments are deleted for good", was.Turns, is.Turns)
+		warn("turns", "falls from %v to %v, so older records of turns, sessions and attachments are deleted for good",
+			strictyaml.ShortDuration(was.Turns), strictyaml.ShortDuration(is.Turns))
 	}
 	if is.TurnsSize < was.TurnsSize {
 		warn("turns_size", "falls from %d to %d MiB, so the oldest records beyond that are deleted for good", was.TurnsSize>>20, is.TurnsSize>>20)

@@ -66,7 +66,7 @@ type Condition struct {
 	Told  bool      `json:"told,omitempty"`
 	// Severity is that of which people were told. It follows the finding down only from Steady on, so that flapping is one alert.
 	Severity int       `json:"severity,omitempty"`
-	Steady   time.Time `json:"steady,omitzero"`
+	Steady   time.Time `json:"steady,omitzero"` // zero for a finding without a severity
 }
 
 // A Digest is one message about some changes.
