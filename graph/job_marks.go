@@ -32,7 +32,7 @@ func JobBackground(ctx context.Context, d Deps, person string, j events.JobRecor
 }
 
 func (d *Deps) jobReader(who identity.Principal, view func(context.Context, func(projections.Reader) error) error) *jobinfo.Reader {
-	r := &jobinfo.Reader{Who: who, View: view, Jobs: d.Jobs, Records: d.Records}
+	r := &jobinfo.Reader{Who: who, View: view, Jobs: d.Jobs, Records: d.Records, Memories: d.Memories}
 	if d.Now != nil {
 		r.Now = d.present
 	}

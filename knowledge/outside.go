@@ -12,11 +12,12 @@ import (
 // CallRunning is the outcome of a call that the current turn waits for. The log never has it.
 const CallRunning events.CallOutcome = "running"
 
-// SeenCall is a call that reached outside, as people see it. The fields after CallDone but for EventIDs are kept
+// SeenCall is a call that reached outside, as people see it. The fields after CallDone but for EventIDs and Thread are kept
 // until its work is done.
 type SeenCall struct {
 	events.CallDone
 	EventIDs []string        `json:"event_ids,omitempty"`
+	Thread   string          `json:"thread,omitempty"` // as in events.OutsideCall
 	Args     json.RawMessage `json:"args,omitempty"`
 	Value    json.RawMessage `json:"value,omitempty"`
 	Why      string          `json:"why,omitempty"`
@@ -31,12 +32,13 @@ func (s *Seat) Outside(running map[events.RowID]bool) []SeenCall {
 		for _, r := range rows {
 			e, _ := r.Event.(events.EpisodeRecorded)
 			for _, c := range e.Calls {
-				all[c.Begun] = SeenCall{CallDone: c, EventIDs: e.EventIDs}
+				all[c.Begun] = SeenCall{CallDone: c, EventIDs: e.EventIDs, Thread: threadOf(e.Conversation)}
 			}
 		}
 	}
 	for _, c := range s.Calls() { // some are in an episode already, which says less
 		call := SeenCall{CallDone: c.Done(), EventIDs: c.EventIDs, Args: c.Args, Value: c.Value, Why: c.Why, Node: c.Node}
+		call.Thread = cmp.Or(c.Thread, all[call.Begun].Thread)
 		if c.Outcome == events.CallUnknown && running[c.ID()] {
 			call.Outcome = CallRunning
 		}
@@ -45,10 +47,19 @@ func (s *Seat) Outside(running map[events.RowID]bool) []SeenCall {
 	return slices.SortedFunc(maps.Values(all), func(a, b SeenCall) int { return cmp.Compare(b.Begun, a.Begun) })
 }
 
+func threadOf(conversation string) string {
+	if conversation == "" {
+		return ""
+	}
+	return events.TurnToken(conversation)
+}
+
 // outside answers an inquiry for calls.
 func (s *Seat) outside(q Inquiry) Answer {
+	thread := threadOf(q.Conversation)
 	all := slices.DeleteFunc(s.Outside(q.Running), func(c SeenCall) bool {
-		return len(q.Outcomes) > 0 && !slices.Contains(q.Outcomes, c.Outcome)
+		elsewhere := thread != "" && c.Thread != thread
+		return elsewhere || len(q.Outcomes) > 0 && !slices.Contains(q.Outcomes, c.Outcome)
 	})
 	some, a := page(q, all, func(c SeenCall) uint64 { return c.Begun })
 	a.UpTo, a.Calls = s.upTo, append([]SeenCall{}, some...) // calls keep their places when they return

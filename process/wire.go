@@ -31,7 +31,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	steps, recordsModule := n.wireRecords(memories)
 	conversations, conversationsModule := n.wireConversations()
 	jobs, jobsModule := n.wireJobs(memories, sandboxes, meter, allowances, channels)
-	notices, noticesModule := n.wireNotices(secrets, channels.Outbox, directMessages(slack), posture)
+	notices, noticesModule := n.wireNotices(secrets, channels.Outbox, directMessages(slack), posture, asker)
 	files, attachmentsModule := n.wireAttachments(memories, allowances, notices)
 	sessions, sessionsModule := n.wireSessions(memories)
 	servers, serversModule := n.wireMCP(ctx, alarms.Report)

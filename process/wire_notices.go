@@ -19,7 +19,9 @@ import (
 )
 
 // wireNotices tells people of the jobs that wait for them, and takes their decisions.
-func (n *Node) wireNotices(secrets secretReader, outbox *channel.Outbox, slack notify.Editor, posture *posture.Monitor) (*notify.Service, module) {
+func (n *Node) wireNotices(
+	secrets secretReader, outbox *channel.Outbox, slack notify.Editor, posture *posture.Monitor, memories jobinfo.Memories,
+) (*notify.Service, module) {
 	jobs, inboxes := n.newJobReader(), newInboxReader(n)
 	sender := &notify.Sender{
 		Company: n.company, Secret: secrets, Outbox: outbox, Slack: slack,
@@ -31,7 +33,7 @@ func (n *Node) wireNotices(secrets secretReader, outbox *channel.Outbox, slack n
 		Explainer: func(person string) notify.Explainer {
 			return &jobinfo.Reader{
 				Who: identity.OfPerson(person, identity.Decide), Company: n.company(), View: inboxes.View, Jobs: jobs, Inbox: inboxes.oldestMail,
-				Records: n.turnRecords(), Now: time.Now,
+				Records: n.turnRecords(), Memories: memories, Now: time.Now,
 			}
 		},
 		Decide: func(ctx context.Context, d job.Decision) error {

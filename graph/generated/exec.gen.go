@@ -13306,7 +13306,7 @@ type JobBackground {
   earlierLookups: Int!
   "The totals of the seat's rules that the call would count for, as of this request. Null if they are not known, or the job is no approval."
   totals: [JobTotal!]
-  "The conversation's last 10 calls of the same tool that are on record, oldest first, without refused ones and those of another memory scope. Null if they are not known, or the job is no approval."
+  "The conversation's last 10 calls of the same tool that are on record or in the seat's memory, oldest first, without refused ones and those recorded for another memory scope. Null if they are not known, or the job is no approval."
   earlierCalls: [JobEarlierCall!]
   "The record may have calls before those."
   moreEarlierCalls: Boolean!
@@ -13326,9 +13326,9 @@ type JobTotal {
 type JobEarlierCall {
   "When it began."
   at: Time!
-  "Its arguments as JSON text, shortened to 2,000 bytes. Null if they are withheld, as in JobLookup."
+  "Its arguments as JSON text, shortened to 2,000 bytes. Null if they are withheld, as in JobLookup, or if the call has no record."
   arguments: String
-  "made, failed or unknown."
+  "made, failed, running or unknown."
   outcome: String!
 }
 

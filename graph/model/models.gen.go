@@ -912,7 +912,7 @@ type JobBackground struct {
 	EarlierLookups int `json:"earlierLookups"`
 	// The totals of the seat's rules that the call would count for, as of this request. Null if they are not known, or the job is no approval.
 	Totals []*JobTotal `json:"totals,omitempty"`
-	// The conversation's last 10 calls of the same tool that are on record, oldest first, without refused ones and those of another memory scope. Null if they are not known, or the job is no approval.
+	// The conversation's last 10 calls of the same tool that are on record or in the seat's memory, oldest first, without refused ones and those recorded for another memory scope. Null if they are not known, or the job is no approval.
 	EarlierCalls []*JobEarlierCall `json:"earlierCalls,omitempty"`
 	// The record may have calls before those.
 	MoreEarlierCalls bool `json:"moreEarlierCalls"`
@@ -932,9 +932,9 @@ type JobConnection struct {
 type JobEarlierCall struct {
 	// When it began.
 	At time.Time `json:"at"`
-	// Its arguments as JSON text, shortened to 2,000 bytes. Null if they are withheld, as in JobLookup.
+	// Its arguments as JSON text, shortened to 2,000 bytes. Null if they are withheld, as in JobLookup, or if the call has no record.
 	Arguments *string `json:"arguments,omitempty"`
-	// made, failed or unknown.
+	// made, failed, running or unknown.
 	Outcome string `json:"outcome"`
 }
 

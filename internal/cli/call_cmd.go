@@ -62,8 +62,9 @@ minute after that, the list has the call's arguments and result. For earlier wor
 the calls that the seat still remembers, without these details.
 
 With --since or --until, the list comes from the record of turns, which reaches back for
-retention.turns. It names approvers and also has calls that only read, but lacks those that
-still run or whose node died.
+retention.turns. It names approvers and also has calls that only read. A call without a record,
+such as one whose node died, is added from the seat's memory; in JSON it has "position" instead
+of "run" and "step".
 
 With --archive and --key, it comes from an archive and needs no node. It has each attested
 call with its approval, and the arguments that archive.keep names. The command warns of each
@@ -92,8 +93,7 @@ tries the same work again learns about this call.`,
 				variables["outcomes"] = []string{outcome.value}
 			}
 			if when.given() {
-				when.into(variables)
-				return c.listRecordedCalls(cmd, variables, limit)
+				return c.listPastCalls(cmd, variables, when, limit)
 			}
 
 			return c.listCalls(cmd, variables, limit)

@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -43,18 +44,42 @@ func (c recordedCall) row() []string {
 	return []string{utc(&c.Began), plain.Text(c.Tool), cell(c.Outcome), cell(c.Epoch), approver, briefCall(c.Arguments, c.Why)}
 }
 
-func (c *cli) listRecordedCalls(cmd *cobra.Command, variables map[string]any, limit int) error {
+func (c *cli) listPastCalls(cmd *cobra.Command, variables map[string]any, when period, limit int) error {
+	recorded, more, err := c.recordedCalls(cmd, maps.Clone(variables), when, limit)
+	if err != nil {
+		return err
+	}
+	remembered, err := c.rememberedCalls(cmd, variables, when, limit)
+	if err != nil {
+		warn(cmd, "calls that still run or whose node died may be missing: "+plain.Line(err.Error()))
+	}
+
+	calls := withUnrecorded(recorded, remembered)
+	if more || len(calls) > limit {
+		warn(cmd, moreToShow)
+	}
+	calls = calls[:min(len(calls), limit)]
+	if slices.ContainsFunc(calls, func(call pastCall) bool { return call.span().Outcome == string(model.CallOutcomeUnknown) }) {
+		warn(cmd, meansUnknown)
+	}
+	warn(cmd, "the list lacks calls that an erasure or a restore removed; an archive has those too (--archive)")
+
+	return listing[pastCall]{whole: map[string]any{"calls": calls}, items: calls, header: pastCallsHeader, row: pastCall.row}.write(c.output(cmd))
+}
+
+func (c *cli) recordedCalls(cmd *cobra.Command, variables map[string]any, when period, limit int) (calls []recordedCall, more bool, _ error) {
 	type page struct {
 		client.Page[recordedCall]
 		RecordsBegin *time.Time
 	}
-	calls := []recordedCall{}
-	more := true
+	when.into(variables)
+
+	more = true
 	for more && len(calls) < limit {
 		variables["first"] = min(maxCallsAsked, limit-len(calls))
 		got, err := askNode[struct{ Calls page }](c, cmd, callsBetweenQuery, variables)
 		if err != nil {
-			return err
+			return nil, false, err
 		}
 		for _, call := range got.Calls.Nodes() {
 			// A step may have been stored twice.
@@ -69,12 +94,7 @@ func (c *cli) listRecordedCalls(cmd *cobra.Command, variables map[string]any, li
 		}
 	}
 
-	if more {
-		warn(cmd, moreToShow)
-	}
-	warn(cmd, "the record of turns lacks calls that still run, whose node died, or that an erasure or a restore removed; an archive has those too (--archive)")
-
-	return listing[recordedCall]{whole: map[string]any{"calls": calls}, items: calls, header: pastCallsHeader, row: recordedCall.row}.write(c.output(cmd))
+	return calls, more, nil
 }
 
 // listArchivedCalls also lists what a damaged archive still proves, and then fails.

@@ -20,6 +20,10 @@ func (p *period) add(cmd *cobra.Command, what string) {
 
 func (p *period) given() bool { return p.since.at != nil || p.until.at != nil }
 
+func (p *period) startsAfter(t time.Time) bool { return p.since.at != nil && t.Before(*p.since.at) }
+
+func (p *period) endsBy(t time.Time) bool { return p.until.at != nil && !t.Before(*p.until.at) }
+
 func (p *period) check() error {
 	if p.since.at != nil && p.until.at != nil && !p.since.at.Before(*p.until.at) {
 		return exit.Usagef("--until (%s) is not after --since (%s); write a later time, with its date", wallTime(p.until.at), wallTime(p.since.at))

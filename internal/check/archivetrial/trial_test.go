@@ -175,8 +175,9 @@ func (f *fleet) checkJudged(r report, calls int) {
 
 // checkCallShown fails until the record of turns has the call of an order.
 func (f *fleet) checkCallShown(o order) error {
-	shown, err := f.try("--addr", f.nodes[0].api, "call", "ls", o.desk().seat, "--until", time.Now().Format(time.RFC3339Nano), "--limit", "500", "-o", "json")
-	if err == nil && !strings.Contains(shown, o.text()) {
+	shown, err := f.try("--addr", f.nodes[0].api, "call", "ls", o.desk().seat, "--until", time.Now().Format(time.RFC3339Nano), "--limit", "500", "-o", "jsonl")
+	recorded := func(call string) bool { return strings.Contains(call, `"step":`) && strings.Contains(call, o.text()) }
+	if err == nil && !slices.ContainsFunc(strings.Split(shown, "\n"), recorded) {
 		return fmt.Errorf("order %d is not listed", o)
 	}
 	return err

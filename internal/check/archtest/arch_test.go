@@ -222,7 +222,7 @@ var folders = map[string]folderRule{
 	"internal/channel/integration": {[]string{"events", "refusal", "aggregates", "company", "commands", "duty", "child", "plain", "internal/fleet/peer"},
 		"a pass holds a worker lease and runs a program; it runs no seats"},
 	"internal/work/outcome": {[]string{"events", "projections", "internal/job"}, "every interface asks it what became of a mail, so it may know none of them"},
-	"internal/work/jobinfo": {[]string{"internal/job/rules", "events", "refusal", "company", "projections", "internal/job", "internal/job/approval", "internal/support/identity", "internal/work/outcome"},
+	"internal/work/jobinfo": {[]string{"knowledge", "internal/job/rules", "events", "refusal", "company", "projections", "internal/job", "internal/job/approval", "internal/support/identity", "internal/work/outcome"},
 		"the API and the notices both ask it, so it takes what it reads as interfaces"},
 	"internal/channel/dialogue": {[]string{"internal/work/outcome", "internal/channel", "internal/job", "company", "events", "projections"},
 		"what was said in a conversation follows from recorded facts alone, on a node and in a replay"},

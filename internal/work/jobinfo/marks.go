@@ -39,6 +39,8 @@ type Reader struct {
 	Inbox func(ctx context.Context, handle string, limit int) (mail []outcome.WaitingMail, complete bool)
 	// Records is nil if turns are not recorded.
 	Records Records
+	// Memories may be nil. Earlier calls are then not known.
+	Memories Memories
 	// Now says which period of a total is the current one. If it is nil, totals are not known.
 	Now func() time.Time
 

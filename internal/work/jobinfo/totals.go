@@ -4,33 +4,21 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/rules"
-	"github.com/seat-tenure/tenure/internal/support/identity"
-	"github.com/seat-tenure/tenure/internal/work/steps"
 )
 
-const (
-	maxEarlierCalls = 10
-	// soFarTimeout is for all jobs of a request together. The search of one long conversation can take thousands of reads.
-	soFarTimeout = time.Second
-)
+// soFarTimeout is for all jobs of a request together. The search of one long conversation can take thousands of reads.
+const soFarTimeout = time.Second
 
 // totalReader is a Jobs that can read a call's arguments, and the totals of a seat's rules.
 type totalReader interface {
 	Load(ctx context.Context, j job.Record, v events.JobData) ([]byte, error)
 	Total(ctx context.Context, handle, key string) (events.TotalCounted, error)
-}
-
-// callReader is a Records that can list calls.
-type callReader interface {
-	Calls(ctx context.Context, q steps.CallQuery) ([]steps.Call, steps.Place, error)
 }
 
 var periods = map[string]string{"day": "today", "week": "this week", "month": "this month"}
@@ -92,44 +80,4 @@ func whose(t company.Total, who events.Requester) string {
 		return "all who are not verified"
 	}
 	return "this user"
-}
-
-// earlierCalls returns the newest calls of an approval's tool in its conversation and memory scope, oldest first, or
-// nil if they are not known. Their arguments are withheld as in lookupsIn.
-func (r *Reader) earlierCalls(ctx context.Context, j job.Record) (all []job.EarlierCall, more bool) {
-	records, readable := r.Records.(callReader)
-	if !readable || r.Company.Retention().Turns == 0 {
-		return nil, false
-	}
-
-	// Mail without a conversation gets a job's id as one, but its calls until then are not recorded under that id.
-	_, ofJob := events.JobKey(j.Conversation)
-	matchesOthers := j.Conversation == "" || j.Baggage.Scope == events.MixedScope
-	if ofJob || matchesOthers {
-		return nil, false
-	}
-
-	calls, next, err := records.Calls(ctx, steps.CallQuery{
-		Handle: j.Handle, Conversation: j.Conversation, Tool: j.Tool,
-		Outcomes: []string{string(events.CallMade), string(events.CallFailed), string(events.CallUnknown)},
-	})
-	if err != nil {
-		return nil, false
-	}
-
-	calls = slices.DeleteFunc(calls, func(c steps.Call) bool { return c.Scope != j.Baggage.Scope })
-	more = next != steps.Place{} || len(calls) > maxEarlierCalls
-	calls = calls[:min(len(calls), maxEarlierCalls)]
-
-	all = []job.EarlierCall{}
-	slices.Reverse(calls)
-	for _, c := range calls {
-		earlier := job.EarlierCall{At: c.Step.At, Outcome: c.Step.Outcome}
-		if r.Who.Has(identity.Read) || j.Tool == "ask" || strings.Contains(j.Tool, "__") {
-			earlier.Arguments = events.Shorten(string(c.Step.Input), maxLookupText)
-		}
-		all = append(all, earlier)
-	}
-
-	return all, more
 }

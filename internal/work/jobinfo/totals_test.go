@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/internal/work/jobinfo"
 	"github.com/seat-tenure/tenure/internal/work/steps"
+	"github.com/seat-tenure/tenure/knowledge"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -23,6 +24,13 @@ type withTotal struct {
 	total events.TotalCounted
 	calls []steps.Call
 	slow  bool
+
+	remembered []knowledge.SeenCall
+	noHolder   error
+}
+
+func (c withTotal) Ask(context.Context, string, knowledge.Inquiry) (knowledge.Answer, error) {
+	return knowledge.Answer{Calls: c.remembered}, c.noHolder
 }
 
 func (withTotal) Load(_ context.Context, _ job.Record, args events.JobData) ([]byte, error) {
@@ -47,6 +55,7 @@ func (c withTotal) reader(t *testing.T) *jobinfo.Reader {
 	r := readerOf(c, ledger{turns: make([]projections.Completion, 1)})
 	r.Who = identity.OfPerson("ada", identity.Decide)
 	r.Records = c
+	r.Memories = c
 	r.Now = func() time.Time { return requested }
 
 	var err error
@@ -142,4 +151,24 @@ func TestEarlierCallsTakeASecondForAllJobs(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestEarlierCallsAreUnknownUnlessTheHolderListsTheConversation(t *testing.T) {
+	for name, c := range map[string]withTotal{"no holder": {noHolder: events.ErrUnavailable}, "an older build": {remembered: make([]knowledge.SeenCall, 1)}} {
+		if got := c.reader(t).SoFar(t.Context(), approvalToCall("shop__refund")).EarlierCalls; got != nil {
+			t.Errorf("%s: got %#v, want nil", name, got)
+		}
+	}
+}
+
+func TestAnUnrecordedCallIsListedWithoutItsArguments(t *testing.T) {
+	j := approvalToCall("shop__refund")
+	var c withTotal
+	for _, done := range []events.CallDone{{Tool: j.Tool, Outcome: events.CallUnknown}, {Tool: j.Tool, Outcome: events.CallRefused}, {Tool: "send"}} {
+		c.remembered = append(c.remembered, knowledge.SeenCall{CallDone: done, Thread: events.TurnToken(j.Conversation), Args: []byte(`{}`)})
+	}
+
+	if got := c.reader(t).SoFar(t.Context(), j).EarlierCalls; len(got) != 1 || got[0] != (job.EarlierCall{Outcome: "unknown"}) {
+		t.Errorf("got %+v", got)
+	}
 }
