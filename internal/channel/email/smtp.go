@@ -60,9 +60,24 @@ func (m *Mailer) person(to string) string {
 	return role.Email
 }
 
+// account looks the seat's account up anew for each attempt, so that correcting its server or its login in the company
+// rescues the posts that wait. A post keeps the sender's address with which it began.
+func (m *Mailer) account(p channel.Post) *company.EmailAccount {
+	original := p.Role.EmailAccount
+	role, _ := m.Company().Role(p.Seat)
+	current := role.EmailAccount
+	if original == nil || current == nil || current.Address != original.Address {
+		return original
+	}
+
+	return current
+}
+
 // Send implements channel.Channel. It returns the Message-ID.
 func (m *Mailer) Send(ctx context.Context, p channel.Post) (string, error) {
-	account, text := p.Role.EmailAccount, rendering{plain: p.Text}
+	account := m.account(p)
+	text := rendering{plain: p.Text}
+
 	// The links in other posts decide jobs, so those are neither rendered nor filed. Nor is a reply that quotes such a link.
 	reply := p.HasWords() && links.Without(p.Text) == p.Text
 	if reply && p.Kind != channel.KindPerson { // a person types plain text, in which 2*3*4 must keep its stars
