@@ -84,6 +84,42 @@ func TestEachBrokenDependencyRaisesAnAlarm(t *testing.T) {
 	}
 }
 
+func TestRepliesThatFailOverSMTPRaiseAnAlarm(t *testing.T) {
+	t.Parallel()
+
+	for name, c := range map[string]struct {
+		port      string
+		faults    emailtest.Faults
+		customers int // the fewest that raise it
+	}{
+		"wrong port":         {port: ":2525", customers: 1},
+		"refused recipients": {faults: emailtest.Faults{Refuse: 451}, customers: 5},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inRental(t, func(r *rental) {
+				open := strings.Replace(r.doc, "allow: []", `allow: ["*"]`, 1)
+				r.apply(strings.Replace(open, "smtp://localhost", "smtp://localhost"+c.port, 1))
+				r.mail.Fail(c.faults)
+				for i := range c.customers {
+					r.ask("reader", homeAlarms, noAlarms)
+					r.mail.Deliver("help@velo.example", fmt.Sprintf("From: customer-%d@c.example\nMessage-ID: <%[1]d@c.example>\n\nHello", i))
+					r.Advance(time.Minute)
+				}
+				r.ask("reader", homeAlarms, `\[{"id":"channel/support/e-mail","text":"\d+ attempts to post to e-mail failed[^"]*"}\]`)
+
+				r.mail.Fail(emailtest.Faults{})
+				r.apply(open)
+				r.Advance(10 * time.Minute)
+
+				r.ask("reader", homeAlarms, noAlarms)
+				if sent := r.sent(); strings.Count(sent, "@c.example Sorry.") != c.customers {
+					r.t.Errorf("got %s, want %d replies", sent, c.customers)
+				}
+			})
+		})
+	}
+}
+
 func TestOneCustomersMistakeRaisesNoAlarm(t *testing.T) {
 	inRental(t, func(r *rental) {
 		r.write("content", "velo__booking")
