@@ -23,3 +23,17 @@ func TestTurnsInHour(t *testing.T) {
 		}
 	}
 }
+
+func TestTurnsInHourLeavesOutAPersonsReply(t *testing.T) {
+	noon := time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC)
+	record := func(seq uint64, id, person string) events.Recorded {
+		e := done("dev", id, "k")
+		e.Detail = &events.TurnDetail{Person: person}
+		return events.Recorded{Stream: events.StreamWork, Seq: seq, At: noon, Event: e}
+	}
+
+	v := given(t, record(1, "turn", ""), record(2, "reply", "ada"))
+	if got := must(v.TurnsInHour("dev", noon)); got != 1 {
+		t.Errorf("got %d turns, want only the agent's", got)
+	}
+}
