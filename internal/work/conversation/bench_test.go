@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/seat-tenure/tenure/badgerstore"
 	"github.com/seat-tenure/tenure/events"
@@ -73,6 +74,24 @@ func heap() float64 {
 	return float64(m.HeapAlloc)
 }
 
+// countWeek returns a call of Days whose last day has all the conversations, so that it can skip no file.
+func countWeek(d *desk, conversations int) func(*testing.B) {
+	starts := make([]time.Time, 7)
+	for i := range starts {
+		starts[i] = time.Now().AddDate(0, 0, i-len(starts))
+	}
+
+	return func(b *testing.B) {
+		days, err := d.index.Days(b.Context(), starts, nil)
+		if err != nil {
+			b.Fatal(err)
+		}
+		if got := len(days[6].Conversations); got != conversations {
+			b.Fatalf("%d conversations, want %d", got, conversations)
+		}
+	}
+}
+
 // BenchmarkFind times an index whose files are on disk, beside a broker in memory. A node does "start" in
 // the background; "start and search" is a search that comes before it has begun.
 func BenchmarkFind(b *testing.B) {
@@ -102,6 +121,7 @@ func BenchmarkFind(b *testing.B) {
 			}
 			rare := find(conversation.Query{Search: "A-17.0"}, 1)
 			start(b)
+
 			run("build", func(b *testing.B) { d.must(os.RemoveAll(d.dir)); start(b) })
 			run("start", start)
 			run("start and search", func(b *testing.B) { d.restart(); rare(b) })
@@ -109,6 +129,8 @@ func BenchmarkFind(b *testing.B) {
 			run("common words", find(conversation.Query{Search: "order refund grosse"}, 30))
 			run("first page", find(conversation.Query{}, 30))
 			run("no failures", find(conversation.Query{State: outcome.Failed}, 0))
+			run("days", countWeek(d, size))
+
 			run("erasure", func(b *testing.B) {
 				d.add(events.StreamFleet, events.ErasureFound{ID: "era-5f1c0a9b3d7e2c48", WorkUpTo: d.count, Mail: []string{events.MailToken("shop", "m1")}})
 				d.must(d.index.Sync(b.Context()))
