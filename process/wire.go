@@ -26,12 +26,13 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	previews, previewsModule := n.wirePreviews()
 	sandboxes, sandboxesModule := n.wireSandboxes()
 	channels, channelsModule := n.wireChannels(posture, alarms.Report)
+	emailAccess := n.newEmailAccess(secrets)
 	memories, asker, memoryModule := n.wireMemory(ctx, meter, providers)
 
 	steps, recordsModule := n.wireRecords(memories)
 	conversations, conversationsModule := n.wireConversations()
 	jobs, jobsModule := n.wireJobs(memories, sandboxes, meter, allowances, channels)
-	notices, noticesModule := n.wireNotices(secrets, channels.Outbox, directMessages(slack), posture, asker)
+	notices, noticesModule := n.wireNotices(secrets, emailAccess, channels.Outbox, directMessages(slack), posture, asker)
 	files, attachmentsModule := n.wireAttachments(memories, allowances, notices)
 	sessions, sessionsModule := n.wireSessions(memories)
 	servers, serversModule := n.wireMCP(ctx, alarms.Report)
@@ -59,7 +60,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 		n.wireSlack(slack, channels, files, notices, posture, blocks),
 		n.wireCallbacks(secrets, channels),
 		n.wireWebChat(secrets, channels, files, previews, allowances, meter, posture, blocks, flags),
-		n.wireEmail(secrets, channels, files, allowances, blocks, jobs, alarms.Report),
+		n.wireEmail(emailAccess, channels, files, allowances, blocks, jobs, alarms.Report),
 		budgetModule, memoryModule, recordsModule, conversationsModule,
 		jobsModule, noticesModule, attachmentsModule,
 		n.wireLearning(memories, jobs),

@@ -14,12 +14,17 @@ import (
 	"github.com/seat-tenure/tenure/part"
 )
 
+// newEmailAccess is called once. Replies and notices must share their tokens, since a provider may replace a refresh token with
+// each use.
+func (n *Node) newEmailAccess(secrets secretReader) email.Access {
+	return email.Access{Secret: secrets, Tokens: new(email.TokenCache), Dial: n.EmailDial}
+}
+
 // wireEmail reads the e-mail accounts of the seats that this node holds, and sends their replies.
 func (n *Node) wireEmail(
-	secrets secretReader, channels *channel.Router, files *attach.Store, allowances allowances, blocks *blocklist.List, jobs *jobhost.Host,
+	access email.Access, channels *channel.Router, files *attach.Store, allowances allowances, blocks *blocklist.List, jobs *jobhost.Host,
 	report health.Reporter,
 ) module {
-	access := email.Access{Secret: secrets, Tokens: new(email.TokenCache), Dial: n.EmailDial}
 	filer := email.NewFiler(access, n.Log)
 	channels.Add(&email.Mailer{Access: access, Company: n.company, Filer: filer})
 	readers := &email.Readers{
@@ -28,7 +33,7 @@ func (n *Node) wireEmail(
 	}
 	return module{
 		loops: []task{filer.Run}, parts: []part.Part{readers}, channelErrors: readers.Unread,
-		preflight: func(ctx context.Context, role company.Role) error { return checkEmailSecrets(ctx, secrets, role) },
+		preflight: func(ctx context.Context, role company.Role) error { return checkEmailSecrets(ctx, access.Secret, role) },
 		retain: func(ctx context.Context) error {
 			return email.Prune(ctx, n.Store.Stream(events.StreamFleet), n.Store.Subjects())
 		},

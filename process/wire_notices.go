@@ -20,12 +20,12 @@ import (
 
 // wireNotices tells people of the jobs that wait for them, and takes their decisions.
 func (n *Node) wireNotices(
-	secrets secretReader, outbox *channel.Outbox, slack notify.Editor, posture *posture.Monitor, memories jobinfo.Memories,
+	secrets secretReader, mail email.Access, outbox *channel.Outbox, slack notify.Editor, posture *posture.Monitor, memories jobinfo.Memories,
 ) (*notify.Service, module) {
 	jobs, inboxes := n.newJobReader(), newInboxReader(n)
 	sender := &notify.Sender{
 		Company: n.company, Secret: secrets, Outbox: outbox, Slack: slack,
-		Email: &email.Mailer{Access: email.Access{Secret: secrets, Dial: n.EmailDial}, Company: n.company},
+		Email: &email.Mailer{Access: mail, Company: n.company},
 	}
 	standIn := &notify.StandIn{Unserved: n.noticesUnserved, CanSend: sender.Check}
 	notices := &notify.Service{

@@ -72,6 +72,7 @@ type rental struct {
 
 	statuses            sync.Map // with which services answer, by the first element of their path
 	imapDown, diskIsBad atomic.Bool
+	tokens              atomic.Int64 // that were issued for the mailbox
 
 	node *nodetest.Node
 	api  *pipeListener
@@ -99,6 +100,10 @@ func inRental(t *testing.T, test func(*rental)) {
 
 	r := &rental{secrets: t.TempDir()}
 	services := map[string]http.Handler{"model": modeltest.New(openai.API("openai-chat"), rentalModel), "mcp": mcptest.New(t, nil)}
+	services["token"] = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprintf(w, `{"access_token": "%s%d", "expires_in": 3600}`, emailtest.TokenPrefix, r.tokens.Add(1))
+	})
 	outside := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		w.Header().Set("Connection", "close") // an idle socket would stop the bubble's time
 		name := strings.Split(req.URL.Path, "/")[1]

@@ -262,3 +262,15 @@ func TestAnApproverSeesWhoWroteWhatInASharedTurn(t *testing.T) {
 		r.ask("maren", `{ jobs(first: 1) { edges { node { background { message } } } } }`, `site:eve wrote:.*please.*site:bob wrote:.*Thanks`)
 	})
 }
+
+func TestNoticesShareTheTokenOfAnOAuthAccount(t *testing.T) {
+	inRental(t, func(r *rental) {
+		outside := r.match("the company", r.doc, `(http://.*)/rest`)
+		r.apply(strings.Replace(r.doc, "password: mailbox", `oauth: {token_url: "`+outside+`/token", client_id: velo, client_secret: "${secret:mailbox}"}`, 1))
+		r.write("customer", "velo__waive")
+		r.Advance(time.Minute)
+
+		r.match("the request", r.sent(), `^maren@.*$`)
+		r.match("tokens", fmt.Sprint(r.tokens.Load()), `^1$`)
+	})
+}
