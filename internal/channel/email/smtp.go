@@ -108,7 +108,8 @@ func (m *Mailer) Send(ctx context.Context, p channel.Post) (string, error) {
 	defer hangUp()
 	client, err := m.login(ctx, account)
 	if err != nil {
-		return "", channel.NotSent(err) // never permanent: an operator has a day to repair the account
+		// Never permanent: an operator has a day to repair the account.
+		return "", channel.NotSent(&health.Error{Err: err, Status: "no connection or no login"})
 	}
 	if err := submit(client, account.Address, r.to, raw); err != nil {
 		return "", fmt.Errorf("%s: %w", account.SMTP.Addr, withoutRecipient(err, r))

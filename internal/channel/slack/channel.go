@@ -2,10 +2,14 @@ package slack
 
 import (
 	"context"
+	"errors"
 	"time"
+
+	slackgo "github.com/slack-go/slack"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/support/health"
 )
 
 const (
@@ -58,7 +62,7 @@ func (w *WebAPI) Send(ctx context.Context, p channel.Post) (string, error) {
 		return "", channel.NotSent(err)
 	}
 	ts, err := b.post(ctx, p)
-	return ts, classify(err)
+	return ts, classifyReply(err)
 }
 
 // Find implements channel.Finder.
@@ -68,7 +72,7 @@ func (w *WebAPI) Find(ctx context.Context, p channel.Post) (string, error) {
 		return "", err
 	}
 	ts, err := b.search(ctx, p, p.Since.Add(-clockMargin))
-	return ts, classify(err)
+	return ts, classifyReply(err)
 }
 
 // Pace implements channel.Pacer.
@@ -83,8 +87,28 @@ func (*WebAPI) Waking(mailIDs []string) string { return Waking(mailIDs) }
 // InThread implements channel.Threader.
 func (*WebAPI) InThread(mailID string) bool { return ChatKey(mailID) != "" }
 
+// classifyReply is classify, except that an operator has a day to replace a refused token. Notices to the staff do not wait for that.
+func classifyReply(err error) error {
+	if refusesToken(err) {
+		return channel.NotSent(withStatus(err))
+	}
+	return classify(err)
+}
+
+// withStatus marks the errors whose cause an alarm can name.
+func withStatus(err error) error {
+	if response, ok := errors.AsType[slackgo.StatusCodeError](err); ok {
+		return &health.Error{Err: err, Status: health.StatusLine(response.Code)}
+	}
+	if refusesToken(err) {
+		return &health.Error{Err: err, Status: "its token is refused"}
+	}
+	return err
+}
+
 // classify marks an error for the outbox.
 func classify(err error) error {
+	err = withStatus(err)
 	switch {
 	case permanent(err):
 		return channel.Permanent(err)

@@ -18,6 +18,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel/slack"
 	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
 	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
+	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/seat/seattest"
 )
 
@@ -171,6 +172,22 @@ func (d *desk) deliver(p channel.Post) error {
 	}
 }
 
+func TestARefusedTokenIsNoCustomersFault(t *testing.T) {
+	atDesk(t, func(t *testing.T, d *desk) {
+		uses := make(chan health.Use, 8)
+		d.outbox.Health = func(u health.Use) { uses <- u }
+		d.Inject("chat.postMessage", "C1", slacktest.Refuse("invalid_auth"), slacktest.Refuse("is_archived"))
+		d.deliver(d.post("a", channel.KindReply, "m"))
+
+		if u := <-uses; u.Status != "its token is refused" || u.Case != "" {
+			t.Errorf("invalid_auth counts as %+v", u)
+		}
+		if u := <-uses; u.Case == "" {
+			t.Errorf("is_archived counts as %+v", u)
+		}
+	})
+}
+
 func TestPostingThroughFaults(t *testing.T) {
 	type faults = []slacktest.Fault
 	lost := faults{slacktest.LoseResponse}
@@ -190,6 +207,7 @@ func TestPostingThroughFaults(t *testing.T) {
 		"incomplete reads":   {post: lost, read: faults{slacktest.Respond(`{}`), slacktest.Respond(`{"ok":true,"has_more":true}`)}, posts: 1},
 		"reading is refused": {post: lost, read: faults{slacktest.Refuse("missing_scope")}, posts: 1, fails: "missing_scope"},
 		"a permanent error":  {post: faults{slacktest.Refuse("is_archived")}, fails: "is_archived"},
+		"a revoked token":    {post: slices.Repeat(faults{slacktest.Refuse("token_revoked")}, 5), posts: 1},
 		"a day of limits":    {post: slices.Repeat(faults{slacktest.RateLimit(3600)}, 30), atLeast: 24 * time.Hour, fails: "24 hours"},
 	} {
 		t.Run(name, func(t *testing.T) {
