@@ -12,12 +12,12 @@ import (
 // CallRunning is the outcome of a call that the current turn waits for. The log never has it.
 const CallRunning events.CallOutcome = "running"
 
-// SeenCall is a call that reached outside, as people see it. The fields after CallDone but for EventIDs and Thread are kept
-// until its work is done.
+// SeenCall is a call that reached outside, as people see it. Args, Value, Why and Node are kept until its work is done.
 type SeenCall struct {
 	events.CallDone
 	EventIDs []string        `json:"event_ids,omitempty"`
 	Thread   string          `json:"thread,omitempty"` // as in events.OutsideCall
+	Scope    string          `json:"scope,omitempty"`  // of its episode, once it has one
 	Args     json.RawMessage `json:"args,omitempty"`
 	Value    json.RawMessage `json:"value,omitempty"`
 	Why      string          `json:"why,omitempty"`
@@ -32,13 +32,14 @@ func (s *Seat) Outside(running map[events.RowID]bool) []SeenCall {
 		for _, r := range rows {
 			e, _ := r.Event.(events.EpisodeRecorded)
 			for _, c := range e.Calls {
-				all[c.Begun] = SeenCall{CallDone: c, EventIDs: e.EventIDs, Thread: threadOf(e.Conversation)}
+				all[c.Begun] = SeenCall{CallDone: c, EventIDs: e.EventIDs, Thread: threadOf(e.Conversation), Scope: e.Origin.Scope}
 			}
 		}
 	}
 	for _, c := range s.Calls() { // some are in an episode already, which says less
 		call := SeenCall{CallDone: c.Done(), EventIDs: c.EventIDs, Args: c.Args, Value: c.Value, Why: c.Why, Node: c.Node}
 		call.Thread = cmp.Or(c.Thread, all[call.Begun].Thread)
+		call.Scope = all[call.Begun].Scope
 		if c.Outcome == events.CallUnknown && running[c.ID()] {
 			call.Outcome = CallRunning
 		}
@@ -54,14 +55,21 @@ func threadOf(conversation string) string {
 	return events.TurnToken(conversation)
 }
 
-// outside answers an inquiry for calls.
+// outside answers an inquiry for calls. Those of a conversation include the open calls that name none, as below feature level 5.
 func (s *Seat) outside(q Inquiry) Answer {
+	open := map[uint64]bool{}
+	for _, c := range s.Calls() {
+		open[c.begun()] = true
+	}
+
 	thread := threadOf(q.Conversation)
 	all := slices.DeleteFunc(s.Outside(q.Running), func(c SeenCall) bool {
-		elsewhere := thread != "" && c.Thread != thread
+		inDoubt := c.Thread == "" && open[c.Begun]
+		elsewhere := thread != "" && c.Thread != thread && !inDoubt
 		return elsewhere || len(q.Outcomes) > 0 && !slices.Contains(q.Outcomes, c.Outcome)
 	})
 	some, a := page(q, all, func(c SeenCall) uint64 { return c.Begun })
 	a.UpTo, a.Calls = s.upTo, append([]SeenCall{}, some...) // calls keep their places when they return
+
 	return a
 }

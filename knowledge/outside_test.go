@@ -73,3 +73,19 @@ func TestOutside(t *testing.T) {
 		})
 	}
 }
+
+func TestTheCallsOfAConversationIncludeOpenOnesInDoubt(t *testing.T) {
+	h := &history{}
+	for i, thread := range []string{events.TurnToken("kim"), events.TurnToken("lee"), ""} {
+		run := strconv.Itoa(i)
+		h.add(events.CallBegun{
+			RowBody:     events.RowBody{Handle: "dev", Key: events.RowKey(run + "/1"), Origin: told},
+			OutsideCall: events.OutsideCall{Run: run, Number: 1, Tool: run, Same: "s", EventIDs: []string{run}, Thread: thread},
+		})
+	}
+
+	got, err := h.Answer(knowledge.Inquiry{Want: knowledge.WantCalls, Conversation: "kim"}, h.now(), nil)
+	if err != nil || len(got.Calls) != 2 || got.Calls[0].Tool+got.Calls[1].Tool != "20" {
+		t.Errorf("got %+v, %v", got.Calls, err)
+	}
+}

@@ -912,9 +912,9 @@ type JobBackground struct {
 	EarlierLookups int `json:"earlierLookups"`
 	// The totals of the seat's rules that the call would count for, as of this request. Null if they are not known, or the job is no approval.
 	Totals []*JobTotal `json:"totals,omitempty"`
-	// The conversation's last 10 calls of the same tool that are on record or in the seat's memory, oldest first, without refused ones and those recorded for another memory scope. Null if they are not known, or the job is no approval.
+	// The conversation's last 10 calls of the same tool that are on record or in the seat's memory, oldest first, without refused ones and those of another memory scope. If there are more, failed ones are left out first. Null if they are not known, or the job is no approval.
 	EarlierCalls []*JobEarlierCall `json:"earlierCalls,omitempty"`
-	// The record may have calls before those.
+	// There may be more calls: older ones, or ones without a record that the seat's holder could not list.
 	MoreEarlierCalls bool `json:"moreEarlierCalls"`
 }
 

@@ -63,8 +63,8 @@ the calls that the seat still remembers, without these details.
 
 With --since or --until, the list comes from the record of turns, which reaches back for
 retention.turns. It names approvers and also has calls that only read. A call without a record,
-such as one whose node died, is added from the seat's memory; in JSON it has "position" instead
-of "run" and "step".
+such as one whose node died, is added from the seat's memory, without its approver.
+If no holder answers, the command warns, and "memoryRead" is false in JSON.
 
 With --archive and --key, it comes from an archive and needs no node. It has each attested
 call with its approval, and the arguments that archive.keep names. The command warns of each

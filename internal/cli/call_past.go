@@ -45,13 +45,14 @@ func (c recordedCall) row() []string {
 }
 
 func (c *cli) listPastCalls(cmd *cobra.Command, variables map[string]any, when period, limit int) error {
-	recorded, more, err := c.recordedCalls(cmd, maps.Clone(variables), when, limit)
+	// The two lists have slightly different orders, so the step of a call within the limit may be beyond it.
+	recorded, more, err := c.recordedCalls(cmd, maps.Clone(variables), when, limit+maxCallsAsked)
 	if err != nil {
 		return err
 	}
-	remembered, err := c.rememberedCalls(cmd, variables, when, limit)
-	if err != nil {
-		warn(cmd, "calls that still run or whose node died may be missing: "+plain.Line(err.Error()))
+	remembered, unread := c.rememberedCalls(cmd, variables, when, limit)
+	if unread != nil {
+		warn(cmd, "calls that still run or whose node died may be missing: "+plain.Line(unread.Error()))
 	}
 
 	calls := withUnrecorded(recorded, remembered)
@@ -64,7 +65,9 @@ func (c *cli) listPastCalls(cmd *cobra.Command, variables map[string]any, when p
 	}
 	warn(cmd, "the list lacks calls that an erasure or a restore removed; an archive has those too (--archive)")
 
-	return listing[pastCall]{whole: map[string]any{"calls": calls}, items: calls, header: pastCallsHeader, row: pastCall.row}.write(c.output(cmd))
+	whole := map[string]any{"calls": calls, "memoryRead": unread == nil}
+
+	return listing[pastCall]{whole: whole, items: calls, header: pastCallsHeader, row: pastCall.row}.write(c.output(cmd))
 }
 
 func (c *cli) recordedCalls(cmd *cobra.Command, variables map[string]any, when period, limit int) (calls []recordedCall, more bool, _ error) {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -17,11 +18,11 @@ type pastCall interface {
 }
 
 func (c recordedCall) span() steps.CallSpan {
-	return steps.CallSpan{Tool: c.Tool, Outcome: string(c.Outcome), Epoch: uint64(c.Epoch), Began: c.Began, Ended: c.Ended}
+	return steps.CallSpan{Tool: c.Tool, Outcome: string(c.Outcome), Epoch: uint64(c.Epoch), Mail: c.EventIds, Began: c.Began, Ended: c.Ended}
 }
 
 func (c outsideCall) span() steps.CallSpan {
-	s := steps.CallSpan{Tool: c.Tool, Outcome: string(c.Outcome), Epoch: uint64(c.Epoch)}
+	s := steps.CallSpan{Tool: c.Tool, Outcome: string(c.Outcome), Epoch: uint64(c.Epoch), Mail: c.EventIds}
 	if c.Began != nil {
 		s.Began = *c.Began
 	}
@@ -29,7 +30,11 @@ func (c outsideCall) span() steps.CallSpan {
 }
 
 func (c outsideCall) row() []string {
-	return []string{utc(c.Began), plain.Text(c.Tool), cell(c.Outcome), cell(c.Epoch), unknown, c.brief()}
+	says := c.brief()
+	if says == none { // the seat has dropped the arguments
+		says = "for the mail " + list(c.EventIds)
+	}
+	return []string{utc(c.Began), plain.Text(c.Tool), cell(c.Outcome), cell(c.Epoch), unknown, says}
 }
 
 // withUnrecorded merges the calls that only the seat's memory has into the recorded ones, newest first.
@@ -49,7 +54,7 @@ func withUnrecorded(recorded []recordedCall, remembered []outsideCall) []pastCal
 	return all
 }
 
-// rememberedCalls asks a seat's holder for the newest calls that began in a period. It stops once it has more than limit, and
+// rememberedCalls asks a seat's holder for the newest calls of a period. It stops once it has more than limit, and
 // after an error it returns those that it has.
 func (c *cli) rememberedCalls(cmd *cobra.Command, variables map[string]any, when period, limit int) (calls []outsideCall, _ error) {
 	variables["first"] = maxCallsAsked
@@ -62,7 +67,8 @@ func (c *cli) rememberedCalls(cmd *cobra.Command, variables map[string]any, when
 		var began time.Time
 		for _, call := range got.Calls.Nodes() {
 			began = call.span().Began
-			if !when.startsAfter(began) && !when.endsBy(began) {
+			at := *cmp.Or(call.Ended, &began) // the record goes by when a step was stored
+			if !when.startsAfter(at) && !when.endsBy(at) {
 				calls = append(calls, call)
 			}
 		}

@@ -281,7 +281,7 @@ func addSoFar(add func(name, value string), b *model.JobBackground) {
 	case b.EarlierCalls == nil:
 		add("earlier", unknown)
 	case b.MoreEarlierCalls:
-		add("earlier", "there may be older calls")
+		add("earlier", "this list may be incomplete")
 	}
 	for _, call := range b.EarlierCalls {
 		add("earlier", utc(&call.At)+" "+call.Outcome+" "+*cmp.Or(call.Arguments, new("")))

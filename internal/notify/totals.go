@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
 )
 
@@ -28,7 +29,7 @@ func (s *Service) soFar(ctx context.Context, c company.Company, g grant) *soFar 
 	case read.EarlierCalls == nil:
 		shown.EarlierNote = "The earlier calls are not known."
 	case read.MoreEarlierCalls:
-		shown.EarlierNote = "There may be older ones."
+		shown.EarlierNote = "This list may be incomplete."
 	}
 
 	return shown
@@ -38,6 +39,9 @@ func (s *Service) soFar(ctx context.Context, c company.Company, g grant) *soFar 
 func earlierLines(calls []job.EarlierCall, timezone string) (all []string) {
 	for _, c := range calls {
 		line := localTime(c.At, timezone) + ", " + c.Outcome
+		if c.Outcome == string(events.CallUnknown) {
+			line += " (it may have been made)"
+		}
 		if c.Arguments != "" {
 			line += ": " + c.Arguments
 		}

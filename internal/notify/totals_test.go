@@ -36,7 +36,7 @@ func TestPageSaysWhatIsKnownOfTotalsAndEarlierCalls(t *testing.T) {
 
 	expect("totals are not known", "earlier calls are not known")
 	s.Explainer = func(string) notify.Explainer { return splitRefund{} }
-	expect("29.5 of 40 used today", "made: K-1", "may be older ones")
+	expect("29.5 of 40 used today", "made: K-1", "may be incomplete")
 
 	c, err := company.Parse("", []byte(`{company: {name: Shop}, retention: {turns: 0s}, roles: [{handle: ada, kind: human, email: ada@shop.example},
 		{handle: support, runner: {exec: [agent]}, supervisor: ada}]}`))

@@ -15,6 +15,7 @@ import (
 const (
 	maxEarlierCalls    = 10
 	maxRememberedCalls = 100 // of all tools of a conversation
+	holderTimeout      = soFarTimeout / 2
 )
 
 // callReader is a Records that can list calls.
@@ -28,6 +29,7 @@ type Memories interface {
 }
 
 // earlierCalls returns the newest calls of an approval's tool in its conversation, oldest first, or nil if they are not known.
+// more says that the list may be incomplete.
 func (r *Reader) earlierCalls(ctx context.Context, j job.Record) (all []job.EarlierCall, more bool) {
 	records, readable := r.Records.(callReader)
 	if !readable || r.Memories == nil || r.Company.Retention().Turns == 0 {
@@ -49,26 +51,44 @@ func (r *Reader) earlierCalls(ctx context.Context, j job.Record) (all []job.Earl
 		return nil, false
 	}
 
-	remembered, err := r.Memories.Ask(ctx, j.Handle, knowledge.Inquiry{Want: knowledge.WantCalls, Conversation: j.Conversation, Limit: maxRememberedCalls})
-	thread := events.TurnToken(j.Conversation)
-	olderHolder := slices.ContainsFunc(remembered.Calls, func(c knowledge.SeenCall) bool { return c.Thread != thread }) // it does not filter
-	if err != nil || olderHolder {
+	remembered, whole := r.rememberedCalls(ctx, j)
+	all, inDoubt := unrecordedCalls(j, recorded, remembered)
+	all = append(all, recordedCalls(j, recorded, r.Who.Has(identity.Read))...)
+	slices.SortStableFunc(all, func(a, b job.EarlierCall) int { return a.At.Compare(b.At) })
+	more = next != steps.Place{} || !whole || inDoubt || len(all) > maxEarlierCalls
+
+	return shortlist(all), more
+}
+
+// shortlist drops the oldest calls beyond maxEarlierCalls. It begins with the failed ones, which anybody can cause.
+func shortlist(all []job.EarlierCall) []job.EarlierCall {
+	for len(all) > maxEarlierCalls {
+		i := max(0, slices.IndexFunc(all, func(c job.EarlierCall) bool { return c.Outcome == string(events.CallFailed) }))
+		all = slices.Delete(all, i, i+1)
+	}
+	return all
+}
+
+// rememberedCalls asks a silent holder only once, so that it leaves time for the request's other jobs.
+func (r *Reader) rememberedCalls(ctx context.Context, j job.Record) (_ []knowledge.SeenCall, whole bool) {
+	if slices.Contains(r.silent, j.Handle) {
+		return nil, false
+	}
+	ctx, cancel := context.WithTimeout(ctx, holderTimeout)
+	defer cancel()
+
+	answer, err := r.Memories.Ask(ctx, j.Handle, knowledge.Inquiry{Want: knowledge.WantCalls, Conversation: j.Conversation, Limit: maxRememberedCalls})
+	if err != nil {
+		r.silent = append(r.silent, j.Handle)
 		return nil, false
 	}
 
-	all = mergeCalls(j, recorded, remembered.Calls, r.Who.Has(identity.Read))
-	more = next != steps.Place{} || remembered.More || len(all) > maxEarlierCalls
-
-	return all[max(0, len(all)-maxEarlierCalls):], more
+	return answer.Calls, !answer.More
 }
 
-// mergeCalls lists the recorded calls of the memory scope of j, whose arguments are withheld as in lookupsIn. It adds the
-// remembered calls that have no step. Nothing says which scope those had, so it leaves their arguments out.
-func mergeCalls(j job.Record, recorded []steps.Call, remembered []knowledge.SeenCall, readsSeat bool) []job.EarlierCall {
-	all := []job.EarlierCall{}
-	var spans []steps.CallSpan
+// recordedCalls lists those of the memory scope of j, oldest first. Their arguments are withheld as in lookupsIn.
+func recordedCalls(j job.Record, recorded []steps.Call, readsSeat bool) (all []job.EarlierCall) {
 	for _, c := range slices.Backward(recorded) {
-		spans = append(spans, c.Span())
 		if c.Scope != j.Baggage.Scope {
 			continue
 		}
@@ -80,16 +100,32 @@ func mergeCalls(j job.Record, recorded []steps.Call, remembered []knowledge.Seen
 		all = append(all, earlier)
 	}
 
-	for _, c := range steps.Unrecorded(remembered, spanOf, spans) {
-		if c.Tool == j.Tool && c.Outcome != events.CallRefused {
-			all = append(all, job.EarlierCall{At: c.Began, Outcome: string(c.Outcome)})
-		}
-	}
-	slices.SortStableFunc(all, func(a, b job.EarlierCall) int { return a.At.Compare(b.At) })
-
 	return all
 }
 
+// unrecordedCalls lists the remembered calls that have no step. Their scope may be unknown, so it leaves their arguments out.
+// inDoubt says that there is one whose conversation is unknown, as are all that release 0.4.0 lists.
+func unrecordedCalls(j job.Record, recorded []steps.Call, remembered []knowledge.SeenCall) (all []job.EarlierCall, inDoubt bool) {
+	var spans []steps.CallSpan
+	for _, c := range recorded {
+		spans = append(spans, c.Span())
+	}
+
+	all = []job.EarlierCall{}
+	for _, c := range steps.Unrecorded(remembered, spanOf, spans) {
+		otherScope := j.Baggage.Scope != "" && !slices.Contains([]string{"", events.MixedScope, j.Baggage.Scope}, c.Scope)
+		switch {
+		case c.Tool != j.Tool, c.Outcome == events.CallRefused, otherScope:
+		case c.Thread == "":
+			inDoubt = true
+		default:
+			all = append(all, job.EarlierCall{At: c.Began, Outcome: string(c.Outcome)})
+		}
+	}
+
+	return all, inDoubt
+}
+
 func spanOf(c knowledge.SeenCall) steps.CallSpan {
-	return steps.CallSpan{Tool: c.Tool, Outcome: string(c.Outcome), Epoch: c.Epoch, Began: c.Began}
+	return steps.CallSpan{Tool: c.Tool, Outcome: string(c.Outcome), Epoch: c.Epoch, Mail: c.EventIDs, Began: c.Began}
 }

@@ -50,6 +50,7 @@ type Reader struct {
 	turns     map[projections.TurnFilter]projections.Page[projections.Completion]
 
 	soFarSpent time.Duration // of soFarTimeout
+	silent     []string      // seats whose holders have not answered
 }
 
 // Jobs reads the fleet's jobs, as graph.Jobs does. It may have the methods Summaries and Background too.

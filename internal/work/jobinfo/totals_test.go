@@ -2,6 +2,7 @@ package jobinfo_test
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -153,10 +154,15 @@ func TestEarlierCallsTakeASecondForAllJobs(t *testing.T) {
 	})
 }
 
-func TestEarlierCallsAreUnknownUnlessTheHolderListsTheConversation(t *testing.T) {
-	for name, c := range map[string]withTotal{"no holder": {noHolder: events.ErrUnavailable}, "an older build": {remembered: make([]knowledge.SeenCall, 1)}} {
-		if got := c.reader(t).SoFar(t.Context(), approvalToCall("shop__refund")).EarlierCalls; got != nil {
-			t.Errorf("%s: got %#v, want nil", name, got)
+func TestEarlierCallsAreIncompleteUnlessTheHolderListsTheConversation(t *testing.T) {
+	threadless := []knowledge.SeenCall{{CallDone: events.CallDone{Tool: "shop__refund"}}}
+	for name, c := range map[string]withTotal{"no holder": {noHolder: events.ErrUnavailable}, "an older build": {remembered: threadless}} {
+		c.calls = make([]steps.Call, 1)
+		r := c.reader(t)
+		for range 2 {
+			if got := r.SoFar(t.Context(), approvalToCall("shop__refund")); len(got.EarlierCalls) != 1 || !got.MoreEarlierCalls {
+				t.Errorf("%s: got %+v, want the recorded call and a warning", name, got)
+			}
 		}
 	}
 }
@@ -168,7 +174,22 @@ func TestAnUnrecordedCallIsListedWithoutItsArguments(t *testing.T) {
 		c.remembered = append(c.remembered, knowledge.SeenCall{CallDone: done, Thread: events.TurnToken(j.Conversation), Args: []byte(`{}`)})
 	}
 
+	j.Baggage.Scope = "sender:kim"
+	lees := c.remembered[0]
+	lees.Scope = "sender:lee"
+	c.remembered = append(c.remembered, lees)
+
 	if got := c.reader(t).SoFar(t.Context(), j).EarlierCalls; len(got) != 1 || got[0] != (job.EarlierCall{Outcome: "unknown"}) {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestFailedCallsHideNoneThatMayHavePaid(t *testing.T) {
+	c := withTotal{calls: slices.Repeat([]steps.Call{{Step: events.TurnStep{Outcome: "failed"}}}, 15)}
+	c.calls[14].Step.Outcome = "unknown"
+
+	got := c.reader(t).SoFar(t.Context(), approvalToCall("shop__refund"))
+	if len(got.EarlierCalls) != 10 || got.EarlierCalls[0].Outcome != "unknown" || !got.MoreEarlierCalls {
 		t.Errorf("got %+v", got)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/work/steps"
+	"github.com/seat-tenure/tenure/tool"
 )
 
 // pagedTools returns the tools of all calls that q chooses, oldest first, and how many pages they took.
@@ -98,6 +99,24 @@ func TestCallStoredTwiceIsListedOnce(t *testing.T) {
 
 		if got, _ := r.pagedTools(steps.CallQuery{Handle: "s"}); len(got) != 1 {
 			t.Errorf("got %v, want one refund", got)
+		}
+	})
+}
+
+func TestAReplayedResultIsNoSecondCall(t *testing.T) {
+	withRig(t, func(t *testing.T, r *rig) {
+		paid := tool.Past{Tool: "shop__refund", Same: "s", Outcome: events.CallMade, Value: []byte(`{"content":[{"type":"text","text":"paid"}]}`)}
+		replayed, _ := tool.NewEarlier(tool.Run{}, []tool.Past{paid}, false).Made(tool.Tool{Hints: []byte(`{}`)}, "s")
+		echoed := strings.Replace(string(paid.Value), "paid", "An earlier attempt at this work made this call at noon", 1)
+
+		a := r.begin("s", "c", "1")
+		for i, result := range [][]byte{paid.Value, replayed, []byte(echoed)} {
+			a.Add(events.TurnStep{Kind: events.StepCall, Tool: fmt.Sprint(i), Outcome: "made", Output: result})
+		}
+		a.Sync(t.Context())
+
+		if got, _ := r.pagedTools(steps.CallQuery{Handle: "s", Outcomes: []string{"made"}}); !slices.Equal(got, []string{"0", "2"}) {
+			t.Errorf("the calls %v count as made", got)
 		}
 	})
 }

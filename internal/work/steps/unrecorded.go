@@ -9,6 +9,7 @@ import (
 type CallSpan struct {
 	Tool, Outcome string
 	Epoch         uint64
+	Mail          []string // the ids
 	Began         time.Time
 	Ended         time.Time // needed only of a step
 }
@@ -16,15 +17,15 @@ type CallSpan struct {
 // Span returns the span of a recorded call.
 func (c Call) Span() CallSpan {
 	s := c.Step
-	return CallSpan{Tool: s.Tool, Outcome: s.Outcome, Epoch: c.Epoch, Began: s.At, Ended: s.At.Add(s.Took.Duration())}
+	return CallSpan{Tool: s.Tool, Outcome: s.Outcome, Epoch: c.Epoch, Mail: c.EventIDs, Began: s.At, Ended: s.At.Add(s.Took.Duration())}
 }
 
 // covers reports whether the step s may be that of a remembered call. One epoch has one clock.
 func (s CallSpan) covers(call CallSpan) bool {
 	alike := s.Tool == call.Tool && s.Outcome == call.Outcome && s.Epoch == call.Epoch
-	ended := s.Ended.Add(time.Millisecond) // durations are stored in whole milliseconds
+	during := !call.Began.Before(s.Began) && !call.Began.After(s.Ended.Add(time.Millisecond)) // durations are stored in whole milliseconds
 
-	return alike && !call.Began.Before(s.Began) && !call.Began.After(ended)
+	return alike && during && slices.ContainsFunc(call.Mail, func(id string) bool { return slices.Contains(s.Mail, id) })
 }
 
 // Unrecorded returns the remembered calls that have no step, oldest first. A seat remembers a call before it makes it, but

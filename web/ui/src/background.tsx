@@ -56,7 +56,7 @@ function SoFar({ of: { totals, earlierCalls, moreEarlierCalls } }: { of: JobBack
       {totals?.length !== 0 && <Fact label="Total">{totals?.map((t) => <p class="wraps">{t.text}</p>) ?? <p class="soft">Not known.</p>}</Fact>}
       {(earlierCalls?.length !== 0 || moreEarlierCalls) && (
         <Fact label="Earlier calls">
-          <p class="soft">{earlierCalls ? `Of this tool, in this conversation${moreEarlierCalls ? '; there may be older ones' : ''}:` : 'Not known: they are not on record for this conversation, or could not be read.'}</p>
+          <p class="soft">{earlierCalls ? `Of this tool, in this conversation${moreEarlierCalls ? '; this list may be incomplete' : ''}:` : 'Not known: they are not on record for this conversation, or could not be read.'}</p>
           {earlierCalls?.map((c) => (
             <p class="wraps">
               <time class="soft">{clock(c.at)}</time> <Badge status={[c.outcome === 'made' ? 'plain' : 'bad', c.outcome]} /> <bdi>{inWords(c.arguments ?? '')}</bdi>
