@@ -237,7 +237,7 @@ func (p *posting) report(ctx context.Context, err error) {
 	case p.traits.Machine: // all its posts have one address, which the company file names
 		u.Name = p.To
 		u.Case = ""
-	case failureOf(err).permanent && u.Status == health.Failed: // else the channel has said whose fault it is
+	case failureOf(err).permanent:
 		u.Case = p.To
 	}
 

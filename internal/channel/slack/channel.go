@@ -62,7 +62,7 @@ func (w *WebAPI) Send(ctx context.Context, p channel.Post) (string, error) {
 		return "", channel.NotSent(err)
 	}
 	ts, err := b.post(ctx, p)
-	return ts, classifyReply(err)
+	return ts, classify(err)
 }
 
 // Find implements channel.Finder.
@@ -72,7 +72,7 @@ func (w *WebAPI) Find(ctx context.Context, p channel.Post) (string, error) {
 		return "", err
 	}
 	ts, err := b.search(ctx, p, p.Since.Add(-clockMargin))
-	return ts, classifyReply(err)
+	return ts, classify(err)
 }
 
 // Pace implements channel.Pacer.
@@ -86,14 +86,6 @@ func (*WebAPI) Waking(mailIDs []string) string { return Waking(mailIDs) }
 
 // InThread implements channel.Threader.
 func (*WebAPI) InThread(mailID string) bool { return ChatKey(mailID) != "" }
-
-// classifyReply is classify, except that an operator has a day to replace a refused token. Notices to the staff do not wait for that.
-func classifyReply(err error) error {
-	if refusesToken(err) {
-		return channel.NotSent(withStatus(err))
-	}
-	return classify(err)
-}
 
 // withStatus marks the errors whose cause an alarm can name.
 func withStatus(err error) error {
@@ -110,6 +102,8 @@ func withStatus(err error) error {
 func classify(err error) error {
 	err = withStatus(err)
 	switch {
+	case refusesToken(err): // an operator has a day to replace it
+		return channel.NotSent(err)
 	case permanent(err):
 		return channel.Permanent(err)
 	case notSent(err):

@@ -256,9 +256,9 @@ func codeOf(err error) string {
 	return r.Err
 }
 
-func refusesToken(err error) bool {
-	return slices.Contains([]string{"invalid_auth", "not_authed", "token_revoked", "token_expired", "account_inactive"}, codeOf(err))
-}
+var tokenCodes = []string{"invalid_auth", "not_authed", "token_revoked", "token_expired", "account_inactive"}
+
+func refusesToken(err error) bool { return slices.Contains(tokenCodes, codeOf(err)) }
 
 // permanent reports whether Slack would refuse a retry too.
 func permanent(err error) bool {
