@@ -55,7 +55,8 @@ func threadOf(conversation string) string {
 	return events.TurnToken(conversation)
 }
 
-// outside answers an inquiry for calls. Those of a conversation include the open calls that name none, as below feature level 5.
+// outside answers an inquiry for calls. Below feature level 5 an open call may not name its conversation, so a
+// conversation's list includes such calls.
 func (s *Seat) outside(q Inquiry) Answer {
 	open := map[uint64]bool{}
 	for _, c := range s.Calls() {

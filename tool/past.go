@@ -169,6 +169,7 @@ func (e *Earlier) reworded(t Tool) error {
 }
 
 // noted is the recorded result. That of a server's tool says when it is from; our own have no place for it.
+// Lists of calls recognize the note by its first words.
 func noted(t Tool, p Past) json.RawMessage {
 	var result map[string]json.RawMessage
 	var content []json.RawMessage

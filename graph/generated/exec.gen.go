@@ -13308,7 +13308,7 @@ type JobBackground {
   totals: [JobTotal!]
   "The conversation's last 10 calls of the same tool that are on record or in the seat's memory, oldest first, without refused ones and those of another memory scope. If there are more, failed ones are left out first. Null if they are not known, or the job is no approval."
   earlierCalls: [JobEarlierCall!]
-  "There may be more calls: older ones, or ones without a record that the seat's holder could not list."
+  "There may be more calls: ones beyond the limit, or ones without a record that the seat's holder could not list."
   moreEarlierCalls: Boolean!
 }
 
@@ -13326,7 +13326,7 @@ type JobTotal {
 type JobEarlierCall {
   "When it began."
   at: Time!
-  "Its arguments as JSON text, shortened to 2,000 bytes. Null if they are withheld, as in JobLookup, or if the call has no record."
+  "Its arguments as JSON text, shortened to 2,000 bytes. Null if they are withheld, as in JobLookup, if the call has no record, or if they may be another customer's."
   arguments: String
   "made, failed, running or unknown."
   outcome: String!

@@ -914,7 +914,7 @@ type JobBackground struct {
 	Totals []*JobTotal `json:"totals,omitempty"`
 	// The conversation's last 10 calls of the same tool that are on record or in the seat's memory, oldest first, without refused ones and those of another memory scope. If there are more, failed ones are left out first. Null if they are not known, or the job is no approval.
 	EarlierCalls []*JobEarlierCall `json:"earlierCalls,omitempty"`
-	// There may be more calls: older ones, or ones without a record that the seat's holder could not list.
+	// There may be more calls: ones beyond the limit, or ones without a record that the seat's holder could not list.
 	MoreEarlierCalls bool `json:"moreEarlierCalls"`
 }
 
@@ -932,7 +932,7 @@ type JobConnection struct {
 type JobEarlierCall struct {
 	// When it began.
 	At time.Time `json:"at"`
-	// Its arguments as JSON text, shortened to 2,000 bytes. Null if they are withheld, as in JobLookup, or if the call has no record.
+	// Its arguments as JSON text, shortened to 2,000 bytes. Null if they are withheld, as in JobLookup, if the call has no record, or if they may be another customer's.
 	Arguments *string `json:"arguments,omitempty"`
 	// made, failed, running or unknown.
 	Outcome string `json:"outcome"`

@@ -50,9 +50,9 @@ func (c *cli) listPastCalls(cmd *cobra.Command, variables map[string]any, when p
 	if err != nil {
 		return err
 	}
-	remembered, unread := c.rememberedCalls(cmd, variables, when, limit)
-	if unread != nil {
-		warn(cmd, "calls that still run or whose node died may be missing: "+plain.Line(unread.Error()))
+	remembered, memoryErr := c.rememberedCalls(cmd, variables, when, limit)
+	if memoryErr != nil {
+		warn(cmd, "calls that still run or whose node died may be missing: "+plain.Line(memoryErr.Error()))
 	}
 
 	calls := withUnrecorded(recorded, remembered)
@@ -65,7 +65,7 @@ func (c *cli) listPastCalls(cmd *cobra.Command, variables map[string]any, when p
 	}
 	warn(cmd, "the list lacks calls that an erasure or a restore removed; an archive has those too (--archive)")
 
-	whole := map[string]any{"calls": calls, "memoryRead": unread == nil}
+	whole := map[string]any{"calls": calls, "memoryRead": memoryErr == nil}
 
 	return listing[pastCall]{whole: whole, items: calls, header: pastCallsHeader, row: pastCall.row}.write(c.output(cmd))
 }

@@ -11,6 +11,9 @@ import (
 	"github.com/seat-tenure/tenure/plain"
 )
 
+// longCall is how long before a period a call is looked for that may have ended in it.
+const longCall = 24 * time.Hour
+
 // pastCall is a recordedCall, or an outsideCall that the record of turns lacks.
 type pastCall interface {
 	span() steps.CallSpan
@@ -72,7 +75,7 @@ func (c *cli) rememberedCalls(cmd *cobra.Command, variables map[string]any, when
 				calls = append(calls, call)
 			}
 		}
-		if !got.Calls.PageInfo.HasNextPage || when.startsAfter(began) {
+		if !got.Calls.PageInfo.HasNextPage || when.startsAfter(began.Add(longCall)) {
 			break
 		}
 		variables["after"] = got.Calls.PageInfo.EndCursor

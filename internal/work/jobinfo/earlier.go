@@ -86,15 +86,21 @@ func (r *Reader) rememberedCalls(ctx context.Context, j job.Record) (_ []knowled
 	return answer.Calls, !answer.More
 }
 
-// recordedCalls lists those of the memory scope of j, oldest first. Their arguments are withheld as in lookupsIn.
+// otherScope reports whether a call in that memory scope is known to be for somebody else than j.
+func otherScope(j job.Record, scope string) bool {
+	return !slices.Contains([]string{"", events.MixedScope, j.Baggage.Scope}, scope)
+}
+
+// recordedCalls lists calls oldest first. It withholds arguments as lookupsIn does, and those that may be another customer's.
 func recordedCalls(j job.Record, recorded []steps.Call, readsSeat bool) (all []job.EarlierCall) {
 	for _, c := range slices.Backward(recorded) {
-		if c.Scope != j.Baggage.Scope {
+		if otherScope(j, c.Scope) {
 			continue
 		}
 
 		earlier := job.EarlierCall{At: c.Step.At, Outcome: c.Step.Outcome}
-		if readsSeat || j.Tool == "ask" || strings.Contains(j.Tool, "__") {
+		readable := readsSeat || j.Tool == "ask" || strings.Contains(j.Tool, "__")
+		if readable && c.Scope == j.Baggage.Scope {
 			earlier.Arguments = events.Shorten(string(c.Step.Input), maxLookupText)
 		}
 		all = append(all, earlier)
@@ -104,7 +110,7 @@ func recordedCalls(j job.Record, recorded []steps.Call, readsSeat bool) (all []j
 }
 
 // unrecordedCalls lists the remembered calls that have no step. Their scope may be unknown, so it leaves their arguments out.
-// inDoubt says that there is one whose conversation is unknown, as are all that release 0.4.0 lists.
+// inDoubt says that there is one whose conversation is unknown. A holder of release 0.4.0 names no conversations.
 func unrecordedCalls(j job.Record, recorded []steps.Call, remembered []knowledge.SeenCall) (all []job.EarlierCall, inDoubt bool) {
 	var spans []steps.CallSpan
 	for _, c := range recorded {
@@ -113,9 +119,8 @@ func unrecordedCalls(j job.Record, recorded []steps.Call, remembered []knowledge
 
 	all = []job.EarlierCall{}
 	for _, c := range steps.Unrecorded(remembered, spanOf, spans) {
-		otherScope := j.Baggage.Scope != "" && !slices.Contains([]string{"", events.MixedScope, j.Baggage.Scope}, c.Scope)
 		switch {
-		case c.Tool != j.Tool, c.Outcome == events.CallRefused, otherScope:
+		case c.Tool != j.Tool, c.Outcome == events.CallRefused, j.Baggage.Scope != "" && otherScope(j, c.Scope): // an episode may have a scope that its mail lacks
 		case c.Thread == "":
 			inDoubt = true
 		default:

@@ -28,9 +28,14 @@ type withTotal struct {
 
 	remembered []knowledge.SeenCall
 	noHolder   error
+	hung       bool
 }
 
-func (c withTotal) Ask(context.Context, string, knowledge.Inquiry) (knowledge.Answer, error) {
+func (c withTotal) Ask(ctx context.Context, _ string, _ knowledge.Inquiry) (knowledge.Answer, error) {
+	if c.hung {
+		<-ctx.Done()
+		return knowledge.Answer{}, ctx.Err()
+	}
 	return knowledge.Answer{Calls: c.remembered}, c.noHolder
 }
 
@@ -116,14 +121,14 @@ func TestATotalNamesItsRuleAndWhatAnUnknownAmountAdds(t *testing.T) {
 
 func TestEarlierCallsAreOfTheJobsScope(t *testing.T) {
 	var c withTotal
-	for _, scope := range []string{"sender:a", "sender:b", ""} {
+	for _, scope := range []string{"sender:a", "sender:b", events.MixedScope} {
 		c.calls = append(c.calls, steps.Call{TurnAttempt: events.TurnAttempt{Scope: scope}, Step: events.TurnStep{Input: []byte(scope)}})
 	}
 
 	j := approvalToCall("shop__refund")
 	j.Baggage.Scope = "sender:b"
-	if got := c.reader(t).SoFar(t.Context(), j).EarlierCalls; len(got) != 1 || got[0].Arguments != "sender:b" {
-		t.Errorf("got %+v, want only the call for b", got)
+	if got := c.reader(t).SoFar(t.Context(), j).EarlierCalls; len(got) != 2 || got[0].Arguments != "" || got[1].Arguments != "sender:b" {
+		t.Errorf("got %+v, want the shared call without its arguments, and the call for b", got)
 	}
 }
 
@@ -158,11 +163,8 @@ func TestEarlierCallsAreIncompleteUnlessTheHolderListsTheConversation(t *testing
 	threadless := []knowledge.SeenCall{{CallDone: events.CallDone{Tool: "shop__refund"}}}
 	for name, c := range map[string]withTotal{"no holder": {noHolder: events.ErrUnavailable}, "an older build": {remembered: threadless}} {
 		c.calls = make([]steps.Call, 1)
-		r := c.reader(t)
-		for range 2 {
-			if got := r.SoFar(t.Context(), approvalToCall("shop__refund")); len(got.EarlierCalls) != 1 || !got.MoreEarlierCalls {
-				t.Errorf("%s: got %+v, want the recorded call and a warning", name, got)
-			}
+		if got := c.reader(t).SoFar(t.Context(), approvalToCall("shop__refund")); len(got.EarlierCalls) != 1 || !got.MoreEarlierCalls {
+			t.Errorf("%s: got %+v, want the recorded call and a warning", name, got)
 		}
 	}
 }
@@ -192,4 +194,16 @@ func TestFailedCallsHideNoneThatMayHavePaid(t *testing.T) {
 	if len(got.EarlierCalls) != 10 || got.EarlierCalls[0].Outcome != "unknown" || !got.MoreEarlierCalls {
 		t.Errorf("got %+v", got)
 	}
+}
+
+func TestAHungHolderIsAskedOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := withTotal{hung: true}.reader(t)
+		began := time.Now()
+		for range 3 {
+			if got := r.SoFar(t.Context(), approvalToCall("shop__refund")); !got.MoreEarlierCalls || time.Since(began) >= time.Second {
+				t.Errorf("got %+v after %s", got, time.Since(began))
+			}
+		}
+	})
 }

@@ -1,10 +1,8 @@
 package steps
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"slices"
 	"strings"
 
@@ -48,26 +46,6 @@ func CallFailed(s events.TurnStep) bool {
 	failed := s.Outcome == string(events.CallFailed) || s.Refusal == string(refusal.BadArguments)
 
 	return s.Outcome == string(events.CallUnknown) || failed && !s.Final
-}
-
-// replayNote begins a server's result that tool.Earlier has taken from an earlier attempt. Records have it, so its words must stay.
-const replayNote = "An earlier attempt at this work made this call at "
-
-// asListed turns a step that only got an earlier attempt's result into a refusal, so that one refund does not read as two.
-// Should a server answer with the same words, the seat's memory still has the call; see Unrecorded.
-func asListed(s events.TurnStep) events.TurnStep {
-	if s.Outcome != string(events.CallMade) || !bytes.Contains(s.Output, []byte(replayNote)) {
-		return s
-	}
-
-	var result struct{ Content []struct{ Text string } }
-	_ = json.Unmarshal(s.Output, &result) // any other form is no replay
-	if len(result.Content) > 1 && strings.HasPrefix(result.Content[0].Text, replayNote) {
-		s.Outcome = string(events.CallRefused)
-		s.Error = "an earlier attempt made this call, and the agent got its result"
-	}
-
-	return s
 }
 
 // CallQuery chooses calls of one seat.
@@ -155,7 +133,7 @@ func (r Reader) addCalls(ctx context.Context, page callPage, q CallQuery, from, 
 			continue
 		}
 		for _, s := range e.Steps {
-			if c := (Call{e.TurnAttempt, asListed(s), m.Seq}); q.wants(c) {
+			if c := r.asListed(ctx, q.Handle, Call{e.TurnAttempt, s, m.Seq}); q.wants(c) {
 				page.insert(newer, c)
 			}
 		}

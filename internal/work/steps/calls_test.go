@@ -109,13 +109,18 @@ func TestAReplayedResultIsNoSecondCall(t *testing.T) {
 		replayed, _ := tool.NewEarlier(tool.Run{}, []tool.Past{paid}, false).Made(tool.Tool{Hints: []byte(`{}`)}, "s")
 		echoed := strings.Replace(string(paid.Value), "paid", "An earlier attempt at this work made this call at noon", 1)
 
-		a := r.begin("s", "c", "1")
-		for i, result := range [][]byte{paid.Value, replayed, []byte(echoed)} {
-			a.Add(events.TurnStep{Kind: events.StepCall, Tool: fmt.Sprint(i), Outcome: "made", Output: result})
+		for name, results := range map[string][][]byte{"replayed": {paid.Value, replayed}, "lost": {replayed}, "echoed": {paid.Value, []byte(echoed)}} {
+			for _, result := range results {
+				a := r.begin("s", "c", name)
+				a.Add(events.TurnStep{Kind: events.StepCall, Tool: name, Outcome: "made", Output: result})
+				a.Sync(t.Context())
+				r.advance(time.Second)
+			}
 		}
-		a.Sync(t.Context())
 
-		if got, _ := r.pagedTools(steps.CallQuery{Handle: "s", Outcomes: []string{"made"}}); !slices.Equal(got, []string{"0", "2"}) {
+		got, _ := r.pagedTools(steps.CallQuery{Handle: "s", Outcomes: []string{"made"}})
+		slices.Sort(got)
+		if !slices.Equal(got, []string{"echoed", "echoed", "lost", "replayed"}) {
 			t.Errorf("the calls %v count as made", got)
 		}
 	})
