@@ -88,7 +88,7 @@ func (d Direct) Edit(ctx context.Context, message string, p channel.Post) (gone 
 		form.Set("ts", at.TS)
 		err = b.call(ctx, "chat.update", form, nil)
 	}
-	return permanent(err), err
+	return permanent(err) && !refusesToken(err), err
 }
 
 func cardForm(at Address, p channel.Post) url.Values {

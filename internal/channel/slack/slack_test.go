@@ -188,6 +188,23 @@ func TestARefusedTokenIsNoCustomersFault(t *testing.T) {
 	})
 }
 
+func TestANoticeWaitsForANewToken(t *testing.T) {
+	atDesk(t, func(t *testing.T, d *desk) {
+		direct := slack.Direct{API: d.api}
+		p := d.post("a", channel.KindDirect, "m")
+		p.Card = &channel.Card{Title: "Erased"}
+		d.Inject("conversations.open", "", slacktest.Refuse("invalid_auth"))
+		d.Inject("chat.update", "D1", slacktest.Refuse("invalid_auth"))
+
+		if _, err := direct.Send(t.Context(), p); (health.Use{}).Ended(err, "").Status != "its token is refused" {
+			t.Errorf("sending fails with %v, which names no cause", err)
+		}
+		if final, err := direct.Edit(t.Context(), "slack:D1:1.000001", p); final || !strings.Contains(fmt.Sprint(err), "invalid_auth") {
+			t.Errorf("editing fails with %v; final: %t", err, final)
+		}
+	})
+}
+
 func TestPostingThroughFaults(t *testing.T) {
 	type faults = []slacktest.Fault
 	lost := faults{slacktest.LoseResponse}
