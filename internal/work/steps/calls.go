@@ -133,7 +133,7 @@ func (r Reader) addCalls(ctx context.Context, page callPage, q CallQuery, from, 
 			continue
 		}
 		for _, s := range e.Steps {
-			if c := r.asListed(ctx, q.Handle, Call{e.TurnAttempt, s, m.Seq}); q.wants(c) {
+			if c := r.asListed(ctx, q, Call{e.TurnAttempt, s, m.Seq}); q.wants(c) {
 				page.insert(newer, c)
 			}
 		}

@@ -109,10 +109,17 @@ func TestAReplayedResultIsNoSecondCall(t *testing.T) {
 		replayed, _ := tool.NewEarlier(tool.Run{}, []tool.Past{paid}, false).Made(tool.Tool{Hints: []byte(`{}`)}, "s")
 		echoed := strings.Replace(string(paid.Value), "paid", "An earlier attempt at this work made this call at noon", 1)
 
-		for name, results := range map[string][][]byte{"replayed": {paid.Value, replayed}, "lost": {replayed}, "echoed": {paid.Value, []byte(echoed)}} {
-			for _, result := range results {
+		for name, attempts := range map[string][][][]byte{
+			"replayed": {{paid.Value}, {replayed}},
+			"lost":     {{replayed}, {replayed}},
+			"two":      {{paid.Value}, {replayed, replayed}},
+			"echoed":   {{paid.Value}, {[]byte(echoed)}},
+		} {
+			for _, results := range attempts {
 				a := r.begin("s", "c", name)
-				a.Add(events.TurnStep{Kind: events.StepCall, Tool: name, Outcome: "made", Output: result})
+				for _, result := range results {
+					a.Add(events.TurnStep{Kind: events.StepCall, Tool: name, Outcome: "made", Output: result})
+				}
 				a.Sync(t.Context())
 				r.advance(time.Second)
 			}
@@ -120,7 +127,7 @@ func TestAReplayedResultIsNoSecondCall(t *testing.T) {
 
 		got, _ := r.pagedTools(steps.CallQuery{Handle: "s", Outcomes: []string{"made"}})
 		slices.Sort(got)
-		if !slices.Equal(got, []string{"echoed", "echoed", "lost", "replayed"}) {
+		if !slices.Equal(got, []string{"echoed", "echoed", "lost", "replayed", "two", "two"}) {
 			t.Errorf("the calls %v count as made", got)
 		}
 	})

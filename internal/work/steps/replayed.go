@@ -27,21 +27,34 @@ func replayed(s events.TurnStep) bool {
 
 // asListed turns a step that only got an earlier attempt's result into a refusal, so that one refund does not read as two.
 // Unless it finds the earlier step, this one has to stand for the call.
-func (r Reader) asListed(ctx context.Context, handle string, c Call) Call {
-	if !replayed(c.Step) {
+func (r Reader) asListed(ctx context.Context, q CallQuery, c Call) Call {
+	q.Outcomes = nil
+	if !q.wants(c) || !replayed(c.Step) { // which spares the read
 		return c
 	}
 
-	original := func(s events.TurnStep) bool {
-		return s.Tool == c.Step.Tool && s.Outcome == string(events.CallMade) && bytes.Equal(s.Input, c.Step.Input) && !replayed(s)
-	}
-	attempts, _ := r.Work(ctx, handle, c.Conversation, c.WorkKey) // in doubt, the call is listed twice
-	for _, a := range attempts {
-		if a.Began.Before(c.Began) && slices.ContainsFunc(a.Steps, original) {
-			c.Step.Outcome = string(events.CallRefused)
-			c.Step.Error = "an earlier attempt made this call, and the agent got its result"
-		}
+	attempts, _ := r.Work(ctx, q.Handle, c.Conversation, c.WorkKey) // in doubt, the call is listed twice
+	if recordedBefore(attempts, c) {
+		c.Step.Outcome = string(events.CallRefused)
+		c.Step.Error = "an earlier attempt made this call, and the agent got its result"
 	}
 
 	return c
+}
+
+// recordedBefore reports whether an attempt before that of c has a step for it. If c is the nth of equal calls, that takes n steps.
+func recordedBefore(attempts []Attempt, c Call) bool {
+	most := 0
+	for _, a := range attempts {
+		equal := slices.DeleteFunc(slices.Clone(a.Steps), func(s events.TurnStep) bool {
+			return s.Tool != c.Step.Tool || s.Outcome != c.Step.Outcome || !bytes.Equal(s.Input, c.Step.Input)
+		})
+		if a.Run == c.Run {
+			i := slices.IndexFunc(equal, func(s events.TurnStep) bool { return s.Number == c.Step.Number })
+			return i >= 0 && i < most
+		}
+		most = max(most, len(equal))
+	}
+
+	return false
 }
