@@ -46,6 +46,7 @@ func (d Direct) open(ctx context.Context, p channel.Post) (_ bot, in Address, er
 	if err != nil {
 		err = fmt.Errorf("conversations.open, which needs the scope im:write: %w", err)
 	}
+
 	return b, in, channel.RetryAfter(channel.NotSent(withStatus(err)), retryAfter(err))
 }
 
