@@ -70,7 +70,7 @@ func (c *cli) rememberedCalls(cmd *cobra.Command, variables map[string]any, when
 		var began time.Time
 		for _, call := range got.Calls.Nodes() {
 			began = call.span().Began
-			at := *cmp.Or(call.Ended, &began) // the record goes by when a step was stored
+			at := *cmp.Or(call.Ended, &began) // steps are selected by the time they were stored
 			if !when.startsAfter(at) && !when.endsBy(at) {
 				calls = append(calls, call)
 			}

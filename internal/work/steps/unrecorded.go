@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// CallSpan is what a seat's memory and the record of turns both say of a call. They share no id.
+// CallSpan has the fields by which a remembered call is matched with its step. The two share no id.
 type CallSpan struct {
 	Tool, Outcome string
 	Epoch         uint64
