@@ -78,7 +78,7 @@ func contentOf(e events.CallAttested) uint64 {
 		changed            bool
 	}
 	fixed := maphash.Comparable(seed, facts{e.CallRef, e.Revision, gist(e.Approval), e.Approval.Changed})
-	return quickprint(fixed, e.WorkKey, e.Tool, e.Approval.Job, string(e.Arguments))
+	return quickprint(fixed, e.WorkKey, e.Tool, e.Approval.Job, string(e.Arguments), e.Version)
 }
 
 // attested judges the attestation of a call. One that is stored twice counts once.

@@ -47,6 +47,7 @@ type CallAttested struct {
 	Revision  uint64          `json:"revision"` // of the company, whose rules let the call pass
 	Approval  Approval        `json:"approval,omitzero"`
 	Arguments json.RawMessage `json:"arguments,omitempty"` // an object with those that archive.keep names
+	Version   string          `json:"version,omitempty"`   // of the program or service that asked for the call, if it had reported one
 	Kept
 }
 

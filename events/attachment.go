@@ -21,6 +21,7 @@ type Attachment struct {
 	Bytes   int64  `json:"bytes"`              // -1 if that is not known
 	LeftOut string `json:"left_out,omitempty"` // why the file was not stored
 	Path    string `json:"path,omitempty"`     // where a program finds it; set for the length of a turn
+	Fetch   string `json:"fetch,omitempty"`    // the name by which a service asks for it; likewise
 
 	// Where it is stored. Agents are not shown these.
 	Scope  string `json:"scope,omitempty"`
@@ -48,6 +49,7 @@ func decodeAttachments(h Header) (files []Attachment) {
 		return []Attachment{{Name: "attachments", Type: "application/octet-stream", Bytes: -1, LeftOut: "the mail's list of files cannot be read"}}
 	}
 	for i := range files {
+		files[i].Fetch = ""
 		if files[i].Path, files[i].Mail = "", ""; files[i].LeftOut == "" {
 			files[i].Mail = h.Get(HeaderID) // whatever the list says, it names no file of other mail
 		}

@@ -121,6 +121,8 @@ type JobRecorded struct {
 	Authority JobAuthority `json:"authority,omitzero"`
 	// Decided is when a person approved or denied the call, from feature level 5.
 	Decided time.Time `json:"decided,omitzero"`
+	// Version is that of the program or service that asked for the call, from feature level 5.
+	Version string `json:"version,omitempty"`
 	// Unsent is the last call that was given up because its attestation failed. Spent is taken back only together with a new
 	// Unsent. The next attempt concludes that call as refused before it makes its own.
 	Unsent CallRef `json:"unsent,omitzero"`

@@ -82,7 +82,7 @@ type StepKind string
 const (
 	StepStarted      StepKind = "started"      // Revision
 	StepMail         StepKind = "mail"         // Input: the event as agents read it
-	StepInstructions StepKind = "instructions" // Model, Text
+	StepInstructions StepKind = "instructions" // Model or Version, and Text
 	StepDocuments    StepKind = "documents"    // Output: the passages that the turn opens with; or Error
 	StepResumed      StepKind = "resumed"      // From, Taken
 	StepAnswer       StepKind = "answer"       // one request to a model: Model, Usage, and Text and Calls, or Error
@@ -118,6 +118,10 @@ type TurnStep struct {
 	Rule      string    `json:"rule,omitempty"`     // that denied the call, or made it wait for approval
 	Approval  Approval  `json:"approval,omitzero"`  // of an approved call, from feature level 5
 	Trace     string    `json:"trace,omitempty"`    // the id of the attempt's trace, in its mail steps, from feature level 5
+
+	// From feature level 5.
+	Program bool   `json:"program,omitempty"` // in the first step: the agent is a program or a service, which can report its version
+	Version string `json:"version,omitempty"` // that it has reported
 
 	// The rest is for the attempt that resumes this one.
 	Calls   int             `json:"calls,omitempty"`   // that the answer asks for

@@ -158,7 +158,7 @@ func (q queryResolver) TurnRecord(ctx context.Context, handle, eventID string) (
 	out := make([]*model.AttemptRecord, len(attempts))
 	for i, a := range attempts {
 		mail, _ := a.Step(events.StepMail)
-		out[i] = &model.AttemptRecord{Attempt: attemptOf(a), Steps: stepsOf(a), MissingSteps: a.Missing(), TraceID: text(mail.Trace)}
+		out[i] = &model.AttemptRecord{Attempt: attemptOf(a), Steps: stepsOf(a), MissingSteps: a.Missing(), TraceID: text(mail.Trace), Version: text(a.Version())}
 	}
 	return out, err
 }

@@ -16,7 +16,7 @@ var openFields = map[string]string{
 	"Attempt":                "run handle eventIds conversation sender number epoch node began stepCount outcome took error usage",
 	"AttemptConnection":      "edges pageInfo recordsBegin",
 	"AttemptEdge":            "cursor node",
-	"AttemptRecord":          "attempt steps missingSteps traceId",
+	"AttemptRecord":          "attempt steps missingSteps traceId version",
 	"AttemptsEnded":          "epoch end count why at",
 	"Call":                   "position tool to outcome why arguments result began ended epoch eventIds node",
 	"CallConnection":         "asOf edges pageInfo totalCount",

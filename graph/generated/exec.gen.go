@@ -157,6 +157,7 @@ type ComplexityRoot struct {
 		MissingSteps func(childComplexity int) int
 		Steps        func(childComplexity int) int
 		TraceID      func(childComplexity int) int
+		Version      func(childComplexity int) int
 	}
 
 	AttemptsEnded struct {
@@ -500,6 +501,7 @@ type ComplexityRoot struct {
 		Outcome     func(childComplexity int) int
 		OwnToolUses func(childComplexity int) int
 		Revision    func(childComplexity int) int
+		Version     func(childComplexity int) int
 	}
 
 	ExplainedCall struct {
@@ -2354,6 +2356,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.AttemptRecord.TraceID(childComplexity), true
+	case "AttemptRecord.version":
+		if e.ComplexityRoot.AttemptRecord.Version == nil {
+			break
+		}
+
+		return e.ComplexityRoot.AttemptRecord.Version(childComplexity), true
 
 	case "AttemptsEnded.at":
 		if e.ComplexityRoot.AttemptsEnded.At == nil {
@@ -3776,6 +3784,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ExplainedAttempt.Revision(childComplexity), true
+	case "ExplainedAttempt.version":
+		if e.ComplexityRoot.ExplainedAttempt.Version == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedAttempt.Version(childComplexity), true
 
 	case "ExplainedCall.approval":
 		if e.ComplexityRoot.ExplainedCall.Approval == nil {
@@ -12043,6 +12057,8 @@ type AttemptRecord {
   missingSteps: Int!
   "The id of its OpenTelemetry trace. Null if it was not traced or not sampled, and below feature level 5."
   traceId: String
+  "The version that its program or service reported. Null if there was none, and below feature level 5."
+  version: String
 }
 
 "What became of a message. Texts are shortened to 1,000 bytes; turnRecord has them whole."
@@ -12109,6 +12125,8 @@ type ExplainedAttempt {
   began: Time
   "Of the company; null if the steps are not on record."
   revision: Count
+  "As in AttemptRecord."
+  version: String
   "The models that the steps name."
   models: [String!]!
   "As in Attempt; null if it has no end on record."
@@ -13014,7 +13032,7 @@ type RecordedCall {
 type Alarm {
   "Its name. For an approved call, this is the id of the job."
   id: ID!
-  "provider, server, mailbox, channel, secret, disk or approved_call. More may be added."
+  "provider, server, service, mailbox, channel, secret, disk or approved_call. More may be added."
   kind: String!
   "The seat; null for the alarm of a node."
   handle: ID
@@ -14047,6 +14065,8 @@ func (ec *executionContext) childFields_AttemptRecord(ctx context.Context, field
 		return ec.fieldContext_AttemptRecord_missingSteps(ctx, field)
 	case "traceId":
 		return ec.fieldContext_AttemptRecord_traceId(ctx, field)
+	case "version":
+		return ec.fieldContext_AttemptRecord_version(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type AttemptRecord", field.Name)
 }
@@ -14687,6 +14707,8 @@ func (ec *executionContext) childFields_ExplainedAttempt(ctx context.Context, fi
 		return ec.fieldContext_ExplainedAttempt_began(ctx, field)
 	case "revision":
 		return ec.fieldContext_ExplainedAttempt_revision(ctx, field)
+	case "version":
+		return ec.fieldContext_ExplainedAttempt_version(ctx, field)
 	case "models":
 		return ec.fieldContext_ExplainedAttempt_models(ctx, field)
 	case "outcome":
@@ -22843,6 +22865,29 @@ func (ec *executionContext) fieldContext_AttemptRecord_traceId(_ context.Context
 	return graphql.NewScalarFieldContext("AttemptRecord", field, false, false, "String")
 }
 
+func (ec *executionContext) _AttemptRecord_version(ctx context.Context, field graphql.CollectedField, obj *model.AttemptRecord) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_AttemptRecord_version(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Version, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_AttemptRecord_version(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("AttemptRecord", field, false, false, "String")
+}
+
 func (ec *executionContext) _AttemptsEnded_epoch(ctx context.Context, field graphql.CollectedField, obj *model.AttemptsEnded) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -28368,6 +28413,29 @@ func (ec *executionContext) _ExplainedAttempt_revision(ctx context.Context, fiel
 }
 func (ec *executionContext) fieldContext_ExplainedAttempt_revision(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("ExplainedAttempt", field, false, false, "Count")
+}
+
+func (ec *executionContext) _ExplainedAttempt_version(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedAttempt) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedAttempt_version(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Version, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedAttempt_version(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedAttempt", field, false, false, "String")
 }
 
 func (ec *executionContext) _ExplainedAttempt_models(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedAttempt) (ret graphql.Marshaler) {
@@ -53078,6 +53146,11 @@ func (ec *executionContext) _AttemptRecord(ctx context.Context, sel ast.Selectio
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
+		case "version":
+			out.Values[i] = ec._AttemptRecord_version(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -55264,6 +55337,11 @@ func (ec *executionContext) _ExplainedAttempt(ctx context.Context, sel ast.Selec
 			}
 		case "revision":
 			out.Values[i] = ec._ExplainedAttempt_revision(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "version":
+			out.Values[i] = ec._ExplainedAttempt_version(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}

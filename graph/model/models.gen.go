@@ -45,7 +45,7 @@ func (Accepted) IsOperationResult() {}
 type Alarm struct {
 	// Its name. For an approved call, this is the id of the job.
 	ID string `json:"id"`
-	// provider, server, mailbox, channel, secret, disk or approved_call. More may be added.
+	// provider, server, service, mailbox, channel, secret, disk or approved_call. More may be added.
 	Kind string `json:"kind"`
 	// The seat; null for the alarm of a node.
 	Handle *string `json:"handle,omitempty"`
@@ -205,6 +205,8 @@ type AttemptRecord struct {
 	MissingSteps int `json:"missingSteps"`
 	// The id of its OpenTelemetry trace. Null if it was not traced or not sampled, and below feature level 5.
 	TraceID *string `json:"traceId,omitempty"`
+	// The version that its program or service reported. Null if there was none, and below feature level 5.
+	Version *string `json:"version,omitempty"`
 }
 
 // Attempts on one mail that ended in the same way.

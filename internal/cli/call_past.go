@@ -16,8 +16,11 @@ import (
 	"github.com/seat-tenure/tenure/plain"
 )
 
-// pastCallsHeader is that of the lists from the record of turns and from an archive.
-var pastCallsHeader = []string{"BEGAN", "TOOL", "OUTCOME", "EPOCH", "APPROVED BY", "SAYS"}
+// The headers of the lists from the record of turns and from an archive.
+var (
+	pastCallsHeader     = []string{"BEGAN", "TOOL", "OUTCOME", "EPOCH", "APPROVED BY", "SAYS"}
+	archivedCallsHeader = []string{"BEGAN", "TOOL", "OUTCOME", "EPOCH", "APPROVED BY", "VERSION", "SAYS"}
+)
 
 const callsBetweenQuery = `query($handle: ID!, $since: Time, $until: Time, $outcomes: [CallOutcome!], $first: Int, $after: String) {
   calls: callsBetween(handle: $handle, since: $since, until: $until, outcomes: $outcomes, first: $first, after: $after) {
@@ -119,7 +122,7 @@ func (c *cli) listArchivedCalls(cmd *cobra.Command, from *archiveFlags, q eviden
 	if slices.ContainsFunc(l.Calls, func(call evidence.Call) bool { return call.Outcome == evidence.Unknown }) {
 		warn(cmd, "UNKNOWN: the call may have been made, and the archive does not have its outcome")
 	}
-	err = listing[evidence.Call]{whole: l, items: l.Calls, header: pastCallsHeader, row: archivedCallRow}.write(c.output(cmd))
+	err = listing[evidence.Call]{whole: l, items: l.Calls, header: archivedCallsHeader, row: archivedCallRow}.write(c.output(cmd))
 	if l.Damage != "" {
 		return errors.New(l.Damage)
 	}
@@ -132,5 +135,10 @@ func archivedCallRow(c evidence.Call) []string {
 	if c.Approval != nil {
 		approver = plain.Text(c.Approval.By)
 	}
-	return []string{utc(&c.Began), plain.Text(c.Tool), c.Outcome, cell(c.Epoch), approver, briefCall(c.Arguments, nil)}
+	version := none
+	if c.Version != nil {
+		version = plain.Text(*c.Version)
+	}
+
+	return []string{utc(&c.Began), plain.Text(c.Tool), c.Outcome, cell(c.Epoch), approver, version, briefCall(c.Arguments, nil)}
 }

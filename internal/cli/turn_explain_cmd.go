@@ -23,7 +23,7 @@ const explainTurnQuery = `query($handle: ID!, $id: ID!) {
     turns {
       handle eventId outcome why job { id kind tool state outcome to by decidedAt }
       attempts {
-        node epoch movedFrom moveReason began revision models outcome error ownToolUses
+        node epoch movedFrom moveReason began revision version models outcome error ownToolUses
         calls { tool arguments outcome error approved approvedBy requested approval { job by at revision access changed } }
       }
     }
@@ -174,6 +174,7 @@ func turnRows(t explain.ExplainedTurn) (rows [][]string) {
 
 func ranOn(seat string, a explain.ExplainedAttempt) string {
 	p := phrases{seat + " on " + known(a.Node), fmt.Sprint("epoch ", a.Epoch), "revision " + known(a.Revision)}
+	p.add("version %s", a.Version)
 	for _, model := range a.Models {
 		p.add("model %s", &model)
 	}

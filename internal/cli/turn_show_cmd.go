@@ -22,7 +22,7 @@ const shownOfValue = 2000
 
 const recordFields = `attempt { ` + attemptFields + ` }
   steps { number kind at took revision model text tool input output error outcome ` + stepUsageFields + ` resumedSteps rule approved cut redacted }
-  missingSteps traceId`
+  missingSteps traceId version`
 
 const turnRecordQuery = `query($handle: ID!, $id: ID!) { turnRecord(handle: $handle, eventId: $id) { ` + recordFields + ` } }`
 
@@ -30,7 +30,7 @@ type attemptRecord model.AttemptRecord
 
 func (r *attemptRecord) UnmarshalJSON(b []byte) error { return unmarshalModel(b, r) }
 func (r attemptRecord) MarshalJSON() ([]byte, error) {
-	return marshalModel(r, recordFields, "rule", "traceId")
+	return marshalModel(r, recordFields, "rule", "traceId", "version")
 }
 
 func (c *cli) turnShowCommand() *cobra.Command {
@@ -94,6 +94,9 @@ func (p *recordPage) attempt(r attemptRecord) {
 		p.WriteByte('\n')
 	}
 	fmt.Fprintf(p, "attempt %d on %s, epoch %s, began %s\n", a.Number, plain.Text(a.Node), cell(a.Epoch), wallTime(&a.Began))
+	if r.Version != nil {
+		fmt.Fprintf(p, "version %s\n", plain.Text(*r.Version))
+	}
 	if r.TraceID != nil {
 		fmt.Fprintf(p, "trace %s\n", plain.Text(*r.TraceID))
 	}

@@ -37,6 +37,7 @@ type Call struct {
 	Revision  uint64             `json:"revision"`
 	WorkKey   string             `json:"workKey"`
 	Approval  *Approval          `json:"approval"`
+	Version   *string            `json:"version"` // of the program or service that asked for it
 
 	// A node's list has these keys too. They are always null, because an archive does not keep them.
 	Why      any `json:"why"`
@@ -176,6 +177,7 @@ func (j *join) attest(chapter string, m events.Message, e events.CallAttested) {
 	call := &Call{
 		Chapter: chapter, Position: m.Seq, Run: e.Run, Number: e.Number, Tool: e.Tool, Outcome: outcomes[before.outcome],
 		Arguments: e.Arguments, Began: m.At, Epoch: e.Epoch, Owner: e.Owner, Revision: e.Revision, WorkKey: e.WorkKey,
+		Version: recorded(e.Version),
 	}
 	if a := e.Approval; a != (events.Approval{}) {
 		call.Approval = &Approval{Job: a.Job, By: a.By, At: recorded(a.At), Revision: recorded(a.Revision), Access: recorded(a.Access), Changed: a.Changed}

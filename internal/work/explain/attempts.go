@@ -71,6 +71,7 @@ func (t TurnFacts) tried() []events.Tried {
 
 func recordedAttempt(a steps.Attempt) ExplainedAttempt {
 	out := ExplainedAttempt{Node: text(a.Owner.NodeID()), Epoch: uint(a.Epoch), Began: stamped(a.Began), Models: []string{}, Calls: []ExplainedCall{}}
+	out.Version = text(a.Version())
 	_, answered := a.Step(events.StepAnswer)
 	for _, s := range a.Steps {
 		// The instructions name the model that was configured, and a fallback may have answered.
@@ -95,6 +96,16 @@ func recordedAttempt(a steps.Attempt) ExplainedAttempt {
 		}
 	}
 	return out
+}
+
+// lacksVersion reports whether a program or a service has worked on an attempt, and no version of it is on record.
+func lacksVersion(a steps.Attempt) bool {
+	start, _ := a.Step(events.StepStarted)
+	end, _ := a.End()
+	called := slices.ContainsFunc(a.Steps, func(s events.TurnStep) bool { return s.Kind == events.StepCall && !s.Approved })
+	onlyWaited := end.Outcome == "waiting" && !called // as for a service that could not be reached
+
+	return start.Program && !onlyWaited && a.Version() == ""
 }
 
 // nameApprover credits the call that the job held which t resumes. The node makes it before the agent runs, so if its step is

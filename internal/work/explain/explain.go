@@ -255,6 +255,8 @@ func gapsOf(f WorkFacts) []string {
 		add(t.OnRecord() && !t.Whole() && t.Forgotten, "the memory of %s does not list a turn's outside calls, so some may be missing", t.Handle)
 		add(t.Completion == nil && t.Parked == nil && t.Kept == nil && state != "", "a completion of %s has expired, and the record of its post with it", t.Handle)
 		add(t.JobID() != "" && t.Job == nil, "the record of %s has expired or was erased", t.JobID())
+
+		add(slices.ContainsFunc(t.Attempts, lacksVersion), "no version of the program or service is on record for an attempt of %s", t.Handle)
 		add(f.usedSandbox(t), "what the sandbox of %s spent is counted only in `tenure usage`", t.JobID())
 	}
 	add(f.More, "the work has more turns than are shown")

@@ -43,6 +43,7 @@ type ExplainedAttempt struct {
 	MoveReason  *string         `json:"moveReason"`
 	Began       *time.Time      `json:"began"`
 	Revision    *int64          `json:"revision"`
+	Version     *string         `json:"version"`
 	Models      []string        `json:"models"`
 	Outcome     *string         `json:"outcome"`
 	Error       *string         `json:"error"`

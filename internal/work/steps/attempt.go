@@ -117,3 +117,14 @@ func (r *Recorder) BeginSync() (wait func(context.Context)) {
 	written := r.w.hurry(&r.due)
 	return func(ctx context.Context) { r.w.await(ctx, written) }
 }
+
+// Version returns the version that the attempt's program or service has reported, or "".
+func (a Attempt) Version() string {
+	for _, s := range a.Steps {
+		if s.Version != "" {
+			return s.Version
+		}
+	}
+
+	return ""
+}

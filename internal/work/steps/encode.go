@@ -70,7 +70,7 @@ func redact(s events.TurnStep, hide func(string) string) events.TurnStep {
 	if hide == nil {
 		return s
 	}
-	for _, text := range [...]*string{&s.Text, &s.Error, &s.Tool, &s.CallID} {
+	for _, text := range [...]*string{&s.Text, &s.Error, &s.Tool, &s.CallID, &s.Version} {
 		if hidden := hide(*text); hidden != *text {
 			*text, s.Redacted = hidden, true
 		}

@@ -13,4 +13,6 @@ type Hooks struct {
 
 	// RecordsTraces reports whether the fleet's level lets a turn's record name its trace.
 	RecordsTraces func() bool
+	// RecordsVersions reports whether it lets a node store what programs report about themselves.
+	RecordsVersions func() bool
 }

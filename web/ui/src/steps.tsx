@@ -13,7 +13,7 @@ import { clock, count, dollars, seconds, span } from './words'
 const usage = `usage { inputTokens cachedTokens outputTokens usd }`
 const record = gql`query($handle: ID!, $eventId: ID!) {
   turnRecord(handle: $handle, eventId: $eventId) {
-    missingSteps
+    missingSteps version
     attempt { run number node epoch began outcome ${usage} }
     steps { number kind at took revision model text tool input output error outcome resumedSteps rule approved cut redacted ${usage} }
   }
@@ -64,7 +64,7 @@ function tickOf(ms: number): number {
 
 const endings: Record<string, Tone> = { completed: 'good', suspended: 'waits', failed: 'bad', broke: 'bad', panicked: 'bad' }
 
-function Attempt({ record: { attempt, steps, missingSteps }, running }: { record: AttemptRecord; running: boolean }): JSX.Element {
+function Attempt({ record: { attempt, steps, missingSteps, version }, running }: { record: AttemptRecord; running: boolean }): JSX.Element {
   const [shown, show] = useState(atOnce)
   const began = Date.parse(attempt.began)
   const length = steps.reduce((most, s) => Math.max(most, extent(s)[1] - began), running && !attempt.outcome ? Math.max(1, Date.now() - began) : 1)
@@ -76,7 +76,7 @@ function Attempt({ record: { attempt, steps, missingSteps }, running }: { record
       <p class="meta">
         <b>Attempt {attempt.number}</b>
         <Badge status={outcome ? [endings[outcome] ?? 'plain', outcome] : running ? ['good', 'running'] : ['bad', 'did not finish']} />
-        <span>{[duration(length), used && count(used.inputTokens + used.outputTokens, 'token'), used?.usd && price(used.usd)].filter(Boolean).join(' · ')}</span>
+        <span>{[duration(length), used && count(used.inputTokens + used.outputTokens, 'token'), used?.usd && price(used.usd), version && `version ${version}`].filter(Boolean).join(' · ')}</span>
       </p>
       <div class="step-row scale" aria-hidden="true"><span class="span">{ticks.map((t) => <span style={{ left: `${100 * t / length}%` }}>{t ? duration(t) : '0'}</span>)}</span></div>
       <ol aria-label={`Steps of attempt ${attempt.number}`}>
