@@ -15,19 +15,23 @@ type Traits struct {
 	Key  string // that chooses it in a role's runner; kinds may share one
 
 	Program  bool   // it starts a program on the node
+	Remote   bool   // its agent runs on machines that the node does not control
 	Model    bool   // it asks a language model, so it costs money and words things differently each time
 	Tools    bool   // it can call the seat's tools
 	Tokens   bool   // it reports the tokens that its model used
 	Cost     bool   // it reports what they cost
 	Provider string // of its model, as OpenTelemetry names it; "" if the kind does not tell
 
-	// Parse reads the value of Key, for company.RunnerSpec.Settings. It is nil for the kinds that have fields there.
+	FolderOnly bool // its session is its working folder, and nothing else
+
+	// Parse reads the value of Key, for company.RunnerSpec.Settings. It is nil for the kinds that package company reads itself.
 	Parse func(value json.RawMessage) (settings any, err error)
 }
 
 // The names of the kinds.
 const (
 	Exec       = "exec"
+	Service    = "service"
 	ClaudeCode = "claude-code"
 	Codex      = "codex"
 	CLI        = "cli"
@@ -37,11 +41,12 @@ const (
 )
 
 var table = []Traits{
-	{Name: Exec, Key: "exec", Program: true, Tools: true},
+	{Name: Exec, Key: "exec", Program: true, Tools: true, FolderOnly: true},
 	{Name: ClaudeCode, Key: "agent", Program: true, Model: true, Tools: true, Tokens: true, Cost: true, Provider: "anthropic"},
 	{Name: Codex, Key: "agent", Program: true, Model: true, Tools: true, Tokens: true, Provider: "openai"},
-	{Name: CLI, Key: "cli", Program: true, Model: true, Tools: true},
+	{Name: CLI, Key: "cli", Program: true, Model: true, Tools: true, FolderOnly: true},
 	{Name: ACP, Key: "acp", Program: true, Model: true, Tools: true, Tokens: true},
+	{Name: Service, Key: "service", Remote: true, Tools: true},
 	{Name: Model, Key: "model", Model: true, Tools: true, Tokens: true, Provider: "openai"},
 	{Name: Echo, Key: "echo"},
 }

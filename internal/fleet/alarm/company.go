@@ -18,6 +18,8 @@ func Removed(c company.Company, k Key) bool {
 		return true
 	case k.Kind == health.Server:
 		return !slices.ContainsFunc(role.Servers, func(s company.ToolServer) bool { return s.Name == k.Name })
+	case k.Kind == health.Service:
+		return !role.Runner.Traits().Remote
 	case k.Kind == health.Mailbox:
 		return role.EmailAccount == nil || role.EmailAccount.IMAP.Addr == ""
 	case k.Kind == health.Channel:

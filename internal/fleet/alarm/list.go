@@ -14,7 +14,7 @@ import (
 const ApprovedCall health.Kind = "approved_call"
 
 // Kinds lists the kinds of alarms.
-var Kinds = []health.Kind{health.Provider, health.Server, health.Mailbox, health.Channel, health.Secret, health.Disk, ApprovedCall}
+var Kinds = []health.Kind{health.Provider, health.Server, health.Service, health.Mailbox, health.Channel, health.Secret, health.Disk, ApprovedCall}
 
 // An Alarm is what people are shown.
 type Alarm struct {
@@ -76,6 +76,8 @@ func (a Alarm) Text() string {
 		return text
 	case health.Provider:
 		return fmt.Sprintf("requests to the model %s fail: %s", a.Name, a.Status)
+	case health.Service:
+		return "connections to its service fail: " + a.Status
 	case health.Mailbox:
 		return "its e-mail cannot be read"
 	case health.Channel:

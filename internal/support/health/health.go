@@ -16,6 +16,7 @@ type Kind string
 const (
 	Provider Kind = "provider" // of language models
 	Server   Kind = "server"   // of tools, by MCP or REST
+	Service  Kind = "service"  // that runs the agent of a seat
 	Mailbox  Kind = "mailbox"  // that a seat reads
 	Channel  Kind = "channel"  // to which a seat posts; a callback is one
 	Secret   Kind = "secret"
