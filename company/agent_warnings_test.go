@@ -17,7 +17,7 @@ func TestAgentWarnings(t *testing.T) {
 		`{agent: claude-code, prompt: Help., args: [--continue]}`:                                         "",
 		`{agent: claude-code, prompt: Help., args: [--continue]}` + scoped:                                "--continue would show",
 		`{agent: codex, prompt: Help., args: [resume, --last, "-"]}` + scoped:                             "--last would show",
-		`{agent: codex, prompt: Help., args: [-c, a=b]}` + scoped:                                         "",
+		`{agent: codex, prompt: Help., args: [-c, a=b], session: conversation}` + scoped:                  "",
 	} {
 		document := []byte("company: {name: Acme}\nroles:\n  - {handle: a, runner: " + role + "}")
 		if _, err := company.Parse("c.yaml", document); err != nil {

@@ -65,7 +65,7 @@ func unencrypted(address string) bool {
 		return false
 	}
 	ip, _ := netip.ParseAddr(u.Hostname())
-	return u.Scheme == "http" && u.Hostname() != "localhost" && !ip.IsLoopback()
+	return (u.Scheme == "http" || u.Scheme == "ws") && u.Hostname() != "localhost" && !ip.IsLoopback()
 }
 
 // useNodeNames replaces the names that the role's secrets give to the secrets of its account's oauth. So they can be

@@ -46,7 +46,10 @@ func readProgramOf(role *Role, fields strictyaml.Map) {
 			n.Refuse(strictyaml.Quote(with)+" cannot confine a program", "write bwrap, or remove confine")
 		}
 	}
+
 	role.readNetwork(fields)
+	role.checkServiceSecrets(fields)
+	role.checkFolders(fields)
 }
 
 func refuseProgram(fields strictyaml.Map, why string, keys ...string) {

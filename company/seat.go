@@ -143,6 +143,8 @@ func readRunner(n strictyaml.Place, providers map[string]Provider) RunnerSpec {
 		_, r.Echo = of.Fields() // no keys: an echo has nothing to set
 	case "exec":
 		r.Exec = ExecSpec{Program: readProgram(of), Timeout: limit}
+	case "service":
+		r.readService(of, fields, limit)
 	case "model":
 		r.readModel(of, providers)
 		r.Model.Timeout = limit
@@ -170,11 +172,13 @@ func readRunner(n strictyaml.Place, providers map[string]Provider) RunnerSpec {
 
 // readOptions reads the keys that only some kinds of runner have.
 func (r *RunnerSpec) readOptions(fields strictyaml.Map, kind string) {
-	r.Exec.KeepAlive = readKeepAlive(fields, kind)
+	if kind != "service" { // whose settings have it
+		r.Exec.KeepAlive = readKeepAlive(fields, kind)
+	}
 	r.Exec.Multiplex = readMultiplex(fields, kind, r.Exec.KeepAlive > 0)
 	r.Acts = readActs(fields, kind)
 	r.permit = readPermit(fields, kind)
-	r.SessionSize = readSession(fields, kind, r.Agent)
+	r.SessionSize = readSession(fields, kind, *r)
 }
 
 // readActs says whether a program acts outside by itself.
@@ -184,8 +188,8 @@ func readActs(fields strictyaml.Map, kind string) bool {
 		return false
 	}
 	acts, ok := n.Bool()
-	if row, _ := runners.WithKey(kind); ok && !row.Program {
-		n.Refuse("is only for programs and agents", "remove it")
+	if row, _ := runners.WithKey(kind); ok && !row.Program && !row.Remote {
+		n.Refuse("is only for programs, agents and services", "remove it")
 	}
 	return acts
 }

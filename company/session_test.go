@@ -21,7 +21,8 @@ func TestSession(t *testing.T) {
 		claude + "session_size: 1GiB":                                         "add session: conversation",
 		claude + "session: conversation, session_size: 64":                    "from 64KiB to 1GiB",
 		claude + "session: conversation, session_size: 2GiB":                  "from 64KiB to 1GiB",
-		"exec: [agent.sh], session: conversation":                             "only for agent and acp",
+		"exec: [agent.sh], session: conversation":                             64 << 20,
+		"model: {prompt: Help.}, session: conversation":                       "only for exec, cli, agent and acp",
 	} {
 		c, err := company.Parse("", []byte("company: {name: Acme}\nroles:\n  - {handle: dev, runner: {"+runner+"}}\n"))
 		if refused, is := want.(string); is {

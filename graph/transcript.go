@@ -116,6 +116,8 @@ func (a *api) writesNothing(ctx context.Context, handle string) string {
 	role, _ := c.Role(handle)
 	switch runner := role.Runner.Traits(); {
 	case runner.Program:
+	case runner.Remote:
+		return "a service runs the seat's turns, and keeps its own log; `tenure turn ls " + handle + "` lists the turns"
 	case !runner.Model:
 		return "the seat has the runner " + runner.Name + ", which writes nothing"
 	default:

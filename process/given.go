@@ -62,6 +62,8 @@ type Given struct {
 	Hooks             net.Listener      // for webhooks and Slack's events; nil: none
 	SlackTransport    http.RoundTripper // nil: the network
 	CallbackTransport http.RoundTripper // nil: the network
+	// ServiceDial connects to the services that run agents; nil: the network.
+	ServiceDial func(ctx context.Context, network, addr string) (net.Conn, error)
 	// EmailDial connects to IMAP and SMTP servers; nil: the network.
 	EmailDial func(ctx context.Context, network, addr string) (net.Conn, error)
 

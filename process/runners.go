@@ -6,6 +6,7 @@ import (
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/service"
 	"github.com/seat-tenure/tenure/internal/model/provider"
 	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/tool"
@@ -19,16 +20,18 @@ type runners struct {
 	transcripts *transcript.Transcripts
 	providers   *provider.Pool
 	memories    *memory.Memories
+	services    *service.Pool
 }
 
 // constructors make the runners of each kind, by the kind's key in package runners.
 var constructors = map[string]func(runners, company.Role) turn.Runner{
-	"exec":  runners.execRunner,
-	"agent": runners.cliRunner,
-	"cli":   runners.cliRunner,
-	"acp":   runners.acpRunner,
-	"model": runners.modelRunner,
-	"echo":  func(runners, company.Role) turn.Runner { return turn.Echo{} },
+	"exec":    runners.execRunner,
+	"agent":   runners.cliRunner,
+	"cli":     runners.cliRunner,
+	"acp":     runners.acpRunner,
+	"service": runners.serviceRunner,
+	"model":   runners.modelRunner,
+	"echo":    func(runners, company.Role) turn.Runner { return turn.Echo{} },
 }
 
 // of returns what runs the turns of a seat, as the company says.
@@ -50,7 +53,7 @@ func (r runners) ofDraft(role company.Role) turn.Runner {
 func (r runners) program(role company.Role) turn.Exec {
 	program := turn.Exec{
 		Env: r.n.env(role), Dir: role.Dir, Folder: folderOf(r.n.SeatsDir, role.Handle), Limits: child.Limits(role.Limits),
-		Log: r.n.Log, Mark: r.n.mark(), Transcript: r.transcripts,
+		Log: r.n.Log, Mark: r.n.mark(), Transcript: r.transcripts, Sessions: role.Runner.SessionSize > 0,
 	}
 	if role.Confine {
 		program.Hidden = r.n.hidden()

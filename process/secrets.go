@@ -15,9 +15,13 @@ import (
 // withSecrets returns texts of a role with the node's secrets in place of ${secret:NAME}, and what
 // removes these secrets from what the role's programs write.
 func (n *Node) withSecrets(ctx context.Context, role company.Role, texts map[string]string) (full map[string]string, hide func(text string) string, err error) {
+	return expandSecrets(ctx, role, texts, n.secret)
+}
+
+func expandSecrets(ctx context.Context, role company.Role, texts map[string]string, read secretReader) (full map[string]string, hide func(text string) string, err error) {
 	var values []string
 	get := func(name string) (string, error) {
-		value, err := n.secret(ctx, name)
+		value, err := read(ctx, name)
 		values = append(values, value)
 		return value, err
 	}

@@ -22,6 +22,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 
 	meter, budgetModule := n.wireBudget(allowances)
 	providers, providersModule := n.wireProviders(secrets, alarms.Report)
+	services, servicesModule := n.wireServices(secrets, alarms.Report)
 	transcripts, transcriptsModule := n.wireTranscripts()
 	previews, previewsModule := n.wirePreviews()
 	sandboxes, sandboxesModule := n.wireSandboxes()
@@ -42,7 +43,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	n.exposed = exposed{posture, backups, estate}
 	draftRunner := n.Runner
 	if n.Runner == nil {
-		builtIn := runners{n, transcripts, providers, memories}
+		builtIn := runners{n, transcripts, providers, memories, services}
 		n.Runner = builtIn.of
 		draftRunner = builtIn.ofDraft
 	}
@@ -55,7 +56,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 		allowancesModule, blocksModule, flagsModule, n.wireRequesters(),
 		n.wireHooks(secrets, posture),
 		providersModule, transcriptsModule, n.wireTracing(), previewsModule,
-		n.wirePreflight(), serversModule, sandboxesModule,
+		n.wirePreflight(), serversModule, servicesModule, sandboxesModule,
 		channelsModule,
 		n.wireSlack(slack, channels, files, notices, posture, blocks),
 		n.wireCallbacks(secrets, channels),

@@ -6,6 +6,7 @@ import (
 
 	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/internal/work/live"
@@ -59,6 +60,7 @@ func (n *Node) newWorker(ctx context.Context) *turn.Worker {
 		role, _ := n.company().Role(handle)
 		return role.MaxTurns()
 	}
+	worker.Hooks.RecordsVersions = func() bool { return n.shell.Level() >= level.Five }
 	for _, m := range n.modules {
 		m.worker.addTo(worker)
 	}

@@ -7,10 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -37,6 +39,8 @@ type shopFleet struct {
 	reflector *modeltest.Server // answers reflections
 	// at, if not nil, is called on a node before and after each request and each call, without the lock.
 	at func(n *nodetest.Node, what string)
+
+	service atomic.Pointer[deployed] // if the seat has one
 
 	sold []string // guarded by mu
 }
@@ -79,6 +83,8 @@ func (s *shopFleet) open(id string) {
 		g.Company = &roster.Document{Name: "company.yaml", Text: []byte(s.document), First: true}
 		g.Chat = s.endpoint.Chat("m")
 		g.Chat.Client.Transport = endpointOf{s, n}
+		g.ServiceDial = func(ctx context.Context, _, _ string) (net.Conn, error) { return s.service.Load().dial(ctx) }
+
 		order := func(_ context.Context, _ tool.Call, a orderArgs) (any, error) { return s.sell(n, a.Item) }
 		local := tool.New("scratch", "Writes a file on this node.", true, order)
 		local.Here = true

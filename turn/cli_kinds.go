@@ -45,7 +45,7 @@ var CLIKinds = map[string]CLIKind{
 // OtherCLI is an agent that a company document describes. What it writes to stdout is its answer, unless it
 // submits one. In config, {url} and {token} are where it finds its tools.
 func OtherCLI(program []string, env map[string]string, config string) CLIKind {
-	k := CLIKind{Program: program, Plain: true, Says: func(line []byte) (text, failed string) { return string(line), "" }}
+	k := CLIKind{Program: program, Plain: true, layout: session.Folder, Says: func(line []byte) (text, failed string) { return string(line), "" }}
 	for _, name := range slices.Sorted(maps.Keys(env)) {
 		k.Env = append(k.Env, name+"="+env[name])
 	}

@@ -18,7 +18,11 @@ import (
 func (c CLI) runInSession(ctx context.Context, req Request, calls Calls, first []byte, s *session.Session) (Reply, error) {
 	for {
 		run, continues := c, s.ID() != ""
-		run.Kind, run.Task = c.Kind.inSession(c.Kind, s.ID(), c.Dir), strings.TrimSuffix(c.Task+"\n\n"+s.Notice(), "\n\n")
+		run.Task = strings.TrimSuffix(c.Task+"\n\n"+s.Notice(), "\n\n")
+		if c.Kind.inSession != nil { // else its session is only a folder
+			run.Kind = c.Kind.inSession(c.Kind, s.ID(), c.Dir)
+		}
+
 		if notice, _, _ := strings.Cut(s.Notice(), "\n"); notice != "" {
 			c.wrote(req)("it is told: "+notice, false)
 		}

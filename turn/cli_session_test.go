@@ -77,12 +77,16 @@ func newSessionSeat(t *testing.T) *sessionSeat {
 	return s
 }
 
+func twoTools() []tool.Tool {
+	none := func(context.Context, tool.Call, struct{}) (any, error) { return nil, nil }
+	return []tool.Tool{tool.New("a", "A.", false, none), tool.New("b", "B.", false, none)}
+}
+
 // run returns the agent's answer. A turn whose mail is called "suspends" does so.
 func (s *sessionSeat) run(id, conversation string, change func(*turn.Turn)) (string, error) {
-	none := func(context.Context, tool.Call, struct{}) (any, error) { return nil, nil }
 	t := &turn.Turn{Request: turn.Request{
 		Seat: "dev", Epoch: 2, WorkKey: "key", Events: []turn.TriggerEvent{{ID: id, Conversation: conversation}},
-		Tools: []tool.Tool{tool.New("a", "A.", false, none), tool.New("b", "B.", false, none)},
+		Tools: twoTools(),
 	}}
 	if change != nil {
 		change(t)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/internal/agent/session"
 	"github.com/seat-tenure/tenure/internal/support/tracing"
 	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/internal/work/steps"
@@ -64,6 +65,8 @@ type Exec struct {
 	Concurrency int
 	// Slots gives each running program of a seat its own folders in Folder; nil: all get the same.
 	Slots *Programs
+	// Sessions says that each conversation has a folder of its own; see Worker.KeepSessions.
+	Sessions bool
 
 	env      Env                      // set by Run
 	token    func(text string) string // removes the token of the run; nil: it has none
@@ -160,7 +163,8 @@ func (e Exec) withEnv(ctx context.Context) (_ Exec, err error) {
 
 func (e Exec) withFolders() (_ Exec, err error) {
 	if !e.owned && e.env.User == nil && e.Hidden == nil {
-		if e.Concurrency <= 1 || e.Dir != "" || e.Folder.OneWork || e.Folder.Path == "" {
+		apart := e.Concurrency > 1 || e.Sessions
+		if !apart || e.Dir != "" || e.Folder.OneWork || e.Folder.Path == "" {
 			return e, nil
 		}
 		e.Program = withAbsolutePaths(e.Program)
@@ -178,7 +182,7 @@ func (e Exec) withFolders() (_ Exec, err error) {
 }
 
 // withAbsolutePaths makes the arguments that name files in the node's working directory absolute, so that
-// [python3, agent.py] still runs when a higher concurrency gives it another one.
+// [python3, agent.py] still runs when a higher concurrency or a session gives it another one.
 func withAbsolutePaths(program []string) []string {
 	program = slices.Clone(program)
 	for i := 1; i < len(program); i++ {
@@ -249,11 +253,14 @@ func (e Exec) Run(ctx context.Context, req Request, calls Calls) (reply Reply, e
 	limit := e.limit()
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, errTimeout)
 	defer cancel()
-	e, release, err := e.settled(ctx, req.Seat)
+
+	e, s, release, err := e.settledInSession(ctx, req.Seat, session.Folder)
 	defer release()
 	if err != nil {
 		return Reply{}, err
 	}
+
+	req.folderNotice = strings.TrimSpace(s.Notice())
 	first, files, err := e.turnLine(ctx, req)
 	defer files.Remove()
 	if err != nil {
@@ -266,7 +273,7 @@ func (e Exec) Run(ctx context.Context, req Request, calls Calls) (reply Reply, e
 	// Also when calls panics: the children must not outlive this call (H7).
 	defer func() { _ = endProgram(ctx, c, farewellTerminate) }()
 
-	t := &talk{child: c, calls: callsOfProgram(req, calls), limit: limit}
+	t := &talk{child: c, calls: callsOfProgram(req, calls), about: req.about, limit: limit}
 	return e.conclude(ctx, t, t.run(ctx, first))
 }
 
@@ -300,6 +307,7 @@ func (e Exec) String() string { return strings.Join(e.Program, " ") }
 type talk struct {
 	child *child.Child
 	calls *programCalls
+	about *about
 	limit time.Duration
 	lines int
 
@@ -356,6 +364,8 @@ func (t *talk) line(ctx context.Context, text []byte) (v verdict, over bool) {
 	if err != nil {
 		return t.broke(t.lines, err.Error(), text), true
 	}
+
+	t.about.take(l.About)
 	switch l.Type {
 	case LineDone:
 		v := verdict{reply: l.Reply, did: l.Did, farewell: farewellPolite}

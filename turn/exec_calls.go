@@ -14,18 +14,22 @@ const nameListTools = "list_tools"
 type programCalls struct {
 	charging
 	tools []tool.Tool
+	files *fetchedFiles // nil unless the agent is a service
 }
 
 func callsOfProgram(req Request, calls Calls) *programCalls {
-	return &programCalls{charging{Calls: calls}, req.Tools}
+	return &programCalls{charging: charging{Calls: calls}, tools: req.Tools}
 }
 
 // answer makes a call, and returns its result line and its error. run is "" unless the program is multiplexed.
 func (c *programCalls) answer(ctx context.Context, run string, l Line) (result []byte, err error) {
 	var value json.RawMessage
-	if l.Tool == nameListTools {
+	switch {
+	case l.Tool == nameListTools:
 		value, err = listTools(c.tools)
-	} else {
+	case l.Tool == nameFetchAttachment && c.files != nil:
+		value, err = c.files.fetch(ctx, l.Args)
+	default:
 		value, err = c.Call(ctx, l.ID, l.Tool, l.Args)
 	}
 	turn, tells := c.Calls.(interface{ Suspended() bool })

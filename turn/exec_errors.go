@@ -15,9 +15,13 @@ type Trace struct {
 	Stderr  []string // its last lines, shortened; those of stdout too, if they are its answer
 
 	shared bool // it runs other turns too, and goes on
+	remote bool // it is a service
 }
 
 func (t Trace) String() string {
+	if t.remote {
+		return "; the service's own log may say more"
+	}
 	if t.shared {
 		return "; `tenure seat logs` has its stderr, which its turns share"
 	}
@@ -100,8 +104,13 @@ func (e *ProtocolError) Error() string {
 	if e.Line > 0 {
 		where = fmt.Sprintf(" on line %d (%q)", e.Line, e.Excerpt)
 	}
-	return fmt.Sprintf("%s broke the protocol%s: %s; its stdout carries one JSON object a line, everything else belongs on stderr%s",
-		e.Program, where, e.What, e.Trace)
+
+	rule := "its stdout carries one JSON object a line, everything else belongs on stderr"
+	if e.remote {
+		rule = "each text message carries one line of the exec protocol"
+	}
+
+	return fmt.Sprintf("%s broke the protocol%s: %s; %s%s", e.Program, where, e.What, rule, e.Trace)
 }
 
 // errNotStarted is in every error that says that the program never ran.

@@ -165,7 +165,7 @@ func (k KeptExec) converse(ctx context.Context, p *keptProgram, req Request, fir
 	}
 	p.request.Store(&req)
 	p.refusals.Store(p.exec.refusals(req, steps.From(ctx)))
-	t := talk{child: p.child, calls: callsOfProgram(req, calls), limit: k.limit(), runID: req.run, running: p.turns > 0}
+	t := talk{child: p.child, calls: callsOfProgram(req, calls), about: req.about, limit: k.limit(), runID: req.run, running: p.turns > 0}
 	v := t.run(ctx, first)
 	if kept = v.reply != nil && ctx.Err() == nil && !suspended(calls); kept {
 		p.keep(k.KeepAlive)

@@ -1,6 +1,7 @@
 package turn
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"sync"
@@ -15,22 +16,26 @@ const (
 	maxQueuedBytes = 4 << 20
 )
 
-// router hands each line of a multiplexed program to the turn that it names. It never waits for a turn.
+// router hands each line of a multiplexed program or a service to the turn that it names. It never waits for a turn.
 type router struct {
+	sole string // the run of a line that names none; "" if each must
+
 	mu       sync.Mutex
 	routes   map[string]*route // by run, until its last line
 	lines    int
 	finished int // turns whose last line has come
 	sealed   bool
+	unnamed  bool // a line has named no run
 }
 
 // route has the lines that one turn has not taken yet. router.mu guards it.
 type route struct {
-	ready   chan struct{} // one slot: there may be lines
-	queue   []routed
-	bytes   int
-	faulted bool
+	ready chan struct{} // one slot: there may be lines
+	queue []routed
+	bytes int
+	fault *ProtocolError // the first that was queued
 
+	about    *about
 	preview  *preview.Writer
 	streamed bool // the program has written a preview
 }
@@ -44,7 +49,7 @@ type routed struct {
 }
 
 // open returns the route of a new turn, or nil once the router is sealed.
-func (r *router) open(run string, previews *preview.Writer) *route {
+func (r *router) open(run string, previews *preview.Writer, reports *about) *route {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.sealed {
@@ -53,7 +58,7 @@ func (r *router) open(run string, previews *preview.Writer) *route {
 	if r.routes == nil {
 		r.routes = map[string]*route{}
 	}
-	to := &route{ready: make(chan struct{}, 1), preview: previews}
+	to := &route{ready: make(chan struct{}, 1), preview: previews, about: reports}
 	r.routes[run] = to
 	return to
 }
@@ -74,6 +79,26 @@ func (r *router) next(from *route) (l routed, ok bool) {
 	l, from.queue[0] = from.queue[0], routed{}
 	from.queue, from.bytes = from.queue[1:], from.bytes-l.size
 	return l, true
+}
+
+// awaits reports whether a turn is open and has not had its last line.
+func (r *router) awaits(run string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.routes[run] != nil
+}
+
+// faultOf returns the first fault among a turn's lines, or nil.
+func (r *router) faultOf(to *route) *ProtocolError {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return to.fault
+}
+
+func (r *router) hadUnnamed() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.unnamed
 }
 
 // stray is a line that no turn gets.
@@ -103,7 +128,14 @@ func (r *router) route(text []byte) *stray {
 	fault := func(what string) *ProtocolError {
 		return &ProtocolError{Line: r.lines, What: what, Excerpt: excerptOf(text)}
 	}
+
+	r.unnamed = r.unnamed || named.Run == ""
+	named.Run = cmp.Or(named.Run, r.sole)
 	to := r.routes[named.Run]
+	if to != nil {
+		to.about.take(l.About)
+	}
+
 	switch {
 	case named.Run == "" && err != nil:
 		return &stray{fault: fault(err.Error())}
@@ -123,10 +155,13 @@ func (r *router) route(text []byte) *stray {
 	if l.last {
 		delete(r.routes, named.Run)
 		r.finished++
-	} else if l.fault != nil && to.faulted {
+	} else if l.fault != nil && to.fault != nil {
 		return nil
 	}
-	to.queue, to.bytes, to.faulted = append(to.queue, l), to.bytes+l.size, to.faulted || l.fault != nil
+
+	to.queue = append(to.queue, l)
+	to.bytes += l.size
+	to.fault = cmp.Or(to.fault, l.fault)
 	poke(to.ready)
 	return nil
 }

@@ -52,7 +52,7 @@ func (k KeptExec) sharedFor(ctx context.Context, req Request) (*keptProgram, *ro
 		switch {
 		case p != nil:
 			if !p.retireIfOutdated() {
-				if to := p.shared.open(req.run, preview.From(ctx)); to != nil {
+				if to := p.shared.open(req.run, preview.From(ctx), req.about); to != nil {
 					return p, to, nil
 				}
 			}
@@ -111,6 +111,7 @@ func (ps *Programs) join(req Request, key programKey) (_ *keptProgram, _ slot, w
 // launchShared starts a multiplexed program in the slot that join returned.
 func (k KeptExec) launchShared(ctx context.Context, e Exec, req Request, key programKey, at slot) (p *keptProgram, to *route, err error) {
 	ps, s, run := k.Programs, at.seat, req.run
+	reports := req.about
 	if !at.private {
 		req = Request{Seat: req.Seat, Epoch: req.Epoch} // its stderr is of no single turn
 		defer func() {
@@ -125,7 +126,7 @@ func (k KeptExec) launchShared(ctx context.Context, e Exec, req Request, key pro
 		return nil, nil, err
 	}
 	p.shared = &sharedProgram{unused: make(chan struct{}, 1), abort: make(chan struct{}, 1), over: make(chan struct{})}
-	to = p.shared.open(run, preview.From(ctx))
+	to = p.shared.open(run, preview.From(ctx), reports)
 	if ps.add(p); at.private {
 		p.retire()
 	}

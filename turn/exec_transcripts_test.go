@@ -176,6 +176,7 @@ func (p *player) programWrites(l transcriptLine, text string) {
 		if _, err := budget.ParseCharge(l.Args); l.Tool == "charge" && err != nil {
 			p.t.Errorf("%s: %v", text, err)
 		}
+	case l.Type == turn.LineText && l.Text == "": // it only carries about
 	case l.Type == turn.LineText, l.Type == turn.LineReset:
 		if got := receive(p.t, played, played.previews); got != (preview.Event{Kind: preview.Kind(l.Type), Text: l.Text}) {
 			p.t.Errorf("%s became the preview %+v", text, got)

@@ -99,7 +99,7 @@ const (
 func NewRouter(runs ...string) *Router {
 	r := &Router{routes: map[string]*route{}}
 	for _, run := range runs {
-		r.routes[run] = r.open(run, nil)
+		r.routes[run] = r.open(run, nil, nil)
 	}
 	return r
 }
@@ -258,3 +258,11 @@ func Resumed(ctx context.Context, r Request, run string, reader steps.Reader, ra
 func (r Request) RanBefore() bool { return r.ranBefore }
 
 var OpenDocuments = (*Worker).openDocuments
+
+var ParseAbout = parseAbout
+
+// Reporting returns a turn whose runner may report about itself as w allows.
+func (w *Worker) Reporting(req Request, r Runner) *Turn {
+	req.about = w.newAbout(r)
+	return &Turn{Request: req}
+}

@@ -39,8 +39,9 @@ type Line struct {
 	Args  json.RawMessage `json:"args,omitempty"` // call: {} when it gave none
 	Reply json.RawMessage `json:"reply,omitempty"`
 	Why   string          `json:"why,omitempty"`
-	Did   Did             `json:"did,omitzero"`   // done and failed
-	Text  json.RawMessage `json:"text,omitempty"` // text: a JSON string; other lines may have anything here
+	Did   Did             `json:"did,omitzero"`    // done and failed
+	Text  json.RawMessage `json:"text,omitempty"`  // text: a JSON string; other lines may have anything here
+	About json.RawMessage `json:"about,omitempty"` // any line: the program's version and instructions
 }
 
 // DecodeLine reads one line of a program's output. It ignores unknown fields, so that a program
@@ -59,6 +60,14 @@ func DecodeLine(line []byte) (Line, error) {
 
 // checked returns what counts of a line of its type.
 func (l Line) checked() (Line, error) {
+	kept, err := l.ofItsType()
+	if err == nil {
+		kept.About = l.About
+	}
+	return kept, err
+}
+
+func (l Line) ofItsType() (Line, error) {
 	switch l.Type {
 	case LineCall:
 		return decodeCall(l)
@@ -135,6 +144,8 @@ func encodeLine(req Request, memory json.RawMessage) ([]byte, error) {
 		Attempt int    `json:"attempt"`
 		Run     string `json:"run,omitempty"`
 		Trace   string `json:"traceparent,omitempty"`
+		TTL     int64  `json:"lease_ttl_ms,omitempty"`
+		Folder  string `json:"folder_notice,omitempty"`
 		Briefing
 		Events    []TriggerEvent  `json:"events"`
 		Thread    json.RawMessage `json:"thread,omitempty"`
@@ -143,7 +154,7 @@ func encodeLine(req Request, memory json.RawMessage) ([]byte, error) {
 		OpenJobs  []OpenJob       `json:"open_jobs,omitempty"`
 		Before    []tool.Past     `json:"before,omitempty"`
 		Resume    *Resume         `json:"resume,omitempty"`
-	}{"turn", req.Seat, req.AgentID, req.Epoch, req.WorkKey, req.Attempt, req.run, req.traceParent, req.Briefing, events, req.Thread, memory, req.Documents, req.OpenJobs, tool.Shown(req.Before), req.Resume})
+	}{"turn", req.Seat, req.AgentID, req.Epoch, req.WorkKey, req.Attempt, req.run, req.traceParent, req.leaseTTL.Milliseconds(), req.folderNotice, req.Briefing, events, req.Thread, memory, req.Documents, req.OpenJobs, tool.Shown(req.Before), req.Resume})
 	if err != nil {
 		return nil, fmt.Errorf("the turn of seat %s cannot be written as JSON: %w", req.Seat, err)
 	}
@@ -190,7 +201,7 @@ func encodeResult(run, id string, value json.RawMessage, callErr error, suspende
 // fencedLine is the last line a program reads when its seat moved.
 var fencedLine = []byte(`{"type":"fenced"}` + "\n")
 
-// cancelLine tells a multiplexed program to end one turn. A run's name needs no escapes.
+// cancelLine tells a multiplexed program or a service to end one turn. A run's name needs no escapes.
 func cancelLine(run string) []byte { return []byte(`{"type":"cancel","run":"` + run + "\"}\n") }
 
 // clip keeps at most limit bytes of s, and marks a cut.

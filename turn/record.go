@@ -88,7 +88,11 @@ func (w *Worker) startRecord(ctx context.Context, t *Turn, owner events.Incarnat
 		EventIDs: ids, Conversation: t.Events[0].Conversation, Sender: t.Events[0].Sender, Scope: t.Baggage.Scope,
 		Others: slices.DeleteFunc(t.People(), func(p string) bool { return p == t.Events[0].Sender }), Chains: t.chains(),
 	}, alone)
-	recorder.Add(events.TurnStep{Kind: events.StepStarted, At: t.Began, Revision: revision, Requester: t.Baggage.Requester})
+	recorder.Add(events.TurnStep{Kind: events.StepStarted, At: t.Began, Revision: revision, Requester: t.Baggage.Requester, Program: t.about != nil})
+	if t.about != nil {
+		t.about.recorder = recorder
+	}
+
 	t.recording = &recording{Recorder: recorder, records: w.Records}
 	return steps.With(ctx, recorder)
 }

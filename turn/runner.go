@@ -4,7 +4,7 @@
 // # Runners
 //
 // A Runner does one attempt at one turn and answers with a Reply. Exec runs a
-// program and speaks JSON lines with it. CLI runs an agent such as Claude Code,
+// program and speaks JSON lines with it, and Service speaks them over a WebSocket. CLI runs an agent such as Claude Code,
 // which calls the seat's tools through package gateway. Model has a language
 // model call tools. Echo answers with what it was given.
 //
@@ -95,8 +95,11 @@ type Request struct {
 	ranBefore        bool // the cursor has an earlier attempt at its mail, perhaps one that was refunded
 	rehearsed        bool // see Rehearsal
 	recording        *recording
-	sizing           *sizing    // nil: nothing follows rate limits
-	run, traceParent string     // set for a kept program only
+	sizing           *sizing       // nil: nothing follows rate limits
+	run, traceParent string        // set for a kept program and a service only
+	leaseTTL         time.Duration // set for a service only
+	folderNotice     string        // what a program has to know about its conversation's folder
+	about            *about
 	files            FileReader // nil: none is kept
 }
 

@@ -92,7 +92,11 @@ func suspends(r Reply) bool {
 func (e Exec) settledInSession(ctx context.Context, seat string, layout session.Layout) (_ Exec, s *session.Session, release func(), err error) {
 	dir := e.Dir
 	e, release, err = e.settled(ctx, seat)
-	if s = session.From(ctx); err != nil || s == nil || layout.Agent == "" {
+	s = session.From(ctx)
+	if s == nil && e.Sessions && layout.Agent == session.Folder.Agent { // as in a reflection; the next run empties that folder
+		e.Dir = e.home.Tmp
+	}
+	if err != nil || s == nil || layout.Agent == "" {
 		return e, nil, release, err
 	}
 	site := session.Site{Layout: layout, Root: filepath.Dir(e.home.Work), Dir: dir, User: e.env.User, Env: e.environ(), Hide: e.env.Hide}

@@ -258,6 +258,11 @@ func (w *Worker) start(ctx context.Context, a *attempt) disposition {
 		a.log.Warn(logNoAgent, keyErr, err)
 		return agentless
 	}
+
+	if a.waitsOutOutage() {
+		return held
+	}
+
 	if v := w.admit(ctx, a.box); v != proceed {
 		return v
 	}
@@ -280,7 +285,9 @@ func (w *Worker) start(ctx context.Context, a *attempt) disposition {
 		a.log.Warn(logRerun, "attempt", most+1)
 	}
 	a.turn = w.begin(m.Tenure, a.agent, a.todo, most+1)
+
 	a.turn.ranBefore = ran
+	a.turn.about = w.newAbout(a.agent.Runner)
 	return w.run(ctx, a)
 }
 

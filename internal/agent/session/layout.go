@@ -28,6 +28,9 @@ type Layout struct {
 	Local bool // the session does not work on another machine
 }
 
+// Folder is the layout of a program whose session is only its working folder.
+var Folder = Layout{Agent: "folder"}
+
 // The layouts of the agents that are known.
 var (
 	Claude = Layout{

@@ -18,7 +18,11 @@ func runner() node {
 			"env":     mapOf(scalar).doc("Adds to the agent's environment. Values can have {url}, {config} and {token}."),
 			"config":  text.doc("The text of the agent's own configuration. {url} and {token} in it are replaced."),
 		}, "command").doc("Any other agent with a command line that can use MCP servers."),
-		"acp":   program.doc("An agent that speaks the Agent Client Protocol, and its arguments."),
+		"acp": program.doc("An agent that speaks the Agent Client Protocol, and its arguments."),
+		"service": object(keys{
+			"url":     text.doc("Its WebSocket address, such as wss://agents.example/support."),
+			"headers": mapOf(scalar).doc("Sent when the node connects. Values can have ${secret:NAME}."),
+		}, "url").doc("An agent that you deploy yourself, and that speaks the protocol of exec over a WebSocket."),
 		"model": model().doc("A language model."),
 		"echo":  object(keys{}).doc("{} echoes each mail, for testing."),
 
@@ -26,11 +30,11 @@ func runner() node {
 		"prompt":       prompt.doc("What agent, cli or acp is to do. A model has its prompt under model."),
 		"permit":       oneOrMore(enum(runners.ToolKinds...)).doc("The kinds of its own tools that an acp agent may use when it asks."),
 		"timeout":      duration.byDefault("10m").doc("How long a turn may take: 24h at most."),
-		"session":      enum("conversation").doc("Each conversation keeps the session and working folder of agent or acp, on any node."),
+		"session":      enum("conversation").doc("Each conversation keeps its working folder on any node, and with agent or acp its session too."),
 		"session_size": size.byDefault("64MiB").doc("The most that is stored of one session with its files: 64KiB to 1GiB."),
-		"keep_alive":   duration.doc("How long the program of exec stays for its next turn: 24h at most."),
+		"keep_alive":   duration.doc("How long the program of exec stays for its next turn, or a connection to a service is reused: 24h at most."),
 		"multiplex":    boolean.byDefault(false).doc("One kept program gets all turns, and so sees every memory scope. Needs keep_alive."),
-		"acts_outside": boolean.byDefault(false).doc("The program has side effects beyond the seat's tools, so every failed turn follows when_broken."),
+		"acts_outside": boolean.byDefault(false).doc("The program or service has side effects beyond the seat's tools, so every failed turn follows when_broken."),
 	}).exactlyOne(runners.Keys()...).with("dependencies", map[string][]string{"agent": {"prompt"}, "cli": {"prompt"}, "acp": {"prompt"}})
 }
 

@@ -107,6 +107,9 @@ func (m *Meter) StartFor(ctx context.Context, seat, workKey string, w Work) (*At
 	return a, nil
 }
 
+// NotStarted takes the attempt out of the count of turns, because its agent never got the turn.
+func (a *Attempt) NotStarted() { a.change(func() { a.turns = 0 }) }
+
 // usesModel reports whether the seat's runner is a model or an agent.
 func usesModel(c company.Company, seat string) bool {
 	role, _ := c.Role(seat)

@@ -38,9 +38,10 @@ func (a *attempt) Attest(ctx context.Context, run string, number int, name strin
 		return err
 	}
 
-	e := events.CallAttested{CallRef: a.callRef(run, number), WorkKey: workKey, Tool: name, Revision: v.Revision}
+	e := events.CallAttested{CallRef: a.callRef(run, number), WorkKey: workKey, Tool: name, Revision: v.Revision, Version: a.turn.Version()}
 	if v.Approved {
 		e.Approval = a.due.j.Approval()
+		e.Version = a.due.j.Version // the node makes this call before any agent runs
 	}
 	if names := v.Archive.Keeps(approval.Entry(name)); len(names) > 0 {
 		e.Arguments = approval.KeptArgs(v.Args, names, a.Hider())

@@ -1,0 +1,58 @@
+package process
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	kinds "github.com/seat-tenure/tenure/internal/agent/runners"
+	"github.com/seat-tenure/tenure/internal/agent/service"
+	"github.com/seat-tenure/tenure/internal/support/health"
+	"github.com/seat-tenure/tenure/part"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// wireServices connects seats to the agents that their teams deploy themselves.
+func (n *Node) wireServices(secrets secretReader, report health.Reporter) (*service.Pool, module) {
+	endpoint := func(ctx context.Context, handle string) (service.Endpoint, error) {
+		role, _ := n.company().Role(handle)
+		return serviceEndpoint(ctx, role, secrets)
+	}
+	pool := service.NewPool(service.Deps{Endpoint: endpoint, Dial: n.ServiceDial, Health: report, Log: n.Log})
+
+	preflight := func(ctx context.Context, role company.Role) error {
+		_, err := serviceEndpoint(ctx, role, n.secret)
+		if errors.Is(err, service.ErrNoService) {
+			return nil
+		}
+		return err
+	}
+
+	return pool, module{parts: []part.Part{pool}, preflight: preflight, close: pool.Close}
+}
+
+func serviceEndpoint(ctx context.Context, role company.Role, secrets secretReader) (service.Endpoint, error) {
+	spec, ok := role.Runner.Settings().(kinds.ServiceSpec)
+	if !ok {
+		return service.Endpoint{}, service.ErrNoService
+	}
+
+	headers, hide, err := expandSecrets(ctx, role, spec.Headers, secrets)
+	if err != nil {
+		return service.Endpoint{}, fmt.Errorf("the headers of the service: %w", err)
+	}
+
+	return service.Endpoint{URL: spec.URL, Headers: headers, Hide: child.Hide{hide}.Replace, KeepAlive: spec.KeepAlive}, nil
+}
+
+func (r runners) serviceRunner(role company.Role) turn.Runner {
+	spec, _ := role.Runner.Settings().(kinds.ServiceSpec)
+	return turn.Service{
+		Pool: r.services, Timeout: spec.Timeout, LeaseTTL: cmp.Or(role.LeaseTTL, r.n.Store.LeaseTTL()),
+		Scoped: role.MemoryScope != events.ScopeSeat,
+	}
+}

@@ -1,0 +1,96 @@
+package turn
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/seat-tenure/tenure/internal/agent/service"
+	"github.com/seat-tenure/tenure/internal/budget/meter"
+	"github.com/seat-tenure/tenure/internal/support/tracing"
+)
+
+// Service speaks the protocol of Exec with an agent that runs elsewhere, over a connection that carries one turn at a time.
+// It cannot end that agent (H7). Once Run has returned, the attempt can make no further call.
+type Service struct {
+	Pool     *service.Pool
+	Timeout  time.Duration // of a whole run; above 0
+	LeaseTTL time.Duration // of the seat; above 0
+	// Scoped says that the seat keeps its customers' memories apart. A connection is then reused only if each of its lines
+	// names its run, so that no late line reaches another customer's turn.
+	Scoped bool
+}
+
+// outageRecheck is how often a seat asks whether the outage of its service is over.
+const outageRecheck = 250 * time.Millisecond
+
+// Longest is how long Run may take: it is bounded, unless a call is not.
+func (s Service) Longest() time.Duration { return s.Timeout + abandonFor }
+
+// Run implements Runner. It returns a *WaitError if the service cannot be reached.
+func (s Service) Run(ctx context.Context, req Request, calls Calls) (Reply, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, s.Timeout, errTimeout)
+	defer cancel()
+
+	req.run = rand.Text()
+	req.traceParent = cmp.Or(tracing.TraceParent(ctx), req.Baggage.TraceParent)
+	req.leaseTTL = s.LeaseTTL
+	req = req.withFetchNames()
+	first, err := encodeTurn(req)
+	if err != nil {
+		return Reply{}, err
+	}
+
+	conn, err := s.Pool.Get(ctx, req.Seat)
+	if err != nil {
+		return Reply{}, notReached(ctx, err)
+	}
+	if err := calls.Fence(); err != nil { // the handshake may have taken long
+		conn.Close(nil)
+		return Reply{}, fmt.Errorf("the service's turn %w: %w", errNotStarted, err)
+	}
+
+	return s.newTurn(ctx, conn, req, calls).run(ctx, first)
+}
+
+// notReached returns the error of a turn that the service has not begun.
+func notReached(ctx context.Context, err error) error {
+	meter.From(ctx).NotStarted()
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return fmt.Errorf("the service's turn %w: %w", errNotStarted, context.Cause(ctx))
+	}
+
+	return waitingError{waitForService(err), errNotStarted}
+}
+
+func waitForService(err error) *WaitError {
+	why := "the service cannot be reached, and mail waits for it: " + err.Error()
+	return &WaitError{Until: time.Now().Add(outageRecheck), Why: why, Harmless: true}
+}
+
+// outage returns the wait of a seat whose service is known to be away, or nil.
+func (s Service) outage(seat string) *WaitError {
+	if err := s.Pool.Outage(seat); err != nil {
+		return waitForService(err)
+	}
+
+	return nil
+}
+
+// waitsOutOutage makes the seat wait if its runner knows that the attempt cannot succeed, and reports whether it does.
+func (a *attempt) waitsOutOutage() bool {
+	runner, knows := a.agent.Runner.(interface{ outage(seat string) *WaitError })
+	if !knows {
+		return false
+	}
+
+	wait := runner.outage(a.box.seat())
+	if wait != nil {
+		a.box.gate.waitFor(*wait)
+	}
+
+	return wait != nil
+}
