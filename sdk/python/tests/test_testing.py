@@ -12,8 +12,16 @@ async def clerk(turn: tenure.Turn) -> Any:
     turn.reset()
     turn.stream("Ordering ")
     await turn.charge(input_tokens=5)
+    turn.report(version="v1", instructions="Order little.")
     turn.stream("now.")
     return await turn.call("order", what=turn.events[0].text)
+
+
+class TokenTest(unittest.TestCase):
+    def test_a_service_demands_a_token(self) -> None:
+        for token in (None, "", " \n", [], ["good", ""], [None], b"bytes"):
+            with self.subTest(token), self.assertRaisesRegex(ValueError, "token must be"):
+                tenure.asgi(clerk, token=token)
 
 
 class RunTest(unittest.IsolatedAsyncioTestCase):

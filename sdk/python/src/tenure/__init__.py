@@ -8,6 +8,7 @@ async def agent(turn: tenure.Turn) -> str:
 tenure.serve(agent)
 """
 
+from ._asgi import asgi
 from ._data import Attachment, Did, Event, PastCall, Resume
 from ._serve import serve, serve_async
 from ._turn import Agent, CallError, OverBudget, Suspended, Tool, Turn
@@ -24,6 +25,7 @@ __all__ = [
     "Suspended",
     "Tool",
     "Turn",
+    "asgi",
     "serve",
     "serve_async",
 ]

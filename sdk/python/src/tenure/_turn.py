@@ -11,6 +11,9 @@ from ._data import Did, Event, Json, PastCall, Resume, calls_of, events_of, resu
 MAX_LINE = 1 << 20  # bytes; a longer line would end the program with all its turns
 MAX_NAME = 128  # bytes of a tool's name
 MAX_PIECE = 1 << 16  # characters that fit a line however they are escaped
+MAX_VERSION = 1024  # characters; the node keeps fewer
+MAX_INSTRUCTIONS = 256 << 10  # bytes; the record keeps no more
+CUT_MARK = "\n[cut: the instructions are too long]"
 
 
 class CallError(Exception):
@@ -39,6 +42,29 @@ def encode(line: Json) -> bytes:
 
 def _dumps(value: object) -> str:
     return json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":"))
+
+
+def about_line(version: str | None, instructions: str | None) -> Json | None:
+    """Return the line that reports these, or None if both are empty. Older nodes take it for an empty preview."""
+    if not (isinstance(version, str | None) and isinstance(instructions, str | None)):
+        raise TypeError("version and instructions must be strings")
+
+    about = {}
+    if version:
+        about["version"] = version[:MAX_VERSION]
+    if instructions:
+        about["instructions"] = _cut(instructions, MAX_INSTRUCTIONS)
+        if len(_dumps(about).encode(errors="replace")) > MAX_LINE - MAX_PIECE:  # an escaped byte can take six
+            about["instructions"] = _cut(instructions, MAX_INSTRUCTIONS // 2)
+
+    return {"type": "text", "text": "", "about": about} if about else None
+
+
+def _cut(text: str, limit: int) -> str:
+    data = text.encode(errors="replace")
+    if len(data) <= limit:
+        return data.decode()
+    return data[: limit - len(CUT_MARK)].decode(errors="ignore") + CUT_MARK
 
 
 class Link(Protocol):
@@ -123,6 +149,11 @@ class Turn:
     def reset(self) -> None:
         """Take back the text that was streamed."""
         self._link.write({"type": "reset"})
+
+    def report(self, *, version: str | None = None, instructions: str | None = None) -> None:
+        """Put the agent's version, or the instructions that it gives its model, into the turn's record."""
+        if line := about_line(version, instructions):
+            self._link.write(line)
 
     async def tools(self) -> list["Tool"]:
         """Return the seat's tools, to offer to a model."""
