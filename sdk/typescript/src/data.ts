@@ -62,9 +62,16 @@ export interface Spent {
   usd?: number | undefined;
 }
 
+/** The agent's version, and the instructions that it gives its model, for the turn's record. */
+export interface About {
+  version?: string | undefined;
+  instructions?: string | undefined;
+}
+
 /** A turn as the node writes it. */
 export interface TurnLine {
   run?: string;
+  lease_ttl_ms?: number;
   traceparent?: string;
   seat: string;
   agent_id: string;

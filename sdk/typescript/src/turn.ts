@@ -1,11 +1,15 @@
 // A turn, as its agent sees it.
 
-import type { Did, Event, JsonObject, PastCall, Resume, Spent, TurnLine } from "./data.js";
+import type { About, Did, Event, JsonObject, PastCall, Resume, Spent, TurnLine } from "./data.js";
 import { eventsOf, isObject, resumeOf } from "./data.js";
 
 const maxLine = 1 << 20; // bytes; a longer line would end the program with all its turns
 const maxName = 128; // bytes of a tool's name
 const pieces = /.{1,65536}/gsu; // characters that fit a line however they are escaped
+const maxVersion = 1024; // characters; the node keeps fewer
+const maxInstructions = 256 << 10; // bytes; the record keeps no more
+const maxAbout = maxLine - (1 << 16); // bytes, which leave room for the rest of the line
+const cutMark = "\n[cut: the instructions are too long]";
 
 /** A call was refused or has failed. */
 export class CallError extends Error {
@@ -48,11 +52,13 @@ export interface ResultLine {
   suspended?: boolean;
 }
 
+export type PreviewLine = { type: "text"; text: string; about?: About } | { type: "reset" };
+
 /** A turn's connection to the node, or to a test. */
 export interface Link {
   signal: AbortSignal;
   /** Sends a line that gets no answer. */
-  write(line: { type: "text"; text: string } | { type: "reset" }): void;
+  write(line: PreviewLine): void;
   /** Sends a call, and returns its result line. */
   request(tool: string, args: unknown): Promise<ResultLine>;
 }
@@ -63,6 +69,30 @@ export function encode(line: JsonObject): string {
   const size = Buffer.byteLength(text);
   if (size > maxLine) throw new RangeError(`the ${String(line.type)} line has ${size} bytes, and the limit is ${maxLine}`);
   return text;
+}
+
+/** Returns the line that reports these, unless both are empty. Older nodes take it for an empty preview. */
+export function aboutLine({ version, instructions }: About): PreviewLine | undefined {
+  if ([version, instructions].some((text) => typeof (text ?? "") !== "string")) {
+    throw new TypeError("version and instructions must be strings");
+  }
+
+  const about: About = {};
+  if (version) about.version = version.slice(0, maxVersion);
+  if (instructions) {
+    about.instructions = cut(instructions, maxInstructions);
+    // An escaped byte can take six.
+    if (Buffer.byteLength(JSON.stringify(about)) > maxAbout) about.instructions = cut(instructions, maxInstructions / 2);
+  }
+
+  return version || instructions ? { type: "text", text: "", about } : undefined;
+}
+
+function cut(text: string, limit: number): string {
+  if (Buffer.byteLength(text) <= limit) return text;
+
+  const { read } = new TextEncoder().encodeInto(text, new Uint8Array(limit - cutMark.length)); // whole characters
+  return text.slice(0, read) + cutMark;
 }
 
 interface Listed {
@@ -160,9 +190,10 @@ export class Turn {
   }
 
   /** Reports what was spent since the last charge, and returns whether the budgets have room for more. */
-  async charge(spent: Spent): Promise<boolean> {
-    await this.call("charge", spent);
-    return !this.overBudget;
+  charge(spent: Spent): Promise<boolean> {
+    const room = this.call("charge", spent).then(() => !this.overBudget);
+    room.catch(() => {}); // if the agent does not await it, cancelling this turn would end the process
+    return room;
   }
 
   /** Shows a piece of the reply to whoever waits. It is only a preview: return the whole reply too. */
@@ -177,6 +208,12 @@ export class Turn {
   reset(): void {
     this.#half = "";
     this.#link.write({ type: "reset" });
+  }
+
+  /** Puts the agent's version, or the instructions that it gives its model, into the turn's record. */
+  report(about: About): void {
+    const line = aboutLine(about);
+    if (line) this.#link.write(line);
   }
 
   /** Returns the seat's tools, to offer to a model. */

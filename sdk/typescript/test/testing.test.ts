@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { OverBudget, type Turn } from "tenure-sdk";
+import { OverBudget, service, type Turn } from "tenure-sdk";
 import { run } from "tenure-sdk/testing";
 
 async function clerk(turn: Turn): Promise<unknown> {
@@ -9,6 +9,7 @@ async function clerk(turn: Turn): Promise<unknown> {
   turn.reset();
   turn.stream("Ordering ");
   await turn.charge({ input_tokens: 5, usd: undefined });
+  turn.report({ version: "v1", instructions: "Order little." });
   turn.stream("now.");
   return turn.call("order", { what: turn.events[0]?.text });
 }
@@ -41,6 +42,17 @@ test("throws what would fail the turn", async () => {
   await assert.rejects(run(clerk, "ink", { tools: { order: 1 }, room: false }), OverBudget);
   await assert.rejects(run(() => 1n), /BigInt/);
   await assert.rejects(run(clerk, "ink", { signal: AbortSignal.abort() }), { name: "AbortError" });
+});
+
+test("a charge that is not awaited may fail", async () => {
+  await run((turn) => void turn.charge({ usd: 1 }), null, { signal: AbortSignal.abort() });
+  await new Promise(setImmediate); // an unhandled rejection shows by now
+});
+
+test("a service demands a token", () => {
+  for (const token of [undefined, "", " \n", [], ["good", ""], [undefined]]) {
+    assert.throws(() => service(clerk, { token }), /token must be/);
+  }
 });
 
 test("streams no half of a character", async () => {
