@@ -4,6 +4,7 @@ import asyncio
 import os
 import subprocess
 import sys
+from pathlib import Path
 from typing import Any
 
 import tenure
@@ -37,6 +38,18 @@ async def attempt(turn: tenure.Turn, tool: str, args: dict[str, Any]) -> Any:
         return await turn.call(tool, **args)
     except tenure.CallError as error:
         return str(error)
+
+
+async def flood(turn: tenure.Turn, kind: str, count: int) -> None:
+    try:
+        for n in range(count):
+            if kind == "text":
+                turn.stream(str(n).ljust(1 << 16))
+            else:
+                turn.report(instructions=str(n).ljust(1 << 16))
+            await asyncio.sleep(0)  # so a server that queues without a limit would take it all
+    finally:
+        print("flooded", file=sys.stderr)
 
 
 async def agent(turn: tenure.Turn) -> list[Any]:
@@ -83,6 +96,17 @@ async def agent(turn: tenure.Turn) -> list[Any]:
                 os.write(1, b"noise from descriptor 1\n")
                 child = "cat; echo noise from a child $SEAT_STDIO."
                 await asyncio.to_thread(subprocess.run, ["sh", "-c", child], check=True)
+            case ["report", about]:
+                turn.report(**about)
+            case ["flood", kind, count]:
+                await flood(turn, kind, count)
+            case ["show"]:
+                path = turn.events[0].attachments[0].path
+                await turn.call("show", prompt=turn.prompt, raw=turn.raw.get("resume"), path=path)
+            case ["block", fifo]:
+                Path(fifo).read_bytes()  # noqa: ASYNC240
+            case ["exit"]:
+                sys.exit(3)
             case ["wait"]:
                 try:
                     await asyncio.Event().wait()
@@ -92,4 +116,10 @@ async def agent(turn: tenure.Turn) -> list[Any]:
     return reply
 
 
-tenure.serve(agent)
+options = {"version": os.environ.get("AGENT_VERSION"), "instructions": os.environ.get("AGENT_INSTRUCTIONS")}
+if os.environ.get("LISTEN_FD"):
+    from hosted import host
+
+    host(agent, **options)
+else:
+    tenure.serve(agent, **options)

@@ -1,10 +1,10 @@
 // The agent of the transcripts and of conformance.py. It follows the steps in its mail.
 
-import { CallError, type Did, serve, type Spent, type Turn } from "tenure-sdk";
+import { type About, CallError, type Did, serve, type Spent, type Turn } from "tenure-sdk";
 import "./banner.js";
 import { execSync } from "node:child_process";
 import { once } from "node:events";
-import { writeSync } from "node:fs";
+import { readFileSync, writeSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 
 let kept: Turn | undefined;
@@ -89,6 +89,24 @@ async function agent(turn: Turn): Promise<unknown[]> {
         writeSync(1, "noise from descriptor 1\n");
         execSync("cat; echo noise from a child $SEAT_STDIO.", { stdio: "inherit" });
         break;
+      case "report":
+        turn.report(first as About);
+        break;
+      case "flood":
+        for (let n = 0; n < (args as number); n++) {
+          if (name === "text") turn.stream(String(n).padEnd(1 << 16));
+          else turn.report({ instructions: String(n).padEnd(1 << 16) });
+        }
+        console.error("flooded");
+        break;
+      case "show":
+        await turn.call("show", { prompt: turn.prompt, raw: turn.raw.resume, path: turn.events[0]?.attachments[0]?.path });
+        break;
+      case "block":
+        readFileSync(name);
+        break;
+      case "exit": // nothing that is thrown exits in JavaScript, but this cannot even be printed
+        throw Object.assign(new Error(), { toString: null });
       case "wait":
         await once(turn.signal, "abort");
         await setTimeout(10);
@@ -98,4 +116,6 @@ async function agent(turn: Turn): Promise<unknown[]> {
   return reply;
 }
 
-await serve(agent);
+const about = { version: process.env.AGENT_VERSION, instructions: process.env.AGENT_INSTRUCTIONS };
+if (process.env.LISTEN_FD) (await import("./hosted.js")).host(agent, about);
+else await serve(agent, about);
