@@ -162,10 +162,14 @@ func readProviderURL(n strictyaml.Place) string {
 		n.Refuse("has no scheme", "begin it with https://, or with http:// for a local server")
 	case err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" || strings.ContainsAny(text, " #"):
 		n.Refuse("is not a provider's address", "write one such as https://models.example/v1")
-	case u.User != nil || slices.ContainsFunc(slices.Collect(maps.Keys(u.Query())), credentialName.MatchString):
+	case hasCredential(u):
 		n.Refuse("has a credential, and the company document is stored in the event log", "remove it, and name a secret in key or headers")
 	}
 	return text
+}
+
+func hasCredential(u *url.URL) bool {
+	return u.User != nil || slices.ContainsFunc(slices.Collect(maps.Keys(u.Query())), credentialName.MatchString)
 }
 
 // literalKey matches the keys of well-known providers, and others that are too random for a name.

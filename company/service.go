@@ -5,8 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/net/http/httpguts"
-
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/internal/agent/runners"
 )
@@ -36,8 +34,8 @@ func (r *RunnerSpec) readService(n strictyaml.Place, runner strictyaml.Map, time
 		spec.URL = readServiceURL(address)
 	}
 	if headers, has := fields.Get("headers"); has {
-		spec.Headers = readTexts(headers)
-		checkServiceHeaders(headers)
+		spec.Headers = readProviderHeaders(headers)
+		refuseHandshakeHeaders(headers)
 	}
 
 	r.settings = spec
@@ -52,7 +50,7 @@ func readServiceURL(n strictyaml.Place) string {
 	text = strings.TrimSpace(text)
 	u, err := url.Parse(text)
 	switch {
-	case len(secretsIn(text)) > 0, err == nil && u.User != nil:
+	case len(secretsIn(text)) > 0, err == nil && hasCredential(u):
 		n.Refuse("has a secret, and addresses show in logs", "write the secret into headers")
 	case err != nil || u.Hostname() == "" || len(text) > maxURL:
 		n.Refuse("is not the address of a WebSocket", "write one such as wss://agents.example/support")
@@ -65,20 +63,12 @@ func readServiceURL(n strictyaml.Place) string {
 	return text
 }
 
-// checkServiceHeaders refuses the headers with which no handshake could be relied on.
-func checkServiceHeaders(headers strictyaml.Place) {
-	seen := map[string]bool{}
+func refuseHandshakeHeaders(headers strictyaml.Place) {
 	for name, n := range headers.Children() {
-		lower := strings.ToLower(name)
-		switch {
-		case !httpguts.ValidHeaderFieldName(name):
-			n.Refuse(strictyaml.Quote(name)+" cannot name a header", "write letters, digits and '-'")
-		case lower == "connection", lower == "upgrade", strings.HasPrefix(lower, "sec-websocket-"):
+		name = strings.ToLower(name)
+		if name == "connection" || name == "upgrade" || strings.HasPrefix(name, "sec-websocket-") {
 			n.Refuse("belongs to the WebSocket handshake", "remove it")
-		case seen[lower]:
-			n.Refuse("is there twice, since the case of a header's name does not count", "keep one")
 		}
-		seen[lower] = true
 	}
 }
 

@@ -38,6 +38,10 @@ func TestAFaultyServiceFailsOnlyItsTurn(t *testing.T) {
 		"more than 1048576 bytes":          sends(strings.Repeat(" ", 2*turn.MaxLine)),
 		`failed: its token is \W+\w+\W; t`: sends(`{"type":"failed","why":"its token is ` + serviceToken + `"}`),
 		"over 1024 calls":                  floods(refundCall),
+		"code 4401": func(t *servicetest.Turn) {
+			retry.Sleep(t.Context, 3*time.Second)
+			t.Socket.Close(servicetest.Unauthorized, "")
+		},
 		"binary message":                   func(t *servicetest.Turn) { t.Socket.Write(t.Context, websocket.MessageBinary, []byte("{}")) },
 		"the connection broke":             func(t *servicetest.Turn) { t.Socket.CloseNow() },
 		"code 1012 and the reason .*later": func(t *servicetest.Turn) { t.Socket.Close(websocket.StatusServiceRestart, "later") },
@@ -73,6 +77,7 @@ func TestABrokenConnectionIsACrash(t *testing.T) {
 	agent := func(t *servicetest.Turn) {
 		if t.Attempt == 1 {
 			t.Write(refundCall)
+			t.Write(refundCall) // has not begun when the connection breaks
 			retry.Sleep(t.Context, time.Second)
 			t.Socket.CloseNow()
 		} else if strings.Contains(t.Call("shop__refund", "{}"), "paid") {
@@ -237,6 +242,28 @@ func TestAServiceFetchesTheFilesOfItsTurn(t *testing.T) {
 	atServiceDesk(t, agent, func(_ *testing.T, d *serviceDesk) {
 		d.upload("a", "wait=1m", `200 .*"2 true small`, "large.txt", large, "small.txt", "small")
 		d.upload("b", "wait=1m", `200 .*"1 false .*no such attachment`, "other.txt", "other")
+	})
+}
+
+func TestASuspendedServiceHasTimeToSendItsState(t *testing.T) {
+	agent := func(t *servicetest.Turn) {
+		if t.Resume != nil {
+			t.Done(string(t.Resume))
+			return
+		}
+
+		t.Call("shop__waive", "{}")
+		retry.Sleep(t.Context, 2*t.TTL)
+		t.Done("its checkpoint")
+	}
+
+	atServiceDesk(t, agent, func(t *testing.T, d *serviceDesk) {
+		d.write("m")
+		next := d.completion("m").Next
+		d.decide(`approveJob(id: %q, reason: "fine")`)
+		if resume := d.completion(next).Reply; !strings.Contains(string(resume), "its checkpoint") {
+			t.Errorf("the work resumed from %s", resume)
+		}
 	})
 }
 

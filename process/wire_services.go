@@ -32,7 +32,15 @@ func (n *Node) wireServices(secrets secretReader, report health.Reporter) (*serv
 		return err
 	}
 
-	return pool, module{parts: []part.Part{pool}, preflight: preflight, close: pool.Close}
+	// One conversation is enough to renew the seat's wait. Each further one would only read the ledger.
+	narrow := turn.Limit{Name: "runner.service", Reserve: func(handle string, running int) (func(), bool) {
+		return nil, running == 0 || pool.Outage(handle) == nil
+	}}
+
+	return pool, module{
+		parts: []part.Part{pool}, preflight: preflight, close: pool.Close,
+		worker: workerHooks{outage: pool.Outage, limits: []turn.Limit{narrow}},
+	}
 }
 
 func serviceEndpoint(ctx context.Context, role company.Role, secrets secretReader) (service.Endpoint, error) {

@@ -38,6 +38,7 @@ type workerHooks struct {
 	documents turn.DocumentsFunc
 	erasures  turn.Erasures
 	health    health.Reporter
+	outage    func(handle string) error
 	blocked   func(ctx context.Context, sender string) (bool, error)
 
 	requesters *turn.Requesters
@@ -133,5 +134,8 @@ func (h workerHooks) addTo(w *turn.Worker) {
 
 	if h.health != nil {
 		w.Hooks.Health = h.health
+	}
+	if h.outage != nil {
+		w.Hooks.ServiceOutage = h.outage
 	}
 }

@@ -58,39 +58,29 @@ func (s Service) Run(ctx context.Context, req Request, calls Calls) (Reply, erro
 
 // notReached returns the error of a turn that the service has not begun.
 func notReached(ctx context.Context, err error) error {
-	meter.From(ctx).NotStarted()
+	meter.From(ctx).Unserved()
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return fmt.Errorf("the service's turn %w: %w", errNotStarted, context.Cause(ctx))
 	}
 
-	return waitingError{waitForService(err), errNotStarted}
+	return waitingError{outageWait(err), errNotStarted}
 }
 
-func waitForService(err error) *WaitError {
+func outageWait(err error) *WaitError {
 	why := "the service cannot be reached, and mail waits for it: " + err.Error()
 	return &WaitError{Until: time.Now().Add(outageRecheck), Why: why, Harmless: true}
 }
 
-// outage returns the wait of a seat whose service is known to be away, or nil.
-func (s Service) outage(seat string) *WaitError {
-	if err := s.Pool.Outage(seat); err != nil {
-		return waitForService(err)
-	}
-
-	return nil
-}
-
-// waitsOutOutage makes the seat wait if its runner knows that the attempt cannot succeed, and reports whether it does.
-func (a *attempt) waitsOutOutage() bool {
-	runner, knows := a.agent.Runner.(interface{ outage(seat string) *WaitError })
-	if !knows {
+// waitsForService makes the seat wait if its service is known to be away, and reports whether it is.
+func (w *Worker) waitsForService(b *mailbox) bool {
+	if w.Hooks.ServiceOutage == nil {
 		return false
 	}
 
-	wait := runner.outage(a.box.seat())
-	if wait != nil {
-		a.box.gate.waitFor(*wait)
+	outage := w.Hooks.ServiceOutage(b.seat())
+	if outage != nil {
+		b.gate.waitFor(*outageWait(outage))
 	}
 
-	return wait != nil
+	return outage != nil
 }

@@ -34,14 +34,19 @@ type serviceTurn struct {
 	router router
 	route  *route
 	calls  *programCalls
+	fence  func() error // of the tenure alone
 
 	received atomic.Int64          // bytes
 	aborted  atomic.Pointer[error] // the first reason for which the node has closed the connection
 }
 
 func (s Service) newTurn(ctx context.Context, conn *service.Conn, req Request, calls Calls) *serviceTurn {
-	t := &serviceTurn{Service: s, conn: conn, name: req.run, calls: callsOfProgram(req, calls)}
-	t.calls.files = &fetchedFiles{req: req, fence: calls.Fence}
+	t := &serviceTurn{Service: s, conn: conn, name: req.run, calls: callsOfProgram(req, calls), fence: calls.Fence}
+	if a, asks := calls.(*asking); asks { // its fence closes when the turn suspends, but the service has yet to send its state
+		t.fence = a.Calls.Fence
+	}
+
+	t.calls.files = &fetchedFiles{req: req, fence: t.fence}
 	t.route = t.router.open(req.run, preview.From(ctx), req.about)
 	if !s.Scoped || !conn.Reused() {
 		t.router.sole = req.run
@@ -110,6 +115,7 @@ func (t *serviceTurn) converse(ctx context.Context) (Reply, error) {
 			return Reply{JSON: l.Reply, Did: l.Did}, nil
 		case l.Type == LineFailed:
 			return Reply{Did: l.Did}, &FailedError{Why: l.Why, Trace: serviceTrace}
+		case ended != nil && l.Tool != nameCharge && t.router.awaits(t.name): // the turn is going to fail
 		default:
 			t.answer(ctx, l.Line)
 		}
@@ -151,7 +157,7 @@ func (t *serviceTurn) receive(line []byte) {
 // sendSigns tells the service that the node still holds the seat, until ctx ends or that is no longer so.
 func (t *serviceTurn) sendSigns(ctx context.Context) {
 	for retry.Sleep(ctx, t.LeaseTTL/alivePerTTL) {
-		if err := t.calls.Fence(); err != nil {
+		if err := t.fence(); err != nil {
 			t.abort(err, fencedLine)
 			return
 		}

@@ -259,7 +259,7 @@ func (w *Worker) start(ctx context.Context, a *attempt) disposition {
 		return agentless
 	}
 
-	if a.waitsOutOutage() {
+	if w.waitsForService(a.box) {
 		return held
 	}
 

@@ -26,8 +26,12 @@ const (
 	pingLimit = 2 * time.Second
 )
 
-// statusUnauthorized is the close code of a service that can check the token only after the handshake.
-const statusUnauthorized = 4401
+// statusUnauthorized is the close code of a service that can check the token only after the handshake. It counts
+// for refusalWindow; a service that sends it later may have begun its turn.
+const (
+	statusUnauthorized = 4401
+	refusalWindow      = 2 * time.Second
+)
 
 // ErrRefused is why a connection has ended that the service closed with statusUnauthorized.
 var ErrRefused = errors.New("it refused the token; check the role's headers and secrets")
@@ -104,7 +108,7 @@ func (c *Conn) describe(err error) error {
 		return fmt.Errorf("it sent a line of more than %d bytes", MaxMessage-1)
 	case !isClose:
 		return fmt.Errorf("the connection broke: %w", err)
-	case closed.Code == statusUnauthorized:
+	case closed.Code == statusUnauthorized && time.Since(c.opened) < refusalWindow:
 		return ErrRefused
 	case closed.Reason == "":
 		return fmt.Errorf("it closed the connection with code %d", closed.Code)

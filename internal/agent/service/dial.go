@@ -59,7 +59,7 @@ func (s *seat) dial(ctx context.Context, e Endpoint) (*Conn, error) {
 		header.Set(name, value)
 	}
 
-	c := &Conn{seat: s, endpoint: e, opened: time.Now()}
+	c := &Conn{seat: s, endpoint: e}
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(got httptrace.GotConnInfo) { c.raw = got.Conn }})
 	options := &websocket.DialOptions{HTTPClient: s.pool.client, HTTPHeader: header, Host: header.Get("Host")}
 	ws, response, err := websocket.Dial(ctx, e.URL, options) //nolint:bodyclose // Dial closes it
@@ -69,6 +69,7 @@ func (s *seat) dial(ctx context.Context, e Endpoint) (*Conn, error) {
 
 	ws.SetReadLimit(MaxMessage)
 	c.ws = ws
+	c.opened = time.Now()
 	c.open, c.end = context.WithCancelCause(s.held)
 	s.pool.running.Go(c.serve)
 

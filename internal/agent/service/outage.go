@@ -15,8 +15,6 @@ import (
 const (
 	firstProbe = 500 * time.Millisecond
 	lastProbe  = 5 * time.Second
-	// refusalWait is how long a probe waits for statusUnauthorized, which follows the handshake at once.
-	refusalWait = 250 * time.Millisecond
 )
 
 // Outage returns why a seat's service cannot be reached, or nil if no turn has found that so.
@@ -26,9 +24,12 @@ func (p *Pool) Outage(handle string) error {
 		return nil
 	}
 
+	return s.away()
+}
+
+func (s *seat) away() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-
 	return s.outage
 }
 
@@ -36,7 +37,11 @@ func (p *Pool) Outage(handle string) error {
 func (c *Conn) Refused() { c.seat.beginOutage(ErrRefused) }
 
 // Reached ends the service's alarm, which an earlier holder may have raised. A turn calls it once it has received a line.
-func (c *Conn) Reached() { c.seat.report(nil) }
+func (c *Conn) Reached() {
+	if c.seat.away() == nil { // an old connection does not show that a new one can be opened
+		c.seat.report(nil)
+	}
+}
 
 func (s *seat) report(err error) {
 	s.pool.deps.Health.Report(health.Use{Kind: health.Service, Seat: s.handle}.Ended(err, ""))
@@ -92,7 +97,9 @@ func (s *seat) try() error {
 	}
 	defer c.Close(nil)
 
-	retry.Sleep(c.open, refusalWait)
+	if errors.Is(s.away(), ErrRefused) {
+		retry.Sleep(c.open, refusalWindow)
+	}
 	if errors.Is(c.Err(), ErrRefused) {
 		return &health.Error{Err: ErrRefused, Status: "the token is refused"}
 	}

@@ -107,9 +107,6 @@ func (m *Meter) StartFor(ctx context.Context, seat, workKey string, w Work) (*At
 	return a, nil
 }
 
-// NotStarted takes the attempt out of the count of turns, because its agent never got the turn.
-func (a *Attempt) NotStarted() { a.change(func() { a.turns = 0 }) }
-
 // usesModel reports whether the seat's runner is a model or an agent.
 func usesModel(c company.Company, seat string) bool {
 	role, _ := c.Role(seat)
@@ -247,7 +244,7 @@ func (a *Attempt) AnsweredAt(u *openai.TokenUsage, price *budget.Price) (microUS
 	return microUSD
 }
 
-// Unserved takes back the turn of an attempt that ends because no model is available. If one of its requests may have
+// Unserved takes back the turn of an attempt that ends because no model or service is available. If one of its requests may have
 // been billed, the turn stands: nothing else counts usage that is not reported.
 func (a *Attempt) Unserved() {
 	a.change(func() {

@@ -352,7 +352,7 @@ var thirdParty = []thirdPartyRule{
 	{"google.golang.org/protobuf", nil, []string{"internal/cli"}, "tests read the spans that nodes export"},
 	{"github.com/google/jsonschema-go", []string{"turn", "tool"}, []string{"company", "internal/api/companyschema"}, "what a tool's arguments may be is read off their type, once"},
 	{"github.com/santhosh-tekuri/jsonschema", []string{"internal/agent/rest"}, nil, "it checks decimal numbers exactly, so that 19.99 is a multiple of 0.01"},
-	{"golang.org/x/net/http/httpguts", []string{"company", "internal/agent/rest", "internal/agent/openapi"}, nil, "it says which names net/http takes for a header"},
+	{"golang.org/x/net/http/httpguts", []string{"internal/agent/rest", "internal/agent/openapi"}, nil, "it says which names net/http takes for a header"},
 	{"github.com/getkin/kin-openapi", []string{"internal/agent/openapi"}, nil, "only the import reads OpenAPI: nodes know the company file alone"},
 	{"go.yaml.in/yaml", []string{"internal/agent/openapi"}, nil, "OpenAPI documents are read with the parser that kin-openapi has"},
 	{"github.com/JohannesKaufmann/", []string{"internal/estate/documents"}, nil, "documents in HTML become Markdown"},

@@ -132,6 +132,18 @@ func TestASeatStopsOnlyIfAllItsNodesSaySo(t *testing.T) {
 	}
 }
 
+func TestAChangedServiceIsUnchecked(t *testing.T) {
+	role := func(url string) company.Role {
+		return parse(t, "company: {name: Acme}\nroles: [{handle: a, runner: {service: {url: '"+url+"'}}}]").Roles[0]
+	}
+
+	for url, unchecked := range map[string]string{"wss://old.example": "", "wss://new.example": "its service"} {
+		var r review.Report
+		r.AddSeat(review.Seat{Before: role("wss://old.example"), After: role(url), Runs: true}, nil)
+		want(t, "unchecked", r.Unchecked, unchecked)
+	}
+}
+
 func TestUndoneEdits(t *testing.T) {
 	history := []review.Revision{
 		{Number: 4, Actor: "start:a", Document: []byte("{a: 2, b: 2, c: 2, d: 1}")},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/agent/runners"
 )
 
 // maxNodesNamed is how many nodes' reasons one finding has.
@@ -26,6 +27,18 @@ type Seat struct {
 func (r *Report) AddSeat(s Seat, answers map[string]Answer) {
 	r.checkNodes(s, answers)
 	r.checkTools(s, answers[s.Holder])
+	r.checkService(s)
+}
+
+// checkService reports a running seat that gets another address or token for its service.
+func (r *Report) checkService(s Seat) {
+	before, _ := s.Before.Runner.Settings().(runners.ServiceSpec)
+	after, has := s.After.Runner.Settings().(runners.ServiceSpec)
+	same := before.URL == after.URL && maps.Equal(before.Headers, after.Headers) && maps.Equal(s.Before.Secrets, s.After.Secrets)
+
+	if s.Runs && has && !same {
+		r.unknown(s, "whether its service can be reached: its url, headers or secrets change, and are not tried before the file is applied")
+	}
 }
 
 // checkNodes reports a seat that no node can run. That is certain only if all of its nodes say so.

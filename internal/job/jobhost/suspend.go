@@ -75,7 +75,7 @@ func (a *attempt) suspend(ctx context.Context, e turn.TurnEnd) error {
 		j = job.Escalate(j, j.Created)
 	case events.JobApproval:
 		j.Args, j.Why = job.Text(a.text), a.madeBefore(j.Tool, e)
-		j.Version = a.turn.Version()
+		j.Version = a.version()
 		j = job.Wait(j, j.Created)
 	default:
 		return unknownKind(j)

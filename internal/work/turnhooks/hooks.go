@@ -10,6 +10,8 @@ import "github.com/seat-tenure/tenure/internal/support/health"
 type Hooks struct {
 	// Health is told how the calls of servers' tools went.
 	Health health.Reporter
+	// ServiceOutage returns why a seat's service cannot be reached, or nil. It does not block.
+	ServiceOutage func(handle string) error
 
 	// RecordsTraces reports whether the fleet's level lets a turn's record name its trace.
 	RecordsTraces func() bool

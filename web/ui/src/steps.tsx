@@ -71,6 +71,8 @@ function Attempt({ record: { attempt, steps, missingSteps, version }, running }:
   const tick = tickOf(length)
   const ticks = Array.from({ length: Math.ceil(0.85 * length / tick) }, (_, i) => i * tick)
   const { outcome, usage: used } = attempt
+  // The heading has the version, so a step that reported nothing else is left out.
+  const listed = steps.filter((s) => s.kind !== 'started' && (s.kind !== 'instructions' || s.text || !version))
   return (
     <div class="attempt" style={{ '--tick': `${100 * tick / length}%` }}>
       <p class="meta">
@@ -80,9 +82,9 @@ function Attempt({ record: { attempt, steps, missingSteps, version }, running }:
       </p>
       <div class="step-row scale" aria-hidden="true"><span class="span">{ticks.map((t) => <span style={{ left: `${100 * t / length}%` }}>{t ? duration(t) : '0'}</span>)}</span></div>
       <ol aria-label={`Steps of attempt ${attempt.number}`}>
-        {steps.filter((s) => s.kind !== 'started').slice(0, shown).map((s) => <Step key={s.number} step={s} began={began} length={length} />)}
+        {listed.slice(0, shown).map((s) => <Step key={s.number} step={s} began={began} length={length} />)}
       </ol>
-      {steps.length - 1 > shown && <button class="small" onClick={() => show(shown + 5 * atOnce)}>Show more of {count(steps.length, 'step')}</button>}
+      {listed.length > shown && <button class="small" onClick={() => show(shown + 5 * atOnce)}>Show more of {count(steps.length, 'step')}</button>}
       <More title="Where it ran">{() => <p class="soft">On {attempt.node}, in epoch {attempt.epoch} of the seat.</p>}</More>
       {missingSteps > 0 && <p class="warn">{count(missingSteps, 'step was', 'steps were')} lost, or expired.</p>}
     </div>
