@@ -36,4 +36,5 @@ async def agent(turn: tenure.Turn) -> str:
     return str(state["messages"][-1].text)
 
 
-tenure.serve(agent)
+if __name__ == "__main__":
+    tenure.serve(agent)
