@@ -359,11 +359,18 @@ bench-agents: $(TEMPORAL) .cache/restate/node_modules bench-conversations ## ben
 		-restate $(CURDIR)/.cache/restate/node_modules $(if $(SHORT),-short,-out $(BENCH_OUT)/temporal.json)
 
 .PHONY: bench-conversations
-bench-conversations: .cache/restate/node_modules ## one role with many conversations beside Restate, into docs/bench/conversations.json (Node.js 22, iproute2); ONLY=100-1s,1000-1s,64-0s chooses
+bench-conversations: .cache/restate/node_modules bench-service ## bench-service, then one role with many conversations beside Restate, into docs/bench/conversations.json (Node.js 22, iproute2); ONLY=100-1s,1000-1s,64-0s chooses
 	go list -deps ./cmd/node >/dev/null
 	go build -o $(BIN)/bench-conversations ./bench/conversations
 	unshare -rn sh -c 'ip link set lo up && exec "$$@"' sh $(BIN)/bench-conversations -restate $(CURDIR)/.cache/restate/node_modules \
 		$(if $(SHORT),-short,-out $(BENCH_OUT)/conversations.json) $(if $(ONLY),-only $(ONLY))
+
+.PHONY: bench-service
+bench-service: .cache/ws/node_modules ## many conversations with a service beside a multiplexed program, into docs/bench/service.json (Node.js, iproute2); ONLY as for bench-conversations; ARGS='-servers 1'
+	go list -deps ./cmd/node >/dev/null
+	go build -o $(BIN)/bench-conversations ./bench/conversations
+	unshare -rn sh -c 'ip link set lo up && exec "$$@"' sh $(BIN)/bench-conversations -service $(CURDIR)/.cache/ws/node_modules \
+		$(if $(SHORT),-short,-out $(BENCH_OUT)/service.json) $(if $(ONLY),-only $(ONLY)) $(ARGS)
 
 SUPPORT = go list -deps ./cmd/node >/dev/null && go build -o $(BIN)/bench-support ./bench/support && \
 	unshare -rn sh -c 'ip link set lo up && exec "$$@"' sh $(BIN)/bench-support
@@ -404,6 +411,8 @@ trial-load: build ## ten minutes of full load, with the archive on, move no seat
 	$(TRIAL) -test.run '^TestLoadMovesNoSeat$$' -ttl 5s $(FAILOVER) | tools/expect '^--- PASS'
 
 .cache/restate/node_modules: bench/temporal/restate/package-lock.json
+.cache/ws/node_modules: bench/conversations/ws/package-lock.json
+.cache/restate/node_modules .cache/ws/node_modules:
 	mkdir -p $(@D) && cp $(<D)/package*.json $(@D)
 	cd $(@D) && npm ci --prefer-offline --ignore-scripts --no-fund --no-audit
 

@@ -2,6 +2,8 @@
 // server and on three. `make bench-agents` gets Restate and runs it. Without -restate it measures Tenure alone:
 //
 //	go run ./bench/conversations -servers 1 -only 1000-1s -rounds 1 -profile profiles
+//
+// With -service it measures a service beside the multiplexed program instead, as `make bench-service` does.
 package main
 
 import (
@@ -30,12 +32,20 @@ var suite = nodes.Suite{
 		"/1000-1s/tenure-over-restate/added-p50": {Goal: 0.5, AtMost: true},
 		"/1000-1s/tenure-over-restate/added-p99": {Goal: 0.5, AtMost: true},
 		"/64-0s/tenure-over-restate/rate":        {Goal: 1.5},
+		"/service-over-tenure/rate":              {Goal: 0.9},
 	},
 }
+
+var ws = flag.String("service", "", "absolute path of node_modules with ws: compares a service with the program, and leaves Restate out")
 
 func main() {
 	suite.Flags(flag.CommandLine)
 	flag.Parse()
+	if *ws != "" {
+		suite.Name = "service" // so that the program's figures do not replace those that were taken beside Restate
+		suite.WithoutRestate = true
+	}
+
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	if err := suite.Compare(ctx, contenders); err != nil {
@@ -46,8 +56,12 @@ func main() {
 
 func contenders(program, profiles, restate string) []nodes.System {
 	systems := []nodes.System{nodes.Multiplexed(program, profiles)}
+	if *ws != "" {
+		return append(systems, nodes.Service(program, profiles, *ws))
+	}
 	if restate != "" {
 		systems = append(systems, nodes.RestateObjects(restate))
 	}
+
 	return systems
 }

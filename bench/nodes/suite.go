@@ -18,6 +18,8 @@ import (
 type Suite struct {
 	Comparison
 	Goals map[string]measure.Figure // by the end of a figure's name
+	// WithoutRestate says that the systems are compared only with each other, so -out does not need -restate.
+	WithoutRestate bool
 
 	restate, program, profiles, only, out string
 	short                                 bool
@@ -39,7 +41,7 @@ func (s *Suite) Flags(f *flag.FlagSet) {
 
 // Compare measures the systems on one server and on three. restate is "" if Restate is to be left out.
 func (s *Suite) Compare(ctx context.Context, contenders func(program, profiles, restate string) []System) error {
-	if s.out != "" && s.restate == "" {
+	if s.out != "" && s.restate == "" && !s.WithoutRestate {
 		return errors.New("-out keeps comparisons only; add -restate")
 	}
 	return s.run(ctx, func(c Comparison, report *measure.Report) error {
