@@ -229,6 +229,10 @@ sdk: ## lints, type-checks, packages and tests the Python and TypeScript SDKs (D
 interop-frameworks:
 	@tools/sdk/run .cache/sdk frameworks
 
+.PHONY: interop-service
+interop-service: build
+	@tools/sdk/run .cache/sdk service $(CURDIR)/bin/tenure
+
 .PHONY: mail
 mail: build ## real nodes against Dovecot and Mailpit (Debian: dovecot-imapd, dovecot-submissiond; micromamba); ARGS='-run=^$$ -bench=.' measures
 	@tools/mail $(CACHE) $(CURDIR)/bin/tenure $(ARGS)
@@ -248,7 +252,7 @@ trial-archive: build ## 1,000 approved calls through kills, a freeze and an outa
 	@$(ARCHIVE_TRIAL) -run '^TestInAFolder$$' $(ARGS) | $(QUIET) | tools/expect '^--- PASS'
 
 # Each part is a target interop-NAME. They take too long for `make ci`.
-INTEROP := adapters agents frameworks acp archive webhooks openapi prometheus proxies containers howto portable web install race
+INTEROP := adapters agents frameworks service acp archive webhooks openapi prometheus proxies containers howto portable web install race
 
 .PHONY: interop
 interop: ## slow trials against outside programs, outside CI; ONLY=part,part chooses

@@ -110,6 +110,7 @@ var folders = map[string]folderRule{
 	"internal/archive/evidence": {[]string{"events", "audit", "plain", "roster", "internal/archive", "internal/fleet/objects"},
 		"an auditor's questions are answered from the archive alone"},
 	"internal/check/archivetrial": {nil, "it tries the archive from outside, and has only tests"},
+	"internal/check/servicetrial": {nil, "it tries an agent as a service from outside, and has only tests"},
 	"internal/backup": {[]string{"internal/archive", "internal/fleet/objects", "internal/fleet/fleetstate", "knowledge", "events", "refusal", "aggregates", "audit", "broker", "internal/job", "internal/fleet/peer", "internal/channel", "internal/support/spool", "internal/fleet/blob", "internal/agent/session"},
 		"a backup is taken and restored from the log alone, with or without a node"},
 	"internal/budget/allowance": {nil, "every channel and every owner of a resource asks the same rule"},
