@@ -119,6 +119,17 @@ class Conformance(unittest.TestCase):
                 self.assertEqual(p.read()["type"], "done")
             p.end()
 
+    def test_the_version_leaves_before_the_agent_blocks(self) -> None:
+        with self.peer(AGENT_VERSION="v7", AGENT_INSTRUCTIONS="Be brief.") as p, tempfile.TemporaryDirectory() as temp:
+            fifo = os.path.join(temp, "fifo")
+            os.mkfifo(fifo)
+            p.turn("A", ["block", fifo])
+
+            with open(fifo, "wb"):
+                self.assertEqual(p.read()["about"]["version"], "v7")
+            self.assertEqual(p.read()["type"], "done")
+            p.end()
+
     def test_long_instructions_are_cut(self) -> None:
         with self.peer() as p:
             for text in ("x" * 300_000, "🙂" * 70_000, "\x01" * 200_000):

@@ -82,6 +82,8 @@ func loadRows(l *client.Load) [][]string {
 			advice = "that is the most, so divide the conversations among several roles"
 		}
 		limit += ": " + known(l.Concurrency) + "; " + advice
+	case "runner.service":
+		limit += ", which cannot be reached"
 	case "seat.extra_programs":
 		limit += "; raise it in the holder's node file, or let one program take all turns with runner.multiplex"
 	}

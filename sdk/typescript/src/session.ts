@@ -116,7 +116,7 @@ class Run implements Link {
     const session = this.#session;
     if (this.#open && session.transport.ready) await session.transport.ready();
     this.signal.throwIfAborted();
-    if (!this.#open || !session.reading) throw new CallError(`${tool} was not called: the turn is over, or stdin has ended`);
+    if (!this.#open || !session.reading) throw new CallError(`${tool} was not called: the turn is over, or the node is gone`);
 
     const id = String(++session.calls);
     try {
@@ -147,7 +147,9 @@ class Run implements Link {
       const reply = await withFiles(line, this, (withPaths) => {
         this.signal.throwIfAborted();
         this.#turn = new Turn(withPaths, this);
-        return Turn.finish(this.#session.agent, this.#turn);
+        return Turn.finish(this.#session.agent, this.#turn).finally(() => {
+          this.#open = false; // already while its files are removed
+        });
       });
 
       this.signal.throwIfAborted();

@@ -191,9 +191,7 @@ export class Turn {
 
   /** Reports what was spent since the last charge, and returns whether the budgets have room for more. */
   charge(spent: Spent): Promise<boolean> {
-    const room = this.call("charge", spent).then(() => !this.overBudget);
-    room.catch(() => {}); // if the agent does not await it, cancelling this turn would end the process
-    return room;
+    return handled(this.call("charge", spent).then(() => !this.overBudget));
   }
 
   /** Shows a piece of the reply to whoever waits. It is only a preview: return the whole reply too. */
@@ -217,15 +215,15 @@ export class Turn {
   }
 
   /** Returns the seat's tools, to offer to a model. */
-  async tools(): Promise<Tool[]> {
-    return (await this.#list()).tools.map(({ name, description, input_schema }) => ({
-      name, description, inputSchema: input_schema, run: (args) => this.#run(name, args),
-    }));
+  tools(): Promise<Tool[]> {
+    return handled(this.#list().then(({ tools }) => tools.map(({ name, description, input_schema }): Tool => ({
+      name, description, inputSchema: input_schema, run: (args) => handled(this.#run(name, args)),
+    }))));
   }
 
   /** Returns what the seat's MCP servers say about their tools, to add to a model's instructions. */
-  async instructions(): Promise<string> {
-    return (await this.#list()).instructions ?? "";
+  instructions(): Promise<string> {
+    return handled(this.#list().then((listed) => listed.instructions ?? ""));
   }
 
   async #list(): Promise<Listed> {
@@ -243,6 +241,12 @@ export class Turn {
     if (this.suspended) throw new Suspended(`${tool} has ended this turn, and a new one brings the result`);
     return textOf(value);
   }
+}
+
+/** Marks a promise as handled. Otherwise, cancelling a turn that has not awaited it yet would end the process with all its turns. */
+function handled<T>(promise: Promise<T>): Promise<T> {
+  promise.catch(() => {});
+  return promise;
 }
 
 /** Returns the text of an MCP result, and any other value as JSON. */

@@ -90,6 +90,7 @@ class _Run:
     async def work(self, line: str) -> object:
         if self.session.about:
             self.write(self.session.about)
+            await asyncio.sleep(0)  # a WebSocket sends it from another task, and the agent may block or crash
 
         async with fetched(line, self) as with_paths:
             self.turn = Turn(with_paths, self)
@@ -119,7 +120,7 @@ class _Run:
         if self.open:
             await session.transport.ready()
         if not (self.open and session.reading):
-            raise CallError(f"{line['tool']} was not called: the turn is over, or stdin has ended")
+            raise CallError(f"{line['tool']} was not called: the turn is over, or the node is gone")
 
         call = str(next(session.ids))
         try:

@@ -9,6 +9,7 @@ from typing import Any, Protocol
 from ._data import Did, Event, Json, PastCall, Resume, calls_of, events_of, resume_of
 
 MAX_LINE = 1 << 20  # bytes; a longer line would end the program with all its turns
+MAX_ABOUT = MAX_LINE - (1 << 16)  # bytes; leaves room for the line's other fields
 MAX_NAME = 128  # bytes of a tool's name
 MAX_PIECE = 1 << 16  # characters that fit a line however they are escaped
 MAX_VERSION = 1024  # characters; the node keeps fewer
@@ -54,7 +55,7 @@ def about_line(version: str | None, instructions: str | None) -> Json | None:
         about["version"] = version[:MAX_VERSION]
     if instructions:
         about["instructions"] = _cut(instructions, MAX_INSTRUCTIONS)
-        if len(_dumps(about).encode(errors="replace")) > MAX_LINE - MAX_PIECE:  # an escaped byte can take six
+        if len(_dumps(about).encode(errors="replace")) > MAX_ABOUT:  # an escaped byte can take six
             about["instructions"] = _cut(instructions, MAX_INSTRUCTIONS // 2)
 
     return {"type": "text", "text": "", "about": about} if about else None
