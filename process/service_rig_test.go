@@ -2,6 +2,7 @@ package process_test
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -51,22 +52,29 @@ func atServiceDesk(t *testing.T, agent func(*servicetest.Turn), test func(*testi
 		d := &serviceDesk{shopDesk: &shopDesk{frontDesk: front}, service: &servicetest.Server{Agent: agent}, secrets: t.TempDir()}
 		d.setToken(serviceToken)
 
-		d.node = boot(t, d.Fleet, "a", []byte(d.doc), func(g *process.Given) {
-			g.Runner = nil
-			g.Secrets.Dir = d.secrets
-			g.ServiceDial = d.service.Dial
-			g.Tools = []tool.Tool{tool.New("shop__refund", "Refunds.", true, d.pay), tool.New("shop__waive", "Waives.", true, d.pay)}
-		})
-		d.Until(func() bool { return d.node.held() == 1 })
+		d.start("a")
 
 		test(t, d)
 	})
 }
 
+func (d *serviceDesk) start(id string) {
+	refund := tool.New("shop__refund", "Refunds.", true, d.pay)
+	refund.Hints = json.RawMessage(`{}`) // as a server's tool has them
+
+	d.node = boot(d.t, d.Fleet, id, []byte(d.doc), func(g *process.Given) {
+		g.Runner = nil
+		g.Secrets.Dir = d.secrets
+		g.ServiceDial = d.service.Dial
+		g.Tools = []tool.Tool{refund, tool.New("shop__waive", "Waives.", true, d.pay)}
+	})
+	d.Until(func() bool { return d.node.held() == 1 })
+}
+
 func (d *serviceDesk) pay(ctx context.Context, _ tool.Call, _ struct{}) (any, error) {
 	d.paid.Add(1)
 	retry.Sleep(ctx, 2*time.Second)
-	return "paid", ctx.Err()
+	return json.RawMessage(`{"content":[{"type":"text","text":"paid"}]}`), ctx.Err()
 }
 
 func (d *serviceDesk) setToken(token string) {

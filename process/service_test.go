@@ -92,9 +92,35 @@ func TestABrokenConnectionIsACrash(t *testing.T) {
 				if c := d.completion("m"); c.Outcome != want || d.paid.Load() != 1 {
 					t.Errorf("%s after %d refunds: %s", c.Outcome, d.paid.Load(), c.Why)
 				}
+
+				d.Advance(time.Second)
+				explained := d.graphql(`{explainTurn(handle: "support", eventId: "m") {turns {attempts {calls {outcome}}}}}`, ``)[0]
+				if strings.Count(explained, "made") != 1 {
+					t.Errorf("one refund is explained as %s", explained)
+				}
 			}, "concurrency:", "when_broken: "+choice+"\n    concurrency:")
 		})
 	}
+}
+
+func TestAServiceLearnsThatACallMayHaveBeenMade(t *testing.T) {
+	agent := func(t *servicetest.Turn) {
+		if strings.Contains(t.Call("shop__refund", "{}"), `"on_record":true`) {
+			echoes(t)
+		}
+	}
+
+	atServiceDesk(t, agent, func(t *testing.T, d *serviceDesk) {
+		d.write("m")
+		d.Until(func() bool { return d.paid.Load() == 1 })
+		d.node.twin.Kill()
+		d.start("b")
+
+		d.expectEcho("m", 2)
+		if d.paid.Load() != 1 {
+			t.Errorf("%d refunds", d.paid.Load())
+		}
+	})
 }
 
 // The service acts outside, and the budget has one turn for each mail, so an attempt that counted would lose a mail.
@@ -252,9 +278,10 @@ func TestASuspendedServiceHasTimeToSendItsState(t *testing.T) {
 			return
 		}
 
-		t.Call("shop__waive", "{}")
-		retry.Sleep(t.Context, 2*t.TTL)
-		t.Done("its checkpoint")
+		if !strings.Contains(t.Call("shop__waive", "{}"), "on_record") {
+			retry.Sleep(t.Context, 2*t.TTL)
+			t.Done("its checkpoint")
+		}
 	}
 
 	atServiceDesk(t, agent, func(t *testing.T, d *serviceDesk) {

@@ -83,6 +83,10 @@ type TimeoutError struct {
 }
 
 func (e *TimeoutError) Error() string {
+	if e.remote {
+		return fmt.Sprintf("%s gave no answer within %v, so its connection was closed; raise the role's runner timeout if it needs longer%s", e.Program, e.After, e.Trace)
+	}
+
 	also := ""
 	if e.Silent {
 		also = "; if it reads its stdin to the end, have it read one line: stdin stays open"

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
+	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/tool"
 )
 
@@ -184,6 +185,8 @@ func encodeResult(run, id string, value json.RawMessage, callErr error, suspende
 			callErr = fmt.Errorf("the call was done, but its result is a line of %d bytes and the limit is %d", len(line), MaxLine)
 		}
 	}
+
+	onRecord := refusal.Is(callErr, refusal.OnRecord) && !suspended // a request for approval has that code too
 	line, err := json.Marshal(struct {
 		Type  string `json:"type"`
 		Run   string `json:"run,omitempty"`
@@ -191,7 +194,8 @@ func encodeResult(run, id string, value json.RawMessage, callErr error, suspende
 		OK    bool   `json:"ok"`
 		Error string `json:"error"`
 		Over  bool   `json:"suspended,omitempty"`
-	}{"result", run, id, false, clip(callErr.Error(), maxWhy), suspended})
+		Past  bool   `json:"on_record,omitempty"`
+	}{"result", run, id, false, clip(callErr.Error(), maxWhy), suspended, onRecord})
 	if err != nil {
 		panic(fmt.Sprintf("turn: strings and a bool do not encode: %v", err))
 	}

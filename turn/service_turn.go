@@ -59,7 +59,7 @@ func (s Service) newTurn(ctx context.Context, conn *service.Conn, req Request, c
 func (t *serviceTurn) run(ctx context.Context, first []byte) (reply Reply, err error) {
 	t.conn.Receive(t.receive)
 	unwatch := context.AfterFunc(ctx, func() { t.stop(ctx) })
-	t.conn.Send(first)
+	t.conn.Send(ctx, first)
 
 	var signs sync.WaitGroup
 	alive, endSigns := context.WithCancel(ctx)
@@ -130,7 +130,7 @@ func (t *serviceTurn) answer(ctx context.Context, call Line) {
 	case call.Tool == nameFetchAttachment && errors.As(err, new(*WaitError)):
 		t.abort(err, cancelLine(t.name))
 	default:
-		t.conn.Send(result)
+		t.conn.Send(ctx, result)
 	}
 }
 
@@ -161,7 +161,7 @@ func (t *serviceTurn) sendSigns(ctx context.Context) {
 			t.abort(err, fencedLine)
 			return
 		}
-		t.conn.Send(aliveLine)
+		t.conn.Send(ctx, aliveLine)
 	}
 }
 

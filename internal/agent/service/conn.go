@@ -120,15 +120,16 @@ func (c *Conn) describe(err error) error {
 // Receive has each further line passed to f, without the secrets of the headers. f must not block.
 func (c *Conn) Receive(f func(line []byte)) { c.receive.Store(&f) }
 
-// Send sends a line that ends in a newline. If that fails, the connection has ended when Send returns.
-func (c *Conn) Send(line []byte) {
+// Send sends a line that ends in a newline. If that fails, the connection has ended when Send returns. Close
+// interrupts it; the end of ctx does not, because that would drop the connection before its last line.
+func (c *Conn) Send(ctx context.Context, line []byte) {
 	if c.open.Err() != nil {
 		return
 	}
 
 	stuck := time.AfterFunc(sendLimit, func() { c.end(fmt.Errorf("it did not read a message within %v", sendLimit)) })
 	defer stuck.Stop()
-	if c.write(context.WithoutCancel(c.open), line) != nil {
+	if c.write(context.WithoutCancel(ctx), line) != nil {
 		<-c.open.Done() // the reader finds the reason, and perhaps the turn's last line before it
 	}
 }

@@ -84,6 +84,9 @@ func dialError(response *http.Response, err error) error {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return &health.Error{Err: fmt.Errorf("it did not answer within %v", dialLimit), Status: health.NoAnswer}
 	}
+	if errors.As(err, new(*tls.CertificateVerificationError)) {
+		return &health.Error{Err: err, Status: "its certificate is not accepted"}
+	}
 	if response == nil {
 		return &health.Error{Err: err, Status: health.NotReached}
 	}

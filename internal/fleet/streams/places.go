@@ -26,7 +26,7 @@ var Places = []struct {
 }{
 	{Memory, "rows of memory, with their old versions"},
 	{Records, "records of turns"},
-	{Sessions, "sessions of coding agents"},
+	{Sessions, "sessions, with their working folders"},
 	{Attachments, "mails with attachments"},
 	{Waiting, "mails in inboxes"},
 	{Parked, "parked mails"},

@@ -14,7 +14,7 @@ import (
 func attemptsOf(f WorkFacts, t TurnFacts) []ExplainedAttempt {
 	all := []ExplainedAttempt{}
 	for _, a := range t.Attempts {
-		all = append(all, recordedAttempt(a))
+		all = append(all, recordedAttempt(a, t.Attempts))
 	}
 	// of returns the newest attempt of an epoch, and adds one if there is none.
 	of := func(epoch uint64) (_ *ExplainedAttempt, added bool) {
@@ -69,7 +69,7 @@ func (t TurnFacts) tried() []events.Tried {
 	return nil
 }
 
-func recordedAttempt(a steps.Attempt) ExplainedAttempt {
+func recordedAttempt(a steps.Attempt, all []steps.Attempt) ExplainedAttempt {
 	out := ExplainedAttempt{Node: text(a.Owner.NodeID()), Epoch: uint(a.Epoch), Began: stamped(a.Began), Models: []string{}, Calls: []ExplainedCall{}}
 	out.Version = text(a.Version())
 	_, answered := a.Step(events.StepAnswer)
@@ -86,6 +86,7 @@ func recordedAttempt(a steps.Attempt) ExplainedAttempt {
 		case events.StepOwnTool:
 			out.OwnToolUses++
 		case events.StepCall:
+			s = steps.AsShown(all, steps.Call{TurnAttempt: a.TurnAttempt, Step: s})
 			if s.Refusal == "" || !strings.HasPrefix(s.Error, "approval required") { // else the job tells of it
 				out.Calls = append(out.Calls, ExplainedCall{
 					Tool: s.Tool, Arguments: text(string(s.Input)), Outcome: s.Outcome, Error: text(s.Error),

@@ -76,7 +76,7 @@ func TestExplain(t *testing.T) {
 	}{
 		"all on record": {
 			func(*explain.WorkFacts) {},
-			`sender:shop:ines … text:It broke. … node:n1,epoch:1,movedFrom:null … revision:7,models:\[fallback\] … calls:\[\] … by:ada … ` +
+			`sender:shop:ines … text:It broke. … node:n1,epoch:1,movedFrom:null … revision:7,version:null,models:\[fallback\] … calls:\[\] … by:ada … ` +
 				`node:n2,epoch:2,movedFrom:n1,moveReason:released: drain … approvedBy:ada … tokens:200,unpricedTokens:0,usd:0.004,complete:true … ` +
 				`text:Refunded.,to:slack:C1,delivery:posted … gaps:\[\]`, "",
 		},

@@ -34,12 +34,19 @@ func (r Reader) asListed(ctx context.Context, q CallQuery, c Call) Call {
 	}
 
 	attempts, _ := r.Work(ctx, q.Handle, c.Conversation, c.WorkKey) // in doubt, the call is listed twice
-	if recordedBefore(attempts, c) {
+	c.Step = AsShown(attempts, c)
+
+	return c
+}
+
+// AsShown returns the step of a call, or a refusal in its place if it only got the result of an earlier one among the attempts.
+func AsShown(attempts []Attempt, c Call) events.TurnStep {
+	if replayed(c.Step) && recordedBefore(attempts, c) {
 		c.Step.Outcome = string(events.CallRefused)
 		c.Step.Error = "an earlier attempt made this call, and the agent got its result"
 	}
 
-	return c
+	return c.Step
 }
 
 // recordedBefore reports whether an attempt before that of c has a step for it. If c is the nth of equal calls, that takes n steps.

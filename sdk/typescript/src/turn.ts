@@ -14,6 +14,8 @@ const cutMark = "\n[cut: the instructions are too long]";
 /** A call was refused or has failed. */
 export class CallError extends Error {
   override name = "CallError";
+  /** An earlier attempt made this call, or may have, and its result is not known. Calling again makes it anew. */
+  onRecord = false;
 }
 
 /**
@@ -50,6 +52,7 @@ export interface ResultLine {
   value?: unknown;
   error?: string;
   suspended?: boolean;
+  on_record?: boolean;
 }
 
 export type PreviewLine = { type: "text"; text: string; about?: About } | { type: "reset" };
@@ -186,7 +189,10 @@ export class Turn {
     this.suspended ||= result.suspended === true;
     if (result.ok && tool === "charge") this.overBudget = isObject(result.value) && result.value.room === false;
     if (result.ok) return result.value;
-    throw new (this.suspended ? Suspended : this.overBudget ? OverBudget : CallError)(result.error);
+
+    const error = new (this.suspended ? Suspended : this.overBudget ? OverBudget : CallError)(result.error);
+    error.onRecord = result.on_record === true;
+    throw error;
   }
 
   /** Reports what was spent since the last charge, and returns whether the budgets have room for more. */

@@ -20,6 +20,9 @@ CUT_MARK = "\n[cut: the instructions are too long]"
 class CallError(Exception):
     """A call was refused or has failed."""
 
+    on_record = False
+    """An earlier attempt made this call, or may have, and its result is not known. Calling again makes it anew."""
+
 
 class Suspended(CallError):
     """The turn waits for an approval, an answer or a job, and may make no more calls.
@@ -123,8 +126,11 @@ class Turn:
         self.suspended |= result.get("suspended", False)
         if result["ok"]:
             return result.get("value")
+
         kind = Suspended if self.suspended else OverBudget if self.over_budget else CallError
-        raise kind(result["error"])
+        error = kind(result["error"])
+        error.on_record = result.get("on_record", False)
+        raise error
 
     async def charge(
         self,
