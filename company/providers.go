@@ -111,7 +111,7 @@ func readProvider(n strictyaml.Place, name string) Provider {
 		p.Key = readKeyName(at)
 	}
 	if at, ok := fields.Get("headers"); ok {
-		p.Headers = readProviderHeaders(at)
+		p.Headers = readHeaders(at, "on the nodes")
 	}
 	if at, ok := fields.Get("url"); ok {
 		p.URL = readProviderURL(at)
@@ -193,7 +193,8 @@ func readKeyName(n strictyaml.Place) string {
 
 var headerName = regexp.MustCompile("^[A-Za-z0-9!#$%&'*+.^_`|~-]+$")
 
-func readProviderHeaders(n strictyaml.Place) map[string]string {
+// readHeaders reads those of a provider or a service. named says where their secrets have their names.
+func readHeaders(n strictyaml.Place, named string) map[string]string {
 	names, values, _ := n.Entries(MaxEnv)
 	headers, seen := make(map[string]string, len(names)), map[string]bool{}
 	for i, name := range names {
@@ -208,11 +209,11 @@ func readProviderHeaders(n strictyaml.Place) map[string]string {
 		case len(text) > MaxArg || strings.ContainsFunc(text, func(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f }):
 			values[i].Refuse("is too long, or has a line break or another control character", "write it on one line")
 		case slices.ContainsFunc(secrets, func(s string) bool { return !ValidSecret(s) }):
-			values[i].Refuse("does not name a secret: a name is 1 to 63 letters, digits, '.', '_' and '-'", "write ${secret:NAME}, with its name on the nodes")
+			values[i].Refuse("does not name a secret: a name is 1 to 63 letters, digits, '.', '_' and '-'", "write ${secret:NAME}, with its name "+named)
 		case strings.Count(text, "${") > len(secrets):
 			values[i].Refuse("names a variable, which is not filled in here", "store the value as a secret on the nodes, and write ${secret:NAME}")
 		case len(secrets) == 0 && credentialName.MatchString(name):
-			values[i].Warn("is written out, and the company document is stored in the event log", "write ${secret:NAME}, with its name on the nodes")
+			values[i].Warn("is written out, and the company document is stored in the event log", "write ${secret:NAME}, with its name "+named)
 		}
 		headers[name], seen[lower] = text, true
 	}

@@ -34,7 +34,7 @@ func (r *RunnerSpec) readService(n strictyaml.Place, runner strictyaml.Map, time
 		spec.URL = readServiceURL(address)
 	}
 	if headers, has := fields.Get("headers"); has {
-		spec.Headers = readProviderHeaders(headers)
+		spec.Headers = readHeaders(headers, "in the role's secrets")
 		refuseHandshakeHeaders(headers)
 	}
 

@@ -64,6 +64,7 @@ func (d *serviceDesk) start(id string) {
 
 	d.node = boot(d.t, d.Fleet, id, []byte(d.doc), func(g *process.Given) {
 		g.Runner = nil
+		g.Hooks = newMemoryListener()
 		g.Secrets.Dir = d.secrets
 		g.ServiceDial = d.service.Dial
 		g.Tools = []tool.Tool{refund, tool.New("shop__waive", "Waives.", true, d.pay)}
@@ -71,7 +72,11 @@ func (d *serviceDesk) start(id string) {
 	d.Until(func() bool { return d.node.held() == 1 })
 }
 
-func (d *serviceDesk) pay(ctx context.Context, _ tool.Call, _ struct{}) (any, error) {
+type refundReason struct {
+	Why string `json:"why,omitempty"`
+}
+
+func (d *serviceDesk) pay(ctx context.Context, _ tool.Call, _ refundReason) (any, error) {
 	d.paid.Add(1)
 	retry.Sleep(ctx, 2*time.Second)
 	return json.RawMessage(`{"content":[{"type":"text","text":"paid"}]}`), ctx.Err()

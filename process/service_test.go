@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -121,6 +122,43 @@ func TestAServiceLearnsThatACallMayHaveBeenMade(t *testing.T) {
 			t.Errorf("%d refunds", d.paid.Load())
 		}
 	})
+}
+
+func TestTheModelOfAServiceDoesNotRefundInOtherWords(t *testing.T) {
+	agent := func(t *servicetest.Turn) {
+		t.Call("list_tools", "{}")
+		result := t.Call("shop__refund", fmt.Sprintf(`{"why":"reason %d"}`, t.Attempt))
+		if t.Attempt == 1 {
+			t.Socket.CloseNow()
+		}
+		t.Done(result)
+	}
+
+	atServiceDesk(t, agent, func(t *testing.T, d *serviceDesk) {
+		d.write("m")
+		told := string(d.completion("m").Reply)
+		if d.paid.Load() != 1 || !strings.Contains(told, "reason 1") || strings.Contains(told, "on_record") {
+			t.Errorf("%d refunds, and the model was told %s", d.paid.Load(), told)
+		}
+	}, "concurrency:", "when_broken: again\n    concurrency:")
+}
+
+func TestCustomersHearOfAnOutageWhileATurnHangs(t *testing.T) {
+	atServiceDesk(t, func(*servicetest.Turn) {}, func(t *testing.T, d *serviceDesk) {
+		d.write("hangs")
+		d.Advance(time.Second)
+		d.service.Status.Store(http.StatusBadGateway)
+		d.chat(d.newVisitor(), "hello")
+		d.Advance(70 * time.Second)
+
+		told := slices.ContainsFunc(d.History(events.StreamWork), func(r events.Recorded) bool {
+			post, is := r.Event.(events.ReplyPosted)
+			return is && post.Kind == "delayed"
+		})
+		if !told {
+			t.Error("the visitor got no notice")
+		}
+	}, "timeout: 1m", "timeout: 2m", "concurrency:", "web: {}\n    budget: {turns: {day: 100}}\n    concurrency:")
 }
 
 // The service acts outside, and the budget has one turn for each mail, so an attempt that counted would lose a mail.

@@ -45,13 +45,13 @@ func SameCall(name string, args json.RawMessage) string {
 // called from several goroutines.
 type Earlier struct {
 	scope string // of the run that calls now
-	// rewords: the agent words things differently each time, as language models do. So it is told of an
-	// earlier call of the same tool even if that had other arguments.
-	rewords bool
 
 	mu   sync.Mutex // guards what follows
 	left []Past
 	told []string // tools whose earlier calls the agent has been told of
+	// rewords: the agent words things differently each time, as language models do. So it is told of an
+	// earlier call of the same tool even if that had other arguments.
+	rewords bool
 }
 
 // NewEarlier returns what answers the calls of run from these records.
@@ -63,6 +63,13 @@ func NewEarlier(run Run, before []Past, rewords bool) *Earlier {
 		}
 	}
 	return &Earlier{scope: run.Scope(), rewords: rewords, left: left}
+}
+
+// ExpectRewording says that the agent has turned out to use a language model.
+func (e *Earlier) ExpectRewording() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.rewords = true
 }
 
 // Answer returns what a call is to be answered with, instead of being made; answered is false if it is to be
@@ -165,8 +172,15 @@ func (e *Earlier) reworded(t Tool) error {
 		}
 	}
 	said, _ := json.Marshal(Shown(calls)) // they were decoded from JSON
-	return refusal.New(refusal.OnRecord, "an earlier attempt at this work has called %s: %s. If your call is for something else, call again", t.Name, said)
+	return rewordedError{refusal.New(refusal.OnRecord, "an earlier attempt at this work has called %s: %s. If your call is for something else, call again", t.Name, said)}
 }
+
+// rewordedError refuses a call that is only like one on record, and may be for something else.
+type rewordedError struct{ error }
+
+func (rewordedError) Reworded() {}
+
+func (e rewordedError) Unwrap() error { return e.error }
 
 // noted is the recorded result. That of a server's tool says when it is from; our own have no place for it.
 // Lists of calls recognize the note by its first words.

@@ -29,6 +29,7 @@ type asking struct {
 	jobs     JobAttempt // nil: no call asks for a job
 	recorder *steps.Recorder
 	flight   *flight
+	earlier  *tool.Earlier
 
 	over atomic.Bool // it has asked, so no other call begins
 

@@ -10,8 +10,8 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
-// Delayed reports whether a seat on this node starts no turn for now: it is paused, or waits at a cap or a rate limit.
-// until is when that is expected to end, or zero if nobody knows.
+// Delayed reports whether a seat on this node starts no turn for now: it is paused, or waits at a cap, at a rate limit or
+// for its service. until is when that is expected to end, or zero if nobody knows.
 func (x *Inboxes) Delayed(handle string) (until time.Time, delayed bool) {
 	b := x.of(handle)
 	if b == nil {
@@ -24,7 +24,8 @@ func (x *Inboxes) Delayed(handle string) (until time.Time, delayed bool) {
 		}
 		return wait.Until, true
 	}
-	return time.Time{}, b.gate.isPaused()
+
+	return time.Time{}, b.gate.isPaused() || x.worker.serviceWait(handle) != nil
 }
 
 // DelayedSeats lists the seats that are Delayed, in order.

@@ -186,7 +186,8 @@ func encodeResult(run, id string, value json.RawMessage, callErr error, suspende
 		}
 	}
 
-	onRecord := refusal.Is(callErr, refusal.OnRecord) && !suspended // a request for approval has that code too
+	// A request for approval has that code too, and so has a call with other arguments than the earlier one.
+	onRecord := refusal.Is(callErr, refusal.OnRecord) && !suspended && !errors.As(callErr, new(interface{ Reworded() }))
 	line, err := json.Marshal(struct {
 		Type  string `json:"type"`
 		Run   string `json:"run,omitempty"`

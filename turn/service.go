@@ -71,16 +71,14 @@ func outageWait(err error) *WaitError {
 	return &WaitError{Until: time.Now().Add(outageRecheck), Why: why, Harmless: true}
 }
 
-// waitsForService makes the seat wait if its service is known to be away, and reports whether it is.
-func (w *Worker) waitsForService(b *mailbox) bool {
+// serviceWait returns the wait of a seat whose service is known to be away, or nil.
+func (w *Worker) serviceWait(handle string) *WaitError {
 	if w.Hooks.ServiceOutage == nil {
-		return false
+		return nil
+	}
+	if err := w.Hooks.ServiceOutage(handle); err != nil {
+		return outageWait(err)
 	}
 
-	outage := w.Hooks.ServiceOutage(b.seat())
-	if outage != nil {
-		b.gate.waitFor(*outageWait(outage))
-	}
-
-	return outage != nil
+	return nil
 }

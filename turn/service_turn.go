@@ -123,6 +123,11 @@ func (t *serviceTurn) converse(ctx context.Context) (Reply, error) {
 }
 
 func (t *serviceTurn) answer(ctx context.Context, call Line) {
+	// Tools are listed for a model, which may repeat an earlier attempt's refund in other words.
+	if a, asks := t.calls.Calls.(*asking); asks && call.Tool == nameListTools {
+		a.earlier.ExpectRewording()
+	}
+
 	result, err := t.calls.answer(ctx, "", call)
 	switch {
 	case errors.Is(err, ErrFenced):

@@ -259,7 +259,8 @@ func (w *Worker) start(ctx context.Context, a *attempt) disposition {
 		return agentless
 	}
 
-	if w.waitsForService(a.box) {
+	if wait := w.serviceWait(a.box.seat()); wait != nil {
+		a.box.gate.waitFor(*wait)
 		return held
 	}
 

@@ -97,9 +97,12 @@ func (s *seat) try() error {
 	}
 	defer c.Close(nil)
 
+	wait := refusalWindow / 8 // enough for the SDK, and mail is waiting
 	if errors.Is(s.away(), ErrRefused) {
-		retry.Sleep(c.open, refusalWindow)
+		wait = refusalWindow
 	}
+
+	retry.Sleep(c.open, wait)
 	if errors.Is(c.Err(), ErrRefused) {
 		return &health.Error{Err: ErrRefused, Status: "the token is refused"}
 	}

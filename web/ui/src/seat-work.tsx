@@ -29,7 +29,8 @@ export function Work({ seat, now }: { seat: Seat; now: number }): JSX.Element {
         <Panel title="Conversations now" got={got} why={why} more={<a class="link" href={link('conversations', { seat: handle })}>All conversations</a>}>
           <div class="card stack big">
             {!ended.value && <Figures load={load} handle={handle} people={people} now={now} />}
-            {load?.waitsFor && <p class="soft">To run more at once, raise <code>{load.waitsFor}</code>.</p>}
+            {load?.waitsFor === 'runner.service' && <p class="warn">Its service cannot be reached, so mail waits.</p>}
+            {load?.waitsFor && load.waitsFor !== 'runner.service' && <p class="soft">To run more at once, raise <code>{load.waitsFor}</code>.</p>}
             {load?.channelError && <p class="warn verbatim">{load.channelError}</p>}
             <DayChart hours={got?.seat?.turnsByHour ?? null} axis />
           </div>
