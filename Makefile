@@ -362,18 +362,17 @@ bench-agents: $(TEMPORAL) .cache/restate/node_modules bench-conversations ## ben
 	unshare -rn sh -c 'ip link set lo up && exec "$$@"' sh $(BIN)/bench-agents -server $(TEMPORAL) \
 		-restate $(CURDIR)/.cache/restate/node_modules $(if $(SHORT),-short,-out $(BENCH_OUT)/temporal.json)
 
+CONVERSATIONS = go list -deps ./cmd/node >/dev/null && go build -o $(BIN)/bench-conversations ./bench/conversations && \
+	unshare -rn sh -c 'ip link set lo up && exec "$$@"' sh $(BIN)/bench-conversations
+
 .PHONY: bench-conversations
 bench-conversations: .cache/restate/node_modules bench-service ## bench-service, then one role with many conversations beside Restate, into docs/bench/conversations.json (Node.js 22, iproute2); ONLY=100-1s,1000-1s,64-0s chooses
-	go list -deps ./cmd/node >/dev/null
-	go build -o $(BIN)/bench-conversations ./bench/conversations
-	unshare -rn sh -c 'ip link set lo up && exec "$$@"' sh $(BIN)/bench-conversations -restate $(CURDIR)/.cache/restate/node_modules \
+	$(CONVERSATIONS) -restate $(CURDIR)/.cache/restate/node_modules \
 		$(if $(SHORT),-short,-out $(BENCH_OUT)/conversations.json) $(if $(ONLY),-only $(ONLY))
 
 .PHONY: bench-service
 bench-service: .cache/ws/node_modules ## many conversations with a service beside a multiplexed program, into docs/bench/service.json (Node.js, iproute2); ONLY as for bench-conversations; ARGS='-servers 1'
-	go list -deps ./cmd/node >/dev/null
-	go build -o $(BIN)/bench-conversations ./bench/conversations
-	unshare -rn sh -c 'ip link set lo up && exec "$$@"' sh $(BIN)/bench-conversations -service $(CURDIR)/.cache/ws/node_modules \
+	$(CONVERSATIONS) -service $(CURDIR)/.cache/ws/node_modules \
 		$(if $(SHORT),-short,-out $(BENCH_OUT)/service.json) $(if $(ONLY),-only $(ONLY)) $(ARGS)
 
 SUPPORT = go list -deps ./cmd/node >/dev/null && go build -o $(BIN)/bench-support ./bench/support && \
