@@ -4,15 +4,20 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 
 	"github.com/seat-tenure/tenure/internal/check/launcher"
 )
 
-// serviceHandler does the work of multiplexedHandler for WebSockets, at the address in its first argument.
+const serviceToken = "the-benchmarks-token-of-the-agent"
+
+// serviceHandler does the work of multiplexedHandler for WebSockets, at the address in its first argument. Like
+// the SDKs, it refuses a connection without the token.
 const serviceHandler = `
 const {WebSocketServer} = require('ws');
 const [host, port] = process.argv[1].split(':');
-const server = new WebSocketServer({host, port, backlog: 4096}, () => console.log('listening'));
+const verifyClient = ({req}) => req.headers.authorization === 'Bearer ' + process.env.AGENT_TOKEN;
+const server = new WebSocketServer({host, port, backlog: 4096, verifyClient}, () => console.log('listening'));
 server.on('connection', socket => socket.on('message', async line => {
   const turn = JSON.parse(line);
   if (turn.type !== 'turn') return;
@@ -24,7 +29,14 @@ server.on('connection', socket => socket.on('message', async line => {
 
 const serviceCompany = `company: {name: Acme}
 roles:
-  - {handle: %s, title: Clerk, kind: agent, concurrency: %d, runner: {keep_alive: 5m, service: {url: "ws://%s/"}}}
+  - handle: %s
+    title: Clerk
+    kind: agent
+    concurrency: %d
+    secrets: {agent: agent-token}
+    runner:
+      keep_alive: 5m
+      service: {url: "ws://%s/", headers: {Authorization: "Bearer ${secret:agent}"}}
 `
 
 // Service is a variant of Multiplexed whose one JavaScript process is a service. modules is the absolute path of a
@@ -32,12 +44,17 @@ roles:
 func Service(program, profiles, modules string) System {
 	const name = "service"
 	return System{Name: name, Variant: true, Start: func(ctx context.Context, dir string, servers int) (*Serving, error) {
+		secrets := filepath.Join(dir, "secrets")
+		if err := writeServiceToken(secrets); err != nil {
+			return nil, err
+		}
+
 		handler, addr, err := startService(ctx, modules)
 		if err != nil {
 			return nil, err
 		}
 		company := fmt.Sprintf(serviceCompany, Seat(0), maxConversations, addr)
-		s, err := fleetSystem(name, program, profiles, company, postMail).Start(ctx, dir, servers)
+		s, err := fleetSystem(name, program, profiles, company, postMail, "--secrets-dir", secrets).Start(ctx, dir, servers)
 		if err != nil {
 			handler.Kill()
 			return nil, err
@@ -54,6 +71,13 @@ func Service(program, profiles, modules string) System {
 	}}
 }
 
+func writeServiceToken(dir string) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(dir, "agent-token"), []byte(serviceToken), 0o600)
+}
+
 // startService returns when the handler listens.
 func startService(ctx context.Context, modules string) (handler *launcher.Process, addr string, err error) {
 	addrs, err := launcher.FreeAddrs(ctx, 1)
@@ -61,7 +85,7 @@ func startService(ctx context.Context, modules string) (handler *launcher.Proces
 		return nil, "", err
 	}
 	cmd := Command(ctx, "node", "-e", serviceHandler, addrs[0])
-	cmd.Env = append(os.Environ(), "NODE_PATH="+modules)
+	cmd.Env = append(os.Environ(), "NODE_PATH="+modules, "AGENT_TOKEN="+serviceToken)
 	handler, err = launcher.Start(cmd)
 	if err != nil {
 		return nil, "", err
