@@ -3,11 +3,33 @@ package servicetrial_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/seat-tenure/tenure/internal/check/poll"
 )
 
-func (o order) metFault() bool { return o >= calmOrders }
+func (o order) metFault() bool  { return o >= calmOrders }
+func (o order) metFreeze() bool { return o >= calmOrders+2*ordersPerFault }
+
+// mayBeUnknown reports whether the holder was killed or frozen during the order's call. The rollout only breaks the
+// service's connections, which does not interrupt a call.
+func (o order) mayBeUnknown() bool {
+	return o >= calmOrders+ordersPerFault && o.plan().stage == inShop
+}
+
+// mustBeAskedAgain reports whether an attempt that the fault ended had asked for the refund.
+func (o order) mustBeAskedAgain() bool {
+	if o.plan().stage == lateCall {
+		return o.metFreeze()
+	}
+	return o.metFault() && o.plan() == plan{stage: afterCall}
+}
+
+// text returns the reply without its number.
+func (p post) text() string {
+	text, _, _ := strings.Cut(p.Reply, numberMark)
+	return text
+}
 
 func (tr *trial) checkAllCopiesWorked() {
 	for _, c := range tr.service.copies {
@@ -29,19 +51,18 @@ func (tr *trial) checkCustomers() {
 		}
 
 		answers := slices.Compact(tr.mocks.posts.of(o.id()))
-		mayBeUnknown := o.metFault() && o.plan().stage == inShop
 		switch {
 		case len(answers) != 1 || answers[0].Outcome != "done":
 			tr.t.Errorf("%v has the answers %+v, want one that is done", o, answers)
-		case mayBeUnknown && answers[0].Reply == o.unknownNotice():
+		case o.mayBeUnknown() && answers[0].text() == o.unknownNotice():
 			unknown++
-		case answers[0].Reply != o.receipt():
+		case answers[0].text() != o.receipt():
 			tr.t.Errorf("%v has the reply %q, want %q", o, answers[0].Reply, o.receipt())
 		}
 
 		if len(tr.mocks.asked.of(o)) > 1 {
 			repeated++
-		} else if o.metFault() && o.plan() == (plan{stage: afterCall}) {
+		} else if o.mustBeAskedAgain() {
 			tr.t.Errorf("the model did not ask for the refund of %v again, so the trial proves nothing", o)
 		}
 	}
@@ -81,21 +102,18 @@ func (tr *trial) checkRecord(o order) error {
 			finishedBy = append(finishedBy, attempt.Version)
 		}
 	}
-	if len(finishedBy) != 1 || !slices.Contains(o.versions(), finishedBy[0]) {
-		return fmt.Errorf("its turns are %+v, want the last completed once, by one of %v", turns, o.versions())
+	if !slices.Equal(finishedBy, []string{o.version()}) {
+		return fmt.Errorf("its turns are %+v, want the last completed once, by %s", turns, o.version())
 	}
 
 	return nil
 }
 
-// versions returns those that may have answered the order.
-func (o order) versions() []string {
-	switch {
-	case !o.metFault():
-		return []string{"v1"}
-	case o < calmOrders+ordersPerFault && o.plan().stage == inShop: // a second attempt does not wait for the rollout's end
-		return []string{"v1", "v2"}
+// version returns the one that must have answered the order. The model, the approver and the shop are released only
+// after the rollout, so no old copy can finish an order of that wave.
+func (o order) version() string {
+	if o.metFault() {
+		return "v2"
 	}
-
-	return []string{"v2"}
+	return "v1"
 }

@@ -58,6 +58,7 @@ type mocks struct {
 	t                              *testing.T
 	modelURL, shopURL, callbackURL string
 	wave                           atomic.Pointer[wave]
+	lastReply                      atomic.Int64 // its number
 
 	refunds tally[order, refund]
 	asked   tally[order, string] // the copies that the model told to refund the order
@@ -148,21 +149,26 @@ func (m *mocks) think(r modeltest.Request, ended <-chan struct{}) modeltest.Answ
 	return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__refund", Args: string(mail.Data)}}}
 }
 
-// reply tells the customer what the refund's result says.
+// numberMark separates the text of a reply from its number.
+const numberMark = " #"
+
+// reply tells the customer what the refund's result says. It numbers each reply, so that a second answer cannot pass
+// for a repeated delivery of the first.
 func (m *mocks) reply(v visit, result string) modeltest.Answer {
 	m.wave.Load().pass(afterCall, v)
 	if v.waiting() {
 		m.replied.add(v.from, v.order)
 	}
 
+	number := fmt.Sprint(numberMark, m.lastReply.Add(1))
 	switch {
 	case strings.Contains(result, v.order.receipt()):
-		return modeltest.Answer{Text: v.order.receipt()}
+		return modeltest.Answer{Text: v.order.receipt() + number}
 	case strings.Contains(result, "may have made this call"), strings.Contains(result, `"outcome":"unknown"`):
-		return modeltest.Answer{Text: v.order.unknownNotice()}
+		return modeltest.Answer{Text: v.order.unknownNotice() + number}
 	}
 
-	return modeltest.Answer{Text: "I did not expect " + result}
+	return modeltest.Answer{Text: "I did not expect " + result + number}
 }
 
 func orderOf(t *testing.T, conversation string) (o order) {
