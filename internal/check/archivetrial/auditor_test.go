@@ -14,6 +14,7 @@ import (
 	"golang.org/x/mod/sumdb/note"
 
 	"github.com/seat-tenure/tenure/audit"
+	"github.com/seat-tenure/tenure/internal/check/trialsite"
 )
 
 // report is the JSON of `tenure audit --archive`.
@@ -36,16 +37,16 @@ func (f *fleet) onArchive(args ...string) []string { return f.onStore(f.stores.a
 
 // legal audits the archive, and requires that it passes.
 func (f *fleet) legal(flags ...string) (r report) {
-	f.t.Helper()
+	f.T.Helper()
 	if err := f.read(&r, append(f.onArchive("audit"), flags...)...); err != nil {
-		f.t.Fatalf("%v\n%v", err, r.Violations)
+		f.T.Fatalf("%v\n%v", err, r.Violations)
 	}
 	return r
 }
 
 // awaitArchived waits until the archive covers a time. An event must follow that time: an idle fleet writes hourly.
 func (f *fleet) awaitArchived(through time.Time) {
-	f.until("the archive has caught up", func() error {
+	f.Until("the archive has caught up", func() error {
 		if r := f.legal(); r.Chapters[len(r.Chapters)-1].Through.Before(through) {
 			return fmt.Errorf("it has %+v", r.Chapters)
 		}
@@ -54,9 +55,9 @@ func (f *fleet) awaitArchived(through time.Time) {
 }
 
 // closeBooks waits until the archive has everything so far. It pauses a seat, so that there is a last event.
-func (f *fleet) closeBooks(n *node) {
+func (f *fleet) closeBooks(n *trialsite.Node) {
 	now := time.Now()
-	f.tenure("--addr", n.api, "seat", "pause", desks[0].seat, "--reason", "the trial ends", "--yes")
+	f.tenure("--addr", n.Addr, "seat", "pause", desks[0].seat, "--reason", "the trial ends", "--yes")
 	f.awaitArchived(now)
 }
 
@@ -77,7 +78,7 @@ func (f *fleet) checkCalls(seen []order) {
 	outcomes := map[string]int{}
 	for _, d := range desks {
 		var list struct{ Calls []call }
-		f.check(f.read(&list, f.onArchive("call", "ls", d.seat, "--limit", "1000000")...))
+		f.Check(f.read(&list, f.onArchive("call", "ls", d.seat, "--limit", "1000000")...))
 		for _, c := range list.Calls {
 			f.checkCall(d, c, seen)
 			outcomes[c.Outcome]++
@@ -89,36 +90,36 @@ func (f *fleet) checkCalls(seen []order) {
 
 	for _, o := range seen {
 		if archived[o] != 1 {
-			f.t.Errorf("the archive has %d calls for a refund of order %d, want 1", archived[o], o)
+			f.T.Errorf("the archive has %d calls for a refund of order %d, want 1", archived[o], o)
 		}
 		archived[o]-- // so that a second refund fails
 	}
-	f.t.Logf("the shop saw %d calls, and the archive has %v", len(seen), outcomes)
+	f.T.Logf("the shop saw %d calls, and the archive has %v", len(seen), outcomes)
 	if len(seen) < *callCount || outcomes["MADE"] < len(seen)/2 {
-		f.t.Error("too few calls were made")
+		f.T.Error("too few calls were made")
 	}
 }
 
 func (f *fleet) checkCall(d desk, c call, seen []order) {
 	o := c.Arguments.Order
 	if c.Tool != "shop__refund" || o.desk() != d || c.Arguments != (refund{Order: o, EUR: o.eur()}) {
-		f.t.Errorf("%s made no such call: %+v", d.seat, c)
+		f.T.Errorf("%s made no such call: %+v", d.seat, c)
 	}
-	decidedBefore := c.Approval.At.After(f.began) && !c.Approval.At.After(c.Began)
+	decidedBefore := c.Approval.At.After(f.Began) && !c.Approval.At.After(c.Began)
 	if c.Approval.By != d.approver || c.Approval.Job == "" || !decidedBefore {
-		f.t.Errorf("got %+v, want an earlier approval by %s", c, d.approver)
+		f.T.Errorf("got %+v, want an earlier approval by %s", c, d.approver)
 	}
 	if c.Outcome == "MADE" && !slices.Contains(seen, o) {
-		f.t.Errorf("the shop did not see %+v", c)
+		f.T.Errorf("the shop did not see %+v", c)
 	}
 	if o != seen[0] {
 		return
 	}
 
 	var held struct{ Tenure struct{ Owner string } }
-	f.check(f.read(&held, f.onArchive("seat", "who", d.seat, "--at", c.Began.Format(time.RFC3339Nano), "--chapter", f.legal().Chapters[0].Name)...))
+	f.Check(f.read(&held, f.onArchive("seat", "who", d.seat, "--at", c.Began.Format(time.RFC3339Nano), "--chapter", f.legal().Chapters[0].Name)...))
 	if held.Tenure.Owner != c.Owner {
-		f.t.Errorf("%q held the seat at the time of %+v", held.Tenure.Owner, c)
+		f.T.Errorf("%q held the seat at the time of %+v", held.Tenure.Owner, c)
 	}
 }
 
@@ -131,13 +132,13 @@ func (f *fleet) checkNoCustomers() {
 			// An event in base64 would hide its words from this search.
 			for _, marker := range []string{textMarker, addressMarker, nameMarker, "data_base64"} {
 				if strings.Contains(line, strings.ToLower(marker)) {
-					f.t.Fatalf("%s has %q: %s", name, marker, line)
+					f.T.Fatalf("%s has %q: %s", name, marker, line)
 				}
 			}
 		}
 	}
 	if readable < *callCount {
-		f.t.Errorf("the search saw the arguments of only %d calls", readable)
+		f.T.Errorf("the search saw the arguments of only %d calls", readable)
 	}
 }
 
@@ -173,9 +174,9 @@ func (f *fleet) checkTampering(head string) {
 		err := f.read(&r, append(f.onStore(location, "audit"), tt.flags...)...)
 		exit, failed := errors.AsType[*exec.ExitError](err)
 		caught := failed && exit.ExitCode() == 1 && slices.ContainsFunc(r.Violations, func(v audit.Finding) bool { return v.Rule == "archive" })
-		f.t.Logf("%s: %v", tt.name, r.Violations)
+		f.T.Logf("%s: %v", tt.name, r.Violations)
 		if tt.passes && err != nil || !tt.passes && !caught {
-			f.t.Errorf("%s: the audit ended with %v", tt.name, err)
+			f.T.Errorf("%s: the audit ended with %v", tt.name, err)
 		}
 	}
 }
@@ -183,13 +184,13 @@ func (f *fleet) checkTampering(head string) {
 // signedByAnother returns a segment with the same note and events, and the signature of a new key.
 func (f *fleet) signedByAnother(segment string) string {
 	private, _, err := note.GenerateKey(rand.Reader, "another")
-	f.check(err)
+	f.Check(err)
 	signer, err := note.NewSigner(private)
-	f.check(err)
+	f.Check(err)
 
 	text, rest, _ := strings.Cut(segment, "\n\n")
 	_, export, _ := strings.Cut(rest, "\n")
 	signed, err := note.Sign(&note.Note{Text: text + "\n"}, signer)
-	f.check(err)
+	f.Check(err)
 	return string(signed) + export
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/internal/agent/mcpclient/mcptest"
 	"github.com/seat-tenure/tenure/internal/check/poll"
+	"github.com/seat-tenure/tenure/internal/check/trialsite"
 	"github.com/seat-tenure/tenure/internal/model/modeltest"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/openai"
@@ -156,18 +157,18 @@ type traffic struct {
 	shop     *shop
 	goal     atomic.Int64
 	orders   atomic.Int64
-	down     atomic.Pointer[node]  // which a load balancer would avoid
-	failure  atomic.Pointer[error] // the newest, to explain a wait that fails
-	approved sync.Map              // ids of jobs
+	down     atomic.Pointer[trialsite.Node] // which a load balancer would avoid
+	failure  atomic.Pointer[error]          // the newest, to explain a wait that fails
+	approved sync.Map                       // ids of jobs
 	stop     func()
 }
 
 func startTraffic(f *fleet, s *shop) *traffic {
-	ctx, cancel := context.WithCancel(f.t.Context())
+	ctx, cancel := context.WithCancel(f.T.Context())
 	var working sync.WaitGroup
 	tr := &traffic{fleet: f, shop: s, stop: func() { cancel(); working.Wait() }}
 	tr.failure.Store(new(error))
-	f.t.Cleanup(tr.stop)
+	f.T.Cleanup(tr.stop)
 
 	for range max(6, min(100, *callCount/10)) {
 		working.Go(func() {
@@ -192,8 +193,8 @@ func startTraffic(f *fleet, s *shop) *traffic {
 // ask sends a request to any node that is up. Requests fail during faults, and their callers repeat them.
 func ask[T any](ctx context.Context, tr *traffic, who, query string, variables map[string]any) (T, error) {
 	down := tr.down.Load()
-	up := slices.DeleteFunc(slices.Clone(tr.fleet.nodes), func(n *node) bool { return n == down })
-	got, err := client.Ask[T](ctx, up[rand.N(len(up))].clients[who], query, variables)
+	up := slices.DeleteFunc(slices.Clone(tr.fleet.nodes), func(n *trialsite.Node) bool { return n == down })
+	got, err := client.Ask[T](ctx, tr.fleet.clients[up[rand.N(len(up))]][who], query, variables)
 	if err != nil {
 		tr.failure.Store(&err)
 	}
@@ -252,7 +253,7 @@ func (tr *traffic) approveAll(ctx context.Context, d desk) {
 func (tr *traffic) refund(percent int) {
 	goal := len(tr.shop.orders()) + (*callCount*percent+99)/100
 	tr.goal.Store(int64(goal + *callCount/100))
-	tr.fleet.until(fmt.Sprintf("the shop has seen %d refunds", goal), func() error {
+	tr.fleet.Until(fmt.Sprintf("the shop has seen %d refunds", goal), func() error {
 		if got := len(tr.shop.orders()); got < goal {
 			return errors.Join(fmt.Errorf("it has seen %d", got), *tr.failure.Load())
 		}

@@ -40,12 +40,12 @@ func (s stores) flags() []string {
 // folders has an outage in which the folder is gone, as on a lost mount.
 func folders(s site) stores {
 	empty := func(name string) string {
-		s.check(os.Mkdir(s.path(name), 0o700))
-		return s.path(name)
+		s.Check(os.Mkdir(s.Path(name), 0o700))
+		return s.Path(name)
 	}
 	return stores{archive: empty("evidence"), backups: empty("backups"), empty: empty, outage: func() func() {
-		s.check(os.Rename(s.path("evidence"), s.path("away")))
-		return func() { s.check(os.Rename(s.path("away"), s.path("evidence"))) }
+		s.Check(os.Rename(s.Path("evidence"), s.Path("away")))
+		return func() { s.Check(os.Rename(s.Path("away"), s.Path("evidence"))) }
 	}}
 }
 
@@ -62,37 +62,36 @@ const (
 func startSeaweedFS(s site) string {
 	weed := os.Getenv("WEED")
 	if weed == "" {
-		s.t.Skip("this needs SeaweedFS: run `make interop ONLY=archive`")
+		s.T.Skip("this needs SeaweedFS: run `make interop ONLY=archive`")
 	}
-	s.write("s3.json", fmt.Sprintf(`{"identities": [{"name": "trial", "credentials": [{"accessKey": %q, "secretKey": %q}],
+	s.Write("s3.json", fmt.Sprintf(`{"identities": [{"name": "trial", "credentials": [{"accessKey": %q, "secretKey": %q}],
 		"actions": ["Admin", "Read", "Write", "List"]}]}`, accessKey, secretKey))
-	s.check(os.Mkdir(s.path("weed"), 0o700))
+	s.Check(os.Mkdir(s.Path("weed"), 0o700))
 	args := strings.Fields(`server -dir=weed -ip=127.0.0.1 -ip.bind=127.0.0.1 -master.telemetry=false -master.peers=none
 		-master.volumeSizeLimitMB=64 -volume.max=64 -s3 -s3.config=s3.json -s3.port.iceberg=0
 		-filer.localSocket=filer.sock -s3.localSocket=s3.sock`)
 
 	ports := strings.Fields("s3.port s3.port.grpc master.port master.port.grpc volume.port volume.port.grpc filer.port filer.port.grpc")
-	addrs, err := launcher.FreeAddrs(s.t.Context(), len(ports))
-	s.check(err)
+	addrs := s.FreeAddrs(len(ports))
 	for i, name := range ports {
 		_, port, err := net.SplitHostPort(addrs[i])
-		s.check(err)
+		s.Check(err)
 		args = append(args, "-"+name+"="+port)
 	}
-	launcher.Run(s.t, s.command(weed, args...), 15)
+	launcher.Run(s.T, s.Command(weed, args...), 15)
 
 	return addrs[0]
 }
 
 // buckets puts the archive under object lock. Nodes reach the service through a proxy, which plays the outage.
 func buckets(s site, addr string) (stores, *minio.Client) {
-	ctx := s.t.Context()
+	ctx := s.T.Context()
 	owner, err := minio.New(addr, &minio.Options{Creds: credentials.NewStaticV4(accessKey, secretKey, ""), Region: region})
-	s.check(err)
-	s.until("SeaweedFS answers", func() error { return owner.MakeBucket(ctx, "plain", minio.MakeBucketOptions{}) })
-	s.check(owner.MakeBucket(ctx, lockedBucket, minio.MakeBucketOptions{ObjectLocking: true}))
-	s.check(owner.SetObjectLockConfig(ctx, lockedBucket, new(minio.Compliance), new(uint(1)), new(minio.Days)))
-	s.write("s3.keys", "AWS_ACCESS_KEY_ID="+accessKey+"\nAWS_SECRET_ACCESS_KEY="+secretKey+"\n")
+	s.Check(err)
+	s.Until("SeaweedFS answers", func() error { return owner.MakeBucket(ctx, "plain", minio.MakeBucketOptions{}) })
+	s.Check(owner.MakeBucket(ctx, lockedBucket, minio.MakeBucketOptions{ObjectLocking: true}))
+	s.Check(owner.SetObjectLockConfig(ctx, lockedBucket, new(minio.Compliance), new(uint(1)), new(minio.Days)))
+	s.Write("s3.keys", "AWS_ACCESS_KEY_ID="+accessKey+"\nAWS_SECRET_ACCESS_KEY="+secretKey+"\n")
 
 	var down atomic.Bool
 	service := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: addr})
@@ -103,11 +102,11 @@ func buckets(s site, addr string) (stores, *minio.Client) {
 		}
 		service.ServeHTTP(w, r)
 	}))
-	s.t.Cleanup(proxy.Close)
+	s.T.Cleanup(proxy.Close)
 
 	return stores{
 		archive: "s3://" + lockedBucket + "/" + lockedPrefix, backups: "s3://plain/backups",
-		s3:    objects.S3{URL: proxy.URL, Region: region, CredentialsFile: s.path("s3.keys")},
+		s3:    objects.S3{URL: proxy.URL, Region: region, CredentialsFile: s.Path("s3.keys")},
 		empty: func(name string) string { return "s3://plain/" + name },
 		outage: func() func() {
 			down.Store(true)
@@ -121,17 +120,17 @@ type contents map[string][]byte
 
 func (f *fleet) download(location string) contents {
 	store, err := objects.New(location, f.stores.s3)
-	f.check(err)
-	listed, err := store.List(f.t.Context(), "")
-	f.check(err)
+	f.Check(err)
+	listed, err := store.List(f.T.Context(), "")
+	f.Check(err)
 
 	all := contents{}
 	for _, object := range listed {
-		r, err := store.Open(f.t.Context(), object.Name)
-		f.check(err)
+		r, err := store.Open(f.T.Context(), object.Name)
+		f.Check(err)
 		all[object.Name], err = io.ReadAll(r)
-		f.check(err)
-		f.check(r.Close())
+		f.Check(err)
+		f.Check(r.Close())
 	}
 
 	return all
@@ -139,17 +138,17 @@ func (f *fleet) download(location string) contents {
 
 func (f *fleet) upload(location string, all contents) {
 	store, err := objects.New(location, f.stores.s3)
-	f.check(err)
+	f.Check(err)
 	for name, data := range all {
-		f.check(store.Create(f.t.Context(), name, bytes.NewReader(data)))
+		f.Check(store.Create(f.T.Context(), name, bytes.NewReader(data)))
 	}
 }
 
 func (s site) unpack(packed io.Reader) string {
 	r, err := gzip.NewReader(packed)
-	s.check(err)
+	s.Check(err)
 	text, err := io.ReadAll(r)
-	s.check(err)
+	s.Check(err)
 	return string(text)
 }
 
@@ -157,7 +156,7 @@ func (s site) pack(text string) []byte {
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)
 	_, err := io.WriteString(w, text)
-	s.check(err)
-	s.check(w.Close())
+	s.Check(err)
+	s.Check(w.Close())
 	return packed.Bytes()
 }

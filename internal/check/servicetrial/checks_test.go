@@ -34,9 +34,9 @@ func (p post) text() string {
 func (tr *trial) checkAllCopiesWorked() {
 	for _, c := range tr.service.copies {
 		replies := len(tr.mocks.replied.of(c.name()))
-		tr.t.Logf("%s has written %d replies", c.name(), replies)
+		tr.T.Logf("%s has written %d replies", c.name(), replies)
 		if replies == 0 {
-			tr.t.Errorf("%s has done no work", c.name())
+			tr.T.Errorf("%s has done no work", c.name())
 		}
 	}
 }
@@ -47,32 +47,32 @@ func (tr *trial) checkCustomers() {
 	var unknown, repeated int
 	for o := range tr.sent {
 		if got := tr.mocks.refunds.of(o); !slices.Equal(got, []refund{o.refund()}) {
-			tr.t.Errorf("%v has the refunds %v, want one", o, got)
+			tr.T.Errorf("%v has the refunds %v, want one", o, got)
 		}
 
 		answers := slices.Compact(tr.mocks.posts.of(o.id()))
 		switch {
 		case len(answers) != 1 || answers[0].Outcome != "done":
-			tr.t.Errorf("%v has the answers %+v, want one that is done", o, answers)
+			tr.T.Errorf("%v has the answers %+v, want one that is done", o, answers)
 		case o.mayBeUnknown() && answers[0].text() == o.unknownNotice():
 			unknown++
 		case answers[0].text() != o.receipt():
-			tr.t.Errorf("%v has the reply %q, want %q", o, answers[0].Reply, o.receipt())
+			tr.T.Errorf("%v has the reply %q, want %q", o, answers[0].Reply, o.receipt())
 		}
 
 		if len(tr.mocks.asked.of(o)) > 1 {
 			repeated++
 		} else if o.mustBeAskedAgain() {
-			tr.t.Errorf("the model did not ask for the refund of %v again, so the trial proves nothing", o)
+			tr.T.Errorf("the model did not ask for the refund of %v again, so the trial proves nothing", o)
 		}
 	}
-	tr.t.Logf("of %d refunds, the model asked for %d more than once, and %d were reported as unknown", tr.sent, repeated, unknown)
+	tr.T.Logf("of %d refunds, the model asked for %d more than once, and %d were reported as unknown", tr.sent, repeated, unknown)
 }
 
 // checkRecords waits for each record, since a turn's last steps are written after its answer.
 func (tr *trial) checkRecords() {
 	for o := range tr.sent {
-		poll.UntilNil(tr.t, limit, pause, o.String()+" is on record", func() error { return tr.checkRecord(o) })
+		poll.UntilNil(tr.T, limit, pause, o.String()+" is on record", func() error { return tr.checkRecord(o) })
 	}
 }
 

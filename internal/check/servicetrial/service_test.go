@@ -8,11 +8,12 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/internal/check/launcher"
+	"github.com/seat-tenure/tenure/internal/check/trialsite"
 )
 
 // A service is three copies of the example behind nginx.
 type service struct {
-	site
+	trialsite.Site
 	addr     string // of nginx
 	modelURL string
 	copies   []*agentCopy
@@ -26,9 +27,9 @@ type agentCopy struct {
 // name is the model that the copy asks for, which tells the scripted model who is asking.
 func (c *agentCopy) name() string { return c.version + "@" + c.addr }
 
-func startService(s site, modelURL string) *service {
-	addrs := s.freeAddrs(4)
-	svc := &service{site: s, addr: addrs[0], modelURL: modelURL}
+func startService(s trialsite.Site, modelURL string) *service {
+	addrs := s.FreeAddrs(4)
+	svc := &service{Site: s, addr: addrs[0], modelURL: modelURL}
 	for _, addr := range addrs[1:] {
 		c := &agentCopy{addr: addr, version: "v1"}
 		svc.copies = append(svc.copies, c)
@@ -45,17 +46,17 @@ func startService(s site, modelURL string) *service {
 
 func (s *service) start(c *agentCopy) {
 	_, port, _ := strings.Cut(c.addr, ":")
-	cmd := s.command(filepath.Join(*examples, ".venv/bin/uvicorn"), "langgraph_service:app",
+	cmd := s.Command(filepath.Join(*examples, ".venv/bin/uvicorn"), "langgraph_service:app",
 		"--app-dir", *examples, "--port", port, "--log-level", "warning")
 	cmd.Env = append(cmd.Env, "AGENT_TOKEN="+agentToken, "AGENT_VERSION="+c.version, "PYTHONDONTWRITEBYTECODE=1",
 		"MODEL="+c.name(), "OPENAI_BASE_URL="+s.modelURL+"/v1", "OPENAI_API_KEY=made-up", "LANGSMITH_TRACING=false")
-	c.Process = launcher.Run(s.t, cmd, 25)
+	c.Process = launcher.Run(s.T, cmd, 25)
 }
 
 // startNginx runs the example's file with other ports, and keeps nginx out of the system's folders.
 func (s *service) startNginx(addrs []string) {
 	example, err := os.ReadFile(filepath.Join(*examples, "nginx.conf"))
-	s.check(err)
+	s.Check(err)
 
 	conf := string(example)
 	for i, addr := range addrs {
@@ -64,15 +65,15 @@ func (s *service) startNginx(addrs []string) {
 	for _, kind := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
 		conf = strings.Replace(conf, "http {", "http { "+kind+"_temp_path nginx-temp;", 1)
 	}
-	s.write("nginx.conf", conf)
+	s.Write("nginx.conf", conf)
 
-	cmd := s.command("nginx", "-p", s.dir, "-c", "nginx.conf", "-e", "stderr", "-g", "daemon off; master_process off; pid nginx.pid;")
-	s.awaitListening(launcher.Run(s.t, cmd, 10), s.addr)
+	cmd := s.Command("nginx", "-p", s.Dir, "-c", "nginx.conf", "-e", "stderr", "-g", "daemon off; master_process off; pid nginx.pid;")
+	s.awaitListening(launcher.Run(s.T, cmd, 10), s.addr)
 }
 
 func (s *service) awaitListening(p *launcher.Process, addr string) {
-	s.check(p.Ready(s.t.Context(), limit, pause, func() bool {
-		conn, err := new(net.Dialer).DialContext(s.t.Context(), "tcp", addr)
+	s.Check(p.Ready(s.T.Context(), limit, pause, func() bool {
+		conn, err := new(net.Dialer).DialContext(s.T.Context(), "tcp", addr)
 		return err == nil && conn.Close() == nil
 	}))
 }

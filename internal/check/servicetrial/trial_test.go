@@ -6,10 +6,10 @@ import (
 	"slices"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/internal/check/poll"
+	"github.com/seat-tenure/tenure/internal/check/trialsite"
 )
 
 const companyFile = `company: {name: Shop}
@@ -38,13 +38,13 @@ const (
 )
 
 type trial struct {
-	site
+	trialsite.Site
 	mocks   *mocks
 	service *service
 	fleet   *fleet
 
-	entry *node // takes the requests of customers and the approver; no fault strikes it
-	sent  order // how many so far
+	entry *trialsite.Node // takes the requests of customers and the approver; no fault strikes it
+	sent  order           // how many so far
 }
 
 // TestRefundsThroughFaults proves that each customer gets one answer and one refund, although the model repeats its
@@ -53,9 +53,9 @@ func TestRefundsThroughFaults(t *testing.T) {
 	if *program == "" {
 		t.Skip("this takes minutes: run `make interop ONLY=service`")
 	}
-	tr := &trial{site: site{t: t, dir: t.TempDir(), began: time.Now()}, mocks: startMocks(t)}
-	tr.service = startService(tr.site, tr.mocks.modelURL)
-	tr.fleet = startFleet(tr.site, fmt.Sprintf(companyFile, tr.mocks.shopURL, tr.mocks.callbackURL, tr.service.addr))
+	tr := &trial{Site: trialsite.New(t, *program, limit), mocks: startMocks(t)}
+	tr.service = startService(tr.Site, tr.mocks.modelURL)
+	tr.fleet = startFleet(tr.Site, fmt.Sprintf(companyFile, tr.mocks.shopURL, tr.mocks.callbackURL, tr.service.addr))
 
 	tr.finish(tr.begin(calmOrders))
 	tr.checkAllCopiesWorked()
@@ -75,9 +75,9 @@ func (tr *trial) rollOut(w *wave) {
 	for _, c := range tr.service.copies {
 		hit := slices.DeleteFunc(w.inModel(), func(v visit) bool { return v.from != c.name() })
 		if len(hit) == 0 {
-			tr.t.Errorf("%s has no turn to interrupt", c.name())
+			tr.T.Errorf("%s has no turn to interrupt", c.name())
 		}
-		tr.check(c.Stop(syscall.SIGTERM, limit))
+		tr.Check(c.Stop(syscall.SIGTERM, limit))
 		tr.awaitCancelled(c.name(), hit)
 
 		c.version = "v2"
@@ -91,11 +91,11 @@ func (tr *trial) killHolder(w *wave) {
 	holder, _ := tr.fleet.holder()
 	hit := w.inModel()
 	holder.Kill()
-	tr.awaitCancelled("the killed "+holder.id, hit)
+	tr.awaitCancelled("the killed "+holder.ID, hit)
 	tr.finish(w)
 
-	tr.fleet.start(holder)
-	tr.fleet.awaitReady()
+	tr.fleet.Start(holder)
+	tr.fleet.AwaitReady(tr.fleet.nodes...)
 }
 
 // freezeHolder leaves the holder's connections open, so the service must notice the silence. The holder wakes up to
@@ -103,19 +103,19 @@ func (tr *trial) killHolder(w *wave) {
 func (tr *trial) freezeHolder(w *wave) {
 	holder, _ := tr.fleet.holder()
 	hit := slices.DeleteFunc(w.inModel(), func(v visit) bool { return v.order.plan().stage == lateCall })
-	tr.check(holder.Signal(syscall.SIGSTOP))
+	tr.Check(holder.Signal(syscall.SIGSTOP))
 	w.release(lateCall)
-	tr.awaitCancelled("the frozen "+holder.id, hit)
+	tr.awaitCancelled("the frozen "+holder.ID, hit)
 	tr.finish(w)
 
-	tr.check(holder.Signal(syscall.SIGCONT))
-	poll.Until(tr.t, limit, pause, "the thawed node has dropped the seat", func() bool { return !tr.fleet.holdsSeat(holder) })
-	tr.fleet.awaitReady()
+	tr.Check(holder.Signal(syscall.SIGCONT))
+	poll.Until(tr.T, limit, pause, "the thawed node has dropped the seat", func() bool { return !tr.fleet.HoldsSeat(holder) })
+	tr.fleet.AwaitReady(tr.fleet.nodes...)
 }
 
 // awaitCancelled waits until the service has abandoned these requests, which the model has not answered.
 func (tr *trial) awaitCancelled(whose string, visits []visit) {
-	tr.until(fmt.Sprintf("the service has cancelled %d turns of %s", len(visits), whose), func() error {
+	tr.Until(fmt.Sprintf("the service has cancelled %d turns of %s", len(visits), whose), func() error {
 		if i := slices.IndexFunc(visits, visit.waiting); i >= 0 {
 			return fmt.Errorf("%v is still waiting for the model", visits[i].order)
 		}
@@ -127,18 +127,18 @@ func (tr *trial) awaitCancelled(whose string, visits []visit) {
 func (tr *trial) begin(count order) *wave {
 	const send = `mutation($id: ID!, $conversation: String, $data: JSON!) { sendMessage(handle: "support",
 	  type: "task_assigned", id: $id, conversation: $conversation, data: $data, replyTo: "callback:site") { id } }`
-	w := newWave(tr.t.Context(), tr.sent, count)
+	w := newWave(tr.T.Context(), tr.sent, count)
 	tr.mocks.wave.Store(w)
 	tr.sent += count
 	_, tr.entry = tr.fleet.holder()
 
 	for _, o := range w.orders {
-		poll.UntilNil(tr.t, limit, pause, o.id()+" is sent", func() error {
+		poll.UntilNil(tr.T, limit, pause, o.id()+" is sent", func() error {
 			_, err := ask[any](tr, send, map[string]any{"id": o.id(), "conversation": o.id(), "data": o.refund()})
 			return err
 		})
 	}
-	tr.until(fmt.Sprintf("%d orders are waiting at their stages", count), func() error {
+	tr.Until(fmt.Sprintf("%d orders are waiting at their stages", count), func() error {
 		return errors.Join(tr.approve(w), w.inPlace())
 	})
 
@@ -148,7 +148,7 @@ func (tr *trial) begin(count order) *wave {
 // finish releases a wave, and waits for its answers.
 func (tr *trial) finish(w *wave) {
 	w.releaseAll()
-	tr.until("all of them are answered", func() error {
+	tr.Until("all of them are answered", func() error {
 		err := tr.approve(w)
 		open := slices.DeleteFunc(slices.Clone(w.orders), func(o order) bool { return len(tr.mocks.posts.of(o.id())) > 0 })
 		if len(open) > 0 {
@@ -173,7 +173,7 @@ func (tr *trial) approve(w *wave) error {
 	}
 
 	for _, job := range waiting.Jobs.Nodes() {
-		if w.stops(withApprover, visit{order: orderOf(tr.t, job.Conversation)}) {
+		if w.stops(withApprover, visit{order: orderOf(tr.T, job.Conversation)}) {
 			continue
 		}
 		if _, err := ask[any](tr, approve, map[string]any{"id": job.ID}); err != nil {
@@ -185,5 +185,5 @@ func (tr *trial) approve(w *wave) error {
 }
 
 func ask[T any](tr *trial, query string, variables map[string]any) (T, error) {
-	return client.Ask[T](tr.t.Context(), tr.entry.api, query, variables)
+	return client.Ask[T](tr.T.Context(), tr.entry.Admin, query, variables)
 }
