@@ -9,7 +9,6 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/company/strictyaml"
-	"github.com/seat-tenure/tenure/internal/agent/runners"
 )
 
 // maxNodesNamed is how many nodes' reasons one finding has.
@@ -30,14 +29,11 @@ func (r *Report) AddSeat(s Seat, answers map[string]Answer) {
 	r.checkService(s)
 }
 
-// checkService reports a running seat that gets another address or token for its service.
+// checkService reports a running seat that may get another address or token for its service.
 func (r *Report) checkService(s Seat) {
-	before, _ := s.Before.Runner.Settings().(runners.ServiceSpec)
-	after, has := s.After.Runner.Settings().(runners.ServiceSpec)
-	same := before.URL == after.URL && maps.Equal(before.Headers, after.Headers) && maps.Equal(s.Before.Secrets, s.After.Secrets)
-
-	if s.Runs && has && !same {
-		r.unknown(s, "whether its service can be reached: its url, headers or secrets change, and are not tried before the file is applied")
+	same := reflect.DeepEqual(s.Before.Runner.Settings(), s.After.Runner.Settings()) && maps.Equal(s.Before.Secrets, s.After.Secrets)
+	if s.Runs && s.After.Runner.Traits().Remote && !same {
+		r.unknown(s, "whether its service can be reached: its settings or secrets change, and are not tried before the file is applied")
 	}
 }
 
