@@ -193,7 +193,7 @@ func readKeyName(n strictyaml.Place) string {
 
 var headerName = regexp.MustCompile("^[A-Za-z0-9!#$%&'*+.^_`|~-]+$")
 
-// readHeaders reads those of a provider or a service. named says where their secrets have their names.
+// readHeaders reads the headers of a provider or a service. named completes the hint about a secret's name.
 func readHeaders(n strictyaml.Place, named string) map[string]string {
 	names, values, _ := n.Entries(MaxEnv)
 	headers, seen := make(map[string]string, len(names)), map[string]bool{}

@@ -127,6 +127,7 @@ func TestAServiceLearnsThatACallMayHaveBeenMade(t *testing.T) {
 func TestTheModelOfAServiceDoesNotRefundInOtherWords(t *testing.T) {
 	agent := func(t *servicetest.Turn) {
 		t.Call("list_tools", "{}")
+		t.Call("shop__refund", fmt.Sprintf(`{"why":"%04000d"}`, t.Attempt))
 		result := t.Call("shop__refund", fmt.Sprintf(`{"why":"reason %d"}`, t.Attempt))
 		if t.Attempt == 1 {
 			t.Socket.CloseNow()
@@ -137,10 +138,26 @@ func TestTheModelOfAServiceDoesNotRefundInOtherWords(t *testing.T) {
 	atServiceDesk(t, agent, func(t *testing.T, d *serviceDesk) {
 		d.write("m")
 		told := string(d.completion("m").Reply)
-		if d.paid.Load() != 1 || !strings.Contains(told, "reason 1") || strings.Contains(told, "on_record") {
+		if d.paid.Load() != 2 || !strings.Contains(told, "reason 1") || !strings.Contains(told, "on_record") {
 			t.Errorf("%d refunds, and the model was told %s", d.paid.Load(), told)
 		}
 	}, "concurrency:", "when_broken: again\n    concurrency:")
+}
+
+func TestTheModelOfAServiceJoinsAnOpenApproval(t *testing.T) {
+	agent := func(t *servicetest.Turn) {
+		t.Call("list_tools", "{}")
+		t.Call("shop__waive", "{}")
+		echoes(t)
+	}
+
+	atServiceDesk(t, agent, func(_ *testing.T, d *serviceDesk) {
+		for _, id := range []string{"asks", "asks-again"} {
+			d.api("POST /seats/support/mail?conversation=c", `{}`, "202", "Idempotency-Key", id)
+			d.completion(id)
+		}
+		d.graphql(`{jobs(states: [WAITING]) {edges {node {id}}}}`, `"edges":\[[^,]+\]`)
+	})
 }
 
 func TestCustomersHearOfAnOutageWhileATurnHangs(t *testing.T) {

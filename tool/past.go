@@ -48,10 +48,12 @@ type Earlier struct {
 
 	mu   sync.Mutex // guards what follows
 	left []Past
-	told []string // tools whose earlier calls the agent has been told of
+	told map[string]int // how often the agent has been told of a tool's earlier calls
 	// rewords: the agent words things differently each time, as language models do. So it is told of an
 	// earlier call of the same tool even if that had other arguments.
 	rewords bool
+	// perCall: it is told once for each such call, because it may repeat several before it reads a result.
+	perCall bool
 }
 
 // NewEarlier returns what answers the calls of run from these records.
@@ -62,14 +64,15 @@ func NewEarlier(run Run, before []Past, rewords bool) *Earlier {
 			left[i].Same = SameCall(p.Tool, p.Args)
 		}
 	}
-	return &Earlier{scope: run.Scope(), rewords: rewords, left: left}
+	return &Earlier{scope: run.Scope(), rewords: rewords, left: left, told: map[string]int{}}
 }
 
-// ExpectRewording says that the agent has turned out to use a language model.
+// ExpectRewording says that the agent has turned out to use a language model, whose steps the node does not see.
 func (e *Earlier) ExpectRewording() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.rewords = true
+	e.perCall = true
 }
 
 // Answer returns what a call is to be answered with, instead of being made; answered is false if it is to be
@@ -156,10 +159,21 @@ func when(p Past) string { return p.At.UTC().Format(time.RFC3339) }
 
 // tell reports whether the agent is to hear of earlier calls of the tool now. The caller holds mu.
 func (e *Earlier) tell(t Tool) bool {
-	if slices.Contains(e.told, t.Name) || !slices.ContainsFunc(e.left, func(p Past) bool { return p.Tool == t.Name && p.Outcome != events.CallFailed }) {
+	owed := 0
+	for _, p := range e.left {
+		if p.Tool == t.Name && p.Outcome != events.CallFailed {
+			owed++
+		}
+	}
+	if !e.perCall {
+		owed = min(owed, 1)
+	}
+	if e.told[t.Name] >= owed {
 		return false
 	}
-	e.told = append(e.told, t.Name)
+
+	e.told[t.Name]++
+
 	return true
 }
 
@@ -172,15 +186,8 @@ func (e *Earlier) reworded(t Tool) error {
 		}
 	}
 	said, _ := json.Marshal(Shown(calls)) // they were decoded from JSON
-	return rewordedError{refusal.New(refusal.OnRecord, "an earlier attempt at this work has called %s: %s. If your call is for something else, call again", t.Name, said)}
+	return refusal.New(refusal.OnRecord, "an earlier attempt at this work has called %s: %s. If your call is for something else, call again", t.Name, said)
 }
-
-// rewordedError refuses a call that is only like one on record, and may be for something else.
-type rewordedError struct{ error }
-
-func (rewordedError) Reworded() {}
-
-func (e rewordedError) Unwrap() error { return e.error }
 
 // noted is the recorded result. That of a server's tool says when it is from; our own have no place for it.
 // Lists of calls recognize the note by its first words.

@@ -29,7 +29,6 @@ type asking struct {
 	jobs     JobAttempt // nil: no call asks for a job
 	recorder *steps.Recorder
 	flight   *flight
-	earlier  *tool.Earlier
 
 	over atomic.Bool // it has asked, so no other call begins
 

@@ -52,7 +52,7 @@ func (x *Inboxes) Waiting(handle string) *WaitError {
 		if wait := b.gate.wait.Load(); wait != nil && time.Now().Before(wait.Until) {
 			return wait
 		}
-		return x.worker.serviceWait(handle) // nothing renews that wait while a turn runs
+		return x.worker.serviceWait(handle) // nothing renews the gate's wait while a turn runs
 	}
 	return nil
 }

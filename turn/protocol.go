@@ -186,8 +186,12 @@ func encodeResult(run, id string, value json.RawMessage, callErr error, suspende
 		}
 	}
 
-	// A request for approval has that code too, and so has a call with other arguments than the earlier one.
-	onRecord := refusal.Is(callErr, refusal.OnRecord) && !suspended && !errors.As(callErr, new(interface{ Reworded() }))
+	onRecord := refusal.Is(callErr, refusal.OnRecord) && !suspended // a request for approval has that code too
+	most := maxWhy
+	if onRecord { // it may list the earlier calls
+		most = MaxLine / 8
+	}
+
 	line, err := json.Marshal(struct {
 		Type  string `json:"type"`
 		Run   string `json:"run,omitempty"`
@@ -196,7 +200,7 @@ func encodeResult(run, id string, value json.RawMessage, callErr error, suspende
 		Error string `json:"error"`
 		Over  bool   `json:"suspended,omitempty"`
 		Past  bool   `json:"on_record,omitempty"`
-	}{"result", run, id, false, clip(callErr.Error(), maxWhy), suspended, onRecord})
+	}{"result", run, id, false, clip(callErr.Error(), most), suspended, onRecord})
 	if err != nil {
 		panic(fmt.Sprintf("turn: strings and a bool do not encode: %v", err))
 	}

@@ -125,7 +125,7 @@ func (t *serviceTurn) converse(ctx context.Context) (Reply, error) {
 func (t *serviceTurn) answer(ctx context.Context, call Line) {
 	// Tools are listed for a model, which may repeat an earlier attempt's refund in other words.
 	if a, asks := t.calls.Calls.(*asking); asks && call.Tool == nameListTools {
-		a.earlier.ExpectRewording()
+		a.expectModel()
 	}
 
 	result, err := t.calls.answer(ctx, "", call)
@@ -136,6 +136,14 @@ func (t *serviceTurn) answer(ctx context.Context, call Line) {
 		t.abort(err, cancelLine(t.name))
 	default:
 		t.conn.Send(ctx, result)
+	}
+}
+
+// expectModel gives the rest of the attempt the guards against a model's repeats. No call may be under way.
+func (a *asking) expectModel() {
+	if c, ok := a.Calls.(*fencedCalls); ok {
+		c.turn.Rewords = true
+		c.earlier.ExpectRewording()
 	}
 }
 

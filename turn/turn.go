@@ -287,7 +287,7 @@ func (w *Worker) invoke(ctx context.Context, a *attempt) (reply Reply, err error
 	}
 	countCalls(fenced.tools, taken)
 	defer func() { a.reached, a.calls, t.Called = fenced.reached(), fenced.made(), fenced.tools.Called() }()
-	calls := &asking{Calls: fenced, tools: fenced.tools, jobs: a.jobs, recorder: steps.From(ctx), flight: t.flight, earlier: fenced.earlier}
+	calls := &asking{Calls: fenced, tools: fenced.tools, jobs: a.jobs, recorder: steps.From(ctx), flight: t.flight}
 	if !calls.askedBefore(t.callsForAllMail()) {
 		if err := w.fence(t); err != nil { // the reads since prepare can outlast the lease
 			return Reply{}, err

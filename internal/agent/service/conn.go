@@ -22,7 +22,7 @@ const (
 	closeLimit = time.Second
 	// A connection that has been idle for pingAfter is checked before its next turn, since a firewall or a lost machine
 	// drops it without a word.
-	pingAfter = 5 * time.Second
+	pingAfter = time.Second
 	pingLimit = 2 * time.Second
 )
 
