@@ -16,10 +16,10 @@ import (
 )
 
 // harmless lists the fields of archived events that no customer's data gets into. They name seats, nodes and staff, or
-// have the fleet's own ids, keyed digests, the company file and the arguments that archive.keep asks for.
+// have the fleet's own ids, keyed digests, the company file, programs' versions and the arguments that archive.keep asks for.
 var harmless = strings.Fields(`
 	Approval.Access Approval.By Approval.Job ArchiveSealed.Chapter ArchiveSealed.Head BackupTaken.Chain CallAttested.Arguments
-	CallAttested.Tool CallAttested.WorkKey CallRef.Handle CallRef.Run CompanyApplied.Digest CompanyApplied.Document
+	CallAttested.Tool CallAttested.Version CallAttested.WorkKey CallRef.Handle CallRef.Run CompanyApplied.Digest CompanyApplied.Document
 	CompanyApplied.Name CompanyApplied.Roster CompanyApplied.Seats ErasureCompleted.ID ErasureFound.Counts ErasureFound.ID
 	ErasureFound.Seats ErasureFound.Work ErasureRequested.By ErasureRequested.ID ErasureRequested.Subject EstateAnchored.CreatedAt
 	EstateAnchored.From EstateAnchored.HeldBy EstateAnchored.MarkerID EstateAnchored.Node HandoffAbandoned.Ender HandoffBody.By
