@@ -132,13 +132,16 @@ func TestTheModelOfAServiceDoesNotRefundInOtherWords(t *testing.T) {
 		if t.Attempt == 1 {
 			t.Socket.CloseNow()
 		}
+
+		t.Call("shop__refund", `{"why":"another order"}`)
+		t.Call("shop__refund", `{"why":"another order"}`) // so it means this one
 		t.Done(result)
 	}
 
 	atServiceDesk(t, agent, func(t *testing.T, d *serviceDesk) {
 		d.write("m")
 		told := string(d.completion("m").Reply)
-		if d.paid.Load() != 2 || !strings.Contains(told, "reason 1") || !strings.Contains(told, "on_record") {
+		if d.paid.Load() != 3 || !strings.Contains(told, "reason 1") || !strings.Contains(told, "on_record") {
 			t.Errorf("%d refunds, and the model was told %s", d.paid.Load(), told)
 		}
 	}, "concurrency:", "when_broken: again\n    concurrency:")

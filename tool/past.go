@@ -48,11 +48,11 @@ type Earlier struct {
 
 	mu   sync.Mutex // guards what follows
 	left []Past
-	told map[string]int // how often the agent has been told of a tool's earlier calls
+	told []string // tools whose earlier calls the agent has been told of; with perCall, the calls that were refused
 	// rewords: the agent words things differently each time, as language models do. So it is told of an
 	// earlier call of the same tool even if that had other arguments.
 	rewords bool
-	// perCall: it is told once for each such call, because it may repeat several before it reads a result.
+	// perCall: it is told for each such call that it makes, because it may make several before it reads a result.
 	perCall bool
 }
 
@@ -64,7 +64,7 @@ func NewEarlier(run Run, before []Past, rewords bool) *Earlier {
 			left[i].Same = SameCall(p.Tool, p.Args)
 		}
 	}
-	return &Earlier{scope: run.Scope(), rewords: rewords, left: left, told: map[string]int{}}
+	return &Earlier{scope: run.Scope(), rewords: rewords, left: left}
 }
 
 // ExpectRewording says that the agent has turned out to use a language model, whose steps the node does not see.
@@ -84,7 +84,7 @@ func (e *Earlier) Answer(t Tool, same string) (value json.RawMessage, err error,
 		return p.Same == same && (p.Outcome != events.CallFailed || t.Once && p.Nth > 0) && e.answers(t, p)
 	})
 	switch {
-	case i < 0 && e.rewords && e.tell(t):
+	case i < 0 && e.rewords && e.tell(t, same):
 		return nil, e.reworded(t), true
 	case i < 0:
 		return nil, nil, false
@@ -158,22 +158,16 @@ func (e *Earlier) answers(t Tool, p Past) bool {
 func when(p Past) string { return p.At.UTC().Format(time.RFC3339) }
 
 // tell reports whether the agent is to hear of earlier calls of the tool now. The caller holds mu.
-func (e *Earlier) tell(t Tool) bool {
-	owed := 0
-	for _, p := range e.left {
-		if p.Tool == t.Name && p.Outcome != events.CallFailed {
-			owed++
-		}
+func (e *Earlier) tell(t Tool, same string) bool {
+	key := t.Name
+	if e.perCall {
+		key = same
 	}
-	if !e.perCall {
-		owed = min(owed, 1)
-	}
-	if e.told[t.Name] >= owed {
+
+	if slices.Contains(e.told, key) || !slices.ContainsFunc(e.left, func(p Past) bool { return p.Tool == t.Name && p.Outcome != events.CallFailed }) {
 		return false
 	}
-
-	e.told[t.Name]++
-
+	e.told = append(e.told, key)
 	return true
 }
 
