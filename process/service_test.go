@@ -134,7 +134,7 @@ func TestTheModelOfAServiceDoesNotRefundInOtherWords(t *testing.T) {
 		}
 
 		t.Call("shop__refund", `{"why":"another order"}`)
-		t.Call("shop__refund", `{"why":"another order"}`) // so it means this one
+		t.Call("shop__refund", `{"why":"another order"}`) // the repeat confirms the call
 		t.Done(result)
 	}
 

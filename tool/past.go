@@ -48,7 +48,7 @@ type Earlier struct {
 
 	mu   sync.Mutex // guards what follows
 	left []Past
-	told []string // tools whose earlier calls the agent has been told of; with perCall, the calls that were refused
+	told []string // tools whose earlier calls the agent has been told of; with perCall, the SameCall of calls instead
 	// rewords: the agent words things differently each time, as language models do. So it is told of an
 	// earlier call of the same tool even if that had other arguments.
 	rewords bool
@@ -89,6 +89,11 @@ func (e *Earlier) Answer(t Tool, same string) (value json.RawMessage, err error,
 	case i < 0:
 		return nil, nil, false
 	}
+
+	if e.perCall { // a repeat confirms the call, whatever other records are left
+		e.told = append(e.told, same)
+	}
+
 	switch p := e.take(t, i); {
 	case t.Once && p.Scope == e.scope: // it makes the same ids again
 		return nil, nil, false
@@ -180,7 +185,13 @@ func (e *Earlier) reworded(t Tool) error {
 		}
 	}
 	said, _ := json.Marshal(Shown(calls)) // they were decoded from JSON
-	return refusal.New(refusal.OnRecord, "an earlier attempt at this work has called %s: %s. If your call is for something else, call again", t.Name, said)
+
+	how := ""
+	if e.perCall {
+		how = " with exactly the same arguments"
+	}
+
+	return refusal.New(refusal.OnRecord, "an earlier attempt at this work has called %s: %s. If your call is for something else, call again%s", t.Name, said, how)
 }
 
 // noted is the recorded result. That of a server's tool says when it is from; our own have no place for it.
