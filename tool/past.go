@@ -48,7 +48,7 @@ type Earlier struct {
 
 	mu   sync.Mutex // guards what follows
 	left []Past
-	told []string // tools whose earlier calls the agent has been told of; with perCall, the SameCall of calls instead
+	told []string // tools whose earlier calls the agent has been told of, and the SameCall of refused calls
 	// rewords: the agent words things differently each time, as language models do. So it is told of an
 	// earlier call of the same tool even if that had other arguments.
 	rewords bool
@@ -89,11 +89,6 @@ func (e *Earlier) Answer(t Tool, same string) (value json.RawMessage, err error,
 	case i < 0:
 		return nil, nil, false
 	}
-
-	if e.perCall { // a repeat confirms the call, whatever other records are left
-		e.told = append(e.told, same)
-	}
-
 	switch p := e.take(t, i); {
 	case t.Once && p.Scope == e.scope: // it makes the same ids again
 		return nil, nil, false
@@ -103,6 +98,7 @@ func (e *Earlier) Answer(t Tool, same string) (value json.RawMessage, err error,
 		return nil, refusal.New(refusal.OnRecord, "an earlier attempt at this work made this call at %s, and its result was erased, or too long to be kept; "+
 			"treat it as done, and do not repeat a call that changes anything, because that would happen twice", when(p)), true
 	default:
+		e.told = append(e.told, same) // a repeat confirms the call, whatever other records are left
 		return nil, refusal.New(refusal.OnRecord, "an earlier attempt at this work may have made this call at %s; look whether it did, and call again if it did not", when(p)), true
 	}
 }
@@ -188,7 +184,7 @@ func (e *Earlier) reworded(t Tool) error {
 
 	how := ""
 	if e.perCall {
-		how = " with exactly the same arguments"
+		how = " without changing its arguments"
 	}
 
 	return refusal.New(refusal.OnRecord, "an earlier attempt at this work has called %s: %s. If your call is for something else, call again%s", t.Name, said, how)
