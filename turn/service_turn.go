@@ -167,7 +167,7 @@ func (t *serviceTurn) receive(line []byte) {
 	}
 }
 
-// sendSigns tells the service that the node still holds the seat, until ctx ends or that is no longer so.
+// sendSigns tells the service that the node still holds the seat, until ctx ends or the fence closes.
 func (t *serviceTurn) sendSigns(ctx context.Context) {
 	for retry.Sleep(ctx, t.LeaseTTL/alivePerTTL) {
 		if err := t.fence(); err != nil {
