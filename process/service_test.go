@@ -126,7 +126,6 @@ func TestAServiceLearnsThatACallMayHaveBeenMade(t *testing.T) {
 
 func TestTheModelOfAServiceDoesNotRefundInOtherWords(t *testing.T) {
 	agent := func(t *servicetest.Turn) {
-		t.Call("list_tools", "{}")
 		t.Call("shop__refund", fmt.Sprintf(`{"why":"%04000d"}`, t.Attempt))
 		result := t.Call("shop__refund", fmt.Sprintf(`{"why":"reason %d"}`, t.Attempt))
 		if t.Attempt == 1 {
@@ -134,7 +133,12 @@ func TestTheModelOfAServiceDoesNotRefundInOtherWords(t *testing.T) {
 		}
 
 		t.Call("shop__refund", `{"why":"another order"}`)
-		t.Call("shop__refund", `{"why":"another order"}`) // the repeat confirms the call
+		t.Call("shop__refund", `{"why":"another order"}`)
+		if strings.Contains(t.Call("list_tools", "{}"), "confirm_call") {
+			t.Call("confirm_call", `{"tool":"shop__refund"}`)
+		}
+		t.Call("shop__refund", `{"why":"another order"}`) // only this one is made
+		t.Call("shop__refund", `{"why":"another order"}`)
 		t.Done(result)
 	}
 

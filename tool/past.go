@@ -3,12 +3,12 @@ package tool
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/refusal"
 )
 
 // Past is a call that an earlier attempt at the same work made, or may have made. Agents read it.
@@ -48,12 +48,12 @@ type Earlier struct {
 
 	mu   sync.Mutex // guards what follows
 	left []Past
-	told []string // tools whose earlier calls the agent has been told of, and the SameCall of refused calls
+	told []string // tools whose earlier calls the agent has been told of
 	// rewords: the agent words things differently each time, as language models do. So it is told of an
 	// earlier call of the same tool even if that had other arguments.
 	rewords bool
-	// perCall: it is told for each such call that it makes, because it may make several before it reads a result.
-	perCall bool
+	// refused is nil unless RequireConfirmation was called. It has the calls that were refused, by their SameCall.
+	refused map[string]*refusedCall
 }
 
 // NewEarlier returns what answers the calls of run from these records.
@@ -67,25 +67,22 @@ func NewEarlier(run Run, before []Past, rewords bool) *Earlier {
 	return &Earlier{scope: run.Scope(), rewords: rewords, left: left}
 }
 
-// ExpectRewording says that the agent has turned out to use a language model, whose steps the node does not see.
-func (e *Earlier) ExpectRewording() {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.rewords = true
-	e.perCall = true
-}
-
 // Answer returns what a call is to be answered with, instead of being made; answered is false if it is to be
-// made. The agent can always call again to go ahead.
+// made. The agent can call again to go ahead, but see RequireConfirmation.
 func (e *Earlier) Answer(t Tool, same string) (value json.RawMessage, err error, answered bool) { //nolint:revive // err is the answer
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	if call := e.refused[same]; call != nil {
+		err = e.repeat(call)
+		return nil, err, err != nil
+	}
+
 	i := slices.IndexFunc(e.left, func(p Past) bool {
 		return p.Same == same && (p.Outcome != events.CallFailed || t.Once && p.Nth > 0) && e.answers(t, p)
 	})
 	switch {
-	case i < 0 && e.rewords && e.tell(t, same):
-		return nil, e.reworded(t), true
+	case i < 0 && e.tell(t):
+		return nil, e.refuse(t, same, e.reworded(t)), true
 	case i < 0:
 		return nil, nil, false
 	}
@@ -95,11 +92,10 @@ func (e *Earlier) Answer(t Tool, same string) (value json.RawMessage, err error,
 	case p.Outcome == events.CallMade && len(p.Value) > 0:
 		return noted(t, p), nil, true
 	case p.Outcome == events.CallMade: // an agent that wants the result must not read this as advice to call again
-		return nil, refusal.New(refusal.OnRecord, "an earlier attempt at this work made this call at %s, and its result was erased, or too long to be kept; "+
-			"treat it as done, and do not repeat a call that changes anything, because that would happen twice", when(p)), true
+		return nil, e.refuse(t, same, "an earlier attempt at this work made this call at "+when(p)+", and its result was erased, or too long to be kept; "+
+			"treat it as done, and do not repeat a call that changes anything, because that would happen twice"), true
 	default:
-		e.told = append(e.told, same) // a repeat confirms the call, whatever other records are left
-		return nil, refusal.New(refusal.OnRecord, "an earlier attempt at this work may have made this call at %s; look whether it did, and call again if it did not", when(p)), true
+		return nil, e.refuse(t, same, "an earlier attempt at this work may have made this call at "+when(p)+"; look whether it did, and call again if it did not"), true
 	}
 }
 
@@ -159,21 +155,22 @@ func (e *Earlier) answers(t Tool, p Past) bool {
 func when(p Past) string { return p.At.UTC().Format(time.RFC3339) }
 
 // tell reports whether the agent is to hear of earlier calls of the tool now. The caller holds mu.
-func (e *Earlier) tell(t Tool, same string) bool {
-	key := t.Name
-	if e.perCall {
-		key = same
+func (e *Earlier) tell(t Tool) bool {
+	unrepeated := slices.ContainsFunc(e.left, func(p Past) bool { return p.Tool == t.Name && p.Outcome != events.CallFailed })
+	if e.refused != nil {
+		return unrepeated && (e.rewords || !t.Once)
 	}
-
-	if slices.Contains(e.told, key) || !slices.ContainsFunc(e.left, func(p Past) bool { return p.Tool == t.Name && p.Outcome != events.CallFailed }) {
+	if !unrepeated || !e.rewords || slices.Contains(e.told, t.Name) {
 		return false
 	}
-	e.told = append(e.told, key)
+
+	e.told = append(e.told, t.Name)
+
 	return true
 }
 
 // reworded says which calls of the tool are on record. The caller holds mu.
-func (e *Earlier) reworded(t Tool) error {
+func (e *Earlier) reworded(t Tool) string {
 	var calls []Past
 	for _, p := range e.left {
 		if p.Tool == t.Name {
@@ -182,12 +179,7 @@ func (e *Earlier) reworded(t Tool) error {
 	}
 	said, _ := json.Marshal(Shown(calls)) // they were decoded from JSON
 
-	how := ""
-	if e.perCall {
-		how = " without changing its arguments"
-	}
-
-	return refusal.New(refusal.OnRecord, "an earlier attempt at this work has called %s: %s. If your call is for something else, call again%s", t.Name, said, how)
+	return fmt.Sprintf("an earlier attempt at this work has called %s: %s. If your call is for something else, call again", t.Name, said)
 }
 
 // noted is the recorded result. That of a server's tool says when it is from; our own have no place for it.

@@ -13,8 +13,9 @@ const nameListTools = "list_tools"
 // programCalls does the calls of one turn of a program.
 type programCalls struct {
 	charging
-	tools []tool.Tool
-	files *fetchedFiles // nil unless the agent is a service
+	tools   []tool.Tool
+	files   *fetchedFiles // nil unless the agent is a service
+	earlier *tool.Earlier // likewise
 }
 
 func callsOfProgram(req Request, calls Calls) *programCalls {
@@ -29,6 +30,8 @@ func (c *programCalls) answer(ctx context.Context, run string, l Line) (result [
 		value, err = listTools(c.tools)
 	case l.Tool == nameFetchAttachment && c.files != nil:
 		value, err = c.files.fetch(ctx, l.Args)
+	case l.Tool == tool.NameConfirm:
+		value, err = c.confirm(l.Args)
 	default:
 		value, err = c.Call(ctx, l.ID, l.Tool, l.Args)
 	}

@@ -44,6 +44,7 @@ func (s Service) newTurn(ctx context.Context, conn *service.Conn, req Request, c
 	t := &serviceTurn{Service: s, conn: conn, name: req.run, calls: callsOfProgram(req, calls), fence: calls.Fence}
 	if a, asks := calls.(*asking); asks { // its fence closes when the turn suspends, but the service has yet to send its state
 		t.fence = a.Calls.Fence
+		t.calls.requireConfirmation(a)
 	}
 
 	t.calls.files = &fetchedFiles{req: req, fence: t.fence}
@@ -123,7 +124,7 @@ func (t *serviceTurn) converse(ctx context.Context) (Reply, error) {
 }
 
 func (t *serviceTurn) answer(ctx context.Context, call Line) {
-	// Tools are listed for a model, which may repeat an earlier attempt's refund in other words.
+	// Tools are listed for a model, which may repeat an earlier attempt's mail or request in other words.
 	if a, asks := t.calls.Calls.(*asking); asks && call.Tool == nameListTools {
 		a.expectModel()
 	}
@@ -136,14 +137,6 @@ func (t *serviceTurn) answer(ctx context.Context, call Line) {
 		t.abort(err, cancelLine(t.name))
 	default:
 		t.conn.Send(ctx, result)
-	}
-}
-
-// expectModel gives the rest of the attempt the guards against a model's repeats. No call may be under way.
-func (a *asking) expectModel() {
-	if c, ok := a.Calls.(*fencedCalls); ok {
-		c.turn.Rewords = true
-		c.earlier.ExpectRewording()
 	}
 }
 

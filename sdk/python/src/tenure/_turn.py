@@ -21,7 +21,7 @@ class CallError(Exception):
     """A call was refused or has failed."""
 
     on_record = False
-    """An earlier attempt made this call, or may have, and its result is not known. Calling again makes it anew."""
+    """An earlier attempt made this call, or may have, and its result is not known. Check before you call again."""
 
 
 class Suspended(CallError):
