@@ -171,7 +171,7 @@ func (q queryResolver) Job(ctx context.Context, id string) (*model.Job, error) {
 // JobLog returns the end of what a job's latest launch wrote to stderr.
 func (q queryResolver) JobLog(ctx context.Context, id string) (*string, error) {
 	j, found, err := q.findJob(ctx, id)
-	if !found || j.Kind != events.JobSandbox {
+	if !found || !job.TraitsOf(j.Kind).Launches {
 		return nil, err
 	}
 	if j.State == events.JobRunning {
@@ -287,7 +287,7 @@ func (m mutationResolver) ApproveChangedJob(ctx context.Context, id, changes str
 		return nil, err
 	case !found:
 		return noSuchJob(ctx), nil
-	case j.Kind != events.JobApproval:
+	case !job.TraitsOf(j.Kind).Judged:
 		return model.Refusal{Code: string(refusal.WrongState), Message: id + " does not wait for an approval"}, nil
 	}
 	requested, err := m.deps.Jobs.Load(ctx, j, approval.Requested(j)) // they never change, so the holder need not compare them

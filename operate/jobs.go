@@ -128,7 +128,7 @@ func describeDecision(j job.Record, verb job.Verb) string {
 		effect = "delete its sandbox, and not " + effect
 	case verb == job.Cancel:
 		effect = "end it, and not " + effect
-	case verb == job.Answer && j.Kind == events.JobSandbox:
+	case verb == job.Answer && job.TraitsOf(j.Kind).Launches:
 		effect = "launch its command again"
 	}
 	return fmt.Sprintf("%s %s: %s", verb, j.ID(), effect)

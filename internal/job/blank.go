@@ -12,7 +12,7 @@ const whyBlank = "it stands for a job that was shared with a customer who was er
 // MayBeMade reports whether the call of an approval was made, or may have been. Until j has an outcome, Why warns that its work
 // has tried the call before, or that a restore has lost what became of it.
 func MayBeMade(j Record) bool {
-	warns := j.Kind == events.JobApproval && j.Outcome == "" && j.Why != ""
+	warns := TraitsOf(j.Kind).Judged && j.Outcome == "" && j.Why != ""
 	return j.Spent || warns
 }
 

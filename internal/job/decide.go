@@ -108,7 +108,7 @@ func wrongState(j Record, hint string) error {
 
 func answer(j Record, d Decision, now time.Time) (Record, bool, error) {
 	switch {
-	case j.Kind == events.JobApproval:
+	case TraitsOf(j.Kind).Judged:
 		return j, false, wrongState(j, "it takes approve or deny, not an answer")
 	case strings.TrimSpace(d.Text) == "":
 		return j, false, refusal.New(refusal.BadArguments, "the answer is empty")
@@ -128,12 +128,12 @@ func answer(j Record, d Decision, now time.Time) (Record, bool, error) {
 		return j, false, refusal.New(refusal.AlreadyDecided, "the question of %s already has another answer; see `tenure job show %[1]s`", j.ID())
 	case i < 0 || j.State != events.JobWaiting:
 		return j, false, wrongState(j, "it has no open question")
-	case j.Kind == events.JobSandbox && d.Launch > j.Sandbox.Launch:
+	case TraitsOf(j.Kind).Launches && d.Launch > j.Sandbox.Launch:
 		return j, false, wrongState(j, "its open question is from an earlier launch")
 	}
 	j.Exchanges = slices.Clone(j.Exchanges)
 	j.Exchanges[i].Answer, j.By = Text(d.Text), d.By
-	if j.Kind == events.JobQuestion {
+	if TraitsOf(j.Kind).Asks {
 		j.Outcome = events.JobAnswered
 	}
 	return Ready(j, now), true, nil
@@ -153,7 +153,7 @@ func judge(j Record, d Decision, now time.Time) (Record, bool, error) {
 		return j, false, refusal.New(refusal.AlreadyDecided, "%s is denied: %s", j.ID(), j.Why)
 	case denied:
 		return j, false, refusal.New(refusal.AlreadyDecided, "%s has already denied %s", j.By, j.ID())
-	case j.Kind != events.JobApproval || j.State != events.JobWaiting:
+	case !TraitsOf(j.Kind).Judged || j.State != events.JobWaiting:
 		return j, false, wrongState(j, "it does not wait for an approval")
 	case d.Verb == Change && !ValidArgs(d.Text):
 		return j, false, refusal.New(refusal.BadArguments, "the arguments must be a JSON object of at most %d bytes", MaxText)

@@ -40,18 +40,18 @@ const (
 func FinishedID(jobID string) string { return jobID + ".finished" }
 
 // Open reports whether j is a job that has not ended.
-func Open(j Record) bool { return j.Kind != events.JobContinuation && j.State != events.JobEnded }
+func Open(j Record) bool { return !TraitsOf(j.Kind).Hidden && j.State != events.JobEnded }
 
 // Holds reports whether other work of the seat waits behind j: from a launch until its question, its first
 // resume attempt or its end (S2).
 func Holds(j Record) bool {
-	return j.State == events.JobRunning ||
-		j.State == events.JobReady && j.Kind == events.JobSandbox && j.Outcome != "" && j.Attempts == 0 && !j.Deferred
+	hasResult := j.State == events.JobReady && TraitsOf(j.Kind).Launches && j.Outcome != ""
+	return j.State == events.JobRunning || hasResult && j.Attempts == 0 && !j.Deferred
 }
 
 // LaunchDue reports whether j is ready for a launch rather than a resume.
 func LaunchDue(j Record) bool {
-	return j.State == events.JobReady && j.Kind == events.JobSandbox && j.Outcome == ""
+	return j.State == events.JobReady && TraitsOf(j.Kind).Launches && j.Outcome == ""
 }
 
 // LastExchange returns the newest question of j, or the zero value.
@@ -211,7 +211,7 @@ func End(j Record, end events.JobEnd, why string, now time.Time) Record {
 // Erase ends j because its customer is erased. It then owes nothing to her or to seats that asked, and the completions
 // that it still owes do not name her.
 func Erase(j Record, now time.Time) (_ Record, changed bool) {
-	if j.Kind == "" || j.Kind == events.JobContinuation || j.State == events.JobEnded && len(Owed(j)) == 0 {
+	if j.Kind == "" || TraitsOf(j.Kind).Hidden || j.State == events.JobEnded && len(Owed(j)) == 0 {
 		return j, false
 	}
 	changed = j.State != events.JobEnded || j.Conversation != "" || j.Post != "" || len(j.Questions.Owed) > 0 || !j.Reply.IsZero()

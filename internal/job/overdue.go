@@ -21,7 +21,7 @@ func Lapse(j Record, within string, now time.Time) Record {
 		return Return(j, "nobody answered within "+within, now)
 	}
 	j.Outcome, j.Why = events.JobFailed, "nobody answered within "+within
-	if j.Kind == events.JobApproval {
+	if TraitsOf(j.Kind).Judged {
 		j.Outcome, j.Why = events.JobDenied, "nobody decided within "+within
 	}
 	return Ready(ReleaseSandbox(j), now)

@@ -51,7 +51,7 @@ func post(j Record, id string) Record {
 // Owed lists the effects that j still owes. They may be performed one after another, or as Due allows. More may be owed
 // once a person's reply has ended.
 func Owed(j Record) (owed []Effect) {
-	if j.Kind == events.JobContinuation {
+	if TraitsOf(j.Kind).Hidden {
 		return nil
 	}
 	for i, m := range j.Mail {

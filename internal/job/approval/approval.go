@@ -62,7 +62,7 @@ func Decider(c company.Company, j job.Record) string {
 	}
 	asked, _ := c.Role(j.To)
 	switch {
-	case j.Kind == events.JobQuestion && asked.Kind == company.Human:
+	case job.TraitsOf(j.Kind).Asks && asked.Kind == company.Human:
 		return j.To
 	case j.Kind != events.JobConversation:
 		return role.Supervisor
@@ -115,7 +115,7 @@ func ServerChanged(c company.Company, j job.Record) bool {
 
 // CallOf returns a key that is equal for approvals of the same call; "" for other jobs.
 func CallOf(j job.Record) string {
-	if j.Kind != events.JobApproval || j.Args.IsZero() {
+	if !job.TraitsOf(j.Kind).Judged || j.Args.IsZero() {
 		return ""
 	}
 	if call, blank := job.BlankedCall(j); blank {

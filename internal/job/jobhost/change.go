@@ -12,9 +12,6 @@ import (
 	"github.com/seat-tenure/tenure/refusal"
 )
 
-// changedNote tells an agent of a change. A model that overlooked it would tell the customer what it had asked for.
-const changedNote = "the approver changed the arguments: args were approved, and requested_args were not"
-
 // checkChange refuses the arguments that an approver has given j, unless the rules of the revision c allow them. The rules
 // are checked once more when the call is made, but then a refusal has used up the request.
 func (s *seat) checkChange(ctx context.Context, c company.Company, j job.Record, args string) error {

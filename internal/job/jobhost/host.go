@@ -195,7 +195,7 @@ func (h *Host) Holding(handle string) string { return holding(h.Records.Jobs(han
 
 func holding(jobs []*job.Record) string {
 	for _, j := range jobs {
-		if j.Kind == events.JobSandbox && job.Holds(*j) {
+		if job.Holds(*j) {
 			return j.ID()
 		}
 	}
@@ -207,7 +207,7 @@ func (h *Host) Holds(handle string) map[string]string { return holds(h.Records.J
 
 func holds(jobs []*job.Record) (byConversation map[string]string) {
 	for _, j := range slices.Backward(jobs) { // the first wins, as in holding
-		if j.Kind == events.JobSandbox && job.Holds(*j) {
+		if job.Holds(*j) {
 			if byConversation == nil {
 				byConversation = map[string]string{}
 			}
@@ -229,7 +229,7 @@ func (h *Host) Decide(ctx context.Context, handle string, epoch uint64, d job.De
 		return 0, changingHands(handle)
 	}
 	position, err = s.update(ctx, key, func(j job.Record) (_ job.Record, changed bool, err error) {
-		if j.ID() != d.ID || j.Kind == "" || j.Kind == events.JobContinuation {
+		if j.ID() != d.ID || j.Kind == "" || job.TraitsOf(j.Kind).Hidden {
 			return j, false, refusal.New(refusal.UnknownJob, "seat %q has no job %.80q; `tenure job ls --all` lists the jobs", handle, d.ID)
 		}
 		c := s.Company()
@@ -309,7 +309,7 @@ func (s *seat) update(ctx context.Context, key string, decide func(job.Record) (
 		}
 
 		position, err = s.store(ctx, j, old.Change)
-		if err == nil && j.State != old.State && j.Kind != events.JobContinuation {
+		if err == nil && j.State != old.State && !job.TraitsOf(j.Kind).Hidden {
 			s.logState(j)
 		}
 		return err

@@ -21,7 +21,7 @@ func (h *Host) Any(handle string) bool { return len(h.Records.Jobs(handle)) > 0 
 // Take implements turn.Jobs.
 func (h *Host) Take(ctx context.Context, seq uint64, mail events.Mail) (taken bool, err error) {
 	jobs := h.Records.Jobs(mail.Handle)
-	if slices.ContainsFunc(jobs, func(j *job.Record) bool { return j.Kind != events.JobContinuation && job.Names(j, mail.ID) }) {
+	if slices.ContainsFunc(jobs, func(j *job.Record) bool { return !job.TraitsOf(j.Kind).Hidden && job.Names(j, mail.ID) }) {
 		return true, nil
 	}
 	if len(jobs) == 0 || mail.Conversation == "" {

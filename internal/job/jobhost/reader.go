@@ -41,7 +41,7 @@ func (r Reader) Get(ctx context.Context, handle, id string) (job.Record, error) 
 		return job.Record{}, fmt.Errorf("read %s: %w", id, err)
 	}
 	j, err := r.decode(msg)
-	if j.Kind == events.JobContinuation {
+	if job.TraitsOf(j.Kind).Hidden {
 		return job.Record{}, unknown
 	}
 	return j, err
@@ -140,7 +140,7 @@ func (r Reader) filter(handle, key string) string {
 
 func (r Reader) decoding(visit func(job.Record)) func(events.Message) {
 	return func(msg events.Message) {
-		if j, err := r.decode(msg); err == nil && j.Kind != events.JobContinuation {
+		if j, err := r.decode(msg); err == nil && !job.TraitsOf(j.Kind).Hidden {
 			visit(j)
 		}
 	}

@@ -129,15 +129,13 @@ func (r *Rehearsal) Left(reply turn.Reply) []*job.Record {
 	t := r.Turn
 	j, _ := r.a.record(*r.a.requested, turn.TurnEnd{Reply: reply}) // its context was decoded from JSON
 	j.Created = t.Began
-	switch j.Kind {
-	case events.JobApproval:
-		j.Args = job.Text(r.a.text)
-	case events.JobQuestion:
-		j = job.Ask(j, r.a.text, 0, t.Began)
-	default:
+
+	kind := job.TraitsOf(j.Kind)
+	if !kind.Judged && !kind.Asks {
 		return r.Jobs // later mail would wait for the sandbox, or go to a person
 	}
-	return append(slices.Clip(r.Jobs), new(job.Wait(j, t.Began)))
+
+	return append(slices.Clip(r.Jobs), new(kind.Begin(j, job.Request{Text: r.a.text})))
 }
 
 // Commit implements turn.JobAttempt.

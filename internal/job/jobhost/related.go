@@ -41,7 +41,7 @@ func (a *attempt) thread() job.Thread {
 func (a *attempt) related() (found []*job.Record) {
 	c, thread := a.Company(), a.thread()
 	for _, j := range a.jobs() {
-		other := j.Kind != events.JobContinuation && j.Taking == nil && (a.due == nil || j.Key != a.due.j.Key)
+		other := !job.TraitsOf(j.Kind).Hidden && j.Taking == nil && (a.due == nil || j.Key != a.due.j.Key)
 		if other && thread.Shares(job.ThreadOf(*j)) && mayReach(c, *j, a.turn.Baggage) {
 			found = append(found, j)
 		}
@@ -87,9 +87,10 @@ func (a *attempt) repeated(j job.Record, text string) *job.Record {
 		if other.Kind != j.Kind || !job.Joinable(*other, a.turn.Baggage.ReplyTo) || !mayShare(c, *other, a.turn.Baggage) {
 			continue
 		}
-		if j.Kind == events.JobApproval && approval.Covers(*other, call) && !approval.ServerChanged(c, *other) ||
-			j.Kind == events.JobQuestion && other.To == j.To && job.Equal(job.LastExchange(*other).Question, text) ||
-			j.Kind == events.JobSandbox && job.Equal(other.Brief, text) {
+
+		kind := job.TraitsOf(j.Kind)
+		sameCall := kind.Judged && approval.Covers(*other, call) && !approval.ServerChanged(c, *other)
+		if sameCall || kind.Repeats != nil && kind.Repeats(*other, j, text) {
 			return other
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -235,34 +236,18 @@ func (a *attempt) outcome(ctx context.Context, j job.Record) (_ json.RawMessage,
 		err = cmp.Or(err, failed)
 		return data
 	}
-	data := map[string]any{"job": j.ID(), "kind": j.Kind, "outcome": j.Outcome}
+	result := job.TraitsOf(j.Kind).Result
+	if result == nil {
+		return nil, unknownKind(j)
+	}
+
+	data := result(j, load)
+	maps.Copy(data, map[string]any{"job": j.ID(), "kind": j.Kind, "outcome": j.Outcome})
 	if j.Why != "" {
 		data["why"] = j.Why
 	}
 	if len(a.later.Events) > 0 {
 		data["joined"] = a.later
-	}
-	switch j.Kind {
-	case events.JobSandbox:
-		data["result"] = string(load(j.Result))
-		if j.ExitCode != nil {
-			data["exit_code"] = *j.ExitCode
-		}
-	case events.JobQuestion:
-		x := job.LastExchange(j)
-		data["question"], data["reply"], data["by"] = string(load(x.Question)), string(load(x.Answer)), j.By
-	case events.JobConversation:
-		data["note"] = returnedNote
-	case events.JobApproval:
-		data["tool"], data["args"], data["by"] = j.Tool, load(j.Args), j.By
-		if !j.Requested.IsZero() {
-			data["requested_args"], data["note"] = load(j.Requested), changedNote
-		}
-		if !j.Result.IsZero() {
-			data["value"] = load(j.Result)
-		}
-	default:
-		return nil, unknownKind(j)
 	}
 	if err != nil {
 		return nil, err

@@ -88,7 +88,7 @@ func (s *seat) answersWaitingMail(ctx context.Context, j job.Record) bool {
 func (h *Host) sweepContinuations(ctx context.Context) error {
 	for _, s := range h.all() {
 		for _, j := range s.jobs() {
-			if j.Kind != events.JobContinuation {
+			if !job.TraitsOf(j.Kind).Hidden {
 				continue
 			}
 			_, answered, err := h.Shell.Completed(ctx, j.Handle, j.Awaits)
@@ -201,7 +201,7 @@ func (h *Host) Forget(ctx context.Context, handle string, mail []string) (copies
 	}
 	for _, j := range job.OfMail(s.jobs(), mail) {
 		switch {
-		case j.Kind == events.JobContinuation:
+		case job.TraitsOf(j.Kind).Hidden:
 			copies = append(copies, "the context of the turn's question to another seat, until the answer has been worked on")
 		case job.Open(*j) || len(job.Owed(*j)) > 0:
 			copies = append(copies, "the open job "+j.ID()+", until 7 days after it ends")

@@ -57,34 +57,36 @@ func (a *attempt) suspend(ctx context.Context, e turn.TurnEnd) error {
 	if a.due != nil {
 		j.Previous = a.due.ID()
 	}
-	switch j.Kind {
-	case events.JobSandbox:
-		if j.Brief = job.Text(a.text); e.MayLaunch() {
-			j = a.inNewSandbox(j)
-		} else {
-			j = job.Ready(j, j.Created)
-		}
-	case events.JobQuestion:
-		end, err := a.mailEnd(ctx)
-		if err != nil {
-			return err
-		}
-		j = job.Ask(j, a.text, end, j.Created)
-	case events.JobConversation:
-		j.Brief = job.Text(a.text)
-		j = job.Escalate(j, j.Created)
-	case events.JobApproval:
-		j.Args, j.Why = job.Text(a.text), a.madeBefore(j.Tool, e)
-		j.Version = a.version()
-		j = job.Wait(j, j.Created)
-	default:
-		return unknownKind(j)
+	if j, err = a.begin(ctx, j, e); err != nil {
+		return err
 	}
+
 	a.releases = append(a.releases, a.occupy(j.Key))
 	if err := a.createInTurn(ctx, j); err != nil {
 		return err
 	}
 	return a.endPrevious(ctx, j)
+}
+
+// begin puts a new job into its first state.
+func (a *attempt) begin(ctx context.Context, j job.Record, e turn.TurnEnd) (_ job.Record, err error) {
+	kind := job.TraitsOf(j.Kind)
+	request := job.Request{Text: a.text}
+
+	switch {
+	case kind.Begin == nil:
+		return j, unknownKind(j)
+	case kind.Launches && e.MayLaunch(): // which saves the control mail that a ready job needs
+		j.Brief = job.Text(a.text)
+		return a.inNewSandbox(j), nil
+	case kind.Asks:
+		request.MailEnd, err = a.mailEnd(ctx)
+	case kind.Judged:
+		j.Why = a.madeBefore(j.Tool, e)
+		j.Version = a.version()
+	}
+
+	return kind.Begin(j, request), err
 }
 
 func unknownKind(j job.Record) error {

@@ -22,7 +22,6 @@ import (
 const (
 	nameRunSandbox = "run_sandbox"
 	nameEscalate   = "escalate"
-	returnedNote   = "No person has replied, and the conversation is yours again. Tell the customer so, and help as well as you can."
 	stopNow        = "Stop now: this turn is over, and a new one brings the result. Your reply is handed to it as resume.state."
 )
 

@@ -107,7 +107,7 @@ func (r *Reader) Marks(ctx context.Context, j job.Record) (marks []outcome.Mark,
 	if !job.Summarize(j, "").Waits() { // an approved call that is not made yet can still be cancelled
 		return nil, nil
 	}
-	if j.Kind == events.JobApproval {
+	if job.TraitsOf(j.Kind).Judged {
 		if marks, err = r.callMarks(ctx, j); err != nil {
 			return nil, err
 		}
@@ -139,7 +139,7 @@ func (r *Reader) callMarks(ctx context.Context, j job.Record) (marks []outcome.M
 		}
 		r.summaries, r.approvals = map[string]*job.Summary{}, job.NewApprovals(all)
 		for _, s := range all {
-			if s.Kind == events.JobApproval {
+			if job.TraitsOf(s.Kind).Judged {
 				r.summaries[s.Key] = s
 			}
 		}

@@ -25,7 +25,7 @@ var periods = map[string]string{"day": "today", "week": "this week", "month": "t
 
 // SoFar returns the totals and the earlier calls of an approval. What it cannot read in time is not known.
 func (r *Reader) SoFar(ctx context.Context, j job.Record) (s job.SoFar) {
-	if j.Kind != events.JobApproval {
+	if !job.TraitsOf(j.Kind).Judged {
 		return s
 	}
 	ctx, cancel := context.WithTimeout(ctx, soFarTimeout-r.soFarSpent)
