@@ -14,7 +14,7 @@ const cutMark = "\n[cut: the instructions are too long]";
 /** A call was refused or has failed. */
 export class CallError extends Error {
   override name = "CallError";
-  /** An earlier attempt made this call, or may have, and its result is not known. Calling again makes it anew. */
+  /** An earlier attempt made this call, or may have, and its result is not known. Check before you call again. */
   onRecord = false;
 }
 
