@@ -23,7 +23,7 @@ func (r *Role) readDocuments(fields strictyaml.Map) {
 		n.Refuse("names no pages", "write a prefix such as help/, or remove documents")
 	}
 	if !r.Runner.Traits().Tools {
-		n.Refuse("an echo reads no documents", "remove documents, or give the seat an agent")
+		n.Refuse(r.Runner.toolless()+" reads no documents", "remove documents, or give the seat an agent")
 	}
 	for _, one := range list {
 		text, ok := one.Text()

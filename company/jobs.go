@@ -70,9 +70,7 @@ func (h *humans) read(role *Role, fields strictyaml.Map) {
 		return
 	}
 	refuseProgram(fields, "is only for humans", "slack_user")
-	if !role.Runner.Traits().Tools {
-		refuseProgram(fields, "an echo calls no tools", "approve", "sandbox")
-	}
+	role.checkToolless(fields)
 	if n, ok := fields.Get("supervisor"); ok {
 		if role.Supervisor, ok = n.Text(); ok {
 			h.supervisors = append(h.supervisors, n)
@@ -149,7 +147,7 @@ func (s ToolServer) mayMatch(entry string) bool {
 }
 
 func readSandbox(n strictyaml.Place, role Role) *events.SandboxSpec {
-	fields, ok := n.Fields("command", "provider", "env", "timeout", "keep", "lost_after")
+	fields, ok := n.Fields("command", "provider", "env", "timeout", "keep", "lost_after", "placement", "retries")
 	if !ok {
 		return nil
 	}
@@ -179,6 +177,9 @@ func readSandbox(n strictyaml.Place, role Role) *events.SandboxSpec {
 		s.User, s.Confine, s.Network = role.User, role.Confine, role.Network
 		s.Memory, s.CPU, s.Processes = role.Limits.Memory, role.Limits.CPU, role.Limits.Processes
 	}
+
+	readSandboxPlacement(fields, s)
+	s.Retries = readRetries(fields)
 	s.Timeout = readSandboxTime(fields, "timeout", defaultSandboxTimeout)
 	s.Keep = readSandboxTime(fields, "keep", keep)
 	s.LostAfter = readSandboxTime(fields, "lost_after", defaultLostAfter)

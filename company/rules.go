@@ -79,7 +79,7 @@ func (r Role) ruledTools() (entries []string) {
 // readRules needs the role's runner and servers.
 func (r *Role) readRules(fields strictyaml.Map) {
 	if !r.Runner.Traits().Tools {
-		refuseProgram(fields, "an echo calls no tools", "rules", "bind", "issuers")
+		refuseProgram(fields, r.Runner.toolless()+" calls no tools", "rules", "bind", "issuers")
 		return
 	}
 	n, has := fields.Get("rules")

@@ -131,7 +131,7 @@ func readRunner(n strictyaml.Place, providers map[string]Provider) RunnerSpec {
 		args.Refuse("are only for agents", "write a program's arguments into "+kind+", or remove them")
 	case hasArgs && kind != "agent":
 		args.Refuse("are only for agents", "write a program's arguments into exec, or remove them")
-	case hasPrompt && !prompted:
+	case hasPrompt && !prompted && kind != "sandbox":
 		prompt.Refuse("is only for agents", "write a model's prompt into model, or remove it")
 	}
 	limit := DefaultTimeout
@@ -145,6 +145,8 @@ func readRunner(n strictyaml.Place, providers map[string]Provider) RunnerSpec {
 		r.Exec = ExecSpec{Program: readProgram(of), Timeout: limit}
 	case "service":
 		r.readService(of, fields, limit)
+	case "sandbox":
+		r.readSandboxRunner(of, fields)
 	case "model":
 		r.readModel(of, providers)
 		r.Model.Timeout = limit
@@ -262,7 +264,7 @@ func (r *Role) readLearning(n strictyaml.Place) {
 	case what != "runner" && what != "chat":
 		by.Refuse(strictyaml.Quote(what)+" cannot look back at a seat's turns", "write runner, chat for the model in the node file, or none to turn reflection off")
 	case !r.Runner.Traits().Tools:
-		n.Refuse("an echo learns nothing", "remove learning, or give the seat a program")
+		n.Refuse(r.Runner.toolless()+" learns nothing", "remove learning, or give the seat a program")
 	case what == "chat":
 		by.NeedsLevel(level.Three)
 		r.ReflectsOnChat = true

@@ -71,7 +71,7 @@ func (c Company) lacksFor(r Role, tool string) string {
 func readSeatTools(n strictyaml.Place, role Role) []string {
 	chosen, known := []string{}, seatTools()
 	if !role.Runner.Traits().Tools {
-		n.Refuse("an echo calls no tools", "remove seat_tools")
+		n.Refuse(role.Runner.toolless()+" calls no tools", "remove seat_tools")
 		return chosen
 	}
 	if n.Empty() || isWord(n, "all") || isWord(n, "none") {

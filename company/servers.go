@@ -197,7 +197,7 @@ func serversOf(n strictyaml.Place, role Role, known map[string]ToolServer) []Too
 		return nil
 	}
 	if !role.Runner.Traits().Tools {
-		n.Refuse("an echo calls no tools", "remove servers, or give the seat an agent")
+		n.Refuse(role.Runner.toolless()+" calls no tools", "remove servers, or give the seat an agent")
 	}
 	var servers []ToolServer
 	for _, one := range list {

@@ -70,7 +70,8 @@ const usualLeaseTTL = 45 * time.Second
 // warnOfShortLease warns if a lost lease would cost the role's runner its work. An echo has none to lose.
 func (r *Role) warnOfShortLease(fields strictyaml.Map) {
 	kind := r.Runner.Traits().Name
-	if r.LeaseTTL == 0 || r.LeaseTTL >= usualLeaseTTL || kind == runners.Model || kind == runners.Echo {
+	losesNothing := kind == runners.Model || kind == runners.Echo || kind == runners.Sandbox
+	if r.LeaseTTL == 0 || r.LeaseTTL >= usualLeaseTTL || losesNothing {
 		return
 	}
 	n, _ := fields.Get("lease_ttl")

@@ -40,7 +40,7 @@ func (r Role) ApprovalTitleOf(tool string) (best ApprovalTitle, found bool) {
 // readApprovalTitles needs the role's runner and servers.
 func (r *Role) readApprovalTitles(fields strictyaml.Map) {
 	if !r.Runner.Traits().Tools {
-		refuseProgram(fields, "an echo calls no tools", "approval_titles")
+		refuseProgram(fields, r.Runner.toolless()+" calls no tools", "approval_titles")
 		return
 	}
 	n, has := fields.Get("approval_titles")

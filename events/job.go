@@ -28,7 +28,7 @@ type JobState string
 
 // The states of a job.
 const (
-	JobRunning  JobState = "running"  // its sandbox command was launched
+	JobRunning  JobState = "running"  // its sandbox command was launched, or is queued
 	JobWaiting  JobState = "waiting"  // for a person
 	JobReady    JobState = "ready"    // a resume or a launch is due
 	JobResuming JobState = "resuming" // claimed by one control message
@@ -106,6 +106,10 @@ type JobRecorded struct {
 	Result   JobData      `json:"result,omitzero"`  // text; for an approved call, its JSON value
 	Log      JobData      `json:"log,omitzero"`
 	ExitCode *int         `json:"exit_code,omitempty"`
+	// Queued says that a running job waits for its next launch, and Why says what for. Sandbox is then the launch before, if
+	// any. From feature level 5, like Lost.
+	Queued bool `json:"queued,omitempty"`
+	Lost   int  `json:"lost,omitempty"` // launches that were lost and retried
 
 	// An approval.
 	Tool     string  `json:"tool,omitempty"`

@@ -15,6 +15,10 @@ type SandboxSpec struct {
 	Keep      Millis `json:"keep_ms"`       // while a question is open
 	LostAfter Millis `json:"lost_after_ms"` // without a poll
 
+	// From feature level 5.
+	Placement *SandboxPlacement `json:"placement,omitempty"` // nil: a local sandbox runs on the seat's holder, and takes no slot
+	Retries   int               `json:"retries,omitempty"`   // launches after a lost one
+
 	// The remaining fields restrict a local sandbox.
 	User      string  `json:"user,omitempty"`
 	Confine   bool    `json:"confine,omitempty"`
@@ -25,10 +29,16 @@ type SandboxSpec struct {
 	Network *NetworkSpec `json:"network,omitempty"` // nil: it has the node's
 }
 
+// SandboxPlacement selects the nodes that may host a sandbox. The zero value selects all.
+type SandboxPlacement struct {
+	Node   string            `json:"node,omitempty"`
+	Labels map[string]string `json:"labels,omitempty"`
+}
+
 // NetworkSpec gives a confined program a network of its own.
 type NetworkSpec struct {
 	Hosts []string `json:"hosts,omitempty"` // that it can reach, as a role's `network` lists them; empty for none
 }
 
-// Local reports whether the sandbox runs on the node that launches it.
+// Local reports whether the sandbox runs on a node, and not at a provider.
 func (s SandboxSpec) Local() bool { return len(s.Provider) == 0 }

@@ -174,7 +174,7 @@ func (q queryResolver) JobLog(ctx context.Context, id string) (*string, error) {
 	if !found || !job.TraitsOf(j.Kind).Launches {
 		return nil, err
 	}
-	if j.State == events.JobRunning {
+	if job.Runs(j) {
 		log, err := q.deps.Jobs.Tail(ctx, j)
 		if err != nil {
 			return nil, model.Unavailablef("the sandbox of %s did not return its log: %v", id, err)

@@ -75,7 +75,8 @@ type Given struct {
 
 	Secrets secret.Vault // of the seats' programs
 
-	Sandboxes sandbox.Provider // replaces all providers in tests
+	Sandboxes      sandbox.Provider // replaces all providers in tests
+	SandboxMachine sandbox.Machine  // replaces only this node's own sandboxes
 
 	Archive archiver.Target // zero: this node does not write the archive
 

@@ -7,6 +7,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/service"
+	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/model/provider"
 	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/tool"
@@ -30,6 +31,7 @@ var constructors = map[string]func(runners, company.Role) turn.Runner{
 	"cli":     runners.cliRunner,
 	"acp":     runners.acpRunner,
 	"service": runners.serviceRunner,
+	"sandbox": runners.sandboxRunner,
 	"model":   runners.modelRunner,
 	"echo":    func(runners, company.Role) turn.Runner { return turn.Echo{} },
 }
@@ -99,6 +101,11 @@ func (r runners) acpRunner(role company.Role) turn.Runner {
 const whoseToolsOverACP = ` The tools meant here are those of the MCP server "seat". Nobody sees what you ask or say with a tool
 of your own, and nothing that you schedule with one outlasts this turn. Give your answer as your last message, or to that
 server's tool submit.`
+
+func (runners) sandboxRunner(role company.Role) turn.Runner {
+	prompt, _ := role.Runner.Settings().(string)
+	return jobhost.Runner{Prompt: prompt}
+}
 
 func (r runners) modelRunner(role company.Role) turn.Runner {
 	model := modelOf(r.n.company(), role, r.providers)

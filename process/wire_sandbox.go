@@ -22,14 +22,16 @@ const (
 )
 
 // wireSandboxes runs the sandboxes of jobs, and the duty that polls them.
-func (n *Node) wireSandboxes() (sandbox.Provider, module) {
+func (n *Node) wireSandboxes() (sandbox.Provider, *sandbox.Fleet, module) {
 	reader := jobhost.Reader{Store: n.Store}
 	cfg := sandbox.LocalConfig{Secrets: n.secret, Hidden: n.hidden, Frozen: n.frozen, Send: n.shell.Send, InUse: reader.InUse, Log: n.Log}
 	if n.SeatsDir != "" {
 		cfg.Dir, cfg.DataDir = filepath.Join(n.SeatsDir, sandboxesDir), filepath.Dir(n.SeatsDir)
 	}
 	local := sandbox.NewLocal(cfg)
-	router := &sandbox.Router{Local: local, Program: sandbox.Program{Secrets: n.secret}, LeaseTTL: n.Store.LeaseTTL(), Gone: n.goneFor}
+	fleet := n.sandboxFleet(local, reader)
+
+	router := &sandbox.Router{Local: fleet.Host, Program: sandbox.Program{Secrets: n.secret}, LeaseTTL: n.Store.LeaseTTL(), Gone: n.goneFor}
 	sandboxes := n.Sandboxes
 	if sandboxes == nil {
 		sandboxes = router
@@ -38,11 +40,12 @@ func (n *Node) wireSandboxes() (sandbox.Provider, module) {
 		Reader: reader, Sandboxes: sandboxes, Send: n.shell.Send, Log: n.Log,
 		Polled: func(s sandbox.State) { n.Metrics.SandboxPolled(string(s)) },
 	})
-	return sandboxes, module{
+
+	return sandboxes, fleet, module{
 		loops:     []task{local.Run, waiter.Run},
 		preflight: n.checkSandbox,
 		duties:    []duty.Duty{{Name: dutySandboxWaiter, Every: waiter.Interval(), Tick: waiter.Tick}},
-		peers:     []func(){func() { router.Serve(n.bus, n.self) }},
+		peers:     []func(){func() { router.Serve(n.bus, n.self) }, func() { fleet.Serve(n.bus) }},
 	}
 }
 
@@ -53,12 +56,19 @@ func (n *Node) goneFor(ctx context.Context, node string) (time.Duration, error) 
 	return age, err
 }
 
-// checkSandbox returns what this node lacks for a seat's sandbox (H8).
+// checkSandbox returns what this node lacks to hold a seat with a sandbox (H8). A placed one is checked by its host.
 func (n *Node) checkSandbox(ctx context.Context, role company.Role) error {
-	if role.Sandbox == nil || n.Sandboxes != nil {
+	if role.Sandbox == nil || role.Sandbox.Placement != nil {
 		return nil
 	}
-	return sandbox.Check(ctx, *role.Sandbox, n.secret)
+	return n.canHostSandbox(ctx, *role.Sandbox)
+}
+
+func (n *Node) canHostSandbox(ctx context.Context, spec events.SandboxSpec) error {
+	if n.Sandboxes != nil || n.SandboxMachine != nil {
+		return nil
+	}
+	return sandbox.Check(ctx, spec, n.secret)
 }
 
 // canRunSandbox returns an error if no node would poll a new sandbox.

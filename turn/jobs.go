@@ -164,3 +164,22 @@ func (x *Inboxes) JobsChanged(handle string) {
 		b.remind(events.Control)
 	}
 }
+
+// MayLaunch returns why a seat on this node may not launch a queued job now, or nil.
+func (x *Inboxes) MayLaunch(ctx context.Context, handle string) error {
+	b := x.of(handle)
+	if b != nil && x.worker.Ready != nil { // first, because it can take long
+		if err := x.worker.Ready(ctx, handle); err != nil {
+			return err
+		}
+	}
+
+	switch {
+	case b == nil || x.worker.mayStart(b.main) != proceed:
+		return errors.New("the seat is changing hands")
+	case b.gate.isPaused():
+		return errors.New("the seat is paused")
+	}
+
+	return nil
+}

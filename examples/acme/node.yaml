@@ -45,6 +45,7 @@ seat:
   claim_limit_per_sweep: 4
   release_limit_per_sweep: 2
   # extra_programs: 40                # beyond each seat's first; without it, one for each 128 MiB of memory
+  # sandboxes: 4                      # slots for placed sandboxes; without it, one for each 2 GiB of memory
 
 api:
   listen: 127.0.0.1:8420              # beyond this machine, tokens are required

@@ -67,7 +67,7 @@ func UnderWayOf(j Record) (_ UnderWay, is bool) {
 	switch {
 	case j.Kind == events.JobContinuation:
 		return UnderWay{Kind: "COLLEAGUE", Text: "A colleague is working on a question of the agent's. The answer will be kept with the conversation."}, true
-	case j.State == events.JobRunning:
+	case Runs(j):
 		return UnderWay{"SANDBOX", j.ID(), "A sandbox is running. The agent gets its result when the conversation returns."}, true
 	case j.Kind == events.JobApproval && j.State == events.JobWaiting:
 		return UnderWay{"APPROVAL", j.ID(), fmt.Sprintf("A call of %s waits for approval, and is made if a person approves it.", j.Tool)}, true

@@ -64,6 +64,7 @@ func LastExchange(j Record) events.JobExchange {
 
 // Ready makes a resume or a launch due. The new round makes earlier control mail stale.
 func Ready(j Record, now time.Time) Record {
+	j = dequeue(j)
 	j.State, j.Since, j.Claim, j.Deferred = events.JobReady, now, 0, false
 	j.Round++
 	return j
@@ -84,6 +85,7 @@ func Ask(j Record, question string, mailEnd uint64, now time.Time) Record {
 
 // Launch records the next launch in a sandbox. If j had another sandbox, that is to be stopped.
 func Launch(j Record, sandbox, node string, now time.Time) Record {
+	j = dequeue(j)
 	if sandbox != j.Sandbox.ID {
 		j = ReleaseSandbox(j)
 	}
@@ -111,9 +113,15 @@ type Exit struct {
 	MailEnd     uint64 // MAIL's position, if there is a question
 }
 
-// Finish records the end of the running launch.
+// Finish records the end of the running launch. After a lost one, j is queued again if its spec allows.
 func Finish(j Record, e Exit, now time.Time) Record {
+	j = dequeue(j)
 	j.Log = Text(e.Log)
+	if e.Outcome == events.JobLost && j.Spec != nil && j.Lost < j.Spec.Retries {
+		j.Lost++
+		return Enqueue(ReleaseSandbox(j), now)
+	}
+
 	if e.Outcome == events.JobDone && e.Question != "" {
 		if len(j.Exchanges) < maxExchanges {
 			return Ask(j, e.Question, e.MailEnd, now)
@@ -193,6 +201,8 @@ func End(j Record, end events.JobEnd, why string, now time.Time) Record {
 	if j.State == events.JobEnded {
 		return j
 	}
+
+	j = dequeue(j)
 	if j.Spent && j.Outcome == "" {
 		j = Called(j, events.CallUnknown, nil, "")
 	}

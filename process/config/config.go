@@ -95,6 +95,7 @@ type SeatSection struct {
 	ClaimLimitPerSweep   int
 	ReleaseLimitPerSweep int
 	ExtraPrograms        OrAuto // bounds the programs beyond each seat's first
+	Sandboxes            OrAuto // slots for placed sandboxes
 }
 
 // OrAuto is a whole number as it was written, or "" where the node chooses.

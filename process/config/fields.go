@@ -48,6 +48,7 @@ var everyField = []field{
 	{path: "seat.claim_limit_per_sweep", at: func(c *Config) any { return &c.Seat.ClaimLimitPerSweep }, usage: "seats one pass may claim"},
 	{path: "seat.release_limit_per_sweep", at: func(c *Config) any { return &c.Seat.ReleaseLimitPerSweep }, usage: "seats one pass may release"},
 	{path: "seat.extra_programs", at: func(c *Config) any { return &c.Seat.ExtraPrograms }, usage: "programs that may run beyond each seat's first; if empty, one for each 128 MiB of memory"},
+	{path: "seat.sandboxes", at: func(c *Config) any { return &c.Seat.Sandboxes }, usage: "slots for placed sandboxes; if empty, one for each 2 GiB of memory, and at least one"},
 	{path: "mailbox.grace", at: func(c *Config) any { return &c.Mailbox.Grace }, usage: "how long a removed seat's mailbox is kept"},
 	{path: "mailbox.tick", at: func(c *Config) any { return &c.Mailbox.Tick }, usage: "time between two sweeps for removed seats"},
 	{path: "mailbox.retire_budget", at: func(c *Config) any { return &c.Mailbox.RetireBudget }, usage: "time that one retirement may take"},

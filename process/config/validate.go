@@ -173,17 +173,25 @@ func (k *check) mailbox() {
 	}
 }
 
-const maxExtraPrograms = 100_000
+const (
+	maxExtraPrograms = 100_000
+	maxSandboxes     = 1000
+)
+
+func (k *check) countOrAuto(path string, value OrAuto, limit int) {
+	if count, set := value.Int(); set {
+		k.between(path, count, 0, limit)
+	} else if value != "" {
+		k.refuse(path, strictyaml.Quote(string(value))+" is not a whole number", "write digits alone, or remove the key")
+	}
+}
 
 func (k *check) seat() {
 	k.oneOf("seat.limits", k.c.Seat.Limits, "adaptive", "fixed")
 	k.between("seat.claim_limit_per_sweep", k.c.Seat.ClaimLimitPerSweep, 1, maxPerSweep)
 	k.between("seat.release_limit_per_sweep", k.c.Seat.ReleaseLimitPerSweep, 1, maxPerSweep)
-	if extra, set := k.c.Seat.ExtraPrograms.Int(); set {
-		k.between("seat.extra_programs", extra, 0, maxExtraPrograms)
-	} else if text := string(k.c.Seat.ExtraPrograms); text != "" {
-		k.refuse("seat.extra_programs", strictyaml.Quote(text)+" is not a whole number", "write digits alone, or remove the key")
-	}
+	k.countOrAuto("seat.extra_programs", k.c.Seat.ExtraPrograms, maxExtraPrograms)
+	k.countOrAuto("seat.sandboxes", k.c.Seat.Sandboxes, maxSandboxes)
 	if d := k.c.Seat.SweepInterval; d < minSweepInterval || d > maxSweepInterval {
 		k.refuse("seat.sweep_interval", fmt.Sprintf("%s is outside %s to %s", strictyaml.ShortDuration(d), strictyaml.ShortDuration(minSweepInterval), strictyaml.ShortDuration(maxSweepInterval)), "write 5s")
 	}

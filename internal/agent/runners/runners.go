@@ -37,6 +37,7 @@ const (
 	CLI        = "cli"
 	ACP        = "acp"
 	Model      = "model"
+	Sandbox    = "sandbox"
 	Echo       = "echo"
 )
 
@@ -48,6 +49,7 @@ var table = []Traits{
 	{Name: ACP, Key: "acp", Program: true, Model: true, Tools: true, Tokens: true},
 	{Name: Service, Key: "service", Remote: true, Tools: true},
 	{Name: Model, Key: "model", Model: true, Tools: true, Tokens: true, Provider: "openai"},
+	{Name: Sandbox, Key: "sandbox"},
 	{Name: Echo, Key: "echo"},
 }
 

@@ -32,13 +32,17 @@ func humanKeys() keys {
 	}
 }
 
+func placement() node {
+	return object(keys{
+		"node":   handle.doc("The one node with this node.id."),
+		"labels": mapOf(scalar).doc("All nodes that have all these labels."),
+	}).exactlyOne("node", "labels")
+}
+
 func seatKeys() keys {
 	return keys{
-		"placement": object(keys{
-			"node":   handle.doc("The one node with this node.id."),
-			"labels": mapOf(scalar).doc("All nodes that have all these labels."),
-		}).exactlyOne("node", "labels").doc("The nodes that may run the seat; by default any."),
-		"runner": runner().doc("What works on the seat."),
+		"placement": placement().doc("The nodes that may run the seat; by default any."),
+		"runner":    runner().doc("What works on the seat."),
 		"learning": object(keys{
 			"by": enum("runner", "chat", "none").doc("runner is the seat's own agent, and chat the model in the node file. none turns reflection off."),
 		}, "by").doc("Who reflects on the seat's turns, to learn from them."),
@@ -115,7 +119,9 @@ func jobKeys() keys {
 			"timeout":    duration.byDefault("24h").doc("How long one launch may run."),
 			"keep":       duration.doc("How long the sandbox is kept while its question is open: by default 30m, or 168h if local."),
 			"lost_after": duration.byDefault("15m").doc("How long a sandbox may be unreachable before it counts as lost."),
-		}, "command").doc("Gives the agent the tool run_sandbox."),
+			"placement":  node{"anyOf": []node{enum("any"), placement()}}.doc("The nodes in whose slots it may run; by default it runs on the seat's holder."),
+			"retries":    integer(0, 10).byDefault(0).doc("How often a lost launch is repeated."),
+		}, "command").doc("A command for long tasks. An agent starts it with run_sandbox, and runner.sandbox for each mail."),
 	}
 }
 

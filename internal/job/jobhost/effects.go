@@ -27,7 +27,10 @@ const (
 // reconcile starts all that follows from the record of a job.
 func (s *seat) reconcile(key string) {
 	s.startEffects(key)
-	if j := s.get(key); j.Taking != nil || j.Deferred {
+
+	j := s.get(key)
+	s.wakePlacer(j)
+	if j.Taking != nil || j.Deferred {
 		s.releaseHeld(j)
 		s.wakeDeferred(j.Conversation)
 	}
@@ -68,6 +71,12 @@ func (s *seat) occupy(key string) (release func()) {
 		s.track(key, func(t *tracked) { t.busy-- })
 		s.reconcile(key)
 	}
+}
+
+func (s *seat) occupied(key string) (is bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.tracked[key] != nil && s.tracked[key].busy > 0
 }
 
 // spawn runs fn beside the seat once that is established. Down cancels it and waits for it.

@@ -52,6 +52,9 @@ type Deps struct {
 	Worker *turn.Worker
 	// CanRun says why the fleet cannot run such a sandbox now, or nil.
 	CanRun func(events.SandboxSpec) error
+	// Fleet finds slots, and MayLaunch says why a seat may launch nothing now, or nil. Only queued jobs need them.
+	Fleet     *sandbox.Fleet
+	MayLaunch func(ctx context.Context, handle string) error
 	// Changed tells a seat's loop that it has control mail, or that another job holds it. It must not block.
 	Changed func(handle string)
 	Log     *slog.Logger
@@ -103,6 +106,9 @@ type seat struct {
 	floors floors
 	posts  begunPosts
 
+	startPlacer sync.Once
+	placing     chan struct{} // wakes the placer
+
 	mu      sync.Mutex // guards what follows
 	tracked map[string]*tracked
 	holds   map[string]string           // of which the seat's loop was told
@@ -131,6 +137,8 @@ func (h *Host) Up(ctx context.Context, held part.Held) error {
 	if err := s.checkEntries(ctx); err != nil {
 		return err
 	}
+
+	s.placing = make(chan struct{}, 1)
 	s.life, s.end = context.WithCancel(context.WithoutCancel(ctx))
 	h.mu.Lock()
 	h.seats[s.handle()] = s
@@ -138,7 +146,7 @@ func (h *Host) Up(ctx context.Context, held part.Held) error {
 	for _, j := range s.jobs() {
 		err := s.endPrevious(ctx, *j)
 		if err == nil {
-			_, err = s.update(ctx, j.Key, func(j job.Record) (job.Record, bool, error) { return j, j.State == events.JobRunning, nil })
+			_, err = s.update(ctx, j.Key, func(j job.Record) (job.Record, bool, error) { return j, job.Runs(j), nil })
 		}
 		if err != nil {
 			return fmt.Errorf("recover %s: %w", j.ID(), err)

@@ -15,7 +15,8 @@ import (
 	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
-// A start with an unknown outcome is repeated within these limits. After that the waiter's polls decide.
+// A start with an unknown outcome is repeated within these limits, and that of a placed sandbox for as long as its slot is
+// reserved. After that the waiter's polls decide.
 const (
 	maxStarts     = 3
 	restartWithin = 10 * time.Second
@@ -24,14 +25,20 @@ const (
 // nextSpec returns the spec for the next launch of j, which is the one that the role has now, or why there is none.
 func (s *seat) nextSpec(j job.Record) (_ *events.SandboxSpec, refused string) {
 	role, _ := s.Company().Role(s.handle())
-	switch now := role.Sandbox; {
-	case now == nil:
-		return nil, "the command was not started, because the role has no sandbox any more"
-	case j.Sandbox.Launch > 0 && (!slices.Equal(now.Provider, j.Spec.Provider) || !maps.Equal(now.ProviderEnv, j.Spec.ProviderEnv)):
+	return role.Sandbox, refuseSpec(j, role.Sandbox)
+}
+
+// refuseSpec returns why j cannot be launched under a spec, or "".
+func refuseSpec(j job.Record, spec *events.SandboxSpec) string {
+	switch {
+	case spec == nil:
+		return "the command was not started, because the role has no sandbox any more"
+	case j.Sandbox.Launch > 0 && (!slices.Equal(spec.Provider, j.Spec.Provider) || !maps.Equal(spec.ProviderEnv, j.Spec.ProviderEnv)):
 		// A record has one spec, and the earlier sandboxes have to be stopped where they are.
-		return nil, "the command was not started again, because the role's sandbox has another provider now; run it anew"
+		return "the command was not started again, because the role's sandbox has another provider now; run it anew"
 	}
-	return role.Sandbox, ""
+
+	return ""
 }
 
 // sameFiles reports whether a launch under one spec can go on in the directory of a launch under the other.
@@ -39,20 +46,48 @@ func sameFiles(a, b *events.SandboxSpec) bool {
 	return slices.Equal(a.Command, b.Command) && a.User == b.User && a.Confine == b.Confine
 }
 
-// inNewSandbox records a launch of j in a sandbox that has never been used, or fails j if its role no longer allows one.
-func (s *seat) inNewSandbox(j job.Record) job.Record {
+// reusable reports whether the sandbox of the last launch of j is still there, and fits a spec.
+func (s *seat) reusable(ctx context.Context, j job.Record, spec *events.SandboxSpec) bool {
+	if j.Sandbox.ID == "" || !sameFiles(spec, j.Spec) {
+		return false
+	}
+
+	status, err := s.Sandboxes.Poll(ctx, Ref(j, j.Sandbox), sandbox.LostAfter(*j.Spec, s.Store.LeaseTTL()))
+
+	return err == nil && status.State == sandbox.Exited
+}
+
+// launchOrQueue records a launch of j in a sandbox that has never been used. It queues j if its sandbox is to be placed, and
+// fails j if its role no longer allows one.
+func (s *seat) launchOrQueue(j job.Record) job.Record {
 	spec, refused := s.nextSpec(j)
-	if refused != "" {
-		log := j.Log // of the last launch
-		j = job.Finish(j, job.Exit{Outcome: events.JobFailed, Why: refused}, utcNow())
-		j.Log = log
-		return j
+	switch {
+	case refused != "":
+		return notStarted(j, refused)
+	case spec.Placement != nil:
+		return job.Enqueue(j, utcNow())
 	}
-	node := ""
-	if j.Spec = spec; spec.Local() {
-		node = s.tenure.Owner.NodeID()
+
+	j.Spec = spec
+
+	return job.Launch(j, sandbox.NewID(), s.ownNode(spec), utcNow())
+}
+
+// ownNode returns the node of a sandbox that is not placed, or "" for one at a provider.
+func (s *seat) ownNode(spec *events.SandboxSpec) string {
+	if !spec.Local() {
+		return ""
 	}
-	return job.Launch(j, sandbox.NewID(), node, utcNow())
+
+	return s.tenure.Owner.NodeID()
+}
+
+// notStarted fails j, and keeps the log of its last launch.
+func notStarted(j job.Record, why string) job.Record {
+	failed := job.Finish(j, job.Exit{Outcome: events.JobFailed, Why: why}, utcNow())
+	failed.Log = j.Log
+
+	return failed
 }
 
 // Launch implements turn.DueJob.
@@ -68,16 +103,14 @@ func (d *dueJob) Launch(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	last, reuse := d.j.Sandbox, false
-	if last.ID != "" {
-		status, err := d.Sandboxes.Poll(ctx, Ref(d.j, last), sandbox.LostAfter(*d.j.Spec, d.Store.LeaseTTL()))
-		reuse = err == nil && status.State == sandbox.Exited
-	}
+
+	last := d.j.Sandbox
+	spec, refused := d.nextSpec(d.j)
+	reuse := refused == "" && spec.Placement == nil && d.reusable(ctx, d.j, spec)
 	if ctx.Err() != nil { // the poll proves nothing
 		return context.Cause(ctx)
 	}
-	spec, refused := d.nextSpec(d.j)
-	reuse = reuse && refused == "" && sameFiles(spec, d.j.Spec)
+
 	in.Reseeded = last.Launch > 0 && !reuse
 	writing, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
@@ -91,7 +124,7 @@ func (d *dueJob) Launch(ctx context.Context) error {
 				j.Spec = spec
 				return job.Launch(j, last.ID, last.Node, utcNow())
 			}
-			return d.inNewSandbox(j)
+			return d.launchOrQueue(j)
 		})
 		return err
 	})
@@ -118,13 +151,20 @@ func (s *seat) input(ctx context.Context, j job.Record) (in sandbox.Input, err e
 
 // start starts the launch that this tenure has just recorded. The caller occupies the job.
 func (s *seat) start(ctx context.Context, key string, in sandbox.Input) {
-	j := s.get(key)
-	if j.State != events.JobRunning {
-		return
+	if j := s.get(key); job.Runs(j) {
+		s.countLaunch(ctx, j)
+		s.sendStart(ctx, j, in)
 	}
+}
+
+func (s *seat) countLaunch(ctx context.Context, j job.Record) {
 	if s.Launched != nil {
 		s.Launched(ctx, s.tenure, j)
 	}
+}
+
+// sendStart asks the recorded node or provider, and no other, to start the launch of j.
+func (s *seat) sendStart(ctx context.Context, j job.Record, in sandbox.Input) {
 	for try, began := 1, time.Now(); ; try++ {
 		err := s.Sandboxes.Start(ctx, Ref(j, j.Sandbox), in)
 		refused, final := errors.AsType[*sandbox.StartError](err)
@@ -134,7 +174,12 @@ func (s *seat) start(ctx context.Context, key string, in sandbox.Input) {
 		if err == nil {
 			return
 		}
-		if final || try == maxStarts || time.Since(began) > restartWithin || !retry.Sleep(ctx, minBackoff) {
+
+		again := try < maxStarts && time.Since(began) <= restartWithin
+		if j.Spec.Placement != nil {
+			again = time.Since(began) < sandbox.ReserveFor && s.get(j.Key).Sandbox == j.Sandbox
+		}
+		if final || !again || !retry.Sleep(ctx, minBackoff) {
 			s.log(j).Warn("sandbox_start_unknown", "launch", j.Sandbox.Launch, "err", err)
 			return
 		}
@@ -155,10 +200,12 @@ func (s *seat) reported(ctx context.Context, r sandbox.Report) error {
 			return job.ReleaseSandbox(j), j.State == events.JobWaiting, nil
 		})
 		return err
-	case j.State != events.JobRunning:
+	case !job.Runs(j):
 		return nil
 	case r.Event == sandbox.EventExited:
 		return s.exited(ctx, j, r.Status)
+	case s.occupied(key): // its start is under way; the waiter reports again
+		return nil
 	}
 	// The waiter may have polled before the start, or the sandbox may be back.
 	status, err := s.Sandboxes.Poll(ctx, Ref(j, j.Sandbox), sandbox.LostAfter(*j.Spec, s.Store.LeaseTTL()))
@@ -207,7 +254,7 @@ func (s *seat) finish(ctx context.Context, launched job.Record, exit job.Exit) e
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
 	_, err := s.update(ctx, launched.Key, func(j job.Record) (job.Record, bool, error) {
-		return job.Finish(j, exit, utcNow()), j.State == events.JobRunning && j.Sandbox == launched.Sandbox, nil
+		return job.Finish(j, exit, utcNow()), job.Runs(j) && j.Sandbox == launched.Sandbox, nil
 	})
 	return err
 }

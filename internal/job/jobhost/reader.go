@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
@@ -78,6 +79,19 @@ func (r Reader) InUse(ctx context.Context, ref sandbox.Ref) (bool, error) {
 		return false, nil
 	}
 	return j.Sandbox.ID == ref.ID, err
+}
+
+// Recorded reports whether a launch is the one that its job runs. One past its timeout is not, because the waiter may have
+// deleted its sandbox.
+func (r Reader) Recorded(ctx context.Context, ref sandbox.Ref) (bool, error) {
+	j, err := r.Get(ctx, ref.Seat, ref.Job)
+	if refusal.Is(err, refusal.UnknownJob) {
+		return false, nil
+	}
+
+	current := job.Runs(j) && j.Sandbox == events.JobLaunch{ID: ref.ID, Node: ref.Node, Launch: ref.Launch}
+
+	return current && time.Since(j.Since) < ref.Spec.Timeout.Duration(), err
 }
 
 // Scan calls visit with the records of a seat, or of all seats for "". It may visit a job more than once; the last

@@ -78,7 +78,7 @@ func (a *attempt) begin(ctx context.Context, j job.Record, e turn.TurnEnd) (_ jo
 		return j, unknownKind(j)
 	case kind.Launches && e.MayLaunch(): // which saves the control mail that a ready job needs
 		j.Brief = job.Text(a.text)
-		return a.inNewSandbox(j), nil
+		return a.launchOrQueue(j), nil
 	case kind.Asks:
 		request.MailEnd, err = a.mailEnd(ctx)
 	case kind.Judged:

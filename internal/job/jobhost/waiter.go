@@ -182,7 +182,7 @@ func (w *Waiter) refresh(ctx context.Context) error {
 
 func (w *Waiter) apply(j job.Record) {
 	switch x := w.watches[j.ID()]; {
-	case j.Sandbox.ID == "" || j.State != events.JobRunning && j.State != events.JobWaiting:
+	case j.Sandbox.ID == "" || !job.Runs(j) && j.State != events.JobWaiting:
 		delete(w.watches, j.ID())
 	case x == nil || x.state != j.State || x.ref.Launch != j.Sandbox.Launch:
 		w.watches[j.ID()] = &watch{ref: Ref(j, j.Sandbox), state: j.State, since: j.Since}

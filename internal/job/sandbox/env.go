@@ -43,7 +43,7 @@ func (get Secrets) expand(ctx context.Context, spec events.SandboxSpec) (env env
 // describe adds the variables that tell the command about its launch.
 func (e environment) describe(ref Ref, in Input) {
 	e.command["JOB_ID"], e.command["JOB_SEAT"], e.command["JOB_LAUNCH"] = ref.Job, ref.Seat, strconv.Itoa(ref.Launch)
-	if ref.Launch > 1 {
+	if in.Answer != "" { // a retry may have none
 		e.command["JOB_ANSWER"] = strings.ReplaceAll(in.Answer, "\x00", "") // no variable can hold that byte
 	}
 	if in.Reseeded {

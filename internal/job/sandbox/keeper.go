@@ -219,7 +219,7 @@ func (k *keeper) handle(conn net.Conn) {
 
 // askKeeper sends a request to the keeper that serves dir. running is false if there is none any more.
 func askKeeper(ctx context.Context, dir string, req keeperRequest) (s Status, running bool, err error) {
-	conn, err := withSocket(dir, func(path string) (net.Conn, error) { return new(net.Dialer).DialContext(ctx, "unix", path) })
+	conn, err := dialKeeper(ctx, dir)
 	if err == nil {
 		defer conn.Close()
 		defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now()) })()
@@ -236,6 +236,24 @@ func askKeeper(ctx context.Context, dir string, req keeperRequest) (s Status, ru
 		return Status{}, false, fmt.Errorf("the sandbox's keeper does not answer: %w", err)
 	}
 	return s, true, nil
+}
+
+func dialKeeper(ctx context.Context, dir string) (net.Conn, error) {
+	return withSocket(dir, func(path string) (net.Conn, error) { return new(net.Dialer).DialContext(ctx, "unix", path) })
+}
+
+// keeperRuns reports whether the keeper that serves dir may still have a command.
+func keeperRuns(ctx context.Context, dir string) bool {
+	if _, err := os.Stat(filepath.Join(dir, statusFile)); err == nil {
+		return false
+	}
+
+	conn, err := dialKeeper(ctx, dir)
+	if err == nil {
+		_ = conn.Close()
+	}
+
+	return !errors.Is(err, os.ErrNotExist) && !errors.Is(err, syscall.ECONNREFUSED)
 }
 
 // withSocket calls use with a path to the socket in dir that fits the kernel's limit of 108 bytes.

@@ -43,7 +43,7 @@ type Local struct {
 	LocalConfig
 	launched chan launched
 	closed   chan struct{} // closed when Run returns
-	locks    sync.Map      // by sandbox id, a channel that is closed on unlock
+	locks    locks
 }
 
 // launched is a keeper to watch.
@@ -67,17 +67,8 @@ func (l *Local) lock(ctx context.Context, id string) (unlock func(), err error) 
 	if events.ValidHandle(id) != nil {
 		return nil, fmt.Errorf("%q is not the id of a sandbox", id)
 	}
-	for mine := make(chan struct{}); ; {
-		other, held := l.locks.LoadOrStore(id, mine)
-		if !held {
-			return func() { l.locks.Delete(id); close(mine) }, nil
-		}
-		select {
-		case <-other.(chan struct{}):
-		case <-ctx.Done():
-			return nil, context.Cause(ctx)
-		}
-	}
+
+	return l.locks.lock(ctx, id)
 }
 
 // latest returns the sandbox's latest launch, or the zero Ref.
@@ -164,6 +155,28 @@ func (l *Local) Stop(ctx context.Context, ref Ref) error {
 		return fmt.Errorf("%s cannot be removed; remove it by hand", dir)
 	}
 	return nil
+}
+
+// Running implements Machine. It reads no keeper's answer, so one that hangs does not delay it.
+func (l *Local) Running(ctx context.Context) (running []Ref, _ error) {
+	entries, err := os.ReadDir(l.Dir)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return nil, err
+	}
+
+	for _, entry := range entries {
+		if !entry.IsDir() || !keeperRuns(ctx, l.control(entry.Name())) {
+			continue
+		}
+
+		ref, err := l.latest(entry.Name())
+		if err != nil {
+			return nil, err
+		}
+		running = append(running, ref)
+	}
+
+	return running, context.Cause(ctx)
 }
 
 // Run reports launches as they end and removes the sandboxes of ended jobs, until ctx ends. It leaves keepers

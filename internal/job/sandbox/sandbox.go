@@ -1,7 +1,7 @@
 // Package sandbox runs the commands of jobs, which outlive the turn and the node that launched them.
 //
 // A sandbox is a directory in which a command is launched one or more times. A Provider hosts it: either a
-// program that the company names, or the launching node itself. A sandbox that nobody polls ends its command,
+// program that the company names, or a node. A sandbox that nobody polls ends its command,
 // so a launch that the fleet has forgotten does not run forever.
 //
 // All methods are safe for concurrent use.
@@ -56,6 +56,8 @@ type Input struct {
 	Stdin    string `json:"stdin"`              // the brief, with all questions and answers so far
 	Answer   string `json:"answer,omitempty"`   // to the previous launch's question
 	Reseeded bool   `json:"reseeded,omitempty"` // the previous launch's files are gone
+	// Host has reserved the launch's slot, and no other may start it. It is empty unless the sandbox is placed.
+	Host events.Incarnation `json:"host,omitempty"`
 }
 
 // StartError means that the command did not start and never will.

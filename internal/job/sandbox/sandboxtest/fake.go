@@ -95,6 +95,23 @@ func (f *Fake) Stop(_ context.Context, ref sandbox.Ref) error {
 	return nil
 }
 
+// Running implements sandbox.Machine, for a Fake that belongs to one node.
+func (f *Fake) Running(context.Context) (refs []sandbox.Ref, _ error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.silent {
+		return nil, ErrSilent
+	}
+
+	for id, b := range f.boxes {
+		if f.live(id) != nil && (b.exits.IsZero() || time.Now().Before(b.exits)) {
+			refs = append(refs, b.ref)
+		}
+	}
+
+	return refs, nil
+}
+
 func (f *Fake) live(id string) *box {
 	if b := f.boxes[id]; b != nil && time.Now().Before(b.deadline) {
 		return b

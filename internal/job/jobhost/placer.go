@@ -1,0 +1,262 @@
+package jobhost
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/internal/support/retry"
+)
+
+const (
+	// placeEvery is how often queued jobs look for the slots that other seats free, or new nodes bring.
+	placeEvery = 500 * time.Millisecond
+	// skipFor is how long a node that is silent or unfit is not asked again.
+	skipFor = 5 * time.Second
+	// maxExplained bounds the reasons that one round stores, so that a long queue does not delay the next launch.
+	maxExplained = 16
+	// startGrace is how long a launch that has begun may delay the release of its seat. The next holder would not start it.
+	startGrace = 5 * time.Second
+)
+
+// A placer launches the queued jobs of a seat, oldest first: it reserves a slot, records the launch, and starts it. Only
+// the tenure that has recorded a launch starts it, and only on the recorded node. See ADR 0130.
+type placer struct {
+	*seat
+	skipped map[string]skippedNode
+}
+
+type skippedNode struct {
+	sandbox.Candidate
+	until time.Time
+}
+
+// wakePlacer tells the placer that j has changed. The first queued job starts it.
+func (s *seat) wakePlacer(j job.Record) {
+	if j.Queued {
+		s.startPlacer.Do(func() { s.spawn((&placer{seat: s, skipped: map[string]skippedNode{}}).run) })
+	}
+
+	if j.Spec != nil && !job.Runs(j) { // it wants a slot, or may have freed one
+		select {
+		case s.placing <- struct{}{}:
+		default:
+		}
+	}
+}
+
+func (p *placer) run(ctx context.Context) {
+	for ctx.Err() == nil {
+		var again <-chan time.Time
+		if queue := job.Queued(p.jobs()); len(queue) > 0 {
+			p.explain(ctx, queue, p.round(ctx, queue))
+			again = time.After(placeEvery)
+		}
+
+		select {
+		case <-ctx.Done():
+		case <-p.placing:
+		case <-again:
+		}
+	}
+}
+
+// round launches what it can, and returns by key why the other jobs wait.
+func (p *placer) round(ctx context.Context, queue []*job.Record) (reasons map[string]string) {
+	role, known := p.Company().Role(p.handle())
+	if !known { // the jobs wait for the seat's return or retirement
+		return nil
+	}
+
+	var nodes []sandbox.Candidate
+	halted := p.MayLaunch(ctx, p.handle())
+	if halted == nil {
+		nodes, halted = p.survey(ctx, role.Sandbox)
+	}
+
+	reasons = map[string]string{}
+	for _, j := range queue {
+		if ctx.Err() != nil || p.occupied(j.Key) || p.erasing(j.Baggage.Chain) {
+			continue
+		}
+		if halted == nil {
+			reasons[j.Key], halted = p.place(ctx, *j, role.Sandbox, nodes)
+		}
+		if halted != nil {
+			reasons[j.Key] = halted.Error()
+		}
+	}
+
+	return reasons
+}
+
+// explain stores the reasons that have changed. The next round repeats a write that fails.
+func (p *placer) explain(ctx context.Context, queue []*job.Record, reasons map[string]string) {
+	left := maxExplained
+	for _, j := range queue {
+		next, changed := job.Explain(*j, reasons[j.Key])
+		if changed && reasons[j.Key] != "" && left > 0 && ctx.Err() == nil {
+			left--
+			_, _ = p.store(ctx, next, j.Change)
+		}
+	}
+}
+
+// survey returns the nodes that may host a sandbox, with their slots.
+func (p *placer) survey(ctx context.Context, spec *events.SandboxSpec) ([]sandbox.Candidate, error) {
+	if spec == nil || spec.Placement == nil {
+		return nil, nil
+	}
+
+	maps.DeleteFunc(p.skipped, func(_ string, s skippedNode) bool { return time.Now().After(s.until) })
+	nodes, err := p.Fleet.Matching(*spec.Placement)
+	var ask []string
+	for i, c := range nodes {
+		if skipped, is := p.skipped[c.Node]; is {
+			nodes[i] = skipped.Candidate
+		} else if c.Closed == "" {
+			ask = append(ask, c.Node)
+		}
+	}
+
+	answers := p.Fleet.Survey(ctx, ask)
+	for i, c := range nodes {
+		if slots, answered := answers[c.Node]; answered {
+			nodes[i] = sandbox.Candidate{Node: c.Node, Total: slots.Total, Free: slots.Free()}
+		} else if c.Closed == "" && !c.Silent {
+			nodes[i] = p.skip(sandbox.Candidate{Node: c.Node, Silent: true})
+		}
+	}
+
+	return nodes, err
+}
+
+func (p *placer) skip(c sandbox.Candidate) sandbox.Candidate {
+	p.skipped[c.Node] = skippedNode{c, time.Now().Add(skipFor)}
+	return c
+}
+
+// place launches j, or returns why it waits. It keeps nodes up to date. An error holds for all jobs of the seat.
+func (p *placer) place(ctx context.Context, j job.Record, spec *events.SandboxSpec, nodes []sandbox.Candidate) (why string, _ error) {
+	if refused := refuseSpec(j, spec); refused != "" {
+		return "", p.fail(ctx, j, refused)
+	}
+
+	if spec.Placement != nil {
+		if chosen, why := sandbox.Place(nodes, homeOf(j, spec)); chosen < 0 {
+			return why, nil
+		}
+	}
+	if err := p.MayLaunch(ctx, p.handle()); err != nil { // the launch before may have filled a cap
+		return "", err
+	}
+
+	in, err := p.input(ctx, j)
+	if errors.Is(err, events.ErrNotFound) {
+		return "", p.fail(ctx, j, "the command was not started: "+err.Error())
+	}
+	if err != nil {
+		return "", err
+	}
+
+	at := events.JobLaunch{ID: sandbox.NewID(), Node: p.ownNode(spec)}
+	if spec.Placement != nil {
+		at, in.Host, why = p.reserve(ctx, j, spec, nodes)
+	} else if p.reusable(ctx, j, spec) {
+		at = j.Sandbox
+	}
+	if why != "" || ctx.Err() != nil {
+		return why, context.Cause(ctx)
+	}
+
+	in.Reseeded = j.Sandbox.Launch > 0 && at.ID != j.Sandbox.ID
+
+	return "", p.launch(ctx, j, spec, at, in)
+}
+
+// homeOf returns the node on which the next launch of j could find the files of the last one, or "".
+func homeOf(j job.Record, spec *events.SandboxSpec) string {
+	if j.Sandbox.ID == "" || !sameFiles(spec, j.Spec) {
+		return ""
+	}
+
+	return j.Sandbox.Node
+}
+
+// reserve asks one node after another for a slot, and returns why none had one.
+func (p *placer) reserve(ctx context.Context, j job.Record, spec *events.SandboxSpec, nodes []sandbox.Candidate) (at events.JobLaunch, by events.Incarnation, why string) {
+	for {
+		chosen, why := sandbox.Place(nodes, homeOf(j, spec))
+		if chosen < 0 {
+			return at, "", why
+		}
+
+		at = events.JobLaunch{ID: sandbox.NewID(), Node: nodes[chosen].Node}
+		if at.Node == j.Sandbox.Node && p.reusable(ctx, j, spec) {
+			at.ID = j.Sandbox.ID
+		}
+
+		grant, err := p.Fleet.Reserve(ctx, sandbox.Ref{Seat: j.Handle, Job: j.ID(), ID: at.ID, Node: at.Node, Spec: *spec})
+		switch {
+		case err != nil || grant.Lacks != "":
+			nodes[chosen] = p.skip(sandbox.Candidate{Node: at.Node, Closed: grant.Lacks, Silent: err != nil})
+		case grant.By == "":
+			nodes[chosen].Free = 0
+		default:
+			nodes[chosen].Free--
+			return at, grant.By, ""
+		}
+	}
+}
+
+func (p *placer) fail(ctx context.Context, queued job.Record, why string) error {
+	_, err := p.update(ctx, queued.Key, func(j job.Record) (job.Record, bool, error) { return notStarted(j, why), j.Queued, nil })
+	return err
+}
+
+// launch records a launch, unless the job has left the queue, and starts it in the background. A slot that stays unused expires.
+func (p *placer) launch(ctx context.Context, queued job.Record, spec *events.SandboxSpec, at events.JobLaunch, in sandbox.Input) error {
+	release := p.occupy(queued.Key)
+	lasting, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	p.effects.Go(func() { // Down still waits for the placer, so it waits for this too
+		defer cancel()
+		select {
+		case <-lasting.Done():
+		case <-ctx.Done():
+			retry.Sleep(lasting, startGrace)
+		}
+	})
+
+	err := p.floors.with(ctx, queued.Conversation, 1, func() error {
+		_, err := p.update(lasting, queued.Key, func(j job.Record) (job.Record, bool, error) {
+			if taking(p.jobs(), j.Conversation) != nil {
+				return job.Defer(j, utcNow()), j.Queued, nil
+			}
+
+			j.Spec = spec
+
+			return job.Launch(j, at.ID, at.Node, utcNow()), j.Queued, nil
+		})
+		return err
+	})
+
+	j := p.get(queued.Key)
+	recorded := job.Runs(j) && j.Sandbox.ID == at.ID
+	if recorded {
+		p.countLaunch(lasting, j) // before the next job asks for room in the budget
+	}
+
+	p.effects.Go(func() {
+		defer release()
+		defer cancel()
+		if recorded {
+			p.sendStart(lasting, j, in)
+		}
+	})
+
+	return err
+}

@@ -1,0 +1,90 @@
+package jobhost
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// Runner is the runner sandbox. It hands each turn's mail to the role's sandbox, and replies with the result.
+type Runner struct {
+	Prompt string // begins each brief; it may be empty
+}
+
+// Run implements turn.Runner.
+func (r Runner) Run(ctx context.Context, req turn.Request, calls turn.Calls) (turn.Reply, error) {
+	if req.Resume != nil && req.Events[0].Type == events.JobFinished {
+		return replyToResult(req.Events[0].Data)
+	}
+
+	parts := []string{r.Prompt}
+	for _, mail := range req.Events {
+		parts = append(parts, taskOf(mail))
+	}
+
+	brief := paragraphs(parts...)
+	switch {
+	case brief == "":
+		return sandboxReply(events.JobFailed, "The message has no text. Please describe the task.")
+	case len(brief) > job.MaxText && len(req.Events) == 1: // several are refused below, and then retried one by one
+		return sandboxReply(events.JobFailed, fmt.Sprintf("The task is %d bytes too long. Please shorten it.", len(brief)-job.MaxText))
+	}
+
+	args, _ := plainjson.Marshal(sandboxArgs{Brief: brief}) // a string always encodes
+	if _, err := calls.Call(ctx, "1", nameRunSandbox, args); err != nil {
+		return turn.Reply{}, err
+	}
+
+	return turn.Reply{JSON: json.RawMessage("null")}, nil
+}
+
+// taskOf returns the subject and text of a mail, or else all its data.
+func taskOf(mail turn.TriggerEvent) string {
+	var text string
+	var fields struct {
+		Subject string
+		Text    *string
+	}
+
+	switch {
+	case json.Unmarshal(mail.Data, &text) == nil:
+	case json.Unmarshal(mail.Data, &fields) == nil && fields.Text != nil:
+		text = paragraphs(fields.Subject, *fields.Text)
+	case string(mail.Data) != "{}":
+		text = string(mail.Data)
+	}
+
+	if len(mail.Attachments) > 0 {
+		return paragraphs(text, "(The message has attachments, which are not available here.)")
+	}
+
+	return text
+}
+
+func paragraphs(texts ...string) string {
+	return strings.Join(slices.DeleteFunc(texts, func(text string) bool { return strings.TrimSpace(text) == "" }), "\n\n")
+}
+
+func replyToResult(data json.RawMessage) (turn.Reply, error) {
+	var ended struct {
+		Outcome     events.JobOutcome
+		Why, Result string
+	}
+	if err := json.Unmarshal(data, &ended); err != nil {
+		return turn.Reply{}, fmt.Errorf("read the job's result: %w", err)
+	}
+
+	return sandboxReply(ended.Outcome, paragraphs(ended.Why, ended.Result))
+}
+
+func sandboxReply(outcome events.JobOutcome, text string) (turn.Reply, error) {
+	reply, err := plainjson.Marshal(map[string]string{"text": text, "outcome": string(outcome)})
+	return turn.Reply{JSON: reply}, err
+}

@@ -1,0 +1,66 @@
+package sandbox
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/peer"
+)
+
+// How long a silent node delays the others.
+const (
+	surveyTimeout  = 2 * time.Second
+	reserveTimeout = 10 * time.Second // the node may have to fetch secrets
+)
+
+// Fleet asks the Hosts of all nodes for room.
+type Fleet struct {
+	Host *Host // of this node
+	// Matching lists the live nodes that a placement selects, without their slots.
+	Matching func(events.SandboxPlacement) ([]Candidate, error)
+
+	slots   peer.Method[struct{}, Slots]
+	reserve peer.Method[Ref, Grant]
+}
+
+// Serve connects to the other nodes. Call it before any other method, and before the bus runs.
+func (f *Fleet) Serve(bus peer.Bus) {
+	f.slots = peer.Method[struct{}, Slots]{Name: "sandbox-slots", Bus: bus, Self: f.Host.Self,
+		Handle: func(ctx context.Context, _ struct{}) (Slots, error) { return f.Host.Slots(ctx) }}
+	f.reserve = peer.Method[Ref, Grant]{Name: "sandbox-reserve", Bus: bus, Self: f.Host.Self, Handle: f.Host.Reserve}
+
+	f.slots.Serve()
+	f.reserve.Serve()
+}
+
+// Survey returns the slots of those nodes that answer in time.
+func (f *Fleet) Survey(ctx context.Context, nodes []string) map[string]Slots {
+	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
+	defer cancel()
+
+	var mu sync.Mutex
+	var asking sync.WaitGroup
+	answers := map[string]Slots{}
+	for _, node := range nodes {
+		asking.Go(func() {
+			if slots, err := f.slots.Call(ctx, node, struct{}{}); err == nil {
+				mu.Lock()
+				defer mu.Unlock()
+				answers[node] = slots
+			}
+		})
+	}
+	asking.Wait()
+
+	return answers
+}
+
+// Reserve asks the node of ref for a slot.
+func (f *Fleet) Reserve(ctx context.Context, ref Ref) (Grant, error) {
+	ctx, cancel := context.WithTimeout(ctx, reserveTimeout)
+	defer cancel()
+
+	return f.reserve.Call(ctx, ref.Node, ref)
+}
