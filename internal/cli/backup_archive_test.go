@@ -141,3 +141,20 @@ func TestRestoreSaysWhatTheArchiveDoesNotKnow(t *testing.T) {
 		}
 	}
 }
+
+func TestRestoreCountsEarlierCallsSeparately(t *testing.T) {
+	taken := time.Date(2026, 3, 4, 9, 0, 0, 0, time.UTC)
+	calls := []*backup.Call{{At: taken.Add(-time.Minute)}, {At: taken}, {At: taken.Add(time.Minute)}}
+	f := &backup.File{
+		Header: audit.ExportHeader{Backup: &audit.BackupHeader{TakenAt: taken}},
+		Sequel: &backup.Sequel{Through: taken.Add(time.Hour), Calls: calls},
+	}
+
+	var said strings.Builder
+	warnOfSequel(&said, f)
+	for _, want := range []string{"has 2 calls between the backup and", "also has 1 call from before the backup"} {
+		if !strings.Contains(said.String(), want) {
+			t.Errorf("got %q, want %q", &said, want)
+		}
+	}
+}

@@ -44,18 +44,32 @@ func warnOfSequel(w io.Writer, f *backup.File) {
 			"encryption does not show who wrote a file")
 	}
 
+	earlier := countCallsBefore(q.Calls, f.Header.Backup.TakenAt)
 	if q.Through.Before(f.Header.Backup.TakenAt) {
 		fmt.Fprintf(w, "warning: the archive ends at %s, before the backup, so all calls since the backup are unknown\n", utc(&q.Through))
 	} else {
 		fmt.Fprintf(w, "note: the archive has %s between the backup and %s; later calls are unknown, as are any made while it was off\n",
-			plain.Count(len(q.Calls), "call"), utc(&q.Through))
+			plain.Count(len(q.Calls)-earlier, "call"), utc(&q.Through))
 	}
+	if earlier > 0 {
+		fmt.Fprintf(w, "note: the list also has %s from before the backup whose outcome was not known at the backup\n", plain.Count(earlier, "call"))
+	}
+
 	if len(q.Blocks) > 0 {
 		fmt.Fprintf(w, "warning: the restore undoes the blocking or unblocking of %s; check `tenure sender ls` afterwards\n", plain.Count(len(q.Blocks), "sender"))
 	}
 	for _, call := range q.Used {
 		fmt.Fprintf(w, "warning: %s of %s waits again: %s\n", plain.Text(call.Approval.Job), call.Handle, plain.Text(call.Warning()))
 	}
+}
+
+func countCallsBefore(calls []*backup.Call, at time.Time) (n int) {
+	for _, call := range calls {
+		if call.At.Before(at) {
+			n++
+		}
+	}
+	return n
 }
 
 // warnOfErasures says which erased customers a restore brings back, and which the nodes erase again.
@@ -138,6 +152,6 @@ func (r *sequelReport) printCalls(out output) error {
 	for _, c := range r.Calls {
 		rows = append(rows, []string{utc(&c.At), c.Seat, c.Tool, c.Outcome, cmp.Or(c.ApprovedBy, "-"), cmp.Or(string(c.Arguments), "-")})
 	}
-	fmt.Fprintln(out.w, "\ncalls since the backup:")
+	fmt.Fprintln(out.w, "\ncalls since the backup, and those of the hour before it that had no outcome yet:")
 	return out.table([]string{"AT", "SEAT", "TOOL", "OUTCOME", "APPROVED BY", "ARGUMENTS"}, rows)
 }
