@@ -2,6 +2,7 @@ package process_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -12,9 +13,10 @@ import (
 // TestAnAttestedVersionHasNoSecret uses a former token, because the connection already removes the current one from each
 // line. The approved call takes its version from the job, and the other call from the turn.
 func TestAnAttestedVersionHasNoSecret(t *testing.T) {
+	long := strings.Repeat("v", 110) // so that the token spans the cut
 	agent := func(t *servicetest.Turn) {
 		if t.Resume == nil && t.Text() == "pay" {
-			t.Write(`"type":"reset","about":{"version":"v1+` + serviceToken + `"}`)
+			t.Write(`"type":"reset","about":{"version":"` + long + serviceToken + `"}`)
 			t.Call("shop__refund", "{}")
 			t.Call("shop__waive", "{}")
 		}
@@ -37,7 +39,7 @@ func TestAnAttestedVersionHasNoSecret(t *testing.T) {
 				got = append(got, e.Tool+" "+e.Version)
 			}
 		}
-		if want := []string{"shop__refund v1+[secret]", "shop__waive v1+[secret]"}; !slices.Equal(got, want) {
+		if want := []string{"shop__refund " + long + "[secret]", "shop__waive " + long + "[secret]"}; !slices.Equal(got, want) {
 			t.Errorf("attested %q, want %q", got, want)
 		}
 	})

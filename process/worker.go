@@ -61,6 +61,7 @@ func (n *Node) newWorker(ctx context.Context) *turn.Worker {
 		role, _ := n.company().Role(handle)
 		return role.MaxTurns()
 	}
+	worker.Hooks.Hider = n.hider
 	worker.Hooks.RecordsVersions = func() bool { return n.shell.Level() >= level.Five }
 	for _, m := range n.modules {
 		m.worker.addTo(worker)

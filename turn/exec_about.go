@@ -18,6 +18,7 @@ const (
 // may be called from any goroutine, and do not block.
 type about struct {
 	recorder *steps.Recorder
+	hider    func() func(string) string // may be nil
 
 	mu           sync.Mutex // guards what follows
 	version      string     // the first that was reported
@@ -43,11 +44,11 @@ func (w *Worker) newAbout(r Runner) *about {
 		return nil
 	}
 
-	return &about{}
+	return &about{hider: w.Hooks.Hider}
 }
 
-// parseAbout reads the field about of a line. It ignores what it cannot read, because earlier releases ignored the field.
-func parseAbout(field json.RawMessage) (version, instructions string) {
+// parse reads the field about of a line. It ignores what it cannot read, because earlier releases ignored the field.
+func (a *about) parse(field json.RawMessage) (version, instructions string) {
 	var report struct {
 		Version      json.RawMessage `json:"version"`
 		Instructions string          `json:"instructions"`
@@ -59,6 +60,12 @@ func parseAbout(field json.RawMessage) (version, instructions string) {
 		version = number.String()
 	}
 
+	if a.hider != nil { // before the cut, because half of a secret is not recognized
+		if hide := a.hider(); hide != nil {
+			version = hide(version)
+		}
+	}
+
 	return clip(strings.Join(strings.Fields(version), " "), maxVersion), report.Instructions
 }
 
@@ -68,7 +75,7 @@ func (a *about) take(field json.RawMessage) {
 		return
 	}
 
-	version, instructions := parseAbout(field)
+	version, instructions := a.parse(field)
 	step := events.TurnStep{Kind: events.StepInstructions}
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -88,7 +95,7 @@ func (a *about) take(field json.RawMessage) {
 	}
 }
 
-// Version returns the version that the turn's program or service has reported so far, or "".
+// Version returns the version that the turn's program or service has reported so far, without secrets, or "".
 func (t *Turn) Version() string {
 	if t.about == nil {
 		return ""

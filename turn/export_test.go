@@ -259,7 +259,7 @@ func (r Request) RanBefore() bool { return r.ranBefore }
 
 var OpenDocuments = (*Worker).openDocuments
 
-var ParseAbout = parseAbout
+var ParseAbout = new(about).parse
 
 // Reporting returns a turn whose runner may report about itself as w allows.
 func (w *Worker) Reporting(req Request, r Runner) *Turn {

@@ -38,7 +38,7 @@ func (a *attempt) Attest(ctx context.Context, run string, number int, name strin
 		return err
 	}
 
-	e := events.CallAttested{CallRef: a.callRef(run, number), WorkKey: workKey, Tool: name, Revision: v.Revision, Version: a.version()}
+	e := events.CallAttested{CallRef: a.callRef(run, number), WorkKey: workKey, Tool: name, Revision: v.Revision, Version: a.turn.Version()}
 	if v.Approved {
 		e.Approval = a.due.j.Approval()
 		e.Version = a.due.j.Version // the node makes this call before any agent runs
@@ -48,15 +48,6 @@ func (a *attempt) Attest(ctx context.Context, run string, number int, name strin
 	}
 
 	return a.Shell.Attest(ctx, e)
-}
-
-// version returns what the turn's program or service has reported, without the node's secrets.
-func (a *attempt) version() string {
-	version := a.turn.Version()
-	if hide := a.Hider(); hide != nil {
-		return hide(version)
-	}
-	return version
 }
 
 // attestedWork returns how the archive names the turn's work. A work key is a plain digest of ids that senders choose, so it

@@ -62,7 +62,7 @@ type Deps struct {
 	// InForce, if not nil, returns Company with its revision, which decisions then record.
 	InForce func() (company.Company, uint64)
 	// DigestKey returns the fleet's secret for the digests in attestations, and Hider what removes secrets from a text. A company
-	// with an archive needs both, and InForce. Approvals need Hider.
+	// with an archive needs both, and InForce.
 	DigestKey func(context.Context) ([]byte, error)
 	Hider     func() func(string) string
 	// Allowance, if not nil, decides whether a party may have another open job.

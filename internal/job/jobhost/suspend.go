@@ -83,7 +83,7 @@ func (a *attempt) begin(ctx context.Context, j job.Record, e turn.TurnEnd) (_ jo
 		request.MailEnd, err = a.mailEnd(ctx)
 	case kind.Judged:
 		j.Why = a.madeBefore(j.Tool, e)
-		j.Version = a.version()
+		j.Version = a.turn.Version()
 	}
 
 	return kind.Begin(j, request), err

@@ -17,4 +17,6 @@ type Hooks struct {
 	RecordsTraces func() bool
 	// RecordsVersions reports whether it lets a node store what programs report about themselves.
 	RecordsVersions func() bool
+	// Hider returns what removes the node's secrets from such a report, or nil.
+	Hider func() func(string) string
 }
