@@ -136,8 +136,10 @@ func TestTheModelOfAServiceDoesNotRefundInOtherWords(t *testing.T) {
 		t.Call("shop__refund", `{"why":"another order"}`)
 		if strings.Contains(t.Call("list_tools", "{}"), "confirm_call") {
 			t.Call("confirm_call", `{"tool":"shop__refund"}`)
+			t.Call("confirm_call", `{"tool":"shop__refund","args":"{"}`)
+			t.Call("confirm_call", `{"tool":"shop__refund","args":{"why":"another order"}}`) // only these two are made
+			t.Call("confirm_call", `{"tool":"shop__refund","args":"{\"why\":\"a fourth\"}"}`)
 		}
-		t.Call("shop__refund", `{"why":"another order"}`) // only this one is made
 		t.Call("shop__refund", `{"why":"another order"}`)
 		t.Done(result)
 	}
@@ -145,7 +147,7 @@ func TestTheModelOfAServiceDoesNotRefundInOtherWords(t *testing.T) {
 	atServiceDesk(t, agent, func(t *testing.T, d *serviceDesk) {
 		d.write("m")
 		told := string(d.completion("m").Reply)
-		if d.paid.Load() != 3 || !strings.Contains(told, "reason 1") || !strings.Contains(told, "on_record") {
+		if d.paid.Load() != 4 || !strings.Contains(told, "reason 1") || !strings.Contains(told, "on_record") {
 			t.Errorf("%d refunds, and the model was told %s", d.paid.Load(), told)
 		}
 	}, "concurrency:", "when_broken: again\n    concurrency:")

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/refusal"
 )
 
 // Past is a call that an earlier attempt at the same work made, or may have made. Agents read it.
@@ -51,9 +52,9 @@ type Earlier struct {
 	told []string // tools whose earlier calls the agent has been told of
 	// rewords: the agent words things differently each time, as language models do. So it is told of an
 	// earlier call of the same tool even if that had other arguments.
-	rewords bool
-	// refused is nil unless RequireConfirmation was called. It has the calls that were refused, by their SameCall.
-	refused map[string]*refusedCall
+	rewords   bool
+	strict    bool // see RequireConfirmation
+	confirmed bool // see Confirmed
 }
 
 // NewEarlier returns what answers the calls of run from these records.
@@ -72,31 +73,42 @@ func NewEarlier(run Run, before []Past, rewords bool) *Earlier {
 func (e *Earlier) Answer(t Tool, same string) (value json.RawMessage, err error, answered bool) { //nolint:revive // err is the answer
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if call := e.refused[same]; call != nil {
-		err = e.repeat(call)
-		return nil, err, err != nil
-	}
-
 	i := slices.IndexFunc(e.left, func(p Past) bool {
 		return p.Same == same && (p.Outcome != events.CallFailed || t.Once && p.Nth > 0) && e.answers(t, p)
 	})
+
+	sameIDs := i >= 0 && t.Once && e.left[i].Scope == e.scope
 	switch {
-	case i < 0 && e.tell(t):
-		return nil, e.refuse(t, same, e.reworded(t)), true
+	case sameIDs: // so it has no second effect
+		e.take(t, i)
+		return nil, nil, false
+	case e.strict && (e.rewords || !t.Once):
+		value, err = e.answerStrictly(t, same)
+		return value, err, value != nil || err != nil
+	case i < 0 && e.rewords && e.tell(t):
+		return nil, refusal.New(refusal.OnRecord, "%s, call again", e.reworded(t)), true
 	case i < 0:
 		return nil, nil, false
 	}
-	switch p := e.take(t, i); {
-	case t.Once && p.Scope == e.scope: // it makes the same ids again
-		return nil, nil, false
-	case p.Outcome == events.CallMade && len(p.Value) > 0:
+
+	p := e.take(t, i)
+	if p.hasResult() {
 		return noted(t, p), nil, true
-	case p.Outcome == events.CallMade: // an agent that wants the result must not read this as advice to call again
-		return nil, e.refuse(t, same, "an earlier attempt at this work made this call at "+when(p)+", and its result was erased, or too long to be kept; "+
-			"treat it as done, and do not repeat a call that changes anything, because that would happen twice"), true
-	default:
-		return nil, e.refuse(t, same, "an earlier attempt at this work may have made this call at "+when(p)+"; look whether it did, and call again if it did not"), true
 	}
+
+	return nil, withoutResult(p, "call again"), true
+}
+
+func (p Past) hasResult() bool { return p.Outcome == events.CallMade && len(p.Value) > 0 }
+
+// withoutResult refuses the repeat of a call whose result is not known. proceed says how the agent can make it anyway.
+func withoutResult(p Past, proceed string) error {
+	if p.Outcome == events.CallMade { // an agent that wants the result must not read this as advice to call again
+		return refusal.New(refusal.OnRecord, "an earlier attempt at this work made this call at %s, and its result was erased, or too long to be kept; "+
+			"treat it as done, and do not repeat a call that changes anything, because that would happen twice", when(p))
+	}
+
+	return refusal.New(refusal.OnRecord, "an earlier attempt at this work may have made this call at %s; look whether it did, and %s if it did not", when(p), proceed)
 }
 
 // Repeats returns the call of another batch that a call of a Once tool repeats. Made under that call's ids, it has no
@@ -124,7 +136,7 @@ func (e *Earlier) Made(t Tool, same string) (value json.RawMessage, ok bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	i := slices.IndexFunc(e.left, func(p Past) bool {
-		return p.Same == same && !p.Approved && p.Outcome == events.CallMade && len(p.Value) > 0
+		return p.Same == same && !p.Approved && p.hasResult()
 	})
 	if i < 0 {
 		return nil, false
@@ -156,17 +168,18 @@ func when(p Past) string { return p.At.UTC().Format(time.RFC3339) }
 
 // tell reports whether the agent is to hear of earlier calls of the tool now. The caller holds mu.
 func (e *Earlier) tell(t Tool) bool {
-	unrepeated := slices.ContainsFunc(e.left, func(p Past) bool { return p.Tool == t.Name && p.Outcome != events.CallFailed })
-	if e.refused != nil {
-		return unrepeated && (e.rewords || !t.Once)
-	}
-	if !unrepeated || !e.rewords || slices.Contains(e.told, t.Name) {
+	if slices.Contains(e.told, t.Name) || !e.unanswered(t) {
 		return false
 	}
 
 	e.told = append(e.told, t.Name)
 
 	return true
+}
+
+// unanswered reports whether a call of the tool is left that may have been made. The caller holds mu.
+func (e *Earlier) unanswered(t Tool) bool {
+	return slices.ContainsFunc(e.left, func(p Past) bool { return p.Tool == t.Name && p.Outcome != events.CallFailed })
 }
 
 // reworded says which calls of the tool are on record. The caller holds mu.
@@ -179,7 +192,7 @@ func (e *Earlier) reworded(t Tool) string {
 	}
 	said, _ := json.Marshal(Shown(calls)) // they were decoded from JSON
 
-	return fmt.Sprintf("an earlier attempt at this work has called %s: %s. If your call is for something else, call again", t.Name, said)
+	return fmt.Sprintf("an earlier attempt at this work has called %s: %s. If your call is for something else", t.Name, said)
 }
 
 // noted is the recorded result. That of a server's tool says when it is from; our own have no place for it.

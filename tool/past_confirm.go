@@ -1,65 +1,53 @@
 package tool
 
-import "github.com/seat-tenure/tenure/refusal"
+import (
+	"encoding/json"
+	"slices"
 
-// NameConfirm names the call by which a service asks for Earlier.Confirm.
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/refusal"
+)
+
+// NameConfirm names the call by which a service makes another call although an earlier attempt may have made it.
 const NameConfirm = "confirm_call"
 
-// refusedCall is a call that may repeat one of an earlier attempt.
-type refusedCall struct {
-	tool      string
-	confirmed bool
-}
-
 // RequireConfirmation is for an agent whose steps the node does not see. It may have a model, and may repeat a call before
-// it has read the refusal. So a call that may be an earlier one, also in other words, is refused until Confirm.
-// Call it before Answer.
-func (e *Earlier) RequireConfirmation() {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.refused = map[string]*refusedCall{}
-}
+// it has read the refusal. So a call that may be an earlier one, also in other words, is made only within Confirmed.
+func (e *Earlier) RequireConfirmation() { e.set(&e.strict, true) }
 
 // ExpectRewording says that the agent has turned out to use a language model. Reworded calls of Once tools are then refused too.
-func (e *Earlier) ExpectRewording() {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.rewords = true
+func (e *Earlier) ExpectRewording() { e.set(&e.rewords, true) }
+
+// Confirmed runs call, which makes one call that the agent has confirmed. No other call may be under way.
+func (e *Earlier) Confirmed(call func()) {
+	e.set(&e.confirmed, true)
+	defer e.set(&e.confirmed, false)
+	call()
 }
 
-// Confirm allows one repeat of one of the tool's calls that have been refused so far.
-func (e *Earlier) Confirm(tool string) {
+func (e *Earlier) set(flag *bool, to bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.setConfirmed(tool, true)
+	*flag = to
 }
 
-func (e *Earlier) setConfirmed(tool string, confirmed bool) {
-	for _, call := range e.refused {
-		if call.tool == tool {
-			call.confirmed = confirmed
+// answerStrictly returns a recorded result, a refusal, or neither if the call is to be made. A record without a result is
+// never used up. The caller holds mu.
+func (e *Earlier) answerStrictly(t Tool, same string) (json.RawMessage, error) {
+	matches := func(p Past) bool { return p.Same == same && p.Outcome != events.CallFailed && e.answers(t, p) }
+	if i := slices.IndexFunc(e.left, func(p Past) bool { return matches(p) && p.hasResult() }); i >= 0 {
+		return noted(t, e.take(t, i)), nil
+	}
+	if e.confirmed || !e.unanswered(t) {
+		return nil, nil
+	}
+
+	const proceed = "make it through " + NameConfirm
+	for _, p := range slices.Backward(e.left) { // a later attempt may have made what an earlier one left unknown
+		if matches(p) {
+			return nil, withoutResult(p, proceed)
 		}
 	}
-}
 
-// refuse returns the refusal of a call, and notes the call if its repeats need confirmation. The caller holds mu.
-func (e *Earlier) refuse(t Tool, same, why string) error {
-	if e.refused == nil {
-		return refusal.New(refusal.OnRecord, "%s", why)
-	}
-
-	e.refused[same] = &refusedCall{tool: t.Name}
-
-	return refusal.New(refusal.OnRecord, "%s. This call is refused until you use %s", why, NameConfirm)
-}
-
-// repeat refuses a call again, or uses up its confirmation. The caller holds mu.
-func (e *Earlier) repeat(call *refusedCall) error {
-	if !call.confirmed {
-		return refusal.New(refusal.OnRecord, "an earlier attempt at this work may have made this call; if you are sure that it did not, use %s, and call again", NameConfirm)
-	}
-
-	e.setConfirmed(call.tool, false)
-
-	return nil
+	return nil, refusal.New(refusal.OnRecord, "%s, %s", e.reworded(t), proceed)
 }

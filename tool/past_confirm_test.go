@@ -9,32 +9,35 @@ import (
 )
 
 func TestOnlyAConfirmationAllowsACallInDoubt(t *testing.T) {
-	// A word is the arguments of a refund, with + if it is to be made, or ! and the tool to confirm.
-	for _, script := range []string{
-		"unknown unknown !refund +unknown unknown",
-		"made made",
-		"other other !refund +other other",
-		"!refund other other",
-		"other !cancel other",
-		"a b !refund +b a",
-		"a !refund b b",
-		"made unknown +other unknown made",
+	made := tool.Past{Tool: "refund", Same: "a", Outcome: events.CallMade, Value: []byte("1")}
+	erased := tool.Past{Tool: "refund", Same: "a", Outcome: events.CallMade}
+	unknown := tool.Past{Tool: "refund", Same: "a", Outcome: events.CallUnknown}
+
+	// A word is the arguments of a refund, with ! if it is confirmed, and what becomes of it.
+	for script, before := range map[string][]tool.Past{
+		"a:refused a:refused b:refused b:refused !b:made a:refused !a:made a:refused": {unknown},
+
+		"b:refused b:refused a:replayed b:made": {made},
+		"a:refused a:refused b:refused":         {erased},
+		"!a:replayed a:refused":                 {unknown, made},
+		"a:made b:made":                         {{Tool: "refund", Same: "a", Outcome: events.CallFailed}},
 	} {
-		earlier := tool.NewEarlier(tool.Run{}, []tool.Past{
-			{Tool: "refund", Same: "made", Outcome: events.CallMade},
-			{Tool: "refund", Same: "unknown", Outcome: events.CallUnknown},
-		}, false)
+		earlier := tool.NewEarlier(tool.Run{}, before, false)
 		earlier.RequireConfirmation()
 
 		for i, word := range strings.Fields(script) {
-			if name, confirms := strings.CutPrefix(word, "!"); confirms {
-				earlier.Confirm(name)
-				continue
+			same, want, _ := strings.Cut(strings.TrimPrefix(word, "!"), ":")
+			call := func() {
+				_, err, answered := earlier.Answer(tool.Tool{Name: "refund"}, same)
+				if answered != (want != "made") || (err != nil) != (want == "refused") {
+					t.Errorf("%s: at word %d, answered is %v: %v", script, i+1, answered, err)
+				}
 			}
 
-			same, made := strings.CutPrefix(word, "+")
-			if _, _, refused := earlier.Answer(tool.Tool{Name: "refund"}, same); refused == made {
-				t.Errorf("%s: at word %d, refused is %v", script, i+1, refused)
+			if word[0] == '!' {
+				earlier.Confirmed(call)
+			} else {
+				call()
 			}
 		}
 	}

@@ -31,7 +31,7 @@ func (c *programCalls) answer(ctx context.Context, run string, l Line) (result [
 	case l.Tool == nameFetchAttachment && c.files != nil:
 		value, err = c.files.fetch(ctx, l.Args)
 	case l.Tool == tool.NameConfirm:
-		value, err = c.confirm(l.Args)
+		value, err = c.confirm(ctx, l)
 	default:
 		value, err = c.Call(ctx, l.ID, l.Tool, l.Args)
 	}

@@ -10,11 +10,12 @@ import (
 
 type confirmArgs struct {
 	Tool string `json:"tool" jsonschema:"the tool whose call was refused"`
+	Args string `json:"args" jsonschema:"its arguments, as the text of a JSON object"` // some providers reject an object without properties
 }
 
 // confirmTool only describes the call to a model. programCalls.confirm does it.
-var confirmTool = tool.New(tool.NameConfirm, "Allows you to repeat one call that was refused because an earlier attempt may have made it. "+
-	"Use it only if you are sure that this would not do the same thing twice. Then repeat the call unchanged.",
+var confirmTool = tool.New(tool.NameConfirm, "Makes a call that was refused because an earlier attempt may have made it. "+
+	"Use it only if you are sure that this would not do the same thing twice.",
 	false, func(context.Context, tool.Call, confirmArgs) (any, error) { return struct{}{}, nil })
 
 // requireConfirmation keeps a service from repeating the calls of earlier attempts by accident.
@@ -31,18 +32,32 @@ func (c *programCalls) requireConfirmation(a *asking) {
 	}
 }
 
-// confirm does nothing for a program, which needs no confirmation. So the same agent runs either way.
-func (c *programCalls) confirm(raw json.RawMessage) (json.RawMessage, error) {
-	var args confirmArgs
-	if json.Unmarshal(raw, &args) != nil || !slices.ContainsFunc(c.tools, func(t tool.Tool) bool { return t.Name == args.Tool }) {
-		return nil, tool.Refuse(tool.NameConfirm, "tool: give the name of the tool whose call was refused")
+// confirm makes the call that a line names. For a program that is a plain repeat, so the same agent runs either way.
+func (c *programCalls) confirm(ctx context.Context, l Line) (value json.RawMessage, err error) {
+	var named struct {
+		Tool string          `json:"tool"`
+		Args json.RawMessage `json:"args"`
+	}
+	if json.Unmarshal(l.Args, &named) != nil || named.Tool == "" || named.Args == nil {
+		return nil, tool.Refuse(tool.NameConfirm, "give the tool and the args of the call that was refused")
 	}
 
-	if c.earlier != nil {
-		c.earlier.Confirm(args.Tool)
+	var text string
+	if json.Unmarshal(named.Args, &text) == nil {
+		named.Args = json.RawMessage(text)
+	}
+	if _, is := object(named.Args); !is {
+		return nil, tool.Refuse(tool.NameConfirm, "args: they are not a JSON object")
 	}
 
-	return json.RawMessage(`{"next":"repeat the call unchanged"}`), nil
+	call := func() { value, err = c.Call(ctx, l.ID, clip(named.Tool, maxTool), named.Args) }
+	if c.earlier == nil {
+		call()
+	} else {
+		c.earlier.Confirmed(call)
+	}
+
+	return value, err
 }
 
 // expectModel gives the rest of the attempt the guards against a model's repeats. No call may be under way.
