@@ -7,6 +7,9 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/runners"
 )
 
+// maxSandboxTasks is job.MaxOpen.
+const maxSandboxTasks = 500
+
 // readSandboxRunner reads the runner that hands all mail to the role's sandbox. Its settings are its prompt.
 func (r *RunnerSpec) readSandboxRunner(n strictyaml.Place, runner strictyaml.Map) {
 	r.kind = runners.Sandbox
@@ -44,7 +47,10 @@ func (r *Role) checkToolless(fields strictyaml.Map) {
 	switch {
 	case r.Runner.kind == runners.Sandbox:
 		fields.Require("sandbox", "write sandbox: {command: [program, argument]} beside runner")
-		refuseProgram(fields, why, "approve")
+		refuseProgram(fields, why, "approve", "escalate_to")
+		if n, has := fields.Get("concurrency"); has && r.Concurrency > maxSandboxTasks {
+			n.Refuse(fmt.Sprintf("is above the %d jobs that a seat can have open", maxSandboxTasks), "lower it; further tasks wait in the mailbox")
+		}
 	case !r.Runner.Traits().Tools:
 		refuseProgram(fields, why, "approve", "sandbox")
 	}

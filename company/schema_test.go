@@ -24,6 +24,10 @@ func schemaKeys(t *testing.T, path string, s *jsonschema.Schema) (all []string) 
 		}
 		all = append(append(all, at), schemaKeys(t, at, child)...)
 	}
+	for _, choice := range s.AnyOf {
+		all = append(all, schemaKeys(t, path, choice)...)
+	}
+
 	return slices.Concat(all, schemaKeys(t, path+".*", s.AdditionalProperties), schemaKeys(t, path+"[]", s.Items))
 }
 

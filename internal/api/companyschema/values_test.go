@@ -28,6 +28,8 @@ var samples = []string{
 	`{estate: {max_size: 1GB}, retention: {versions: 1h, turns: 1h, turns_size: 1GB, files_size: 1GB}}`,
 	`roles: [{handle: a, title: t, kind: agent, placement: {node: a}, runner: {echo: {}}}]`,
 	`roles: [{handle: a, placement: {labels: {a: b}}, runner: {exec: [a], timeout: 1m, keep_alive: 1m, multiplex: true, acts_outside: true}, concurrency: 2}]`,
+	`roles: [{handle: a, runner: {sandbox: {}, prompt: a}, sandbox: {command: [a], placement: any, retries: 1}}]`,
+	`roles: [{handle: a, runner: {sandbox: {}}, sandbox: {command: [a], placement: {node: a}}}]`,
 	`roles: [{handle: a, runner: {service: {url: "wss://a.example", headers: {a: b}}}}]`,
 	`roles: [{handle: a, runner: {agent: codex, prompt: p, args: [a], session: conversation, session_size: 1MB}}]`,
 	`roles: [{handle: a, runner: {cli: {command: [a], env: {A: b}, config: c}, prompt: p}}]`,

@@ -15,7 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
-// A start with an unknown outcome is repeated within these limits, and that of a placed sandbox for as long as its slot is
+// A start with an unknown outcome is repeated within these limits, and that of a local sandbox for as long as a slot is
 // reserved. After that the waiter's polls decide.
 const (
 	maxStarts     = 3
@@ -176,10 +176,10 @@ func (s *seat) sendStart(ctx context.Context, j job.Record, in sandbox.Input) {
 		}
 
 		again := try < maxStarts && time.Since(began) <= restartWithin
-		if j.Spec.Placement != nil {
-			again = time.Since(began) < sandbox.ReserveFor && s.get(j.Key).Sandbox == j.Sandbox
+		if j.Spec.Local() { // its host may need an event log that is electing its leader
+			again = (try < maxStarts || time.Since(began) < sandbox.ReserveFor) && s.get(j.Key).Sandbox == j.Sandbox
 		}
-		if final || !again || !retry.Sleep(ctx, minBackoff) {
+		if final || !again || !retry.Sleep(ctx, time.Duration(try)*minBackoff) {
 			s.log(j).Warn("sandbox_start_unknown", "launch", j.Sandbox.Launch, "err", err)
 			return
 		}

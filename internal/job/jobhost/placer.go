@@ -53,8 +53,12 @@ func (p *placer) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		var again <-chan time.Time
 		if queue := job.Queued(p.jobs()); len(queue) > 0 {
-			p.explain(ctx, queue, p.round(ctx, queue))
+			reasons, halted := p.round(ctx, queue)
+			p.explain(ctx, queue, reasons)
 			again = time.After(placeEvery)
+			if halted != nil { // a write that fails wakes the placer too
+				retry.Sleep(ctx, placeEvery)
+			}
 		}
 
 		select {
@@ -66,14 +70,14 @@ func (p *placer) run(ctx context.Context) {
 }
 
 // round launches what it can, and returns by key why the other jobs wait.
-func (p *placer) round(ctx context.Context, queue []*job.Record) (reasons map[string]string) {
+func (p *placer) round(ctx context.Context, queue []*job.Record) (reasons map[string]string, halted error) {
 	role, known := p.Company().Role(p.handle())
 	if !known { // the jobs wait for the seat's return or retirement
-		return nil
+		return nil, nil
 	}
 
 	var nodes []sandbox.Candidate
-	halted := p.MayLaunch(ctx, p.handle())
+	halted = p.MayLaunch(ctx, p.handle())
 	if halted == nil {
 		nodes, halted = p.survey(ctx, role.Sandbox)
 	}
@@ -91,7 +95,7 @@ func (p *placer) round(ctx context.Context, queue []*job.Record) (reasons map[st
 		}
 	}
 
-	return reasons
+	return reasons, halted
 }
 
 // explain stores the reasons that have changed. The next round repeats a write that fails.
@@ -146,6 +150,14 @@ func (p *placer) place(ctx context.Context, j job.Record, spec *events.SandboxSp
 		return "", p.fail(ctx, j, refused)
 	}
 
+	if taking(p.jobs(), j.Conversation) != nil { // launch checks that again, but would leave a slot unused
+		_, err := p.update(ctx, j.Key, func(j job.Record) (job.Record, bool, error) { return job.Defer(j, utcNow()), j.Queued, nil })
+		return "", err
+	}
+
+	if len(j.Stop) > 0 { // a launch that seems lost may still run
+		return "its earlier sandbox has not been stopped yet", nil
+	}
 	if spec.Placement != nil {
 		if chosen, why := sandbox.Place(nodes, homeOf(j, spec)); chosen < 0 {
 			return why, nil

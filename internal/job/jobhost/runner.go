@@ -1,8 +1,10 @@
 package jobhost
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -38,25 +40,31 @@ func (r Runner) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tu
 	}
 
 	args, _ := plainjson.Marshal(sandboxArgs{Brief: brief}) // a string always encodes
-	if _, err := calls.Call(ctx, "1", nameRunSandbox, args); err != nil {
+	_, err := calls.Call(ctx, "1", nameRunSandbox, args)
+	if errors.As(err, new(fullError)) {
+		return sandboxReply(events.JobFailed, "Too many tasks are open. Please send this one again when others have ended.")
+	}
+	if err != nil {
 		return turn.Reply{}, err
 	}
 
 	return turn.Reply{JSON: json.RawMessage("null")}, nil
 }
 
-// taskOf returns the subject and text of a mail, or else all its data.
+// taskOf returns the subject and text of a mail, or else all its data. Unlike a preview, it keeps what an e-mail quotes.
 func taskOf(mail turn.TriggerEvent) string {
 	var text string
 	var fields struct {
-		Subject string
-		Text    *string
+		Subject, Quoted, Question string
+		Text                      *string
 	}
 
 	switch {
 	case json.Unmarshal(mail.Data, &text) == nil:
 	case json.Unmarshal(mail.Data, &fields) == nil && fields.Text != nil:
-		text = paragraphs(fields.Subject, *fields.Text)
+		text = paragraphs(fields.Subject, *fields.Text, fields.Quoted)
+	case fields.Question != "": // of another seat
+		text = fields.Question
 	case string(mail.Data) != "{}":
 		text = string(mail.Data)
 	}
@@ -81,7 +89,7 @@ func replyToResult(data json.RawMessage) (turn.Reply, error) {
 		return turn.Reply{}, fmt.Errorf("read the job's result: %w", err)
 	}
 
-	return sandboxReply(ended.Outcome, paragraphs(ended.Why, ended.Result))
+	return sandboxReply(ended.Outcome, cmp.Or(paragraphs(ended.Why, ended.Result), "The command has ended without output."))
 }
 
 func sandboxReply(outcome events.JobOutcome, text string) (turn.Reply, error) {

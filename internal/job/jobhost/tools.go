@@ -163,7 +163,7 @@ func (a *attempt) request(ctx context.Context, name, field, text string, j job.R
 		return nil, tool.Refuse(name, "%s: %d bytes, and the limit is %d", field, len(text), job.MaxText)
 	}
 	if full := a.reserve(open); full != "" {
-		return nil, tool.Refuse(name, "%s: finish with what you know", full)
+		return nil, fullError{tool.Refuse(name, "%s: finish with what you know", full)}
 	}
 	if err := a.requireJobs(ctx, name); err != nil {
 		return nil, err
@@ -172,6 +172,11 @@ func (a *attempt) request(ctx context.Context, name, field, text string, j job.R
 	a.requested, a.text = &j, text
 	return map[string]string{"id": j.ID(), "next": stopNow}, nil
 }
+
+// fullError refuses a job because too many are open.
+type fullError struct{ error }
+
+func (e fullError) Unwrap() error { return e.error }
 
 // requireJobs refuses a call of the named tool while the fleet's level has no jobs.
 func (a *attempt) requireJobs(ctx context.Context, name string) error {

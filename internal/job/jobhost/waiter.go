@@ -93,7 +93,7 @@ func (w *watch) due(now time.Time, leaseTTL time.Duration) (sandbox.Event, sandb
 		if w.failure != nil {
 			why += ": " + events.Shorten(w.failure.Error(), 1000)
 		}
-		return sandbox.EventLost, sandbox.Status{Stderr: w.status.Stderr, Why: why}
+		return sandbox.EventLost, sandbox.Status{Stderr: w.status.Stderr, Usage: w.status.Usage, Why: why}
 	}
 	return "", sandbox.Status{}
 }
@@ -241,6 +241,10 @@ func (w *Waiter) record(r pollResult) (changed bool) {
 	if x.polling, x.failure = false, r.err; r.err != nil || x.status.State == sandbox.Exited { // a result is final
 		return false
 	}
+	if r.status.State == sandbox.Missing && r.status.Usage == nil { // it has spent at least that
+		r.status.Usage = x.status.Usage
+	}
+
 	changed = x.status.State != r.status.State && w.watches[x.ref.Job] == x
 	x.status, x.silence, x.over = r.status, 0, r.over
 	return changed

@@ -101,7 +101,7 @@ func (h *Host) taken(ctx context.Context) (map[string]Occupant, error) {
 	return taken, err
 }
 
-// Reserve keeps a slot for a sandbox, for ReserveFor. A repeat takes no second one.
+// Reserve keeps a slot for a sandbox, for ReserveFor. It replaces the job's earlier reservation.
 func (h *Host) Reserve(ctx context.Context, ref Ref) (Grant, error) {
 	if lacks := h.Check(ctx, ref.Spec); lacks != nil {
 		return Grant{Lacks: prefix(lacks.Error(), maxWhy)}, context.Cause(ctx)
@@ -110,6 +110,7 @@ func (h *Host) Reserve(ctx context.Context, ref Ref) (Grant, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
+	maps.DeleteFunc(h.reserved, func(_ string, r reservation) bool { return r.Job == ref.Job && !r.until.IsZero() })
 	taken, err := h.taken(ctx)
 	delete(taken, ref.ID)
 	if err != nil || len(taken) >= h.Total {

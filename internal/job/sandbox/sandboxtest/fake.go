@@ -78,7 +78,7 @@ func (f *Fake) Poll(_ context.Context, ref sandbox.Ref, ttl time.Duration) (sand
 		b.deadline = until
 	}
 	if b.exits.IsZero() || time.Now().Before(b.exits) {
-		return sandbox.Status{State: sandbox.Running}, nil
+		return sandbox.Status{State: sandbox.Running, Usage: b.status.Usage}, nil
 	}
 	b.status.State = sandbox.Exited
 	return b.status, nil
