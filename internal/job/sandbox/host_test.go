@@ -98,3 +98,25 @@ func TestAHostDoesNotStopBetweenItsCheckAndAStart(t *testing.T) {
 		}
 	})
 }
+
+func TestAHostFindsItsKeepersAfterARestart(t *testing.T) {
+	dir := t.TempDir()
+	n := startNode(t, dir, true)
+	running := shell("exec sleep 600")
+	running.Spec.Placement = &events.SandboxPlacement{}
+	retried := shell(`echo "${JOB_ANSWER-none}"`)
+	retried.Spec.Placement = running.Spec.Placement
+	retried.Launch = 2
+
+	start(t, n, running, sandbox.Input{})
+	start(t, n, retried, sandbox.Input{})
+	if s := pollUntil(t, n, retried, ended); s.Stdout != "none\n" {
+		t.Errorf("a retry has the answer %q", s.Stdout)
+	}
+	n.exit()
+
+	h := hostOf(startNode(t, dir, true))
+	expectGrant(t, h, "x", false)
+	stop(t, h, running)
+	expectGrant(t, h, "x", true)
+}
