@@ -1,9 +1,11 @@
 package process_test
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/sandboxtest"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/roster"
@@ -36,6 +39,20 @@ type placingDesk struct {
 	nodes    map[string]*hosted
 	machines map[string]*sandboxtest.Fake
 	jobs     map[string]string // ids by task
+	slow     atomic.Bool       // see slowMachine
+}
+
+// slowMachine takes a second to count its sandboxes while the desk is slow, so that a test can act during a reservation.
+type slowMachine struct {
+	*sandboxtest.Fake
+	slow *atomic.Bool
+}
+
+func (m slowMachine) Running(ctx context.Context) ([]sandbox.Ref, error) {
+	if m.slow.Load() {
+		retry.Sleep(ctx, time.Second)
+	}
+	return m.Fake.Running(ctx)
 }
 
 func atPlacingDesk(t *testing.T, test func(*testing.T, *placingDesk)) {
@@ -65,7 +82,7 @@ func (d *placingDesk) join(id string, slots config.OrAuto) *hosted {
 
 	d.nodes[id] = boot(d.t, d.Fleet, id, []byte(d.doc), func(g *process.Given) {
 		g.Runner = nil
-		g.SandboxMachine = d.machines[id]
+		g.SandboxMachine = slowMachine{d.machines[id], &d.slow}
 		g.Config.Seat.Sandboxes = slots
 	})
 

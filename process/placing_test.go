@@ -178,7 +178,14 @@ func TestPlacingStopsALostLaunchBeforeItsRetry(t *testing.T) {
 }
 
 func TestPlacingChargesALaunchThatNeverExits(t *testing.T) {
-	for name, end := range map[string]func(*placingDesk){"lost": func(d *placingDesk) { d.nodes["b"].stop() }, "retired": (*placingDesk).retire} {
+	for name, end := range map[string]func(*placingDesk){
+		"silent": func(d *placingDesk) { d.nodes["b"].stop() },
+		"missing": func(d *placingDesk) {
+			d.machines["b"].Run = nil
+			d.machines["b"].Stop(t.Context(), d.lastLaunch("b").Ref)
+		},
+		"retired": (*placingDesk).retire,
+	} {
 		t.Run(name, func(t *testing.T) {
 			atPlacingDesk(t, func(t *testing.T, d *placingDesk) {
 				d.machines["b"].Run = func(sandboxtest.Launch) (time.Duration, sandbox.Status) {
@@ -196,6 +203,28 @@ func TestPlacingChargesALaunchThatNeverExits(t *testing.T) {
 				if !charged {
 					t.Error("the launch was not charged")
 				}
+			})
+		})
+	}
+}
+
+func TestPlacingLaunchesNothingThatEndsDuringItsReservation(t *testing.T) {
+	for name, end := range map[string]func(*placingDesk){
+		"cancelled": func(d *placingDesk) { d.mutate(`cancelJob(id: %q)`, d.jobs["t1"]) },
+		"taken":     func(d *placingDesk) { d.mutate(`takeConversation(handle: "dev", conversation: "t1")`) },
+		"erased": func(d *placingDesk) {
+			d.graphql(`mutation {erase(sender: "chat:t1", reason: "a test") {__typename}}`, "Erasure")
+			d.Advance(time.Minute)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			atPlacingDesk(t, func(_ *testing.T, d *placingDesk) {
+				d.slow.Store(true)
+				d.give("t1")
+				d.Advance(300 * time.Millisecond)
+
+				end(d)
+				d.expectRunning()
 			})
 		})
 	}

@@ -84,7 +84,7 @@ func (p *placer) round(ctx context.Context, queue []*job.Record) (reasons map[st
 
 	reasons = map[string]string{}
 	for _, j := range queue {
-		if ctx.Err() != nil || p.occupied(j.Key) || p.erasing(j.Baggage.Chain) {
+		if ctx.Err() != nil || p.occupied(j.Key) {
 			continue
 		}
 		if halted == nil {
