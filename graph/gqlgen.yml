@@ -95,6 +95,7 @@ models:
       archive: {resolver: true}
       backup: {resolver: true}
       tokenFiles: {resolver: true}
+      sandboxes: {resolver: true}
       limitsReached: {resolver: true}
       alarms: {resolver: true}
       load: {resolver: true}

@@ -216,7 +216,12 @@ func (q queryResolver) loadJob(ctx context.Context, r *jobinfo.Reader, j job.Rec
 		ArgumentsText: text(string(load("argumentsText", j.Args))),
 		MayDecide:     principalOf(ctx).MayDecide(identity.Judge, approval.Rights(r.Company, j)),
 		Rule:          text(j.Rule), Requester: requesterOf(j.Baggage.Requester), RequestedArgumentsText: text(string(load("requestedArgumentsText", j.Requested))),
+		Queued: j.Queued, Placed: j.Spec != nil && j.Spec.Placement != nil,
 	}
+	if j.Queued {
+		out.Node = nil // the record has that of the launch before
+	}
+
 	if role, _ := r.Company.Role(j.Handle); len(role.ApprovalTitles) > 0 {
 		out.Title = text(approval.Title(r.Company, j, load("title", j.Args)))
 	}

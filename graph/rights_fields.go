@@ -70,7 +70,7 @@ var openFields = map[string]string{
 	"HourTurns":       "from turns",
 	"Job": `id handle kind state outcome end why to by brief question answer tool arguments argumentsText result
 		exitCode reply next launch node owner epoch conversation chain eventIds created ended marks background mayDecide
-		title rule requester requestedArgumentsText decidedAt`,
+		title rule requester requestedArgumentsText decidedAt queued placed`,
 	"JobBackground": "sender senderName message reason lookups earlierLookups totals earlierCalls moreEarlierCalls",
 	"JobConnection": "edges pageInfo totalCount",
 	"JobEdge":       "cursor node",

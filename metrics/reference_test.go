@@ -55,6 +55,7 @@ func whole() *metrics.Set {
 	m.ReadLoads(func() []string { return []string{"dev"} }, func(string) (turn.Load, bool) { return turn.Load{Counted: true}, true })
 	m.ReadAlarms(func() ([]alarm.Alarm, bool) { return nil, true })
 
+	m.ReadSandboxes(func() bool { return true }, func() int { return 3 }, func() (total, used int, known bool) { return 2, 2, true })
 	m.ReadBackups(func() (age, every time.Duration) { return time.Minute, time.Hour })
 	m.ReadArchive(func() bool { return true }, func() (time.Duration, bool) { return time.Minute, true })
 	return m

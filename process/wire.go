@@ -56,7 +56,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 		allowancesModule, blocksModule, flagsModule, n.wireRequesters(),
 		n.wireHooks(secrets, posture),
 		providersModule, transcriptsModule, n.wireTracing(), previewsModule,
-		n.wirePreflight(), serversModule, servicesModule, sandboxesModule,
+		n.wirePreflight(), serversModule, servicesModule, sandboxesModule, n.wireSlotViews(ctx, slots, jobs),
 		channelsModule,
 		n.wireSlack(slack, channels, files, notices, posture, blocks),
 		n.wireCallbacks(secrets, channels),

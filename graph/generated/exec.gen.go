@@ -528,6 +528,7 @@ type ComplexityRoot struct {
 		ID        func(childComplexity int) int
 		Kind      func(childComplexity int) int
 		Outcome   func(childComplexity int) int
+		Queued    func(childComplexity int) int
 		State     func(childComplexity int) int
 		To        func(childComplexity int) int
 		Tool      func(childComplexity int) int
@@ -585,6 +586,7 @@ type ComplexityRoot struct {
 		Nodes         func(childComplexity int) int
 		Restore       func(childComplexity int) int
 		Restores      func(childComplexity int) int
+		Sandboxes     func(childComplexity int) int
 		SeatCount     func(childComplexity int) int
 		TokenFiles    func(childComplexity int) int
 		Unplaceable   func(childComplexity int) int
@@ -600,6 +602,11 @@ type ComplexityRoot struct {
 		Restore   func(childComplexity int) int
 		Tenure    func(childComplexity int) int
 		Why       func(childComplexity int) int
+	}
+
+	HostedJob struct {
+		Handle func(childComplexity int) int
+		ID     func(childComplexity int) int
 	}
 
 	HourTurns struct {
@@ -647,7 +654,9 @@ type ComplexityRoot struct {
 		Node                   func(childComplexity int) int
 		Outcome                func(childComplexity int) int
 		Owner                  func(childComplexity int) int
+		Placed                 func(childComplexity int) int
 		Question               func(childComplexity int) int
+		Queued                 func(childComplexity int) int
 		Reply                  func(childComplexity int) int
 		RequestedArgumentsText func(childComplexity int) int
 		Requester              func(childComplexity int) int
@@ -1317,6 +1326,19 @@ type ComplexityRoot struct {
 		Node   func(childComplexity int) int
 	}
 
+	SandboxHost struct {
+		Closed func(childComplexity int) int
+		Free   func(childComplexity int) int
+		Jobs   func(childComplexity int) int
+		Node   func(childComplexity int) int
+		Slots  func(childComplexity int) int
+	}
+
+	Sandboxes struct {
+		Hosts  func(childComplexity int) int
+		Queued func(childComplexity int) int
+	}
+
 	SearchHit struct {
 		By      func(childComplexity int) int
 		Excerpt func(childComplexity int) int
@@ -1712,6 +1734,7 @@ type FleetResolver interface {
 	Archive(ctx context.Context, obj *model.Fleet) (*model.Archive, error)
 	Backup(ctx context.Context, obj *model.Fleet) (*model.Backup, error)
 	TokenFiles(ctx context.Context, obj *model.Fleet) (*model.TokenFiles, error)
+	Sandboxes(ctx context.Context, obj *model.Fleet) (*model.Sandboxes, error)
 }
 type MutationResolver interface {
 	RunIntegration(ctx context.Context, kind string) (*model.Integration, error)
@@ -3895,6 +3918,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ExplainedJob.Outcome(childComplexity), true
+	case "ExplainedJob.queued":
+		if e.ComplexityRoot.ExplainedJob.Queued == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ExplainedJob.Queued(childComplexity), true
 	case "ExplainedJob.state":
 		if e.ComplexityRoot.ExplainedJob.State == nil {
 			break
@@ -4152,6 +4181,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Fleet.Restores(childComplexity), true
+	case "Fleet.sandboxes":
+		if e.ComplexityRoot.Fleet.Sandboxes == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Fleet.Sandboxes(childComplexity), true
 	case "Fleet.seatCount":
 		if e.ComplexityRoot.Fleet.SeatCount == nil {
 			break
@@ -4208,6 +4243,19 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Holding.Why(childComplexity), true
+
+	case "HostedJob.handle":
+		if e.ComplexityRoot.HostedJob.Handle == nil {
+			break
+		}
+
+		return e.ComplexityRoot.HostedJob.Handle(childComplexity), true
+	case "HostedJob.id":
+		if e.ComplexityRoot.HostedJob.ID == nil {
+			break
+		}
+
+		return e.ComplexityRoot.HostedJob.ID(childComplexity), true
 
 	case "HourTurns.from":
 		if e.ComplexityRoot.HourTurns.From == nil {
@@ -4422,12 +4470,24 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Job.Owner(childComplexity), true
+	case "Job.placed":
+		if e.ComplexityRoot.Job.Placed == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Job.Placed(childComplexity), true
 	case "Job.question":
 		if e.ComplexityRoot.Job.Question == nil {
 			break
 		}
 
 		return e.ComplexityRoot.Job.Question(childComplexity), true
+	case "Job.queued":
+		if e.ComplexityRoot.Job.Queued == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Job.Queued(childComplexity), true
 	case "Job.reply":
 		if e.ComplexityRoot.Job.Reply == nil {
 			break
@@ -7851,6 +7911,50 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.SagaEdge.Node(childComplexity), true
 
+	case "SandboxHost.closed":
+		if e.ComplexityRoot.SandboxHost.Closed == nil {
+			break
+		}
+
+		return e.ComplexityRoot.SandboxHost.Closed(childComplexity), true
+	case "SandboxHost.free":
+		if e.ComplexityRoot.SandboxHost.Free == nil {
+			break
+		}
+
+		return e.ComplexityRoot.SandboxHost.Free(childComplexity), true
+	case "SandboxHost.jobs":
+		if e.ComplexityRoot.SandboxHost.Jobs == nil {
+			break
+		}
+
+		return e.ComplexityRoot.SandboxHost.Jobs(childComplexity), true
+	case "SandboxHost.node":
+		if e.ComplexityRoot.SandboxHost.Node == nil {
+			break
+		}
+
+		return e.ComplexityRoot.SandboxHost.Node(childComplexity), true
+	case "SandboxHost.slots":
+		if e.ComplexityRoot.SandboxHost.Slots == nil {
+			break
+		}
+
+		return e.ComplexityRoot.SandboxHost.Slots(childComplexity), true
+
+	case "Sandboxes.hosts":
+		if e.ComplexityRoot.Sandboxes.Hosts == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Sandboxes.Hosts(childComplexity), true
+	case "Sandboxes.queued":
+		if e.ComplexityRoot.Sandboxes.Queued == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Sandboxes.Queued(childComplexity), true
+
 	case "SearchHit.by":
 		if e.ComplexityRoot.SearchHit.By == nil {
 			break
@@ -11155,7 +11259,7 @@ type Load {
   runningTurns: Int!
   "How many turns the seat may run at once; null for several seats."
   concurrency: Int
-  "Conversations that a running sandbox holds, each in place of a turn. A seat with concurrency 1 does not count them."
+  "Conversations that a running or queued sandbox holds, each in place of a turn. A seat with concurrency 1 does not count them."
   heldConversations: Int!
   "Conversations whose mail is due, and in which no turn runs; null when it is not known."
   waitingConversations: Int
@@ -11259,6 +11363,38 @@ type Fleet {
   backup: Backup
   "Whether the live nodes accept the same tokens. Always as of now; null if the node that answers has no file of tokens."
   tokenFiles: TokenFiles
+  "The nodes' slots, and the jobs that wait for one. Always as of now; null if no role has sandbox.placement."
+  sandboxes: Sandboxes
+}
+
+"The room that the fleet has for the sandboxes of roles with sandbox.placement."
+type Sandboxes {
+  "How many jobs wait for their launch, those of paused and capped seats included; null while that is not known."
+  queued: Int
+  "The live nodes that run seats, by id."
+  hosts: [SandboxHost!]!
+}
+
+"A node's slots for sandboxes."
+type SandboxHost {
+  "The node's id."
+  node: ID!
+  "Why it takes no new sandbox: draining, cordoned or withdrawn. Otherwise null."
+  closed: String
+  "How many slots it has; null if it does not answer."
+  slots: Int
+  "How many more sandboxes it takes, which is 0 if it is closed; null if it does not answer."
+  free: Int
+  "The jobs whose commands run there, or are about to start; null if it does not answer."
+  jobs: [HostedJob!]
+}
+
+"A job that has a slot."
+type HostedJob {
+  "The job's id."
+  id: ID!
+  "Its seat."
+  handle: ID!
 }
 
 "Compares the tokens, names and rights that nodes have read from api.tokens. Nodes without that setting are left out."
@@ -12177,6 +12313,8 @@ type ExplainedJob {
   by: String
   "When its call was approved or denied; null if that is not on record."
   decidedAt: Time
+  "As in Job."
+  queued: Boolean!
 }
 
 "What the attempts of a piece of work reported. Reflections are not counted."
@@ -13112,7 +13250,7 @@ enum JobKind {
 
 "The state of a job."
 enum JobState {
-  "Its command was launched. The seat's other work waits."
+  "Its command was launched, or is queued. The seat's other work waits."
   RUNNING
   "For a person."
   WAITING
@@ -13172,7 +13310,7 @@ type Job {
   outcome: JobOutcome
   "How it ended."
   end: JobEnd
-  "Why it failed, is stuck, or was denied or cancelled."
+  "Why it is queued, failed, is stuck, or was denied or cancelled."
   why: String
   "The person who decides, by the current revision; null for any operator."
   to: ID
@@ -13208,7 +13346,7 @@ type Job {
   next: ID
   "Number of the command's latest launch, from 1."
   launch: Int
-  "The node that hosts its local sandbox."
+  "The node that hosts its local sandbox; null while it is queued."
   node: ID
   "The process that changed it last."
   owner: String!
@@ -13232,6 +13370,10 @@ type Job {
   mayDecide: Boolean!
   "When a person approved or denied its call; null if nobody has, or the time was not recorded, as below feature level 5."
   decidedAt: Time
+  "Whether its command waits to be launched. Its state is then RUNNING, and why has the reason."
+  queued: Boolean!
+  "Whether its sandbox needs a node's slot, because its role has sandbox.placement."
+  placed: Boolean!
 }
 
 "Who asked for some work. Rules and bind see these fields."
@@ -14777,6 +14919,8 @@ func (ec *executionContext) childFields_ExplainedJob(ctx context.Context, field 
 		return ec.fieldContext_ExplainedJob_by(ctx, field)
 	case "decidedAt":
 		return ec.fieldContext_ExplainedJob_decidedAt(ctx, field)
+	case "queued":
+		return ec.fieldContext_ExplainedJob_queued(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type ExplainedJob", field.Name)
 }
@@ -14891,6 +15035,8 @@ func (ec *executionContext) childFields_Fleet(ctx context.Context, field graphql
 		return ec.fieldContext_Fleet_backup(ctx, field)
 	case "tokenFiles":
 		return ec.fieldContext_Fleet_tokenFiles(ctx, field)
+	case "sandboxes":
+		return ec.fieldContext_Fleet_sandboxes(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Fleet", field.Name)
 }
@@ -14907,6 +15053,16 @@ func (ec *executionContext) childFields_Holding(ctx context.Context, field graph
 		return ec.fieldContext_Holding_restore(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Holding", field.Name)
+}
+
+func (ec *executionContext) childFields_HostedJob(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "id":
+		return ec.fieldContext_HostedJob_id(ctx, field)
+	case "handle":
+		return ec.fieldContext_HostedJob_handle(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type HostedJob", field.Name)
 }
 
 func (ec *executionContext) childFields_HourTurns(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -15021,6 +15177,10 @@ func (ec *executionContext) childFields_Job(ctx context.Context, field graphql.C
 		return ec.fieldContext_Job_mayDecide(ctx, field)
 	case "decidedAt":
 		return ec.fieldContext_Job_decidedAt(ctx, field)
+	case "queued":
+		return ec.fieldContext_Job_queued(ctx, field)
+	case "placed":
+		return ec.fieldContext_Job_placed(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Job", field.Name)
 }
@@ -16037,6 +16197,32 @@ func (ec *executionContext) childFields_SagaEdge(ctx context.Context, field grap
 		return ec.fieldContext_SagaEdge_node(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type SagaEdge", field.Name)
+}
+
+func (ec *executionContext) childFields_SandboxHost(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "node":
+		return ec.fieldContext_SandboxHost_node(ctx, field)
+	case "closed":
+		return ec.fieldContext_SandboxHost_closed(ctx, field)
+	case "slots":
+		return ec.fieldContext_SandboxHost_slots(ctx, field)
+	case "free":
+		return ec.fieldContext_SandboxHost_free(ctx, field)
+	case "jobs":
+		return ec.fieldContext_SandboxHost_jobs(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type SandboxHost", field.Name)
+}
+
+func (ec *executionContext) childFields_Sandboxes(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "queued":
+		return ec.fieldContext_Sandboxes_queued(ctx, field)
+	case "hosts":
+		return ec.fieldContext_Sandboxes_hosts(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type Sandboxes", field.Name)
 }
 
 func (ec *executionContext) childFields_SearchHit(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -29031,6 +29217,29 @@ func (ec *executionContext) fieldContext_ExplainedJob_decidedAt(_ context.Contex
 	return graphql.NewScalarFieldContext("ExplainedJob", field, false, false, "Time")
 }
 
+func (ec *executionContext) _ExplainedJob_queued(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedJob) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ExplainedJob_queued(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Queued, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ExplainedJob_queued(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ExplainedJob", field, false, false, "Boolean")
+}
+
 func (ec *executionContext) _ExplainedMail_handle(ctx context.Context, field graphql.CollectedField, obj *explain.ExplainedMail) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -30114,6 +30323,38 @@ func (ec *executionContext) fieldContext_Fleet_tokenFiles(_ context.Context, fie
 	return fc, nil
 }
 
+func (ec *executionContext) _Fleet_sandboxes(ctx context.Context, field graphql.CollectedField, obj *model.Fleet) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Fleet_sandboxes(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.Fleet().Sandboxes(ctx, obj)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Sandboxes) graphql.Marshaler {
+			return ec.marshalOSandboxes2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSandboxes(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Fleet_sandboxes(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Fleet",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Sandboxes(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Forgotten_by(ctx context.Context, field graphql.CollectedField, obj *model.Forgotten) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -30268,6 +30509,52 @@ func (ec *executionContext) fieldContext_Holding_restore(_ context.Context, fiel
 		},
 	}
 	return fc, nil
+}
+
+func (ec *executionContext) _HostedJob_id(ctx context.Context, field graphql.CollectedField, obj *model.HostedJob) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_HostedJob_id(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.ID, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_HostedJob_id(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("HostedJob", field, false, false, "ID")
+}
+
+func (ec *executionContext) _HostedJob_handle(ctx context.Context, field graphql.CollectedField, obj *model.HostedJob) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_HostedJob_handle(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Handle, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_HostedJob_handle(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("HostedJob", field, false, false, "ID")
 }
 
 func (ec *executionContext) _HourTurns_from(ctx context.Context, field graphql.CollectedField, obj *model.HourTurns) (ret graphql.Marshaler) {
@@ -31362,6 +31649,52 @@ func (ec *executionContext) _Job_decidedAt(ctx context.Context, field graphql.Co
 }
 func (ec *executionContext) fieldContext_Job_decidedAt(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("Job", field, false, false, "Time")
+}
+
+func (ec *executionContext) _Job_queued(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Job_queued(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Queued, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Job_queued(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Job", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _Job_placed(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Job_placed(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Placed, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Job_placed(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Job", field, false, false, "Boolean")
 }
 
 func (ec *executionContext) _JobBackground_sender(ctx context.Context, field graphql.CollectedField, obj *model.JobBackground) (ret graphql.Marshaler) {
@@ -44886,6 +45219,185 @@ func (ec *executionContext) fieldContext_SagaEdge_node(_ context.Context, field 
 	return fc, nil
 }
 
+func (ec *executionContext) _SandboxHost_node(ctx context.Context, field graphql.CollectedField, obj *model.SandboxHost) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_SandboxHost_node(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Node, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_SandboxHost_node(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("SandboxHost", field, false, false, "ID")
+}
+
+func (ec *executionContext) _SandboxHost_closed(ctx context.Context, field graphql.CollectedField, obj *model.SandboxHost) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_SandboxHost_closed(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Closed, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_SandboxHost_closed(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("SandboxHost", field, false, false, "String")
+}
+
+func (ec *executionContext) _SandboxHost_slots(ctx context.Context, field graphql.CollectedField, obj *model.SandboxHost) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_SandboxHost_slots(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Slots, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *int) graphql.Marshaler {
+			return ec.marshalOInt2ᚖint(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_SandboxHost_slots(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("SandboxHost", field, false, false, "Int")
+}
+
+func (ec *executionContext) _SandboxHost_free(ctx context.Context, field graphql.CollectedField, obj *model.SandboxHost) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_SandboxHost_free(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Free, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *int) graphql.Marshaler {
+			return ec.marshalOInt2ᚖint(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_SandboxHost_free(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("SandboxHost", field, false, false, "Int")
+}
+
+func (ec *executionContext) _SandboxHost_jobs(ctx context.Context, field graphql.CollectedField, obj *model.SandboxHost) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_SandboxHost_jobs(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Jobs, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.HostedJob) graphql.Marshaler {
+			return ec.marshalOHostedJob2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐHostedJobᚄ(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_SandboxHost_jobs(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "SandboxHost",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_HostedJob(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Sandboxes_queued(ctx context.Context, field graphql.CollectedField, obj *model.Sandboxes) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Sandboxes_queued(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Queued, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *int) graphql.Marshaler {
+			return ec.marshalOInt2ᚖint(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Sandboxes_queued(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Sandboxes", field, false, false, "Int")
+}
+
+func (ec *executionContext) _Sandboxes_hosts(ctx context.Context, field graphql.CollectedField, obj *model.Sandboxes) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Sandboxes_hosts(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Hosts, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.SandboxHost) graphql.Marshaler {
+			return ec.marshalNSandboxHost2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSandboxHostᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Sandboxes_hosts(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Sandboxes",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_SandboxHost(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _SearchHit_kind(ctx context.Context, field graphql.CollectedField, obj *records.SearchHit) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -55554,6 +56066,11 @@ func (ec *executionContext) _ExplainedJob(ctx context.Context, sel ast.Selection
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
+		case "queued":
+			out.Values[i] = ec._ExplainedJob_queued(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -55914,6 +56431,12 @@ func (ec *executionContext) _Fleet(ctx context.Context, sel ast.SelectionSet, ob
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Fleet_tokenFiles(ctx, field, obj)
 				})
+		case "sandboxes":
+			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Fleet_sandboxes(ctx, field, obj)
+				})
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -55998,6 +56521,44 @@ func (ec *executionContext) _Holding(ctx context.Context, sel ast.SelectionSet, 
 		case "restore":
 			out.Values[i] = ec._Holding_restore(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var hostedJobImplementors = []string{"HostedJob"}
+
+func (ec *executionContext) _HostedJob(ctx context.Context, sel ast.SelectionSet, obj *model.HostedJob) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, hostedJobImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("HostedJob")
+		case "id":
+			out.Values[i] = ec._HostedJob_id(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "handle":
+			out.Values[i] = ec._HostedJob_handle(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
 		default:
@@ -56340,6 +56901,16 @@ func (ec *executionContext) _Job(ctx context.Context, sel ast.SelectionSet, obj 
 		case "decidedAt":
 			out.Values[i] = ec._Job_decidedAt(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "queued":
+			out.Values[i] = ec._Job_queued(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "placed":
+			out.Values[i] = ec._Job_placed(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
 		default:
@@ -60739,6 +61310,97 @@ func (ec *executionContext) _SagaEdge(ctx context.Context, sel ast.SelectionSet,
 	return out
 }
 
+var sandboxHostImplementors = []string{"SandboxHost"}
+
+func (ec *executionContext) _SandboxHost(ctx context.Context, sel ast.SelectionSet, obj *model.SandboxHost) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, sandboxHostImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("SandboxHost")
+		case "node":
+			out.Values[i] = ec._SandboxHost_node(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "closed":
+			out.Values[i] = ec._SandboxHost_closed(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "slots":
+			out.Values[i] = ec._SandboxHost_slots(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "free":
+			out.Values[i] = ec._SandboxHost_free(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "jobs":
+			out.Values[i] = ec._SandboxHost_jobs(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var sandboxesImplementors = []string{"Sandboxes"}
+
+func (ec *executionContext) _Sandboxes(ctx context.Context, sel ast.SelectionSet, obj *model.Sandboxes) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, sandboxesImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("Sandboxes")
+		case "queued":
+			out.Values[i] = ec._Sandboxes_queued(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "hosts":
+			out.Values[i] = ec._Sandboxes_hosts(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
 var searchHitImplementors = []string{"SearchHit"}
 
 func (ec *executionContext) _SearchHit(ctx context.Context, sel ast.SelectionSet, obj *records.SearchHit) graphql.Marshaler {
@@ -64371,6 +65033,14 @@ func (ec *executionContext) marshalNHolding2ᚖgithubᚗcomᚋseatᚑtenureᚋte
 	return ec._Holding(ctx, sel, v)
 }
 
+func (ec *executionContext) marshalNHostedJob2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐHostedJob(ctx context.Context, sel ast.SelectionSet, v *model.HostedJob) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "HostedJob!")
+		return graphql.Null
+	}
+	return ec._HostedJob(ctx, sel, v)
+}
+
 func (ec *executionContext) marshalNHourTurns2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐHourTurns(ctx context.Context, sel ast.SelectionSet, v *model.HourTurns) graphql.Marshaler {
 	if v == nil {
 		graphql.AddInvalidNullError(ctx, "HourTurns!")
@@ -65383,6 +66053,30 @@ func (ec *executionContext) unmarshalNSagaKind2githubᚗcomᚋseatᚑtenureᚋte
 
 func (ec *executionContext) marshalNSagaKind2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSagaKind(ctx context.Context, sel ast.SelectionSet, v model.SagaKind) graphql.Marshaler {
 	return v
+}
+
+func (ec *executionContext) marshalNSandboxHost2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSandboxHostᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.SandboxHost) graphql.Marshaler {
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNSandboxHost2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSandboxHost(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
+func (ec *executionContext) marshalNSandboxHost2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSandboxHost(ctx context.Context, sel ast.SelectionSet, v *model.SandboxHost) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "SandboxHost!")
+		return graphql.Null
+	}
+	return ec._SandboxHost(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalNSearchHit2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐSearchHit(ctx context.Context, sel ast.SelectionSet, v records.SearchHit) graphql.Marshaler {
@@ -66483,6 +67177,25 @@ func (ec *executionContext) marshalOFloat2ᚖfloat64(ctx context.Context, sel as
 	return graphql.WrapContextMarshaler(ctx, res)
 }
 
+func (ec *executionContext) marshalOHostedJob2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐHostedJobᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.HostedJob) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNHostedJob2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐHostedJob(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
+}
+
 func (ec *executionContext) marshalOHourTurns2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐHourTurnsᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.HourTurns) graphql.Marshaler {
 	if v == nil {
 		return graphql.Null
@@ -67152,6 +67865,13 @@ func (ec *executionContext) marshalOSagaKind2ᚖgithubᚗcomᚋseatᚑtenureᚋt
 		return graphql.Null
 	}
 	return v
+}
+
+func (ec *executionContext) marshalOSandboxes2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐSandboxes(ctx context.Context, sel ast.SelectionSet, v *model.Sandboxes) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._Sandboxes(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalOSearchResult2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐResult(ctx context.Context, sel ast.SelectionSet, v *records.Result) graphql.Marshaler {

@@ -814,6 +814,14 @@ type Holding struct {
 	Restore *Restore `json:"restore,omitempty"`
 }
 
+// A job that has a slot.
+type HostedJob struct {
+	// The job's id.
+	ID string `json:"id"`
+	// Its seat.
+	Handle string `json:"handle"`
+}
+
 // The turns of one hour.
 type HourTurns struct {
 	// When the hour begins.
@@ -836,7 +844,7 @@ type Job struct {
 	Outcome *JobOutcome `json:"outcome,omitempty"`
 	// How it ended.
 	End *JobEnd `json:"end,omitempty"`
-	// Why it failed, is stuck, or was denied or cancelled.
+	// Why it is queued, failed, is stuck, or was denied or cancelled.
 	Why *string `json:"why,omitempty"`
 	// The person who decides, by the current revision; null for any operator.
 	To *string `json:"to,omitempty"`
@@ -872,7 +880,7 @@ type Job struct {
 	Next *string `json:"next,omitempty"`
 	// Number of the command's latest launch, from 1.
 	Launch *int `json:"launch,omitempty"`
-	// The node that hosts its local sandbox.
+	// The node that hosts its local sandbox; null while it is queued.
 	Node *string `json:"node,omitempty"`
 	// The process that changed it last.
 	Owner string `json:"owner"`
@@ -896,6 +904,10 @@ type Job struct {
 	MayDecide bool `json:"mayDecide"`
 	// When a person approved or denied its call; null if nobody has, or the time was not recorded, as below feature level 5.
 	DecidedAt *time.Time `json:"decidedAt,omitempty"`
+	// Whether its command waits to be launched. Its state is then RUNNING, and why has the reason.
+	Queued bool `json:"queued"`
+	// Whether its sandbox needs a node's slot, because its role has sandbox.placement.
+	Placed bool `json:"placed"`
 }
 
 // What led to a job. Its texts are as strangers, agents and tools wrote them.
@@ -1706,6 +1718,28 @@ type SagaEdge struct {
 	Cursor string `json:"cursor"`
 	// The saga.
 	Node *Saga `json:"node"`
+}
+
+// A node's slots for sandboxes.
+type SandboxHost struct {
+	// The node's id.
+	Node string `json:"node"`
+	// Why it takes no new sandbox: draining, cordoned or withdrawn. Otherwise null.
+	Closed *string `json:"closed,omitempty"`
+	// How many slots it has; null if it does not answer.
+	Slots *int `json:"slots,omitempty"`
+	// How many more sandboxes it takes, which is 0 if it is closed; null if it does not answer.
+	Free *int `json:"free,omitempty"`
+	// The jobs whose commands run there, or are about to start; null if it does not answer.
+	Jobs []*HostedJob `json:"jobs,omitempty"`
+}
+
+// The room that the fleet has for the sandboxes of roles with sandbox.placement.
+type Sandboxes struct {
+	// How many jobs wait for their launch, those of paused and capped seats included; null while that is not known.
+	Queued *int `json:"queued,omitempty"`
+	// The live nodes that run seats, by id.
+	Hosts []*SandboxHost `json:"hosts"`
 }
 
 // One page of seats.
@@ -3042,7 +3076,7 @@ func (e JobOutcome) MarshalJSON() ([]byte, error) {
 type JobState string
 
 const (
-	// Its command was launched. The seat's other work waits.
+	// Its command was launched, or is queued. The seat's other work waits.
 	JobStateRunning JobState = "RUNNING"
 	// For a person.
 	JobStateWaiting JobState = "WAITING"

@@ -36,6 +36,8 @@ type apiFleet struct {
 	LimitsReached []model.LimitReached `json:"limitsReached,omitempty"`
 	// Load is nil while that of a node is not known.
 	Load *client.Load `json:"load"`
+	// Sandboxes is nil if no role has placed sandboxes.
+	Sandboxes *apiSandboxes `json:"sandboxes,omitempty"`
 
 	fleetEvidence
 	// EvidenceUnknown says that the archive or the backup may be left out because it could not be read.
@@ -46,7 +48,7 @@ type loadedNode struct{ apiNode }
 
 func (n loadedNode) MarshalJSON() ([]byte, error) { return marshalModel(n, nodeFields+" load") }
 
-const fleetQuery = `query { fleet { ` + asOfFields + ` nodes { ` + nodeFields + ` ` + client.LoadFields + ` } ` + client.LoadFields + ` limitsReached { seats why } logReplicas { wanted current } seatCount heldCount leaseTtl level ` + alarmFields + ` ` + evidenceFields + ` } }`
+const fleetQuery = `query { fleet { ` + asOfFields + ` nodes { ` + nodeFields + ` ` + client.LoadFields + ` } ` + client.LoadFields + ` limitsReached { seats why } logReplicas { wanted current } seatCount heldCount leaseTtl level ` + alarmFields + ` ` + evidenceFields + ` ` + sandboxFields + ` } }`
 
 // Asked alone: while one node may be alive or not, this part cannot be seen, and
 // must not take the rest of the fleet with it.
@@ -64,6 +66,9 @@ revision that the node applies. TURNS and WAITING are the running turns and wait
 conversations of the seats that are held, as in "tenure seat ls". If there are any, it also
 shows the age and head of the archive's newest segment, and the age of the newest backup.
 ALARM lists the services that keep failing, and the approved calls that went wrong.
+
+If a role has sandbox.placement, it also shows how many jobs are queued, and for each node
+its slots, how many are free, and whose sandboxes run in the others.
 
 The answer is as current as the node that you ask: the last line, on stderr, says up to
 which position it has read the log. What it does not know is shown as unknown.`,
@@ -182,7 +187,7 @@ func (o output) fleet(f apiFleet, now time.Time) error {
 		{"failing", failing},
 		{"unplaceable", unplaceable},
 		{"lease", ttl},
-	}, slices.Concat(f.alarmRows(), channelRows(f.Load), replicaRows(f.LogReplicas), f.levelRows(), f.evidenceRows(), limitRows(f.LimitsReached))...))
+	}, slices.Concat(sandboxRows(f.Sandboxes), f.alarmRows(), channelRows(f.Load), replicaRows(f.LogReplicas), f.levelRows(), f.evidenceRows(), limitRows(f.LimitsReached))...))
 	if err != nil || len(f.Nodes) == 0 {
 		return err
 	}
@@ -194,6 +199,10 @@ func (o output) fleet(f apiFleet, now time.Time) error {
 		rows[i] = []string{plain.Text(n.ID), n.condition(now), known(n.SeatsHeld), turnsCell(n.Load), waitingCell(n.Load), known(n.CompanyRevision), n.roleList(), n.labelList()}
 	}
 	err = o.table([]string{"NODE", "STATE", "SEATS", "TURNS", "WAITING", "REVISION", "ROLES", "LABELS"}, rows)
+
+	if err == nil {
+		err = o.sandboxHosts(f.Sandboxes)
+	}
 	if err == nil {
 		err = o.alarms(f.Alarms, now)
 	}

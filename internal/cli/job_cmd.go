@@ -26,8 +26,8 @@ needs approval. Whichever node holds the seat when the job finishes resumes the 
 }
 
 const (
-	jobFields = `id handle kind state outcome end why to by decidedAt brief question answer title tool arguments requestedArgumentsText rule result exitCode reply next
-  launch node owner epoch conversation eventIds created ended`
+	jobFields = `id handle kind state queued outcome end why to by decidedAt brief question answer title tool arguments requestedArgumentsText rule result exitCode reply next
+  launch placed node owner epoch conversation eventIds created ended`
 	jobMarks = ` marks { kind job text }`
 	jobQuery = `query($id: ID!) { job(id: $id) { ` + jobFields + jobMarks + ` } }`
 	// jobShowQuery makes the node read the record of turns, so commands that poll do not use it.
@@ -120,6 +120,9 @@ jobs of the last seven days. FOR is the person who decides. If it shows -, any o
 decide. ABOUT begins with the job's marks, such as [SAME_CALL_WAITS]; "tenure job show"
 explains them.
 
+If a job is queued, or its role has sandbox.placement, NODE says where each sandbox runs, or
+why the job waits. A queued job has the state RUNNING.
+
 --since and --until select by a job's creation time, and imply --all. For the approvals of jobs
 that are no longer kept, use "tenure call ls --since".`,
 		Example: "  tenure job ls\n  tenure job ls --for ada --state waiting\n  tenure job ls --seat dev --all -o json\n  tenure job ls --since 2h",
@@ -171,7 +174,8 @@ func (c *cli) listJobs(cmd *cobra.Command, cl *client.Client, query string, vari
 		jobs = append(jobs, got.Jobs.Nodes()...)
 		more, variables["after"] = got.Jobs.PageInfo.HasNextPage, got.Jobs.PageInfo.EndCursor
 	}
-	return listing[apiJob]{
+
+	return withNodes(listing[apiJob]{
 		whole: map[string]any{"jobs": jobs}, items: jobs,
 		header: []string{"ID", "SEAT", "KIND", "STATE", "OUTCOME", "FOR", "CREATED", "ABOUT"},
 		row: func(j apiJob) []string {
@@ -181,7 +185,7 @@ func (c *cli) listJobs(cmd *cobra.Command, cl *client.Client, query string, vari
 			}
 			return []string{plain.Text(j.ID), plain.Text(j.Handle), string(j.Kind), string(j.State), outcome, given(j.To), ago(&j.Created, c.now()), j.flags() + brief(*cmp.Or(j.Title, new(j.subject())))}
 		},
-	}.write(c.output(cmd))
+	}).write(c.output(cmd))
 }
 
 func (c *cli) jobShowCommand() *cobra.Command {
@@ -191,7 +195,10 @@ func (c *cli) jobShowCommand() *cobra.Command {
 		Long: `Shows a job in full. For an approval, the arguments are exactly those with which the call
 is made; "requested" has the agent's, if the approver changed them. "rule" is the rule that
 asked for the approval. While it waits, it also shows who wrote the mail that led to it, that
-mail, and the agent's reason. Senders choose their own names.`,
+mail, and the agent's reason. Senders choose their own names.
+
+For a sandbox, "node" is where it runs. A job that is "queued" has no node yet, and "why"
+says what it waits for.`,
 		Example: "  tenure job show ID\n  tenure job show ID -o json | jq -r .result",
 		Args:    oneArg("job id"),
 		RunE: c.connected(func(cmd *cobra.Command, cl *client.Client, args []string) error {
@@ -224,7 +231,7 @@ func (o output) job(j apiJob) error {
 		if json.Unmarshal(fields[name], &text) != nil {
 			text = string(fields[name])
 		}
-		if name == "why" && j.hasMark(text) {
+		if name == "why" && j.hasMark(text) || string(fields[name]) == "false" {
 			continue
 		}
 		add(strings.TrimSuffix(name, "ArgumentsText"), text) // "requested" keeps the column narrow

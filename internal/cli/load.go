@@ -68,7 +68,7 @@ func loadRows(l *client.Load) [][]string {
 	}
 	turns := fmt.Sprintf("%d running, %s at most", l.RunningTurns, known(l.Concurrency))
 	if l.HeldConversations > 0 {
-		turns += fmt.Sprintf("; running sandboxes take the place of %d", l.HeldConversations)
+		turns += fmt.Sprintf("; sandbox jobs take the place of %d", l.HeldConversations)
 	}
 	rows := append([][]string{{"turns", turns}, {"waiting", waitingRow(l)}}, channelRows(l)...)
 	if l.WaitsFor == nil {

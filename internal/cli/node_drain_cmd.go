@@ -41,6 +41,9 @@ a seat runs there any more. The node itself stays up. A seat with lease_ttl wait
 that long for a model's turn, plus any outside call under way. The turn continues on the
 other node.
 
+A drain does not wait for sandboxes, and they keep running. The command names those of roles
+with sandbox.placement on stderr. Let them end before you stop the machine.
+
 If that takes longer than --deadline, the command ends with exit code 4. The node then stays
 cordoned and keeps its remaining seats, and their turns go on. Ctrl-C ends the command, but
 not the drain.`,
@@ -102,6 +105,7 @@ func (c *cli) drain(cmd *cobra.Command, cl *client.Client, d *draining) error {
 	}
 	out := c.output(cmd)
 	if d.noWait {
+		warnOfSandboxes(cmd.Context(), cl, d.node)
 		return out.accepted("drain node "+d.node, op)
 	}
 	if d.from, err = strconv.ParseUint(op.Position, 10, 64); err != nil {
@@ -127,7 +131,11 @@ func (c *cli) drain(cmd *cobra.Command, cl *client.Client, d *draining) error {
 	default:
 		return err
 	}
-	return out.drained(d, c.now().Sub(began))
+
+	took := c.now().Sub(began)
+	warnOfSandboxes(cmd.Context(), cl, d.node)
+
+	return out.drained(d, took)
 }
 
 var errNotEmpty = errors.New("the node is not empty yet")

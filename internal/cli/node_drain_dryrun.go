@@ -59,6 +59,9 @@ func (c *cli) wouldDrain(cmd *cobra.Command, cl *client.Client, node string) err
 	if more := len(seats) - len(shown); more > 0 {
 		cl.Warn(plain.Count(more, "more seat") + " not shown")
 	}
+
+	warnOfSandboxes(cmd.Context(), cl, node)
+
 	out := c.output(cmd)
 	if out.format != formatText {
 		return out.json(struct {

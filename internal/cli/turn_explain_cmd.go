@@ -21,7 +21,7 @@ const explainTurnQuery = `query($handle: ID!, $id: ID!) {
   explainTurn(handle: $handle, eventId: $id) {
     mail { handle id sender actor source conversation sent text }
     turns {
-      handle eventId outcome why job { id kind tool state outcome to by decidedAt }
+      handle eventId outcome why job { id kind tool state outcome to by decidedAt queued }
       attempts {
         node epoch movedFrom moveReason began revision version models outcome error ownToolUses
         calls { tool arguments outcome error approved approvedBy requested approval { job by at revision access changed } }
@@ -224,6 +224,10 @@ func explainedJob(j explain.ExplainedJob) string {
 	if j.Tool != nil {
 		p[len(p)-1] += " of " + plain.Text(*j.Tool)
 	}
+	if j.Queued {
+		return p.String() + ": queued; `tenure job show` says why"
+	}
+
 	var how phrases
 	how.add("%s", cmp.Or(j.Outcome, j.State, new("unknown")))
 	by := "decided by %s"

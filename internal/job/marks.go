@@ -18,6 +18,7 @@ type Summary struct {
 	State                 events.JobState
 	Outcome               events.JobOutcome
 	Approved, Spent       bool
+	Queued                bool
 	Launch                int // of a sandbox
 	Created, Since        time.Time
 	Thread                Thread
@@ -32,7 +33,7 @@ func Summarize(j Record, call string) *Summary {
 	return &Summary{
 		Key: j.Key, Handle: j.Handle, To: j.To, Tool: j.Tool, Kind: j.Kind, State: j.State, Outcome: j.Outcome,
 		Approved: j.Approved, Spent: j.Spent || blank, Launch: j.Sandbox.Launch, Created: j.Created, Since: j.Since, Thread: ThreadOf(j), Call: call,
-		Taking: summarizeTaking(j),
+		Taking: summarizeTaking(j), Queued: j.Queued,
 	}
 }
 

@@ -29,6 +29,8 @@ type Hooks struct {
 	ReviewCompany func(ctx context.Context, actor string, document []byte, over uint64, beforeWait func()) review.Report
 	// Alarms has the fleet's alarms.
 	Alarms *alarm.Board
+	// SandboxHosts asks the nodes for their slots, unless no role has placed sandboxes.
+	SandboxHosts func(context.Context) (hosts []SandboxHost, placed bool, err error)
 	// ViewsChanged returns a channel that is closed at the next change of the views.
 	ViewsChanged func() <-chan struct{}
 }

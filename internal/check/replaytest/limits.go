@@ -40,6 +40,7 @@ var Unknown = map[string]string{
 	"Fleet.alarms":                           "only running nodes know them",
 	"Fleet.load":                             "only running nodes know it",
 	"Fleet.tokenFiles":                       "only running nodes know it",
+	"Fleet.sandboxes":                        "only running nodes know it",
 	"Node.load":                              "only running nodes know it",
 	"Seat.load":                              "only running nodes know it",
 	"Seat.unknownCalls":                      "only its node knows that a call without a result still runs",

@@ -43,3 +43,6 @@ func (h *Host) SuspendAndResume(ctx context.Context, j job.Record) (suspending, 
 	_, resuming = a.outcome(ctx, j)
 	return a.suspend(ctx, turn.TurnEnd{}), resuming
 }
+
+// DemandOf is demandOf.
+var DemandOf = demandOf

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -108,6 +109,8 @@ type seat struct {
 
 	startPlacer sync.Once
 	placing     chan struct{} // wakes the placer
+
+	demand atomic.Pointer[map[string]bool] // see demandOf
 
 	mu      sync.Mutex // guards what follows
 	tracked map[string]*tracked

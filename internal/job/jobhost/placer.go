@@ -95,6 +95,8 @@ func (p *placer) round(ctx context.Context, queue []*job.Record) (reasons map[st
 		}
 	}
 
+	p.demand.Store(new(demandOf(queue, role.Sandbox, nodes, halted)))
+
 	return reasons, halted
 }
 

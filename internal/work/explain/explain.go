@@ -114,7 +114,7 @@ func (f WorkFacts) job(handle, id string) *ExplainedJob {
 			}
 			return &ExplainedJob{
 				ID: id, Kind: text(j.Kind), Tool: text(j.Tool), State: text(j.State), Outcome: text(result), To: text(j.To),
-				By: text(j.By), DecidedAt: stamped(j.Decided),
+				By: text(j.By), DecidedAt: stamped(j.Decided), Queued: j.Queued,
 			}
 		}
 		if t.Handle != handle || outcome.JobResumedBy(t.ID) != id {

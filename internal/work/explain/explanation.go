@@ -85,6 +85,7 @@ type ExplainedJob struct {
 	By      *string `json:"by"`
 
 	DecidedAt *time.Time `json:"decidedAt"`
+	Queued    bool       `json:"queued,omitempty"`
 }
 
 // ExplainedCost is what the attempts reported.

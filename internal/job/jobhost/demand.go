@@ -1,0 +1,48 @@
+package jobhost
+
+import (
+	"slices"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/sandbox"
+)
+
+// WaitingForNodes counts the queued jobs of this node's seats that a new node could launch, as of the placers' last rounds.
+func (h *Host) WaitingForNodes() (n int) {
+	for _, s := range h.all() {
+		keys := s.demand.Load()
+		if keys == nil {
+			continue
+		}
+
+		for _, j := range s.jobs() {
+			if j.Queued && (*keys)[j.Key] {
+				n++
+			}
+		}
+	}
+
+	return n
+}
+
+// demandOf returns the keys of the jobs that have no room on these nodes, but would on one more. halted is why the seat
+// launches nothing at all, such as a pause or a cap.
+func demandOf(queue []*job.Record, spec *events.SandboxSpec, nodes []sandbox.Candidate, halted error) map[string]bool {
+	fitsNewNode := spec != nil && spec.Placement != nil && spec.Placement.Node == ""
+	if halted != nil || !fitsNewNode {
+		return nil
+	}
+
+	more := append(slices.Clip(nodes), sandbox.Candidate{Node: "(new)", Total: 1, Free: 1})
+	keys := map[string]bool{}
+	for _, j := range queue {
+		now, _ := sandbox.Place(nodes, homeOf(*j, spec))
+		then, _ := sandbox.Place(more, homeOf(*j, spec))
+		if now < 0 && then >= 0 {
+			keys[j.Key] = true
+		}
+	}
+
+	return keys
+}
