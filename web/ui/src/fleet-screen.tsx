@@ -7,6 +7,7 @@ import { asOf, blind, complete, nodeOf, nodes, revision, type Seat, seats } from
 import { FleetThen } from './fleet-then'
 import { failing, integrations, limits, mailSearch, parked, questions, turnSearch, unasked } from './needs'
 import { link, place } from './place'
+import { Queued, Slots, useSandboxes } from './sandboxes'
 import { When } from './when'
 import { clip, clock, count, span } from './words'
 
@@ -23,6 +24,7 @@ function FleetNow({ now }: { now: number }) {
   const away = [...held.keys()].filter((id) => id && !present.has(id)).sort()
   const dark = held.get('') ?? []
   const board = useMoves()
+  const sandboxes = useSandboxes()
   const room = Math.max(1, Math.floor(mostCells / (nodes.value.length + away.length + Math.min(1, dark.length))))
   return (
     <>
@@ -30,12 +32,14 @@ function FleetNow({ now }: { now: number }) {
         <Needs now={now} />
         <When />
       </div>
+      {sandboxes && <Queued jobs={sandboxes.queued} />}
       <div class="board" ref={board}>
         {dark.length > 0 && <Column id="" title="No node" state="nothing runs these" held={dark} room={room} />}
         {nodes.value.map((n) => (
           <Column key={n.id} id={n.id} title={n.id} state={stateOf(n, now)} ill={n.state !== 'READY' || !!n.silence} health={healthOf(n)} live held={held.get(n.id) ?? []} all={complete.value ? undefined : n.seatsHeld ?? undefined} room={room}>
             <NodeActs node={n} />
             <Drain node={n} now={now} />
+            <Slots host={sandboxes?.hosts.find((h) => h.node === n.id)} />
           </Column>
         ))}
         {away.map((id) => <Column key={id} id={id} title={id} state="gone" ill health="down" held={held.get(id)!} room={room} />)}

@@ -31,7 +31,7 @@ const seatPage = gql`query($prefix: String, $first: Int, $after: String) {
     pageInfo { hasNextPage endCursor }
   }
 }`
-const openJobs = gql`query($handle: ID) { jobs(handle: $handle, states: [RUNNING, WAITING, RESUMING, STUCK], first: 100) { edges { node { handle kind state to } } pageInfo { hasNextPage } } }`
+const openJobs = gql`query($handle: ID) { jobs(handle: $handle, states: [RUNNING, WAITING, RESUMING, STUCK], first: 100) { edges { node { handle kind state queued to } } pageInfo { hasNextPage } } }`
 const latest = gql`query($handle: ID) { turns(handle: $handle, first: 10) { edges { node { position chains conversation type tokens next completion { handle eventIds at outcome reply why } } } } }`
 const schedules = gql`query { nextSchedules(first: 5) { handle name next lastOutcome } }`
 

@@ -14,7 +14,7 @@ import type { Job, JobMarkKind, JobOutcome, JobState, Requester } from './schema
 import { Taken } from './taken'
 import { clock, excerpt, took, toolName } from './words'
 
-const fields = `id handle kind state outcome end why to by decidedAt brief question answer title tool argumentsText requestedArgumentsText rule requester { channel user issuer } exitCode launch node conversation eventIds chain created ended mayDecide marks { kind job text }`
+const fields = `id handle kind state queued outcome end why to by decidedAt brief question answer title tool argumentsText requestedArgumentsText rule requester { channel user issuer } exitCode launch node conversation eventIds chain created ended mayDecide marks { kind job text }`
 const listing = gql`query($handle: ID, $states: [JobState!], $first: Int, $after: String) {
   jobs(handle: $handle, states: $states, first: $first, after: $after) { edges { node { ${fields} } } pageInfo { hasNextPage endCursor } totalCount }
 }`
@@ -74,7 +74,7 @@ const outcomes: Record<JobOutcome, Status> = {
 
 function statusOf(job: Job): Status {
   switch (job.state) {
-    case 'RUNNING': return ['good', 'running']
+    case 'RUNNING': return job.queued ? ['waits', 'queued'] : ['good', 'running']
     case 'WAITING': return ['waits', `waits for ${job.to ?? 'an operator'}`]
     case 'READY': return ['plain', 'ready to continue']
     case 'RESUMING': return ['good', 'resuming']
@@ -101,7 +101,7 @@ function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; 
   const asks = job.state === 'WAITING' ? 'asks' : 'asked'
   const call = <>{asks}{!job.title && ' for approval'}: <b class="wraps"><bdi>{titleOf(job)}</bdi></b></>
   const what = { APPROVAL: call, QUESTION: `${asks} a question`, SANDBOX: 'started a sandbox job' }[job.kind]
-  const running = job.state === 'RUNNING'
+  const running = job.state === 'RUNNING' && !job.queued
   return (
     <div class="job">
       <div class="line"><span>{standalone ? <SeatLink handle={job.handle} /> : 'It'} {what}</span><Badge status={statusOf(job)} /></div>

@@ -289,3 +289,25 @@ test('Home says who waits for a person, and what it does not know of that', asyn
   answers['findConversations('] = null
   await reads(figures, ['not known', 'not known'])
 })
+
+test('the fleet shows slots for sandboxes, and never takes unknown ones for none', async (t) => {
+  const [{ id: node }] = JSON.parse(fleet.tenure('fleet', '-o', 'json')).nodes
+  const host = { node, closed: null, slots: 3, free: 1, jobs: [{ id: 'job-1', handle: 'dev' }, { id: 'job-2', handle: 'dev' }] }
+  let sandboxes = { queued: 4, hosts: [host] }
+  const page = await open(t, 'fleet', { 'sandboxes {': () => sandboxes && { fleet: { sandboxes } } })
+  const shown = page.locator('.slots')
+  await reads(shown, ['4 jobs are queued.', '1 of 3 slots free. Sandboxes running: 2 of dev.'])
+  sandboxes = { queued: 0, hosts: [{ node, closed: null, slots: null, free: null, jobs: null }] }
+  await reads(shown, ['Its sandboxes and slots are not known.'])
+  sandboxes = { queued: 0, hosts: [{ ...host, closed: 'draining', free: 0 }] }
+  await reads(shown, ['It takes no new sandbox. Sandboxes still running: 2 of dev.'])
+  sandboxes = null
+  await reads(shown, ['It is not known how many jobs are queued.', 'Its sandboxes and slots are not known.'])
+})
+
+test('a job that waits for one of the slots says why, and does not seem to run', async (t) => {
+  const job = { id: 'job-1', handle: 'dev', kind: 'SANDBOX', state: 'RUNNING', queued: true, why: 'waits for room: a: cordoned', exitCode: null, eventIds: [], created: at(0) }
+  const page = await open(t, 'jobs?job=job-1', { 'job(id': { job } })
+  await reads(page.locator('.job .badge'), ['queued'])
+  await reads(page.locator('.job .verbatim'), [job.why])
+})
