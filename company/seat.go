@@ -107,12 +107,7 @@ func readRunner(n strictyaml.Place, providers map[string]Provider) RunnerSpec {
 	if !ok {
 		return r
 	}
-	kind, named := "", 0
-	for _, key := range runnerKinds {
-		if _, has := fields.Get(key); has {
-			kind, named = key, named+1
-		}
-	}
+	kind, named := namedRunner(fields)
 	of, _ := fields.Get(kind)
 	args, hasArgs := fields.Get("args")
 	prompt, hasPrompt := fields.Get("prompt")
@@ -170,6 +165,18 @@ func readRunner(n strictyaml.Place, providers map[string]Provider) RunnerSpec {
 	}
 	r.readOptions(fields, kind)
 	return r
+}
+
+// namedRunner returns the key of a runner that the fields name, and how many they name.
+func namedRunner(fields strictyaml.Map) (kind string, named int) {
+	for _, key := range runners.Keys() {
+		if _, has := fields.Get(key); has {
+			kind = key
+			named++
+		}
+	}
+
+	return kind, named
 }
 
 // readOptions reads the keys that only some kinds of runner have.

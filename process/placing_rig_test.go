@@ -39,13 +39,15 @@ type placingDesk struct {
 	nodes    map[string]*hosted
 	machines map[string]*sandboxtest.Fake
 	jobs     map[string]string // ids by task
-	slow     atomic.Bool       // see slowMachine
+
+	slow, deaf atomic.Bool // see slowMachine
 }
 
-// slowMachine takes a second to count its sandboxes while the desk is slow, so that a test can act during a reservation.
+// While the desk is slow, a slowMachine takes a second to count its sandboxes, so that a test can act during a reservation.
+// While it is deaf, no start arrives.
 type slowMachine struct {
 	*sandboxtest.Fake
-	slow *atomic.Bool
+	slow, deaf *atomic.Bool
 }
 
 func (m slowMachine) Running(ctx context.Context) ([]sandbox.Ref, error) {
@@ -53,6 +55,13 @@ func (m slowMachine) Running(ctx context.Context) ([]sandbox.Ref, error) {
 		retry.Sleep(ctx, time.Second)
 	}
 	return m.Fake.Running(ctx)
+}
+
+func (m slowMachine) Start(ctx context.Context, ref sandbox.Ref, in sandbox.Input) error {
+	if m.deaf.Load() {
+		return sandboxtest.ErrSilent
+	}
+	return m.Fake.Start(ctx, ref, in)
 }
 
 func atPlacingDesk(t *testing.T, test func(*testing.T, *placingDesk)) {
@@ -82,7 +91,7 @@ func (d *placingDesk) join(id string, slots config.OrAuto) *hosted {
 
 	d.nodes[id] = boot(d.t, d.Fleet, id, []byte(d.doc), func(g *process.Given) {
 		g.Runner = nil
-		g.SandboxMachine = slowMachine{d.machines[id], &d.slow}
+		g.SandboxMachine = slowMachine{d.machines[id], &d.slow, &d.deaf}
 		g.Config.Seat.Sandboxes = slots
 	})
 

@@ -229,3 +229,17 @@ func TestPlacingLaunchesNothingThatEndsDuringItsReservation(t *testing.T) {
 		})
 	}
 }
+
+func TestPlacingDoesNotLoseALaunchThatIsStarting(t *testing.T) {
+	atPlacingDesk(t, func(t *testing.T, d *placingDesk) {
+		d.deaf.Store(true)
+		d.give("t1")
+		d.expectRunning()
+
+		d.deaf.Store(false)
+		d.expectRunning("b:t1")
+		if j := d.job("t1"); j.Sandbox.Launch != 1 {
+			t.Errorf("it took %d launches", j.Sandbox.Launch)
+		}
+	})
+}
