@@ -16,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/model/answer"
 	"github.com/seat-tenure/tenure/internal/support/tracing"
 )
 
@@ -106,7 +107,7 @@ func (e *Endpoint) post(ctx context.Context, question []byte, x exchange, silenc
 		paced := pace(ctx, from, asked)
 		defer paced.end()
 		buffered := bufio.NewReaderSize(silence.watch(paced), streamBuffer)
-		if from = buffered; isStream(buffered) {
+		if from = buffered; answer.IsStream(buffered) {
 			return e.readStream(buffered, x, silence, paced.rests)
 		}
 	}

@@ -9,13 +9,14 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/model/answer"
 )
 
 // Limits of a stream.
 const (
 	defaultStall = 5 * time.Minute // a model may think that long without a word
 	lingerFor    = 250 * time.Millisecond
-	maxStream    = 64 << 20 // bytes; each token comes in an event of some hundred
 	streamBuffer = 4 << 10
 )
 
@@ -39,7 +40,6 @@ const doneEvent = "[DONE]"
 // readStream returns the response that a stream of events adds up to. While bursts reports true, pieces of text that have
 // arrived together are taken as one.
 func (e *Endpoint) readStream(from *bufio.Reader, x exchange, silence *stallTimer, bursts func() bool) ([]byte, error) {
-	events := eventReader{from: from, left: maxStream}
 	silence.byEvent = true
 	progress := x.stream.made()
 	add := func(data []byte) (last bool, err error) {
@@ -58,9 +58,9 @@ func (e *Endpoint) readStream(from *bufio.Reader, x exchange, silence *stallTime
 		_, err := add(progress.frame.release())
 		return err
 	}
-	events.beforeWait = release
+	events := answer.NewEventReader(from, release)
 	for last := false; !last; {
-		name, data, err := events.next()
+		name, data, err := events.Next()
 		if err == nil && name != "error" && bursts() && progress.frame.hold(data) {
 			continue
 		}
@@ -121,82 +121,6 @@ func (e *Endpoint) failedMidway(f failure) error {
 		later.rejected = false
 	}
 	return err
-}
-
-// isStream reports whether a body is no JSON and no page. Endpoints that ignore the wish for a stream are not rare, and
-// neither is a wrong Content-Type.
-func isStream(body *bufio.Reader) bool {
-	for range maxAnswer {
-		start, err := body.Peek(1)
-		if err != nil {
-			break
-		}
-		if c := rune(start[0]); !strings.ContainsRune(" \t\r\n", c) {
-			return !strings.ContainsRune("{[<", c)
-		}
-		_, _ = body.Discard(1) // routers send white space to keep the connection open
-	}
-	return true
-}
-
-// An eventReader reads server-sent events.
-type eventReader struct {
-	from       *bufio.Reader
-	left       int          // bytes that may still come
-	beforeWait func() error // is called before a read that may have to wait for the endpoint
-
-	line, data []byte // are used again
-}
-
-var errLongStream = errors.New("it is too long")
-
-// next returns the next event that has data, or io.EOF. A last event that lacks its empty line counts: if it is cut
-// off, it is no JSON. The data is valid until the next call.
-func (r *eventReader) next() (name string, data []byte, err error) {
-	for data = r.data[:0]; ; {
-		line, err := r.readLine()
-		if err != nil && !errors.Is(err, io.EOF) {
-			return "", nil, err
-		}
-		field, value, _ := bytes.Cut(line, []byte(":"))
-		switch string(bytes.TrimPrefix(field, []byte("\ufeff"))) {
-		case "event":
-			name = string(bytes.TrimSpace(value))
-		case "error": // older builds of llama.cpp
-			name, data = "error", bytes.Clone(value)
-		case "data":
-			data = append(append(data, '\n'), value...)
-		}
-		if len(line) > 0 && err == nil {
-			continue
-		}
-		r.data = data
-		if data = bytes.TrimSpace(data); len(data) > 0 {
-			return name, data, nil
-		}
-		name, data = "", r.data[:0]
-		if err != nil {
-			return "", nil, err
-		}
-	}
-}
-
-// readLine returns a line without its end. The line is valid until the next call.
-func (r *eventReader) readLine() ([]byte, error) {
-	if there, _ := r.from.Peek(r.from.Buffered()); bytes.IndexByte(there, '\n') < 0 {
-		if err := r.beforeWait(); err != nil {
-			return nil, err
-		}
-	}
-	for r.line = r.line[:0]; ; {
-		part, err := r.from.ReadSlice('\n')
-		if r.left -= len(part); r.left < 0 || len(r.line) > maxAnswer {
-			return nil, errLongStream
-		}
-		if r.line = append(r.line, part...); !errors.Is(err, bufio.ErrBufferFull) {
-			return bytes.TrimRight(r.line, "\r\n"), err
-		}
-	}
 }
 
 // A stallTimer ends a request whose endpoint is silent for too long.

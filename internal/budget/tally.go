@@ -111,6 +111,12 @@ func (t *Tally) AddAt(r Report, p *Price) {
 	}
 }
 
+// AddTotal counts the Total of another tally.
+func (t *Tally) AddTotal(total events.Usage) {
+	t.used = add(t.used, excess(total, events.Usage{})) // a negative figure takes nothing away
+	t.cost += float64(max(0, total.MicroUSD))
+}
+
 // Set replaces provisional figures with totals. Tokens that were counted stay.
 func (t *Tally) Set(r Report) {
 	r.Input, r.Cached, r.Output = max(r.Input, t.used.Input), max(r.Cached, t.used.Cached), max(r.Output, t.used.Output)

@@ -40,6 +40,9 @@ const (
 
 // A Proxy serves one program. Its functions are called from several goroutines.
 type Proxy struct {
+	// Own, unless nil, answers the requests for the proxy's own Address. Set it before Connect.
+	Own http.Handler
+
 	allowed hostlist.List
 	fence   func() error
 	refused func(target, why string)
@@ -56,16 +59,23 @@ func New(entries []string, fence func() error, refused func(target, why string))
 	return &Proxy{allowed: allowed, fence: fence, refused: refused, machine: thisMachine()}, err
 }
 
+// Address returns where the proxy listens in the program's network.
+func (p *Proxy) Address() netip.AddrPort {
+	local := p.allowed.LocalPorts()
+	at := netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), usualPort)
+	for slices.Contains(local, at) {
+		at = netip.AddrPortFrom(at.Addr(), at.Port()+1)
+	}
+	return at
+}
+
 // Connect gives a program a network of its own, whose only way out is the proxy. That lasts as long as the program,
 // also if ctx ends before.
 //
 // Many clients never send a request for localhost to a proxy, so each listed local port also gets a listener.
 func (p *Proxy) Connect(ctx context.Context, program *child.Program) {
 	local := slices.DeleteFunc(p.allowed.LocalPorts(), func(at netip.AddrPort) bool { return at.Port() < firstUnprivileged })
-	at := netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), usualPort)
-	for slices.Contains(local, at) {
-		at = netip.AddrPortFrom(at.Addr(), at.Port()+1)
-	}
+	at := p.Address()
 	program.Network = &child.Network{
 		Listen: append([]netip.AddrPort{at}, local...),
 		Serve: func(stop <-chan struct{}, listeners []net.Listener) {
@@ -126,6 +136,14 @@ func silent() *log.Logger { return slog.NewLogLogger(slog.DiscardHandler, slog.L
 var defaultPorts = map[string]uint16{"http": 80, "https": 443}
 
 func (p *Proxy) handle(w http.ResponseWriter, r *http.Request) {
+	if p.Own != nil && (r.URL.Host == "" || r.URL.Host == p.Address().String()) {
+		// A tunnel to this server is the connection itself, so an empty answer opens it.
+		if r.Method != http.MethodConnect {
+			p.Own.ServeHTTP(w, r)
+		}
+		return
+	}
+
 	scheme := r.URL.Scheme
 	if r.Method == http.MethodConnect {
 		scheme = "https"

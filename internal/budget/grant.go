@@ -1,0 +1,27 @@
+package budget
+
+import "github.com/seat-tenure/tenure/events"
+
+// A Grant is the room that the caps had when a sandbox's launch started. MaxAmount stands for a unit without a cap, so
+// the zero Grant allows nothing.
+type Grant struct {
+	Tokens   int64  `json:"tokens"`
+	MicroUSD int64  `json:"micro_usd"`
+	Price    *Price `json:"price,omitempty"` // of the role
+}
+
+// Exhausted reports whether a launch that has used so much may make no further request.
+func (g Grant) Exhausted(used events.Usage) bool {
+	return used.Tokens() >= g.Tokens || used.MicroUSD >= g.MicroUSD
+}
+
+// Left returns the least that a cap of that unit has left, or MaxAmount if there is no such cap.
+func Left(gauges []Gauge, unit Unit) int64 {
+	left := int64(MaxAmount)
+	for _, g := range gauges {
+		if g.Unit == unit {
+			left = min(left, max(0, g.Limit-g.Used))
+		}
+	}
+	return left
+}

@@ -1,0 +1,89 @@
+package meter
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/budget"
+	"github.com/seat-tenure/tenure/internal/budget/allowance"
+)
+
+// Grant returns the room that the seat's caps, the company's and the party's allowance leave for a launch. It reserves
+// nothing. It returns an error if the room is unknown.
+func (m *Meter) Grant(ctx context.Context, seat, party string) (budget.Grant, error) {
+	c, _ := m.company()
+	role, found := c.Role(seat)
+	if !found {
+		return budget.Grant{}, unknown(fmt.Errorf("the company has no seat %q any more", seat))
+	}
+
+	work := Work{Party: allowance.Parse(party), Begun: true}
+	grant := budget.Grant{Tokens: budget.MaxAmount, MicroUSD: budget.MaxAmount, Price: role.Price}
+	if !m.capped(seat, stepCap) && !m.capped(work.Party.Seat, stepCap) {
+		return grant, nil
+	}
+
+	read := func(l *budget.Ledger, c company.Company, now time.Time) {
+		grant.Tokens = m.left(l, c, now, work, seat, budget.Tokens)
+		grant.MicroUSD = m.left(l, c, now, work, seat, budget.USD)
+	}
+	err := throughElection(ctx, func(ctx context.Context) error {
+		if err := m.sync(ctx, read); err != nil {
+			return unknown(err)
+		}
+		return nil
+	})
+	switch {
+	case err != nil:
+		return budget.Grant{}, err
+	case grant.MicroUSD < budget.MaxAmount && grant.Price == nil: // the cap of the seat that the party wrote to
+		return budget.Grant{}, fmt.Errorf("a usd cap covers this work, and %s has no price; write price: into that role", seat)
+	}
+
+	return grant, nil
+}
+
+// left returns the largest amount of a unit that the caps and the allowances admit. The caller holds mu.
+func (m *Meter) left(l *budget.Ledger, c company.Company, now time.Time, w Work, seat string, unit budget.Unit) int64 {
+	most := budget.Left(gaugesOf(l, c, seat, now), unit)
+	if w.Party.IsZero() {
+		return most
+	}
+
+	// A bisection, so that the rules of allowances stay in one place.
+	ofUnit := func(limit budget.Cap) bool { return limit.Unit == unit }
+	var admitted int64
+	for admitted < most {
+		amount := (admitted + most + 1) / 2
+		if m.overAllowance(l, c, now, w, seat, events.Usage{Input: amount, MicroUSD: amount}, ofUnit) == nil {
+			admitted = amount
+		} else {
+			most = amount - 1
+		}
+	}
+
+	return admitted
+}
+
+// LaunchCounted charges what the model proxy of a launch has counted: an events.Usage in JSON. Without one, the launch
+// counts as unreported. Repeats add nothing.
+func (m *Meter) LaunchCounted(ctx context.Context, seat, id, party string, usage []byte) {
+	var total *events.Usage
+	record := id + ".usage"
+	if json.Unmarshal(usage, &total) != nil || total == nil {
+		total = &events.Usage{Unreported: 1}
+		record = id + ".unknown" // so that it displaces no figures that come before or after it
+	}
+
+	a := m.newAttempt(seat, "")
+	a.change(func() {
+		a.record.Attempt = record
+		a.record.Party = party
+		a.tally.AddTotal(*total)
+	})
+	a.End(ctx)
+}

@@ -1,0 +1,124 @@
+package modelproxy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/budget"
+)
+
+var (
+	errExhausted = errors.New("this launch has used the room that its budget had at its start; raise the cap, or wait until it resets")
+	errSealed    = errors.New("this launch is ending")
+)
+
+// An account decides which requests a launch may make. From its admission on, a request is either open or in settled.
+type account struct {
+	grant budget.Grant
+	store func(events.Usage) error // called under mu, so that totals are stored in order
+
+	mu        sync.Mutex
+	settled   budget.Tally
+	estimated bool // some of settled is
+	open      map[*request]struct{}
+	changed   chan struct{} // closed and replaced when a request is settled
+	sealed    bool
+}
+
+// total counts open requests at their estimates. The caller holds mu.
+func (a *account) total() events.Usage {
+	tally := a.settled
+	estimated := a.estimated
+	for q := range a.open {
+		tally.Add(q.estimate)
+		estimated = estimated || !q.free
+	}
+
+	total := tally.Total()
+	if estimated {
+		total.Unreported = 1
+	}
+
+	return total
+}
+
+// admit opens a request. It waits while those that are open might use up the grant.
+func (a *account) admit(ctx context.Context, q *request) error {
+	for {
+		retry, err := a.tryAdmit(q)
+		if retry == nil {
+			return err
+		}
+		select {
+		case <-retry:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+func (a *account) tryAdmit(q *request) (retry <-chan struct{}, _ error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	switch {
+	case a.sealed:
+		return nil, errSealed
+	case a.grant.Exhausted(a.settled.Total()):
+		return nil, errExhausted
+	case a.grant.Exhausted(a.total()):
+		return a.changed, nil
+	}
+
+	a.open[q] = struct{}{}
+	if err := a.store(a.total()); err != nil {
+		delete(a.open, q)
+		return nil, fmt.Errorf("the node cannot record the launch's usage: %w", err)
+	}
+
+	return nil, nil
+}
+
+// settle replaces the estimate of an open request.
+func (a *account) settle(q *request, c charge) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	delete(a.open, q)
+	a.settled.Add(c.Report)
+	a.estimated = a.estimated || c.estimated
+	_ = a.store(a.total()) // if it fails, the stored estimate stands, and the next admission tries again
+
+	close(a.changed)
+	a.changed = make(chan struct{})
+}
+
+// Usage returns what the launch has used. Requests that are under way count at their estimates. Unreported is 1 if
+// any figure is an estimate.
+func (a *account) Usage() events.Usage {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.total()
+}
+
+// Seal refuses all further requests, so that Usage covers every request that the launch will ever have made.
+func (a *account) Seal() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.sealed = true
+}
+
+// awaitSettled returns once no request is open.
+func (a *account) awaitSettled() {
+	for {
+		a.mu.Lock()
+		open := len(a.open)
+		changed := a.changed
+		a.mu.Unlock()
+		if open == 0 {
+			return
+		}
+		<-changed
+	}
+}

@@ -1,0 +1,165 @@
+package modelproxy
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/budget"
+	"github.com/seat-tenure/tenure/internal/model/answer"
+)
+
+// statusOriginTimeout is Cloudflare's form of a gateway timeout.
+const statusOriginTimeout = 524
+
+var usageReaders = map[string]func([]byte) *answer.Usage{
+	company.APIAnthropic: answer.AnthropicUsage,
+	company.APIResponses: answer.ResponseUsage,
+	company.APIChat:      answer.ChatUsage,
+}
+
+// usageObject is the member usage of an answer.
+type usageObject = map[string]json.RawMessage
+
+// A reading is what an answer has shown of its usage.
+type reading struct {
+	api    string
+	usage  usageObject // the latest value of each member
+	final  bool        // no later event would raise usage
+	size   int         // in bytes
+	broken error       // why the answer was not read to its end
+}
+
+// readAnswer reads an answer to its end, whether it is streamed or not.
+func readAnswer(api string, body io.Reader) reading {
+	r := reading{api: api, usage: usageObject{}}
+	from := bufio.NewReader(body)
+	if answer.IsStream(from) {
+		r.broken = r.readEvents(from)
+		return r
+	}
+
+	data, err := io.ReadAll(io.LimitReader(from, answer.MaxSize+1))
+	if len(data) > answer.MaxSize {
+		err = errors.New("the answer is too long")
+	}
+	r.add(data)
+	r.broken = err
+	r.final = err == nil
+
+	return r
+}
+
+func (r *reading) readEvents(from *bufio.Reader) error {
+	events := answer.NewEventReader(from, func() error { return nil })
+	for {
+		_, data, err := events.Next()
+		switch {
+		case errors.Is(err, io.EOF):
+			r.final = r.final || r.api == company.APIChat // its chunks have no type
+			return nil
+		case err != nil:
+			return err
+		}
+		r.add(data)
+	}
+}
+
+// add takes in one event, or a whole answer.
+func (r *reading) add(data []byte) {
+	r.size += len(data)
+	if !bytes.Contains(data, []byte(`"usage"`)) {
+		return
+	}
+
+	type part struct{ Usage usageObject }
+	var event struct {
+		part
+		Type              string
+		Message, Response part
+		Choices           []part
+	}
+	_ = json.Unmarshal(data, &event) // a member of another type must not spoil the rest
+	for _, p := range append(event.Choices, event.Message, event.Response, event.part) {
+		for name, value := range p.Usage {
+			filler := string(value) == "null" || string(value) == "0" // as gateways write for what they stated earlier
+			if !filler || r.usage[name] == nil {
+				r.usage[name] = value
+			}
+		}
+	}
+
+	switch event.Type {
+	case "message_delta":
+		r.final = r.final || event.Usage["output_tokens"] != nil
+	case "response.completed", "response.incomplete", "response.failed":
+		r.final = true
+	}
+}
+
+// stated returns the figures of a usage, and false if it has none that can be true.
+func stated(api string, usage usageObject) (budget.Report, bool) {
+	body, _ := json.Marshal(map[string]usageObject{"usage": usage}) // it was decoded from JSON
+	u := usageReaders[api](body)
+	r := budget.Report{Input: u.Input, Cached: u.Cached, Written: u.Written, Output: u.Output, USD: u.USD, Priced: u.USD > 0}
+	return r, u.Reported && r.Plausible()
+}
+
+// report returns the figures that the answer has stated so far.
+func (r *reading) report() (budget.Report, bool) {
+	total, known := stated(r.api, r.usage)
+
+	// Anthropic's totals leave out the runs of a model that compact the conversation.
+	var runs []usageObject
+	var sum budget.Report
+	_ = json.Unmarshal(r.usage["iterations"], &runs) // most answers have none
+	for _, run := range runs {
+		if u, ok := stated(r.api, run); ok {
+			sum = budget.Report{Input: sum.Input + u.Input, Cached: sum.Cached + u.Cached, Written: sum.Written + u.Written, Output: sum.Output + u.Output}
+		}
+	}
+	if sum.Input+sum.Output > total.Input+total.Output {
+		return sum, true
+	}
+
+	return total, known
+}
+
+// A charge is what one request counts as.
+type charge struct {
+	budget.Report
+	estimated bool
+}
+
+// unanswered is the charge of a request on which the model may have worked up to its limit.
+func (q request) unanswered() charge { return charge{q.estimate, !q.free} }
+
+// answered decides what a request counts as, given the status and the reading of its answer.
+func (q request) answered(status int, r reading) charge {
+	report, known := r.report()
+	switch {
+	case q.free:
+		return charge{}
+	case known && r.final:
+		return charge{Report: report}
+	case status == http.StatusGatewayTimeout || status == statusOriginTimeout:
+		return q.unanswered()
+	case status >= http.StatusMultipleChoices:
+		return charge{}
+	case !known:
+		report = budget.Report{Input: q.estimate.Input}
+	}
+
+	output := q.estimate.Output
+	if r.broken == nil { // the provider has ended it, so the model wrote no more than came
+		output = min(output, tokensIn(r.size))
+	}
+	report.Output = max(report.Output, output)
+	report.Priced = false
+
+	return charge{report, true}
+}
