@@ -252,7 +252,7 @@ trial-archive: build ## 1,000 approved calls through kills, a freeze and an outa
 	@$(ARCHIVE_TRIAL) -run '^TestInAFolder$$' $(ARGS) | $(QUIET) | tools/expect '^--- PASS'
 
 # Each part is a target interop-NAME. They take too long for `make ci`.
-INTEROP := adapters agents frameworks service acp archive webhooks openapi prometheus proxies containers howto portable web install race
+INTEROP := adapters agents model-key frameworks service acp archive webhooks openapi prometheus proxies containers howto portable web install race
 
 .PHONY: interop
 interop: ## slow trials against outside programs, outside CI; ONLY=part,part chooses
@@ -305,6 +305,10 @@ interop-containers:
 .PHONY: interop-agents
 interop-agents:
 	@tools/agents/run $(CURDIR)/.cache/agents slow
+
+.PHONY: interop-model-key
+interop-model-key:
+	@tools/agents/run $(CURDIR)/.cache/agents model-key
 
 OLLAMA ?= ollama
 

@@ -60,6 +60,8 @@ func (c *Company) checkBudgets(roles strictyaml.Place) {
 			places[i].Refuse("a usd cap covers "+r.Handle+", and one of its models has no price", "write price: {input: 2, cached: 0.2, output: 10}, in dollars per million tokens, into each model, or into the role for those without")
 		case covers(budget.USD) && r.unpriced():
 			places[i].Refuse("a usd cap covers "+r.Handle+", which reports no cost and has no price", "write price: {input: 2, cached: 0.2, output: 10}, in dollars per million tokens")
+		case covers(budget.USD) && r.sandboxUnpriced():
+			places[i].Refuse("a usd cap covers "+r.Handle+", and its sandbox's model has no price", "write price: {input: 2, cached: 0.2, output: 10}, in dollars per million tokens, into the role")
 		case runner.Model && !runner.Tokens && (covers(budget.USD) || covers(budget.Tokens)) && !covers(budget.Turns):
 			places[i].Warn("a cli agent reports no usage, so what "+r.Handle+" spends counts against no cap", "write budget: {turns: {day: 100}}")
 		}

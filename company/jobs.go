@@ -61,7 +61,7 @@ type humans struct {
 }
 
 // read reads the keys of a role that concern jobs. The role's kind, runner, program and servers must have been read.
-func (h *humans) read(role *Role, fields strictyaml.Map) {
+func (h *humans) read(role *Role, fields strictyaml.Map, providers map[string]Provider) {
 	if role.Kind == Human {
 		refuseProgram(fields, "a human has no jobs", "supervisor", "approve", "sandbox")
 		if n, ok := fields.Get("slack_user"); ok {
@@ -80,7 +80,7 @@ func (h *humans) read(role *Role, fields strictyaml.Map) {
 		role.Approve = readApprove(n, *role)
 	}
 	if n, ok := fields.Get("sandbox"); ok {
-		role.Sandbox = readSandbox(n, *role)
+		role.Sandbox = readSandbox(n, *role, providers)
 	}
 }
 
@@ -146,8 +146,8 @@ func (s ToolServer) mayMatch(entry string) bool {
 	return strings.HasPrefix(entry, s.Name+"__") || approves(entry, s.Name+"__")
 }
 
-func readSandbox(n strictyaml.Place, role Role) *events.SandboxSpec {
-	fields, ok := n.Fields("command", "provider", "env", "timeout", "keep", "lost_after", "placement", "retries")
+func readSandbox(n strictyaml.Place, role Role, providers map[string]Provider) *events.SandboxSpec {
+	fields, ok := n.Fields("command", "provider", "env", "timeout", "keep", "lost_after", "placement", "retries", "model_provider")
 	if !ok {
 		return nil
 	}
@@ -178,12 +178,13 @@ func readSandbox(n strictyaml.Place, role Role) *events.SandboxSpec {
 		s.Memory, s.CPU, s.Processes = role.Limits.Memory, role.Limits.CPU, role.Limits.Processes
 	}
 
+	readSandboxModel(s, fields, providers)
 	readSandboxPlacement(fields, s)
 	s.Retries = readRetries(fields)
 	s.Timeout = readSandboxTime(fields, "timeout", defaultSandboxTimeout)
 	s.Keep = readSandboxTime(fields, "keep", keep)
 	s.LostAfter = readSandboxTime(fields, "lost_after", defaultLostAfter)
-	if size := len(fmt.Sprint(s.Command, s.Env, s.Provider, s.ProviderEnv)); size > maxSandboxText {
+	if size := len(fmt.Sprint(s.Command, s.Env, s.Provider, s.ProviderEnv)) + modelSize(s.Model); size > maxSandboxText {
 		n.Refuse(fmt.Sprintf("has %d bytes of arguments and variables, and at most %d are allowed", size, maxSandboxText), "put long texts into files")
 	}
 	return s

@@ -213,7 +213,7 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, named de
 			}
 		}
 		refuseProgram(fields, "a human has no programs", "secrets", "env", "user", "dir", "limits", "confine", "network")
-		people.read(&role, fields)
+		people.read(&role, fields, named.providers)
 		return role
 	}
 	if placement, has := fields.Get("placement"); has {
@@ -247,7 +247,7 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, named de
 	role.readRules(fields)
 	role.readBind(fields)
 	role.readApprovalTitles(fields)
-	people.read(&role, fields)
+	people.read(&role, fields, named.providers)
 	if broken, has := fields.Get("when_broken"); has {
 		role.Again = readWhenBroken(broken)
 	}

@@ -27,6 +27,9 @@ type SandboxSpec struct {
 	Processes int     `json:"processes,omitempty"`
 
 	Network *NetworkSpec `json:"network,omitempty"` // nil: it has the node's
+
+	// Model is nil unless the node attaches a model's key for the command, and counts its tokens. It needs Network.
+	Model *ModelProviderSpec `json:"model_provider,omitempty"`
 }
 
 // SandboxPlacement selects the nodes that may host a sandbox. The zero value selects all.

@@ -107,7 +107,8 @@ func (e *Endpoint) post(ctx context.Context, question []byte, x exchange, silenc
 		paced := pace(ctx, from, asked)
 		defer paced.end()
 		buffered := bufio.NewReaderSize(silence.watch(paced), streamBuffer)
-		if from = buffered; answer.IsStream(buffered) {
+		from = buffered
+		if answer.IsStream(buffered) {
 			return e.readStream(buffered, x, silence, paced.rests)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
@@ -41,8 +42,15 @@ func (n *Node) wireJobs(memories *memory.Memories, sandboxes sandbox.Provider, s
 		Launched: func(ctx context.Context, t commands.Tenure, j job.Record) {
 			meter.Launched(ctx, t.Lease.ID, launch(j), j.Baggage.Party)
 		},
+		Room: func(ctx context.Context, j job.Record) (budget.Headroom, error) {
+			return meter.Headroom(ctx, j.Handle, j.Baggage.Party)
+		},
 		Exited: func(ctx context.Context, t commands.Tenure, j job.Record, usage json.RawMessage) {
-			meter.LaunchUsed(ctx, t.Lease.ID, launch(j), j.Baggage.Party, usage)
+			charge := meter.LaunchUsed
+			if j.Spec.Model != nil {
+				charge = meter.LaunchCounted
+			}
+			charge(ctx, t.Lease.ID, launch(j), j.Baggage.Party, usage)
 		},
 	})
 	n.Metrics.ReadJobs(jobs.States)

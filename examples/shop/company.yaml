@@ -11,6 +11,9 @@ company:
 
 estate: {} # shared tasks, pages and files
 
+providers:
+  anthropic: {key: anthropic-key} # for dev's coder
+
 servers:
   shop:
     url: https://shop.example/api
@@ -146,11 +149,12 @@ roles:
     seat_tools: [add_task, claim_task, get_task, update_task, run_sandbox, withdraw] # no issue can have it write shared pages
     supervisor: ada
     confine: bwrap # or the coder could read the node's token, and approve refunds with it
-    network: [api.anthropic.com, github.com, registry.npmjs.org] # its model, the repository, and what the tests download
-    secrets: {anthropic: anthropic-key, repository: repository-url}
+    network: [github.com, registry.npmjs.org] # the repository, and what the tests download
+    secrets: {repository: repository-url}
     sandbox:
       command: [on-branch.sh, claude, -p, --max-budget-usd, "5", --allowedTools, "Bash,Edit,Write"]
-      env: {REPOSITORY: "${secret:repository}", ANTHROPIC_API_KEY: "${secret:anthropic}"}
+      env: {REPOSITORY: "${secret:repository}"}
+      model_provider: anthropic # the node attaches the key, and counts the tokens at the role's price
       timeout: 2h
 
   - handle: reporter

@@ -121,6 +121,8 @@ func jobKeys() keys {
 			"lost_after": duration.byDefault("15m").doc("How long a sandbox may be unreachable before it counts as lost."),
 			"placement":  node{"anyOf": []node{enum("any"), placement()}}.doc("The nodes in whose slots it may run; by default it runs on the seat's holder."),
 			"retries":    integer(0, 10).byDefault(0).doc("How often a lost launch is repeated."),
+
+			"model_provider": scalar.doc("One of providers, or anthropic or openai. The node attaches its key to the command's requests, and counts the tokens. Needs network."),
 		}, "command").doc("A command for long tasks. An agent starts it with run_sandbox, and runner.sandbox for each mail."),
 	}
 }

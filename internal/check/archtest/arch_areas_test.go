@@ -9,7 +9,7 @@ import (
 
 // areas are the folders of internal/. Each imports only from those before it.
 var areas = []string{
-	"support", "fleet", "budget", "job", "estate", "model", "agent", "work",
+	"support", "fleet", "budget", "model", "job", "estate", "agent", "work",
 	"channel", "notify", "erasure", "archive", "backup", "rehearsal", "api", "cli", "check",
 }
 

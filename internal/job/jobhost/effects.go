@@ -197,8 +197,17 @@ func (d *Deps) chargeCancelled(ctx context.Context, t commands.Tenure, j job.Rec
 	}
 	ctx, cancel := context.WithTimeout(ctx, lastPollTimeout)
 	defer cancel()
-	if status, err := d.Sandboxes.Poll(ctx, Ref(j, l), lastPollTimeout); err == nil {
+	if status, err := d.Sandboxes.Poll(ctx, Ref(j, l).Ending(), lastPollTimeout); err == nil {
 		d.Exited(ctx, t, j, status.Usage)
+	} else {
+		d.usageUnknown(ctx, t, j)
+	}
+}
+
+// usageUnknown counts a launch as unreported if it has a model proxy, whose last figures could not be read.
+func (d *Deps) usageUnknown(ctx context.Context, t commands.Tenure, j job.Record) {
+	if d.Exited != nil && j.Spec.Model != nil {
+		d.Exited(ctx, t, j, nil)
 	}
 }
 

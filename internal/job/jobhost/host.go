@@ -19,6 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/budget/allowance"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/job"
@@ -74,6 +75,8 @@ type Deps struct {
 	Undelivered func(handle string, failed error)
 	// Launched, if not nil, is called before a launch starts.
 	Launched func(ctx context.Context, t commands.Tenure, j job.Record)
+	// Room returns what the launch of j may use through its model proxy. Only sandboxes with a model provider need it.
+	Room func(ctx context.Context, j job.Record) (budget.Headroom, error)
 	// Exited, if not nil, is called at least once with the usage that a launch reports.
 	Exited func(ctx context.Context, t commands.Tenure, j job.Record, usage json.RawMessage)
 }

@@ -163,10 +163,26 @@ func (s *seat) countLaunch(ctx context.Context, j job.Record) {
 	}
 }
 
+// withRoom adds what the launch of j may use through its model proxy. It returns a *sandbox.StartError if that is unknown.
+func (s *seat) withRoom(ctx context.Context, j job.Record, in sandbox.Input) (_ sandbox.Input, err error) {
+	if j.Spec.Model == nil {
+		return in, nil
+	}
+	if in.Room, err = s.Room(ctx, j); err != nil {
+		return in, &sandbox.StartError{Why: "the command was not started: " + err.Error()}
+	}
+	return in, nil
+}
+
 // sendStart asks the recorded node or provider, and no other, to start the launch of j.
 func (s *seat) sendStart(ctx context.Context, j job.Record, in sandbox.Input) {
+	in, noRoom := s.withRoom(ctx, j, in)
 	for try, began := 1, time.Now(); ; try++ {
-		err := s.Sandboxes.Start(ctx, Ref(j, j.Sandbox), in)
+		err := noRoom
+		if err == nil {
+			err = s.Sandboxes.Start(ctx, Ref(j, j.Sandbox), in)
+		}
+
 		refused, final := errors.AsType[*sandbox.StartError](err)
 		if final {
 			err = s.finish(ctx, j, job.Exit{Outcome: events.JobFailed, Why: refused.Why})
@@ -207,8 +223,14 @@ func (s *seat) reported(ctx context.Context, r sandbox.Report) error {
 	case s.occupied(key): // its start is under way; the waiter reports again
 		return nil
 	}
+
+	ref := Ref(j, j.Sandbox)
+	if r.Event == sandbox.EventTimeout {
+		ref = ref.Ending()
+	}
+
 	// The waiter may have polled before the start, or the sandbox may be back.
-	status, err := s.Sandboxes.Poll(ctx, Ref(j, j.Sandbox), sandbox.LostAfter(*j.Spec, s.Store.LeaseTTL()))
+	status, err := s.Sandboxes.Poll(ctx, ref, sandbox.LostAfter(*j.Spec, s.Store.LeaseTTL()))
 	exit := job.Exit{Log: cmp.Or(status.Stderr, r.Stderr)}
 	switch {
 	case ctx.Err() != nil:
@@ -225,6 +247,7 @@ func (s *seat) reported(ctx context.Context, r sandbox.Report) error {
 	}
 	if status.Usage == nil {
 		status.Usage = r.Usage
+		s.usageUnknown(ctx, s.tenure, j) // it may have used more since that poll
 	}
 	if s.Exited != nil {
 		s.Exited(ctx, s.tenure, j, status.Usage)

@@ -222,7 +222,7 @@ func (w *Waiter) poll(ctx context.Context, x *watch, slots chan struct{}, stop b
 // stop ends a launch if it still runs, and returns its last status. The sandbox of one that has exited holds the
 // result, and may be running a later launch.
 func (w *Waiter) stop(ctx context.Context, ref sandbox.Ref) (_ sandbox.Status, over bool, err error) {
-	status, err := w.Sandboxes.Poll(ctx, ref, time.Second) // if the stop fails, the sandbox must still expire
+	status, err := w.Sandboxes.Poll(ctx, ref.Ending(), time.Second) // if the stop fails, the sandbox must still expire
 	if err == nil && status.State == sandbox.Running {
 		if err = w.Sandboxes.Stop(ctx, ref); err != nil {
 			return sandbox.Status{}, false, fmt.Errorf("stop it at its timeout: %w", err)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/model/modelproxy"
 )
 
 // Secrets returns the value of one of the node's secrets.
@@ -18,6 +19,7 @@ type Secrets func(ctx context.Context, name string) (string, error)
 type environment struct {
 	command, provider map[string]string
 	secrets           []string
+	model             *modelproxy.Config // nil without a model provider
 }
 
 func (get Secrets) expand(ctx context.Context, spec events.SandboxSpec) (env environment, err error) {
@@ -37,6 +39,10 @@ func (get Secrets) expand(ctx context.Context, spec events.SandboxSpec) (env env
 	}
 	env.command = expand(spec.Env)
 	env.provider = expand(spec.ProviderEnv)
+	if err == nil {
+		env.model, err = get.model(ctx, spec.Model, env.command)
+	}
+
 	return env, err
 }
 

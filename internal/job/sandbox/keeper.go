@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/internal/model/modelproxy"
 	"github.com/seat-tenure/tenure/internal/support/platform"
 )
 
@@ -54,12 +55,14 @@ type launchPlan struct {
 	Home     child.Home
 	User     *child.User
 	Confined *child.Confinement
+	Model    *modelproxy.Config
 }
 
 // keeperRequest is the one request of a connection.
 type keeperRequest struct {
 	TTL  time.Duration `json:"ttl,omitempty"`
 	Stop bool          `json:"stop,omitempty"`
+	Seal bool          `json:"seal,omitempty"` // the model proxy
 	// Wait asks for no status: the connection closes once the final one is stored.
 	Wait bool `json:"wait,omitempty"`
 }
@@ -68,7 +71,8 @@ type keeper struct {
 	launchPlan
 	redactor
 	stdout, stderr *tail
-	refusals       *tail // of the proxy
+	refusals       *tail             // of the proxy
+	model          *modelproxy.Proxy // nil without a model provider
 	end            context.CancelCauseFunc
 	done           chan struct{} // closed when the status is stored
 
@@ -90,7 +94,7 @@ func keep(ctx context.Context, dir string) int {
 		return 1
 	}
 	_ = json.NewEncoder(os.Stdout).Encode("") // the job goes on if the node has died
-	status := k.sanitize(k.wait(ctx, command))
+	status := k.counted(k.sanitize(k.wait(ctx, command)))
 	if storeJSON(filepath.Join(dir, statusFile), status) != nil {
 		return 1
 	}
@@ -115,7 +119,7 @@ func (k *keeper) start(ctx context.Context, dir string) (*child.Child, error) {
 		// The sandbox's id stands in for the data directory's, so a node's boot sweep spares these processes.
 		Mark: child.Mark{DataDir: k.Ref.ID, Incarnation: "keeper"}, Of: k.Ref.Seat, Epoch: uint64(k.Ref.Launch),
 	}
-	if err := k.connect(ctx, &program); err != nil {
+	if err := k.connect(ctx, dir, &program); err != nil {
 		return nil, err
 	}
 	command, err := program.Start()
@@ -146,6 +150,10 @@ func (k *keeper) wait(ctx context.Context, command *child.Child) Status {
 	}
 	ended := context.Cause(ctx)
 	_ = command.End(context.WithoutCancel(ctx), child.Farewell{Polite: ended == nil, Soon: true}) // Stop looks for survivors
+	if k.model != nil {
+		k.model.Close(answerGrace)
+	}
+
 	exit := command.Exit()
 	s := Status{
 		State: Exited, ExitCode: exit.Code, Stdout: k.stdout.String(), Stderr: k.withRefusals(k.stderr.String()),
@@ -199,6 +207,10 @@ func (k *keeper) handle(conn net.Conn) {
 	if json.NewDecoder(conn).Decode(&req) != nil {
 		return
 	}
+
+	if req.Seal && k.model != nil {
+		k.model.Seal()
+	}
 	if req.Stop {
 		k.end(errors.New("the sandbox was stopped"))
 	}
@@ -214,7 +226,7 @@ func (k *keeper) handle(conn net.Conn) {
 	k.mu.Unlock()
 	// With the usage so far, because a launch that times out or is cancelled has no later status.
 	s := Status{State: Running, Stderr: k.withRefusals(k.wholeLines(k.stderr.String())), Usage: []byte(k.readFile(usageFile))}
-	_ = json.NewEncoder(conn).Encode(k.sanitize(s))
+	_ = json.NewEncoder(conn).Encode(k.counted(k.sanitize(s)))
 }
 
 // askKeeper sends a request to the keeper that serves dir. running is false if there is none any more.

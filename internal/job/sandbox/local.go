@@ -117,7 +117,7 @@ func (l *Local) Poll(ctx context.Context, ref Ref, ttl time.Duration) (Status, e
 	case latest.Launch != ref.Launch:
 		return Status{State: Missing, Why: "the sandbox's node has no record of this launch"}, nil
 	}
-	s, running, err := askKeeper(ctx, l.control(ref.ID), keeperRequest{TTL: ttl})
+	s, running, err := askKeeper(ctx, l.control(ref.ID), keeperRequest{TTL: ttl, Seal: ref.Seal})
 	if err != nil {
 		return Status{}, err
 	}
@@ -131,7 +131,10 @@ func (l *Local) Poll(ctx context.Context, ref Ref, ttl time.Duration) (Status, e
 	case running:
 		return s, nil
 	}
-	return Status{State: Missing, Why: "the sandbox's keeper left no result: it was killed, the machine restarted, or the disk is full"}, nil
+
+	const why = "the sandbox's keeper left no result: it was killed, the machine restarted, or the disk is full"
+
+	return Status{State: Missing, Why: why, Usage: lastCount(l.control(ref.ID))}, nil
 }
 
 // Stop implements Provider.

@@ -11,7 +11,7 @@ import (
 
 // connect gives the command the network of its spec. The proxy runs in the keeper and has no fence, because a sandbox
 // outlives its node and its seat's tenure.
-func (k *keeper) connect(ctx context.Context, program *child.Program) error {
+func (k *keeper) connect(ctx context.Context, dir string, program *child.Program) error {
 	network := k.Ref.Spec.Network
 	if network == nil {
 		return nil
@@ -23,7 +23,12 @@ func (k *keeper) connect(ctx context.Context, program *child.Program) error {
 	if err != nil {
 		return err
 	}
+
+	if k.Model != nil {
+		k.serveModel(ctx, dir, proxy, program)
+	}
 	proxy.Connect(ctx, program)
+
 	return nil
 }
 

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/budget"
 )
 
 // Limits on what a launch returns, in bytes.
@@ -46,6 +47,7 @@ type Ref struct {
 	Node   string             `json:"node,omitempty"` // hosts a local sandbox
 	Launch int                `json:"launch"`         // counts from 1 across all sandboxes of the job
 	Spec   events.SandboxSpec `json:"spec"`
+	Seal   bool               `json:"seal,omitempty"` // see Ending
 }
 
 // NewID returns a sandbox id that is safe as a file, container or host name.
@@ -56,6 +58,8 @@ type Input struct {
 	Stdin    string `json:"stdin"`              // the brief, with all questions and answers so far
 	Answer   string `json:"answer,omitempty"`   // to the previous launch's question
 	Reseeded bool   `json:"reseeded,omitempty"` // the previous launch's files are gone
+	// Room is what the launch may use through its model proxy.
+	Room budget.Headroom `json:"room,omitzero"`
 	// Host has reserved the launch's slot, and no other may start it. It is empty unless the sandbox is placed.
 	Host events.Incarnation `json:"host,omitempty"`
 }
@@ -82,7 +86,7 @@ type Status struct {
 	Stdout   string          `json:"stdout,omitempty"`
 	Stderr   string          `json:"stderr,omitempty"`
 	Question string          `json:"question,omitempty"` // only with exit code 0
-	Usage    json.RawMessage `json:"usage,omitempty"`    // a JSON object: the arguments of the tool charge
+	Usage    json.RawMessage `json:"usage,omitempty"`    // a JSON object: the arguments of the tool charge, or the events.Usage of a model proxy
 	Why      string          `json:"why,omitempty"`      // explains a failure or a missing launch, if known
 }
 

@@ -74,6 +74,12 @@ func (l *Local) prepare(ctx context.Context, ref Ref, in Input) (launchPlan, err
 	env.command["JOB_QUESTION_FILE"] = filepath.Join(plan.Home.Tmp, questionFile)
 	env.command["JOB_USAGE_FILE"] = filepath.Join(plan.Home.Tmp, usageFile)
 	plan.Env, plan.Secrets = append(plan.Home.Env, assignments(env.command)...), env.secrets
+	if env.model != nil {
+		plan.Model = env.model
+		plan.Model.Room = in.Room
+		plan.Secrets = append(plan.Secrets, env.model.Secrets...)
+	}
+
 	control := l.control(ref.ID)
 	return plan, errors.Join(
 		plan.Home.Write(questionFile, nil), plan.Home.Write(usageFile, nil),
@@ -89,7 +95,7 @@ func spawn(ctx context.Context, dir string, plan launchPlan) (*os.Process, error
 	}
 	// This path names the running binary even after an upgrade has replaced the file.
 	args := append(scope(ctx), platform.Executable(fmt.Sprintf("/proc/%d/exe", os.Getpid())), keeperArg, dir)
-	cmd := &exec.Cmd{Path: args[0], Args: args, Env: inheritedEnv(), Stdin: bytes.NewReader(input), SysProcAttr: &syscall.SysProcAttr{Setsid: true}}
+	cmd := &exec.Cmd{Path: args[0], Args: args, Env: plan.keeperEnv(), Stdin: bytes.NewReader(input), SysProcAttr: &syscall.SysProcAttr{Setsid: true}}
 	stdout, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()

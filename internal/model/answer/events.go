@@ -59,7 +59,8 @@ func (r *EventReader) Next() (name string, data []byte, err error) {
 		case "event":
 			name = string(bytes.TrimSpace(value))
 		case "error": // older builds of llama.cpp
-			name, data = "error", bytes.Clone(value)
+			name = "error"
+			data = bytes.Clone(value)
 		case "data":
 			data = append(append(data, '\n'), value...)
 		}
@@ -89,7 +90,8 @@ func (r *EventReader) readLine() ([]byte, error) {
 		if r.left -= len(part); r.left < 0 || len(r.line) > MaxSize {
 			return nil, errLongStream
 		}
-		if r.line = append(r.line, part...); !errors.Is(err, bufio.ErrBufferFull) {
+		r.line = append(r.line, part...)
+		if !errors.Is(err, bufio.ErrBufferFull) {
 			return bytes.TrimRight(r.line, "\r\n"), err
 		}
 	}

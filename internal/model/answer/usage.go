@@ -31,7 +31,8 @@ func ChatUsage(body []byte) *Usage {
 		} `json:"usage"`
 	}
 	err := plainjson.Unmarshal(body, &response)
-	u, more := response.Usage, extrasIn(body)
+	u := response.Usage
+	more := extrasIn(body)
 	if err != nil || u.Input == nil {
 		return &Usage{}
 	}

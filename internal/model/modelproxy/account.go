@@ -17,7 +17,7 @@ var (
 
 // An account decides which requests a launch may make. From its admission on, a request is either open or in settled.
 type account struct {
-	grant budget.Grant
+	room  budget.Headroom
 	store func(events.Usage) error // called under mu, so that totals are stored in order
 
 	mu        sync.Mutex
@@ -45,7 +45,7 @@ func (a *account) total() events.Usage {
 	return total
 }
 
-// admit opens a request. It waits while those that are open might use up the grant.
+// admit opens a request. It waits while those that are open might use up the room.
 func (a *account) admit(ctx context.Context, q *request) error {
 	for {
 		retry, err := a.tryAdmit(q)
@@ -66,9 +66,9 @@ func (a *account) tryAdmit(q *request) (retry <-chan struct{}, _ error) {
 	switch {
 	case a.sealed:
 		return nil, errSealed
-	case a.grant.Exhausted(a.settled.Total()):
+	case a.room.Exhausted(a.settled.Total()):
 		return nil, errExhausted
-	case a.grant.Exhausted(a.total()):
+	case a.room.Exhausted(a.total()):
 		return a.changed, nil
 	}
 

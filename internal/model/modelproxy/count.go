@@ -122,7 +122,7 @@ func (r *reading) report() (budget.Report, bool) {
 			sum = budget.Report{Input: sum.Input + u.Input, Cached: sum.Cached + u.Cached, Written: sum.Written + u.Written, Output: sum.Output + u.Output}
 		}
 	}
-	if sum.Input+sum.Output > total.Input+total.Output {
+	if sum.Input+sum.Output > max(0, total.Input+total.Output) {
 		return sum, true
 	}
 

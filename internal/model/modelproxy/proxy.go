@@ -1,5 +1,5 @@
 // Package modelproxy lets a sandbox's command ask a model without holding the key. The proxy attaches the key, counts the
-// tokens, and refuses further requests once the launch has used its grant.
+// tokens, and refuses further requests once the launch has used its room.
 //
 // The command is not trusted. A request counts at an estimate before it is sent, and only its answer can change that.
 // The proxy reads each answer to its end, also if the command hangs up. It does not restrict which model, or which of
@@ -47,7 +47,7 @@ type Config struct {
 	URL     string      // at which the provider generates answers
 	Header  http.Header // added to each request
 	Secrets []string    // removed from each answer
-	Grant   budget.Grant
+	Room    budget.Headroom
 }
 
 // Deps is what a Proxy works with. Its functions are called from several goroutines.
@@ -67,7 +67,7 @@ type Proxy struct {
 	hide  func(string) string
 	slots chan struct{}
 
-	life   context.Context //nolint:containedctx // of the requests to the provider, which outlive those of the command
+	life   context.Context // of the requests to the provider, which outlive those of the command
 	cutOff context.CancelFunc
 }
 
@@ -75,7 +75,7 @@ type Proxy struct {
 func New(ctx context.Context, cfg Config, deps Deps) *Proxy {
 	p := &Proxy{
 		account: account{
-			grant: cfg.Grant, store: deps.Store, settled: budget.Tally{Price: cfg.Grant.Price},
+			room: cfg.Room, store: deps.Store, settled: budget.Tally{Price: cfg.Room.Price},
 			open: map[*request]struct{}{}, changed: make(chan struct{}),
 		},
 		cfg: cfg, deps: deps, hide: secret.Hide(cfg.Secrets...), slots: make(chan struct{}, maxRequests),

@@ -12,24 +12,24 @@ import (
 	"github.com/seat-tenure/tenure/internal/budget/allowance"
 )
 
-// Grant returns the room that the seat's caps, the company's and the party's allowance leave for a launch. It reserves
+// Headroom returns what the seat's caps, the company's and the party's allowance leave for a launch. It reserves
 // nothing. It returns an error if the room is unknown.
-func (m *Meter) Grant(ctx context.Context, seat, party string) (budget.Grant, error) {
+func (m *Meter) Headroom(ctx context.Context, seat, party string) (budget.Headroom, error) {
 	c, _ := m.company()
 	role, found := c.Role(seat)
 	if !found {
-		return budget.Grant{}, unknown(fmt.Errorf("the company has no seat %q any more", seat))
+		return budget.Headroom{}, unknown(fmt.Errorf("the company has no seat %q any more", seat))
 	}
 
 	work := Work{Party: allowance.Parse(party), Begun: true}
-	grant := budget.Grant{Tokens: budget.MaxAmount, MicroUSD: budget.MaxAmount, Price: role.Price}
+	room := budget.Headroom{Tokens: budget.MaxAmount, MicroUSD: budget.MaxAmount, Price: role.Price}
 	if !m.capped(seat, stepCap) && !m.capped(work.Party.Seat, stepCap) {
-		return grant, nil
+		return room, nil
 	}
 
 	read := func(l *budget.Ledger, c company.Company, now time.Time) {
-		grant.Tokens = m.left(l, c, now, work, seat, budget.Tokens)
-		grant.MicroUSD = m.left(l, c, now, work, seat, budget.USD)
+		room.Tokens = m.left(l, c, now, work, seat, budget.Tokens)
+		room.MicroUSD = m.left(l, c, now, work, seat, budget.USD)
 	}
 	err := throughElection(ctx, func(ctx context.Context) error {
 		if err := m.sync(ctx, read); err != nil {
@@ -39,12 +39,12 @@ func (m *Meter) Grant(ctx context.Context, seat, party string) (budget.Grant, er
 	})
 	switch {
 	case err != nil:
-		return budget.Grant{}, err
-	case grant.MicroUSD < budget.MaxAmount && grant.Price == nil: // the cap of the seat that the party wrote to
-		return budget.Grant{}, fmt.Errorf("a usd cap covers this work, and %s has no price; write price: into that role", seat)
+		return budget.Headroom{}, err
+	case room.MicroUSD < budget.MaxAmount && room.Price == nil: // the cap of the seat that the party wrote to
+		return budget.Headroom{}, fmt.Errorf("a usd cap covers this work, and %s has no price; write price: into that role", seat)
 	}
 
-	return grant, nil
+	return room, nil
 }
 
 // left returns the largest amount of a unit that the caps and the allowances admit. The caller holds mu.

@@ -2,16 +2,16 @@ package budget
 
 import "github.com/seat-tenure/tenure/events"
 
-// A Grant is the room that the caps had when a sandbox's launch started. MaxAmount stands for a unit without a cap, so
-// the zero Grant allows nothing.
-type Grant struct {
+// Headroom is what the caps had left when a sandbox's launch started. MaxAmount stands for a unit without a cap, so
+// the zero Headroom allows nothing.
+type Headroom struct {
 	Tokens   int64  `json:"tokens"`
 	MicroUSD int64  `json:"micro_usd"`
 	Price    *Price `json:"price,omitempty"` // of the role
 }
 
 // Exhausted reports whether a launch that has used so much may make no further request.
-func (g Grant) Exhausted(used events.Usage) bool {
+func (g Headroom) Exhausted(used events.Usage) bool {
 	return used.Tokens() >= g.Tokens || used.MicroUSD >= g.MicroUSD
 }
 

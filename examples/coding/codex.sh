@@ -1,0 +1,13 @@
+#!/bin/sh
+# Runs Codex in a sandbox that has model_provider. The brief is on stdin, and the arguments go to `codex exec`.
+#
+# Codex's own sandbox is off, because it would forbid commits; the role's confine and network apply instead.
+# Web search is off, because it runs at the provider, where the role's network has no effect.
+set -eu
+: "${JOB_MODEL_URL:?write model_provider into the sandbox of this role}"
+
+exec codex exec --skip-git-repo-check --sandbox danger-full-access \
+	-c model_provider=tenure \
+	-c "model_providers.tenure={name=\"tenure\",base_url=\"$JOB_MODEL_URL/v1\",env_key=\"OPENAI_API_KEY\",wire_api=\"responses\"}" \
+	-c 'web_search="disabled"' -c analytics.enabled=false -c check_for_update_on_startup=false \
+	"$@" -

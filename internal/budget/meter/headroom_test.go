@@ -1,0 +1,61 @@
+package meter_test
+
+import (
+	"log/slog"
+	"testing"
+	"testing/synctest"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/budget"
+	"github.com/seat-tenure/tenure/internal/budget/meter"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+)
+
+const launching = `
+company: {name: Acme, budget: {tokens: {day: 5000}}}
+roles:
+  - {handle: desk, runner: {exec: [sh]}, price: {input: 1, output: 1}, budget: {tokens: {day: 1000}, usd: {day: 1}}, allowance: {budget: 10%}}
+  - {handle: dev, runner: {exec: [sh]}}
+`
+
+func TestRoomIsTheLeastThatIsLeft(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := startWith(t, level.Two, launching)
+		party := address("a").Party.String()
+		const counted = `{"input_tokens":30,"output_tokens":10,"micro_usd":1000}`
+		for _, usage := range []string{"", counted, counted, ""} {
+			m.LaunchCounted(t.Context(), "desk", "job.1", party, []byte(usage))
+		}
+		if got := m.used(t); got != (events.Usage{Input: 30, Output: 10, MicroUSD: 1000, Unreported: 1}) {
+			t.Errorf("charged %+v", got)
+		}
+
+		for _, c := range []struct {
+			seat, party string
+			tokens, usd int64 // 0: an error
+		}{
+			{"desk", "", 960, 999_000},
+			{"dev", "", 4960, budget.MaxAmount},
+			{"desk", party, 110, 149_000}, // work that has begun gets half as much again
+			{"dev", party, 0, 0},          // it has no price
+			{"gone", "", 0, 0},
+		} {
+			room, err := m.Headroom(t.Context(), c.seat, c.party)
+			if room.Tokens != c.tokens || room.MicroUSD != c.usd || (err != nil) != (c.tokens == 0) {
+				t.Errorf("%+v: got %+v, %v", c, room, err)
+			}
+		}
+	})
+}
+
+func TestUnknownRoomIsNone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := startWith(t, level.Two, launching)
+		c, _ := company.Parse("f", []byte(launching))
+		behind := meter.New(r.store, r.fleet.Op, func() (company.Company, bool) { return c, true }, slog.New(slog.DiscardHandler))
+		if room, err := behind.Headroom(t.Context(), "dev", ""); err == nil || !room.Exhausted(events.Usage{}) {
+			t.Errorf("got %+v, %v", room, err)
+		}
+	})
+}

@@ -1,0 +1,102 @@
+package sandbox
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/model/modelproxy"
+	"github.com/seat-tenure/tenure/internal/model/provider"
+	"github.com/seat-tenure/tenure/internal/support/egress"
+	"github.com/seat-tenure/tenure/secret"
+)
+
+const (
+	// countFile, in controlDir, has what the model proxy has counted so far. It outlasts a keeper that is killed.
+	countFile = "usage.json"
+	// answerGrace is how long a keeper still reads the model's answers after its command has exited.
+	answerGrace = 30 * time.Second
+	// dummyKey is for clients that do not start without a key.
+	dummyKey = "attached-by-the-node"
+)
+
+// Ending returns the Ref for the last poll before a launch is stopped. After that poll its model proxy refuses all
+// requests, so the usage in the answer misses none.
+func (r Ref) Ending() Ref {
+	r.Seal = r.Spec.Model != nil
+	return r
+}
+
+// model finds the address and the key of a spec's model provider on this node. It returns nil if the spec has none.
+// vars are the command's variables, which must not have the key under another secret's name.
+func (get Secrets) model(ctx context.Context, spec *events.ModelProviderSpec, vars map[string]string) (*modelproxy.Config, error) {
+	if spec == nil {
+		return nil, nil
+	}
+	pool := provider.Pool{Secret: get, Getenv: os.Getenv}
+	access, err := pool.Access(ctx, company.Provider{Name: spec.Name, API: spec.API, URL: spec.URL, Key: spec.Key, Headers: spec.Headers})
+	if err != nil {
+		return nil, err
+	}
+
+	hide := secret.Hide(access.Secrets...)
+	for name, value := range vars {
+		if hide(value) != value {
+			return nil, fmt.Errorf("%s would give the command a secret of the provider %s; remove it from sandbox.env", name, spec.Name)
+		}
+	}
+
+	return &modelproxy.Config{API: spec.API, URL: access.URL, Header: access.Header, Secrets: access.Secrets}, nil
+}
+
+// keeperEnv returns the keeper's environment. The model's key reaches it on stdin alone, so /proc does not show it.
+func (p launchPlan) keeperEnv() []string {
+	return slices.DeleteFunc(inheritedEnv(), func(entry string) bool {
+		_, value, _ := strings.Cut(entry, "=")
+		return p.Model != nil && slices.Contains(p.Model.Secrets, strings.TrimSpace(value))
+	})
+}
+
+// serveModel puts the model proxy at the network proxy's own address, and tells the command where that is.
+func (k *keeper) serveModel(ctx context.Context, dir string, proxy *egress.Proxy, program *child.Program) {
+	refusals := &egress.Refusals{Hide: child.Hide{k.hide}, Report: func(request, _ string) {
+		fmt.Fprintf(k.refusals, "tenure: refused a request for %s\n", request)
+	}}
+	k.model = modelproxy.New(ctx, *k.Model, modelproxy.Deps{
+		Transport: http.DefaultTransport,
+		Store:     func(used events.Usage) error { return storeJSON(filepath.Join(dir, countFile), used) },
+		Refused:   func(path, why string) { refusals.Add(path+": "+why, "") }, // one path can be refused for several reasons
+	})
+	proxy.Own = k.model
+
+	url := "http://" + proxy.Address().String()
+	program.Env = append(program.Env, "JOB_MODEL_URL="+url)
+	if k.Model.API == company.APIAnthropic {
+		program.Env = append(program.Env, "ANTHROPIC_BASE_URL="+url, "ANTHROPIC_API_KEY="+dummyKey)
+	} else {
+		program.Env = append(program.Env, "OPENAI_BASE_URL="+url+"/v1", "OPENAI_API_KEY="+dummyKey)
+	}
+}
+
+// counted replaces the usage that the command states with the model proxy's, if there is one.
+func (k *keeper) counted(s Status) Status {
+	if k.model != nil {
+		s.Usage, _ = json.Marshal(k.model.Usage()) // numbers always encode
+	}
+	return s
+}
+
+// lastCount returns what the model proxy of a keeper that is gone had counted, or nil if that is unknown.
+func lastCount(dir string) (usage json.RawMessage) {
+	_ = loadJSON(filepath.Join(dir, countFile), &usage)
+	return usage
+}

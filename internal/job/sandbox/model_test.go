@@ -1,0 +1,108 @@
+package sandbox_test
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/budget"
+	"github.com/seat-tenure/tenure/internal/job/sandbox"
+)
+
+const modelKey = "key-of-the-node-4711"
+
+// asking starts a script that can call ask, with room for three answers. The key is in the node's environment.
+func asking(t *testing.T, script string) (node, sandbox.Ref) {
+	if err := child.CanIsolateNetwork(); err != nil {
+		t.Skip(err)
+	}
+	if _, err := exec.LookPath("curl"); err != nil {
+		t.Skip(err)
+	}
+	model := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if got := r.Header.Get("X-Api-Key"); got != modelKey {
+			t.Errorf("the model got the key %q", got)
+		}
+		io.WriteString(w, `{"usage":{"input_tokens":100,"output_tokens":10}}`)
+	}))
+	t.Cleanup(model.Close)
+	t.Setenv("ANTHROPIC_BASE_URL", model.URL)
+	t.Setenv("ANTHROPIC_API_KEY", modelKey)
+
+	ref := shell(`ask() { curl -s -o /dev/null -w '%{http_code} ' -d {} "$@" $ANTHROPIC_BASE_URL/v1/messages; }; ` + script)
+	ref.Spec.Confine = true
+	ref.Spec.Network = &events.NetworkSpec{}
+	ref.Spec.Model = &events.ModelProviderSpec{Name: "anthropic", API: "anthropic"}
+	n := startNode(t, t.TempDir(), true)
+	start(t, n, ref, sandbox.Input{Room: budget.Headroom{Tokens: 330, MicroUSD: budget.MaxAmount}})
+
+	return n, ref
+}
+
+func logHas(text string) func(sandbox.Status) bool {
+	return func(s sandbox.Status) bool { return strings.Contains(s.Stderr, text) }
+}
+
+func TestModelIsReachedInEachFormOfRequest(t *testing.T) {
+	n, ref := asking(t, `ask; ask --noproxy '*'; ask --proxytunnel; ask; echo '{}' >"$JOB_USAGE_FILE"
+cat /proc/[0-9]*/environ /proc/[0-9]*/cmdline | grep -c 'node-471[1]'`)
+	s := pollUntil(t, n, ref, ended)
+	if s.Stdout != "200 200 200 402 0\n" || !logHas("has used the room")(s) {
+		t.Errorf("got %+v", s)
+	}
+	if string(s.Usage) != `{"input_tokens":300,"output_tokens":30,"unpriced_tokens":330}` {
+		t.Errorf("counted %s", s.Usage)
+	}
+}
+
+func TestModelIsSealedByTheLastPoll(t *testing.T) {
+	n, ref := asking(t, `ask; echo asked >&2; until [ -e go ]; do sleep 0.05; done; ask`)
+	pollUntil(t, n, ref, logHas("asked"))
+	last := pollUntil(t, n, ref.Ending(), logHas("asked"))
+	if err := os.WriteFile(filepath.Join(n.Dir, ref.ID, "work", "go"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if s := pollUntil(t, n, ref, ended); s.Stdout != "200 502 " || string(s.Usage) != string(last.Usage) {
+		t.Errorf("got %q and %s after %s", s.Stdout, s.Usage, last.Usage)
+	}
+}
+
+func TestModelUsageOutlastsTheKeeper(t *testing.T) {
+	n, ref := asking(t, `ask; echo asked >&2; sleep 600`)
+	pollUntil(t, n, ref, logHas("asked"))
+	processes, _ := filepath.Glob("/proc/[0-9]*")
+	for _, dir := range processes {
+		if args, _ := os.ReadFile(dir + "/cmdline"); !strings.HasSuffix(string(args), ref.ID+"/control\x00") {
+			continue
+		}
+		if env, _ := os.ReadFile(dir + "/environ"); strings.Contains(string(env), modelKey) {
+			t.Error("the keeper's environment has the key")
+		}
+		pid, _ := strconv.Atoi(filepath.Base(dir))
+		syscall.Kill(pid, syscall.SIGKILL)
+	}
+
+	if s := pollUntil(t, n, ref, ended); s.State != sandbox.Missing || !strings.Contains(string(s.Usage), `"input_tokens":100`) {
+		t.Errorf("got %s with %s", s.State, s.Usage)
+	}
+}
+
+func TestModelKeyIsChecked(t *testing.T) {
+	t.Setenv("OPENAI_API_KEY", "")
+	for key, want := range map[string]string{"": "OPENAI_API_KEY is not set", "absent": `no secret "absent"`, "token": "TOKEN would give the command"} {
+		spec := shell("").Spec
+		spec.Model = &events.ModelProviderSpec{Name: "openai", API: "openai-responses", Key: key}
+		if err := sandbox.Check(t.Context(), spec, secrets); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+}
