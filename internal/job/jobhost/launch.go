@@ -57,14 +57,14 @@ func (s *seat) reusable(ctx context.Context, j job.Record, spec *events.SandboxS
 	return err == nil && status.State == sandbox.Exited
 }
 
-// launchOrQueue records a launch of j in a sandbox that has never been used. It queues j if its sandbox is to be placed, and
+// launchOrQueue records a launch of j in a sandbox that has never been used. It queues j if its launch needs room, and
 // fails j if its role no longer allows one.
 func (s *seat) launchOrQueue(j job.Record) job.Record {
 	spec, refused := s.nextSpec(j)
 	switch {
 	case refused != "":
 		return notStarted(j, refused)
-	case spec.Placement != nil:
+	case needsRoom(spec):
 		return job.Enqueue(j, utcNow())
 	}
 
@@ -72,6 +72,9 @@ func (s *seat) launchOrQueue(j job.Record) job.Record {
 
 	return job.Launch(j, sandbox.NewID(), s.ownNode(spec), utcNow())
 }
+
+// needsRoom reports whether a launch has to wait for a slot, or for the budget that its model proxy enforces to be read.
+func needsRoom(spec *events.SandboxSpec) bool { return spec.Placement != nil || spec.Model != nil }
 
 // ownNode returns the node of a sandbox that is not placed, or "" for one at a provider.
 func (s *seat) ownNode(spec *events.SandboxSpec) string {
@@ -106,7 +109,7 @@ func (d *dueJob) Launch(ctx context.Context) error {
 
 	last := d.j.Sandbox
 	spec, refused := d.nextSpec(d.j)
-	reuse := refused == "" && spec.Placement == nil && d.reusable(ctx, d.j, spec)
+	reuse := refused == "" && !needsRoom(spec) && d.reusable(ctx, d.j, spec)
 	if ctx.Err() != nil { // the poll proves nothing
 		return context.Cause(ctx)
 	}
@@ -163,26 +166,10 @@ func (s *seat) countLaunch(ctx context.Context, j job.Record) {
 	}
 }
 
-// withRoom adds what the launch of j may use through its model proxy. It returns a *sandbox.StartError if that is unknown.
-func (s *seat) withRoom(ctx context.Context, j job.Record, in sandbox.Input) (_ sandbox.Input, err error) {
-	if j.Spec.Model == nil {
-		return in, nil
-	}
-	if in.Room, err = s.Room(ctx, j); err != nil {
-		return in, &sandbox.StartError{Why: "the command was not started: " + err.Error()}
-	}
-	return in, nil
-}
-
 // sendStart asks the recorded node or provider, and no other, to start the launch of j.
 func (s *seat) sendStart(ctx context.Context, j job.Record, in sandbox.Input) {
-	in, noRoom := s.withRoom(ctx, j, in)
 	for try, began := 1, time.Now(); ; try++ {
-		err := noRoom
-		if err == nil {
-			err = s.Sandboxes.Start(ctx, Ref(j, j.Sandbox), in)
-		}
-
+		err := s.Sandboxes.Start(ctx, Ref(j, j.Sandbox), in)
 		refused, final := errors.AsType[*sandbox.StartError](err)
 		if final {
 			err = s.finish(ctx, j, job.Exit{Outcome: events.JobFailed, Why: refused.Why})

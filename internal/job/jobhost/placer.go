@@ -177,6 +177,12 @@ func (p *placer) place(ctx context.Context, j job.Record, spec *events.SandboxSp
 		return "", err
 	}
 
+	if spec.Model != nil {
+		if in.Room, err = p.Room(ctx, j); err != nil { // which may hold for this job's party alone
+			return err.Error(), context.Cause(ctx)
+		}
+	}
+
 	at := events.JobLaunch{ID: sandbox.NewID(), Node: p.ownNode(spec)}
 	if spec.Placement != nil {
 		at, in.Host, why = p.reserve(ctx, j, spec, nodes)
