@@ -120,12 +120,12 @@ test: ## every package, with long tests in their short forms; in CI, NO_CONFINE=
 
 # Tests whose short form is skipped or misses their point, and their packages. `make ci-full` runs them without -short.
 SLOW_TESTS    := TestDocsAreTrue TestTutorial TestCase7ShortOfProcessors TestBackupOntoOneServerAndThree TestContract \
-	TestMailboxContract TestAMessagePastALimitIsRefusedAndBlocksNothing TestFiles
+	TestMailboxContract TestAMessagePastALimitIsRefusedAndBlocksNothing TestFiles TestSandboxesSpreadAndSurviveKills
 SLOW_PACKAGES := ./internal/cli ./broker ./turn ./internal/channel/email ./internal/agent/acp
 
 # One package at a time, since a test in internal/cli takes the processors from all others.
 .PHONY: test-slow
-test-slow: ## slow tests without -short: the commands in the manual, contracts and restores on three servers, very large mail
+test-slow: ## slow tests without -short: the commands in the manual, contracts and restores on three servers, very large mail, sandboxes on five nodes
 	@$(GO_TEST) -v -p 1 -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) -run "^($$(tr ' ' '|' <<<'$(SLOW_TESTS)'))$$" \
 		$(SLOW_PACKAGES) | $(QUIET) | tools/expect $(foreach test,$(SLOW_TESTS),'^--- PASS: $(test) ')
 
@@ -398,6 +398,10 @@ bench-stored: ## that work, a restart and a move, after 3,000, 10,000 and 100,00
 bench-audit: build ## the time and the peak memory of auditing an archive; CALLS=1000000; ARGS=-per-segment=5 for small segments
 	go test -run '^$$' -bench '^BenchmarkAudit$$' -benchtime 1x -timeout 0 ./internal/archive/evidence \
 		-tenure $(CURDIR)/bin/tenure -calls $(or $(CALLS),1000000) $(ARGS) | tools/expect 'peak-MB'
+
+.PHONY: bench-sandboxes
+bench-sandboxes: ## 80 tasks of one role in the sandboxes of one node and of four, into docs/bench/sandboxes.json; SHORT=1 tries whether it runs
+	go run ./bench/sandboxes $(if $(SHORT),-tasks 32 -wait 1s,-out $(BENCH_OUT)/sandboxes.json) $(ARGS)
 
 FAILOVER = -tenure $(CURDIR)/bin/tenure $(ARGS)
 
