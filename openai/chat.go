@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/model/answer"
 )
 
 // Chat is an endpoint that has a language model answer.
@@ -46,7 +48,7 @@ func (c *Chat) Of(model string) *Chat {
 // Limits of one answer.
 const (
 	answerFor = 5 * time.Minute // for callers without a deadline; a small machine writes slowly
-	maxAnswer = 8 << 20
+	maxAnswer = answer.MaxSize
 	maxCalls  = 32 // of tools
 )
 

@@ -25,7 +25,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	services, servicesModule := n.wireServices(secrets, alarms.Report)
 	transcripts, transcriptsModule := n.wireTranscripts()
 	previews, previewsModule := n.wirePreviews()
-	sandboxes, slots, sandboxesModule := n.wireSandboxes()
+	sandboxes, slots, sandboxesModule := n.wireSandboxes(meter)
 	channels, channelsModule := n.wireChannels(posture, alarms.Report)
 	emailAccess := n.newEmailAccess(secrets)
 	memories, asker, memoryModule := n.wireMemory(ctx, meter, providers)

@@ -24,7 +24,7 @@ import (
 // wireJobs lets the worker's turns suspend on jobs, counts what their sandboxes use, and ends the waits that last
 // too long.
 func (n *Node) wireJobs(memories *memory.Memories, sandboxes sandbox.Provider, slots *sandbox.Fleet, meter *meter.Meter, allowances allowances, channels *channel.Router) (*jobhost.Host, module) {
-	launch := func(j job.Record) string { return fmt.Sprint("job-", j.Key, ".", j.Sandbox.Launch) }
+	launch := func(j job.Record) string { return launchName(j.ID(), j.Sandbox.Launch) }
 	key := &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: n.Store, Name: "attestation-key", Gate: n.gate.Pass}}
 	jobs := jobhost.New(jobhost.Deps{
 		Store: n.Store, Shell: n.shell, Records: memories, Sandboxes: sandboxes, CanRun: n.canRunSandbox, Log: n.Log,
@@ -72,6 +72,9 @@ func (n *Node) wireJobs(memories *memory.Memories, sandboxes sandbox.Provider, s
 		operator: func(d *operate.Deps) { d.Jobs = access },
 	}
 }
+
+// launchName names a launch in the records of usage.
+func launchName(jobID string, launch int) string { return fmt.Sprint(jobID, ".", launch) }
 
 // seatTurns implements jobhost.Turns.
 type seatTurns struct {

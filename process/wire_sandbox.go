@@ -10,9 +10,11 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/projections"
+	"github.com/seat-tenure/tenure/refusal"
 )
 
 const (
@@ -22,9 +24,20 @@ const (
 )
 
 // wireSandboxes runs the sandboxes of jobs, and the duty that polls them.
-func (n *Node) wireSandboxes() (sandbox.Provider, *sandbox.Fleet, module) {
+func (n *Node) wireSandboxes(meter *meter.Meter) (sandbox.Provider, *sandbox.Fleet, module) {
 	reader := jobhost.Reader{Store: n.Store}
 	cfg := sandbox.LocalConfig{Secrets: n.secret, Hidden: n.hidden, Frozen: n.frozen, Send: n.shell.Send, InUse: reader.InUse, Log: n.Log}
+	cfg.Counted = func(ctx context.Context, ref sandbox.Ref, usage []byte) error {
+		j, err := reader.Get(ctx, ref.Seat, ref.Job)
+		if err != nil && !refusal.Is(err, refusal.UnknownJob) { // the job of an erased customer is charged without her
+			return err
+		}
+
+		meter.LaunchCorrected(ctx, ref.Seat, launchName(ref.Job, ref.Launch), j.Baggage.Party, usage)
+
+		return nil
+	}
+
 	if n.SeatsDir != "" {
 		cfg.Dir, cfg.DataDir = filepath.Join(n.SeatsDir, sandboxesDir), filepath.Dir(n.SeatsDir)
 	}

@@ -143,8 +143,8 @@ roles:
           3. If that succeeds, set the task to done, with the branch in a note. Otherwise
              give the task to ada, with the reason in a note.
     concurrency: 3 # issues at once, each with its sandbox
-    price: *price
-    budget: {turns: {day: 30}}
+    price: {input: 3, cached: 0.3, output: 15} # of the coder's model
+    budget: {turns: {day: 30}, usd: {month: 100}}
     memory: {scope: conversation}
     seat_tools: [add_task, claim_task, get_task, update_task, run_sandbox, withdraw] # no issue can have it write shared pages
     supervisor: ada

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/support/retry"
@@ -165,8 +166,16 @@ func (p *placer) place(ctx context.Context, j job.Record, spec *events.SandboxSp
 			return why, nil
 		}
 	}
+
+	room, err := p.roomOf(ctx, j, spec)
+	if err != nil { // which may hold for this job's party alone
+		return err.Error(), context.Cause(ctx)
+	}
 	if err := p.MayLaunch(ctx, p.handle()); err != nil { // the launch before may have filled a cap
 		return "", err
+	}
+	if spec.Model != nil && room.Exhausted(events.Usage{}) { // not by a cap, since MayLaunch was asked later
+		return "", p.fail(ctx, j, "the command was not started, because the sender's allowance is used up")
 	}
 
 	in, err := p.input(ctx, j)
@@ -177,12 +186,7 @@ func (p *placer) place(ctx context.Context, j job.Record, spec *events.SandboxSp
 		return "", err
 	}
 
-	if spec.Model != nil {
-		if in.Room, err = p.Room(ctx, j); err != nil { // which may hold for this job's party alone
-			return err.Error(), context.Cause(ctx)
-		}
-	}
-
+	in.Room = room
 	at := events.JobLaunch{ID: sandbox.NewID(), Node: p.ownNode(spec)}
 	if spec.Placement != nil {
 		at, in.Host, why = p.reserve(ctx, j, spec, nodes)
@@ -196,6 +200,14 @@ func (p *placer) place(ctx context.Context, j job.Record, spec *events.SandboxSp
 	in.Reseeded = j.Sandbox.Launch > 0 && at.ID != j.Sandbox.ID
 
 	return "", p.launch(ctx, j, spec, at, in)
+}
+
+func (p *placer) roomOf(ctx context.Context, j job.Record, spec *events.SandboxSpec) (budget.Headroom, error) {
+	if spec.Model == nil {
+		return budget.Headroom{}, nil
+	}
+
+	return p.Room(ctx, j)
 }
 
 // homeOf returns the node on which the next launch of j could find the files of the last one, or "".

@@ -34,7 +34,9 @@ type LocalConfig struct {
 	Send func(context.Context, events.Mail) (uint64, error)
 	// InUse reports whether an open job still has the sandbox.
 	InUse func(context.Context, Ref) (bool, error)
-	Log   *slog.Logger
+	// Counted charges what the model proxy of a launch has counted in all, in place of any earlier charge.
+	Counted func(ctx context.Context, ref Ref, usage []byte) error
+	Log     *slog.Logger
 }
 
 // Local is the Provider that hosts sandboxes on this machine. Their state is on disk and in their keepers, so they
@@ -152,6 +154,10 @@ func (l *Local) Stop(ctx context.Context, ref Ref) error {
 	if _, err := child.SweepLeftovers(ctx, &child.Started{}, ref.ID); err != nil { // a killed keeper leaves processes behind
 		return err
 	}
+	if err := l.chargeCount(ctx, ref.ID); err != nil {
+		return err
+	}
+
 	dir := filepath.Join(l.Dir, ref.ID)
 	child.Remove(dir)
 	if _, err := os.Lstat(dir); !errors.Is(err, os.ErrNotExist) {

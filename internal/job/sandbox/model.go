@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -25,6 +24,8 @@ const (
 	countFile = "usage.json"
 	// answerGrace is how long a keeper still reads the model's answers after its command has exited.
 	answerGrace = 30 * time.Second
+	// correctFor is how long after its start a launch's charge can be corrected. Later the ledger may have forgotten the first one.
+	correctFor = 48 * time.Hour
 	// dummyKey is for clients that do not start without a key.
 	dummyKey = "attached-by-the-node"
 )
@@ -72,7 +73,7 @@ func (k *keeper) serveModel(ctx context.Context, dir string, proxy *egress.Proxy
 		fmt.Fprintf(k.refusals, "tenure: refused a request for %s\n", request)
 	}}
 	k.model = modelproxy.New(ctx, *k.Model, modelproxy.Deps{
-		Transport: http.DefaultTransport,
+		Transport: provider.Transport(),
 		Store:     func(used events.Usage) error { return storeJSON(filepath.Join(dir, countFile), used) },
 		Refused:   func(path, why string) { refusals.Add(path+": "+why, "") }, // one path can be refused for several reasons
 	})
@@ -99,4 +100,19 @@ func (k *keeper) counted(s Status) Status {
 func lastCount(dir string) (usage json.RawMessage) {
 	_ = loadJSON(filepath.Join(dir, countFile), &usage)
 	return usage
+}
+
+// chargeCount charges the final count of a sandbox that is about to be deleted. The holder may have an older count, or none,
+// because this node did not answer in time.
+func (l *Local) chargeCount(ctx context.Context, id string) error {
+	usage := lastCount(l.control(id))
+	ref, unread := l.latest(id)
+	started, missing := os.Stat(filepath.Join(l.control(id), refFile))
+
+	counted := usage != nil && unread == nil && missing == nil
+	if counted && time.Since(started.ModTime()) < correctFor {
+		return l.Counted(ctx, ref, usage)
+	}
+
+	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/events"
@@ -103,6 +104,19 @@ func TestModelKeyIsChecked(t *testing.T) {
 		spec.Model = &events.ModelProviderSpec{Name: "openai", API: "openai-responses", Key: key}
 		if err := sandbox.Check(t.Context(), spec, secrets); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+}
+
+func TestModelUsageIsChargedBeforeItIsDeleted(t *testing.T) {
+	for age, want := range map[time.Duration]int{time.Hour: 1, 100 * time.Hour: 0} {
+		n, ref := asking(t, `ask; echo asked >&2; sleep 600`)
+		pollUntil(t, n, ref, logHas("asked"))
+		os.Chtimes(filepath.Join(n.Dir, ref.ID, "control", "launch.json"), time.Time{}, time.Now().Add(-age))
+
+		stop(t, n, sandbox.Ref{ID: ref.ID})
+		if got := len(n.counts); got != want || want > 0 && !strings.Contains(string(<-n.counts), `"input_tokens":100`) {
+			t.Errorf("after %v: %d charges, want %d of 100 tokens", age, got, want)
 		}
 	}
 }

@@ -1,5 +1,5 @@
 // Package answer reads the events and the usage in the answer of a model's endpoint. The node's own client and the proxy
-// of sandboxes share it, so that both count alike.
+// of sandboxes share it.
 package answer
 
 import (

@@ -12,7 +12,7 @@ import (
 
 var (
 	errExhausted = errors.New("this launch has used the room that its budget had at its start; raise the cap, or wait until it resets")
-	errSealed    = errors.New("this launch is ending")
+	errSealed    = errors.New("this launch is ending, or has had an answer that was too long to count")
 )
 
 // An account decides which requests a launch may make. From its admission on, a request is either open or in settled.
@@ -48,19 +48,19 @@ func (a *account) total() events.Usage {
 // admit opens a request. It waits while those that are open might use up the room.
 func (a *account) admit(ctx context.Context, q *request) error {
 	for {
-		retry, err := a.tryAdmit(q)
-		if retry == nil {
+		again, err := a.tryAdmit(q)
+		if again == nil {
 			return err
 		}
 		select {
-		case <-retry:
+		case <-again:
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
 	}
 }
 
-func (a *account) tryAdmit(q *request) (retry <-chan struct{}, _ error) {
+func (a *account) tryAdmit(q *request) (again <-chan struct{}, _ error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	switch {

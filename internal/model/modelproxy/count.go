@@ -30,6 +30,8 @@ type reading struct {
 	api    string
 	usage  usageObject // the latest value of each member
 	final  bool        // no later event would raise usage
+	failed bool        // an event has reported an error
+	began  bool        // the model has written something
 	size   int         // in bytes
 	broken error       // why the answer was not read to its end
 }
@@ -72,7 +74,9 @@ func (r *reading) readEvents(from *bufio.Reader) error {
 // add takes in one event, or a whole answer.
 func (r *reading) add(data []byte) {
 	r.size += len(data)
-	if !bytes.Contains(data, []byte(`"usage"`)) {
+	has := func(text string) bool { return bytes.Contains(data, []byte(text)) }
+	r.began = r.began || has(`"delta"`) || has(`"item"`)
+	if !has(`"usage"`) && !has(`"error"`) {
 		return
 	}
 
@@ -93,6 +97,7 @@ func (r *reading) add(data []byte) {
 		}
 	}
 
+	r.failed = r.failed || event.Type == "error" || event.Type == "response.failed"
 	switch event.Type {
 	case "message_delta":
 		r.final = r.final || event.Usage["output_tokens"] != nil
@@ -123,6 +128,8 @@ func (r *reading) report() (budget.Report, bool) {
 		}
 	}
 	if sum.Input+sum.Output > max(0, total.Input+total.Output) {
+		sum.USD = total.USD
+		sum.Priced = total.Priced
 		return sum, true
 	}
 
@@ -148,7 +155,7 @@ func (q request) answered(status int, r reading) charge {
 		return charge{Report: report}
 	case status == http.StatusGatewayTimeout || status == statusOriginTimeout:
 		return q.unanswered()
-	case status >= http.StatusMultipleChoices:
+	case status >= http.StatusMultipleChoices, r.failed && !r.began && !known: // a stream can begin with a rate limit
 		return charge{}
 	case !known:
 		report = budget.Report{Input: q.estimate.Input}

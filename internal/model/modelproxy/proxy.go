@@ -25,6 +25,8 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget"
+	"github.com/seat-tenure/tenure/internal/model/answer"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/secret"
 )
 
@@ -33,12 +35,15 @@ const (
 	maxRequests = 8
 	maxBody     = 32 << 20
 	answerFor   = time.Hour
+	// abandonedFor is how long an answer is still read after the command has hung up.
+	abandonedFor = 5 * time.Minute
 )
 
 // The headers that pass. Others could choose another account or route at a gateway, or have the answer compressed.
 var (
-	requestHeaders = regexp.MustCompile(`(?i)^(accept|user-agent|anthropic-(version|beta)|openai-beta|originator|session[-_]id|x-app|x-(claude-code|codex|openai-internal-codex)-.*)$`)
-	answerHeaders  = regexp.MustCompile(`(?i)^(content-type|retry-after(-ms)?|x-should-retry|(x-)?request-id|(anthropic|x)-ratelimit-.*|x-codex-.*)$`)
+	requestHeaders = regexp.MustCompile(`(?i)^(accept|user-agent|anthropic-(version|beta)|openai-beta|originator|(session|thread)[-_]id|` +
+		`x-(app|client-request-id|openai-subagent|openai-internal-codex-responses-lite)|x-(claude-code|codex)-.*)$`)
+	answerHeaders = regexp.MustCompile(`(?i)^(content-type|retry-after(-ms)?|x-should-retry|(x-)?request-id|(anthropic|x)-ratelimit-.*|x-codex-.*|x-reasoning-included|openai-model)$`)
 )
 
 // Config says where a launch's requests go, and how much they may use. It holds secrets.
@@ -189,6 +194,7 @@ func (p *Proxy) exchange(r *http.Request, q *request, replies chan<- reply) {
 	defer func() { <-p.slots }()
 	ctx, cancel := context.WithTimeout(p.life, answerFor)
 	defer cancel()
+	defer context.AfterFunc(r.Context(), func() { retry.Sleep(ctx, abandonedFor); cancel() })()
 
 	var connected atomic.Bool
 	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }}
@@ -215,6 +221,10 @@ func (p *Proxy) exchange(r *http.Request, q *request, replies chan<- reply) {
 	if read.broken == nil { // else the rest may end with half a secret
 		lines.flush()
 	}
+	if read.broken != nil && lines.size >= answer.MaxSize { // the command can ask for answers that are too long to count
+		p.Seal()
+	}
+
 	p.settle(q, q.answered(response.StatusCode, read))
 	_ = pipe.CloseWithError(read.broken)
 }
@@ -255,9 +265,11 @@ type lineWriter struct {
 	to   io.Writer
 	hide func(string) string
 	held []byte
+	size int // of all that was written
 }
 
 func (w *lineWriter) Write(p []byte) (int, error) {
+	w.size += len(p)
 	end := bytes.LastIndexByte(p, '\n') + 1
 	if end > 0 {
 		w.held = append(w.held, p[:end]...)

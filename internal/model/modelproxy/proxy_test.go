@@ -96,6 +96,8 @@ func TestAnswersAreCounted(t *testing.T) {
 			`{"input_tokens":59,"cache_read_input_tokens":40,"output_tokens":19}]}}`, exact},
 		"counting tokens": {messages + "/count_tokens", 200, `{"input_tokens":5}`, events.Usage{}},
 		"rate limit":      {chat, 429, `{}`, events.Usage{}},
+		"failed at once":  {responses, 200, `data: {"type":"response.failed","response":{"usage":null}}`, events.Usage{}},
+		"failed later":    {responses, 200, "data: {\"delta\":1}\n\n" + `data: {"type":"error"}`, estimate(15, 0, 10)},
 		"redirect":        {chat, 307, ``, events.Usage{}},
 		"gateway timeout": {chat, 504, `<html>`, estimate(15, 0, 500)},
 		"no usage":        {chat, 200, `{"choices":[]}`, estimate(15, 0, 5)},
@@ -159,6 +161,7 @@ func TestRefusedRequestsAreNotSent(t *testing.T) {
 		{body: `{"backgroun\u0064": true}`, want: 400},
 		{body: `{"Background":true}`, want: 400},
 		{body: `{"stream":1}`, want: 400},
+		{body: "{" + strings.Repeat(`"a":1,`, 300) + `"b":1}`, want: 400},
 		{body: `null`, want: 400},
 		{body: "{}" + strings.Repeat(" ", 32<<20), want: 413},
 		{room: &budget.Headroom{}, want: 402},
@@ -242,9 +245,23 @@ func FuzzExchange(f *testing.F) {
 		for _, path := range []string{messages, responses, chat} {
 			p := proxyTo(t, path, uncapped, func(*http.Request) (int, io.Reader) { return 200, strings.NewReader(answered) })
 			passed := post(t.Context(), p, path, asked).Code == http.StatusOK
-			if used := p.Usage(); min(used.Input, used.Output, used.MicroUSD) < 0 || passed != (used.Tokens() > 0) {
+			mayHaveFailed := strings.Contains(answered, "error") || strings.Contains(answered, "failed")
+			if used := p.Usage(); min(used.Input, used.Output, used.MicroUSD) < 0 || passed != (used.Tokens() > 0) && !mayHaveFailed {
 				t.Errorf("passed: %t, and charged %+v", passed, used)
 			}
 		}
 	})
+}
+
+func TestAnAnswerTooLongToCountIsTheLast(t *testing.T) {
+	for _, prefix := range []string{"", "data: "} {
+		p := proxyTo(t, chat, uncapped, func(*http.Request) (int, io.Reader) {
+			return 200, strings.NewReader(prefix + `{"a":"` + strings.Repeat("x", 9<<20) + `",` + chatUsage + "}")
+		})
+
+		post(t.Context(), p, chat, question)
+		if w := post(t.Context(), p, chat, question); w.Code == http.StatusOK {
+			t.Errorf("%q: a further request passed", prefix)
+		}
+	}
 }

@@ -1,6 +1,7 @@
 package modelproxy
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -54,6 +55,10 @@ type request struct {
 // readRequest checks a body, and makes it ask for its usage. It encodes the body anew, so that the provider cannot read
 // a repeated member in another way.
 func readRequest(to route, body []byte) (request, error) {
+	if hasTooManyMembers(body) {
+		return request{}, fmt.Errorf("a request may have %d members at most", maxMembers)
+	}
+
 	var members map[string]json.RawMessage
 	if json.Unmarshal(body, &members) != nil || members == nil {
 		return request{}, errors.New("send one JSON object, without compression")
@@ -72,6 +77,24 @@ func readRequest(to route, body []byte) (request, error) {
 	}
 
 	return r, err
+}
+
+// maxMembers bounds the memory that a decoded request takes, which the role's limits do not cover.
+const maxMembers = 256
+
+func hasTooManyMembers(body []byte) bool {
+	d := json.NewDecoder(bytes.NewReader(body))
+	_, err := d.Token()
+	for n := 0; err == nil && d.More(); n++ {
+		if n == maxMembers {
+			return true
+		}
+		if _, err = d.Token(); err == nil {
+			err = d.Decode(new(json.RawMessage))
+		}
+	}
+
+	return false
 }
 
 // checkMembers refuses requests whose answer would not have their usage.
@@ -113,4 +136,4 @@ func outputLimit(api string, members map[string]json.RawMessage) int64 {
 	return min(limit, maxOutput) * min(max(1, number("n")), maxChoices)
 }
 
-func tokensIn(bytes int) int64 { return int64(bytes/bytesPerToken) + 1 }
+func tokensIn(size int) int64 { return int64(size/bytesPerToken) + 1 }

@@ -36,3 +36,6 @@ func (p *Pool) Access(ctx context.Context, to company.Provider) (Access, error) 
 
 	return Access{URL: chat.Address(), Header: header, Secrets: secrets}, nil
 }
+
+// Transport returns the transport for such requests, which notices dead connections.
+func Transport() http.RoundTripper { return openai.DefaultTransport() }
