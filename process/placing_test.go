@@ -171,8 +171,7 @@ func TestPlacingStopsALostLaunchBeforeItsRetry(t *testing.T) {
 		d.expectWhy("t1", "has not been stopped")
 
 		d.mutate(`cordonNode(id: "b", reason: "a test")`)
-		d.machines["b"].Silence(false)
-		d.Advance(30 * time.Second)
+		d.Advance(time.Minute)
 		d.expectRunning("c:t1")
 	})
 }
@@ -240,6 +239,21 @@ func TestPlacingDoesNotLoseALaunchThatIsStarting(t *testing.T) {
 		d.expectRunning("b:t1")
 		if j := d.job("t1"); j.Sandbox.Launch != 1 {
 			t.Errorf("it took %d launches", j.Sandbox.Launch)
+		}
+	})
+}
+
+func TestPlacingGivesUpANodeThatIsGoneForLong(t *testing.T) {
+	atPlacingDesk(t, func(t *testing.T, d *placingDesk) {
+		d.revise("lost_after: 1m", "lost_after: 15m")
+		d.give("t1")
+		d.nodes["b"].stop()
+		d.Advance(16 * time.Minute)
+		d.expectRunning("c:t1")
+
+		d.Advance(15 * time.Minute)
+		if j := d.job("t1"); len(j.Stop) > 0 {
+			t.Errorf("an erasure would still wait for %v", j.Stop)
 		}
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
@@ -44,7 +45,7 @@ func (n *Node) wireSandboxes(meter *meter.Meter) (sandbox.Provider, *sandbox.Fle
 	local := sandbox.NewLocal(cfg)
 	fleet := n.sandboxFleet(local, reader)
 
-	router := &sandbox.Router{Local: fleet.Host, Program: sandbox.Program{Secrets: n.secret}, LeaseTTL: n.Store.LeaseTTL(), Gone: n.goneFor}
+	router := &sandbox.Router{Local: fleet.Host, Program: sandbox.Program{Secrets: n.secret}, LeaseTTL: n.Store.LeaseTTL(), Gone: n.goneFor()}
 	sandboxes := n.Sandboxes
 	if sandboxes == nil {
 		sandboxes = router
@@ -62,11 +63,30 @@ func (n *Node) wireSandboxes(meter *meter.Meter) (sandbox.Provider, *sandbox.Fle
 	}
 }
 
-// goneFor returns how long ago, at least, a node last renewed or released its presence.
-func (n *Node) goneFor(ctx context.Context, node string) (time.Duration, error) {
-	presence, err := n.shell.Lease(ctx, events.NodeLease(node))
-	age, _ := n.logClock.UnseenFor(presence.Last)
-	return age, err
+// goneFor returns a function that tells how long ago, at least, a node last renewed or released its presence. The log clock
+// tells ages apart for only a few lease TTLs, so the function counts on from its first answer.
+func (n *Node) goneFor() func(ctx context.Context, node string) (time.Duration, error) {
+	type sighting struct {
+		last uint64        // the newest event of the presence
+		at   time.Duration // on the clock Watched
+	}
+	var seen sync.Map // of sighting, by node
+
+	return func(ctx context.Context, node string) (time.Duration, error) {
+		presence, err := n.shell.Lease(ctx, events.NodeLease(node))
+		if err != nil {
+			return 0, err
+		}
+
+		age, _ := n.logClock.UnseenFor(presence.Last)
+		now := n.logClock.Watched()
+		if before, has := seen.Load(node); has && before.(sighting).last == presence.Last {
+			age = max(age, now-before.(sighting).at)
+		}
+		seen.Store(node, sighting{presence.Last, now - age})
+
+		return age, nil
+	}
 }
 
 // checkSandbox returns what this node lacks to hold a seat with a sandbox (H8). A placed one is checked by its host.

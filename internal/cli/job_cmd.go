@@ -231,7 +231,8 @@ func (o output) job(j apiJob) error {
 		if json.Unmarshal(fields[name], &text) != nil {
 			text = string(fields[name])
 		}
-		if name == "why" && j.hasMark(text) || string(fields[name]) == "false" {
+		unset := (name == "queued" || name == "placed") && text == "false"
+		if name == "why" && j.hasMark(text) || unset {
 			continue
 		}
 		add(strings.TrimSuffix(name, "ArgumentsText"), text) // "requested" keeps the column narrow

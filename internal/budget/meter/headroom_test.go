@@ -59,3 +59,16 @@ func TestUnknownRoomIsNone(t *testing.T) {
 		}
 	})
 }
+
+func TestTheFinalCountOfALaunchReplacesTheOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := startWith(t, level.Two, launching)
+		for range 2 {
+			m.LaunchCounted(t.Context(), "desk", "job.1", "", []byte(`{"input_tokens":30}`))
+			m.LaunchCorrected(t.Context(), "desk", "job.1", "", []byte(`{"input_tokens":50}`))
+		}
+		if got := m.used(t); got.Input != 50 {
+			t.Errorf("charged %+v", got)
+		}
+	})
+}

@@ -85,7 +85,7 @@ func (p *placer) round(ctx context.Context, queue []*job.Record) (reasons map[st
 
 	reasons = map[string]string{}
 	for _, j := range queue {
-		if ctx.Err() != nil || p.occupied(j.Key) {
+		if ctx.Err() != nil || p.occupied(j.Key) || p.erasing(j.Baggage.Chain) {
 			continue
 		}
 		if halted == nil {
@@ -158,7 +158,8 @@ func (p *placer) place(ctx context.Context, j job.Record, spec *events.SandboxSp
 		return "", err
 	}
 
-	if len(j.Stop) > 0 { // a launch that seems lost may still run
+	// A launch that seems lost may still run, until it has gone unpolled for long enough.
+	if len(j.Stop) > 0 && time.Since(j.Since) < p.stopWait(j) {
 		return "its earlier sandbox has not been stopped yet", nil
 	}
 	if spec.Placement != nil {
@@ -200,6 +201,19 @@ func (p *placer) place(ctx context.Context, j job.Record, spec *events.SandboxSp
 	in.Reseeded = j.Sandbox.Launch > 0 && at.ID != j.Sandbox.ID
 
 	return "", p.launch(ctx, j, spec, at, in)
+}
+
+// stopWait returns how long a queued job waits at most for its earlier sandboxes to be stopped.
+func (p *placer) stopWait(j job.Record) time.Duration {
+	ttl := p.Store.LeaseTTL()
+	if node := j.Stop[0].Node; node != "" {
+		live, err := p.Fleet.Matching(events.SandboxPlacement{Node: node})
+		if err == nil && len(live) == 0 && j.Lost > 0 { // its silence has made the launch lost
+			return 0
+		}
+	}
+
+	return sandbox.LostAfter(*j.Spec, ttl) + ttl
 }
 
 func (p *placer) roomOf(ctx context.Context, j job.Record, spec *events.SandboxSpec) (budget.Headroom, error) {

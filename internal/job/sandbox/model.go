@@ -25,7 +25,7 @@ const (
 	// answerGrace is how long a keeper still reads the model's answers after its command has exited.
 	answerGrace = 30 * time.Second
 	// correctFor is how long after its start a launch's charge can be corrected. Later the ledger may have forgotten the first one.
-	correctFor = 48 * time.Hour
+	correctFor = 46 * time.Hour
 	// dummyKey is for clients that do not start without a key.
 	dummyKey = "attached-by-the-node"
 )

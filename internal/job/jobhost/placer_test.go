@@ -1,0 +1,84 @@
+package jobhost
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"strings"
+	"testing"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/budget"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+// unstored notes the last record that was to be stored.
+type unstored struct {
+	Records
+	queued, last job.Record
+}
+
+func (r *unstored) Jobs(string) []*job.Record { return []*job.Record{&r.queued} }
+
+func (r *unstored) StoreJob(_ context.Context, j job.Record, _ string) (uint64, error) {
+	r.last = j
+	return 0, events.ErrBusy
+}
+
+type erasingHers struct{ turn.Erasures }
+
+func (erasingHers) ErasingChain(chain string) bool { return chain == "hers" }
+
+func TestPlacingNeedsRoomAndACustomer(t *testing.T) {
+	c, err := company.Parse("company.yaml", []byte(`company: {name: A}
+roles: [{handle: dev, runner: {sandbox: {}}, confine: bwrap, network: none, sandbox: {command: [a], model_provider: openai}}]`))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for chain, want := range map[string]struct {
+		tokens  int64
+		unknown error
+		stored  events.JobState
+	}{
+		"launched": {1, nil, events.JobRunning},
+		"used up":  {0, nil, events.JobReady},
+		"unknown":  {0, errors.New("no leader"), ""},
+		"hers":     {1, nil, ""},
+	} {
+		records := &unstored{queued: job.Enqueue(job.Record{Kind: events.JobSandbox, Spec: c.Roles[0].Sandbox, Baggage: events.Baggage{Chain: chain}}, utcNow())}
+		s := &seat{writes: semaphore.NewWeighted(1), Deps: &Deps{
+			Records: records, Worker: &turn.Worker{Erasures: erasingHers{}}, Changed: func(string) {},
+			Company:   func() company.Company { return c },
+			MayLaunch: func(context.Context, string) error { return nil },
+			Room: func(context.Context, job.Record) (budget.Headroom, error) {
+				return budget.Headroom{Tokens: want.tokens, MicroUSD: 1}, want.unknown
+			},
+		}}
+		s.tenure.Lease.ID = "dev"
+		s.startPlacer.Do(func() {})
+
+		(&placer{seat: s}).round(t.Context(), s.jobs())
+		s.effects.Wait()
+		if records.last.State != want.stored {
+			t.Errorf("%s: stored %+v", chain, records.last)
+		}
+	}
+}
+
+type fullSeat struct{ turn.Calls }
+
+func (fullSeat) Call(context.Context, string, string, json.RawMessage) (json.RawMessage, error) {
+	return nil, fullError{errors.New("full")}
+}
+
+func TestTheRunnerAnswersATaskTooMany(t *testing.T) {
+	reply, err := Runner{Prompt: "Work."}.Run(t.Context(), turn.Request{}, fullSeat{})
+	if err != nil || !strings.Contains(string(reply.JSON), "Too many tasks") {
+		t.Errorf("got %s, %v", reply.JSON, err)
+	}
+}
