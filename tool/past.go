@@ -53,8 +53,9 @@ type Earlier struct {
 	// rewords: the agent words things differently each time, as language models do. So it is told of an
 	// earlier call of the same tool even if that had other arguments.
 	rewords   bool
-	strict    bool // see RequireConfirmation
-	confirmed bool // see Confirmed
+	strict    bool            // see RequireConfirmation
+	confirmed bool            // see Confirmed
+	doubted   map[string]bool // the calls that answerStrictly has refused, by SameCall
 }
 
 // NewEarlier returns what answers the calls of run from these records.
@@ -65,7 +66,7 @@ func NewEarlier(run Run, before []Past, rewords bool) *Earlier {
 			left[i].Same = SameCall(p.Tool, p.Args)
 		}
 	}
-	return &Earlier{scope: run.Scope(), rewords: rewords, left: left}
+	return &Earlier{scope: run.Scope(), rewords: rewords, left: left, doubted: map[string]bool{}}
 }
 
 // Answer returns what a call is to be answered with, instead of being made; answered is false if it is to be
@@ -82,7 +83,7 @@ func (e *Earlier) Answer(t Tool, same string) (value json.RawMessage, err error,
 	case sameIDs: // so it has no second effect
 		e.take(t, i)
 		return nil, nil, false
-	case e.strict && (e.rewords || !t.Once):
+	case e.confirmed, e.strict && (e.rewords || !t.Once):
 		value, err = e.answerStrictly(t, same)
 		return value, err, value != nil || err != nil
 	case i < 0 && e.rewords && e.tell(t):

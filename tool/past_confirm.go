@@ -38,11 +38,16 @@ func (e *Earlier) answerStrictly(t Tool, same string) (json.RawMessage, error) {
 	if i := slices.IndexFunc(e.left, func(p Past) bool { return matches(p) && p.hasResult() }); i >= 0 {
 		return noted(t, e.take(t, i)), nil
 	}
-	if e.confirmed || !e.unanswered(t) {
+	if e.confirmed || !e.unanswered(t) && !e.doubted[same] {
 		return nil, nil
 	}
 
 	const proceed = "make it through " + NameConfirm
+	e.doubted[same] = true
+	if !e.unanswered(t) {
+		return nil, refusal.New(refusal.OnRecord, "this call may repeat one of an earlier attempt in other words; if it does not, %s", proceed)
+	}
+
 	for _, p := range slices.Backward(e.left) { // a later attempt may have made what an earlier one left unknown
 		if matches(p) {
 			return nil, withoutResult(p, proceed)

@@ -17,10 +17,10 @@ func TestOnlyAConfirmationAllowsACallInDoubt(t *testing.T) {
 	for script, before := range map[string][]tool.Past{
 		"a:refused a:refused b:refused b:refused !b:made a:refused !a:made a:refused": {unknown},
 
-		"b:refused b:refused a:replayed b:made": {made},
-		"a:refused a:refused b:refused":         {erased},
-		"!a:replayed a:refused":                 {unknown, made},
-		"a:made b:made":                         {{Tool: "refund", Same: "a", Outcome: events.CallFailed}},
+		"b:refused b:refused a:replayed b:refused c:made": {made},
+		"a:refused a:refused b:refused":                   {erased},
+		"!a:replayed a:refused":                           {unknown, made},
+		"a:made b:made":                                   {{Tool: "refund", Same: "a", Outcome: events.CallFailed}},
 	} {
 		earlier := tool.NewEarlier(tool.Run{}, before, false)
 		earlier.RequireConfirmation()
@@ -53,4 +53,14 @@ func TestOnlyAModelsRewordedMailNeedsConfirmation(t *testing.T) {
 		}
 		earlier.ExpectRewording()
 	}
+}
+
+func TestOnlyAConfirmationPassesSeveralUnknownCallsOfAProgram(t *testing.T) {
+	unknown := tool.Past{Tool: "refund", Same: "a", Outcome: events.CallUnknown}
+	earlier := tool.NewEarlier(tool.Run{}, []tool.Past{unknown, unknown}, false)
+	earlier.Confirmed(func() {
+		if _, err, answered := earlier.Answer(tool.Tool{Name: "refund"}, "a"); answered {
+			t.Errorf("the call was not made: %v", err)
+		}
+	})
 }

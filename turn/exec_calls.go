@@ -13,9 +13,8 @@ const nameListTools = "list_tools"
 // programCalls does the calls of one turn of a program.
 type programCalls struct {
 	charging
-	tools   []tool.Tool
-	files   *fetchedFiles // nil unless the agent is a service
-	earlier *tool.Earlier // likewise
+	tools []tool.Tool
+	files *fetchedFiles // nil unless the agent is a service
 }
 
 func callsOfProgram(req Request, calls Calls) *programCalls {

@@ -18,21 +18,29 @@ var confirmTool = tool.New(tool.NameConfirm, "Makes a call that was refused beca
 	"Use it only if you are sure that this would not do the same thing twice.",
 	false, func(context.Context, tool.Call, confirmArgs) (any, error) { return struct{}{}, nil })
 
+// fenced returns what makes the turn's calls, or nil if the runner was given other Calls, as in a reflection.
+func (c *programCalls) fenced() (fenced *fencedCalls) {
+	if a, asks := c.Calls.(*asking); asks {
+		fenced, _ = a.Calls.(*fencedCalls)
+	}
+
+	return fenced
+}
+
 // requireConfirmation keeps a service from repeating the calls of earlier attempts by accident.
-func (c *programCalls) requireConfirmation(a *asking) {
-	fenced, ok := a.Calls.(*fencedCalls)
-	if !ok {
+func (c *programCalls) requireConfirmation() {
+	fenced := c.fenced()
+	if fenced == nil {
 		return
 	}
 
-	c.earlier = fenced.earlier
-	c.earlier.RequireConfirmation()
+	fenced.earlier.RequireConfirmation()
 	if len(fenced.turn.Before) > 0 {
 		c.tools = append(slices.Clip(c.tools), confirmTool)
 	}
 }
 
-// confirm makes the call that a line names. For a program that is a plain repeat, so the same agent runs either way.
+// confirm makes the call that a line names. A program may use it too, so the same agent runs either way.
 func (c *programCalls) confirm(ctx context.Context, l Line) (value json.RawMessage, err error) {
 	var named struct {
 		Tool string          `json:"tool"`
@@ -51,10 +59,10 @@ func (c *programCalls) confirm(ctx context.Context, l Line) (value json.RawMessa
 	}
 
 	call := func() { value, err = c.Call(ctx, l.ID, clip(named.Tool, maxTool), named.Args) }
-	if c.earlier == nil {
+	if fenced := c.fenced(); fenced == nil {
 		call()
 	} else {
-		c.earlier.Confirmed(call)
+		fenced.earlier.Confirmed(call)
 	}
 
 	return value, err

@@ -44,7 +44,7 @@ func (s Service) newTurn(ctx context.Context, conn *service.Conn, req Request, c
 	t := &serviceTurn{Service: s, conn: conn, name: req.run, calls: callsOfProgram(req, calls), fence: calls.Fence}
 	if a, asks := calls.(*asking); asks { // its fence closes when the turn suspends, but the service has yet to send its state
 		t.fence = a.Calls.Fence
-		t.calls.requireConfirmation(a)
+		t.calls.requireConfirmation()
 	}
 
 	t.calls.files = &fetchedFiles{req: req, fence: t.fence}
