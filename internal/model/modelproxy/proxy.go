@@ -153,7 +153,7 @@ func (p *Proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 
 	replies := make(chan reply, 1)
-	go p.exchange(r, q, replies) //nolint:contextcheck // it must outlive the command's request
+	go p.exchange(r, q, replies)
 	select {
 	case got := <-replies:
 		return got.response, got.err
@@ -190,6 +190,8 @@ func (p *Proxy) accept(r *http.Request, to route) (_ *request, err error) {
 
 // exchange sends an open request, passes the answer on while the command listens, and settles the request. It sends
 // one reply, and frees the request's slot.
+//
+//nolint:contextcheck // it must outlive the command's request
 func (p *Proxy) exchange(r *http.Request, q *request, replies chan<- reply) {
 	defer func() { <-p.slots }()
 	ctx, cancel := context.WithTimeout(p.life, answerFor)
