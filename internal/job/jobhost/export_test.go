@@ -2,6 +2,9 @@ package jobhost
 
 import (
 	"context"
+	"errors"
+
+	"golang.org/x/sync/semaphore"
 
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/turn"
@@ -46,3 +49,15 @@ func (h *Host) SuspendAndResume(ctx context.Context, j job.Record) (suspending, 
 
 // DemandOf is demandOf.
 var DemandOf = demandOf
+
+var ErrFull error = fullError{errors.New("full")}
+
+// PlaceOnce runs one round of a seat's placer.
+func PlaceOnce(ctx context.Context, handle string, d *Deps) {
+	s := &seat{Deps: d, writes: semaphore.NewWeighted(1)}
+	s.tenure.Lease.ID = handle
+	s.startPlacer.Do(func() {})
+
+	(&placer{seat: s}).round(ctx, s.jobs())
+	s.effects.Wait()
+}

@@ -1,4 +1,4 @@
-package jobhost
+package jobhost_test
 
 import (
 	"context"
@@ -6,19 +6,19 @@ import (
 	"errors"
 	"strings"
 	"testing"
-
-	"golang.org/x/sync/semaphore"
+	"time"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/turn"
 )
 
 // unstored notes the last record that was to be stored.
 type unstored struct {
-	Records
+	jobhost.Records
 	queued, last job.Record
 }
 
@@ -50,20 +50,16 @@ roles: [{handle: dev, runner: {sandbox: {}}, confine: bwrap, network: none, sand
 		"unknown":  {0, errors.New("no leader"), ""},
 		"hers":     {1, nil, ""},
 	} {
-		records := &unstored{queued: job.Enqueue(job.Record{Kind: events.JobSandbox, Spec: c.Roles[0].Sandbox, Baggage: events.Baggage{Chain: chain}}, utcNow())}
-		s := &seat{writes: semaphore.NewWeighted(1), Deps: &Deps{
+		records := &unstored{queued: job.Enqueue(job.Record{Kind: events.JobSandbox, Spec: c.Roles[0].Sandbox, Baggage: events.Baggage{Chain: chain}}, time.Now())}
+		jobhost.PlaceOnce(t.Context(), "dev", &jobhost.Deps{
 			Records: records, Worker: &turn.Worker{Erasures: erasingHers{}}, Changed: func(string) {},
 			Company:   func() company.Company { return c },
 			MayLaunch: func(context.Context, string) error { return nil },
 			Room: func(context.Context, job.Record) (budget.Headroom, error) {
 				return budget.Headroom{Tokens: want.tokens, MicroUSD: 1}, want.unknown
 			},
-		}}
-		s.tenure.Lease.ID = "dev"
-		s.startPlacer.Do(func() {})
+		})
 
-		(&placer{seat: s}).round(t.Context(), s.jobs())
-		s.effects.Wait()
 		if records.last.State != want.stored {
 			t.Errorf("%s: stored %+v", chain, records.last)
 		}
@@ -73,11 +69,11 @@ roles: [{handle: dev, runner: {sandbox: {}}, confine: bwrap, network: none, sand
 type fullSeat struct{ turn.Calls }
 
 func (fullSeat) Call(context.Context, string, string, json.RawMessage) (json.RawMessage, error) {
-	return nil, fullError{errors.New("full")}
+	return nil, jobhost.ErrFull
 }
 
 func TestTheRunnerAnswersATaskTooMany(t *testing.T) {
-	reply, err := Runner{Prompt: "Work."}.Run(t.Context(), turn.Request{}, fullSeat{})
+	reply, err := jobhost.Runner{Prompt: "Work."}.Run(t.Context(), turn.Request{}, fullSeat{})
 	if err != nil || !strings.Contains(string(reply.JSON), "Too many tasks") {
 		t.Errorf("got %s, %v", reply.JSON, err)
 	}
