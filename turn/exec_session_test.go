@@ -14,8 +14,10 @@ import (
 	"github.com/seat-tenure/tenure/turn"
 )
 
-// keepsNotes adds a letter to a file in its working folder, and answers with all of them.
+// keepsNotes adds a letter to a file in its working folder, and answers with all of them. It fails unless it finds
+// its interpreter by the name under which that was started, as Python has to.
 const keepsNotes = `#!/bin/sh
+first=$(tr '\0' '\n' </proc/$$/cmdline | head -n 1); test -e "${first:-/}" || exit 1
 turn=$(head -n "$1"); printf x >>notes
 case $turn in *fails*) exit 1 ;; esac
 shift; "$@" </dev/null >/dev/null
@@ -26,6 +28,9 @@ func TestTheFolderFollowsAConversation(t *testing.T) {
 		s := newSessionSeat(t)
 		t.Chdir(t.TempDir())
 		if err := os.WriteFile("agent.sh", []byte(keepsNotes), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.Symlink("/bin/sh", "sh"); err != nil {
 			t.Fatal(err)
 		}
 		nodes := map[string]string{"a": t.TempDir(), "b": t.TempDir()}
@@ -41,7 +46,7 @@ func TestTheFolderFollowsAConversation(t *testing.T) {
 			agent.Kind = turn.OtherCLI(append([]string{"./agent.sh", "99"}, agent.Program...), nil, "")
 			var r turn.Runner = agent
 			if kind == "exec" {
-				agent.Program = []string{"sh", "agent.sh", "1", "true"}
+				agent.Program = []string{"./sh", "agent.sh", "1", "true"}
 				r = agent.Exec
 			}
 
