@@ -39,6 +39,7 @@ type placingDesk struct {
 	nodes    map[string]*hosted
 	machines map[string]*sandboxtest.Fake
 	jobs     map[string]string // ids by task
+	party    string            // of the next tasks
 
 	slow, deaf atomic.Bool // see slowMachine
 }
@@ -118,7 +119,7 @@ func (d *placingDesk) give(tasks ...string) {
 	for _, task := range tasks {
 		mail := events.Mail{
 			Handle: "dev", Mailbox: events.Inbox, ID: task, Type: events.TaskAssigned,
-			Conversation: task, Sender: "chat:" + task, Data: fmt.Appendf(nil, `{"text":%q}`, task),
+			Conversation: task, Sender: "chat:" + task, Data: fmt.Appendf(nil, `{"text":%q}`, task), Baggage: events.Baggage{Party: d.party},
 		}
 		if _, err := d.Op.Send(d.t.Context(), mail); err != nil {
 			d.t.Fatal(err)

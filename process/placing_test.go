@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/budget/allowance"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/sandboxtest"
@@ -255,5 +256,23 @@ func TestPlacingGivesUpANodeThatIsGoneForLong(t *testing.T) {
 		if j := d.job("t1"); len(j.Stop) > 0 {
 			t.Errorf("an erasure would still wait for %v", j.Stop)
 		}
+	})
+}
+
+func TestPlacingGivesAStrangerOneAllowance(t *testing.T) {
+	atPlacingDesk(t, func(_ *testing.T, d *placingDesk) {
+		d.revise("timeout: 1h}", "model_provider: openai}\n    confine: bwrap\n    network: none\n    budget: {tokens: {day: 1M}}")
+		d.party = allowance.Party{Kind: allowance.Address, Seat: "dev", ID: "greedy"}.String()
+		d.give("t1", "t2")
+		d.party = ""
+		d.give("t3")
+		d.expectRunning("b:t1", "c:t3")
+
+		d.exit("t1", sandbox.Status{Stdout: "paid for", Usage: []byte(`{"input_tokens":300000}`)})
+		d.expectReply("t1", "paid for")
+		d.expectReply("t2", "allowance is used up")
+
+		d.give("t4")
+		d.expectRunning("b:t4", "c:t3")
 	})
 }

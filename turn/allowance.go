@@ -13,8 +13,9 @@ import (
 // attempt made calls. Stopping it halfway would leave the customer worse off than refusing her next message.
 func workOf(t *Turn) meter.Work {
 	return meter.Work{
-		Party: allowance.Parse(t.Baggage.Party),
-		Begun: t.Baggage.Hops > 0 || t.Resume != nil || t.Events[0].Type == events.JobFinished || len(t.Before) > 0,
+		Party:   allowance.Parse(t.Baggage.Party),
+		Begun:   t.Baggage.Hops > 0 || t.Resume != nil || t.Events[0].Type == events.JobFinished || len(t.Before) > 0,
+		Resumed: t.Resume != nil,
 	}
 }
 

@@ -8,6 +8,8 @@ type Headroom struct {
 	Tokens   int64  `json:"tokens"`
 	MicroUSD int64  `json:"micro_usd"`
 	Price    *Price `json:"price,omitempty"` // of the role
+	// Rationed says that an allowance limits the party. Its launches must not overlap, since each would get all of that.
+	Rationed bool `json:"-"`
 }
 
 // Exhausted reports whether a launch that has used so much may make no further request.

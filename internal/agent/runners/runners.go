@@ -23,6 +23,7 @@ type Traits struct {
 	Provider string // of its model, as OpenTelemetry names it; "" if the kind does not tell
 
 	FolderOnly bool // its session is its working folder, and nothing else
+	Relays     bool // it replies with a job's result as it is
 
 	// Parse reads the value of Key, for company.RunnerSpec.Settings. It is nil for the kinds that package company reads itself.
 	Parse func(value json.RawMessage) (settings any, err error)
@@ -49,7 +50,7 @@ var table = []Traits{
 	{Name: ACP, Key: "acp", Program: true, Model: true, Tools: true, Tokens: true},
 	{Name: Service, Key: "service", Remote: true, Tools: true},
 	{Name: Model, Key: "model", Model: true, Tools: true, Tokens: true, Provider: "openai"},
-	{Name: Sandbox, Key: "sandbox"},
+	{Name: Sandbox, Key: "sandbox", Relays: true},
 	{Name: Echo, Key: "echo"},
 }
 

@@ -15,8 +15,9 @@ const bytesPerToken = 4
 
 // Work says whom an attempt is for.
 type Work struct {
-	Party allowance.Party
-	Begun bool // it continues work that was admitted before
+	Party   allowance.Party
+	Begun   bool // it continues work that was admitted before
+	Resumed bool // it does so after a job or a question
 }
 
 // pending is what an attempt for a party is about to spend. It counts against the allowance until the ledger has it,
@@ -77,6 +78,12 @@ func (a *Attempt) reserve(w Work, more events.Usage, applies func(budget.Cap) bo
 	if w.Party.IsZero() || !m.capped(a.seat, applies) && !m.capped(w.Party.Seat, applies) {
 		return nil
 	}
+
+	c, _ := m.company()
+	if role, _ := c.Role(a.seat); w.Resumed && role.Runner.Traits().Relays { // the result is paid for, and its reply costs nothing
+		return nil
+	}
+
 	var refused *allowance.Refusal
 	behind := m.peek(0, func(l *budget.Ledger, c company.Company, now time.Time) {
 		refused = m.overAllowance(l, c, now, w, a.seat, more, applies)

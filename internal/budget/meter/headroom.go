@@ -30,6 +30,7 @@ func (m *Meter) Headroom(ctx context.Context, seat, party string) (budget.Headro
 	read := func(l *budget.Ledger, c company.Company, now time.Time) {
 		room.Tokens = m.left(l, c, now, work, seat, budget.Tokens)
 		room.MicroUSD = m.left(l, c, now, work, seat, budget.USD)
+		room.Rationed = m.overAllowance(l, c, now, work, seat, events.Usage{Input: budget.MaxAmount, MicroUSD: budget.MaxAmount}, stepCap) != nil
 	}
 	err := throughElection(ctx, func(ctx context.Context) error {
 		if err := m.sync(ctx, read); err != nil {

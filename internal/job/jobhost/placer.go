@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -168,9 +169,9 @@ func (p *placer) place(ctx context.Context, j job.Record, spec *events.SandboxSp
 		}
 	}
 
-	room, err := p.roomOf(ctx, j, spec)
-	if err != nil { // which may hold for this job's party alone
-		return err.Error(), context.Cause(ctx)
+	room, why := p.roomOf(ctx, j, spec)
+	if why != "" {
+		return why, context.Cause(ctx)
 	}
 	if err := p.MayLaunch(ctx, p.handle()); err != nil { // the launch before may have filled a cap
 		return "", err
@@ -216,12 +217,27 @@ func (p *placer) stopWait(j job.Record) time.Duration {
 	return sandbox.LostAfter(*j.Spec, ttl) + ttl
 }
 
-func (p *placer) roomOf(ctx context.Context, j job.Record, spec *events.SandboxSpec) (budget.Headroom, error) {
+// roomOf returns what a launch of j may use through its model proxy, or why j has to wait.
+func (p *placer) roomOf(ctx context.Context, j job.Record, spec *events.SandboxSpec) (room budget.Headroom, why string) {
 	if spec.Model == nil {
-		return budget.Headroom{}, nil
+		return room, ""
 	}
 
-	return p.Room(ctx, j)
+	// Before the room is read, which then lacks no charge of a launch that has just ended.
+	uncharged := slices.ContainsFunc(p.jobs(), func(other *job.Record) bool {
+		cancelled := other.End != "" && other.Outcome == "" && len(other.Stop) > 0
+		return other.Baggage.Party == j.Baggage.Party && (job.Runs(*other) || cancelled)
+	})
+
+	room, err := p.Room(ctx, j)
+	switch {
+	case err != nil:
+		return room, err.Error()
+	case room.Rationed && uncharged:
+		return room, "another task of its sender is using their allowance"
+	}
+
+	return room, ""
 }
 
 // homeOf returns the node on which the next launch of j could find the files of the last one, or "".
