@@ -53,9 +53,8 @@ type Earlier struct {
 	// rewords: the agent words things differently each time, as language models do. So it is told of an
 	// earlier call of the same tool even if that had other arguments.
 	rewords   bool
-	strict    bool            // see RequireConfirmation
-	confirmed bool            // see Confirmed
-	doubted   map[string]bool // the calls that answerStrictly has refused, by SameCall
+	strict    bool // see RequireConfirmation
+	confirmed bool // see Confirmed
 }
 
 // NewEarlier returns what answers the calls of run from these records.
@@ -66,7 +65,7 @@ func NewEarlier(run Run, before []Past, rewords bool) *Earlier {
 			left[i].Same = SameCall(p.Tool, p.Args)
 		}
 	}
-	return &Earlier{scope: run.Scope(), rewords: rewords, left: left, doubted: map[string]bool{}}
+	return &Earlier{scope: run.Scope(), rewords: rewords, left: left}
 }
 
 // Answer returns what a call is to be answered with, instead of being made; answered is false if it is to be

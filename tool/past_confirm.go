@@ -38,12 +38,14 @@ func (e *Earlier) answerStrictly(t Tool, same string) (json.RawMessage, error) {
 	if i := slices.IndexFunc(e.left, func(p Past) bool { return matches(p) && p.hasResult() }); i >= 0 {
 		return noted(t, e.take(t, i)), nil
 	}
-	if e.confirmed || !e.unanswered(t) && !e.doubted[same] {
+	if e.confirmed || !e.unanswered(t) && !slices.Contains(e.told, t.Name) {
 		return nil, nil
 	}
 
 	const proceed = "make it through " + NameConfirm
-	e.doubted[same] = true
+	if !slices.Contains(e.told, t.Name) { // so that no further rewording passes either
+		e.told = append(e.told, t.Name)
+	}
 	if !e.unanswered(t) {
 		return nil, refusal.New(refusal.OnRecord, "this call may repeat one of an earlier attempt in other words; if it does not, %s", proceed)
 	}

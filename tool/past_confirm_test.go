@@ -17,10 +17,11 @@ func TestOnlyAConfirmationAllowsACallInDoubt(t *testing.T) {
 	for script, before := range map[string][]tool.Past{
 		"a:refused a:refused b:refused b:refused !b:made a:refused !a:made a:refused": {unknown},
 
-		"b:refused b:refused a:replayed b:refused c:made": {made},
-		"a:refused a:refused b:refused":                   {erased},
-		"!a:replayed a:refused":                           {unknown, made},
-		"a:made b:made":                                   {{Tool: "refund", Same: "a", Outcome: events.CallFailed}},
+		"b:refused b:refused a:replayed c:refused !c:made": {made},
+		"a:replayed b:made":             {made},
+		"a:refused a:refused b:refused": {erased},
+		"!a:replayed a:refused":         {unknown, made},
+		"a:made b:made":                 {{Tool: "refund", Same: "a", Outcome: events.CallFailed}},
 	} {
 		earlier := tool.NewEarlier(tool.Run{}, before, false)
 		earlier.RequireConfirmation()
