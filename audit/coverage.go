@@ -27,7 +27,7 @@ var checks = map[events.Stream]string{
 	events.StreamWork:     "a holder completed each mail, once; a post ends once",
 	events.StreamDead:     "a holder parked each mail",
 	events.StreamMemories: "the holder wrote memory, totals and jobs; an approval has one decision, by somebody entitled",
-	events.StreamUsage:    "a holder wrote each charge",
+	events.StreamUsage:    "a holder wrote each charge, except a sandbox's final count",
 	events.StreamEstate:   "versions rise; an owned task is not claimed again",
 	events.StreamTurns:    "steps come from a tenure; an approval allows one call, and no call lacks one that it needs or breaks a rule",
 }

@@ -92,7 +92,11 @@ func (a *Auditor) noTenure(rec events.Recorded, name events.Lease, rule Rule, fo
 
 // charged judges an attempt's totals: a holder of the seat wrote them all, and a number has one total.
 func (a *Auditor) charged(rec events.Recorded, e events.UsageCharged) {
-	if !a.byHolder(rec, RuleUsage, e.Handle, "a charge") || strings.HasPrefix(e.Attempt, events.JobRecorded{}.ID()) {
+	ofLaunch := strings.HasPrefix(e.Attempt, events.JobRecorded{}.ID())
+	if ofLaunch && e.Number == 2 { // the final count of a model proxy, which the sandbox's own node charges
+		return
+	}
+	if !a.byHolder(rec, RuleUsage, e.Handle, "a charge") || ofLaunch {
 		return // each holder may charge the launch of a job again
 	}
 	key, now := fingerprint(e.Handle, e.Attempt), charge{fingerprint(rec.Meta.Source), fingerprint(e.Total), e.Number}

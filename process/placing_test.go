@@ -249,10 +249,9 @@ func TestPlacingGivesUpANodeThatIsGoneForLong(t *testing.T) {
 		d.revise("lost_after: 1m", "lost_after: 15m")
 		d.give("t1")
 		d.nodes["b"].stop()
-		d.Advance(16 * time.Minute)
+		d.Advance(30 * time.Minute)
 		d.expectRunning("c:t1")
 
-		d.Advance(15 * time.Minute)
 		if j := d.job("t1"); len(j.Stop) > 0 {
 			t.Errorf("an erasure would still wait for %v", j.Stop)
 		}
@@ -270,9 +269,15 @@ func TestPlacingGivesAStrangerOneAllowance(t *testing.T) {
 
 		d.exit("t1", sandbox.Status{Stdout: "paid for", Usage: []byte(`{"input_tokens":300000}`)})
 		d.expectReply("t1", "paid for")
-		d.expectReply("t2", "allowance is used up")
+		d.expectRunning("c:t3")
+		d.graphql(`{jobs(states: [STUCK]) {edges {node {id}}}}`, d.jobs["t2"])
 
 		d.give("t4")
 		d.expectRunning("b:t4", "c:t3")
+
+		d.revise("retries: 1", "retries: 0") // and no budget
+		d.mutate(`retryJob(id: %q)`, d.jobs["t2"])
+		d.exit("t3", sandbox.Status{})
+		d.expectRunning("b:t4", "c:t2")
 	})
 }

@@ -24,7 +24,7 @@ import (
 // wireJobs lets the worker's turns suspend on jobs, counts what their sandboxes use, and ends the waits that last
 // too long.
 func (n *Node) wireJobs(memories *memory.Memories, sandboxes sandbox.Provider, slots *sandbox.Fleet, meter *meter.Meter, allowances allowances, channels *channel.Router) (*jobhost.Host, module) {
-	launch := func(j job.Record) string { return launchName(j.ID(), j.Sandbox.Launch) }
+	launch := func(j job.Record) string { return launchName(jobhost.Ref(j, j.Sandbox)) }
 	key := &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: n.Store, Name: "attestation-key", Gate: n.gate.Pass}}
 	jobs := jobhost.New(jobhost.Deps{
 		Store: n.Store, Shell: n.shell, Records: memories, Sandboxes: sandboxes, CanRun: n.canRunSandbox, Log: n.Log,
@@ -73,8 +73,16 @@ func (n *Node) wireJobs(memories *memory.Memories, sandboxes sandbox.Provider, s
 	}
 }
 
-// launchName names a launch in the records of usage.
-func launchName(jobID string, launch int) string { return fmt.Sprint(jobID, ".", launch) }
+// launchName names a launch in the records of usage. A restored job can use a number again, while the host of the first
+// launch with that number still charges its proxy's count. So those names have the sandbox too.
+func launchName(ref sandbox.Ref) string {
+	name := fmt.Sprint(ref.Job, ".", ref.Launch)
+	if ref.Spec.Model != nil {
+		name += "." + ref.ID
+	}
+
+	return name
+}
 
 // seatTurns implements jobhost.Turns.
 type seatTurns struct {

@@ -28,15 +28,13 @@ const (
 func (n *Node) wireSandboxes(meter *meter.Meter) (sandbox.Provider, *sandbox.Fleet, module) {
 	reader := jobhost.Reader{Store: n.Store}
 	cfg := sandbox.LocalConfig{Secrets: n.secret, Hidden: n.hidden, Frozen: n.frozen, Send: n.shell.Send, InUse: reader.InUse, Log: n.Log}
-	cfg.Counted = func(ctx context.Context, ref sandbox.Ref, usage []byte) error {
+	cfg.Counted = func(ctx context.Context, ref sandbox.Ref, usage events.Usage) error {
 		j, err := reader.Get(ctx, ref.Seat, ref.Job)
 		if err != nil && !refusal.Is(err, refusal.UnknownJob) { // the job of an erased customer is charged without her
 			return err
 		}
 
-		meter.LaunchCorrected(ctx, ref.Seat, launchName(ref.Job, ref.Launch), j.Baggage.Party, usage)
-
-		return nil
+		return meter.LaunchCorrected(ctx, ref.Seat, launchName(ref), j.Baggage.Party, usage)
 	}
 
 	if n.SeatsDir != "" {

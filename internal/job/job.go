@@ -191,6 +191,7 @@ func Failed(j Record, why string) (_ Record, changed bool) {
 
 // Stick gives up resuming j until a person retries it.
 func Stick(j Record, why string, now time.Time) Record {
+	j = dequeue(j)
 	j.State, j.Since, j.Claim, j.Failure = events.JobStuck, now, 0, events.Shorten(why, maxWhy)
 	j.Attempts = max(j.Attempts, 1) // a retry must not hold the seat again
 	return post(j, fmt.Sprintf("%s.%d.stuck", j.ID(), j.Round))

@@ -73,16 +73,6 @@ func (m *Meter) left(l *budget.Ledger, c company.Company, now time.Time, w Work,
 // LaunchCounted charges what the model proxy of a launch has counted: an events.Usage in JSON. Without one, the launch
 // counts as unreported. Repeats add nothing.
 func (m *Meter) LaunchCounted(ctx context.Context, seat, id, party string, usage []byte) {
-	m.chargeCount(ctx, seat, id, party, usage, 0)
-}
-
-// LaunchCorrected is LaunchCounted for the final count, which replaces the other one in whichever order they arrive.
-func (m *Meter) LaunchCorrected(ctx context.Context, seat, id, party string, usage []byte) {
-	m.chargeCount(ctx, seat, id, party, usage, 1)
-}
-
-// chargeCount writes the record that follows the one with the number after.
-func (m *Meter) chargeCount(ctx context.Context, seat, id, party string, usage []byte, after int) {
 	var total *events.Usage
 	record := id + ".usage"
 	if json.Unmarshal(usage, &total) != nil || total == nil {
@@ -94,8 +84,15 @@ func (m *Meter) chargeCount(ctx context.Context, seat, id, party string, usage [
 	a.change(func() {
 		a.record.Attempt = record
 		a.record.Party = party
-		a.record.Number = after
 		a.tally.AddTotal(*total)
 	})
 	a.End(ctx)
+}
+
+// LaunchCorrected stores the final count of a launch. That replaces the one of LaunchCounted, in whichever order they arrive.
+func (m *Meter) LaunchCorrected(ctx context.Context, seat, id, party string, total events.Usage) error {
+	m.outbox.put(events.UsageCharged{Handle: seat, Attempt: id + ".usage", Party: party, Number: 2, Total: total}, true)
+	_, err := m.outbox.flush(ctx)
+
+	return err
 }

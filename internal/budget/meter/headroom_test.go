@@ -1,9 +1,11 @@
 package meter_test
 
 import (
+	"context"
 	"log/slog"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
@@ -54,6 +56,12 @@ func TestUnknownRoomIsNone(t *testing.T) {
 		r := startWith(t, level.Two, launching)
 		c, _ := company.Parse("f", []byte(launching))
 		behind := meter.New(r.store, r.fleet.Op, func() (company.Company, bool) { return c, true }, slog.New(slog.DiscardHandler))
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		if behind.LaunchCorrected(ctx, "dev", "job.1", "", events.Usage{}) == nil {
+			t.Error("a count that is not stored may be deleted")
+		}
+
 		if room, err := behind.Headroom(t.Context(), "dev", ""); err == nil || !room.Exhausted(events.Usage{}) {
 			t.Errorf("got %+v, %v", room, err)
 		}
@@ -65,7 +73,7 @@ func TestTheFinalCountOfALaunchReplacesTheOther(t *testing.T) {
 		m := startWith(t, level.Two, launching)
 		for range 2 {
 			m.LaunchCounted(t.Context(), "desk", "job.1", "", []byte(`{"input_tokens":30}`))
-			m.LaunchCorrected(t.Context(), "desk", "job.1", "", []byte(`{"input_tokens":50}`))
+			m.LaunchCorrected(t.Context(), "desk", "job.1", "", events.Usage{Input: 50})
 		}
 		if got := m.used(t); got.Input != 50 {
 			t.Errorf("charged %+v", got)

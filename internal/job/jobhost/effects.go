@@ -195,6 +195,8 @@ func (d *Deps) chargeCancelled(ctx context.Context, t commands.Tenure, j job.Rec
 	if d.Exited == nil || !running {
 		return
 	}
+
+	j.Sandbox = l // with its id, which names the charge
 	ctx, cancel := context.WithTimeout(ctx, lastPollTimeout)
 	defer cancel()
 	if status, err := d.Sandboxes.Poll(ctx, Ref(j, l).Ending(), lastPollTimeout); err == nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget"
+	"github.com/seat-tenure/tenure/internal/budget/allowance"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/support/retry"
@@ -24,6 +25,8 @@ const (
 	// startGrace is how long a launch that has begun may delay the release of its seat. The next holder would not start it.
 	startGrace = 5 * time.Second
 )
+
+const noAllowance = allowance.Prefix + "its sender has no tokens or dollars left for a launch"
 
 // A placer launches the queued jobs of a seat, oldest first: it reserves a slot, records the launch, and starts it. Only
 // the tenure that has recorded a launch starts it, and only on the recorded node. See ADR 0130.
@@ -155,12 +158,11 @@ func (p *placer) place(ctx context.Context, j job.Record, spec *events.SandboxSp
 	}
 
 	if taking(p.jobs(), j.Conversation) != nil { // launch checks that again, but would leave a slot unused
-		_, err := p.update(ctx, j.Key, func(j job.Record) (job.Record, bool, error) { return job.Defer(j, utcNow()), j.Queued, nil })
-		return "", err
+		return "", p.dequeue(ctx, j, func(j job.Record) job.Record { return job.Defer(j, utcNow()) })
 	}
 
 	// A launch that seems lost may still run, until it has gone unpolled for long enough.
-	if len(j.Stop) > 0 && time.Since(j.Since) < p.stopWait(j) {
+	if len(j.Stop) > 0 && time.Since(j.Since) < sandbox.LostAfter(*j.Spec, p.Store.LeaseTTL())+p.Store.LeaseTTL() {
 		return "its earlier sandbox has not been stopped yet", nil
 	}
 	if spec.Placement != nil {
@@ -177,7 +179,7 @@ func (p *placer) place(ctx context.Context, j job.Record, spec *events.SandboxSp
 		return "", err
 	}
 	if spec.Model != nil && room.Exhausted(events.Usage{}) { // not by a cap, since MayLaunch was asked later
-		return "", p.fail(ctx, j, "the command was not started, because the sender's allowance is used up")
+		return "", p.dequeue(ctx, j, func(j job.Record) job.Record { return job.Stick(j, noAllowance, utcNow()) })
 	}
 
 	in, err := p.input(ctx, j)
@@ -202,19 +204,6 @@ func (p *placer) place(ctx context.Context, j job.Record, spec *events.SandboxSp
 	in.Reseeded = j.Sandbox.Launch > 0 && at.ID != j.Sandbox.ID
 
 	return "", p.launch(ctx, j, spec, at, in)
-}
-
-// stopWait returns how long a queued job waits at most for its earlier sandboxes to be stopped.
-func (p *placer) stopWait(j job.Record) time.Duration {
-	ttl := p.Store.LeaseTTL()
-	if node := j.Stop[0].Node; node != "" {
-		live, err := p.Fleet.Matching(events.SandboxPlacement{Node: node})
-		if err == nil && len(live) == 0 && j.Lost > 0 { // its silence has made the launch lost
-			return 0
-		}
-	}
-
-	return sandbox.LostAfter(*j.Spec, ttl) + ttl
 }
 
 // roomOf returns what a launch of j may use through its model proxy, or why j has to wait.
@@ -276,7 +265,12 @@ func (p *placer) reserve(ctx context.Context, j job.Record, spec *events.Sandbox
 }
 
 func (p *placer) fail(ctx context.Context, queued job.Record, why string) error {
-	_, err := p.update(ctx, queued.Key, func(j job.Record) (job.Record, bool, error) { return notStarted(j, why), j.Queued, nil })
+	return p.dequeue(ctx, queued, func(j job.Record) job.Record { return notStarted(j, why) })
+}
+
+// dequeue changes a job unless it has left the queue.
+func (p *placer) dequeue(ctx context.Context, queued job.Record, change func(job.Record) job.Record) error {
+	_, err := p.update(ctx, queued.Key, func(j job.Record) (job.Record, bool, error) { return change(j), j.Queued, nil })
 	return err
 }
 

@@ -46,7 +46,7 @@ roles: [{handle: dev, runner: {sandbox: {}}, confine: bwrap, network: none, sand
 		stored  events.JobState
 	}{
 		"launched": {1, nil, events.JobRunning},
-		"used up":  {0, nil, events.JobReady},
+		"used up":  {0, nil, events.JobStuck},
 		"unknown":  {0, errors.New("no leader"), ""},
 		"hers":     {1, nil, ""},
 	} {

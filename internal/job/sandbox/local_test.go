@@ -22,18 +22,18 @@ import (
 type node struct {
 	*sandbox.Local
 	mail   chan events.Mail
-	counts chan []byte
+	counts chan events.Usage
 	exit   func()
 }
 
 func startNode(t *testing.T, dataDir string, inUse bool) node {
-	n := node{mail: make(chan events.Mail, 100), counts: make(chan []byte, 100)}
+	n := node{mail: make(chan events.Mail, 100), counts: make(chan events.Usage, 100)}
 	n.Local = sandbox.NewLocal(sandbox.LocalConfig{
 		Dir: filepath.Join(dataDir, strings.Repeat("longer than a socket's path ", 4)), DataDir: filepath.Dir(dataDir), Secrets: secrets,
 		Hidden:  func() []string { return []string{dataDir} },
 		Send:    func(_ context.Context, m events.Mail) (uint64, error) { n.mail <- m; return 1, nil },
 		InUse:   func(context.Context, sandbox.Ref) (bool, error) { return inUse, nil },
-		Counted: func(_ context.Context, _ sandbox.Ref, usage []byte) error { n.counts <- usage; return nil },
+		Counted: func(_ context.Context, _ sandbox.Ref, usage events.Usage) error { n.counts <- usage; return nil },
 		Log:     slog.New(slog.NewTextHandler(t.Output(), nil)),
 	})
 	ctx, cancel := context.WithCancel(t.Context())

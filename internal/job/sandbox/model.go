@@ -24,7 +24,8 @@ const (
 	countFile = "usage.json"
 	// answerGrace is how long a keeper still reads the model's answers after its command has exited.
 	answerGrace = 30 * time.Second
-	// correctFor is how long after its start a launch's charge can be corrected. Later the ledger may have forgotten the first one.
+	// correctFor is how long after its start a launch's charge can be corrected. The ledger forgets a charge after two
+	// days, and would then add the correction to it.
 	correctFor = 46 * time.Hour
 	// dummyKey is for clients that do not start without a key.
 	dummyKey = "attached-by-the-node"
@@ -105,11 +106,11 @@ func lastCount(dir string) (usage json.RawMessage) {
 // chargeCount charges the final count of a sandbox that is about to be deleted. The holder may have an older count, or none,
 // because this node did not answer in time.
 func (l *Local) chargeCount(ctx context.Context, id string) error {
-	usage := lastCount(l.control(id))
+	var usage events.Usage
 	ref, unread := l.latest(id)
 	started, missing := os.Stat(filepath.Join(l.control(id), refFile))
 
-	counted := usage != nil && unread == nil && missing == nil
+	counted := json.Unmarshal(lastCount(l.control(id)), &usage) == nil && unread == nil && missing == nil
 	if counted && time.Since(started.ModTime()) < correctFor {
 		return l.Counted(ctx, ref, usage)
 	}

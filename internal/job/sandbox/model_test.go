@@ -115,7 +115,7 @@ func TestModelUsageIsChargedBeforeItIsDeleted(t *testing.T) {
 		os.Chtimes(filepath.Join(n.Dir, ref.ID, "control", "launch.json"), time.Time{}, time.Now().Add(-age))
 
 		stop(t, n, sandbox.Ref{ID: ref.ID})
-		if got := len(n.counts); got != want || want > 0 && !strings.Contains(string(<-n.counts), `"input_tokens":100`) {
+		if got := len(n.counts); got != want || want > 0 && (<-n.counts).Input != 100 {
 			t.Errorf("after %v: %d charges, want %d of 100 tokens", age, got, want)
 		}
 	}

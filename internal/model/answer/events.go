@@ -44,7 +44,8 @@ func NewEventReader(from *bufio.Reader, beforeWait func() error) EventReader {
 	return EventReader{from: from, left: maxStream, beforeWait: beforeWait}
 }
 
-var errLongStream = errors.New("it is too long")
+// ErrTooLong is the error for an answer, or a line of one, that is past its limit.
+var ErrTooLong = errors.New("it is too long")
 
 // Next returns the next event that has data, or io.EOF. A last event that lacks its empty line counts: if it is cut
 // off, it is no JSON. The data is valid until the next call.
@@ -88,7 +89,7 @@ func (r *EventReader) readLine() ([]byte, error) {
 	for r.line = r.line[:0]; ; {
 		part, err := r.from.ReadSlice('\n')
 		if r.left -= len(part); r.left < 0 || len(r.line) > MaxSize {
-			return nil, errLongStream
+			return nil, ErrTooLong
 		}
 		r.line = append(r.line, part...)
 		if !errors.Is(err, bufio.ErrBufferFull) {

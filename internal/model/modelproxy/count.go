@@ -47,7 +47,7 @@ func readAnswer(api string, body io.Reader) reading {
 
 	data, err := io.ReadAll(io.LimitReader(from, answer.MaxSize+1))
 	if len(data) > answer.MaxSize {
-		err = errors.New("the answer is too long")
+		err = answer.ErrTooLong
 	}
 	r.add(data)
 	r.broken = err
@@ -85,6 +85,7 @@ func (r *reading) add(data []byte) {
 		part
 		Type              string
 		Message, Response part
+		Error             *struct{}
 		Choices           []part
 	}
 	_ = json.Unmarshal(data, &event) // a member of another type must not spoil the rest
@@ -97,7 +98,7 @@ func (r *reading) add(data []byte) {
 		}
 	}
 
-	r.failed = r.failed || event.Type == "error" || event.Type == "response.failed"
+	r.failed = r.failed || event.Error != nil || event.Type == "error" || event.Type == "response.failed"
 	switch event.Type {
 	case "message_delta":
 		r.final = r.final || event.Usage["output_tokens"] != nil

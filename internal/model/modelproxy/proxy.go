@@ -2,7 +2,7 @@
 // tokens, and refuses further requests once the launch has used its room.
 //
 // The command is not trusted. A request counts at an estimate before it is sent, and only its answer can change that.
-// The proxy reads each answer to its end, also if the command hangs up. It does not restrict which model, or which of
+// The proxy reads on for some minutes if the command hangs up. It does not restrict which model, or which of
 // the provider's own tools, a request names.
 package modelproxy
 
@@ -183,6 +183,8 @@ func (p *Proxy) accept(r *http.Request, to route) (_ *request, err error) {
 	err = p.admit(r.Context(), &q)
 	if errors.Is(err, errExhausted) {
 		err = refusedError{err, http.StatusPaymentRequired}
+	} else if errors.Is(err, errSealed) {
+		err = refusedError{err, http.StatusBadGateway}
 	}
 
 	return &q, err
@@ -223,7 +225,7 @@ func (p *Proxy) exchange(r *http.Request, q *request, replies chan<- reply) {
 	if read.broken == nil { // else the rest may end with half a secret
 		lines.flush()
 	}
-	if read.broken != nil && lines.size >= answer.MaxSize { // the command can ask for answers that are too long to count
+	if errors.Is(read.broken, answer.ErrTooLong) { // the command can ask for answers that are too long to count
 		p.Seal()
 	}
 
@@ -267,11 +269,9 @@ type lineWriter struct {
 	to   io.Writer
 	hide func(string) string
 	held []byte
-	size int // of all that was written
 }
 
 func (w *lineWriter) Write(p []byte) (int, error) {
-	w.size += len(p)
 	end := bytes.LastIndexByte(p, '\n') + 1
 	if end > 0 {
 		w.held = append(w.held, p[:end]...)
