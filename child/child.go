@@ -283,6 +283,11 @@ func (p Program) Start() (*Child, error) {
 	if p.Network != nil && p.Confined == nil {
 		return nil, errNotConfined
 	}
+
+	// Python finds its virtual environment by its own name, so that must be valid in Dir.
+	if name := p.Command[0]; p.Dir != "" && filepath.Base(name) != name {
+		p.Command = append([]string{path}, p.Command[1:]...)
+	}
 	if p.Confined != nil {
 		if path, p.Command, err = p.Confined.wrap(path, p.Command, p.User, p.Network); err != nil {
 			return nil, err

@@ -182,15 +182,10 @@ func (e Exec) withFolders() (_ Exec, err error) {
 }
 
 // withAbsolutePaths makes the arguments that name files in the node's working directory absolute, so that
-// [python3, agent.py] still runs when a higher concurrency or a session gives it another one. That includes
-// the program's own path, by which Python finds its virtual environment.
+// [python3, agent.py] still runs when a higher concurrency or a session gives it another one.
 func withAbsolutePaths(program []string) []string {
 	program = slices.Clone(program)
-	for i := range program {
-		if i == 0 && !strings.Contains(program[0], "/") { // it is found on PATH
-			continue
-		}
-
+	for i := 1; i < len(program); i++ {
 		info, err := os.Stat(program[i])
 		if err != nil || filepath.IsAbs(program[i]) || info.IsDir() && !strings.ContainsAny(program[i], "./") { // such as npm run build
 			continue
