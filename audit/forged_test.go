@@ -91,7 +91,7 @@ var workForgeries = []forgery{
 	{audit.RulePost, "without an attempt", adds(events.ReplyPosted{ReplyBody: replyStep("1"), Message: "1.2"})},
 	{audit.RuleMemory, "which is not before it", adds(with(note("a"), func(e *events.NoteKept) { e.Prev = 2 }))},
 	{audit.RuleUsage, "a charge was written by", func(s *shop) { s.by(beta, charge("a", 1, 10)) }},
-	{audit.RuleUsage, "charge was written by", func(s *shop) { s.by(beta, charge("job-a.1", 1, 10)) }},
+	{audit.RuleUsage, "charge was written by", func(s *shop) { s.by(beta, charge("job-a.1.usage", 2, 0)) }},
 	{audit.RuleUsage, "a mail of a chain was written by", func(s *shop) { s.by(beta, events.ChainExtended{Handle: "dev", Chain: "c", Mail: "m"}) }},
 	{audit.RuleUsage, "two different totals", adds(charge("a", 1, 10), charge("a", 1, 0))},
 	{audit.RuleUsage, "has two different totals", adds(events.ChargesGrouped{Handle: "dev", Charges: []events.UsageCharged{charge("a", 1, 10), charge("a", 1, 0)}})},

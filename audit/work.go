@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"regexp"
 	"strings"
 	"time"
 
@@ -90,10 +91,13 @@ func (a *Auditor) noTenure(rec events.Recorded, name events.Lease, rule Rule, fo
 	a.violation(name, rule, format, args...)
 }
 
+// proxyCount matches the attempt under which the model proxy of a launch is charged.
+var proxyCount = regexp.MustCompile(`^job-\w+\.\d+\.sb-\w+\.usage$`)
+
 // charged judges an attempt's totals: a holder of the seat wrote them all, and a number has one total.
 func (a *Auditor) charged(rec events.Recorded, e events.UsageCharged) {
 	ofLaunch := strings.HasPrefix(e.Attempt, events.JobRecorded{}.ID())
-	if ofLaunch && e.Number == 2 { // the final count of a model proxy, which the sandbox's own node charges
+	if e.Number == 2 && proxyCount.MatchString(e.Attempt) { // the final count of a model proxy, which the sandbox's own node charges
 		return
 	}
 	if !a.byHolder(rec, RuleUsage, e.Handle, "a charge") || ofLaunch {

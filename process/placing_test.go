@@ -262,22 +262,18 @@ func TestPlacingGivesAStrangerOneAllowance(t *testing.T) {
 	atPlacingDesk(t, func(_ *testing.T, d *placingDesk) {
 		d.revise("timeout: 1h}", "model_provider: openai}\n    confine: bwrap\n    network: none\n    budget: {tokens: {day: 1M}}")
 		d.party = allowance.Party{Kind: allowance.Address, Seat: "dev", ID: "greedy"}.String()
-		d.give("t1", "t2")
+		d.give("t1")
+		d.party = allowance.Party{Kind: allowance.Address, Seat: "other", ID: "greedy"}.String()
+		d.give("t2")
 		d.party = ""
 		d.give("t3")
 		d.expectRunning("b:t1", "c:t3")
 
 		d.exit("t1", sandbox.Status{Stdout: "paid for", Usage: []byte(`{"input_tokens":300000}`)})
 		d.expectReply("t1", "paid for")
-		d.expectRunning("c:t3")
-		d.graphql(`{jobs(states: [STUCK]) {edges {node {id}}}}`, d.jobs["t2"])
+		d.expectReply("t2", "is used up")
 
 		d.give("t4")
 		d.expectRunning("b:t4", "c:t3")
-
-		d.revise("retries: 1", "retries: 0") // and no budget
-		d.mutate(`retryJob(id: %q)`, d.jobs["t2"])
-		d.exit("t3", sandbox.Status{})
-		d.expectRunning("b:t4", "c:t2")
 	})
 }

@@ -21,7 +21,7 @@ func (m *Meter) Headroom(ctx context.Context, seat, party string) (budget.Headro
 		return budget.Headroom{}, unknown(fmt.Errorf("the company has no seat %q any more", seat))
 	}
 
-	work := Work{Party: allowance.Parse(party), Begun: true}
+	work := Work{Party: allowance.Parse(party)} // not Begun, so that the turn on the result still has room
 	room := budget.Headroom{Tokens: budget.MaxAmount, MicroUSD: budget.MaxAmount, Price: role.Price}
 	if !m.capped(seat, stepCap) && !m.capped(work.Party.Seat, stepCap) {
 		return room, nil

@@ -39,8 +39,8 @@ func TestRoomIsTheLeastThatIsLeft(t *testing.T) {
 		}{
 			{"desk", "", 960, 999_000},
 			{"dev", "", 4960, budget.MaxAmount},
-			{"desk", party, 110, 149_000}, // work that has begun gets half as much again
-			{"dev", party, 0, 0},          // it has no price
+			{"desk", party, 60, 99_000},
+			{"dev", party, 0, 0}, // it has no price
 			{"gone", "", 0, 0},
 		} {
 			room, err := m.Headroom(t.Context(), c.seat, c.party)

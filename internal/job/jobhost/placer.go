@@ -26,13 +26,12 @@ const (
 	startGrace = 5 * time.Second
 )
 
-const noAllowance = allowance.Prefix + "its sender has no tokens or dollars left for a launch"
-
 // A placer launches the queued jobs of a seat, oldest first: it reserves a slot, records the launch, and starts it. Only
 // the tenure that has recorded a launch starts it, and only on the recorded node. See ADR 0130.
 type placer struct {
 	*seat
 	skipped map[string]skippedNode
+	blocked map[string]bool // the parties that get no further launch in this round
 }
 
 type skippedNode struct {
@@ -87,6 +86,7 @@ func (p *placer) round(ctx context.Context, queue []*job.Record) (reasons map[st
 		nodes, halted = p.survey(ctx, role.Sandbox)
 	}
 
+	p.blocked = map[string]bool{}
 	reasons = map[string]string{}
 	for _, j := range queue {
 		if ctx.Err() != nil || p.occupied(j.Key) || p.erasing(j.Baggage.Chain) {
@@ -179,7 +179,7 @@ func (p *placer) place(ctx context.Context, j job.Record, spec *events.SandboxSp
 		return "", err
 	}
 	if spec.Model != nil && room.Exhausted(events.Usage{}) { // not by a cap, since MayLaunch was asked later
-		return "", p.dequeue(ctx, j, func(j job.Record) job.Record { return job.Stick(j, noAllowance, utcNow()) })
+		return "", p.overAllowance(ctx, j)
 	}
 
 	in, err := p.input(ctx, j)
@@ -212,10 +212,16 @@ func (p *placer) roomOf(ctx context.Context, j job.Record, spec *events.SandboxS
 		return room, ""
 	}
 
+	const sharing = "another task of its sender is using their allowance"
+	who := allowance.Parse(j.Baggage.Party).Who()
+	if p.blocked[who] {
+		return room, sharing
+	}
+
 	// Before the room is read, which then lacks no charge of a launch that has just ended.
 	uncharged := slices.ContainsFunc(p.jobs(), func(other *job.Record) bool {
 		cancelled := other.End != "" && other.Outcome == "" && len(other.Stop) > 0
-		return other.Baggage.Party == j.Baggage.Party && (job.Runs(*other) || cancelled)
+		return (job.Runs(*other) || cancelled) && allowance.Parse(other.Baggage.Party).Who() == who
 	})
 
 	room, err := p.Room(ctx, j)
@@ -223,7 +229,8 @@ func (p *placer) roomOf(ctx context.Context, j job.Record, spec *events.SandboxS
 	case err != nil:
 		return room, err.Error()
 	case room.Rationed && uncharged:
-		return room, "another task of its sender is using their allowance"
+		p.blocked[who] = true
+		return room, sharing
 	}
 
 	return room, ""
@@ -266,6 +273,17 @@ func (p *placer) reserve(ctx context.Context, j job.Record, spec *events.Sandbox
 
 func (p *placer) fail(ctx context.Context, queued job.Record, why string) error {
 	return p.dequeue(ctx, queued, func(j job.Record) job.Record { return notStarted(j, why) })
+}
+
+// overAllowance takes a job out of the queue because its party may spend nothing. It fails the job if its sender can be told
+// so without a model, because stuck jobs would fill the share of open jobs that strangers have.
+func (p *placer) overAllowance(ctx context.Context, queued job.Record) error {
+	const why = "the allowance of this sender, or of all anonymous senders, is used up"
+	if role, _ := p.Company().Role(p.handle()); role.Runner.Traits().Relays {
+		return p.fail(ctx, queued, "the command was not started: "+why)
+	}
+
+	return p.dequeue(ctx, queued, func(j job.Record) job.Record { return job.Stick(j, allowance.Prefix+why, utcNow()) })
 }
 
 // dequeue changes a job unless it has left the queue.

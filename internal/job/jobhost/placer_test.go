@@ -35,7 +35,7 @@ func (erasingHers) ErasingChain(chain string) bool { return chain == "hers" }
 
 func TestPlacingNeedsRoomAndACustomer(t *testing.T) {
 	c, err := company.Parse("company.yaml", []byte(`company: {name: A}
-roles: [{handle: dev, runner: {sandbox: {}}, confine: bwrap, network: none, sandbox: {command: [a], model_provider: openai}}]`))
+roles: [{handle: dev, runner: {exec: [a]}, confine: bwrap, network: none, sandbox: {command: [a], model_provider: openai}}]`))
 	if err != nil {
 		t.Fatal(err)
 	}

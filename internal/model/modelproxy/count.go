@@ -85,7 +85,7 @@ func (r *reading) add(data []byte) {
 		part
 		Type              string
 		Message, Response part
-		Error             *struct{}
+		Error             map[string]any
 		Choices           []part
 	}
 	_ = json.Unmarshal(data, &event) // a member of another type must not spoil the rest
@@ -98,7 +98,7 @@ func (r *reading) add(data []byte) {
 		}
 	}
 
-	r.failed = r.failed || event.Error != nil || event.Type == "error" || event.Type == "response.failed"
+	r.failed = r.failed || len(event.Error) > 0 || event.Type == "error" || event.Type == "response.failed"
 	switch event.Type {
 	case "message_delta":
 		r.final = r.final || event.Usage["output_tokens"] != nil
