@@ -8,7 +8,9 @@ set -eu
 if [ ! -d .git ]; then
 	git clone --quiet -- "$REPOSITORY" . </dev/null
 	if [ -n "${JOB_RESEEDED-}" ]; then # the previous launch's sandbox is gone
-		git checkout --quiet --detach "origin/$JOB_ID/$((JOB_LAUNCH - 1))"
+		# A launch that was lost may have pushed nothing.
+		newest=$(git for-each-ref --count=1 --sort=-version:refname --format='%(refname)' "refs/remotes/origin/$JOB_ID")
+		[ -z "$newest" ] || git checkout --quiet --detach "$newest"
 	fi
 	git config user.name "$JOB_SEAT"
 	git config user.email "$JOB_SEAT@tenure.invalid"
