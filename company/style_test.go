@@ -105,7 +105,7 @@ func TestEveryToolThatStrangersGetIsKnown(t *testing.T) {
 	}
 	slices.Sort(all)
 	doc := "estate: {}\nhooks: {h: {to: a, verify: github, secret: s}}\n" + seatWith(chatStyle+"}, {handle: b, runner: {echo: {}}")
-	const want = "ask charge conversation get_file get_task list_paths list_tasks read_page recall search seat_status send submit verdict"
+	const want = "ask charge confirm_call conversation get_file get_task list_paths list_tasks read_page recall search seat_status send submit verdict"
 	if got := offered(t, doc, strings.Join(all, " ")); got != want {
 		t.Errorf("got %s; list a tool that writes shared data in writesShared, and any other here", got)
 	}

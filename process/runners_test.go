@@ -71,6 +71,7 @@ func TestEveryKindOfRunnerIsConstructed(t *testing.T) {
 		"exec: [a]": "turn.Exec", "agent: codex, prompt: p": "turn.CLI", "cli: {command: [a]}, prompt: p": "turn.CLI",
 		"acp: [a], prompt: p": "turn.ACP", `service: {url: "ws://localhost"}`: "turn.Service",
 		"model: {prompt: p}": "turn.Model", "echo: {}": "turn.Echo", "greet: hi": "process_test.greeter",
+		"sandbox: {}}, sandbox: {command: [a]": "jobhost.Runner",
 	}
 	if len(kinds) != len(runners.Keys()) {
 		t.Errorf("the table has the keys %q: add a case for each", runners.Keys())

@@ -27,7 +27,9 @@ func (m *Meter) Headroom(ctx context.Context, seat, party string) (budget.Headro
 		return room, nil
 	}
 
+	var refused *allowance.Refusal
 	read := func(l *budget.Ledger, c company.Company, now time.Time) {
+		refused = m.overAllowance(l, c, now, work, seat, events.Usage{}, stepCap)
 		room.Tokens = m.left(l, c, now, work, seat, budget.Tokens)
 		room.MicroUSD = m.left(l, c, now, work, seat, budget.USD)
 		room.Rationed = m.overAllowance(l, c, now, work, seat, events.Usage{Input: budget.MaxAmount, MicroUSD: budget.MaxAmount}, stepCap) != nil
@@ -44,6 +46,8 @@ func (m *Meter) Headroom(ctx context.Context, seat, party string) (budget.Headro
 	case room.MicroUSD < budget.MaxAmount && room.Price == nil: // the cap of the seat that the party wrote to
 		return budget.Headroom{}, fmt.Errorf("a usd cap covers this work, and %s has no price; write price: into that role", seat)
 	}
+
+	m.report(refused)
 
 	return room, nil
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/budget/allowance"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
@@ -36,7 +37,14 @@ func demandOf(queue []*job.Record, spec *events.SandboxSpec, nodes []sandbox.Can
 
 	more := append(slices.Clip(nodes), sandbox.Candidate{Node: "(new)", Total: 1, Free: 1})
 	keys := map[string]bool{}
+	strangers := map[string]bool{}
 	for _, j := range queue {
+		party := allowance.Parse(j.Baggage.Party)
+		if spec.Model != nil && strangers[party.Who()] { // an allowance lets her run one at a time
+			continue
+		}
+		strangers[party.Who()] = party.Anonymous()
+
 		now, _ := sandbox.Place(nodes, homeOf(*j, spec))
 		then, _ := sandbox.Place(more, homeOf(*j, spec))
 		if now < 0 && then >= 0 {

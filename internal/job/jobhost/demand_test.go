@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/budget/allowance"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
@@ -34,5 +35,15 @@ func TestDemandIsWhatANewNodeCouldLaunch(t *testing.T) {
 		if got := jobhost.DemandOf(queue, spec, c.nodes, c.halted)["k"]; got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
+	}
+}
+
+func TestDemandCountsAStrangerOnce(t *testing.T) {
+	hers := events.Baggage{Party: allowance.Party{Kind: allowance.Address, Seat: "dev", ID: "x"}.String()}
+	queue := []*job.Record{{Key: "a", Baggage: hers}, {Key: "b", Baggage: hers}, {Key: "c"}, {Key: "d"}}
+	spec := &events.SandboxSpec{Placement: &events.SandboxPlacement{}, Model: &events.ModelProviderSpec{}}
+
+	if got := jobhost.DemandOf(queue, spec, nil, nil); len(got) != 3 || got["b"] {
+		t.Errorf("got %v", got)
 	}
 }

@@ -214,7 +214,7 @@ func (p *placer) roomOf(ctx context.Context, j job.Record, spec *events.SandboxS
 
 	const sharing = "another task of its sender is using their allowance"
 	who := allowance.Parse(j.Baggage.Party).Who()
-	if p.blocked[who] {
+	if p.blocked[j.Baggage.Party] {
 		return room, sharing
 	}
 
@@ -229,7 +229,7 @@ func (p *placer) roomOf(ctx context.Context, j job.Record, spec *events.SandboxS
 	case err != nil:
 		return room, err.Error()
 	case room.Rationed && uncharged:
-		p.blocked[who] = true
+		p.blocked[j.Baggage.Party] = true
 		return room, sharing
 	}
 

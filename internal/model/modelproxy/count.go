@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"slices"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/budget"
@@ -85,7 +86,7 @@ func (r *reading) add(data []byte) {
 		part
 		Type              string
 		Message, Response part
-		Error             map[string]any
+		Error             json.RawMessage
 		Choices           []part
 	}
 	_ = json.Unmarshal(data, &event) // a member of another type must not spoil the rest
@@ -98,7 +99,8 @@ func (r *reading) add(data []byte) {
 		}
 	}
 
-	r.failed = r.failed || len(event.Error) > 0 || event.Type == "error" || event.Type == "response.failed"
+	hasError := !slices.Contains([]string{"", "null", "false", `""`, "{}"}, string(event.Error))
+	r.failed = r.failed || hasError || event.Type == "error" || event.Type == "response.failed"
 	switch event.Type {
 	case "message_delta":
 		r.final = r.final || event.Usage["output_tokens"] != nil
