@@ -43,6 +43,7 @@ func ChatUsage(body []byte) *Usage {
 	if u.Output == nil || *u.Input == 0 && *u.Output == 0 { // proxies fill in zeros
 		return &Usage{}
 	}
+
 	return &Usage{Reported: true, Input: *u.Input, Cached: u.Details.Cached, Output: *u.Output, Written: more.Details.Written, USD: more.dollars()}
 }
 
@@ -119,5 +120,6 @@ func AnthropicUsage(body []byte) *Usage {
 	if input == 0 && *u.Output == 0 || slices.ContainsFunc([]int64{*u.Input, u.Cached, u.Written}, absurd) {
 		return &Usage{}
 	}
+
 	return &Usage{Reported: true, Input: input, Cached: u.Cached, Written: u.Written, Output: *u.Output, USD: extrasIn(body).dollars()}
 }
