@@ -258,9 +258,11 @@ func TestPlacingGivesUpANodeThatIsGoneForLong(t *testing.T) {
 	})
 }
 
+const proxiedAndCapped = "model_provider: openai}\n    confine: bwrap\n    network: none\n    budget: {tokens: {day: 1M}}"
+
 func TestPlacingGivesAStrangerOneAllowance(t *testing.T) {
 	atPlacingDesk(t, func(_ *testing.T, d *placingDesk) {
-		d.revise("timeout: 1h}", "model_provider: openai}\n    confine: bwrap\n    network: none\n    budget: {tokens: {day: 1M}}")
+		d.revise("timeout: 1h}", proxiedAndCapped)
 		d.party = allowance.Party{Kind: allowance.Address, Seat: "dev", ID: "greedy"}.String()
 		d.give("t1")
 		d.party = allowance.Party{Kind: allowance.Address, Seat: "other", ID: "greedy"}.String()
@@ -275,5 +277,26 @@ func TestPlacingGivesAStrangerOneAllowance(t *testing.T) {
 
 		d.give("t4")
 		d.expectRunning("b:t4", "c:t3")
+	})
+}
+
+func TestPlacingChargesACancelledLaunchBeforeTheSendersNext(t *testing.T) {
+	atPlacingDesk(t, func(t *testing.T, d *placingDesk) {
+		d.revise("timeout: 1h}", proxiedAndCapped)
+		d.party = allowance.Party{Kind: allowance.Address, Seat: "dev", ID: "greedy"}.String()
+		d.give("t1", "t2")
+		first := d.lastLaunch("b")
+
+		d.machines["b"].Silence(true)
+		d.mutate(`cancelJob(id: %q)`, first.Job)
+		d.expectRunning()
+
+		named := slices.ContainsFunc(d.History(events.StreamUsage), func(r events.Recorded) bool {
+			e, is := r.Event.(events.UsageCharged)
+			return is && e.Attempt == first.Job+".1."+first.ID+".unknown"
+		})
+		if !named {
+			t.Error("no charge names the launch and its sandbox")
+		}
 	})
 }
