@@ -10,7 +10,11 @@ if [ ! -d .git ]; then
 	if [ -n "${JOB_RESEEDED-}" ]; then # the previous launch's sandbox is gone
 		# A launch that was lost may have pushed nothing.
 		newest=$(git for-each-ref --count=1 --sort=-version:refname --format='%(refname)' "refs/remotes/origin/$JOB_ID")
-		[ -z "$newest" ] || git checkout --quiet --detach "$newest"
+		if [ -n "$newest" ]; then
+			git checkout --quiet --detach "$newest"
+		else
+			echo "found no branch of an earlier launch, so this one starts anew"
+		fi
 	fi
 	git config user.name "$JOB_SEAT"
 	git config user.email "$JOB_SEAT@tenure.invalid"

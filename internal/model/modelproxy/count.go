@@ -50,6 +50,8 @@ func readAnswer(api string, body io.Reader) reading {
 	if len(data) > answer.MaxSize {
 		err = answer.ErrTooLong
 	}
+
+	r.began = true // only its status can make a whole answer free
 	r.add(data)
 	r.broken = err
 	r.final = err == nil

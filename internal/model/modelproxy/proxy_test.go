@@ -99,7 +99,7 @@ func TestAnswersAreCounted(t *testing.T) {
 		"failed at once":  {responses, 200, `data: {"type":"response.failed","response":{"usage":null}}`, events.Usage{}},
 		"chat error":      {chat, 200, `data: {"error":{"code":429}}`, events.Usage{}},
 		"error as text":   {chat, 200, `data: {"error":"later"}`, events.Usage{}},
-		"no error":        {chat, 200, `{"error":""}`, estimate(15, 0, 5)},
+		"no error":        {chat, 200, `{"error":[]}`, estimate(15, 0, 5)},
 		"failed later":    {responses, 200, "data: {\"delta\":1}\n\n" + `data: {"type":"error"}`, estimate(15, 0, 10)},
 		"redirect":        {chat, 307, ``, events.Usage{}},
 		"gateway timeout": {chat, 504, `<html>`, estimate(15, 0, 500)},
