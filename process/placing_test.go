@@ -298,5 +298,9 @@ func TestPlacingChargesACancelledLaunchBeforeTheSendersNext(t *testing.T) {
 		if !named {
 			t.Error("no charge names the launch and its sandbox")
 		}
+
+		d.expectWhy("t2", "another task of its sender")
+		d.machines["b"].Silence(false)
+		d.Until(func() bool { return !d.job("t2").Queued })
 	})
 }

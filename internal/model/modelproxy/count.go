@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"regexp"
 	"slices"
 
 	"github.com/seat-tenure/tenure/company"
@@ -16,6 +17,9 @@ import (
 
 // statusOriginTimeout is Cloudflare's form of a gateway timeout.
 const statusOriginTimeout = 524
+
+// hasOutput matches a whole answer in which the model has written something.
+var hasOutput = regexp.MustCompile(`"(choices|content|output)"\s*:\s*\[\s*\{`)
 
 var usageReaders = map[string]func([]byte) *answer.Usage{
 	company.APIAnthropic: answer.AnthropicUsage,
@@ -51,7 +55,7 @@ func readAnswer(api string, body io.Reader) reading {
 		err = answer.ErrTooLong
 	}
 
-	r.began = true // only its status can make a whole answer free
+	r.began = hasOutput.Match(data) // some servers write an empty error into every answer
 	r.add(data)
 	r.broken = err
 	r.final = err == nil
