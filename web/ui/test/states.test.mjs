@@ -274,7 +274,7 @@ test('Home says who waits for a person, and what it does not know of that', asyn
   const waits = status({ taking: taking({ waitingSince: at(0) }), question: marked })
   const answers = {
     ...list([waits, status({ taking: taking() }), status({ state: 'WAITING' })], true), ...one(waits), 'mayDecide': { jobsForPeople: pageOf([job('job-1', 'WAITING'), job('job-2', 'ENDED'), job('job-3', 'STUCK')]) },
-    'kind state to }': { jobs: pageOf([job('job-1', 'WAITING')]) },
+    'kind state queued to }': { jobs: pageOf([job('job-1', 'WAITING')]) },
     'turns(': { turns: pageOf([turn(2, { type: 'person_replied', reply: { by: 'ann', text: 'Today.' } }), turn(1, { next: 'job-1.1.reply' })]) },
   }
   const page = await open(t, 'home', answers)
