@@ -17,7 +17,7 @@ func (g Headroom) Exhausted(used events.Usage) bool {
 	return used.Tokens() >= g.Tokens || used.MicroUSD >= g.MicroUSD
 }
 
-// Left returns the least that a cap of that unit has left, or MaxAmount if there is no such cap.
+// Left returns the smallest remaining amount among the caps of that unit, or MaxAmount if there are none.
 func Left(gauges []Gauge, unit Unit) int64 {
 	left := int64(MaxAmount)
 	for _, g := range gauges {

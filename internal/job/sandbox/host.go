@@ -12,7 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
-// ReserveFor is how long a node keeps a slot for a start that has not come.
+// ReserveFor is how long a reserved slot waits for its launch to start.
 const ReserveFor = 30 * time.Second
 
 var (
@@ -166,7 +166,7 @@ func (h *Host) Start(ctx context.Context, ref Ref, in Input) error {
 	return h.Machine.Start(ctx, ref, in)
 }
 
-// Poll implements Provider. It waits for a start that is under way, which would otherwise seem lost.
+// Poll implements Provider. It waits while the launch is starting, so that it does not report the launch as missing.
 func (h *Host) Poll(ctx context.Context, ref Ref, ttl time.Duration) (Status, error) {
 	waiting, cancel := context.WithTimeout(ctx, keeperTimeout)
 	defer cancel()
