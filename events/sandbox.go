@@ -30,6 +30,8 @@ type SandboxSpec struct {
 
 	// Model is nil unless the node attaches a model's key for the command, and counts its tokens. It needs Network.
 	Model *ModelProviderSpec `json:"model_provider,omitempty"`
+	// Repository is nil unless the command runs in a checkout of the role's repository. It needs Network.
+	Repository *RepositorySpec `json:"repository,omitempty"`
 }
 
 // SandboxPlacement selects the nodes that may host a sandbox. The zero value selects all.

@@ -1,0 +1,31 @@
+package events
+
+// RepositorySpec is the repository on whose issues a role works, from feature level 5. It names secrets as the nodes do,
+// and never holds their values.
+type RepositorySpec struct {
+	URL string `json:"url"` // the web address, which ends with /OWNER/NAME
+	API string `json:"api"` // "github" or "gitea"
+
+	// Either Token is set, or AppID and AppKey.
+	Token  string `json:"token,omitempty"`
+	AppID  string `json:"app_id,omitempty"`
+	AppKey string `json:"app_key,omitempty"`
+
+	Label       string   `json:"label"`
+	Poll        Millis   `json:"poll_ms"`
+	CheckRounds int      `json:"check_rounds"`
+	Protect     []string `json:"protect,omitempty"` // clean paths of files or folders, from the repository's root
+}
+
+// JobPush is what one launch does to the branch of its issue. Ref, Old and Start are stored before the launch starts, and
+// New before it is pushed. Only another launch changes them.
+type JobPush struct {
+	Ref   string `json:"ref"`           // such as refs/heads/tenure/dev/12
+	Old   string `json:"old,omitempty"` // the branch's head; "" if there was no branch
+	Start string `json:"start"`         // the commit that is checked out: Old, or else the head of the default branch
+	New   string `json:"new,omitempty"`
+
+	Due         bool   `json:"due,omitempty"`          // the command has succeeded, and the running job publishes its work
+	Pushed      bool   `json:"pushed,omitempty"`       // the branch has had New
+	PullRequest string `json:"pull_request,omitempty"` // its web address
+}
