@@ -35,7 +35,9 @@ func (c Company) OnlyForStrangers(seat string, entry Role) bool {
 		}
 	}
 	signsIn := entry.Web != nil && entry.Web.Secret != ""
-	return !signsIn && entry.Slack == nil && len(entry.Schedules) == 0 && len(entry.Allowance.Tokens) == 0
+	hasMembers := entry.Slack != nil || entry.repository() != nil
+
+	return !signsIn && !hasMembers && len(entry.Schedules) == 0 && len(entry.Allowance.Tokens) == 0
 }
 
 // readAllowance reads the key allowance of a role.

@@ -161,6 +161,7 @@ var notForHumans = [...]struct{ field, why, fix string }{
 	{"schedules", "a human has no mailbox", "remove schedules"},
 	{"slack", "only an agent has a Slack app", "remove slack"},
 	{"web", "only an agent has a web chat", "remove web"},
+	{"repository", "only an agent works on issues", "remove repository"},
 	{"allowance", "nobody writes to a human from outside", "remove allowance"},
 	{"learning", "a human's seat remembers nothing", "remove learning"},
 	{"memory", "a human's seat remembers nothing", "remove memory"},
@@ -187,7 +188,7 @@ var notForHumans = [...]struct{ field, why, fix string }{
 func readRole(n strictyaml.Place, people *humans, lines map[string]int, named declarations) Role {
 	role := Role{Kind: Agent}
 	fields, ok := n.FieldsOr(roleFix, "handle", "title", "kind", "access", "seats", "budget", "price", "placement", "runner", "learning", "memory", "secrets", "env", "user", "dir", "limits", "confine", "network", "servers", "tools", "seat_tools", "when_broken", "supervisor", "deputies", "remind_after", "decide_within", "notify", "approve", "sandbox", "slack_user", "schedules", "web", "slack", "email", "email_account", "concurrency", "allowance", "lease_ttl",
-		"rules", "bind", "issuers", "approval_titles", "escalate_to", "escalate_within", "language", "texts", "documents", "prompt_editors",
+		"rules", "bind", "issuers", "approval_titles", "escalate_to", "escalate_within", "language", "texts", "documents", "prompt_editors", "repository",
 	)
 	if !ok {
 		return role
@@ -248,6 +249,7 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, named de
 	role.readBind(fields)
 	role.readApprovalTitles(fields)
 	people.read(&role, fields, named.providers)
+	role.readRepository(fields)
 	if broken, has := fields.Get("when_broken"); has {
 		role.Again = readWhenBroken(broken)
 	}

@@ -44,12 +44,12 @@ func readSecretName(n strictyaml.Place) (string, bool) {
 }
 
 // channelSecret matches the paths at which a role's channels name a secret on the nodes.
-var channelSecret = regexp.MustCompile(`\.(token|app_token|signing_secret|password|secret)$`)
+var channelSecret = regexp.MustCompile(`\.(token|app_token|signing_secret|password|secret|key)$`)
 
 // refuseRenamedSecrets refuses ${secret:NAME} in a role's channels if the role's secrets give NAME another name on the
 // nodes. The same text would mean one secret there, and another in the role's env.
 func refuseRenamedSecrets(role strictyaml.Map, secrets map[string]string) {
-	for _, key := range []string{"slack", "email_account", "web"} {
+	for _, key := range []string{"slack", "email_account", "web", "repository"} {
 		channel, ok := role.Get(key)
 		if !ok {
 			continue

@@ -23,5 +23,5 @@ const (
 	maxDepth    = 64      // levels of nesting
 	maxExpanded = 1 << 20 // values once every alias is replaced by its target
 	maxProblems = 100     // reported one by one; the rest is counted
-	maxText     = 500     // bytes of one message or fix
+	maxText     = 700     // bytes of one message or fix
 )

@@ -120,11 +120,28 @@ func jobKeys() keys {
 			"keep":       duration.doc("How long the sandbox is kept while its question is open: by default 30m, or 168h if local."),
 			"lost_after": duration.byDefault("15m").doc("How long a sandbox may be unreachable before it counts as lost."),
 			"placement":  node{"anyOf": []node{enum("any"), placement()}}.doc("The nodes in whose slots it may run; by default it runs on the seat's holder."),
-			"retries":    integer(0, 10).byDefault(0).doc("How often a lost launch is repeated."),
+			"retries":    integer(0, 10).doc("How often a lost launch is repeated: by default 0, or 2 with repository."),
 
 			"model_provider": scalar.doc("One of providers, or anthropic or openai. The node attaches its key to the command's requests, and counts the tokens. Needs network."),
 		}, "command").doc("A command for long tasks. An agent starts it with run_sandbox, and runner.sandbox for each mail."),
+		"repository": repository().doc("The repository whose labelled issues become pull requests. Needs runner.sandbox, network and a local sandbox."),
 	}
+}
+
+func repository() node {
+	return object(keys{
+		"url":   text.like("https://github.com/OWNER/NAME").doc("The repository's web address."),
+		"api":   enum("github", "gitea").doc("The kind of forge; gitea is also for Forgejo. Not needed for github.com."),
+		"token": secret.doc("The name of the secret that has a bot's token."),
+		"app": object(keys{
+			"id":  scalar.doc("The App ID or the Client ID."),
+			"key": secret.doc("The name of the secret that has the app's private key."),
+		}, "id", "key").doc("A GitHub App, instead of token."),
+		"label":        scalar.doc("The label that marks the issues to work on."),
+		"poll":         duration.byDefault("30s").doc("How often the forge is read: 1s to 24h."),
+		"check_rounds": integer(0, 100).byDefault(3).doc("How many launches failed checks may start after a person's last instruction."),
+		"protect":      oneOrMore(scalar).doc("Files and folders that the agent may not change, without patterns. Replaces the default: .github, .gitea and .forgejo."),
+	}, "url", "label").exactlyOne("token", "app")
 }
 
 func customerKeys() keys {

@@ -68,6 +68,9 @@ func holderSecrets(r company.Role) []string {
 	if r.Slack != nil {
 		names = append(names, r.Slack.Token, r.Slack.AppToken)
 	}
+	if r.Sandbox != nil && r.Sandbox.Repository != nil {
+		names = append(names, r.Sandbox.Repository.Token, r.Sandbox.Repository.AppKey)
+	}
 	for _, m := range r.Runner.Models() {
 		names = append(names, m.Provider.Key)
 	}
