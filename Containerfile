@@ -13,7 +13,7 @@ RUN go build -buildvcs=false -trimpath -ldflags "-X main.version=$VERSION" -o /t
 
 FROM docker.io/library/debian:bookworm-slim
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends bubblewrap ca-certificates tini tzdata \
+    && apt-get install -y --no-install-recommends bubblewrap ca-certificates git tini tzdata \
     && rm -rf /var/lib/apt/lists/* \
     && groupadd --gid 10001 tenure \
     && useradd --uid 10001 --gid tenure --home-dir /var/lib/tenure --shell /usr/sbin/nologin tenure \
