@@ -1,0 +1,135 @@
+package forge
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// An Issue is as one answer had it.
+type Issue struct {
+	Number      int
+	Title, Body string
+	State       string
+	User        User
+	Labels      []Label
+	Updated     time.Time `json:"updated_at"`   // in whole seconds, like all times of a forge
+	Pull        *struct{} `json:"pull_request"` // not nil if it is a pull request
+}
+
+// A Label marks issues.
+type Label struct{ Name string }
+
+// Open is the state of an issue or a pull request that is neither closed nor merged.
+const Open = "open"
+
+// Has reports whether the issue has a label.
+func (i Issue) Has(label string) bool {
+	return slices.ContainsFunc(i.Labels, func(l Label) bool { return strings.EqualFold(l.Name, label) })
+}
+
+// Labelled lists the open issues that have a label, oldest first.
+func (c *Client) Labelled(ctx context.Context, label string) ([]Issue, error) {
+	path := c.at("/issues?state=open&labels=%s", url.QueryEscape(label))
+	if c.gitea {
+		path += "&type=issues"
+	}
+	issues, err := list[Issue](ctx, c, path, byTotal)
+	slices.SortFunc(issues, func(a, b Issue) int { return cmp.Compare(a.Number, b.Number) })
+
+	// Gitea lists every issue for a label that does not exist.
+	return slices.DeleteFunc(issues, func(i Issue) bool { return i.Pull != nil || !i.Has(label) }), err
+}
+
+// Issue reads an issue, or returns ErrGone.
+func (c *Client) Issue(ctx context.Context, number int) (Issue, error) {
+	issue, err := get[Issue](ctx, c, c.at("/issues/%d", number))
+	return issue, c.orGone(ctx, err)
+}
+
+// orGone tells a missing issue from a token that cannot see the repository, which gets the same status.
+func (c *Client) orGone(ctx context.Context, err error) error {
+	if !slices.Contains([]int{http.StatusNotFound, http.StatusGone, http.StatusMovedPermanently}, Status(err)) {
+		return err
+	}
+	_, err = get[[]struct{}](ctx, c, c.at("/issues"))
+
+	return cmp.Or(err, ErrGone)
+}
+
+// A Labelling is the event in which an issue got a label.
+type Labelling struct {
+	ID int64
+	By User
+	At time.Time
+}
+
+type issueEvent struct {
+	ID    int64
+	At    time.Time `json:"created_at"`
+	Label Label
+
+	// GitHub's fields.
+	Event string
+	Actor User
+
+	// Gitea's fields.
+	Type string
+	Body string // "1" if the label was added
+	User User
+	From Issue `json:"ref_issue"` // which mentions this issue
+}
+
+func (c *Client) history(ctx context.Context, issue int) ([]issueEvent, error) {
+	path := c.at("/issues/%d/events", issue)
+	if c.gitea {
+		path = c.at("/issues/%d/timeline", issue)
+	}
+	return list[issueEvent](ctx, c, path, untilEmpty)
+}
+
+// Labelling returns the newest labelling of an issue with a label, or the zero value.
+func (c *Client) Labelling(ctx context.Context, issue int, label string) (newest Labelling, _ error) {
+	history, err := c.history(ctx, issue)
+	for _, e := range history {
+		added := e.Event == "labeled" || e.Type == "label" && e.Body == "1"
+		if added && strings.EqualFold(e.Label.Name, label) && e.ID > newest.ID {
+			newest = Labelling{ID: e.ID, By: cmp.Or(e.Actor, e.User), At: e.At}
+		}
+	}
+	return newest, err
+}
+
+// A Comment is on an issue, on a pull request, or on a line of its changes.
+type Comment struct {
+	ID   int64
+	User User
+	Body string
+	At   time.Time `json:"created_at"`
+	URL  string    `json:"html_url"`
+
+	Path string
+	Line int // 0 if it is not known
+}
+
+// Comments lists those of an issue or a pull request that were written or edited since a time, which may be zero.
+func (c *Client) Comments(ctx context.Context, number int, since time.Time) ([]Comment, error) {
+	path := c.at("/issues/%d/comments", number)
+	if !since.IsZero() {
+		path += "?since=" + since.UTC().Format(time.RFC3339)
+	}
+	return list[Comment](ctx, c, path, unpaged)
+}
+
+// AddComment comments on an issue or a pull request.
+func (c *Client) AddComment(ctx context.Context, number int, body string) (added Comment, err error) {
+	_, err = c.call(ctx, c.at("/issues/%d/comments", number), map[string]string{"body": body}, &added)
+	return added, err
+}
+
+func decimal(id int64) string { return strconv.FormatInt(id, 10) }
