@@ -21,6 +21,8 @@ const (
 	Channel  Kind = "channel"  // to which a seat posts; a callback is one
 	Secret   Kind = "secret"
 	Disk     Kind = "disk"
+
+	Repository Kind = "repository" // on whose issues a seat works
 )
 
 // Statuses of failures without a status of HTTP.

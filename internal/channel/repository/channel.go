@@ -1,0 +1,194 @@
+package repository
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/job/forge"
+	"github.com/seat-tenure/tenure/internal/support/health"
+)
+
+// KindPullRequest is the kind of the post that opens a pull request. Its text is that request's body.
+const KindPullRequest = "pull_request"
+
+const (
+	sendTimeout  = 15 * time.Second
+	postInterval = time.Second // GitHub allows 80 a minute
+	clockMargin  = time.Hour   // by which the forge's clock may be behind a node's
+)
+
+// Channel posts comments, and opens pull requests. The id of a message is its web address.
+type Channel struct {
+	Forges  *forge.Clients
+	Company func() company.Company
+}
+
+var _ interface {
+	channel.Channel
+	channel.Finder
+	channel.Preparer
+	channel.Pacer
+} = (*Channel)(nil)
+
+// Traits implements channel.Channel.
+func (*Channel) Traits() channel.Traits {
+	return channel.Traits{
+		Scheme: scheme, Name: "the repository", Resend: channel.LookUp, Timeout: sendTimeout,
+		Advice: "check the token of the seat's repository, and that the issue still exists",
+	}
+}
+
+// Audience implements channel.Channel.
+func (*Channel) Audience(role company.Role, to string) string {
+	at, ok := parseAddress(to)
+	if repo := repositoryOf(role); !ok || repo == nil || !at.isIn(*repo) {
+		return ""
+	}
+	return "a comment on the issue or its pull request, where everybody who can see the repository can read it"
+}
+
+// Pace implements channel.Pacer.
+func (ch *Channel) Pace(to string) (string, time.Duration) {
+	at, _ := parseAddress(to)
+	for _, role := range ch.Company().Roles {
+		if repo := repositoryOf(role); repo != nil && repo.API == forge.GitHub && at.isIn(*repo) {
+			return at.repository, postInterval
+		}
+	}
+	return "", 0
+}
+
+// Prepare implements channel.Preparer.
+func (ch *Channel) Prepare(ctx context.Context, p channel.Post) error {
+	_, err := ch.Forges.Token(ctx, *repositoryOf(p.Role))
+	return classify(err)
+}
+
+// A target is where a post goes.
+type target struct {
+	address
+	client *forge.Client
+	pull   forge.Pull
+}
+
+func (ch *Channel) targetOf(ctx context.Context, p channel.Post) (to target, err error) {
+	to.address, _ = parseAddress(p.To) // Audience has accepted it
+	if to.client, err = ch.Forges.Of(ctx, *repositoryOf(p.Role)); err != nil {
+		return to, err
+	}
+	if _, err := to.client.Issue(ctx, to.issue); err != nil {
+		return to, err
+	}
+	to.pull, err = to.client.PullOf(ctx, to.issue, to.branch(p.Seat))
+
+	return to, err
+}
+
+// Send implements channel.Channel.
+func (ch *Channel) Send(ctx context.Context, p channel.Post) (string, error) {
+	if p.Kind == KindPullRequest {
+		return ch.openPull(ctx, p)
+	}
+
+	to, err := ch.targetOf(ctx, p)
+	if err = cmp.Or(err, mayStillSend(ctx, p)); err != nil {
+		return "", channel.NotSent(classify(err))
+	}
+	comment, err := to.client.AddComment(ctx, cmp.Or(to.pull.Number, to.issue), commentText(p, to.address, repositoryOf(p.Role).CheckRounds))
+
+	return comment.URL, classify(err)
+}
+
+func (ch *Channel) openPull(ctx context.Context, p channel.Post) (string, error) {
+	repo := repositoryOf(p.Role)
+	at, _ := parseAddress(p.To)
+	c, err := ch.Forges.Of(ctx, *repo)
+	if err != nil {
+		return "", channel.NotSent(classify(err))
+	}
+	base, err := c.DefaultBranch(ctx)
+	if err != nil {
+		return "", channel.NotSent(classify(err))
+	}
+
+	t, err := readStanding(ctx, c, p.Seat, repo.Label, at)
+	switch err = cmp.Or(err, mayStillSend(ctx, p)); {
+	case err != nil:
+		return "", channel.NotSent(classify(err))
+	case t.pull.Number != 0:
+		return t.pull.URL, nil
+	case t.unwanted() != "":
+		return "", channel.Permanent(errors.New(t.unwanted()))
+	}
+
+	pull, err := c.AddPull(ctx, base, at.branch(p.Seat), t.pullTitle(), p.Text)
+	if isFinal(err) {
+		return "", channel.Permanent(err)
+	}
+
+	return pull.URL, classify(err)
+}
+
+// isFinal reports whether a pull request was refused because of its branch, which is gone or has no changes. The token has
+// just read the repository, so a 404 is not about that.
+func isFinal(err error) bool {
+	status := forge.Status(err)
+	if status == http.StatusUnprocessableEntity { // GitHub has no code for these two
+		return !strings.Contains(err.Error(), "already exists") && !strings.Contains(err.Error(), "too quickly")
+	}
+	return status == http.StatusNotFound
+}
+
+// mayStillSend is asked between the reads of an attempt and its write. A process that was frozen may run before its timers do.
+func mayStillSend(ctx context.Context, p channel.Post) error {
+	if deadline, ok := ctx.Deadline(); ok && !time.Now().Before(deadline) {
+		return fmt.Errorf("the forge has answered too slowly: %w", context.DeadlineExceeded)
+	}
+	if p.Fence == nil {
+		return nil
+	}
+	return p.Fence()
+}
+
+// Find implements channel.Finder.
+func (ch *Channel) Find(ctx context.Context, p channel.Post) (string, error) {
+	to, err := ch.targetOf(ctx, p)
+	if err != nil || p.Kind == KindPullRequest {
+		return to.pull.URL, classify(err)
+	}
+	bot, err := to.client.Self(ctx)
+	if err != nil {
+		return "", classify(err)
+	}
+
+	comments, err := readComments(ctx, to.client, to.address, to.pull, p.Since.Add(-clockMargin))
+	for _, c := range comments {
+		if _, m := cutMarker(c.Body); c.User.Login == bot && m.post == p.Key() {
+			return cmp.Or(c.URL, p.To), nil
+		}
+	}
+
+	return "", classify(err)
+}
+
+// classify marks an error for the outbox.
+func classify(err error) error {
+	if limit, ok := errors.AsType[*forge.LimitError](err); ok {
+		return channel.RetryAfter(channel.NotSent(&health.Error{Err: err, Status: "rate limit"}), time.Until(limit.Until))
+	}
+	if refused, ok := errors.AsType[*forge.RefusedError](err); ok { // an operator has a day to mend it
+		return channel.NotSent(&health.Error{Err: err, Status: refused.Problem})
+	}
+	if errors.Is(err, forge.ErrGone) {
+		return channel.Permanent(err)
+	}
+
+	return err
+}

@@ -1,0 +1,321 @@
+package repository
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job/forge"
+	"github.com/seat-tenure/tenure/internal/support/health"
+)
+
+const (
+	issueTimeout  = 2 * time.Minute
+	pollsPerCheck = 10 // of the token's rights and the label
+)
+
+// A poller turns what happens in one seat's repository into mail, for one tenure.
+type poller struct {
+	*Pollers
+	seat    string
+	epoch   uint64
+	revised chan struct{}
+	unread  atomic.Pointer[string]
+
+	// Only run uses these.
+	had       history
+	repo      *events.RepositorySpec
+	client    *forge.Client
+	unchecked int // polls until the next forge.Clients.Check
+	watches   map[int]*watch
+}
+
+func (p *poller) run(ctx context.Context) {
+	for ctx.Err() == nil {
+		p.use(p.repository(p.seat))
+
+		var next <-chan time.Time
+		var err error
+		if p.repo != nil {
+			err = p.poll(ctx)
+			next = time.After(p.interval())
+		}
+		if ctx.Err() == nil {
+			p.report(err)
+		}
+
+		select {
+		case <-next:
+		case <-p.revised:
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (p *poller) interval() time.Duration {
+	return max(p.repo.Poll.Duration(), time.Second)
+}
+
+func (p *poller) use(repo *events.RepositorySpec) {
+	if reflect.DeepEqual(repo, p.repo) {
+		return
+	}
+	if repo == nil || p.repo == nil || repo.URL != p.repo.URL {
+		p.watches = map[int]*watch{}
+	}
+	p.repo = repo
+	p.client = nil
+}
+
+// connect has everything read again after a change of the settings or the secret. It fails while the seat could not
+// publish its work, which would be paid for in vain.
+func (p *poller) connect(ctx context.Context) error {
+	client, err := p.Forges.Of(ctx, *p.repo)
+	if err != nil {
+		return err
+	}
+	if client != p.client {
+		p.client = client
+		p.unchecked = 0
+		for _, w := range p.watches {
+			*w = watch{round: w.round}
+		}
+	}
+
+	if p.unchecked == 0 {
+		if err := p.Forges.Check(ctx, *p.repo); err != nil {
+			return err
+		}
+		p.unchecked = pollsPerCheck
+		p.had.prune(time.Now())
+	}
+	p.unchecked--
+
+	return nil
+}
+
+// poll returns the failures that concern all issues. Those of one issue are kept in its watch.
+func (p *poller) poll(ctx context.Context) error {
+	if err := p.connect(ctx); err != nil {
+		return err
+	}
+	issues, err := p.client.Labelled(ctx, p.repo.Label)
+	if err != nil {
+		return err
+	}
+	var pulls map[string]time.Time
+	if len(issues) > 0 {
+		if pulls, err = p.client.OpenPulls(ctx); err != nil {
+			return err
+		}
+	}
+
+	before := p.watches
+	p.watches = make(map[int]*watch, len(issues))
+	for _, issue := range issues {
+		w := cmp.Or(before[issue.Number], new(watch))
+		w.see(stamp{issue.Updated.Unix(), pulls[p.addressOf(issue.Number).branch(p.seat)].Unix()}, time.Now())
+		p.watches[issue.Number] = w
+	}
+
+	for _, issue := range issues {
+		if err := p.visit(ctx, p.addressOf(issue.Number), p.watches[issue.Number]); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+func (p *poller) addressOf(issue int) address {
+	return address{repository: forge.Name(*p.repo), issue: issue}
+}
+
+// mustWait reports whether an error is a rate limit or the fleet's own, and so no fault of an issue or the repository.
+func mustWait(err error) bool {
+	return errors.Is(err, errFleet) || errors.As(err, new(*forge.LimitError))
+}
+
+// visit reads what is due of one issue.
+func (p *poller) visit(ctx context.Context, at address, w *watch) (err error) {
+	now := time.Now()
+	if now.Before(w.rest) {
+		return nil
+	}
+	brief, cancel := context.WithTimeout(ctx, issueTimeout)
+	defer cancel()
+
+	sent := false
+	if w.threadDue(now) {
+		_, sent, err = p.readMail(brief, at, w)
+	}
+	if err == nil && !sent && w.checksDue(now) {
+		err = p.readChecks(brief, at, w)
+	}
+
+	if mustWait(err) || ctx.Err() != nil {
+		return cmp.Or(err, ctx.Err())
+	}
+	if err != nil && w.failure == nil {
+		p.Log.Warn("repository_issue_unread", "seat", p.seat, "issue", at.issue, "err", err, "do", "if this lasts, close the issue and open a new one")
+	}
+	w.ended(err, p.interval(), time.Now())
+
+	return nil
+}
+
+// readMail reads a thread, and sends what people have asked for.
+func (p *poller) readMail(ctx context.Context, at address, w *watch) (_ *thread, sent bool, _ error) {
+	began := time.Now()
+	w.read = time.Time{}
+	t, err := readThread(ctx, p.client, p.seat, p.repo.Label, at)
+	if err != nil {
+		return nil, false, err
+	}
+	p.noteIgnored(t, w)
+
+	for _, l := range t.letters(began) {
+		had, err := p.had.has(ctx, l.ids...)
+		if err == nil && !had {
+			sent = true
+			err = p.send(ctx, l)
+		}
+		if err != nil {
+			return nil, false, err
+		}
+	}
+
+	w.read = began
+	w.rest = began.Add(min(time.Duration(t.size/commentsToRest)*time.Minute, maxRest))
+	w.head = ""
+	if t.unwanted() == "" && t.nextRound(w.round).number <= p.repo.CheckRounds {
+		w.head = t.pull.Head.SHA
+	}
+
+	return t, sent, nil
+}
+
+// noteIgnored explains why nothing happens for somebody who has given the seat her own token.
+func (p *poller) noteIgnored(t *thread, w *watch) {
+	switch {
+	case !t.selfLabelled():
+		w.ignored = nil
+	case w.ignored == nil:
+		w.ignored = errors.New(t.unwanted())
+		p.Log.Warn("repository_label_ignored", "seat", p.seat, "issue", t.issue, "do", t.unwanted())
+	}
+}
+
+// readChecks begins a round if the head's checks have failed.
+func (p *poller) readChecks(ctx context.Context, at address, w *watch) error {
+	commit := w.head
+	id := at.id(ofChecks, commit)
+	if p.had.remembers(id) || p.had.busy(at) {
+		return nil
+	}
+
+	failures, err := p.client.Failures(ctx, commit)
+	if mustWait(err) {
+		return err
+	}
+	w.checked = time.Now()
+	w.checksFailure = err // it must not delay the comments
+	if !slices.ContainsFunc(failures, func(f forge.Failure) bool { return time.Since(f.At) < maxAge }) {
+		return nil
+	}
+	if had, err := p.had.has(ctx, id); had || err != nil {
+		return err
+	}
+
+	// No job owed a reply before this read, so it sees the markers of all rounds.
+	t, sent, err := p.readMail(ctx, at, w)
+	if err != nil || sent || w.head != commit {
+		return err
+	}
+	logs, err := p.readLogs(ctx, commit, failures)
+	if err != nil || p.had.busy(at) {
+		return err
+	}
+
+	w.round = t.nextRound(w.round)
+	at.round = w.round.number
+
+	return p.send(ctx, letter{ids: []string{id}, text: checksText(commit, failures, logs), to: at})
+}
+
+// readLogs returns the ends of the first logs, by the index of their failures.
+func (p *poller) readLogs(ctx context.Context, commit string, failures []forge.Failure) (map[int]string, error) {
+	logs := map[int]string{}
+	for i := 0; i < min(len(failures), maxFailures) && len(logs) < maxLogs; i++ {
+		switch end, err := p.client.LogEnd(ctx, commit, failures[i], maxLogEnd); {
+		case mustWait(err):
+			return nil, err
+		case err != nil:
+			logs[i] = "(it could not be read)"
+			p.Log.Warn("repository_log_unread", "seat", p.seat, "commit", commit, "err", err, "do", "let the token read the repository's actions")
+		case end != "":
+			logs[i] = end
+		}
+	}
+
+	return logs, nil
+}
+
+func (p *poller) send(ctx context.Context, l letter) error {
+	data, _ := json.Marshal(map[string]string{"text": l.text}) // strings cannot fail
+	m := events.Mail{
+		Handle: p.seat, Mailbox: events.Inbox, Type: events.ExternalNotification, ID: l.ids[0], Time: time.Now(), Source: p.Source,
+		Conversation: l.to.conversation(), Data: data, Baggage: events.Baggage{ReplyTo: l.to.String()},
+	}
+	if l.by != "" {
+		m.Sender = prefix + l.by
+	}
+
+	err := p.Fence(p.seat, p.epoch)
+	if err == nil {
+		_, err = p.Send(ctx, m)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %w", errFleet, err)
+	}
+	p.had.note(m.ID)
+
+	return nil
+}
+
+// report shows how a poll went in the alarms, the seat's channel error and the node log.
+func (p *poller) report(err error) {
+	shown := err
+	for _, issue := range slices.Sorted(maps.Keys(p.watches)) {
+		trouble := p.watches[issue].trouble()
+		ofToken := err == nil && errors.As(trouble, new(*forge.RefusedError))
+		if ofToken {
+			err = trouble
+		}
+		if ofToken || shown == nil && trouble != nil {
+			shown = fmt.Errorf("issue %d: %w", issue, trouble)
+		}
+	}
+
+	if !mustWait(err) {
+		use := health.Use{Kind: health.Repository, Seat: p.seat, Certain: errors.As(err, new(*forge.RefusedError))}
+		p.Health.Report(use.Ended(classify(err), ""))
+	}
+	if shown == nil {
+		p.unread.Store(nil)
+		return
+	}
+
+	text := fmt.Sprintf("%s has a problem with its repository, and keeps trying: %v", p.seat, shown)
+	if before := p.unread.Swap(&text); err != nil && (before == nil || *before != text) {
+		p.Log.Warn("repository_unread", "seat", p.seat, "err", err, "do", "if this lasts, check the role's repository and its secret; comments wait for six days")
+	}
+}

@@ -1,0 +1,143 @@
+package repository
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job/forge"
+	"github.com/seat-tenure/tenure/internal/support/health"
+	"github.com/seat-tenure/tenure/part"
+)
+
+// Pollers is the part of each seat that reads its repository, if it has one.
+type Pollers struct {
+	Forges  *forge.Clients
+	Company func() company.Company
+	Records Records
+	Send    func(context.Context, events.Mail) (uint64, error)
+	Fence   func(handle string, epoch uint64) error
+	Source  string // of the mail
+	Log     *slog.Logger
+	Health  health.Reporter
+
+	mu    sync.Mutex // guards seats, and their fields
+	seats map[string]*heldSeat
+}
+
+// A heldSeat gets its poller when it first has a repository, and keeps it for the rest of its tenure.
+type heldSeat struct {
+	start  func() // nil once it was called, or the seat goes down
+	stop   context.CancelFunc
+	poller *poller
+	done   chan struct{} // closed when the poller has ended; nil without one
+}
+
+// Name implements part.Part.
+func (*Pollers) Name() string { return scheme }
+
+// Warm implements part.Part.
+func (*Pollers) Warm(context.Context, string) error { return nil }
+
+// Up implements part.Part. It does not wait for the forge.
+func (ps *Pollers) Up(ctx context.Context, held part.Held) error {
+	handle := held.Tenure.Lease.ID
+	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
+	s := &heldSeat{stop: stop}
+	s.start = func() {
+		had := history{Records: ps.Records, seat: handle, learned: map[string]time.Time{}}
+		s.poller = &poller{Pollers: ps, seat: handle, epoch: held.Tenure.Epoch, had: had, revised: make(chan struct{}, 1)}
+		s.done = make(chan struct{})
+		go func() {
+			defer close(s.done)
+			select {
+			case <-held.Established:
+				s.poller.run(ctx)
+			case <-ctx.Done():
+			}
+		}()
+	}
+
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	if ps.seats == nil {
+		ps.seats = map[string]*heldSeat{}
+	}
+	ps.seats[handle] = s
+	ps.follow(handle, s)
+
+	return nil
+}
+
+// Applied implements part.Updater.
+func (ps *Pollers) Applied() {
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	for handle, s := range ps.seats {
+		ps.follow(handle, s)
+	}
+}
+
+func (ps *Pollers) follow(handle string, s *heldSeat) {
+	switch {
+	case s.poller != nil:
+		select {
+		case s.poller.revised <- struct{}{}:
+		default:
+		}
+	case s.start != nil && ps.repository(handle) != nil:
+		s.start()
+		s.start = nil
+	}
+}
+
+func (ps *Pollers) repository(handle string) *events.RepositorySpec {
+	role, _ := ps.Company().Role(handle)
+	return repositoryOf(role)
+}
+
+// Down implements part.Part.
+func (ps *Pollers) Down(ctx context.Context, handle string, _ part.Mode) error {
+	ps.mu.Lock()
+	s := ps.seats[handle]
+	if s != nil {
+		s.start = nil
+		s.stop()
+	}
+	ps.mu.Unlock()
+
+	if s != nil && s.done != nil {
+		select {
+		case <-s.done:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	delete(ps.seats, handle)
+
+	return nil
+}
+
+// Unread says, for each seat here that cannot read its repository or one of its issues, why not.
+func (ps *Pollers) Unread() map[string]string {
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+
+	why := map[string]string{}
+	for handle, s := range ps.seats {
+		if s.poller == nil {
+			continue
+		}
+		if unread := s.poller.unread.Load(); unread != nil {
+			why[handle] = *unread
+		}
+	}
+
+	return why
+}

@@ -1,0 +1,196 @@
+package repository
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/seat-tenure/tenure/internal/job/forge"
+)
+
+// maxAge is how old an event may be to become mail. The ledger remembers mail for a day longer.
+const maxAge = 6 * 24 * time.Hour
+
+// A thread is what a seat has read of one issue and its pull request.
+type thread struct {
+	address
+	seat, label string
+	bot         string // its login
+
+	forge.Issue
+	labelling forge.Labelling
+	pull      forge.Pull
+	writers   map[string]bool // by login
+
+	remarks []remark // only those of writers and the bot, oldest first
+	size    int      // how many comments and reviews there are, whoever wrote them
+}
+
+// A remark is a comment, or a review with its line comments.
+type remark struct {
+	id, by, text string
+	at           time.Time
+	instructs    bool // a person asks the seat for something
+	endsRound    bool // it is this seat's reply to failed checks
+}
+
+// A letter is mail that is to be sent, unless the seat has had it.
+type letter struct {
+	ids      []string // it is sent under the first, and may have been sent under any
+	by, text string
+	to       address
+}
+
+func (t *thread) trusts(u forge.User) bool { return t.writers[u.Login] || u.Login == t.bot }
+
+func (t *thread) selfLabelled() bool { return t.labelling.By.Login == t.bot }
+
+// unwanted says why the seat must not work on the issue, or returns "".
+func (t *thread) unwanted() string {
+	switch {
+	case t.Pull != nil:
+		return fmt.Sprintf("#%d is a pull request; label an issue instead", t.issue)
+	case t.State != forge.Open:
+		return "the issue is closed"
+	case !t.Has(t.label):
+		return fmt.Sprintf("the issue no longer has the label %q", t.label)
+	case t.selfLabelled():
+		return fmt.Sprintf("the label %q was set by %s, which is the seat's own account; give the seat the token of "+
+			"a separate bot account, or have another person set the label again", t.label, t.bot)
+	case !t.writers[t.labelling.By.Login]:
+		return fmt.Sprintf("the label %q was not set by a person with write access; have one set it again", t.label)
+	case t.pull.Number != 0 && t.pull.State != forge.Open:
+		return fmt.Sprintf("the pull request #%d is closed; reopen it, or open a new issue", t.pull.Number)
+	}
+
+	return ""
+}
+
+// showsText reports whether the issue's title and body may be used. An outsider can edit them after a writer has read them.
+func (t *thread) showsText() bool { return t.trusts(t.User) || !t.Updated.After(t.labelling.At) }
+
+// setRemarks keeps what the writers and the bot have said.
+func (t *thread) setRemarks(comments []forge.Comment, reviews []forge.Review) {
+	t.size = len(comments) + len(reviews)
+	for _, c := range comments {
+		t.addRemark(ofComment, c, true)
+	}
+
+	for _, r := range reviews {
+		var replies []forge.Comment
+		for _, line := range r.Lines {
+			line.Body = onLine(line)
+			if line.User.Login == r.User.Login && !line.At.After(r.At) {
+				r.Body += "\n\n" + line.Body
+			} else {
+				replies = append(replies, line)
+			}
+		}
+
+		t.addRemark(ofReview, r.Comment, !r.Settled)
+		for _, reply := range replies {
+			t.addRemark(ofLine, reply, true)
+		}
+	}
+
+	slices.SortStableFunc(t.remarks, func(a, b remark) int { return a.at.Compare(b.at) })
+}
+
+func (t *thread) addRemark(kind string, c forge.Comment, asks bool) {
+	text, m := cutMarker(c.Body)
+	if !t.trusts(c.User) || text == "" {
+		return
+	}
+
+	own := c.User.Login == t.bot
+	ofPerson := !own && m.seat == "" // or two seats would answer each other for ever
+	t.remarks = append(t.remarks, remark{
+		id: t.id(kind, c.ID), by: c.User.Login, at: c.At, text: said(kind, c.User.Login, text),
+		instructs: asks && ofPerson, endsRound: own && m.seat == t.seat && m.round > 0,
+	})
+}
+
+// letters lists what people have asked for from the labelling on.
+func (t *thread) letters(now time.Time) (all []letter) {
+	if t.unwanted() != "" {
+		return nil
+	}
+	counts := func(at time.Time) bool { return !at.Before(t.labelling.At) && now.Sub(at) < maxAge }
+
+	if counts(t.labelling.At) {
+		ids := []string{t.id(ofLabel, t.labelling.ID), t.id(ofBareLabel, t.labelling.ID)}
+		if !t.showsText() {
+			slices.Reverse(ids)
+		}
+		all = append(all, letter{ids: ids, by: t.labelling.By.Login, text: t.issueText(), to: t.address})
+	}
+	for _, r := range t.remarks {
+		if r.instructs && counts(r.at) {
+			all = append(all, letter{ids: []string{r.id}, by: r.by, text: r.text, to: t.address})
+		}
+	}
+
+	return all
+}
+
+// A round is one mail about failed checks.
+type round struct {
+	instruction string // the id of the last one before it
+	commit      string
+	number      int
+}
+
+// nextRound returns the round for the head's failed checks. last is the one that this poller began last, whose reply may
+// have been empty or deleted.
+func (t *thread) nextRound(last round) round {
+	next := round{instruction: t.id(ofLabel, t.labelling.ID), commit: t.pull.Head.SHA, number: 1}
+	for _, r := range t.remarks {
+		switch {
+		case r.at.Before(t.labelling.At):
+		case r.instructs:
+			next.instruction = r.id
+			next.number = 1
+		case r.endsRound:
+			next.number++
+		}
+	}
+
+	if last.instruction == next.instruction {
+		if last.commit != next.commit { // otherwise its mail could not be stored, and this is the same round
+			last.number++
+		}
+		next.number = max(next.number, last.number)
+	}
+
+	return next
+}
+
+// unassignable says why a job with that mail must not be launched, or returns "".
+func (t *thread) unassignable(mail []string) string {
+	if why := t.unwanted(); why != "" {
+		return why
+	}
+
+	onlyChecks := len(mail) > 0 && t.countOf(ofChecks, mail) == len(mail)
+	if onlyChecks && !slices.Contains(mail, t.id(ofChecks, t.pull.Head.SHA)) {
+		return "the branch has changed since these checks failed"
+	}
+
+	instructed := slices.ContainsFunc(t.remarks, func(r remark) bool { return r.instructs })
+	if t.countOf(ofBareLabel, mail) == len(mail) && !t.showsText() && !instructed {
+		return "the issue's author has no write access, and the issue has changed since it was labelled; " +
+			"read it and set the label again, or describe the task in a comment"
+	}
+
+	return ""
+}
+
+func (t *thread) countOf(kind string, mail []string) (n int) {
+	for _, id := range mail {
+		if strings.HasPrefix(id, t.id(kind, "")) {
+			n++
+		}
+	}
+	return n
+}

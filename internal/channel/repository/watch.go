@@ -1,0 +1,77 @@
+package repository
+
+import (
+	"cmp"
+	"errors"
+	"time"
+
+	"github.com/seat-tenure/tenure/internal/job/forge"
+)
+
+const (
+	// settleTime is how long after a change another may still get the same time stamp.
+	settleTime = 2 * time.Second
+
+	maxRest        = 15 * time.Minute
+	commentsToRest = 100 // for each so many, a minute passes between two reads of a thread
+	maxChecksPause = 5 * time.Minute
+)
+
+// A stamp is when an issue and its open pull request were last changed, by the forge's clock.
+type stamp struct{ issue, pull int64 }
+
+// A watch is what a poller remembers of one labelled issue. It decides when that is read again. Its times are the node's.
+type watch struct {
+	stamp   stamp
+	changed time.Time // when the stamp was first seen
+	read    time.Time // when the last whole read of the thread began
+	rest    time.Time // nothing is read before
+	checked time.Time
+
+	head  string // the commit whose checks may start a round; "" for none
+	round round
+
+	failures int // in a row
+	// failure, checksFailure and ignored are what the seat's channel error says of the issue.
+	failure, checksFailure, ignored error
+}
+
+func (w *watch) see(s stamp, now time.Time) {
+	if s != w.stamp {
+		w.stamp = s
+		w.changed = now
+		w.read = time.Time{}
+	}
+}
+
+// threadDue is true after a change, and once more when no other change can hide behind its stamp.
+func (w *watch) threadDue(now time.Time) bool {
+	settled := w.changed.Add(settleTime)
+	return w.read.IsZero() || w.read.Before(settled) && !now.Before(settled)
+}
+
+// checksDue asks less often the longer nothing has happened. Checks change no stamp, and may be run again at any time.
+func (w *watch) checksDue(now time.Time) bool {
+	return w.head != "" && now.Sub(w.checked) >= min(now.Sub(w.changed)/8, maxChecksPause)
+}
+
+// ended notes how the work on the issue went. An issue that keeps failing rests for longer each time.
+func (w *watch) ended(err error, poll time.Duration, now time.Time) {
+	w.failure = err
+	switch {
+	case err == nil:
+		w.failures = 0
+	case errors.Is(err, forge.ErrTooLong):
+		w.rest = now.Add(maxRest)
+	default:
+		w.rest = now.Add(min(poll<<min(w.failures, 10), maxChecksPause))
+		w.failures++
+	}
+}
+
+func (w *watch) trouble() error {
+	if w.head == "" {
+		return cmp.Or(w.failure, w.ignored)
+	}
+	return cmp.Or(w.failure, w.checksFailure)
+}

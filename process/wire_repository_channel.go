@@ -1,0 +1,32 @@
+package process
+
+import (
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/channel/repository"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/forge"
+	"github.com/seat-tenure/tenure/internal/support/health"
+	"github.com/seat-tenure/tenure/memory"
+	"github.com/seat-tenure/tenure/part"
+)
+
+// wireRepositoryChannel reads the repositories of the seats that this node holds, and posts their comments and pull requests.
+// Its module must come after the memory's, so that a poller ends before its seat's jobs are unloaded.
+func (n *Node) wireRepositoryChannel(
+	secrets secretReader, channels *channel.Router, memories *memory.Memories, report health.Reporter,
+) (job.Issues, *forge.Clients, module) {
+	forges := &forge.Clients{Secret: secrets}
+	channels.Add(&repository.Channel{Forges: forges, Company: n.company})
+
+	pollers := &repository.Pollers{
+		Forges: forges, Company: n.company, Send: n.shell.Send, Fence: channels.Fence, Source: string(n.self), Log: n.Log, Health: report,
+		Records: repository.Records{
+			Subjects: n.Store.Subjects(), Mail: n.Store.Stream(events.StreamMail), Dead: n.Store.Stream(events.StreamDead),
+			Jobs: memories.Jobs, Completed: n.shell.Completed,
+			Erased: func(handle, id string) (bool, error) { return channels.MailErased(handle, id) }, // wireErasure sets it later
+		},
+	}
+
+	return &repository.Issues{Forges: forges, Router: channels}, forges, module{parts: []part.Part{pollers}, channelErrors: pollers.Unread}
+}
