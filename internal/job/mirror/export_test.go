@@ -1,0 +1,3 @@
+package mirror
+
+var SplitBundle = splitBundle

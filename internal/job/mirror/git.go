@@ -1,0 +1,156 @@
+package mirror
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/platform"
+	"github.com/seat-tenure/tenure/secret"
+)
+
+const (
+	maxOutput = 1 << 20
+	maxError  = 1000
+)
+
+// inherited are the only variables of the node that git gets, in either case.
+var inherited = []string{"PATH", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"}
+
+// settings are all that git has. It reads none of the machine or its user.
+var settings = []string{
+	"core.hooksPath=" + os.DevNull,
+	"core.fsync=committed,reference",
+	"http.followRedirects=false", // a redirect would get the token
+	"http.lowSpeedLimit=1", "http.lowSpeedTime=60",
+	"gc.autoDetach=false", "maintenance.autoDetach=false",
+}
+
+// Authorization returns the header with which git sends a token to GitHub or Gitea.
+func Authorization(token string) string {
+	return "Basic " + base64.StdEncoding.EncodeToString([]byte("x-access-token:"+token))
+}
+
+// FindGit returns the path of git, or says that this node lacks it.
+func FindGit() (string, error) {
+	path, err := exec.LookPath("git")
+	if err != nil {
+		return "", errors.New("a role with a repository needs git 2.31 or newer; install it on this node")
+	}
+
+	return path, nil
+}
+
+// git runs commands in one bare clone.
+type git struct {
+	dir, remote, token string
+	staged             string // if not "", the folder that takes new objects
+	stdin              []byte
+}
+
+func (g git) environ() []string {
+	env := slices.DeleteFunc(os.Environ(), func(entry string) bool {
+		name, _, _ := strings.Cut(entry, "=")
+		return !slices.Contains(inherited, strings.ToUpper(name))
+	})
+	env = append(env, "GIT_DIR="+g.dir, "GIT_CONFIG_NOSYSTEM=1", "GIT_TERMINAL_PROMPT=0", "GIT_LITERAL_PATHSPECS=1", "LC_ALL=C")
+
+	if file := os.Getenv("SSL_CERT_FILE"); file != "" { // as for the node's own requests
+		env = append(env, "GIT_SSL_CAINFO="+file)
+	}
+	if g.staged != "" { // a small bundle can unpack into a huge object
+		env = append(env, "GIT_OBJECT_DIRECTORY="+g.staged, "GIT_ALTERNATE_OBJECT_DIRECTORIES=objects", "GIT_ALLOC_LIMIT=256m")
+	}
+
+	// In the environment, because every user of the machine can read a program's arguments.
+	all := append(slices.Clip(settings), "http.extraHeader=Authorization: "+Authorization(g.token))
+	for i, setting := range all {
+		key, value, _ := strings.Cut(setting, "=")
+		env = append(env, fmt.Sprintf("GIT_CONFIG_KEY_%d=%s", i, key), fmt.Sprintf("GIT_CONFIG_VALUE_%d=%s", i, value))
+	}
+
+	return append(env, fmt.Sprint("GIT_CONFIG_COUNT=", len(all)))
+}
+
+// run returns the output of a command, also if that fails.
+func (g git) run(ctx context.Context, args ...string) (string, error) {
+	var stdout, stderr head
+	cmd := exec.CommandContext(ctx, "git", args...)
+	cmd.Dir = g.dir
+	cmd.Env = g.environ()
+	cmd.Stdin = bytes.NewReader(g.stdin)
+	cmd.Stdout = &stdout
+	cmd.Stderr = &stderr
+
+	// git leaves the network to its children, which have to end with it.
+	cmd.SysProcAttr = platform.KillWithParent(&syscall.SysProcAttr{Setpgid: true})
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	cmd.WaitDelay = 5 * time.Second
+
+	err := cmd.Run()
+	if err == nil && len(stdout) == maxOutput {
+		err = errors.New("its output is too long")
+	}
+	if err != nil {
+		err = fmt.Errorf("git %s: %w: %s", args[0], cmp.Or(context.Cause(ctx), err), g.quotable(string(stderr)))
+	}
+
+	return strings.TrimSpace(string(stdout)), err
+}
+
+// quotable makes git's output fit for a reply: one short line, without the token and the node's folders.
+func (g git) quotable(output string) string {
+	output = secret.Hide(g.token, strings.TrimPrefix(Authorization(g.token), "Basic "))(output)
+	output = strings.ReplaceAll(output, filepath.Dir(g.dir), "…")
+
+	return events.Shorten(strings.Join(strings.Fields(strings.ToValidUTF8(output, "?")), " "), maxError)
+}
+
+// ask runs a command that says no with exit code 1.
+func (g git) ask(ctx context.Context, args ...string) (output string, yes bool, err error) {
+	output, err = g.run(ctx, args...)
+	if exitCode(err) == 1 {
+		return "", false, nil
+	}
+
+	return output, err == nil, err
+}
+
+// exitCode returns the code with which git has failed, or -1 if it has not exited by itself.
+func exitCode(err error) int {
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		return exit.ExitCode()
+	}
+
+	return -1
+}
+
+// resolve returns the commit that a ref or an object's id stands for, or "" if there is none.
+func (g git) resolve(ctx context.Context, name string) (string, error) {
+	commit, _, err := g.ask(ctx, "rev-parse", "--quiet", "--verify", name+"^{commit}")
+	return commit, err
+}
+
+func (g git) descends(ctx context.Context, commit, from string) (bool, error) {
+	_, yes, err := g.ask(ctx, "merge-base", "--is-ancestor", from, commit)
+	return yes, err
+}
+
+// head is a writer that keeps its first maxOutput bytes.
+type head []byte
+
+func (h *head) Write(p []byte) (int, error) {
+	*h = append(*h, p[:min(len(p), maxOutput-len(*h))]...)
+	return len(p), nil
+}

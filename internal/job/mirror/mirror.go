@@ -1,0 +1,186 @@
+// Package mirror is the git of a seat's holder. It keeps a bare clone of each repository, checks the commits that a sandbox has
+// made, and pushes them.
+//
+// It never opens an agent's tree. The commits come as a bundle, and their objects stay in a temporary folder beside the clone,
+// which so has only what the forge has.
+package mirror
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
+)
+
+const (
+	baseRef      = "refs/base" // the head of the default branch
+	fetchTimeout = 30 * time.Minute
+	keepUnused   = 7 * 24 * time.Hour
+	sweepEvery   = time.Hour
+)
+
+// Git reads and changes the branches of issues; *Mirrors does.
+type Git interface {
+	// Read returns the branch p.Ref as the forge has it now. If p.Ref is "", it returns only Base.
+	Read(ctx context.Context, repo events.RepositorySpec, p events.JobPush) (Branch, error)
+	// Stage checks a bundle after a Read, which has returned base. It fails with a *job.DeclinedError if the bundle must not be
+	// pushed, or with ErrStartLost.
+	Stage(ctx context.Context, repo events.RepositorySpec, p events.JobPush, base string, bundle []byte) (Staged, error)
+}
+
+// Staged is a commit that has passed the checks.
+type Staged interface {
+	Commit() string
+	// Push moves the branch to the commit if it is still at Old. Any error but ErrRejected leaves the outcome unknown.
+	Push(context.Context) error
+	Close()
+}
+
+// A Branch is what a Read has found.
+type Branch struct {
+	Head   string // "" if there is no such branch
+	Base   string // the head of the default branch
+	HasNew bool   // Head is the push's New, or descends from it
+}
+
+// Errors of Git.
+var (
+	ErrStartLost = errors.New("the repository no longer has the commit from which the command started")
+	ErrRejected  = errors.New("the forge rejected the push")
+)
+
+// Mirrors are the clones of one node. Its methods are safe for concurrent use.
+type Mirrors struct {
+	Dir   string // absolute, and hidden from sandboxes
+	Token func(context.Context, events.RepositorySpec) (string, error)
+
+	clones sync.Map // of *clone, by folder name
+}
+
+type clone struct {
+	dir  string
+	lock *semaphore.Weighted // held while its refs change, and guards tidy
+	tidy bool                // no git can have been killed in it since it was last repaired
+}
+
+func (m *Mirrors) clone(name string) *clone {
+	c, _ := m.clones.LoadOrStore(name, &clone{dir: filepath.Join(m.Dir, name), lock: semaphore.NewWeighted(1)})
+	return c.(*clone)
+}
+
+// open returns the clone of a repository, and a git that works in it.
+func (m *Mirrors) open(ctx context.Context, repo events.RepositorySpec) (*clone, git, error) {
+	c := m.clone(events.RowKey(repo.URL))
+	token, err := m.Token(ctx, repo)
+
+	return c, git{dir: c.dir, remote: repo.URL + ".git", token: token}, err
+}
+
+// Read implements Git.
+func (m *Mirrors) Read(ctx context.Context, repo events.RepositorySpec, p events.JobPush) (b Branch, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
+	defer cancel()
+
+	c, g, err := m.open(ctx, repo)
+	if err == nil {
+		err = c.lock.Acquire(ctx, 1)
+	}
+	if err != nil {
+		return b, err
+	}
+	defer c.lock.Release(1)
+
+	if err := c.fetch(ctx, g, p.Ref); err != nil {
+		return b, err
+	}
+	if b.Base, err = g.resolve(ctx, baseRef); err != nil || p.Ref == "" {
+		return b, err
+	}
+	if b.Head, err = g.resolve(ctx, p.Ref); err != nil || b.Head == "" || p.New == "" {
+		return b, err
+	}
+
+	known, err := g.resolve(ctx, p.New)
+	if known != "" {
+		b.HasNew, err = g.descends(ctx, b.Head, p.New)
+	}
+
+	return b, err
+}
+
+// fetch updates the default branch, and all branches of the seat that has ref. The caller holds the lock.
+func (c *clone) fetch(ctx context.Context, g git, ref string) error {
+	if _, missing := os.Stat(c.dir); missing != nil || !c.tidy {
+		if err := c.repair(ctx, g); err != nil {
+			return err
+		}
+	}
+
+	args := []string{"fetch", "--quiet", "--prune", "--no-tags", "--no-recurse-submodules", g.remote, "+HEAD:" + baseRef}
+	if ref != "" { // a pattern, because a missing branch is no error
+		args = append(args, fmt.Sprintf("+%s/*:%[1]s/*", path.Dir(ref)))
+	}
+
+	_, err := g.run(ctx, args...)
+	c.tidy = err == nil
+	if err != nil && strings.Contains(err.Error(), "couldn't find remote ref HEAD") {
+		return errors.New("the repository has no default branch; push a first commit")
+	}
+
+	return errors.Join(err, os.Chtimes(c.dir, time.Time{}, time.Now()))
+}
+
+// repair creates the clone, and removes the locks and partial downloads of a git that was killed.
+func (c *clone) repair(ctx context.Context, g git) error {
+	if err := os.MkdirAll(c.dir, 0o700); err != nil {
+		return err
+	}
+
+	err := filepath.WalkDir(c.dir, func(file string, entry fs.DirEntry, err error) error {
+		if err == nil && !entry.IsDir() && (strings.HasSuffix(file, ".lock") || strings.HasPrefix(entry.Name(), "tmp_")) {
+			return os.Remove(file)
+		}
+		return err
+	})
+	if err == nil {
+		_, err = g.run(ctx, "init", "--quiet", "--bare", "--template=")
+	}
+
+	return err
+}
+
+// Run removes the clones that are no longer used, and the staged objects of a node that was killed, until ctx ends.
+func (m *Mirrors) Run(ctx context.Context) error {
+	for started := time.Now(); ; {
+		entries, _ := os.ReadDir(m.Dir) // it does not exist before the first launch
+		for _, entry := range entries {
+			if strings.HasPrefix(entry.Name(), stagePrefix) {
+				removeOlder(filepath.Join(m.Dir, entry.Name()), started)
+			} else if c := m.clone(entry.Name()); c.lock.TryAcquire(1) {
+				removeOlder(c.dir, time.Now().Add(-keepUnused))
+				c.lock.Release(1)
+			}
+		}
+
+		if !retry.Sleep(ctx, sweepEvery) {
+			return nil
+		}
+	}
+}
+
+func removeOlder(dir string, than time.Time) {
+	if info, err := os.Stat(dir); err == nil && info.ModTime().Before(than) {
+		_ = os.RemoveAll(dir) // the next sweep tries again
+	}
+}
