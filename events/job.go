@@ -110,7 +110,7 @@ type JobRecorded struct {
 	// any. From feature level 5, like Lost.
 	Queued bool `json:"queued,omitempty"`
 	Lost   int  `json:"lost,omitempty"` // launches that were lost and retried
-	// Push is zero unless the newest launch works on an issue of Spec.Repository.
+	// Push is zero unless the newest launch has a checkout of Spec.Repository.
 	Push JobPush `json:"push,omitzero"`
 
 	// An approval.

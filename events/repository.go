@@ -20,7 +20,7 @@ type RepositorySpec struct {
 // JobPush is what one launch does to the branch of its issue. Ref, Old and Start are stored before the launch starts, and
 // New before it is pushed. Only another launch changes them.
 type JobPush struct {
-	Ref   string `json:"ref"`           // such as refs/heads/tenure/dev/12
+	Ref   string `json:"ref,omitempty"` // such as refs/heads/tenure/dev/12; "" without an issue, and then nothing is pushed
 	Old   string `json:"old,omitempty"` // the branch's head; "" if there was no branch
 	Start string `json:"start"`         // the commit that is checked out: Old, or else the head of the default branch
 	New   string `json:"new,omitempty"`

@@ -10,6 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/model/modelproxy"
+	"github.com/seat-tenure/tenure/secret"
 )
 
 // Secrets returns the value of one of the node's secrets.
@@ -20,6 +21,7 @@ type environment struct {
 	command, provider map[string]string
 	secrets           []string
 	model             *modelproxy.Config // nil without a model provider
+	checkout          *checkoutPlan      // nil without a repository
 }
 
 func (get Secrets) expand(ctx context.Context, spec events.SandboxSpec) (env environment, err error) {
@@ -42,8 +44,23 @@ func (get Secrets) expand(ctx context.Context, spec events.SandboxSpec) (env env
 	if err == nil {
 		env.model, err = get.model(ctx, spec.Model, env.command)
 	}
+	if err == nil {
+		env.checkout, err = get.checkout(ctx, spec.Repository, env.command)
+	}
 
 	return env, err
+}
+
+// variableWith returns the name of a variable that contains one of the secrets, or "".
+func variableWith(vars map[string]string, secrets ...string) string {
+	hide := secret.Hide(secrets...)
+	for name, value := range vars {
+		if hide(value) != value {
+			return name
+		}
+	}
+
+	return ""
 }
 
 // describe adds the variables that tell the command about its launch.

@@ -56,6 +56,7 @@ type launchPlan struct {
 	User     *child.User
 	Confined *child.Confinement
 	Model    *modelproxy.Config
+	Checkout *checkoutPlan
 }
 
 // keeperRequest is the one request of a connection.
@@ -94,7 +95,7 @@ func keep(ctx context.Context, dir string) int {
 		return 1
 	}
 	_ = json.NewEncoder(os.Stdout).Encode("") // the job goes on if the node has died
-	status := k.counted(k.sanitize(k.wait(ctx, command)))
+	status := k.counted(k.sanitize(k.collect(dir, k.wait(ctx, command))))
 	if storeJSON(filepath.Join(dir, statusFile), status) != nil {
 		return 1
 	}
@@ -173,10 +174,22 @@ func (k *keeper) wait(ctx context.Context, command *child.Child) Status {
 	return s
 }
 
-// readFile returns the start of a file that the command wrote. The keeper may have more rights than the command,
-// so it follows no link.
-func (k *keeper) readFile(name string) string {
+// openFile opens a regular file that the command wrote. The keeper may have more rights than the command, so it follows no link.
+func (k *keeper) openFile(name string) (*os.File, error) {
 	f, err := os.OpenFile(filepath.Join(k.Home.Tmp, name), os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return nil, err
+	}
+	if info, err := f.Stat(); err != nil || !info.Mode().IsRegular() {
+		return nil, errors.Join(fmt.Errorf("%s is not a regular file", name), err, f.Close())
+	}
+
+	return f, nil
+}
+
+// readFile returns the start of a file that the command wrote.
+func (k *keeper) readFile(name string) string {
+	f, err := k.openFile(name)
 	if err != nil {
 		return ""
 	}
@@ -289,13 +302,24 @@ func withSocket[T any](dir string, use func(path string) (T, error)) (result T, 
 	return use(fmt.Sprintf("/proc/self/fd/%d/%s", f.Fd(), socketFile))
 }
 
-// storeJSON replaces a file atomically, and so that a power failure leaves no partial file.
 func storeJSON(path string, v any) error {
+	data, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+
+	return storeFile(path, data)
+}
+
+// storeFile replaces a file atomically, and so that a power failure leaves no partial file.
+func storeFile(path string, data []byte) error {
 	f, err := os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(json.NewEncoder(f).Encode(v), f.Sync(), f.Close()); err != nil {
+
+	_, err = f.Write(data)
+	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return err
 	}
 	return os.Rename(f.Name(), path)

@@ -16,7 +16,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/model/modelproxy"
 	"github.com/seat-tenure/tenure/internal/model/provider"
 	"github.com/seat-tenure/tenure/internal/support/egress"
-	"github.com/seat-tenure/tenure/secret"
 )
 
 const (
@@ -50,21 +49,21 @@ func (get Secrets) model(ctx context.Context, spec *events.ModelProviderSpec, va
 		return nil, err
 	}
 
-	hide := secret.Hide(access.Secrets...)
-	for name, value := range vars {
-		if hide(value) != value {
-			return nil, fmt.Errorf("%s would give the command a secret of the provider %s; remove it from sandbox.env", name, spec.Name)
-		}
+	if name := variableWith(vars, access.Secrets...); name != "" {
+		return nil, fmt.Errorf("%s would give the command a secret of the provider %s; remove it from sandbox.env", name, spec.Name)
 	}
 
 	return &modelproxy.Config{API: spec.API, URL: access.URL, Header: access.Header, Secrets: access.Secrets}, nil
 }
 
-// keeperEnv returns the keeper's environment. The model's key reaches it on stdin alone, so /proc does not show it.
+// keeperEnv returns the keeper's environment. The model's key and the repository's secret reach it on stdin alone, so /proc
+// does not show them.
 func (p launchPlan) keeperEnv() []string {
 	return slices.DeleteFunc(inheritedEnv(), func(entry string) bool {
 		_, value, _ := strings.Cut(entry, "=")
-		return p.Model != nil && slices.Contains(p.Model.Secrets, strings.TrimSpace(value))
+		value = strings.TrimSpace(value)
+
+		return p.Model != nil && slices.Contains(p.Model.Secrets, value) || p.Checkout != nil && p.Checkout.Secret == value
 	})
 }
 

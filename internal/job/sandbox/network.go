@@ -27,6 +27,11 @@ func (k *keeper) connect(ctx context.Context, dir string, program *child.Program
 	if k.Model != nil {
 		k.serveModel(ctx, dir, proxy, program)
 	}
+	if k.Checkout != nil {
+		if err := k.serveRepository(proxy, program); err != nil {
+			return err
+		}
+	}
 	proxy.Connect(ctx, program)
 
 	return nil

@@ -23,11 +23,14 @@ type Router struct {
 	LeaseTTL       time.Duration
 	// Gone returns how long a node is known to have been absent from the fleet.
 	Gone func(ctx context.Context, node string) (time.Duration, error)
+	// ReadBundle is that of this node's Machine.
+	ReadBundle func(ctx context.Context, ref Ref, offset int64) (Chunk, error)
 
-	start peer.Method[startArgs, *StartError]
-	poll  peer.Method[pollArgs, Status]
-	stop  peer.Method[Ref, struct{}]
-	chunk peer.Method[chunkArgs, []byte]
+	bundle peer.Method[bundleArgs, Chunk]
+	start  peer.Method[startArgs, *StartError]
+	poll   peer.Method[pollArgs, Status]
+	stop   peer.Method[Ref, struct{}]
+	chunk  peer.Method[chunkArgs, []byte]
 
 	offered sync.Map // the large inputs of starts under way, by remoteInput.Key
 }
@@ -66,6 +69,10 @@ func (r *Router) Serve(bus peer.Bus, self events.Incarnation) {
 			return struct{}{}, r.provider(ref).Stop(ctx, ref)
 		}}
 	r.chunk = peer.Method[chunkArgs, []byte]{Name: "sandbox-input", Bus: bus, Self: self, Handle: r.serveChunk}
+	r.bundle = peer.Method[bundleArgs, Chunk]{Name: "sandbox-bundle", Bus: bus, Self: self,
+		Handle: func(ctx context.Context, a bundleArgs) (Chunk, error) { return r.ReadBundle(ctx, a.Ref, a.Offset) }}
+
+	r.bundle.Serve()
 	r.chunk.Serve()
 	r.start.Serve()
 	r.poll.Serve()
@@ -107,11 +114,20 @@ func (r *Router) Poll(ctx context.Context, ref Ref, ttl time.Duration) (Status, 
 // Stop implements Provider. A local sandbox whose node has been gone for long enough has ended by itself, and that
 // node removes its files if it returns.
 func (r *Router) Stop(ctx context.Context, ref Ref) error {
-	if r.node(ref) != r.stop.Self.NodeID() {
-		if gone, err := r.Gone(ctx, ref.Node); err == nil && gone >= LostAfter(ref.Spec, r.LeaseTTL) {
-			return nil
-		}
+	if r.hostLost(ctx, ref) {
+		return nil
 	}
 	_, err := r.stop.Call(ctx, r.node(ref), ref)
 	return err
+}
+
+// hostLost reports whether the node of a local sandbox is known to have been gone for the sandbox's LostAfter.
+func (r *Router) hostLost(ctx context.Context, ref Ref) bool {
+	if r.node(ref) == r.stop.Self.NodeID() {
+		return false
+	}
+
+	gone, err := r.Gone(ctx, ref.Node)
+
+	return err == nil && gone >= LostAfter(ref.Spec, r.LeaseTTL)
 }

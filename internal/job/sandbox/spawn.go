@@ -79,6 +79,11 @@ func (l *Local) prepare(ctx context.Context, ref Ref, in Input) (launchPlan, err
 		plan.Model.Room = in.Room
 		plan.Secrets = append(plan.Secrets, env.model.Secrets...)
 	}
+	if env.checkout != nil {
+		plan.Checkout = env.checkout
+		plan.Checkout.Push = in.Push
+		plan.Secrets = append(plan.Secrets, env.checkout.Secret)
+	}
 
 	control := l.control(ref.ID)
 	return plan, errors.Join(

@@ -112,6 +112,23 @@ func (f *Fake) Running(context.Context) (refs []sandbox.Ref, _ error) {
 	return refs, nil
 }
 
+// ReadBundle implements sandbox.Machine. A launch's output stands in for its bundle, and must fit into one chunk. Like a
+// directory, it stays until Stop.
+func (f *Fake) ReadBundle(_ context.Context, ref sandbox.Ref, _ int64) (sandbox.Chunk, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.silent {
+		return sandbox.Chunk{}, ErrSilent
+	}
+
+	b := f.boxes[ref.ID]
+	if b == nil || b.ref.Launch != ref.Launch {
+		return sandbox.Chunk{Lost: true}, nil
+	}
+
+	return sandbox.Chunk{Data: []byte(b.status.Stdout)}, nil
+}
+
 func (f *Fake) live(id string) *box {
 	if b := f.boxes[id]; b != nil && time.Now().Before(b.deadline) {
 		return b

@@ -1,0 +1,40 @@
+# usage: sh -c SCRIPT tenure GIT URL COMMIT BRANCH BUNDLE UNREADY COMMAND [ARGUMENT]...
+#
+# Runs a command in a checkout of COMMIT. If it succeeds and BRANCH is not empty, its work is written to the file BUNDLE, which
+# stays empty if there is none. The file UNREADY exists until the command starts.
+#
+# This runs inside the sandbox, because git runs programs that a tree's settings name. The holder trusts nothing that it does.
+set -eu
+tenure_git=$1 tenure_url=$2 tenure_start=$3 tenure_branch=$4 tenure_bundle=$5 tenure_unready=$6
+shift 6
+
+g() { "$tenure_git" -c core.hooksPath=/dev/null "$@" </dev/null; }
+
+check_out() {
+	find . -mindepth 1 -delete &&
+		g clone --quiet --no-checkout --filter=blob:none --config user.name="$JOB_SEAT" --config user.email="$JOB_SEAT@tenure.invalid" \
+			-- "$tenure_url" . &&
+		g checkout --quiet -B "${tenure_branch:-$(g symbolic-ref --short HEAD)}" "$tenure_start"
+}
+
+# The launch after a question finds the checkout of the launch before.
+if [ ! -e .git ]; then
+	: >"$tenure_unready"
+	{ check_out || { sleep 2 && check_out; } || { sleep 20 && check_out; }; } >&2 || exit
+	rm "$tenure_unready"
+fi
+
+[ -n "$tenure_branch" ] || exec "$@"
+"$@"
+
+exec >&2
+g add --all
+if ! g diff --cached --quiet || [ -e .git/MERGE_HEAD ]; then
+	g commit --quiet --no-gpg-sign --message "Work on issue #${tenure_branch##*/}"
+fi
+
+# The holder has the starting commit and the default branch already.
+set -- HEAD --not "$tenure_start" $(g rev-parse --quiet --verify refs/remotes/origin/HEAD)
+tenure_commits=$(g rev-list --count "$@" --)
+: >"$tenure_bundle"
+[ "$tenure_commits" = 0 ] || g bundle create --quiet "$tenure_bundle" "$@" --

@@ -1,0 +1,195 @@
+package sandbox_test
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"net/http"
+	"net/http/cgi"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job/mirror"
+	"github.com/seat-tenure/tenure/internal/job/sandbox"
+)
+
+// checkoutRig has a node, and a forge that lets the secret "token" read and push.
+type checkoutRig struct {
+	*testing.T
+	node node
+	dir  string
+	repo events.RepositorySpec
+	push events.JobPush
+}
+
+func newCheckoutRig(t *testing.T) *checkoutRig {
+	git, noGit := mirror.FindGit()
+	_, noCurl := exec.LookPath("curl")
+	if err := errors.Join(noGit, noCurl, child.CanIsolateNetwork()); err != nil {
+		t.Skip(err)
+	}
+
+	r := &checkoutRig{T: t, node: startNode(t, t.TempDir(), true), dir: t.TempDir()}
+	r.push.Ref = "refs/heads/tenure/dev/7"
+	r.push.Start = r.sh(`git init -q -b main first; cd first; seq 1000 >numbers; echo x >HEAD; git add .
+		git -c user.name=a -c user.email=a@example.org commit -qm first
+		git clone -q --bare -c uploadpack.allowFilter=true -c http.receivepack=true . ../team/shop.git
+		git clone -q --bare . ../team/other.git; git rev-parse --verify HEAD`)
+
+	backend := &cgi.Handler{Path: git, Args: []string{"http-backend"}, Env: []string{"GIT_PROJECT_ROOT=" + r.dir, "GIT_HTTP_EXPORT_ALL=1"}}
+	forge := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		w.Header().Set("Set-Cookie", "session=private")
+		want, _ := secrets(req.Context(), "token")
+		if _, got, _ := req.BasicAuth(); got != want || req.UserAgent() == "broken" {
+			http.Error(w, "private", http.StatusUnauthorized)
+			return
+		}
+		backend.ServeHTTP(w, req)
+	}))
+	t.Cleanup(forge.Close)
+	r.repo = events.RepositorySpec{URL: forge.URL + "/team/shop", API: "gitea", Token: "token"}
+
+	return r
+}
+
+func (r *checkoutRig) sh(script string) string {
+	r.Helper()
+	cmd := exec.CommandContext(r.Context(), "sh", "-ec", script)
+	cmd.Dir = r.dir
+	cmd.Env = []string{"PATH=" + os.Getenv("PATH")}
+
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		r.Fatalf("%v: %s", err, out)
+	}
+
+	return strings.TrimSpace(string(out))
+}
+
+func (r *checkoutRig) run(script string) (sandbox.Ref, sandbox.Status) {
+	ref := shell(script)
+	ref.Spec.Env = nil
+	ref.Spec.Confine = true
+	ref.Spec.Network = &events.NetworkSpec{}
+	ref.Spec.Repository = &r.repo
+	start(r.T, r.node, ref, sandbox.Input{Stdin: "the brief", Push: r.push})
+
+	return ref, pollUntil(r.T, r.node, ref, ended)
+}
+
+func (r *checkoutRig) bundle(ref sandbox.Ref) (all []byte, lost bool) {
+	for {
+		chunk, err := r.node.ReadBundle(r.Context(), ref, int64(len(all)))
+		if err != nil {
+			r.Fatal(err)
+		}
+		if len(chunk.Data) == 0 {
+			return all, chunk.Lost
+		}
+		all = append(all, chunk.Data...)
+	}
+}
+
+func TestCheckoutsWorkReachesTheBranch(t *testing.T) {
+	r := newCheckoutRig(t)
+	ref, s := r.run(`cat >>numbers; git commit -qam mine; head -c 600000 /dev/urandom >left; git branch --show-current
+		printf '#!/bin/sh\nexit 1' >.git/hooks/pre-commit; chmod +x .git/hooks/pre-commit
+		git config core.fsmonitor 'touch ` + r.dir + `/escaped; false'`)
+	if s.ExitCode != 0 || s.Stdout != "tenure/dev/7\n" {
+		t.Fatalf("got %+v", s)
+	}
+
+	t.Setenv("no_proxy", "*")
+	holder := &mirror.Mirrors{Dir: t.TempDir(), Token: func(ctx context.Context, _ events.RepositorySpec) (string, error) { return secrets(ctx, "token") }}
+	bundle, _ := r.bundle(ref)
+	branch, unread := holder.Read(t.Context(), r.repo, r.push)
+	staged, err := holder.Stage(t.Context(), r.repo, r.push, branch.Base, bundle)
+	if err == nil {
+		err = staged.Push(t.Context())
+	}
+	if err != nil {
+		t.Fatal(unread, err)
+	}
+
+	got := r.sh(`test ! -e escaped; cd team/shop.git; git log --format='%an: %s' main..tenure/dev/7; git show tenure/dev/7:numbers | tail -1`)
+	if got != "dev: Work on issue #7\ndev: mine\nthe brief" {
+		t.Errorf("the branch has %q", got)
+	}
+}
+
+func TestCheckoutCanOnlyRead(t *testing.T) {
+	r := newCheckoutRig(t)
+	_, s := r.run(`url=$(git remote get-url origin)
+		git fetch -q && ! git push -q origin HEAD:refs/heads/mine || exit
+		ask() { curl -s --path-as-is -o /dev/null -w '%{http_code} ' "$@"; }
+		ask -d 0000 $url/git-receive-pack
+		ask "$url/info/refs?service=git-upload-pack&service=git-receive-pack"
+		ask "$url/../other.git/info/refs?service=git-upload-pack"
+		ask "${url%/*}/api/v1/user"
+		for agent in git broken; do curl -si -A $agent "$url/info/refs?service=git-upload-pack"; done | grep -ac private
+		cat /proc/[0-9]*/environ /proc/[0-9]*/cmdline .git/config | od -An -v -tx1 | tr -d ' \n'`)
+
+	token, _ := secrets(t.Context(), "token")
+	answers, visible, _ := strings.Cut(s.Stdout, "\n")
+	if answers != "403 403 403 403 0" || !logHas("can only read")(s) || strings.Contains(visible, hex.EncodeToString([]byte(token))) {
+		t.Errorf("got %.100q and %s", s.Stdout, s.Stderr)
+	}
+	if got := r.sh("git -C team/shop.git branch"); got != "* main" {
+		t.Errorf("the forge has %q", got)
+	}
+}
+
+func TestCheckoutWithoutCommitsToPush(t *testing.T) {
+	r := newCheckoutRig(t)
+	for script, want := range map[string]struct {
+		code int
+		why  string
+	}{
+		`true`:                                   {},
+		`echo x >file; exit 3`:                   {code: 3},
+		`ln -s "$PWD/file" "$TMPDIR/job-bundle"`: {1, "no regular file"},
+		`head -c 33600000 /dev/urandom >large`:   {1, "32 MiB"},
+	} {
+		ref, s := r.run("git config core.compression 0; " + script)
+		bundle, lost := r.bundle(ref)
+		if s.ExitCode != want.code || !strings.Contains(s.Why, want.why) || len(bundle) > 0 || lost != (want.code != 0) {
+			t.Errorf("%s: got %+v and a bundle of %d bytes", script, s, len(bundle))
+		}
+	}
+
+	if _, s := r.run(`: >"$TMPDIR/job-unready"; exit 128`); s.State != sandbox.Missing {
+		t.Errorf("a failed clone: got %+v", s)
+	}
+}
+
+func TestCheckoutWithoutAnIssue(t *testing.T) {
+	r := newCheckoutRig(t)
+	r.push.Ref = ""
+	ref, _ := r.run(`git branch --show-current >>notes; cat notes`)
+
+	ref.Launch++
+	start(t, r.node, ref, sandbox.Input{Push: r.push})
+	s := pollUntil(t, r.node, ref, ended)
+	if _, lost := r.bundle(ref); !lost || s.Stdout != "main\nmain\n" {
+		t.Errorf("got %+v", s)
+	}
+}
+
+func TestCheckoutsSecretIsChecked(t *testing.T) {
+	if _, err := mirror.FindGit(); err != nil {
+		t.Skip(err)
+	}
+
+	for name, want := range map[string]string{"absent": `no secret "absent"`, "token": "TOKEN would give the command"} {
+		spec := shell("").Spec
+		spec.Repository = &events.RepositorySpec{Token: name}
+		if err := sandbox.Check(t.Context(), spec, secrets); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+}
