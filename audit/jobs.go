@@ -23,6 +23,7 @@ type jobFacts struct {
 	inline        bool   // call was made from the arguments, and not from the digests of their parts
 	launch, round int
 	conversation  string
+	push          events.JobPush
 	returned      bool // it gave a conversation to a person, who has it no more
 
 	approved, denied bool
@@ -49,7 +50,7 @@ func factsOf(j job.Record) jobFacts {
 	f := jobFacts{
 		kind: j.Kind, end: j.End, created: j.Created, tool: j.Tool, call: approval.CallOf(j), requested: approval.RequestOf(j), inline: len(j.Args.Bytes) > 0,
 		launch: j.Sandbox.Launch, round: j.Round, approved: j.Approved, denied: j.Outcome == events.JobDenied, spent: j.Spent,
-		conversation: j.Conversation, returned: j.Taking != nil && !job.Taken(j),
+		push: j.Push, conversation: j.Conversation, returned: j.Taking != nil && !job.Taken(j),
 	}
 	if j.Kind == events.JobApproval {
 		f.void = !j.Approved && j.Outcome == events.JobFailed
@@ -84,6 +85,7 @@ func (a *Auditor) job(rec events.Recorded, e job.Record) {
 	before := h.jobFacts
 	if stripped(e) {
 		now.call, now.requested, now.inline, now.launch, now.round = before.call, before.requested, before.inline, before.launch, before.round
+		now.push = before.push
 	}
 
 	h.jobFacts = now
@@ -120,8 +122,17 @@ func (f jobFacts) contradiction(before jobFacts) string {
 		return "went back to an earlier launch of"
 	case f.round < before.round:
 		return "went back to an earlier round of"
+	case f.launch == before.launch && !continuesPush(f.push, before.push):
+		return "changed the recorded push of"
 	}
+
 	return ""
+}
+
+// continuesPush reports whether two versions of one launch name the same branch and commits.
+func continuesPush(p, before events.JobPush) bool {
+	sameStart := p.Ref == before.Ref && p.Old == before.Old && p.Start == before.Start
+	return sameStart && (before.New == "" || p.New == before.New)
 }
 
 // redecision says how f breaks the rule that one decision allows one call.

@@ -22,6 +22,7 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/archive/archiver"
 	"github.com/seat-tenure/tenure/internal/estate"
+	"github.com/seat-tenure/tenure/internal/job/mirror"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/support/tracing"
 	"github.com/seat-tenure/tenure/metrics"
@@ -75,8 +76,10 @@ type Given struct {
 
 	Secrets secret.Vault // of the seats' programs
 
-	Sandboxes      sandbox.Provider // replaces all providers in tests
-	SandboxMachine sandbox.Machine  // replaces only this node's own sandboxes
+	Sandboxes      sandbox.Provider  // replaces all providers in tests
+	SandboxMachine sandbox.Machine   // replaces only this node's own sandboxes
+	Git            mirror.Git        // replaces the git of seats with a repository in tests
+	ForgeTransport http.RoundTripper // reaches the APIs of their forges; nil for the default
 
 	Archive archiver.Target // zero: this node does not write the archive
 

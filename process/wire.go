@@ -25,14 +25,17 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	services, servicesModule := n.wireServices(secrets, alarms.Report)
 	transcripts, transcriptsModule := n.wireTranscripts()
 	previews, previewsModule := n.wirePreviews()
-	sandboxes, slots, sandboxesModule := n.wireSandboxes(meter)
+	sandboxes, slots, sandboxRouter, sandboxesModule := n.wireSandboxes(meter)
 	channels, channelsModule := n.wireChannels(posture, alarms.Report)
 	emailAccess := n.newEmailAccess(secrets)
 	memories, asker, memoryModule := n.wireMemory(ctx, meter, providers)
 
+	issues, forges, repositoryModule := n.wireRepositoryChannel(secrets, channels, memories, alarms.Report)
+	repositories, publishingModule := n.wirePublishing(issues, forges, sandboxRouter)
+
 	steps, recordsModule := n.wireRecords(memories)
 	conversations, conversationsModule := n.wireConversations()
-	jobs, jobsModule := n.wireJobs(memories, sandboxes, slots, meter, allowances, channels)
+	jobs, jobsModule := n.wireJobs(memories, sandboxes, slots, meter, allowances, channels, repositories)
 	notices, noticesModule := n.wireNotices(secrets, emailAccess, channels.Outbox, directMessages(slack), posture, asker)
 	files, attachmentsModule := n.wireAttachments(memories, allowances, notices)
 	sessions, sessionsModule := n.wireSessions(memories)
@@ -63,7 +66,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 		n.wireWebChat(secrets, channels, files, previews, allowances, meter, posture, blocks, flags),
 		n.wireEmail(emailAccess, channels, files, allowances, blocks, jobs, alarms.Report),
 		budgetModule, memoryModule, recordsModule, conversationsModule,
-		jobsModule, noticesModule, attachmentsModule,
+		jobsModule, repositoryModule, publishingModule, noticesModule, attachmentsModule,
 		n.wireLearning(memories, jobs),
 		n.wireRetirement(retirer, jobs),
 		n.wireAskTimeout(jobs, meter),

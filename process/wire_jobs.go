@@ -23,11 +23,14 @@ import (
 
 // wireJobs lets the worker's turns suspend on jobs, counts what their sandboxes use, and ends the waits that last
 // too long.
-func (n *Node) wireJobs(memories *memory.Memories, sandboxes sandbox.Provider, slots *sandbox.Fleet, meter *meter.Meter, allowances allowances, channels *channel.Router) (*jobhost.Host, module) {
+func (n *Node) wireJobs(
+	memories *memory.Memories, sandboxes sandbox.Provider, slots *sandbox.Fleet, meter *meter.Meter, allowances allowances, channels *channel.Router,
+	repositories jobhost.Repositories,
+) (*jobhost.Host, module) {
 	launch := func(j job.Record) string { return launchName(jobhost.Ref(j, j.Sandbox)) }
 	key := &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: n.Store, Name: "attestation-key", Gate: n.gate.Pass}}
 	jobs := jobhost.New(jobhost.Deps{
-		Store: n.Store, Shell: n.shell, Records: memories, Sandboxes: sandboxes, CanRun: n.canRunSandbox, Log: n.Log,
+		Store: n.Store, Shell: n.shell, Records: memories, Sandboxes: sandboxes, CanRun: n.canRunSandbox, Log: n.Log, Repositories: repositories,
 		Company:     n.company,
 		Fleet:       slots,
 		MayLaunch:   func(ctx context.Context, handle string) error { return n.inboxes.MayLaunch(ctx, handle) },

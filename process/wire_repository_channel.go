@@ -16,7 +16,7 @@ import (
 func (n *Node) wireRepositoryChannel(
 	secrets secretReader, channels *channel.Router, memories *memory.Memories, report health.Reporter,
 ) (job.Issues, *forge.Clients, module) {
-	forges := &forge.Clients{Secret: secrets}
+	forges := &forge.Clients{Secret: secrets, Transport: n.ForgeTransport}
 	channels.Add(&repository.Channel{Forges: forges, Company: n.company})
 
 	pollers := &repository.Pollers{

@@ -25,7 +25,7 @@ const (
 )
 
 // wireSandboxes runs the sandboxes of jobs, and the duty that polls them.
-func (n *Node) wireSandboxes(meter *meter.Meter) (sandbox.Provider, *sandbox.Fleet, module) {
+func (n *Node) wireSandboxes(meter *meter.Meter) (sandbox.Provider, *sandbox.Fleet, *sandbox.Router, module) {
 	reader := jobhost.Reader{Store: n.Store}
 	cfg := sandbox.LocalConfig{Secrets: n.secret, Hidden: n.hidden, Frozen: n.frozen, Send: n.shell.Send, InUse: reader.InUse, Log: n.Log}
 	cfg.Counted = func(ctx context.Context, ref sandbox.Ref, usage events.Usage) error {
@@ -44,6 +44,7 @@ func (n *Node) wireSandboxes(meter *meter.Meter) (sandbox.Provider, *sandbox.Fle
 	fleet := n.sandboxFleet(local, reader)
 
 	router := &sandbox.Router{Local: fleet.Host, Program: sandbox.Program{Secrets: n.secret}, LeaseTTL: n.Store.LeaseTTL(), Gone: n.goneFor()}
+	router.ReadBundle = fleet.Host.ReadBundle
 	sandboxes := n.Sandboxes
 	if sandboxes == nil {
 		sandboxes = router
@@ -53,7 +54,7 @@ func (n *Node) wireSandboxes(meter *meter.Meter) (sandbox.Provider, *sandbox.Fle
 		Polled: func(s sandbox.State) { n.Metrics.SandboxPolled(string(s)) },
 	})
 
-	return sandboxes, fleet, module{
+	return sandboxes, fleet, router, module{
 		loops:     []task{local.Run, waiter.Run},
 		preflight: n.checkSandbox,
 		duties:    []duty.Duty{{Name: dutySandboxWaiter, Every: waiter.Interval(), Tick: waiter.Tick}},

@@ -64,7 +64,7 @@ func LastExchange(j Record) events.JobExchange {
 
 // Ready makes a resume or a launch due. The new round makes earlier control mail stale.
 func Ready(j Record, now time.Time) Record {
-	j = dequeue(j)
+	j = stopWaiting(j)
 	j.State, j.Since, j.Claim, j.Deferred = events.JobReady, now, 0, false
 	j.Round++
 	return j
@@ -85,12 +85,15 @@ func Ask(j Record, question string, mailEnd uint64, now time.Time) Record {
 
 // Launch records the next launch in a sandbox. If j had another sandbox, that is to be stopped.
 func Launch(j Record, sandbox, node string, now time.Time) Record {
-	j = dequeue(j)
+	j = stopWaiting(j)
 	if sandbox != j.Sandbox.ID {
 		j = ReleaseSandbox(j)
 	}
 	j.State, j.Since, j.Claim = events.JobRunning, now, 0
 	j.Sandbox = events.JobLaunch{ID: sandbox, Node: node, Launch: j.Sandbox.Launch + 1}
+	j.ExitCode = nil
+	j.Push = events.JobPush{}
+
 	return j
 }
 
@@ -115,11 +118,15 @@ type Exit struct {
 
 // Finish records the end of the running launch. After a lost one, j is queued again if its spec allows.
 func Finish(j Record, e Exit, now time.Time) Record {
-	j = dequeue(j)
+	j = stopWaiting(j)
 	j.Log = Text(e.Log)
 	if e.Outcome == events.JobLost && j.Spec != nil && j.Lost < j.Spec.Retries {
 		j.Lost++
 		return Enqueue(ReleaseSandbox(j), now)
+	}
+
+	if e.Outcome == events.JobDone && j.Push.Ref != "" {
+		return beginPublishing(j, e, now)
 	}
 
 	if e.Outcome == events.JobDone && e.Question != "" {
@@ -191,7 +198,7 @@ func Failed(j Record, why string) (_ Record, changed bool) {
 
 // Stick gives up resuming j until a person retries it.
 func Stick(j Record, why string, now time.Time) Record {
-	j = dequeue(j)
+	j = stopWaiting(j)
 	j.State, j.Since, j.Claim, j.Failure = events.JobStuck, now, 0, events.Shorten(why, maxWhy)
 	j.Attempts = max(j.Attempts, 1) // a retry must not hold the seat again
 	return post(j, fmt.Sprintf("%s.%d.stuck", j.ID(), j.Round))
@@ -203,7 +210,7 @@ func End(j Record, end events.JobEnd, why string, now time.Time) Record {
 		return j
 	}
 
-	j = dequeue(j)
+	j = stopWaiting(j)
 	if j.Spent && j.Outcome == "" {
 		j = Called(j, events.CallUnknown, nil, "")
 	}

@@ -65,6 +65,9 @@ func sandboxResult(j Record, load Loader) map[string]any {
 	if j.ExitCode != nil {
 		result["exit_code"] = *j.ExitCode
 	}
+	if j.Push.PullRequest != "" {
+		result["pull_request"] = j.Push.PullRequest
+	}
 
 	return result
 }

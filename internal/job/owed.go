@@ -18,6 +18,7 @@ const (
 	Close    EffectKind = "close"    // answer the seats that asked, complete the resume, erase the context
 	Post     EffectKind = "post"     // deliver the message ID to the reply address
 	Stop     EffectKind = "stop"     // stop Sandbox
+	Publish  EffectKind = "publish"  // push the work of Sandbox, and open its pull request
 
 	// These are about the message N of a taking.
 	Transcribe EffectKind = "transcribe" // add it to the seat's history, and complete it in the ledger
@@ -71,6 +72,9 @@ func Owed(j Record) (owed []Effect) {
 	if j.Post != "" && (Open(j) || !Answering(j)) {
 		owed = append(owed, Effect{Kind: Post, ID: j.Post})
 	}
+	if j.Push.Due {
+		owed = append(owed, Effect{Kind: Publish, Sandbox: j.Sandbox})
+	}
 	for _, s := range j.Stop {
 		owed = append(owed, Effect{Kind: Stop, Sandbox: s})
 	}
@@ -97,7 +101,7 @@ func Due(j Record) (due []Effect) {
 	return due
 }
 
-// Performed records that e has happened. A Wake stays owed until its mail claims the job.
+// Performed records that e has happened. A Wake stays owed until its mail claims the job, and a Publish until Published or Redo.
 func Performed(j Record, e Effect) (_ Record, changed bool) {
 	if !slices.Contains(Owed(j), e) {
 		return j, false
@@ -117,7 +121,7 @@ func Performed(j Record, e Effect) (_ Record, changed bool) {
 		j.Stop = slices.DeleteFunc(slices.Clone(j.Stop), func(s events.JobLaunch) bool { return s == e.Sandbox })
 	case Transcribe, Resend, PostReply:
 		j = performedMessage(j, e)
-	case Wake:
+	case Wake, Publish:
 		return j, false
 	}
 	return j, true

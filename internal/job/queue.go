@@ -12,7 +12,7 @@ import (
 const WaitsForRoom = "waits for room"
 
 // Runs reports whether the newest launch of j has not ended, as far as the record knows.
-func Runs(j Record) bool { return j.State == events.JobRunning && !j.Queued }
+func Runs(j Record) bool { return j.State == events.JobRunning && !j.Queued && !j.Push.Due }
 
 // Enqueue makes j wait for a node on which to launch. It holds its conversation meanwhile, and keeps its sandbox.
 func Enqueue(j Record, now time.Time) Record {
@@ -25,8 +25,10 @@ func Enqueue(j Record, now time.Time) Record {
 	return j
 }
 
-func dequeue(j Record) Record {
-	if j.Queued {
+// stopWaiting ends what a running job does before and after a launch: waiting for room, and publishing.
+func stopWaiting(j Record) Record {
+	if j.Queued || j.Push.Due {
+		j.Push.Due = false
 		j.Queued = false
 		j.Why = ""
 	}
@@ -42,10 +44,15 @@ func Queued(jobs []*Record) []*Record {
 	return queued
 }
 
-// Explain says why a queued job waits.
+// Explain says why a job that is queued or publishes has to wait.
 func Explain(j Record, reason string) (_ Record, changed bool) {
-	why := events.Shorten(WaitsForRoom+": "+reason, maxWhy)
-	if !j.Queued || j.Why == why {
+	doing := WaitsForRoom
+	if j.Push.Due {
+		doing = Publishing
+	}
+
+	why := events.Shorten(doing+": "+reason, maxWhy)
+	if !j.Queued && !j.Push.Due || j.Why == why {
 		return j, false
 	}
 

@@ -72,8 +72,8 @@ func (a *attempt) Conclude(ctx context.Context, run string, number int, outcome 
 	return a.Shell.Conclude(ctx, events.CallConcluded{CallRef: a.callRef(run, number), Outcome: outcome})
 }
 
-func (a *attempt) callRef(run string, number int) events.CallRef {
-	return events.CallRef{Handle: a.handle(), Epoch: a.tenure.Epoch, Owner: a.tenure.Owner, Run: run, Number: number}
+func (s *seat) callRef(run string, number int) events.CallRef {
+	return events.CallRef{Handle: s.handle(), Epoch: s.tenure.Epoch, Owner: s.tenure.Owner, Run: run, Number: number}
 }
 
 // keepApproval gives the job its approval back if failed says that the call never left. It returns the attempt's error.

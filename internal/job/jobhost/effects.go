@@ -139,6 +139,10 @@ func (s *seat) perform(ctx context.Context, j job.Record, e job.Effect) error {
 		return s.postInOrder(ctx, j, e)
 	}
 
+	if e.Kind == job.Publish { // an ended job does not owe it, so Perform never meets it
+		return s.publish(ctx, j)
+	}
+
 	if e.Kind == job.Resend {
 		if err := s.wakeBeforeMail(ctx, j.Conversation); err != nil {
 			return err
@@ -191,7 +195,7 @@ func (d *Deps) Perform(ctx context.Context, t commands.Tenure, j job.Record, e j
 
 // chargeCancelled charges a launch that was running when its job ended, because no report on it will be recorded.
 func (d *Deps) chargeCancelled(ctx context.Context, t commands.Tenure, j job.Record, l events.JobLaunch) {
-	running := l.Launch == j.Sandbox.Launch && j.Outcome == "" && job.LastExchange(j).Launch < l.Launch
+	running := l.Launch == j.Sandbox.Launch && j.Outcome == "" && j.ExitCode == nil && job.LastExchange(j).Launch < l.Launch
 	if d.Exited == nil || !running {
 		return
 	}

@@ -57,6 +57,8 @@ type Deps struct {
 	// Fleet finds slots, and MayLaunch says why a seat may launch nothing now, or nil. Only queued jobs need them.
 	Fleet     *sandbox.Fleet
 	MayLaunch func(ctx context.Context, handle string) error
+	// Repositories may be zero if no role has a repository.
+	Repositories Repositories
 	// Changed tells a seat's loop that it has control mail, or that another job holds it. It must not block.
 	Changed func(handle string)
 	Log     *slog.Logger
@@ -112,6 +114,7 @@ type seat struct {
 
 	startPlacer sync.Once
 	placing     chan struct{} // wakes the placer
+	pushing     *semaphore.Weighted
 
 	demand atomic.Pointer[map[string]bool] // see demandOf
 
@@ -129,6 +132,8 @@ type tracked struct {
 	started []job.Effect // those that are owed, and under way or done
 
 	promised map[string]bool // digests of the parts of writes that may still land
+
+	rejections int // of its pushes
 }
 
 // Name implements part.Part.
@@ -145,6 +150,8 @@ func (h *Host) Up(ctx context.Context, held part.Held) error {
 	}
 
 	s.placing = make(chan struct{}, 1)
+	s.pushing = semaphore.NewWeighted(maxPushing)
+
 	s.life, s.end = context.WithCancel(context.WithoutCancel(ctx))
 	h.mu.Lock()
 	h.seats[s.handle()] = s

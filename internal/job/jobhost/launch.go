@@ -36,6 +36,8 @@ func refuseSpec(j job.Record, spec *events.SandboxSpec) string {
 	case j.Sandbox.Launch > 0 && (!slices.Equal(spec.Provider, j.Spec.Provider) || !maps.Equal(spec.ProviderEnv, j.Spec.ProviderEnv)):
 		// A record has one spec, and the earlier sandboxes have to be stopped where they are.
 		return "the command was not started again, because the role's sandbox has another provider now; run it anew"
+	case j.Spec != nil && j.Spec.Repository != nil && repositoryURL(spec) != repositoryURL(j.Spec):
+		return "the command was not started, because the role no longer has this repository"
 	}
 
 	return ""
@@ -43,7 +45,7 @@ func refuseSpec(j job.Record, spec *events.SandboxSpec) string {
 
 // sameFiles reports whether a launch under one spec can go on in the directory of a launch under the other.
 func sameFiles(a, b *events.SandboxSpec) bool {
-	return slices.Equal(a.Command, b.Command) && a.User == b.User && a.Confine == b.Confine
+	return slices.Equal(a.Command, b.Command) && a.User == b.User && a.Confine == b.Confine && repositoryURL(a) == repositoryURL(b)
 }
 
 // reusable reports whether the sandbox of the last launch of j is still there, and fits a spec.
@@ -73,8 +75,10 @@ func (s *seat) launchOrQueue(j job.Record) job.Record {
 	return job.Launch(j, sandbox.NewID(), s.ownNode(spec), utcNow())
 }
 
-// needsRoom reports whether a launch has to wait for a slot, or for the budget that its model proxy enforces to be read.
-func needsRoom(spec *events.SandboxSpec) bool { return spec.Placement != nil || spec.Model != nil }
+// needsRoom reports whether a launch has to wait for a slot, or until its model proxy's budget or its branch has been read.
+func needsRoom(spec *events.SandboxSpec) bool {
+	return spec.Placement != nil || spec.Model != nil || spec.Repository != nil
+}
 
 // ownNode returns the node of a sandbox that is not placed, or "" for one at a provider.
 func (s *seat) ownNode(spec *events.SandboxSpec) string {

@@ -31,7 +31,8 @@ const (
 type placer struct {
 	*seat
 	skipped map[string]skippedNode
-	blocked map[string]bool // the parties that get no further launch in this round
+	blocked map[string]bool       // the parties that get no further launch in this round
+	delays  map[string]forgeDelay // by job key; that of "" is for all
 }
 
 type skippedNode struct {
@@ -42,7 +43,9 @@ type skippedNode struct {
 // wakePlacer tells the placer that j has changed. The first queued job starts it.
 func (s *seat) wakePlacer(j job.Record) {
 	if j.Queued {
-		s.startPlacer.Do(func() { s.spawn((&placer{seat: s, skipped: map[string]skippedNode{}}).run) })
+		s.startPlacer.Do(func() {
+			s.spawn((&placer{seat: s, skipped: map[string]skippedNode{}, delays: map[string]forgeDelay{}}).run)
+		})
 	}
 
 	if j.Spec != nil && !job.Runs(j) { // it wants a slot, or may have freed one
@@ -86,6 +89,7 @@ func (p *placer) round(ctx context.Context, queue []*job.Record) (reasons map[st
 		nodes, halted = p.survey(ctx, role.Sandbox)
 	}
 
+	maps.DeleteFunc(p.delays, func(_ string, d forgeDelay) bool { return time.Now().After(d.until) })
 	p.blocked = map[string]bool{}
 	reasons = map[string]string{}
 	for _, j := range queue {
@@ -175,6 +179,15 @@ func (p *placer) place(ctx context.Context, j job.Record, spec *events.SandboxSp
 	if why != "" {
 		return why, context.Cause(ctx)
 	}
+
+	checkout, why, declined := p.checkoutOf(ctx, j, spec)
+	if declined != nil {
+		return "", p.fail(ctx, j, "The command was not started: "+declined.Why)
+	}
+	if why != "" {
+		return why, context.Cause(ctx)
+	}
+
 	if err := p.MayLaunch(ctx, p.handle()); err != nil { // the launch before may have filled a cap
 		return "", err
 	}
@@ -191,6 +204,9 @@ func (p *placer) place(ctx context.Context, j job.Record, spec *events.SandboxSp
 	}
 
 	in.Room = room
+	in.Push = checkout.JobPush
+	in.Stdin = checkout.before(in.Stdin)
+
 	at := events.JobLaunch{ID: sandbox.NewID(), Node: p.ownNode(spec)}
 	if spec.Placement != nil {
 		at, in.Host, why = p.reserve(ctx, j, spec, nodes)
@@ -311,9 +327,11 @@ func (p *placer) launch(ctx context.Context, queued job.Record, spec *events.San
 				return job.Defer(j, utcNow()), j.Queued, nil
 			}
 
-			j.Spec = spec
+			launched := job.Launch(j, at.ID, at.Node, utcNow())
+			launched.Spec = spec
+			launched.Push = in.Push
 
-			return job.Launch(j, at.ID, at.Node, utcNow()), j.Queued, nil
+			return launched, j.Queued, nil
 		})
 		return err
 	})

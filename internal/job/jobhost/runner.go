@@ -34,15 +34,15 @@ func (r Runner) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tu
 	brief := paragraphs(parts...)
 	switch {
 	case brief == "":
-		return sandboxReply(events.JobFailed, "The message has no text. Please describe the task.")
+		return refuseTask("The message has no text. Please describe the task.")
 	case len(brief) > job.MaxText && len(req.Events) == 1: // several are refused below, and then retried one by one
-		return sandboxReply(events.JobFailed, fmt.Sprintf("The task is %d bytes too long. Please shorten it.", len(brief)-job.MaxText))
+		return refuseTask(fmt.Sprintf("The task is %d bytes too long. Please shorten it.", len(brief)-job.MaxText))
 	}
 
 	args, _ := plainjson.Marshal(sandboxArgs{Brief: brief}) // a string always encodes
 	_, err := calls.Call(ctx, "1", nameRunSandbox, args)
 	if errors.As(err, new(fullError)) {
-		return sandboxReply(events.JobFailed, "Too many tasks are open. Please send this one again when others have ended.")
+		return refuseTask("Too many tasks are open. Please send this one again when others have ended.")
 	}
 	if err != nil {
 		return turn.Reply{}, err
@@ -84,15 +84,28 @@ func replyToResult(data json.RawMessage) (turn.Reply, error) {
 	var ended struct {
 		Outcome     events.JobOutcome
 		Why, Result string
+		PullRequest string `json:"pull_request"`
 	}
 	if err := json.Unmarshal(data, &ended); err != nil {
 		return turn.Reply{}, fmt.Errorf("read the job's result: %w", err)
 	}
 
-	return sandboxReply(ended.Outcome, cmp.Or(paragraphs(ended.Why, ended.Result), "The command has ended without output."))
+	text := cmp.Or(paragraphs(ended.Why, ended.Result), "The command has ended without output.")
+
+	return sandboxReply{Outcome: ended.Outcome, Text: text, PullRequest: ended.PullRequest}.encode()
 }
 
-func sandboxReply(outcome events.JobOutcome, text string) (turn.Reply, error) {
-	reply, err := plainjson.Marshal(map[string]string{"text": text, "outcome": string(outcome)})
+type sandboxReply struct {
+	Outcome     events.JobOutcome `json:"outcome"`
+	Text        string            `json:"text"`
+	PullRequest string            `json:"pull_request,omitempty"`
+}
+
+func refuseTask(text string) (turn.Reply, error) {
+	return sandboxReply{Outcome: events.JobFailed, Text: text}.encode()
+}
+
+func (r sandboxReply) encode() (turn.Reply, error) {
+	reply, err := plainjson.Marshal(r)
 	return turn.Reply{JSON: reply}, err
 }

@@ -1,0 +1,254 @@
+package jobhost
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/mirror"
+	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
+	"github.com/seat-tenure/tenure/turn"
+)
+
+const (
+	// namePush is the tool in the attestation of a push.
+	namePush = "git_push"
+	// publishFor is how long after its command has ended a job keeps trying to publish.
+	publishFor = 24 * time.Hour
+	// maxRejections is how often the forge may reject a push. It also rejects one because it is busy.
+	maxRejections = 4
+	// maxPushing bounds the bundles that a seat has in memory.
+	maxPushing = 4
+)
+
+var (
+	errNotOwed     = errors.New("the job no longer publishes this launch")
+	errBranchMoved = errors.New("somebody else changed the branch while the command ran")
+)
+
+// Repositories are what the jobs of a role with a repository work with.
+type Repositories struct {
+	Issues job.Issues
+	Git    mirror.Git
+	// Bundle returns the commits that a launch has made, or nothing if it has made none. It may fail with sandbox.ErrBundleLost.
+	Bundle func(context.Context, sandbox.Ref) ([]byte, error)
+	// Fence fails once this node may not act for the seat.
+	Fence func(handle string, epoch uint64) error
+}
+
+// A publisher makes one try at pushing the work of a launch and opening its pull request. It starts from the record and the
+// branch as they are, so any holder can continue after any step. See ADR 0131.
+//
+// Only a recorded commit is pushed, and only onto its recorded predecessor. So a former holder's late push overwrites nothing.
+type publisher struct {
+	*seat
+	j    job.Record // when the try began, with the Push that it has stored since
+	repo events.RepositorySpec
+}
+
+// publish carries out the effect Publish, and records its end. After an error the effect is still owed.
+func (s *seat) publish(ctx context.Context, j job.Record) error {
+	p := &publisher{seat: s, j: j}
+	url, err := p.try(ctx)
+
+	declined, final := errors.AsType[*job.DeclinedError](err)
+	var why string
+	switch {
+	case err == nil:
+	case ctx.Err() != nil:
+		return err
+	case errors.Is(err, errBranchMoved), errors.Is(err, sandbox.ErrBundleLost), errors.Is(err, mirror.ErrStartLost):
+		return p.record(ctx, func(j *job.Record) { *j = job.Redo(*j, err.Error(), utcNow()) })
+	case final:
+		why = declined.Why
+	case time.Since(j.Since) >= publishFor:
+		why = "it has failed for 24 hours: " + err.Error()
+	default:
+		if next, changed := job.Explain(p.j, err.Error()); changed {
+			_ = p.record(ctx, func(j *job.Record) { j.Why = next.Why }) // the next try repeats it
+		}
+		return err
+	}
+
+	return p.record(ctx, func(j *job.Record) {
+		j.Push.PullRequest = url
+		*j = job.Published(*j, why, utcNow())
+	})
+}
+
+// try returns the address of the pull request, or "" if there is no branch.
+func (p *publisher) try(ctx context.Context) (url string, _ error) {
+	// The role's own settings count, so that a mended token or a newly protected path applies to work under way.
+	role, known := p.Company().Role(p.handle())
+	switch {
+	case !known: // the job waits for the seat's return or retirement
+		return "", fmt.Errorf("the company has no seat %q any more", p.handle())
+	case repositoryURL(role.Sandbox) != repositoryURL(p.j.Spec):
+		return "", &job.DeclinedError{Why: "the role no longer has this repository"}
+	}
+	p.repo = *role.Sandbox.Repository
+
+	if !p.j.Push.Pushed {
+		if err := p.updateBranch(ctx); err != nil {
+			return "", err
+		}
+	}
+	if !p.j.Push.Pushed && p.j.Push.Old == "" {
+		return "", nil
+	}
+
+	return p.Repositories.Issues.Propose(ctx, p.repo, p.j, p.fence)
+}
+
+func repositoryURL(spec *events.SandboxSpec) string {
+	if spec == nil || spec.Repository == nil {
+		return ""
+	}
+
+	return spec.Repository.URL
+}
+
+// updateBranch returns nil once the branch has the launch's commits, or if there are none.
+func (p *publisher) updateBranch(ctx context.Context) error {
+	if err := p.pushing.Acquire(ctx, 1); err != nil {
+		return err
+	}
+	defer p.pushing.Release(1)
+
+	branch, err := p.Repositories.Git.Read(ctx, p.repo, p.j.Push)
+	if err != nil {
+		return err
+	}
+
+	if !branch.HasNew {
+		bundle, err := p.Repositories.Bundle(ctx, Ref(p.j, p.j.Sandbox))
+		if err != nil || len(bundle) == 0 {
+			return err
+		}
+		if err := p.pushBundle(ctx, branch, bundle); err != nil {
+			return err
+		}
+	}
+
+	return p.record(ctx, func(j *job.Record) { j.Push.Pushed = true })
+}
+
+func (p *publisher) pushBundle(ctx context.Context, branch mirror.Branch, bundle []byte) error {
+	if branch.Head != p.j.Push.Old {
+		return errBranchMoved
+	}
+
+	staged, err := p.Repositories.Git.Stage(ctx, p.repo, p.j.Push, branch.Base, bundle)
+	if err != nil {
+		return err
+	}
+	defer staged.Close()
+
+	if p.j.Push.New != "" && p.j.Push.New != staged.Commit() {
+		return &job.DeclinedError{Why: "the sandbox now has another commit than the recorded one"}
+	}
+	if err := p.Repositories.Issues.Wanted(ctx, p.repo, p.j); err != nil {
+		return err
+	}
+
+	// Also if the record has the commit already: the write proves that this tenure still has the seat's memory.
+	if err := p.record(ctx, func(j *job.Record) { j.Push.New = staged.Commit() }); err != nil {
+		return err
+	}
+
+	return p.push(ctx, staged)
+}
+
+// push makes one attempt at the recorded push.
+func (p *publisher) push(ctx context.Context, staged mirror.Staged) error {
+	conclude, err := p.attest(ctx)
+	if err == nil {
+		err = p.fence()
+	}
+	if err != nil {
+		conclude(events.CallRefused)
+		return err
+	}
+
+	err = staged.Push(ctx)
+	if err == nil {
+		conclude(events.CallMade)
+	}
+	if !errors.Is(err, mirror.ErrRejected) {
+		return err
+	}
+
+	conclude(events.CallFailed)
+	p.track(p.j.Key, func(t *tracked) {
+		if t.rejections++; t.rejections >= maxRejections {
+			err = &job.DeclinedError{Why: err.Error()}
+		}
+	})
+
+	return err
+}
+
+// attest stores the attestation of a push if the company has an archive. Without a call of conclude, its outcome stays unknown.
+func (p *publisher) attest(ctx context.Context) (conclude func(events.CallOutcome), _ error) {
+	c, revision := p.newest()
+	if c.Archive == nil {
+		return func(events.CallOutcome) {}, nil
+	}
+
+	call := p.callRef(rand.Text(), 1)
+	conclude = func(outcome events.CallOutcome) {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), unsentWriteFor)
+		defer cancel()
+		if err := p.Shell.Conclude(ctx, events.CallConcluded{CallRef: call, Outcome: outcome}); err != nil {
+			p.log(p.j).Warn("push_not_concluded", "outcome", outcome, "err", err)
+		}
+	}
+
+	push := p.j.Push
+	e := events.CallAttested{CallRef: call, WorkKey: turn.WorkKey([]string{job.FinishedID(p.j.ID())}), Tool: namePush, Revision: revision}
+	e.Arguments, _ = plainjson.Marshal(map[string]string{"repository": p.repo.URL, "ref": push.Ref, "old": push.Old, "new": push.New}) // strings always encode
+
+	writing, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+
+	return conclude, p.Shell.Attest(writing, e)
+}
+
+// fence fails once nothing more may be done at the forge for this launch.
+func (p *publisher) fence() error {
+	if !p.owedBy(p.get(p.j.Key)) || p.erasing(p.j.Baggage.Chain) {
+		return errNotOwed
+	}
+
+	return p.Repositories.Fence(p.handle(), p.tenure.Epoch)
+}
+
+func (p *publisher) owedBy(j job.Record) bool { return j.Push.Due && j.Sandbox == p.j.Sandbox }
+
+// record changes the job, and fails if that has moved on.
+func (p *publisher) record(ctx context.Context, change func(*job.Record)) error {
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+
+	var push events.JobPush
+	_, err := p.update(ctx, p.j.Key, func(j job.Record) (job.Record, bool, error) {
+		if !p.owedBy(j) {
+			return j, false, errNotOwed
+		}
+
+		change(&j)
+		push = j.Push
+
+		return j, true, nil
+	})
+	if err == nil {
+		p.j.Push = push
+	}
+
+	return err
+}

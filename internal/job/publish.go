@@ -1,0 +1,66 @@
+package job
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+)
+
+// Publishing begins the Why of a job whose command has succeeded, until its work is in a pull request.
+const Publishing = "publishes its work"
+
+// beginPublishing keeps the result of a launch that has worked on an issue. The job keeps its sandbox, which has the commits.
+// A question becomes the result, because a comment will answer it.
+func beginPublishing(j Record, e Exit, now time.Time) Record {
+	j.Since = now
+	j.ExitCode = e.Code
+	j.Result = Text(cmp.Or(e.Question, e.Result))
+	j.Push.Due = true
+	j.Why = Publishing
+
+	return j
+}
+
+// Published ends the publishing of j. declined says why it was cut short, and is "" if it was not.
+func Published(j Record, declined string, now time.Time) Record {
+	j = Ready(ReleaseSandbox(j), now)
+	j.Outcome = events.JobDone
+	if declined != "" {
+		j.Outcome = events.JobFailed
+	}
+
+	j.Why = events.Shorten(describePush(j.Push, declined), maxWhy)
+
+	return j
+}
+
+// Redo queues j again because its work cannot be pushed any more, or fails it if its retries are used up.
+func Redo(j Record, why string, now time.Time) Record {
+	if j.Lost >= j.Spec.Retries {
+		return Published(j, why+", and sandbox.retries allows no further launch", now)
+	}
+
+	j.Lost++
+	j.Result = events.JobData{}
+
+	return Enqueue(ReleaseSandbox(stopWaiting(j)), now)
+}
+
+func describePush(p events.JobPush, declined string) string {
+	pushed := fmt.Sprintf("Pushed %s to `%s`", p.New, strings.TrimPrefix(p.Ref, "refs/heads/"))
+	switch {
+	case declined == "" && p.Pushed:
+		return pushed + "."
+	case declined == "":
+		return "The command made no change, so nothing was pushed."
+	case p.Pushed:
+		return pushed + ", but did not open a pull request: " + declined
+	case p.New != "": // an attempt whose answer was lost may have arrived
+		return fmt.Sprintf("The push of %s was given up: %s", p.New, declined)
+	}
+
+	return "Nothing was pushed: " + declined
+}

@@ -1,0 +1,40 @@
+package process
+
+import (
+	"context"
+	"path/filepath"
+
+	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/forge"
+	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/mirror"
+	"github.com/seat-tenure/tenure/internal/job/sandbox"
+)
+
+// mirrorsDir is beside sandboxesDir.
+const mirrorsDir = "_repositories"
+
+// wirePublishing lets the jobs of the seats that this node holds push their work, and open pull requests.
+func (n *Node) wirePublishing(issues job.Issues, forges *forge.Clients, sandboxes *sandbox.Router) (jobhost.Repositories, module) {
+	repositories := jobhost.Repositories{
+		Issues: issues, Git: n.Git, Bundle: sandboxes.Bundle,
+		Fence: func(handle string, epoch uint64) error { return n.host.Fence(handle, epoch) },
+	}
+	if n.Git != nil || n.SeatsDir == "" {
+		return repositories, module{}
+	}
+
+	mirrors := &mirror.Mirrors{Dir: filepath.Join(n.SeatsDir, mirrorsDir), Token: forges.Token}
+	repositories.Git = mirrors
+
+	return repositories, module{loops: []task{mirrors.Run}, preflight: checkGit}
+}
+
+func checkGit(_ context.Context, role company.Role) (err error) {
+	if role.Sandbox != nil && role.Sandbox.Repository != nil {
+		_, err = mirror.FindGit()
+	}
+
+	return err
+}
