@@ -132,6 +132,23 @@ func TestASeatStopsOnlyIfAllItsNodesSaySo(t *testing.T) {
 	}
 }
 
+func TestAChangedRepositoryIsUnchecked(t *testing.T) {
+	with := func(keys string) company.Company {
+		return parse(t, `company: {name: Acme}
+roles: [{handle: a, runner: {sandbox: {}}, confine: bwrap, network: none, sandbox: {command: [a]}, repository: {url: "https://github.com/a/b", label: l, `+keys+`}}]`)
+	}
+
+	before := with("token: old")
+	for keys, unchecked := range map[string]string{"token: old, protect: []": "", "token: new": "its repository"} {
+		var r review.Report
+		r.AddSeat(review.Seat{Before: before.Roles[0], After: with(keys).Roles[0], Runs: true}, nil)
+		want(t, "unchecked", r.Unchecked, unchecked)
+		if company.Diff(before, with(keys)).Empty() {
+			t.Errorf("%s does not change the seat", keys)
+		}
+	}
+}
+
 func TestAChangedServiceIsUnchecked(t *testing.T) {
 	role := func(url string) company.Role {
 		return parse(t, "company: {name: Acme}\nroles: [{handle: a, runner: {service: {url: '"+url+"'}}}]").Roles[0]

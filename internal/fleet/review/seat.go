@@ -27,6 +27,24 @@ func (r *Report) AddSeat(s Seat, answers map[string]Answer) {
 	r.checkNodes(s, answers)
 	r.checkTools(s, answers[s.Holder])
 	r.checkService(s)
+	r.checkRepository(s)
+}
+
+// checkRepository reports a running seat that gets another repository, secret or label.
+func (r *Report) checkRepository(s Seat) {
+	if after := forgeAccess(s.After); s.Runs && after != nil && !slices.Equal(forgeAccess(s.Before), after) {
+		r.unknown(s, "whether its repository can be used: its address, secret or label changes, and is not tried before the file is applied")
+	}
+}
+
+// forgeAccess returns the settings that only the role's forge can confirm; nil if it has none.
+func forgeAccess(role company.Role) []string {
+	if role.Sandbox == nil || role.Sandbox.Repository == nil {
+		return nil
+	}
+
+	repo := role.Sandbox.Repository
+	return []string{repo.URL, repo.API, repo.Token, repo.AppID, repo.AppKey, repo.Label}
 }
 
 // checkService reports a running seat that may get another address or token for its service.
