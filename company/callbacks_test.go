@@ -27,7 +27,7 @@ roles:
 	if company.CheckLevel(document(good, "callback:shop"), 2) == nil {
 		t.Error("callbacks are taken at feature level 2")
 	}
-	for _, to := range []string{"shop", "callback:", "callback:Shop", "slack:C1", "https://shop.example/in?v=2"} {
+	for _, to := range []string{"shop", "callback:", "callback:Shop", "slack:C1", "repository:team/shop#1", "https://shop.example/in?v=2"} {
 		if c.CheckReplyTo(to) == nil {
 			t.Errorf("%q is taken as a reply address", to)
 		}

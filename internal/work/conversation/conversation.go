@@ -76,16 +76,18 @@ type View interface {
 // Views calls fn with a new snapshot.
 type Views func(ctx context.Context, fn func(View) error) error
 
-// Channels lists the ways by which conversations reach a seat.
-var Channels = []string{"web", "email", "slack", "webhook", "schedule", "seat", "api"}
+// Channels lists the ways by which conversations reach a seat. The index's files store positions in it, so add only at the end.
+var Channels = []string{"web", "email", "slack", "webhook", "schedule", "seat", "api", "repository"}
 
 // channelOf goes by the names that channels give to conversations and mail. It is for display: a caller of the API can
 // choose such names too.
-func channelOf(id ID, mailID, mailType string) string {
+func channelOf(id ID, mailID, mailType, sender string) string {
 	scheme, _, found := strings.Cut(id.Key, ":")
 	switch {
 	case mailType == events.A2ARequest: // a question keeps the conversation of the asker
 		return "seat"
+	case strings.HasPrefix(mailID, "repository:"), strings.HasPrefix(sender, "repository:"): // an issue's key has no scheme
+		return "repository"
 	case found && outcome.WithStranger(scheme):
 		return scheme
 	case strings.HasPrefix(mailID, "hook:"):
@@ -110,11 +112,11 @@ func idOf(c projections.Completion) ID { return IDOf(c.Handle, detailOf(c).Conve
 // partyIn returns who wrote the mail of a turn.
 func partyIn(c projections.Completion) Party {
 	d := detailOf(c)
-	return Party{Customer: cmp.Or(d.From...), Name: d.Name, Channel: channelOf(idOf(c), c.EventID, d.Type)}
+	return Party{Customer: cmp.Or(d.From...), Name: d.Name, Channel: channelOf(idOf(c), c.EventID, d.Type, cmp.Or(d.From...))}
 }
 
 func partyOfMail(id ID, m events.Mail) Party {
-	return Party{m.Author(), m.SenderName, channelOf(id, m.ID, m.Type)}
+	return Party{m.Author(), m.SenderName, channelOf(id, m.ID, m.Type, m.Sender)}
 }
 
 // lookBack is how many turns are searched for the customer of a conversation.

@@ -46,7 +46,7 @@ func (x *Index) Days(ctx context.Context, starts []time.Time, jobs []*job.Summar
 
 	for _, j := range jobs {
 		id := IDOf(j.Handle, j.Thread.Conversation, "")
-		ofVisitor := j.Taking != nil && j.Taking.Escalated && channelOf(id, "", "") == "web"
+		ofVisitor := j.Taking != nil && j.Taking.Escalated && channelOf(id, "", "", "") == "web"
 		if d := dayOf(j.Created.UnixNano()); d != nil && ofVisitor {
 			d.Escalated.Add(id)
 		}

@@ -118,7 +118,7 @@ func entryOfRecord(m events.Message, r events.TurnRecorded) (e entry, ok bool) {
 		return e, false
 	}
 	e = entry{ID: IDOf(r.Handle, r.Conversation, slices.Max(r.EventIDs)), work: r.Work, mail: r.EventIDs, chains: r.Chains}
-	e.Party = Party{Customer: r.Sender, Channel: channelOf(e.ID, r.EventIDs[0], "")}
+	e.Party = Party{Customer: r.Sender, Channel: channelOf(e.ID, r.EventIDs[0], "", r.Sender)}
 	a := steps.Attempt{Handle: r.Handle, TurnAttempt: r.TurnAttempt, Steps: r.Steps}
 	var texts []string
 	all, _ := outcome.MailOf(a)

@@ -69,6 +69,28 @@ func TestQuestionStandsBesideItsWriter(t *testing.T) {
 	d.want(conversation.Query{}, func(s conversation.Status) string { return s.Customer + " " + s.Question }, "slack:fay Me too.")
 }
 
+func TestAnIssueKeepsItsChannelAfterJobsAndChecks(t *testing.T) {
+	const key = "team/shop#12"
+	d := newDesk(t)
+	party := func(s conversation.Status) string { return s.Channel + " " + s.Customer }
+
+	for _, mail := range []struct {
+		id   string
+		from []string
+	}{
+		{"repository:label", []string{"repository:ada"}},
+		{"job-1.finished", []string{"repository:ada"}},
+		{"repository:check", nil},
+		{"job-2.finished", nil},
+	} {
+		d.turn("shop", in(key, mail.from...), func(e *events.TurnCompleted) {
+			e.EventID = mail.id
+			e.EventIDs = []string{mail.id}
+		})
+		d.want(conversation.Query{Channel: "repository"}, party, "repository repository:ada")
+	}
+}
+
 func TestMailThatBeganAJobIsFoundInTheJobsConversation(t *testing.T) {
 	d := newDesk(t)
 	key := job.Record{Key: events.RowKey("1")}.ID()

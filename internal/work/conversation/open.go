@@ -120,7 +120,7 @@ func (x *Index) complete(v View, s Status) (Status, error) {
 	if err != nil {
 		return s, err
 	}
-	s.Channel = channelOf(s.ID, s.Mail, "")
+	s.Channel = channelOf(s.ID, s.Mail, "", "")
 	s.CallFailed = last.CallFailed
 	if found && s.State == "" {
 		last.Unanswered = s.Unanswered

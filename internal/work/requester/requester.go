@@ -15,16 +15,17 @@ import (
 
 // The channels. The list of conversations has the same names.
 const (
-	Web      = "web"
-	Email    = "email"
-	Slack    = "slack"
-	Webhook  = "webhook"
-	Schedule = "schedule"
-	API      = "api"
+	Web        = "web"
+	Email      = "email"
+	Slack      = "slack"
+	Repository = "repository"
+	Webhook    = "webhook"
+	Schedule   = "schedule"
+	API        = "api"
 )
 
 // Channels lists them.
-var Channels = []string{Web, Email, Slack, Webhook, Schedule, API}
+var Channels = []string{Web, Email, Slack, Repository, Webhook, Schedule, API}
 
 // Headers of mail. Package events neither writes nor reads them, so decoding mail never yields a user who is not proved.
 const (
@@ -68,6 +69,8 @@ func channelOf(m events.Mail) string {
 		return Webhook
 	case events.ScheduleOf(m.ID) != "":
 		return Schedule
+	case strings.HasPrefix(m.ID, Repository+":"):
+		return Repository
 	case found && slices.Contains([]string{Web, Email, Slack}, scheme):
 		return scheme
 	case m.Sender == "" && events.Incarnation(m.Source).Valid() == nil: // a node's own, such as a task's

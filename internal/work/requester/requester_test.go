@@ -20,6 +20,8 @@ func TestOf(t *testing.T) {
 		"a visitor":              {events.Mail{Source: node, Sender: "web:s:visitor:1", Conversation: "web:s:visitor:1"}, "", "web:s:visitor:1", "web"},
 		"an e-mail":              {events.Mail{Source: node, Sender: "email:kim@c.example", Conversation: "email:1"}, "", "email:kim@c.example", "email"},
 		"Slack":                  {events.Mail{Source: node, Sender: "slack:U1", Conversation: "slack:C1"}, "", "slack:U1", "slack"},
+		"a failed check":         {events.Mail{Source: node, ID: "repository:1", Conversation: "a/b#1"}, "", "", "repository"},
+		"a token as a forge":     {events.Mail{Source: node, ID: "repository:1", Sender: "repository:ada", Actor: "ops"}, "", "repository:ada", "api"},
 		"a webhook names a chat": {events.Mail{Source: node, ID: "hook:h:1", Conversation: "slack:C1"}, "", "", "webhook"},
 		"a schedule":             {events.Mail{Source: node, ID: events.ScheduleMailID("daily", "1")}, "", "", "schedule"},
 		"a token names a chat":   {events.Mail{Source: node, Actor: "ops", Conversation: "web:s:user:1"}, "", "ops", "api"},
