@@ -77,7 +77,7 @@ func (q queryResolver) listConversations(ctx context.Context, query conversation
 	var cursors []string
 	for _, item := range found.Items {
 		node, err := q.conversationOf(ctx, item.Status, known)
-		if node != nil && selects(ctx, "edges.node.delivery") {
+		if err == nil && node != nil && selects(ctx, "edges.node.delivery") {
 			node.Delivery, err = q.lastDelivery(ctx, item.Status, open, known, before)
 		}
 		if err != nil {
@@ -161,7 +161,7 @@ func (q queryResolver) Conversation(ctx context.Context, handle string, key, eve
 		return nil, err
 	}
 	out, err := q.conversationOf(ctx, s, known)
-	if out != nil && selects(ctx, "delivery") {
+	if err == nil && out != nil && selects(ctx, "delivery") {
 		out.Delivery, err = q.lastDelivery(ctx, s, open, known, before)
 	}
 	return out, err
@@ -170,6 +170,7 @@ func (q queryResolver) Conversation(ctx context.Context, handle string, key, eve
 // conversationOf returns nil for a conversation that is known only by a job that has just been erased.
 func (q queryResolver) conversationOf(ctx context.Context, s conversation.Status, openKnown bool) (*model.ConversationStatus, error) {
 	var taking *model.Taking
+	var pullRequest string
 	if s.Job != "" {
 		j, err := q.deps.Jobs.Get(ctx, s.Handle, s.Job)
 		switch gone := refusal.Is(err, refusal.UnknownJob); {
@@ -182,6 +183,8 @@ func (q queryResolver) conversationOf(ctx context.Context, s conversation.Status
 		case s.Customer == "": // a job may outlast the turns
 			s.Customer, s.Name = j.Sender, j.SenderName
 		}
+
+		pullRequest = j.Push.PullRequest
 		switch {
 		case job.Taken(j):
 			if taking, err = q.takingShown(ctx, j); err != nil {
@@ -210,7 +213,8 @@ func (q queryResolver) conversationOf(ctx context.Context, s conversation.Status
 	for _, m := range s.Unanswered {
 		out.Unanswered = append(out.Unanswered, messageOf(m))
 	}
-	return out, nil
+
+	return out, q.linkToForge(ctx, out, pullRequest)
 }
 
 type conversationResolver struct{ *resolver }
@@ -304,6 +308,7 @@ func conversationCosts(c *generated.ComplexityRoot) {
 	c.Query.Conversation = func(child int, _ string, _, _ *string) int { return child + costDocument }
 	c.ConversationStatus.Messages = func(child int, last *int) int { return listCost(child+costLogRead, last, 50) + costDocument }
 	c.ConversationStatus.Delivery = func(int) int { return lastTurns * costLogRead }
+	c.ConversationStatus.PullRequestURL = func(int) int { return pullRequestTurns * costLogRead }
 	takingCosts(c)
 	c.ConversationStatus.Turns = func(child int, first *int, _ *string) int { return listCost(child+costLogRead, first, 20) }
 	c.Turn.Messages = func(child int) int { return child + costReply/2 }

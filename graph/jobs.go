@@ -217,6 +217,7 @@ func (q queryResolver) loadJob(ctx context.Context, r *jobinfo.Reader, j job.Rec
 		MayDecide:     principalOf(ctx).MayDecide(identity.Judge, approval.Rights(r.Company, j)),
 		Rule:          text(j.Rule), Requester: requesterOf(j.Baggage.Requester), RequestedArgumentsText: text(string(load("requestedArgumentsText", j.Requested))),
 		Queued: j.Queued, Placed: j.Spec != nil && j.Spec.Placement != nil,
+		IssueURL: issueURL(j.Spec, j.Conversation), PullRequestURL: webLink(j.Push.PullRequest), Push: pushOf(j),
 	}
 	if j.Queued {
 		out.Node = nil // the record has that of the launch before

@@ -28,7 +28,7 @@ var openFields = map[string]string{
 	"ConversationEdge":       "cursor node",
 
 	"ConversationStatus": `handle conversation eventId customer customerName channel state at summary lastTurn job
-		unanswered openKnown turns question taking messages mayReply delivery flags callFailed`,
+		unanswered openKnown turns question taking messages mayReply delivery flags callFailed issueUrl pullRequestUrl`,
 	"ConversationMessage":          "id author from fromName at text attachments delivery why waitsForPerson eventId",
 	"Taking":                       "job person by escalated reason since waitingSince returnsAt",
 	"UnderWay":                     "kind id text",
@@ -70,12 +70,13 @@ var openFields = map[string]string{
 	"HourTurns":       "from turns",
 	"Job": `id handle kind state outcome end why to by brief question answer tool arguments argumentsText result
 		exitCode reply next launch node owner epoch conversation chain eventIds created ended marks background mayDecide
-		title rule requester requestedArgumentsText decidedAt queued placed`,
+		title rule requester requestedArgumentsText decidedAt queued placed issueUrl pullRequestUrl push`,
 	"JobBackground": "sender senderName message reason lookups earlierLookups totals earlierCalls moreEarlierCalls",
 	"JobConnection": "edges pageInfo totalCount",
 	"JobEdge":       "cursor node",
 	"JobLookup":     "tool arguments result failed cut withheld",
 	"JobMark":       "kind job text",
+	"JobPush":       "branch startCommit commit publishing pushed",
 	"KnownPerson":   "person knownAs facts timesMet lastMet",
 	"LastError":     "state why at attempt nextAttempt mailSequence",
 	"Load": `runningTurns concurrency heldConversations waitingConversations moreWaiting oldestWait

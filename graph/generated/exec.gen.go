@@ -306,27 +306,29 @@ type ComplexityRoot struct {
 	}
 
 	ConversationStatus struct {
-		At           func(childComplexity int) int
-		CallFailed   func(childComplexity int) int
-		Channel      func(childComplexity int) int
-		Conversation func(childComplexity int) int
-		Customer     func(childComplexity int) int
-		CustomerName func(childComplexity int) int
-		Delivery     func(childComplexity int) int
-		EventID      func(childComplexity int) int
-		Flags        func(childComplexity int) int
-		Handle       func(childComplexity int) int
-		Job          func(childComplexity int) int
-		LastTurn     func(childComplexity int) int
-		MayReply     func(childComplexity int) int
-		Messages     func(childComplexity int, last *int) int
-		OpenKnown    func(childComplexity int) int
-		Question     func(childComplexity int) int
-		State        func(childComplexity int) int
-		Summary      func(childComplexity int) int
-		Taking       func(childComplexity int) int
-		Turns        func(childComplexity int, first *int, after *string) int
-		Unanswered   func(childComplexity int) int
+		At             func(childComplexity int) int
+		CallFailed     func(childComplexity int) int
+		Channel        func(childComplexity int) int
+		Conversation   func(childComplexity int) int
+		Customer       func(childComplexity int) int
+		CustomerName   func(childComplexity int) int
+		Delivery       func(childComplexity int) int
+		EventID        func(childComplexity int) int
+		Flags          func(childComplexity int) int
+		Handle         func(childComplexity int) int
+		IssueURL       func(childComplexity int) int
+		Job            func(childComplexity int) int
+		LastTurn       func(childComplexity int) int
+		MayReply       func(childComplexity int) int
+		Messages       func(childComplexity int, last *int) int
+		OpenKnown      func(childComplexity int) int
+		PullRequestURL func(childComplexity int) int
+		Question       func(childComplexity int) int
+		State          func(childComplexity int) int
+		Summary        func(childComplexity int) int
+		Taking         func(childComplexity int) int
+		Turns          func(childComplexity int, first *int, after *string) int
+		Unanswered     func(childComplexity int) int
 	}
 
 	ConversationStatusConnection struct {
@@ -646,6 +648,7 @@ type ComplexityRoot struct {
 		ExitCode               func(childComplexity int) int
 		Handle                 func(childComplexity int) int
 		ID                     func(childComplexity int) int
+		IssueURL               func(childComplexity int) int
 		Kind                   func(childComplexity int) int
 		Launch                 func(childComplexity int) int
 		Marks                  func(childComplexity int) int
@@ -655,6 +658,8 @@ type ComplexityRoot struct {
 		Outcome                func(childComplexity int) int
 		Owner                  func(childComplexity int) int
 		Placed                 func(childComplexity int) int
+		PullRequestURL         func(childComplexity int) int
+		Push                   func(childComplexity int) int
 		Question               func(childComplexity int) int
 		Queued                 func(childComplexity int) int
 		Reply                  func(childComplexity int) int
@@ -711,6 +716,14 @@ type ComplexityRoot struct {
 		Job  func(childComplexity int) int
 		Kind func(childComplexity int) int
 		Text func(childComplexity int) int
+	}
+
+	JobPush struct {
+		Branch      func(childComplexity int) int
+		Commit      func(childComplexity int) int
+		Publishing  func(childComplexity int) int
+		Pushed      func(childComplexity int) int
+		StartCommit func(childComplexity int) int
 	}
 
 	JobTotal struct {
@@ -3027,6 +3040,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ConversationStatus.Handle(childComplexity), true
+	case "ConversationStatus.issueUrl":
+		if e.ComplexityRoot.ConversationStatus.IssueURL == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.IssueURL(childComplexity), true
 	case "ConversationStatus.job":
 		if e.ComplexityRoot.ConversationStatus.Job == nil {
 			break
@@ -3062,6 +3081,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ConversationStatus.OpenKnown(childComplexity), true
+	case "ConversationStatus.pullRequestUrl":
+		if e.ComplexityRoot.ConversationStatus.PullRequestURL == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.PullRequestURL(childComplexity), true
 	case "ConversationStatus.question":
 		if e.ComplexityRoot.ConversationStatus.Question == nil {
 			break
@@ -4422,6 +4447,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Job.ID(childComplexity), true
+	case "Job.issueUrl":
+		if e.ComplexityRoot.Job.IssueURL == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Job.IssueURL(childComplexity), true
 	case "Job.kind":
 		if e.ComplexityRoot.Job.Kind == nil {
 			break
@@ -4476,6 +4507,18 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Job.Placed(childComplexity), true
+	case "Job.pullRequestUrl":
+		if e.ComplexityRoot.Job.PullRequestURL == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Job.PullRequestURL(childComplexity), true
+	case "Job.push":
+		if e.ComplexityRoot.Job.Push == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Job.Push(childComplexity), true
 	case "Job.question":
 		if e.ComplexityRoot.Job.Question == nil {
 			break
@@ -4710,6 +4753,37 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.JobMark.Text(childComplexity), true
+
+	case "JobPush.branch":
+		if e.ComplexityRoot.JobPush.Branch == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobPush.Branch(childComplexity), true
+	case "JobPush.commit":
+		if e.ComplexityRoot.JobPush.Commit == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobPush.Commit(childComplexity), true
+	case "JobPush.publishing":
+		if e.ComplexityRoot.JobPush.Publishing == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobPush.Publishing(childComplexity), true
+	case "JobPush.pushed":
+		if e.ComplexityRoot.JobPush.Pushed == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobPush.Pushed(childComplexity), true
+	case "JobPush.startCommit":
+		if e.ComplexityRoot.JobPush.StartCommit == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobPush.StartCommit(childComplexity), true
 
 	case "JobTotal.limit":
 		if e.ComplexityRoot.JobTotal.Limit == nil {
@@ -11971,7 +12045,7 @@ type ConversationStatus {
   customer: String
   "The name that the sender gave; nothing has verified it."
   customerName: String
-  "web, email, slack, webhook, schedule, seat or api. More may be added."
+  "web, email, slack, repository, webhook, schedule, seat or api. More may be added."
   channel: String!
   "How far it is."
   state: ConversationState!
@@ -11999,6 +12073,10 @@ type ConversationStatus {
   flags: [Flag!]
   "Whether the caller may use replyToConversation here."
   mayReply: Boolean!
+  "The http or https address of its issue; null unless its key names one in the role's repository, by the current revision."
+  issueUrl: String
+  "The http or https address of that issue's pull request; null unless its open job, or one of its 20 newest turns of the last seven days, names one."
+  pullRequestUrl: String
   "What was said in it, oldest first: mail, the agent's and people's replies, and the fixed notices that the customer got."
   messages(
     "How many of the newest, 1 to 200."
@@ -13374,6 +13452,26 @@ type Job {
   queued: Boolean!
   "Whether its sandbox needs a node's slot, because its role has sandbox.placement."
   placed: Boolean!
+  "The http or https address of the issue that its conversation names; null without a repository."
+  issueUrl: String
+  "The http or https address of the pull request; null until the job has opened or found it."
+  pullRequestUrl: String
+  "Null unless its latest launch works on an issue's branch."
+  push: JobPush
+}
+
+"What a job's latest launch does to the branch of its issue."
+type JobPush {
+  "The branch, such as tenure/dev/12."
+  branch: String!
+  "The commit that the launch checked out."
+  startCommit: String!
+  "The commit to push; null until the seat's holder has checked and recorded it."
+  commit: String
+  "Whether the command has succeeded, and its work is being published. The job's state is then RUNNING."
+  publishing: Boolean!
+  "Whether the push of commit is confirmed."
+  pushed: Boolean!
 }
 
 "Who asked for some work. Rules and bind see these fields."
@@ -14543,6 +14641,10 @@ func (ec *executionContext) childFields_ConversationStatus(ctx context.Context, 
 		return ec.fieldContext_ConversationStatus_flags(ctx, field)
 	case "mayReply":
 		return ec.fieldContext_ConversationStatus_mayReply(ctx, field)
+	case "issueUrl":
+		return ec.fieldContext_ConversationStatus_issueUrl(ctx, field)
+	case "pullRequestUrl":
+		return ec.fieldContext_ConversationStatus_pullRequestUrl(ctx, field)
 	case "messages":
 		return ec.fieldContext_ConversationStatus_messages(ctx, field)
 	case "turns":
@@ -15181,6 +15283,12 @@ func (ec *executionContext) childFields_Job(ctx context.Context, field graphql.C
 		return ec.fieldContext_Job_queued(ctx, field)
 	case "placed":
 		return ec.fieldContext_Job_placed(ctx, field)
+	case "issueUrl":
+		return ec.fieldContext_Job_issueUrl(ctx, field)
+	case "pullRequestUrl":
+		return ec.fieldContext_Job_pullRequestUrl(ctx, field)
+	case "push":
+		return ec.fieldContext_Job_push(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Job", field.Name)
 }
@@ -15271,6 +15379,22 @@ func (ec *executionContext) childFields_JobMark(ctx context.Context, field graph
 		return ec.fieldContext_JobMark_text(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type JobMark", field.Name)
+}
+
+func (ec *executionContext) childFields_JobPush(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "branch":
+		return ec.fieldContext_JobPush_branch(ctx, field)
+	case "startCommit":
+		return ec.fieldContext_JobPush_startCommit(ctx, field)
+	case "commit":
+		return ec.fieldContext_JobPush_commit(ctx, field)
+	case "publishing":
+		return ec.fieldContext_JobPush_publishing(ctx, field)
+	case "pushed":
+		return ec.fieldContext_JobPush_pushed(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type JobPush", field.Name)
 }
 
 func (ec *executionContext) childFields_JobTotal(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -25835,6 +25959,52 @@ func (ec *executionContext) fieldContext_ConversationStatus_mayReply(_ context.C
 	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "Boolean")
 }
 
+func (ec *executionContext) _ConversationStatus_issueUrl(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_issueUrl(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.IssueURL, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_issueUrl(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "String")
+}
+
+func (ec *executionContext) _ConversationStatus_pullRequestUrl(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_pullRequestUrl(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.PullRequestURL, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_pullRequestUrl(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "String")
+}
+
 func (ec *executionContext) _ConversationStatus_messages(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -31697,6 +31867,84 @@ func (ec *executionContext) fieldContext_Job_placed(_ context.Context, field gra
 	return graphql.NewScalarFieldContext("Job", field, false, false, "Boolean")
 }
 
+func (ec *executionContext) _Job_issueUrl(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Job_issueUrl(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.IssueURL, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Job_issueUrl(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Job", field, false, false, "String")
+}
+
+func (ec *executionContext) _Job_pullRequestUrl(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Job_pullRequestUrl(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.PullRequestURL, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Job_pullRequestUrl(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Job", field, false, false, "String")
+}
+
+func (ec *executionContext) _Job_push(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Job_push(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Push, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.JobPush) graphql.Marshaler {
+			return ec.marshalOJobPush2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobPush(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Job_push(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Job",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_JobPush(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _JobBackground_sender(ctx context.Context, field graphql.CollectedField, obj *model.JobBackground) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -32347,6 +32595,121 @@ func (ec *executionContext) _JobMark_text(ctx context.Context, field graphql.Col
 }
 func (ec *executionContext) fieldContext_JobMark_text(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("JobMark", field, false, false, "String")
+}
+
+func (ec *executionContext) _JobPush_branch(ctx context.Context, field graphql.CollectedField, obj *model.JobPush) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobPush_branch(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Branch, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobPush_branch(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobPush", field, false, false, "String")
+}
+
+func (ec *executionContext) _JobPush_startCommit(ctx context.Context, field graphql.CollectedField, obj *model.JobPush) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobPush_startCommit(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.StartCommit, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobPush_startCommit(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobPush", field, false, false, "String")
+}
+
+func (ec *executionContext) _JobPush_commit(ctx context.Context, field graphql.CollectedField, obj *model.JobPush) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobPush_commit(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Commit, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_JobPush_commit(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobPush", field, false, false, "String")
+}
+
+func (ec *executionContext) _JobPush_publishing(ctx context.Context, field graphql.CollectedField, obj *model.JobPush) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobPush_publishing(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Publishing, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobPush_publishing(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobPush", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _JobPush_pushed(ctx context.Context, field graphql.CollectedField, obj *model.JobPush) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobPush_pushed(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Pushed, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobPush_pushed(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobPush", field, false, false, "Boolean")
 }
 
 func (ec *executionContext) _JobTotal_used(ctx context.Context, field graphql.CollectedField, obj *model.JobTotal) (ret graphql.Marshaler) {
@@ -54735,6 +55098,16 @@ func (ec *executionContext) _ConversationStatus(ctx context.Context, sel ast.Sel
 			if out.Values[i] == graphql.Null {
 				atomic.AddUint32(&out.Invalids, 1)
 			}
+		case "issueUrl":
+			out.Values[i] = ec._ConversationStatus_issueUrl(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "pullRequestUrl":
+			out.Values[i] = ec._ConversationStatus_pullRequestUrl(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
 		case "messages":
 			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
 				true, true,
@@ -56913,6 +57286,21 @@ func (ec *executionContext) _Job(ctx context.Context, sel ast.SelectionSet, obj 
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
+		case "issueUrl":
+			out.Values[i] = ec._Job_issueUrl(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "pullRequestUrl":
+			out.Values[i] = ec._Job_pullRequestUrl(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "push":
+			out.Values[i] = ec._Job_push(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -57208,6 +57596,59 @@ func (ec *executionContext) _JobMark(ctx context.Context, sel ast.SelectionSet, 
 			}
 		case "text":
 			out.Values[i] = ec._JobMark_text(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var jobPushImplementors = []string{"JobPush"}
+
+func (ec *executionContext) _JobPush(ctx context.Context, sel ast.SelectionSet, obj *model.JobPush) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, jobPushImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("JobPush")
+		case "branch":
+			out.Values[i] = ec._JobPush_branch(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "startCommit":
+			out.Values[i] = ec._JobPush_startCommit(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "commit":
+			out.Values[i] = ec._JobPush_commit(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "publishing":
+			out.Values[i] = ec._JobPush_publishing(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "pushed":
+			out.Values[i] = ec._JobPush_pushed(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
@@ -67438,6 +67879,13 @@ func (ec *executionContext) marshalOJobOutcome2ᚖgithubᚗcomᚋseatᚑtenure�
 		return graphql.Null
 	}
 	return v
+}
+
+func (ec *executionContext) marshalOJobPush2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobPush(ctx context.Context, sel ast.SelectionSet, v *model.JobPush) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._JobPush(ctx, sel, v)
 }
 
 func (ec *executionContext) unmarshalOJobState2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobStateᚄ(ctx context.Context, v any) ([]model.JobState, error) {

@@ -467,7 +467,7 @@ type ConversationStatus struct {
 	Customer *string `json:"customer,omitempty"`
 	// The name that the sender gave; nothing has verified it.
 	CustomerName *string `json:"customerName,omitempty"`
-	// web, email, slack, webhook, schedule, seat or api. More may be added.
+	// web, email, slack, repository, webhook, schedule, seat or api. More may be added.
 	Channel string `json:"channel"`
 	// How far it is.
 	State ConversationState `json:"state"`
@@ -495,6 +495,10 @@ type ConversationStatus struct {
 	Flags []*Flag `json:"flags,omitempty"`
 	// Whether the caller may use replyToConversation here.
 	MayReply bool `json:"mayReply"`
+	// The http or https address of its issue; null unless its key names one in the role's repository, by the current revision.
+	IssueURL *string `json:"issueUrl,omitempty"`
+	// The http or https address of that issue's pull request; null unless its open job, or one of its 20 newest turns of the last seven days, names one.
+	PullRequestURL *string `json:"pullRequestUrl,omitempty"`
 	// What was said in it, oldest first: mail, the agent's and people's replies, and the fixed notices that the customer got.
 	Messages []*ConversationMessage `json:"messages"`
 	// Its completed turns, newest first. Those older than seven days come from the record of turns. A page may be short or empty although the list goes on. It needs the role read.
@@ -908,6 +912,12 @@ type Job struct {
 	Queued bool `json:"queued"`
 	// Whether its sandbox needs a node's slot, because its role has sandbox.placement.
 	Placed bool `json:"placed"`
+	// The http or https address of the issue that its conversation names; null without a repository.
+	IssueURL *string `json:"issueUrl,omitempty"`
+	// The http or https address of the pull request; null until the job has opened or found it.
+	PullRequestURL *string `json:"pullRequestUrl,omitempty"`
+	// Null unless its latest launch works on an issue's branch.
+	Push *JobPush `json:"push,omitempty"`
 }
 
 // What led to a job. Its texts are as strangers, agents and tools wrote them.
@@ -984,6 +994,20 @@ type JobMark struct {
 	Job *string `json:"job,omitempty"`
 	// The same as a sentence.
 	Text string `json:"text"`
+}
+
+// What a job's latest launch does to the branch of its issue.
+type JobPush struct {
+	// The branch, such as tenure/dev/12.
+	Branch string `json:"branch"`
+	// The commit that the launch checked out.
+	StartCommit string `json:"startCommit"`
+	// The commit to push; null until the seat's holder has checked and recorded it.
+	Commit *string `json:"commit,omitempty"`
+	// Whether the command has succeeded, and its work is being published. The job's state is then RUNNING.
+	Publishing bool `json:"publishing"`
+	// Whether the push of commit is confirmed.
+	Pushed bool `json:"pushed"`
 }
 
 // How much of one limit of a rule's total is used.

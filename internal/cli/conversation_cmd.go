@@ -30,8 +30,9 @@ const (
     edges { node { ` + flaggedFields + ` } } pageInfo { hasNextPage endCursor } openKnown
   }
 }`
+	openedFields      = flaggedFields + ` issueUrl pullRequestUrl`
 	conversationQuery = `query($handle: ID!, $conversation: String, $eventId: ID, $last: Int) {
-  conversation(handle: $handle, conversation: $conversation, eventId: $eventId) { ` + flaggedFields + ` messages(last: $last) { ` + dialogueFields + ` } }
+  conversation(handle: $handle, conversation: $conversation, eventId: $eventId) { ` + openedFields + ` messages(last: $last) { ` + dialogueFields + ` } }
 }`
 	// As the API has them.
 	maxConversationPage = 100
@@ -76,7 +77,7 @@ type openedConversation struct {
 
 func (s *openedConversation) UnmarshalJSON(b []byte) error { return unmarshalModel(b, s) }
 func (s openedConversation) MarshalJSON() ([]byte, error) {
-	return marshalModel(s, flaggedFields+" messages { "+dialogueFields+" }")
+	return marshalModel(s, openedFields+" messages { "+dialogueFields+" }")
 }
 
 func (c *cli) conversationCommand() *cobra.Command {
@@ -108,7 +109,7 @@ func seatAndConversation(cmd *cobra.Command, args []string) error {
 
 func (c *cli) conversationListCommand() *cobra.Command {
 	state := word{words: []string{"WORKING", "WAITING", "FAILED", "QUEUED", "DONE", "STOPPED"}}
-	channel := word{words: []string{"WEB", "EMAIL", "SLACK", "WEBHOOK", "SCHEDULE", "SEAT", "API"}}
+	channel := word{words: []string{"WEB", "EMAIL", "SLACK", "REPOSITORY", "WEBHOOK", "SCHEDULE", "SEAT", "API"}}
 	var search string
 	var flagged []string
 	var limit int
@@ -262,6 +263,13 @@ func (o output) conversation(s *openedConversation) error {
 		{"seat", plain.Text(s.Handle)}, {"id", head.key()}, {"customer", remarked(s.Customer, s.CustomerName)},
 		{"channel", plain.Text(s.Channel)}, {"state", head.state()}, {"with", head.with()},
 	}
+	if s.IssueURL != nil {
+		rows = append(rows, []string{"issue", plain.Text(*s.IssueURL)})
+	}
+	if s.PullRequestURL != nil {
+		rows = append(rows, []string{"pull request", plain.Text(*s.PullRequestURL)})
+	}
+
 	if t := s.Taking; t != nil {
 		rows = append(rows, []string{"since", wallTime(&t.Since)})
 		if t.Reason != nil {

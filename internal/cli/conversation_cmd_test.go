@@ -16,6 +16,7 @@ func TestConversationCommands(t *testing.T) {
 		lost      = `{"data":`
 		flags     = `"flags":[{"eventId":"other","kind":"GOOD"},{"eventId":"m","kind":"BAD"},{"eventId":"m","kind":"NOTED","by":"ada","note":"\u001b"}]`
 		withFlags = `{"data":{"conversation":{` + flags + `,"messages":[{"author":"AGENT","eventId":"m","text":"no"}]}}}`
+		ofIssue   = `{"data":{"conversation":{"issueUrl":"https://h/1","pullRequestUrl":"https://h/2","messages":[]}}}`
 		nothing   = `{"data":{"conversation":null}}`
 		empty     = `{"data":{"findConversations":{"edges":[],"openKnown":true,"pageInfo":{"hasNextPage":true,"endCursor":"next"}}}}`
 		listed    = `{"data":{"findConversations":{"openKnown":true,"pageInfo":{},"edges":[{"node":{"handle":"desk","conversation":"web:k",` +
@@ -49,6 +50,7 @@ func TestConversationCommands(t *testing.T) {
 		"done":           {"ls", done(`"DELIVERED"`), exit.Fine, "web:k  DONE", ""},
 		"not done":       {"ls", done(`"FAILED"`), exit.Fine, "web:k  not delivered", ""},
 		"maybe done":     {"ls", done(`"UNKNOWN"`), exit.Fine, "web:k  delivery not known", ""},
+		"an issue":       {"show dev a/b#1", []string{ofIssue}, exit.Fine, "https://h/1\npull request  https://h/2", `"conversation":"a/b#1"`},
 		"escapes":        {"show desk k", []string{shown(`a\n\u001b[2J`, "UNKNOWN")}, exit.Fine, "delivery not known\n    a\n    \"\\x1b[2J\"", ""},
 		"unknown":        {"show desk k", []string{nothing, nothing, `{"data":{"message":{}}}`}, exit.Failed, "has no conversation", ""},
 		"an older node":  {"show desk k", []string{`{"data":{"conversation":{}}}`, nothing, `{"data":{"message":null}}`}, exit.Failed, "too old", ""},

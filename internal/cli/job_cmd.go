@@ -29,9 +29,10 @@ const (
 	jobFields = `id handle kind state queued outcome end why to by decidedAt brief question answer title tool arguments requestedArgumentsText rule result exitCode reply next
   launch placed node owner epoch conversation eventIds created ended`
 	jobMarks = ` marks { kind job text }`
+	jobForge = ` issueUrl pullRequestUrl push { branch startCommit commit publishing pushed }`
 	jobQuery = `query($id: ID!) { job(id: $id) { ` + jobFields + jobMarks + ` } }`
 	// jobShowQuery makes the node read the record of turns, so commands that poll do not use it.
-	jobShowQuery = `query($id: ID!) { job(id: $id) { ` + jobFields + jobMarks + ` requester { sender channel user issuer } background { sender senderName message reason totals { used limit text } earlierCalls { at arguments outcome } moreEarlierCalls } } }`
+	jobShowQuery = `query($id: ID!) { job(id: $id) { ` + jobFields + jobMarks + jobForge + ` requester { sender channel user issuer } background { sender senderName message reason totals { used limit text } earlierCalls { at arguments outcome } moreEarlierCalls } } }`
 	jobsQuery    = `query($handle: ID, $to: ID, $kind: JobKind, $states: [JobState!], $after: String) {
   jobs(handle: $handle, to: $to, kind: $kind, states: $states, first: 500, after: $after) {
     edges { node { ` + jobFields + jobMarks + ` } } pageInfo { hasNextPage endCursor }
@@ -198,7 +199,8 @@ asked for the approval. While it waits, it also shows who wrote the mail that le
 mail, and the agent's reason. Senders choose their own names.
 
 For a sandbox, "node" is where it runs. A job that is "queued" has no node yet, and "why"
-says what it waits for.`,
+says what it waits for. A job on an issue has its branch and commits, and is "publishing"
+from the end of its command until its work is in the pull request.`,
 		Example: "  tenure job show ID\n  tenure job show ID -o json | jq -r .result",
 		Args:    oneArg("job id"),
 		RunE: c.connected(func(cmd *cobra.Command, cl *client.Client, args []string) error {
@@ -237,6 +239,8 @@ func (o output) job(j apiJob) error {
 		}
 		add(strings.TrimSuffix(name, "ArgumentsText"), text) // "requested" keeps the column narrow
 	}
+
+	addRepository(add, j.Job)
 	if r := j.Requester; r != nil {
 		add("requester", describeRequester(*r))
 	}
@@ -254,6 +258,29 @@ func (o output) job(j apiJob) error {
 		rows = append(rows, []string{"mark", printableLine(m.Text)})
 	}
 	return o.table(nil, rows)
+}
+
+// addRepository adds the rows of a job that works on an issue.
+func addRepository(add func(name, value string), j model.Job) {
+	add("issue", *cmp.Or(j.IssueURL, new("")))
+	add("pullRequest", *cmp.Or(j.PullRequestURL, new("")))
+	p := j.Push
+	if p == nil {
+		return
+	}
+
+	add("branch", p.Branch)
+	add("startCommit", p.StartCommit)
+	switch {
+	case p.Commit == nil:
+	case p.Pushed:
+		add("commit", *p.Commit+" (pushed)")
+	default:
+		add("commit", *p.Commit+" (push not confirmed)")
+	}
+	if p.Publishing {
+		add("publishing", "true")
+	}
 }
 
 // describeRequester quotes each value, since senders and sites choose them.
