@@ -18,6 +18,7 @@ import { More, Unseen } from './list'
 import { nodesOf } from './pages'
 import { link } from './place'
 import { LiveReply } from './preview'
+import { ForgeLinks } from './repository'
 import { may, wholeCompany } from './rights'
 import type { ConversationMessage, ConversationStatus, Message, Seat, Turn } from './schema'
 import { Steps } from './steps'
@@ -26,7 +27,7 @@ import { distinct, inOrder, jobOf, MessageView, personReplied, progressOf, quest
 import { count } from './words'
 
 const message = `id type from fromName at data attachments { name type bytes leftOut path }`
-const basics = `handle conversation eventId customer customerName channel state delivery at question mayReply flags { eventId kind note by at } taking { job person escalated reason waitingSince returnsAt }`
+const basics = `handle conversation eventId customer customerName channel state delivery at question mayReply issueUrl pullRequestUrl flags { eventId kind note by at } taking { job person escalated reason waitingSince returnsAt }`
 const status = gql`query($handle: ID!, $conversation: String, $eventId: ID) {
   conversation(handle: $handle, conversation: $conversation, eventId: $eventId) {
     ${basics} callFailed lastTurn job openKnown unanswered { ${message} state why parked }
@@ -155,6 +156,7 @@ function Heading({ c, erase }: { c: ConversationStatus; erase: Props['erase'] })
       <div class="whose">
         <div><h2 class="ellipsis"><bdi>{name}</bdi></h2><Badge status={stateOf(c)} /></div>
         <p class="meta"><span>{channels[c.channel] ?? c.channel} with <SeatLink handle={handle} /></span>{address !== name && <bdi class="ellipsis">{address}</bdi>}</p>
+        {(c.issueUrl || c.pullRequestUrl) && <p class="meta"><ForgeLinks of={c} /></p>}
       </div>
       <div class="acts">
         {runs && <Button act={{ name: 'Stop', on: `the turn for ${name}`, mutation: 'stopConversation', args: { handle, conversation } }} />}
@@ -200,7 +202,7 @@ function besideTurns({ c, turns, earlier, messages }: LogProps): ConversationMes
 /** sentBy returns the reply of a turn. Through the API, an answer without a reply address is read by who asked. */
 function sentBy(t: Turn, { c, messages }: LogProps): ConversationMessage | undefined {
   const sent = messages.find((m) => m.author === 'AGENT' && t.completion.eventIds.includes(m.eventId!))
-  return sent?.delivery !== 'NOT_SENT' || ['web', 'email', 'slack'].includes(c.channel) ? sent : undefined
+  return sent?.delivery !== 'NOT_SENT' || ['web', 'email', 'slack', 'repository'].includes(c.channel) ? sent : undefined
 }
 
 /** flagsAt returns what goes under a turn's reply. Any mail of a turn names its reply. */

@@ -4,7 +4,7 @@ import type { Status } from './badge'
 import { caller } from './fleet'
 import type { ConversationState, ConversationStatus, Delivery, Taking } from './schema'
 
-export const channels: Record<string, string> = { web: 'Web chat', email: 'E-mail', slack: 'Slack', webhook: 'Webhook', schedule: 'Schedule', seat: 'Colleague', api: 'API' }
+export const channels: Record<string, string> = { web: 'Web chat', email: 'E-mail', slack: 'Slack', repository: 'Repository', webhook: 'Webhook', schedule: 'Schedule', seat: 'Colleague', api: 'API' }
 
 export const states: Record<ConversationState, Status> = {
   WAITING: ['waits', 'Waiting for a person'], WORKING: ['good', 'Working'], QUEUED: ['plain', 'Queued'], FAILED: ['bad', 'Failed'],
@@ -29,7 +29,7 @@ export function stateOf({ state, delivery, taking }: ConversationStatus): Status
 /** nameOf returns what to call a sender, or the conversation that has her id as its key. A search finds each of its words. */
 export function nameOf(sender: string | null, name?: string | null): string {
   const [, kind, id] = sender?.match(/^web:[^:]+:(visitor|user):(.+)$/) ?? []
-  return name || (kind ? (kind === 'user' ? `User ${id}` : `Visitor ${id.slice(0, 6)}`) : sender?.replace(/^email:/, '') ?? '')
+  return name || (kind ? (kind === 'user' ? `User ${id}` : `Visitor ${id.slice(0, 6)}`) : sender?.replace(/^(email|repository):/, '') ?? '')
 }
 
 export const titleOf = (c: ConversationStatus): string => nameOf(c.customer, c.customerName) || nameOf(c.conversation) || c.eventId!

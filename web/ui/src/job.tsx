@@ -9,12 +9,14 @@ import { Background, Fact } from './background'
 import { Badge, SeatLink, type Status, ThreadLink } from './badge'
 import { List, More, Unseen } from './list'
 import { link } from './place'
+import { ForgeLinks, Push } from './repository'
 import { may } from './rights'
 import type { Job, JobMarkKind, JobOutcome, JobState, Requester } from './schema'
 import { Taken } from './taken'
 import { clock, excerpt, took, toolName } from './words'
 
-const fields = `id handle kind state queued outcome end why to by decidedAt brief question answer title tool argumentsText requestedArgumentsText rule requester { channel user issuer } exitCode launch node conversation eventIds chain created ended mayDecide marks { kind job text }`
+const fields = `id handle kind state queued outcome end why to by decidedAt brief question answer title tool argumentsText requestedArgumentsText rule requester { channel user issuer } exitCode launch node conversation eventIds chain created ended mayDecide marks { kind job text }
+  issueUrl pullRequestUrl push { branch startCommit commit publishing pushed }`
 const listing = gql`query($handle: ID, $states: [JobState!], $first: Int, $after: String) {
   jobs(handle: $handle, states: $states, first: $first, after: $after) { edges { node { ${fields} } } pageInfo { hasNextPage endCursor } totalCount }
 }`
@@ -74,7 +76,7 @@ const outcomes: Record<JobOutcome, Status> = {
 
 function statusOf(job: Job): Status {
   switch (job.state) {
-    case 'RUNNING': return job.queued ? ['waits', 'queued'] : ['good', 'running']
+    case 'RUNNING': return job.queued ? ['waits', 'queued'] : ['good', job.push?.publishing ? 'publishing' : 'running']
     case 'WAITING': return ['waits', `waits for ${job.to ?? 'an operator'}`]
     case 'READY': return ['plain', 'ready to continue']
     case 'RESUMING': return ['good', 'resuming']
@@ -109,6 +111,7 @@ function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; 
       {job.state === 'WAITING' && job.kind !== 'SANDBOX' && <Background job={job} withMessage={standalone} />}
       {job.brief && <p class="verbatim">{job.brief}</p>}
       {job.kind === 'APPROVAL' && job.requester && <Fact label="Customer"><Who requester={job.requester} /></Fact>}
+      {job.push && <Push push={job.push} />}
       {job.rule && <Fact label="Rule"><p class="verbatim">{job.rule}</p></Fact>}
       {job.tool && <Fact label="Tool"><code>{job.tool}</code></Fact>}
       {job.requestedArgumentsText && <Fact label="Asked for"><Arguments json={job.requestedArgumentsText} /></Fact>}
@@ -127,6 +130,7 @@ function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; 
           {job.exitCode !== null && <span>exit code {job.exitCode}</span>}
           {job.by && <span>{decisionOf(job)} by {job.by}</span>}
           {job.decidedAt && <span>decided at {clock(job.decidedAt)}</span>}
+          <ForgeLinks of={job} />
           {standalone && may('READ') && <a class="link" href={conversationOf(job)}>Conversation</a>}
           {standalone && <ThreadLink chain={job.chain} handle={job.handle} />}
         </p>

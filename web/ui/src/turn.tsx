@@ -108,7 +108,7 @@ function Said({ message: { type, from, data } }: { message: Message }): Componen
   const { text, subject, quoted, question, reply } = (data ?? {}) as Record<string, unknown>
   if (type === 'a2a_request' && typeof question === 'string') return <Markdown text={question} />
   if (type === 'a2a_message' && reply !== undefined) return <Body data={reply} />
-  if (!/^(web|email|slack):/.test(from ?? '') || typeof text !== 'string') return data !== null && <Body data={data} />
+  if (!/^(web|email|slack|repository):/.test(from ?? '') || typeof text !== 'string') return data !== null && <Body data={data} />
   return <>{typeof subject === 'string' && subject && <p class="subject">{subject}</p>}{text && <p class="verbatim">{text}</p>}{typeof quoted === 'string' && <Quoted text={quoted} />}</>
 }
 
