@@ -82,6 +82,8 @@ func (h *humans) read(role *Role, fields strictyaml.Map, providers map[string]Pr
 	if n, ok := fields.Get("sandbox"); ok {
 		role.Sandbox = readSandbox(n, *role, providers)
 	}
+
+	role.readRepository(fields)
 }
 
 func (h *humans) readSlackUser(n strictyaml.Place, handle string) string {

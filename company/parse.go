@@ -249,7 +249,6 @@ func readRole(n strictyaml.Place, people *humans, lines map[string]int, named de
 	role.readBind(fields)
 	role.readApprovalTitles(fields)
 	people.read(&role, fields, named.providers)
-	role.readRepository(fields)
 	if broken, has := fields.Get("when_broken"); has {
 		role.Again = readWhenBroken(broken)
 	}

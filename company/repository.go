@@ -125,7 +125,7 @@ func readRepositorySpec(n strictyaml.Place) *events.RepositorySpec {
 
 func requireForgeSecret(fields strictyaml.Map, key string) string {
 	name := requireSecretName(fields, key)
-	if n, _ := fields.Get(key); ValidSecret(name) && forgeToken.MatchString(name) {
+	if n, has := fields.Get(key); has && ValidSecret(name) && forgeToken.MatchString(name) {
 		n.Refuse("is a token, and the company document is stored in the event log", "store the value on the nodes, and write only its name here")
 	}
 	return name
