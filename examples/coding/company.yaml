@@ -1,0 +1,15 @@
+# A labelled issue becomes a pull request. See docs/howto/pull-requests.md.
+company: {name: Acme}
+providers:
+  anthropic: {key: anthropic-key}
+roles:
+  - handle: dev
+    runner: {sandbox: {}, prompt: Run the tests before you finish. Do not push or rebase.}
+    concurrency: 30
+    confine: bwrap
+    network: none
+    sandbox:
+      command: [claude, -p, --allowedTools, "Bash,Edit,Write"]
+      placement: any
+      model_provider: anthropic
+    repository: {url: "https://git.example/team/shop", api: gitea, token: forge, label: agent}
