@@ -184,8 +184,8 @@ func decodeAnthropic(body []byte) (reply, error) {
 		Details struct{ Category, Explanation string } `json:"stop_details"`
 		Error   *failure
 	}
-	if err := json.Unmarshal(body, &message); err != nil || message.Error != nil || message.Content == nil && message.Ended == "" {
-		return reply{failed: message.Error}, err
+	if err := json.Unmarshal(body, &message); err != nil || message.Error.ifStated() != nil || message.Content == nil && message.Ended == "" {
+		return reply{failed: message.Error.ifStated()}, err
 	}
 	m, err := readBlocks(message.Content)
 	r := reply{message: &m, ended: message.Ended}

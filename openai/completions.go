@@ -93,13 +93,13 @@ func decodeCompletion(body []byte) (reply, error) {
 		Error *failure `json:"error"`
 	}
 	if err := plainjson.Unmarshal(body, &answer); err != nil || len(answer.Choices) == 0 {
-		return reply{failed: answer.Error}, err
+		return reply{failed: answer.Error.ifStated()}, err
 	}
 	choice := answer.Choices[0]
 	m := ChatMessage{Content: choice.Message.Content, Calls: choice.Message.Calls, written: choice.Message.written}
 	r := reply{message: &m, ended: choice.reason(), refusal: m.refusal()}
 	for _, f := range []*failure{answer.Error, choice.Error} {
-		if f != nil && (f.Code != 0 || f.Message != "" || endingOf(r.ended) == brokeDown) { // some servers always write an empty one
+		if f != nil && (f.stated || endingOf(r.ended) == brokeDown) {
 			r.failed = f
 		}
 	}

@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/model/answer"
 )
 
 // ErrContextLength matches the error of a request that is too large for the model. A shorter one may succeed.
@@ -61,10 +63,21 @@ type failure struct {
 	Message string
 	Detail  string // the field at fault, and the error that a router got from its provider; never shown
 	Flagged bool   // a router says that a filter or the model has declined the request
+
+	stated bool // it is not the empty error that some servers always write
+}
+
+// ifStated returns f, or nil if it reports no error.
+func (f *failure) ifStated() *failure {
+	if f == nil || !f.stated {
+		return nil
+	}
+	return f
 }
 
 // UnmarshalJSON implements json.Unmarshaler. What it cannot read it leaves out.
 func (f *failure) UnmarshalJSON(text []byte) error {
+	f.stated = answer.IsError(text)
 	if json.Unmarshal(text, &f.Message) == nil {
 		return nil
 	}

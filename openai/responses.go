@@ -147,10 +147,10 @@ func decodeResponse(body []byte) (reply, error) {
 		Incomplete struct{ Reason string } `json:"incomplete_details"`
 	}
 	if err := json.Unmarshal(body, &response); err != nil || response.Status == "" && response.Output == nil {
-		return reply{failed: response.Error}, err
+		return reply{failed: response.Error.ifStated()}, err
 	}
 	m, refusal, err := readItems(response.Output)
-	r := reply{message: &m, refusal: refusal, failed: response.Error}
+	r := reply{message: &m, refusal: refusal, failed: response.Error.ifStated()}
 	switch {
 	case response.Status == "failed":
 		r.ended = "error"

@@ -71,8 +71,8 @@ func (e *Endpoint) readStream(from *bufio.Reader, x exchange, silence *stallTime
 			break
 		}
 		if err == nil {
-			if f, failed := failureEvent(name, data); failed {
-				return nil, e.failedMidway(f)
+			if answer.Failed(name, data) {
+				return nil, e.failedMidway(failureIn(data))
 			}
 			last, err = add(data)
 		}
@@ -101,17 +101,6 @@ func (e *Endpoint) streamBroke(cause error, p *progress) error {
 		cause = classed{cause, ErrUnexplained}
 	}
 	return later("the stream of %s broke: %w", e.where(), cause)
-}
-
-// failureEvent returns the error that an event reports, if it does.
-func failureEvent(name string, data []byte) (f failure, failed bool) {
-	if name != "error" && !bytes.Contains(data, []byte(`"error"`)) {
-		return f, false
-	}
-	if event := objectIn(data); name != "error" && event["type"] != "error" && event["error"] == nil {
-		return f, false
-	}
-	return failureIn(data), true
 }
 
 // failedMidway is refused for an error within a stream. What the model wrote before a breakdown may be billed.

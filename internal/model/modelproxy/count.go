@@ -7,8 +7,6 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"regexp"
-	"slices"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/budget"
@@ -17,9 +15,6 @@ import (
 
 // statusOriginTimeout is Cloudflare's form of a gateway timeout.
 const statusOriginTimeout = 524
-
-// hasOutput matches a whole answer in which the model has written something.
-var hasOutput = regexp.MustCompile(`"(choices|content|output)"\s*:\s*\[\s*\{`)
 
 var usageReaders = map[string]func([]byte) *answer.Usage{
 	company.APIAnthropic: answer.AnthropicUsage,
@@ -55,8 +50,7 @@ func readAnswer(api string, body io.Reader) reading {
 		err = answer.ErrTooLong
 	}
 
-	r.began = hasOutput.Match(data) // some servers write an empty error into every answer
-	r.add(data)
+	r.add("", data)
 	r.broken = err
 	r.final = err == nil
 
@@ -66,7 +60,7 @@ func readAnswer(api string, body io.Reader) reading {
 func (r *reading) readEvents(from *bufio.Reader) error {
 	events := answer.NewEventReader(from, func() error { return nil })
 	for {
-		_, data, err := events.Next()
+		name, data, err := events.Next()
 		switch {
 		case errors.Is(err, io.EOF):
 			r.final = r.final || r.api == company.APIChat // its chunks have no type
@@ -74,16 +68,19 @@ func (r *reading) readEvents(from *bufio.Reader) error {
 		case err != nil:
 			return err
 		}
-		r.add(data)
+		r.add(name, data)
 	}
 }
 
 // add takes in one event, or a whole answer.
-func (r *reading) add(data []byte) {
+func (r *reading) add(name string, data []byte) {
 	r.size += len(data)
-	has := func(text string) bool { return bytes.Contains(data, []byte(text)) }
-	r.began = r.began || has(`"delta"`) || has(`"item"`)
-	if !has(`"usage"`) && !has(`"error"`) {
+	if !r.began { // a later error makes nothing free
+		outcome := answer.OutcomeOf(name, data)
+		r.began = outcome.Wrote
+		r.failed = r.failed || outcome.Failed
+	}
+	if !bytes.Contains(data, []byte(`"usage"`)) {
 		return
 	}
 
@@ -92,7 +89,6 @@ func (r *reading) add(data []byte) {
 		part
 		Type              string
 		Message, Response part
-		Error             json.RawMessage
 		Choices           []part
 	}
 	_ = json.Unmarshal(data, &event) // a member of another type must not spoil the rest
@@ -105,8 +101,6 @@ func (r *reading) add(data []byte) {
 		}
 	}
 
-	hasError := !slices.Contains([]string{"", "null", "false", `""`, "{}"}, string(event.Error))
-	r.failed = r.failed || hasError || event.Type == "error" || event.Type == "response.failed"
 	switch event.Type {
 	case "message_delta":
 		r.final = r.final || event.Usage["output_tokens"] != nil
