@@ -97,7 +97,7 @@ var proxyCount = regexp.MustCompile(`^job-\w+\.\d+\.sb-\w+\.usage$`)
 // charged judges an attempt's totals: a holder of the seat wrote them all, and a number has one total.
 func (a *Auditor) charged(rec events.Recorded, e events.UsageCharged) {
 	ofLaunch := strings.HasPrefix(e.Attempt, events.JobRecorded{}.ID())
-	if e.Number == 2 && proxyCount.MatchString(e.Attempt) { // the final count of a model proxy, which the sandbox's own node charges
+	if proxyCount.MatchString(e.Attempt) { // the waiter and the sandbox's own node charge it too
 		return
 	}
 	if !a.byHolder(rec, RuleUsage, e.Handle, "a charge") || ofLaunch {

@@ -51,6 +51,7 @@ func (c *Company) checkBudgets(roles strictyaml.Place) {
 	places, _ := roles.List(maxRoles)
 	for i, r := range c.Roles {
 		r.warnAgent(places[i])
+		r.checkSandboxPrice(places[i])
 		c.warnSeatTools(r, places[i])
 		covers := func(u budget.Unit) bool {
 			return slices.ContainsFunc(slices.Concat(c.Budget, r.Budget), func(c budget.Cap) bool { return c.Unit == u })

@@ -149,7 +149,7 @@ func (s ToolServer) mayMatch(entry string) bool {
 }
 
 func readSandbox(n strictyaml.Place, role Role, providers map[string]Provider) *events.SandboxSpec {
-	fields, ok := n.Fields("command", "provider", "env", "timeout", "keep", "lost_after", "placement", "retries", "model_provider")
+	fields, ok := n.Fields("command", "provider", "env", "timeout", "keep", "lost_after", "placement", "retries", "model_provider", "models")
 	if !ok {
 		return nil
 	}

@@ -9,10 +9,14 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
-// readSandboxModel reads sandbox.model_provider. The rest of s must have been read.
+// readSandboxModel reads sandbox.model_provider and sandbox.models. The rest of s must have been read.
 func readSandboxModel(s *events.SandboxSpec, fields strictyaml.Map, declared map[string]Provider) {
 	n, ok := fields.Get("model_provider")
+	models, listed := fields.Get("models")
 	if !ok {
+		if listed {
+			models.Refuse("needs model_provider, whose proxy enforces it", "add model_provider, or remove models")
+		}
 		return
 	}
 	switch {
@@ -24,8 +28,30 @@ func readSandboxModel(s *events.SandboxSpec, fields strictyaml.Map, declared map
 
 	p := providerOf(n, declared)
 	s.Model = &events.ModelProviderSpec{Name: p.Name, API: p.API, URL: p.URL, Key: p.Key, Headers: p.Headers}
+	if listed {
+		s.Model.Models = readSandboxModels(models)
+	}
 	if env, ok := fields.Get("env"); ok {
 		checkModelEnv(env, s)
+	}
+}
+
+const maxSandboxModels = 16
+
+func readSandboxModels(n strictyaml.Place) []string {
+	names, ok := n.Texts(maxSandboxModels)
+	if ok && (len(names) == 0 || slices.Contains(names, "")) {
+		n.Refuse("lacks a model's name", "write models: [NAME], with the name that the provider uses")
+	}
+	return names
+}
+
+// checkSandboxPrice refuses a price that leaves the command free to choose a dearer model. It does so without a usd cap too,
+// because the cap of another seat can cover the work. at is where the role was read.
+func (r Role) checkSandboxPrice(at strictyaml.Place) {
+	proxied := r.Sandbox != nil && r.Sandbox.Model != nil
+	if proxied && r.Price != nil && len(r.Sandbox.Model.Models) == 0 {
+		at.Refuse(r.Handle+" has a price, and its sandbox could ask a dearer model", "write models: [NAME] into the sandbox, with the models that cost at most that price")
 	}
 }
 

@@ -14,8 +14,8 @@ providers: {own: {api: openai-chat, url: "http://localhost:1", key: own-key, hea
 roles: [{handle: dev, runner: {exec: [sh]}, confine: bwrap, secrets: {a: own-key, b: pass, c: git}, %s sandbox: {command: [sh], model_provider: %s}}]`
 	const closed = "network: none,"
 	for _, c := range []struct{ role, sandbox, want string }{
-		{closed, "anthropic", "&{anthropic anthropic   map[]}"},
-		{closed, `own, env: {GIT: "${secret:c}"}`, "&{own openai-chat http://localhost:1 own-key map[X-Pass:${secret:pass}]}"},
+		{closed, "anthropic", "&{anthropic anthropic   map[] []}"},
+		{closed, `own, env: {GIT: "${secret:c}"}`, "&{own openai-chat http://localhost:1 own-key map[X-Pass:${secret:pass}] []}"},
 		{"", "own", "needs the role's network"},
 		{"", "own, provider: [ssh.py]", "only in a local sandbox"},
 		{closed, "antropic", "write anthropic"},
@@ -24,7 +24,9 @@ roles: [{handle: dev, runner: {exec: [sh]}, confine: bwrap, secrets: {a: own-key
 		{closed, `own, env: {K: "${secret:a}"}`, "K would give the command a secret"},
 		{closed, `own, env: {K: "x ${secret:b}"}`, "K would give the command a secret"},
 		{closed + "budget: {usd: {day: 1}},", "own", "has no price"},
-		{closed + "budget: {usd: {day: 1}}, price: {input: 1, output: 1},", "own", "&{own"},
+		{closed + "budget: {usd: {day: 1}}, price: {input: 1, output: 1},", "own, models: [a, b]", "[a b]}"},
+		{closed + "price: {input: 1, output: 1},", "own", "could ask a dearer model"},
+		{closed, "own, models: []", "lacks a model's name"},
 	} {
 		read, err := company.Parse("f", fmt.Appendf(nil, document, c.role, c.sandbox))
 		got := fmt.Sprint(err)

@@ -9,4 +9,6 @@ type ModelProviderSpec struct {
 	URL     string            `json:"url,omitempty"`
 	Key     string            `json:"key,omitempty"`
 	Headers map[string]string `json:"headers,omitempty"`
+	// Models are those that the command may ask. The first replaces any other.
+	Models []string `json:"models,omitempty"`
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
@@ -28,14 +29,7 @@ const (
 func (n *Node) wireSandboxes(meter *meter.Meter) (sandbox.Provider, *sandbox.Fleet, *sandbox.Router, module) {
 	reader := jobhost.Reader{Store: n.Store}
 	cfg := sandbox.LocalConfig{Secrets: n.secret, Hidden: n.hidden, Frozen: n.frozen, Send: n.shell.Send, InUse: reader.InUse, Log: n.Log}
-	cfg.Counted = func(ctx context.Context, ref sandbox.Ref, usage events.Usage) error {
-		j, err := reader.Get(ctx, ref.Seat, ref.Job)
-		if err != nil && !refusal.Is(err, refusal.UnknownJob) { // the job of an erased customer is charged without her
-			return err
-		}
-
-		return meter.LaunchCorrected(ctx, ref.Seat, launchName(ref), j.Baggage.Party, usage)
-	}
+	cfg.Counted = chargeLaunch(reader, meter.LaunchCorrected)
 
 	if n.SeatsDir != "" {
 		cfg.Dir, cfg.DataDir = filepath.Join(n.SeatsDir, sandboxesDir), filepath.Dir(n.SeatsDir)
@@ -51,7 +45,8 @@ func (n *Node) wireSandboxes(meter *meter.Meter) (sandbox.Provider, *sandbox.Fle
 	}
 	waiter := jobhost.NewWaiter(jobhost.WaiterDeps{
 		Reader: reader, Sandboxes: sandboxes, Send: n.shell.Send, Log: n.Log,
-		Polled: func(s sandbox.State) { n.Metrics.SandboxPolled(string(s)) },
+		Counted: chargeLaunch(reader, meter.LaunchPolled),
+		Polled:  func(s sandbox.State) { n.Metrics.SandboxPolled(string(s)) },
 	})
 
 	return sandboxes, fleet, router, module{
@@ -59,6 +54,18 @@ func (n *Node) wireSandboxes(meter *meter.Meter) (sandbox.Provider, *sandbox.Fle
 		preflight: n.checkSandbox,
 		duties:    []duty.Duty{{Name: dutySandboxWaiter, Every: waiter.Interval(), Tick: waiter.Tick}},
 		peers:     []func(){func() { router.Serve(n.bus, n.self) }, func() { fleet.Serve(n.bus) }},
+	}
+}
+
+// chargeLaunch returns a function that charges a count to the launch's seat and party.
+func chargeLaunch(reader jobhost.Reader, charge func(ctx context.Context, seat, id, party string, count budget.Count) error) sandbox.Charge {
+	return func(ctx context.Context, ref sandbox.Ref, count budget.Count) error {
+		j, err := reader.Get(ctx, ref.Seat, ref.Job)
+		if err != nil && !refusal.Is(err, refusal.UnknownJob) { // the job of an erased customer is charged without her
+			return err
+		}
+
+		return charge(ctx, ref.Seat, launchName(ref), j.Baggage.Party, count)
 	}
 }
 

@@ -2,7 +2,7 @@
 # Runs Codex in a sandbox that has model_provider. The brief is on stdin, and the arguments go to `codex exec`.
 #
 # Codex's own sandbox is off, because it would forbid commits; the role's confine and network apply instead.
-# Web search is off, because it runs at the provider, where the role's network has no effect.
+# Web search is off, because it runs at the provider, and the proxy would remove it.
 set -eu
 : "${JOB_MODEL_URL:?write model_provider into the sandbox of this role}"
 

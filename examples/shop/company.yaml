@@ -152,9 +152,10 @@ roles:
     network: [github.com, registry.npmjs.org] # the repository, and what the tests download
     secrets: {repository: repository-url}
     sandbox:
-      command: [on-branch.sh, claude, -p, --max-budget-usd, "5", --allowedTools, "Bash,Edit,Write"]
+      command: [on-branch.sh, claude, -p, --model, claude-sonnet-4-6, --max-budget-usd, "5", --allowedTools, "Bash,Edit,Write"]
       env: {REPOSITORY: "${secret:repository}"}
       model_provider: anthropic # the node attaches the key, and counts the tokens at the role's price
+      models: [claude-sonnet-4-6] # the coder can ask no dearer one
       timeout: 2h
 
   - handle: reporter

@@ -64,7 +64,7 @@ func (l *Ledger) Apply(e events.Event, at time.Time) {
 		maps.DeleteFunc(l.days, func(d date, _ map[string]events.Usage) bool { return d < day-counterDays })
 		maps.DeleteFunc(l.reflections, func(d date, _ map[string]Reflection) bool { return d < day-counterDays })
 		maps.DeleteFunc(l.parties, func(d date, _ map[partyKey]events.Usage) bool { return d < day-partyDays })
-		maps.DeleteFunc(l.attempts, func(_ attemptKey, a attempt) bool { return a.Shares[len(a.Shares)-1].Day < day-attemptDays })
+		maps.DeleteFunc(l.attempts, func(k attemptKey, a attempt) bool { return a.Shares[len(a.Shares)-1].Day < day-k.days() })
 		maps.DeleteFunc(l.chains, func(_ string, c *chain) bool { return c.Day < day-chainDays })
 	}
 	switch e := e.(type) {

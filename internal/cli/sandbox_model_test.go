@@ -29,6 +29,7 @@ const (
 type proxiedSeat struct {
 	*running
 	dataDir string
+	priced  bool
 }
 
 func startProxiedSeat(t *testing.T, m *countingModel, caps, sandbox string) proxiedSeat {
@@ -45,17 +46,22 @@ func startProxiedSeat(t *testing.T, m *countingModel, caps, sandbox string) prox
 	t.Setenv("ANTHROPIC_BASE_URL", model.URL)
 	t.Setenv("ANTHROPIC_API_KEY", proxiedKey)
 
+	var price string
+	if strings.Contains(sandbox, "models:") {
+		price = "price: {input: 1, output: 1},"
+	}
+
 	document := fileOf(t, "company.yaml", fmt.Sprintf(`company: {name: Acme}
 providers: {openai: {url: "%s/v1", key: model-key}}
-roles: [{handle: dev, runner: {sandbox: {}}, confine: bwrap, network: none, price: {input: 1, output: 1}, budget: {%s}, sandbox: {%s}}]
-`, model.URL, caps, sandbox))
+roles: [{handle: dev, runner: {sandbox: {}}, confine: bwrap, network: none, %s budget: {%s}, sandbox: {%s}}]
+`, model.URL, price, caps, sandbox))
 	dir := t.TempDir()
 	node := startProgram(t, os.Args[0], "run", "--data-dir", dir, "--api-listen", "127.0.0.1:0", "--company", document,
 		"--secrets-dir", filepath.Dir(fileOf(t, "model-key", proxiedKey)))
 	node.awaitHeld(0, 1, startLimit)
 	node.must(nil, "send", "dev", "--data", `{"text":"Look around."}`)
 
-	return proxiedSeat{node, dir}
+	return proxiedSeat{node, dir, price != ""}
 }
 
 // job returns the id of the seat's one job.
@@ -78,10 +84,10 @@ func (s proxiedSeat) ended(t *testing.T) (shown string) {
 }
 
 func (s proxiedSeat) wantCharged(t *testing.T, answers int64) {
-	fleettest.Eventually(t, time.Minute, "the launch is charged", func() bool { return s.usage("dev").Input > 0 })
+	fleettest.Eventually(t, time.Minute, "the launch is charged", func() bool { return s.usage("dev").Input >= answers*answerInput })
 	u := s.usage("dev")
 	want := [3]int64{answers * answerInput, answers * answerCached, answers * answerOutput}
-	if [3]int64{u.Input, u.Cached, u.Output} != want || u.Unreported != 0 || u.USD == 0 {
+	if [3]int64{u.Input, u.Cached, u.Output} != want || u.Unreported != 0 || (u.USD > 0) != s.priced {
 		t.Errorf("charged %+v for %d answers", u, answers)
 	}
 }
@@ -103,7 +109,7 @@ func TestSandboxModelIsChargedHoweverItEnds(t *testing.T) {
 	if _, err := exec.LookPath("curl"); err != nil {
 		t.Skip(err)
 	}
-	const sandbox = `model_provider: openai, command: [sh, -c, "while curl -sf -d {} $OPENAI_BASE_URL/responses; do :; done; sleep 600"]`
+	const sandbox = `model_provider: openai, models: [m], command: [sh, -c, "while curl -sf -d {} $OPENAI_BASE_URL/responses; do :; done; sleep 600"]`
 	t.Run("cancelled", func(t *testing.T) {
 		s := startProxiedSeat(t, &countingModel{script: []string{"done"}}, "tokens: {month: 2000}", sandbox)
 		id := s.job(t)
@@ -149,14 +155,17 @@ func TestSandboxedAgentsNeverHoldTheKey(t *testing.T) {
 			if s.stored(proxiedKey) || !s.stored("Look around.") {
 				t.Error("the streams have the key, or were not searched")
 			}
+			if strings.Contains(shown, "tenure: the model proxy") {
+				t.Errorf("the proxy does not know all that the agent sends:\n%s", shown)
+			}
 			if m.saw(0, `"type":"web_search`) {
 				t.Error("it asked for the provider's web search")
 			}
 		})
 		t.Run(agent+" at a cap", func(t *testing.T) {
 			m := &countingModel{script: []string{fmt.Sprintf(c.shell, "true")}}
-			s := startProxiedSeat(t, m, "tokens: {month: 2000}", c.sandbox)
-			if shown := s.ended(t); !strings.Contains(shown, "has used the room") || m.answers.Load() != 2 {
+			s := startProxiedSeat(t, m, "tokens: {month: 2000}", c.sandbox+", models: [cheap]")
+			if shown := s.ended(t); !strings.Contains(shown, "has used the room") || m.answers.Load() != 2 || !m.saw(0, `"model":"cheap"`) {
 				t.Errorf("after %d answers:\n%s", m.answers.Load(), shown)
 			}
 			s.wantCharged(t, 2)

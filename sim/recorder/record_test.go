@@ -72,7 +72,7 @@ func (f *fleet) apply(reason string, roles ...string) {
 		"imaps://imap.shop.example", "imap://localhost", "smtps://smtp.shop.example", "smtp://localhost", // the stand-in has no public certificate
 		"https://shop.example/api", "http://shop.example/api",
 		"    confine: bwrap", "    # confine: bwrap", "    network:", "    # network:", // no program runs
-		"      model_provider:", "      # model_provider:",
+		"      model_provider:", "      # model_provider:", "      models:", "      # models:",
 		"    lease_ttl: 6s", "    # lease_ttl: 6s", // without support, the seats divide evenly, and no node has room for a move
 		"\nroles:\n", "\nintegrations:\n  accounts: {exec: [sync-accounts], every: 24h}\n\nroles:\n",
 	).Replace(string(example)) + "\n" + designer + printer + strings.Join(roles, ""))

@@ -43,7 +43,7 @@ var samples = []string{
 	`roles: [{handle: a, runner: {exec: [a]}, learning: {by: runner}, memory: {scope: seat}, seat_tools: [recall], when_broken: again, lease_ttl: 1m}]`,
 	`roles: [{handle: a, runner: {exec: [a]}, secrets: {a: b}, env: {A: b}, user: u, dir: /a, limits: {memory: 1GB, cpu: 1, processes: 9}, confine: bwrap, network: [a.com]}]`,
 	`roles: [{handle: a, runner: {exec: [a]}, budget: {tokens: &w {day: 1, week: 1, month: 1}, usd: *w, turns: *w}, price: {input: 1, cached: 1, cache_write: 1, output: 1}}]`,
-	`roles: [{handle: a, runner: {exec: [a]}, confine: bwrap, network: none, sandbox: {command: [a], model_provider: openai}}]`,
+	`roles: [{handle: a, runner: {exec: [a]}, confine: bwrap, network: none, sandbox: {command: [a], model_provider: openai, models: [m]}}]`,
 	`roles: [{handle: a, runner: {exec: [a]}, rules: [{tool: send, when: "true", total: {of: args.n, per: user, day: 1, week: 1, month: 1}, then: deny, reason: r}]}]`,
 	`roles: [{handle: a, runner: {exec: [a]}, bind: {s__t: {customer: requester.user}}, issuers: ["token:shop"]}]`,
 	`roles: [{handle: a, runner: {exec: [a]}, approve: [send], sandbox: {command: [a], provider: [a], env: {A: b}, timeout: 1h, keep: 1h, lost_after: 1h}}]`,

@@ -74,28 +74,39 @@ func (m *Meter) left(l *budget.Ledger, c company.Company, now time.Time, w Work,
 	return admitted
 }
 
-// LaunchCounted charges what the model proxy of a launch has counted: an events.Usage in JSON. Without one, the launch
-// counts as unreported. Repeats add nothing.
+// LaunchCounted charges what the model proxy of a launch that has ended has counted: a budget.Count in JSON. Without one,
+// the launch counts as unreported. Repeats add nothing.
 func (m *Meter) LaunchCounted(ctx context.Context, seat, id, party string, usage []byte) {
-	var total *events.Usage
+	var count *budget.Count
 	record := id + ".usage"
-	if json.Unmarshal(usage, &total) != nil || total == nil {
-		total = &events.Usage{Unreported: 1}
+	if json.Unmarshal(usage, &count) != nil || count == nil {
+		count = &budget.Count{Usage: events.Usage{Unreported: 1}}
 		record = id + ".unknown" // so that it displaces no figures that come before or after it
 	}
 
+	number, total := count.Ended()
 	a := m.newAttempt(seat, "")
 	a.change(func() {
 		a.record.Attempt = record
 		a.record.Party = party
-		a.tally.AddTotal(*total)
+		a.record.Number = number - 1 // change adds one
+		a.tally.AddTotal(total)
 	})
 	a.End(ctx)
 }
 
-// LaunchCorrected stores the final count of a launch. That replaces the one of LaunchCounted, in whichever order they arrive.
-func (m *Meter) LaunchCorrected(ctx context.Context, seat, id, party string, total events.Usage) error {
-	m.outbox.put(events.UsageCharged{Handle: seat, Attempt: id + ".usage", Party: party, Number: 2, Total: total}, true)
+// LaunchPolled charges the count of a launch that may still run. It does not wait for the broker, and never fails.
+func (m *Meter) LaunchPolled(_ context.Context, seat, id, party string, count budget.Count) error {
+	number, total := count.Running()
+	m.outbox.put(events.UsageCharged{Handle: seat, Attempt: id + ".usage", Party: party, Number: number, Total: total}, false)
+
+	return nil
+}
+
+// LaunchCorrected stores the final count of a launch.
+func (m *Meter) LaunchCorrected(ctx context.Context, seat, id, party string, count budget.Count) error {
+	number, total := count.Ended()
+	m.outbox.put(events.UsageCharged{Handle: seat, Attempt: id + ".usage", Party: party, Number: number, Total: total}, true)
 	_, err := m.outbox.flush(ctx)
 
 	return err

@@ -58,7 +58,7 @@ func TestUnknownRoomIsNone(t *testing.T) {
 		behind := meter.New(r.store, r.fleet.Op, func() (company.Company, bool) { return c, true }, slog.New(slog.DiscardHandler))
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		if behind.LaunchCorrected(ctx, "dev", "job.1", "", events.Usage{}) == nil {
+		if behind.LaunchCorrected(ctx, "dev", "job.1", "", budget.Count{}) == nil {
 			t.Error("a count that is not stored may be deleted")
 		}
 
@@ -68,15 +68,26 @@ func TestUnknownRoomIsNone(t *testing.T) {
 	})
 }
 
-func TestTheFinalCountOfALaunchReplacesTheOther(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		m := startWith(t, level.Two, launching)
-		for range 2 {
-			m.LaunchCounted(t.Context(), "desk", "job.1", "", []byte(`{"input_tokens":30}`))
-			m.LaunchCorrected(t.Context(), "desk", "job.1", "", events.Usage{Input: 50})
-		}
-		if got := m.used(t); got.Input != 50 {
-			t.Errorf("charged %+v", got)
-		}
-	})
+func TestTheNewestCountOfALaunchStands(t *testing.T) {
+	for order, want := range map[string]int64{"w": 10, "wh": 90, "hw": 90, "Wh": 20, "hWw": 20, "whWf": 50, "fWhwf": 50} {
+		synctest.Test(t, func(t *testing.T) {
+			m := startWith(t, level.Two, launching)
+			for _, writer := range order {
+				switch writer {
+				case 'w': // the waiter
+					m.LaunchPolled(t.Context(), "desk", "job.1", "", budget.Count{Usage: events.Usage{Input: 90}, Settled: events.Usage{Input: 10}, Version: 3})
+				case 'h': // the holder, with the same count
+					m.LaunchCounted(t.Context(), "desk", "job.1", "", []byte(`{"input_tokens":90,"version":3}`))
+				case 'W': // a later poll
+					m.LaunchPolled(t.Context(), "desk", "job.1", "", budget.Count{Settled: events.Usage{Input: 20}, Version: 4})
+				case 'f': // the host's final count
+					m.LaunchCorrected(t.Context(), "desk", "job.1", "", budget.Count{Usage: events.Usage{Input: 50}, Version: 6})
+				}
+			}
+
+			if room, err := m.Headroom(t.Context(), "desk", ""); err != nil || room.Tokens != 1000-want {
+				t.Errorf("%s: %+v is left, %v", order, room, err)
+			}
+		})
+	}
 }

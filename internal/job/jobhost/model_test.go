@@ -18,7 +18,8 @@ type proxied struct{ sandbox.Provider }
 func (p proxied) Poll(ctx context.Context, ref sandbox.Ref, ttl time.Duration) (sandbox.Status, error) {
 	s, err := p.Provider.Poll(ctx, ref, ttl)
 	if s.State == sandbox.Running {
-		s.Usage = asJSON(events.Usage{Input: map[bool]int64{false: 5, true: 7}[ref.Seal]})
+		used := events.Usage{Input: map[bool]int64{false: 5, true: 7}[ref.Seal]}
+		s.Usage = asJSON(budget.Count{Usage: used, Settled: used, Version: int(used.Input)})
 	}
 	return s, err
 }
@@ -36,7 +37,9 @@ func TestProxiedLaunchIsChargedHoweverItEnds(t *testing.T) {
 		"retired":                {func(r *rig, _ string) { r.removeDev(); r.must(r.operate(retireDev)) }, 7, 0},
 		"silent":                 {func(r *rig, _ string) { r.boxes.Silence(true) }, 5, 1},
 		"deleted":                {func(r *rig, _ string) { r.must(nil, r.boxes.Stop(r.t.Context(), r.boxes.Live()[0])) }, 5, 1},
-		"cancelled while silent": {func(r *rig, id string) { r.boxes.Silence(true); r.must(r.decide(id, job.Cancel)) }, 0, 1},
+		"cancelled while silent": {func(r *rig, id string) { r.boxes.Silence(true); r.must(r.decide(id, job.Cancel)) }, 5, 1},
+		"lost with its waiter":   {func(r *rig, _ string) { r.boxes.Silence(true); r.takeOver() }, 5, 1},
+		"lost before its waiter": {func(r *rig, _ string) { r.boxes.Silence(true); r.Advance(r.TTL); r.takeOver() }, 5, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onOneNode(t, func(r *rig) {

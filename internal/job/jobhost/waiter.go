@@ -25,12 +25,13 @@ type WaiterDeps struct {
 	Sandboxes sandbox.Provider
 	Send      func(context.Context, events.Mail) (uint64, error)
 	Polled    func(sandbox.State) // observes each poll; the state is "" if it failed
+	Counted   sandbox.Charge
 	Log       *slog.Logger
 }
 
 // Waiter is the duty sandbox-waiter. It polls the fleet's running sandboxes, which keeps them alive, and tells their
 // seats by control mail when a launch ends. It stops a launch that is past its timeout if no holder does. It writes no
-// records, so two waiters at once do no harm.
+// job, and repeated charges add nothing, so two waiters at once do no harm.
 type Waiter struct {
 	WaiterDeps
 	leaseTTL time.Duration
@@ -54,6 +55,8 @@ type watch struct {
 	status  sandbox.Status // the latest answer
 	failure error          // of the latest poll
 	silence time.Duration  // since that answer, counting only time in which the waiter worked
+
+	charged events.Usage // belongs to the poll that is under way
 
 	overdue bool // an earlier round found it past its timeout, so a holder has had time to stop it
 	over    bool // it is overdue, and known not to run
@@ -210,6 +213,8 @@ func (w *Waiter) poll(ctx context.Context, x *watch, slots chan struct{}, stop b
 		r.status, r.err = w.Sandboxes.Poll(ctx, x.ref, sandbox.LostAfter(x.ref.Spec, w.leaseTTL))
 	}
 	<-slots
+	w.charge(ctx, x, r.status.Usage)
+
 	if ctx.Err() != nil {
 		return
 	}

@@ -35,7 +35,7 @@ type LocalConfig struct {
 	// InUse reports whether an open job still has the sandbox.
 	InUse func(context.Context, Ref) (bool, error)
 	// Counted charges what the model proxy of a launch has counted in all, in place of any earlier charge.
-	Counted func(ctx context.Context, ref Ref, usage events.Usage) error
+	Counted Charge
 	Log     *slog.Logger
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/isolation/isolationtest"
+	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
 
@@ -33,7 +34,7 @@ func startNode(t *testing.T, dataDir string, inUse bool) node {
 		Hidden:  func() []string { return []string{dataDir} },
 		Send:    func(_ context.Context, m events.Mail) (uint64, error) { n.mail <- m; return 1, nil },
 		InUse:   func(context.Context, sandbox.Ref) (bool, error) { return inUse, nil },
-		Counted: func(_ context.Context, _ sandbox.Ref, usage events.Usage) error { n.counts <- usage; return nil },
+		Counted: func(_ context.Context, _ sandbox.Ref, c budget.Count) error { n.counts <- c.Usage; return nil },
 		Log:     slog.New(slog.NewTextHandler(t.Output(), nil)),
 	})
 	ctx, cancel := context.WithCancel(t.Context())

@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/model/modelproxy"
 	"github.com/seat-tenure/tenure/internal/model/provider"
 	"github.com/seat-tenure/tenure/internal/support/egress"
@@ -23,12 +24,15 @@ const (
 	countFile = "usage.json"
 	// answerGrace is how long a keeper still reads the model's answers after its command has exited.
 	answerGrace = 30 * time.Second
-	// correctFor is how long after its start a launch's charge can be corrected. The ledger forgets a charge after two
-	// days, and would then add the correction to it.
-	correctFor = 46 * time.Hour
+	// correctFor is how long after its start a launch's charge can be corrected. The ledger forgets a charge a day
+	// later, and would then add the correction to it.
+	correctFor = (budget.CountDays - 1) * 24 * time.Hour
 	// dummyKey is for clients that do not start without a key.
 	dummyKey = "attached-by-the-node"
 )
+
+// Charge charges what the model proxy of a launch has counted, in place of any older count.
+type Charge func(context.Context, Ref, budget.Count) error
 
 // Ending returns the Ref for the last poll before a launch is stopped. After that poll its model proxy refuses all
 // requests, so the usage in the answer misses none.
@@ -53,7 +57,7 @@ func (get Secrets) model(ctx context.Context, spec *events.ModelProviderSpec, va
 		return nil, fmt.Errorf("%s would give the command a secret of the provider %s; remove it from sandbox.env", name, spec.Name)
 	}
 
-	return &modelproxy.Config{API: spec.API, URL: access.URL, Header: access.Header, Secrets: access.Secrets}, nil
+	return &modelproxy.Config{API: spec.API, URL: access.URL, Header: access.Header, Secrets: access.Secrets, Models: spec.Models}, nil
 }
 
 // keeperEnv returns the keeper's environment. The model's key and the repository's secret reach it on stdin alone, so /proc
@@ -72,10 +76,14 @@ func (k *keeper) serveModel(ctx context.Context, dir string, proxy *egress.Proxy
 	refusals := &egress.Refusals{Hide: child.Hide{k.hide}, Report: func(request, _ string) {
 		fmt.Fprintf(k.refusals, "tenure: refused a request for %s\n", request)
 	}}
+	changes := &egress.Refusals{Hide: child.Hide{k.hide}, Report: func(how, _ string) {
+		fmt.Fprintf(k.refusals, "tenure: the model proxy %s\n", how)
+	}}
 	k.model = modelproxy.New(ctx, *k.Model, modelproxy.Deps{
 		Transport: provider.Transport(),
-		Store:     func(used events.Usage) error { return storeJSON(filepath.Join(dir, countFile), used) },
+		Store:     func(used budget.Count) error { return storeJSON(filepath.Join(dir, countFile), used) },
 		Refused:   func(path, why string) { refusals.Add(path+": "+why, "") }, // one path can be refused for several reasons
+		Changed:   func(how string) { changes.Add(how, "") },
 	})
 	proxy.Own = k.model
 
@@ -91,7 +99,7 @@ func (k *keeper) serveModel(ctx context.Context, dir string, proxy *egress.Proxy
 // counted replaces the usage that the command states with the model proxy's, if there is one.
 func (k *keeper) counted(s Status) Status {
 	if k.model != nil {
-		s.Usage, _ = json.Marshal(k.model.Usage()) // numbers always encode
+		s.Usage, _ = json.Marshal(k.model.Count()) // numbers always encode
 	}
 	return s
 }
@@ -105,7 +113,7 @@ func lastCount(dir string) (usage json.RawMessage) {
 // chargeCount charges the final count of a sandbox that is about to be deleted. The holder may have an older count, or none,
 // because this node did not answer in time.
 func (l *Local) chargeCount(ctx context.Context, id string) error {
-	var usage events.Usage
+	var usage budget.Count
 	ref, unread := l.latest(id)
 	started, missing := os.Stat(filepath.Join(l.control(id), refFile))
 

@@ -42,7 +42,7 @@ func asking(t *testing.T, script string) (node, sandbox.Ref) {
 	ref := shell(`ask() { curl -s -o /dev/null -w '%{http_code} ' -d {} "$@" $ANTHROPIC_BASE_URL/v1/messages; }; ` + script)
 	ref.Spec.Confine = true
 	ref.Spec.Network = &events.NetworkSpec{}
-	ref.Spec.Model = &events.ModelProviderSpec{Name: "anthropic", API: "anthropic"}
+	ref.Spec.Model = &events.ModelProviderSpec{Name: "anthropic", API: "anthropic", Models: []string{"cheap"}}
 	n := startNode(t, t.TempDir(), true)
 	start(t, n, ref, sandbox.Input{Room: budget.Headroom{Tokens: 330, MicroUSD: budget.MaxAmount}})
 
@@ -57,10 +57,12 @@ func TestModelIsReachedInEachFormOfRequest(t *testing.T) {
 	n, ref := asking(t, `ask; ask --noproxy '*'; ask --proxytunnel; ask; echo '{}' >"$JOB_USAGE_FILE"
 cat /proc/[0-9]*/environ /proc/[0-9]*/cmdline | grep -c 'node-471[1]'`)
 	s := pollUntil(t, n, ref, ended)
-	if s.Stdout != "200 200 200 402 0\n" || !logHas("has used the room")(s) {
+	if s.Stdout != "200 200 200 402 0\n" || !logHas("has used the room")(s) || !logHas("asked cheap in place of")(s) {
 		t.Errorf("got %+v", s)
 	}
-	if string(s.Usage) != `{"input_tokens":300,"output_tokens":30,"unpriced_tokens":330}` {
+
+	const used = `"input_tokens":300,"output_tokens":30,"unpriced_tokens":330`
+	if string(s.Usage) != `{`+used+`,"settled":{`+used+`},"version":6}` {
 		t.Errorf("counted %s", s.Usage)
 	}
 }
@@ -109,7 +111,7 @@ func TestModelKeyIsChecked(t *testing.T) {
 }
 
 func TestModelUsageIsChargedBeforeItIsDeleted(t *testing.T) {
-	for age, want := range map[time.Duration]int{time.Hour: 1, 100 * time.Hour: 0} {
+	for age, want := range map[time.Duration]int{time.Hour: 1, budget.CountDays * 24 * time.Hour: 0} {
 		n, ref := asking(t, `ask; echo asked >&2; sleep 600`)
 		pollUntil(t, n, ref, logHas("asked"))
 		os.Chtimes(filepath.Join(n.Dir, ref.ID, "control", "launch.json"), time.Time{}, time.Now().Add(-age))

@@ -88,7 +88,7 @@ type Status struct {
 	Stdout   string          `json:"stdout,omitempty"`
 	Stderr   string          `json:"stderr,omitempty"`
 	Question string          `json:"question,omitempty"` // only with exit code 0
-	Usage    json.RawMessage `json:"usage,omitempty"`    // a JSON object: the arguments of the tool charge, or the events.Usage of a model proxy
+	Usage    json.RawMessage `json:"usage,omitempty"`    // a JSON object: the arguments of the tool charge, or the budget.Count of a model proxy
 	Why      string          `json:"why,omitempty"`      // explains a failure or a missing launch, if known
 }
 

@@ -18,7 +18,7 @@ var (
 // An account decides which requests a launch may make. From its admission on, a request is either open or in settled.
 type account struct {
 	room  budget.Headroom
-	store func(events.Usage) error // called under mu, so that totals are stored in order
+	store func(budget.Count) error // called under mu, so that totals are stored in order
 
 	mu        sync.Mutex
 	settled   budget.Tally
@@ -26,6 +26,7 @@ type account struct {
 	open      map[*request]struct{}
 	changed   chan struct{} // closed and replaced when a request is settled
 	sealed    bool
+	version   int // of the count
 }
 
 // total counts open requests at their estimates. The caller holds mu.
@@ -43,6 +44,11 @@ func (a *account) total() events.Usage {
 	}
 
 	return total
+}
+
+// count returns the account's present state. The caller holds mu.
+func (a *account) count() budget.Count {
+	return budget.Count{Usage: a.total(), Settled: a.settled.Total(), Version: a.version}
 }
 
 // admit opens a request. It waits while those that are open might use up the room.
@@ -73,7 +79,8 @@ func (a *account) tryAdmit(q *request) (again <-chan struct{}, _ error) {
 	}
 
 	a.open[q] = struct{}{}
-	if err := a.store(a.total()); err != nil {
+	a.version++
+	if err := a.store(a.count()); err != nil {
 		delete(a.open, q)
 		return nil, fmt.Errorf("the node cannot record the launch's usage: %w", err)
 	}
@@ -88,21 +95,22 @@ func (a *account) settle(q *request, c charge) {
 	delete(a.open, q)
 	a.settled.Add(c.Report)
 	a.estimated = a.estimated || c.estimated
-	_ = a.store(a.total()) // if it fails, the stored estimate stands, and the next admission tries again
+	a.version++
+	_ = a.store(a.count()) // if it fails, the stored estimate stands, and the next admission tries again
 
 	close(a.changed)
 	a.changed = make(chan struct{})
 }
 
-// Usage returns what the launch has used. Requests that are under way count at their estimates. Unreported is 1 if
+// Count returns what the launch has used. Requests that are under way count at their estimates. Unreported is 1 if
 // any figure is an estimate.
-func (a *account) Usage() events.Usage {
+func (a *account) Count() budget.Count {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.total()
+	return a.count()
 }
 
-// Seal refuses all further requests, so that Usage covers every request that the launch will ever have made.
+// Seal refuses all further requests, so that Count covers every request that the launch will ever have made.
 func (a *account) Seal() {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -2,8 +2,10 @@
 // tokens, and refuses further requests once the launch has used its room.
 //
 // The command is not trusted. A request counts at an estimate before it is sent, and only its answer can change that.
-// The proxy reads on for some minutes if the command hangs up. It does not restrict which model, or which of
-// the provider's own tools, a request names.
+// The proxy reads on for some minutes if the command hangs up.
+//
+// The provider gets only the parts of a request that allowed.go lists. So the command cannot have it run a tool, fetch
+// an address or read what the account stores, and cannot choose a model or a service that the role's price does not cover.
 package modelproxy
 
 import (
@@ -23,7 +25,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/model/answer"
 	"github.com/seat-tenure/tenure/internal/support/retry"
@@ -39,10 +40,12 @@ const (
 	abandonedFor = 5 * time.Minute
 )
 
-// The headers that pass. Others could choose another account or route at a gateway, or have the answer compressed.
+// The headers that pass. Others could choose another account or route at a gateway, or have the answer come
+// compressed or without its usage.
 var (
 	requestHeaders = regexp.MustCompile(`(?i)^(accept|user-agent|anthropic-(version|beta)|openai-beta|originator|(session|thread)[-_]id|` +
-		`x-(app|client-request-id|openai-subagent|openai-internal-codex-responses-lite)|x-(claude-code|codex)-.*)$`)
+		`x-(app|client-request-id|openai-subagent|openai-internal-codex-responses-lite)|x-claude-code-.*|` +
+		`x-codex-(beta-features|turn-(metadata|state)|[a-z-]+-id))$`)
 	answerHeaders = regexp.MustCompile(`(?i)^(content-type|retry-after(-ms)?|x-should-retry|(x-)?request-id|(anthropic|x)-ratelimit-.*|x-codex-.*|x-reasoning-included|openai-model)$`)
 )
 
@@ -52,6 +55,7 @@ type Config struct {
 	URL     string      // at which the provider generates answers
 	Header  http.Header // added to each request
 	Secrets []string    // removed from each answer
+	Models  []string    // that may be asked; the first replaces any other
 	Room    budget.Headroom
 }
 
@@ -59,9 +63,11 @@ type Config struct {
 type Deps struct {
 	Transport http.RoundTripper
 	// Store keeps the usage for the case that the process is killed. While it fails, no request is sent.
-	Store func(events.Usage) error
+	Store func(budget.Count) error
 	// Refused is told of each POST that the proxy does not send on.
 	Refused func(path, why string)
+	// Changed is told what the proxy has removed from a request, or replaced in it.
+	Changed func(how string)
 }
 
 // A Proxy serves one launch. It is safe for concurrent use. Close ends its goroutines.
@@ -89,7 +95,7 @@ func New(ctx context.Context, cfg Config, deps Deps) *Proxy {
 	return p
 }
 
-// Close seals the proxy, and waits for the answers that are under way. It cuts them off after grace. Then Usage is final.
+// Close seals the proxy, and waits for the answers that are under way. It cuts them off after grace. Then Count is final.
 func (p *Proxy) Close(grace time.Duration) {
 	p.Seal()
 	defer time.AfterFunc(grace, p.cutOff).Stop()
@@ -175,9 +181,12 @@ func (p *Proxy) accept(r *http.Request, to route) (_ *request, err error) {
 		return nil, refusedError{fmt.Errorf("a request may have %d bytes at most", maxBody), http.StatusRequestEntityTooLarge}
 	}
 
-	q, err := readRequest(to, body)
+	q, err := readRequest(to, p.cfg.Models, body)
 	if err != nil {
 		return nil, refusedError{err, http.StatusBadRequest}
+	}
+	for _, how := range q.notes {
+		p.deps.Changed(how)
 	}
 
 	err = p.admit(r.Context(), &q)

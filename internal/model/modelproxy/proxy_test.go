@@ -64,16 +64,16 @@ func proxyTo(t *testing.T, path string, room budget.Headroom, e endpoint) *model
 }
 
 // proxyWithDisk returns a proxy for the protocol of path, whose attempts to store its usage return disk.
-func proxyWithDisk(t *testing.T, path string, room budget.Headroom, e endpoint, disk error) *modelproxy.Proxy {
+func proxyWithDisk(t *testing.T, path string, room budget.Headroom, e endpoint, disk error, models ...string) *modelproxy.Proxy {
 	api := map[string]string{"messages": "anthropic", "responses": "openai-responses", "chat": "openai-chat"}[strings.Split(path, "/")[2]]
-	cfg := modelproxy.Config{API: api, URL: "http://model.invalid/base?v=1", Header: http.Header{"X-Api-Key": {key}}, Secrets: []string{key}, Room: room}
-	return modelproxy.New(t.Context(), cfg, modelproxy.Deps{Transport: e, Store: func(events.Usage) error { return disk }, Refused: func(string, string) {}})
+	cfg := modelproxy.Config{API: api, URL: "http://model.invalid/base?v=1", Header: http.Header{"X-Api-Key": {key}}, Secrets: []string{key}, Room: room, Models: models}
+	return modelproxy.New(t.Context(), cfg, modelproxy.Deps{Transport: e, Store: func(budget.Count) error { return disk }, Refused: func(string, string) {}, Changed: func(string) {}})
 }
 
 func post(ctx context.Context, p *modelproxy.Proxy, path, body string) *httptest.ResponseRecorder {
 	w := httptest.NewRecorder()
 	r := httptest.NewRequestWithContext(ctx, http.MethodPost, path, strings.NewReader(body))
-	r.Header = http.Header{"Authorization": {"dummy"}, "Accept-Encoding": {"zstd"}, "Anthropic-Beta": {"b"}}
+	r.Header = http.Header{"Authorization": {"dummy"}, "Accept-Encoding": {"zstd"}, "Anthropic-Beta": {"b"}, "X-Codex-Exclude": {"usage"}}
 	p.ServeHTTP(w, r)
 	return w
 }
@@ -103,6 +103,17 @@ func TestAnswersAreCounted(t *testing.T) {
 		"empty error":     {chat, 200, `data: {"error":""}`, estimate(15, 0, 5)},
 		"whole error":     {chat, 200, `{"error":{"code":502}}`, events.Usage{}},
 		"failed later":    {responses, 200, "data: {\"delta\":1}\n\n" + `data: {"type":"error"}`, estimate(15, 0, 10)},
+		"empty lists":     {chat, 200, `{"error":[],"choices":[]}`, estimate(15, 0, 9)},
+		"empty choice":    {chat, 200, `{"error":{"code":502},"choices":[{"message":{"role":"assistant","content":""}}]}`, events.Usage{}},
+		"choice's error":  {chat, 200, `data: {"choices":[{"delta":{"content":""},"error":{"code":502}}]}`, events.Usage{}},
+		"error and text":  {chat, 200, `{"error":"x","choices":[{"message":{"content":"a"}}]}`, estimate(15, 0, 18)},
+		"named error":     {messages, 200, "event: error\ndata: {}\n\n", events.Usage{}},
+		"message error":   {messages, 200, `{"type":"error","error":{"type":"overloaded_error"}}`, events.Usage{}},
+		"empty message":   {messages, 200, `{"error":{},"content":[]}`, estimate(15, 0, 9)},
+		"half a message":  {messages, 200, `{"error":"x","content":[{"text":"a"}]}`, estimate(15, 0, 13)},
+		"response error":  {responses, 200, `{"status":"failed","output":[]}`, events.Usage{}},
+		"empty response":  {responses, 200, `{"error":{"code":0},"output":[]}`, estimate(15, 0, 11)},
+		"half a response": {responses, 200, `{"error":"x","output":[{"type":"reasoning"}]}`, estimate(15, 0, 16)},
 		"redirect":        {chat, 307, ``, events.Usage{}},
 		"gateway timeout": {chat, 504, `<html>`, estimate(15, 0, 500)},
 		"no usage":        {chat, 200, `{"choices":[]}`, estimate(15, 0, 5)},
@@ -111,8 +122,8 @@ func TestAnswersAreCounted(t *testing.T) {
 	} {
 		p := proxyTo(t, c.path, uncapped, func(*http.Request) (int, io.Reader) { return c.status, iotest.OneByteReader(strings.NewReader(c.body)) })
 		w := post(t.Context(), p, c.path, question)
-		if w.Code != c.status || w.Body.String() != c.body || p.Usage() != c.want {
-			t.Errorf("%s: got %d %q and %+v, want %+v", name, w.Code, w.Body, p.Usage(), c.want)
+		if w.Code != c.status || w.Body.String() != c.body || p.Count().Usage != c.want {
+			t.Errorf("%s: got %d %q and %+v, want %+v", name, w.Code, w.Body, p.Count().Usage, c.want)
 		}
 	}
 }
@@ -125,8 +136,8 @@ func TestLostAnswersCountOnceConnected(t *testing.T) {
 			}
 			return 0, nil
 		})
-		if w := post(t.Context(), p, chat, question); strings.Contains(w.Body.String(), key) || p.Usage() != want {
-			t.Errorf("got %s and %+v, want %+v", w.Body, p.Usage(), want)
+		if w := post(t.Context(), p, chat, question); strings.Contains(w.Body.String(), key) || p.Count().Usage != want {
+			t.Errorf("got %s and %+v, want %+v", w.Body, p.Count().Usage, want)
 		}
 	}
 }
@@ -164,7 +175,6 @@ func TestRefusedRequestsAreNotSent(t *testing.T) {
 		{path: responses + "/../files", want: 403},
 		{path: "/v1%2Fresponses", want: 403},
 		{body: `{"backgroun\u0064": true}`, want: 400},
-		{body: `{"Background":true}`, want: 400},
 		{body: `{"stream":1}`, want: 400},
 		{body: "{" + strings.Repeat(`"a":1,`, 300) + `"b":1}`, want: 400},
 		{body: `null`, want: 400},
@@ -178,8 +188,8 @@ func TestRefusedRequestsAreNotSent(t *testing.T) {
 			p.Seal()
 		}
 		w := post(t.Context(), p, cmp.Or(c.path, responses), cmp.Or(c.body, question))
-		if w.Code != c.want || p.Usage() != (events.Usage{}) {
-			t.Errorf("case %d: got %d and %+v, want %d", i, w.Code, p.Usage(), c.want)
+		if w.Code != c.want || p.Count().Usage != (events.Usage{}) {
+			t.Errorf("case %d: got %d and %+v, want %d", i, w.Code, p.Count().Usage, c.want)
 		}
 	}
 }
@@ -197,7 +207,7 @@ func TestHangingUpSavesNothing(t *testing.T) {
 			io.WriteString(model, messageStart)
 			hangUp()
 			synctest.Wait()
-			if got := p.Usage(); got != estimate(15, 0, 500) {
+			if got := p.Count().Usage; got != estimate(15, 0, 500) {
 				t.Errorf("under way it counts as %+v", got)
 			}
 
@@ -205,7 +215,7 @@ func TestHangingUpSavesNothing(t *testing.T) {
 				time.AfterFunc(time.Second, func() { io.WriteString(model, rest); model.Close() })
 			}
 			p.Close(time.Minute)
-			if got := p.Usage(); got != want {
+			if got := p.Count().Usage; got != want {
 				t.Errorf("got %+v, want %+v", got, want)
 			}
 		})
@@ -235,8 +245,8 @@ func TestRequestsAtOnceOvershootByOne(t *testing.T) {
 			atOnce := sent.Load()
 			close(gate)
 			all.Wait()
-			if got := [2]int64{atOnce, sent.Load()}; got != want || p.Usage().Tokens() != want[1]*exact.Tokens() {
-				t.Errorf("%+v: sent %v and counted %+v, want %v", room, got, p.Usage(), want)
+			if got := [2]int64{atOnce, sent.Load()}; got != want || p.Count().Tokens() != want[1]*exact.Tokens() {
+				t.Errorf("%+v: sent %v and counted %+v, want %v", room, got, p.Count().Usage, want)
 			}
 		})
 	}
@@ -251,7 +261,7 @@ func FuzzExchange(f *testing.F) {
 			p := proxyTo(t, path, uncapped, func(*http.Request) (int, io.Reader) { return 200, strings.NewReader(answered) })
 			passed := post(t.Context(), p, path, asked).Code == http.StatusOK
 			mayHaveFailed := strings.Contains(answered, "error") || strings.Contains(answered, "failed")
-			if used := p.Usage(); min(used.Input, used.Output, used.MicroUSD) < 0 || passed != (used.Tokens() > 0) && !mayHaveFailed {
+			if used := p.Count().Usage; min(used.Input, used.Output, used.MicroUSD) < 0 || passed != (used.Tokens() > 0) && !mayHaveFailed {
 				t.Errorf("passed: %t, and charged %+v", passed, used)
 			}
 		}

@@ -4,9 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/budget"
@@ -47,79 +44,48 @@ var outputLimits = map[string][]string{
 // A request is what the proxy sends on.
 type request struct {
 	route
-	body []byte
+	body  []byte
+	notes []string // how body differs from what the command sent
 	// estimate is what it counts as until its answer says more.
 	estimate budget.Report
 }
 
-// readRequest checks a body, and makes it ask for its usage. It encodes the body anew, so that the provider cannot read
-// a repeated member in another way.
-func readRequest(to route, body []byte) (request, error) {
-	if hasTooManyMembers(body) {
-		return request{}, fmt.Errorf("a request may have %d members at most", maxMembers)
-	}
-
-	var members map[string]json.RawMessage
-	if json.Unmarshal(body, &members) != nil || members == nil {
+// readRequest keeps what passes of a body, and makes it ask for its usage.
+func readRequest(to route, models []string, body []byte) (request, error) {
+	if !plainjson.Valid(body) {
 		return request{}, errors.New("send one JSON object, without compression")
 	}
-	if err := checkMembers(members); err != nil {
+	members, err := readObject(bytes.TrimSpace(body))
+	if err != nil {
 		return request{}, err
 	}
-	if to.api == company.APIChat && string(members["stream"]) == "true" {
-		members["stream_options"] = json.RawMessage(`{"include_usage":true}`)
+
+	streams := string(members["stream"]) == "true"
+	if members.has("stream") && !streams {
+		return request{}, errors.New("write stream as true or false")
+	}
+	if to.api == company.APIChat && streams {
+		members["stream_options"] = []byte(`{"include_usage":true}`)
 	}
 
-	encoded, err := plainjson.Marshal(members)
-	r := request{route: to, body: encoded}
+	f := filter{out: make([]byte, 0, len(body))}
+	if err := f.chooseModel(members, models); err != nil {
+		return request{}, err
+	}
+	if err := f.write(members, requestShape); err != nil {
+		return request{}, err
+	}
+
+	r := request{route: to, body: f.out, notes: f.notes}
 	if !to.free {
 		r.estimate = budget.Report{Input: tokensIn(len(body)), Output: outputLimit(to.api, members)}
 	}
 
-	return r, err
-}
-
-// maxMembers bounds the memory that a decoded request takes, which the role's limits do not cover.
-const maxMembers = 256
-
-func hasTooManyMembers(body []byte) bool {
-	d := json.NewDecoder(bytes.NewReader(body))
-	_, err := d.Token()
-	for n := 0; err == nil && d.More(); n++ {
-		if n == maxMembers {
-			return true
-		}
-		if _, err = d.Token(); err == nil {
-			err = d.Decode(new(json.RawMessage))
-		}
-	}
-
-	return false
-}
-
-// checkMembers refuses requests whose answer would not have their usage.
-func checkMembers(members map[string]json.RawMessage) error {
-	for name := range members {
-		for _, checked := range []string{"background", "deferred", "stream", "stream_options"} {
-			if name != checked && strings.EqualFold(name, checked) { // some servers ignore case
-				return fmt.Errorf("write %s in lower case", checked)
-			}
-		}
-	}
-
-	set := func(name string) bool { return !slices.Contains([]string{"", "null", "false"}, string(members[name])) }
-	switch {
-	case set("background") || set("deferred"):
-		return errors.New("the tokens of an answer that is fetched later cannot be counted; remove background and deferred")
-	case set("stream") && string(members["stream"]) != "true":
-		return errors.New("write stream as true or false")
-	}
-
-	return nil
+	return r, nil
 }
 
 // outputLimit returns how many tokens the answer can have.
-func outputLimit(api string, members map[string]json.RawMessage) int64 {
+func outputLimit(api string, members object) int64 {
 	number := func(name string) (n int64) {
 		_ = json.Unmarshal(members[name], &n) // anything else counts as not set
 		return n

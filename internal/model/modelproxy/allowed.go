@@ -1,0 +1,162 @@
+package modelproxy
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
+)
+
+// This file lists what passes. The three protocols share the lists, since gateways accept one's members in another.
+
+var (
+	notInline  = refuse("send the content itself, as text, an image or a document")
+	notCounted = refuse("an answer that is fetched later cannot be counted")
+	// Removing these could send the request to a place that the command's settings forbid.
+	notRouted = refuse("it can raise the price, so set it in the provider's account")
+
+	cacheControl = only("type") // a longer ttl costs more
+	outputConfig = only("effort format task_budget")
+	reasoning    = only("effort summary context enabled exclude max_tokens")
+)
+
+// allowed has the shapes of a request and of its parts, which refer to each other.
+type allowed struct{ request, partShape, toolShape shape }
+
+var requestShape = newAllowed().request
+
+func newAllowed() *allowed {
+	a := &allowed{}
+	content := textOr(keep, listOf(a.part))
+	tools := listOf(a.tool)
+
+	a.request = shape{
+		"messages": content, "input": content, "system": content, "instructions": content,
+		"tools": a.someTools, "tool_choice": textOr(keep, a.toolChoice),
+		"cache_control": cacheControl, "output_config": outputConfig, "reasoning": reasoning, "metadata": only("user_id"),
+		"service_tier": keepIf("default flex standard_only", remove),
+
+		"background": notCounted, "deferred": notCounted, "inference_geo": notRouted, "provider": notRouted,
+		"previous_response_id": notInline, "conversation": notInline, "prompt": notInline,
+	}.plus(`model stream stream_options max_tokens max_output_tokens max_completion_tokens n stop stop_sequences
+		temperature top_p top_k seed frequency_penalty presence_penalty logit_bias logprobs top_logprobs
+		thinking reasoning_effort verbosity text response_format output_format parallel_tool_calls functions function_call
+		context_management truncation include store prompt_cache_key user safety_identifier client_metadata`)
+
+	a.partShape = shape{
+		"type": keepIf(`message agent_message text (input|output|reasoning)_text refusal
+			image image_url input_image computer_screenshot document file input_file search_result base64 content
+			thinking redacted_thinking reasoning encrypted_content (context_)?compaction compaction_(trigger|summary) configuration_update
+			tool_(use|result|reference|addition|removal|definition) additional_tools tool_search_(call|output)
+			(function|custom_tool|local_shell|apply_patch|computer)_call(_output)?`, notInline),
+		"content": content, "output": textOr(keep, a.partOrParts), "source": a.part, "file": a.part,
+		"tools": tools, "tool": a.part, "definition": a.tool,
+		"image_url": textOr(dataURL, shape{"url": dataURL}.plus("detail").apply), "file_data": dataURL,
+		"url": notInline, "file_url": notInline, "file_id": notInline, "audio": notInline,
+		"cache_control": cacheControl, "output_config": outputConfig, "reasoning": textOr(keep, reasoning),
+	}.plus(`id role name namespace author recipient phase status text refusal annotations citations title context
+		data media_type detail filename thinking signature summary encrypted_content reasoning_content reasoning_details
+		input arguments encrypted_function_args action operation execution caller call_id tool_use_id tool_call_id tool_name
+		tool_calls function_call is_error`)
+
+	a.toolShape = shape{"tools": tools, "cache_control": cacheControl}.plus(`type name description function custom
+		parameters input_schema input_examples output_schema format strict defer_loading eager_input_streaming execution
+		max_characters display_width_px display_height_px display_number mode disable_parallel_tool_use`)
+
+	return a
+}
+
+// part is the rule for a message, an item of the input, or a piece of their content.
+func (a *allowed) part(f *filter, value []byte) error {
+	o, err := readObject(value)
+	if err != nil {
+		return err
+	}
+
+	switch kind := textOf(o["type"]); {
+	case kind == "" && o.has("id") && !o.has("role"): // a reference to a stored item needs no type
+		return notInline(f, o["id"])
+	case kind == "reasoning" && !o.has("encrypted_content") && !o.has("content"): // it is stored at the provider
+		return remove(f, o["type"])
+	case kind == "search_result": // its source is only a label
+		return f.write(o, shape{"content": listOf(a.part), "source": textOr(keep, notInline)}.plus("type title citations"))
+	case kind != "tool_use": // by any other id, the provider could look up an item of the account
+		delete(o, "id")
+	}
+
+	return f.write(o, a.partShape)
+}
+
+func (a *allowed) partOrParts(f *filter, value []byte) error {
+	if value[0] == '[' {
+		return listOf(a.part)(f, value)
+	}
+	return a.part(f, value)
+}
+
+func dataURL(f *filter, value []byte) error {
+	if !bytes.HasPrefix(value, []byte(`"data:`)) {
+		return errors.New("the provider may fetch nothing; send a data: URL")
+	}
+	return keep(f, value)
+}
+
+var (
+	isClientTool = oneOf(`function custom namespace local_shell apply_patch computer (bash|text_editor|computer|memory)_\d{8}`)
+	isChoice     = oneOf("auto any none tool allowed_tools")
+)
+
+// tool keeps a tool that the command runs itself.
+func (a *allowed) tool(f *filter, value []byte) error {
+	o, err := readObject(value)
+	if err != nil {
+		return err
+	}
+
+	switch kind := textOf(o["type"]); {
+	case isClientTool(kind), kind == "" && o.has("input_schema"), kind == "tool_search" && textOf(o["execution"]) == "client":
+		return f.write(o, a.toolShape)
+	default:
+		f.note("removed the tool %.60q", kind)
+		return errRemoved
+	}
+}
+
+// someTools refuses a request that would lose all its tools. Claude Code searches the web with such a request, and would
+// take what the model makes up for the results.
+func (a *allowed) someTools(f *filter, value []byte) error {
+	if err := listOf(a.tool)(f, value); err != nil {
+		return err
+	}
+	if bytes.HasSuffix(f.out, []byte("[]")) && bytes.ContainsRune(value, '{') {
+		return errors.New("none may run at the provider; use tools that run in the sandbox")
+	}
+	return nil
+}
+
+func (a *allowed) toolChoice(f *filter, value []byte) error {
+	if o, _ := readObject(value); isChoice(textOf(o["type"])) {
+		return f.write(o, a.toolShape)
+	}
+	return a.tool(f, value)
+}
+
+// isPlainModel matches the names that Anthropic and OpenAI give their models. At a gateway, another name or a suffix can turn on
+// a web search.
+var isPlainModel = oneOf(`(claude|gpt|codex|o\d)[a-z0-9.-]*`)
+
+// chooseModel makes a request name one of the role's models, if the role lists any.
+func (f *filter) chooseModel(request object, models []string) (err error) {
+	switch name := textOf(request["model"]); {
+	case slices.Contains(models, name):
+	case len(models) > 0:
+		f.note("asked %s in place of %.60q", models[0], name)
+		request["model"], err = plainjson.Marshal(models[0])
+	case name != "" && (!isPlainModel(name) || strings.Contains(name, "search")):
+		err = fmt.Errorf("the model %.60q might search the web; to allow it, list it in sandbox.models", name)
+	}
+	return err
+}

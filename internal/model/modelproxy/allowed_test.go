@@ -1,0 +1,113 @@
+package modelproxy_test
+
+import (
+	"cmp"
+	"encoding/json"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+)
+
+const refused = "refused"
+
+// forwarded returns what the provider gets of a request.
+func forwarded(t *testing.T, body string, models ...string) string {
+	got := []byte(refused)
+	p := proxyWithDisk(t, responses, uncapped, func(r *http.Request) (int, io.Reader) {
+		got, _ = io.ReadAll(r.Body)
+		return 200, http.NoBody
+	}, nil, models...)
+	post(t.Context(), p, responses, body)
+
+	return string(got)
+}
+
+func inMessage(part string) string { return `{"messages":[{"content":[` + part + `],"role":"user"}]}` }
+
+// filtered has requests, and what the provider gets of them; "" stands for all.
+var filtered = [][2]string{
+	// Tools
+	{`{"tools":[{"input_schema":{"url":1.0,"type":"mcp"},"name":"a"},{"type":"bash_20250124"},{"execution":"client","type":"tool_search"}]}`, ""},
+	{`{"tool_choice":{"name":"a","type":"tool"},"tools":[]}`, ""},
+	{` { "tools" : [ {"type":"web_search"} , {"type":"function"},{"type":"tool_search"},{"type":"new"},{"googleSearch":{}} ] } `, `{"tools":[{"type":"function"}]}`},
+	{`{"tools":[{"type":"web_search_20250305"}]}`, refused},
+	{`{"tools":{"type":"mcp"}}`, refused},
+	{`{"tools":[{"type":"mcp","typ\u0065":"custom","Type":"mcp"}],"Tools":[{}],"toolſ":[{}]}`, `{"tools":[{"type":"custom"}]}`},
+	{`{"input":[{"tools":[{"tools":[{"type":"mcp"}],"type":"namespace"}]}]}`, `{"input":[{"tools":[{"tools":[],"type":"namespace"}]}]}`},
+	{inMessage(`{"tool":{"definition":{"type":"web_fetch_20250910"}}}`), inMessage(`{"tool":{}}`)},
+	{`{"mcp_servers":[{}],"container":"c","web_search_options":{},"plugins":[{}],"tool_choice":{"type":"file_search"},"Background":true}`, `{}`},
+
+	// Input
+	{inMessage(`{"id":"t","input":{"url":"http://a.invalid","file_id":1},"type":"tool_use"},{"source":{"data":"AA","type":"base64"},"type":"image"}`), ""},
+	{inMessage(`{"image_url":{"url":"data:,a"}},{"file":{"file_data":"data:,a"}},{"source":"label","type":"search_result"}`), ""},
+	{inMessage(`{"type":"tool_result","content":[{"type":"image","source":{"type":"url","url":"http://a.invalid"}}]}`), refused},
+	{inMessage(`{"image_url":{"url":"data:,a","url":"http://a.invalid"}}`), refused},
+	{inMessage(`{"file":{"file_data":"http://a.invalid"}}`), refused},
+	{inMessage(`{"file":{"file_id":"f"}}`), refused},
+	{inMessage(`{"type":"input_audio"}`), refused},
+	{inMessage(strings.Repeat(`{"content":[`, 9) + strings.Repeat(`]}`, 9)), refused},
+	{`{"input":[{"output":[{"image_url":"http://a.invalid"}]}]}`, refused},
+	{`{"input":[{"output":{"file_url":"http://a.invalid"}}]}`, refused},
+	{`{"input":[{"type":"item_reference","id":"m"}]}`, refused},
+	{`{"input":[{"id":"m"}]}`, refused},
+	{`{"input":[{"type":"reasoning","id":"r"},{"id":"m","role":"user"}]}`, `{"input":[{"role":"user"}]}`},
+	{`{"previous_response_id":"r"}`, refused},
+	{`{"conversation":"c"}`, refused},
+	{`{"prompt":{"id":"p"}}`, refused},
+
+	// Prices and models
+	{`{"service_tier":"priority","speed":"fast","models":["a"],"fallbacks":[{}],"modalities":["audio"]}`, `{}`},
+	{`{"model":"gpt-5.5","previous_response_id":null,"service_tier":"flex"}`, ""},
+	{inMessage(`{"cache_control":{"ttl":"1h","type":"ephemeral"}}`), inMessage(`{"cache_control":{"type":"ephemeral"}}`)},
+	{`{"inference_geo":"us"}`, refused},
+	{`{"model":"gpt-5:online"}`, refused},
+	{`{"model":"gpt-5-search-api"}`, refused},
+}
+
+func TestOnlyWhatIsListedReachesTheProvider(t *testing.T) {
+	for _, c := range filtered {
+		if got := forwarded(t, c[0]); got != cmp.Or(c[1], c[0]) {
+			t.Errorf("%s\n got %s\nwant %s", c[0], got, c[1])
+		}
+	}
+}
+
+func TestOnlyTheRolesModelsAreAsked(t *testing.T) {
+	for body, want := range map[string]string{
+		`{}`:                                    "first",
+		`{"model":"second","Model":"gpt-dear"}`: "second",
+		`{"model":"second","model":"gpt-dear"}`: "first",
+		`{"model":["second"]}`:                  "first",
+	} {
+		if got := forwarded(t, body, "first", "second"); got != `{"model":"`+want+`"}` {
+			t.Errorf("%s: got %s, want %s", body, got, want)
+		}
+	}
+}
+
+// FuzzFilter: a server that ignores case finds neither another model nor a remote tool in what passes.
+func FuzzFilter(f *testing.F) {
+	for _, c := range filtered {
+		f.Add(c[0])
+	}
+	f.Fuzz(func(t *testing.T, body string) {
+		got := forwarded(t, body, "m")
+		if got == refused {
+			return
+		}
+
+		var read struct {
+			Model string
+			Tools []struct{ Type string }
+		}
+		if err := json.Unmarshal([]byte(got), &read); err != nil || read.Model != "m" {
+			t.Fatalf("sent %s: %v", got, err)
+		}
+		for _, tool := range read.Tools {
+			if tool.Type == "mcp" || strings.HasPrefix(tool.Type, "web") {
+				t.Errorf("sent %s", got)
+			}
+		}
+	})
+}
