@@ -46,12 +46,12 @@ func readSandboxModels(n strictyaml.Place) []string {
 	return names
 }
 
-// checkSandboxPrice refuses a price that leaves the command free to choose a dearer model. It does so without a usd cap too,
+// checkSandboxPrice warns of a price that does not say which models it is for. It does so without a usd cap too,
 // because the cap of another seat can cover the work. at is where the role was read.
 func (r Role) checkSandboxPrice(at strictyaml.Place) {
 	proxied := r.Sandbox != nil && r.Sandbox.Model != nil
 	if proxied && r.Price != nil && len(r.Sandbox.Model.Models) == 0 {
-		at.Refuse(r.Handle+" has a price, and its sandbox could ask a dearer model", "write models: [NAME] into the sandbox, with the models that cost at most that price")
+		at.Warn(r.Handle+" has a price, which counts for whichever model the sandbox's agent starts with", "write models: [NAME] into the sandbox, with the models that cost at most that price")
 	}
 }
 

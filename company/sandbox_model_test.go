@@ -25,7 +25,7 @@ roles: [{handle: dev, runner: {exec: [sh]}, confine: bwrap, secrets: {a: own-key
 		{closed, `own, env: {K: "x ${secret:b}"}`, "K would give the command a secret"},
 		{closed + "budget: {usd: {day: 1}},", "own", "has no price"},
 		{closed + "budget: {usd: {day: 1}}, price: {input: 1, output: 1},", "own, models: [a, b]", "[a b]}"},
-		{closed + "price: {input: 1, output: 1},", "own", "could ask a dearer model"},
+		{closed + "price: {input: 1, output: 1},", "own", "&{own"},
 		{closed, "own, models: []", "lacks a model's name"},
 	} {
 		read, err := company.Parse("f", fmt.Appendf(nil, document, c.role, c.sandbox))

@@ -3,11 +3,6 @@ package modelproxy
 import (
 	"bytes"
 	"errors"
-	"fmt"
-	"slices"
-	"strings"
-
-	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
 // This file lists what passes. The three protocols share the lists, since gateways accept one's members in another.
@@ -142,21 +137,4 @@ func (a *allowed) toolChoice(f *filter, value []byte) error {
 		return f.write(o, a.toolShape)
 	}
 	return a.tool(f, value)
-}
-
-// isPlainModel matches the names that Anthropic and OpenAI give their models. At a gateway, another name or a suffix can turn on
-// a web search.
-var isPlainModel = oneOf(`(claude|gpt|codex|o\d)[a-z0-9.-]*`)
-
-// chooseModel makes a request name one of the role's models, if the role lists any.
-func (f *filter) chooseModel(request object, models []string) (err error) {
-	switch name := textOf(request["model"]); {
-	case slices.Contains(models, name):
-	case len(models) > 0:
-		f.note("asked %s in place of %.60q", models[0], name)
-		request["model"], err = plainjson.Marshal(models[0])
-	case name != "" && (!isPlainModel(name) || strings.Contains(name, "search")):
-		err = fmt.Errorf("the model %.60q might search the web; to allow it, list it in sandbox.models", name)
-	}
-	return err
 }

@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/seat-tenure/tenure/internal/budget"
 )
 
 const refused = "refused"
@@ -61,6 +63,7 @@ var filtered = [][2]string{
 	{`{"model":"gpt-5.5","previous_response_id":null,"service_tier":"flex"}`, ""},
 	{inMessage(`{"cache_control":{"ttl":"1h","type":"ephemeral"}}`), inMessage(`{"cache_control":{"type":"ephemeral"}}`)},
 	{`{"inference_geo":"us"}`, refused},
+	{`{"model":"qwen3:8b"}`, ""},
 	{`{"model":"gpt-5:online"}`, refused},
 	{`{"model":"gpt-5-search-api"}`, refused},
 }
@@ -82,6 +85,27 @@ func TestOnlyTheRolesModelsAreAsked(t *testing.T) {
 	} {
 		if got := forwarded(t, body, "first", "second"); got != `{"model":"`+want+`"}` {
 			t.Errorf("%s: got %s, want %s", body, got, want)
+		}
+	}
+}
+
+func TestAPriceKeepsALaunchToItsFirstModelWithTools(t *testing.T) {
+	for want, price := range map[string]*budget.Price{"small main main ": {}, "small main dear ": nil} {
+		room := uncapped
+		room.Price = price
+		asked := ""
+		p := proxyTo(t, responses, room, func(r *http.Request) (int, io.Reader) {
+			var q struct{ Model string }
+			json.NewDecoder(r.Body).Decode(&q)
+			asked += q.Model + " "
+			return 200, http.NoBody
+		})
+
+		for _, body := range []string{`{"model":"small","tools":[]}`, `{"model":"main","tools": [ {"type":"function"}]}`, `{"model":"dear"}`} {
+			post(t.Context(), p, responses, body)
+		}
+		if asked != want {
+			t.Errorf("asked %q, want %q", asked, want)
 		}
 	}
 }

@@ -78,6 +78,8 @@ type Proxy struct {
 	hide  func(string) string
 	slots chan struct{}
 
+	pinned atomic.Pointer[string] // see pinModel
+
 	life   context.Context // of the requests to the provider, which outlive those of the command
 	cutOff context.CancelFunc
 }
@@ -181,10 +183,12 @@ func (p *Proxy) accept(r *http.Request, to route) (_ *request, err error) {
 		return nil, refusedError{fmt.Errorf("a request may have %d bytes at most", maxBody), http.StatusRequestEntityTooLarge}
 	}
 
-	q, err := readRequest(to, p.cfg.Models, body)
+	q, err := readRequest(to, p.models(), body)
 	if err != nil {
 		return nil, refusedError{err, http.StatusBadRequest}
 	}
+
+	p.pinModel(q)
 	for _, how := range q.notes {
 		p.deps.Changed(how)
 	}

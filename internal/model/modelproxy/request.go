@@ -44,6 +44,7 @@ var outputLimits = map[string][]string{
 // A request is what the proxy sends on.
 type request struct {
 	route
+	model string
 	body  []byte
 	notes []string // how body differs from what the command sent
 	// estimate is what it counts as until its answer says more.
@@ -76,7 +77,7 @@ func readRequest(to route, models []string, body []byte) (request, error) {
 		return request{}, err
 	}
 
-	r := request{route: to, body: f.out, notes: f.notes}
+	r := request{route: to, model: textOf(members["model"]), body: f.out, notes: f.notes}
 	if !to.free {
 		r.estimate = budget.Report{Input: tokensIn(len(body)), Output: outputLimit(to.api, members)}
 	}
