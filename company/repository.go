@@ -222,7 +222,7 @@ func readProtectedPath(n strictyaml.Place) string {
 
 	switch {
 	case !ok:
-	case strings.ContainsAny(text, "*?[{") || strings.HasPrefix(text, "!"):
+	case strings.ContainsAny(text, "*?") || strings.HasPrefix(text, "!"):
 		n.Refuse(strictyaml.Quote(text)+" is a pattern, and paths are compared as they are written", fix)
 	case strings.Contains(text, `\`):
 		n.Refuse(strictyaml.Quote(text)+" has a backslash", "write / between folders")
@@ -230,6 +230,9 @@ func readProtectedPath(n strictyaml.Place) string {
 		n.Refuse(strictyaml.Quote(text)+" is not a path below the repository's root", fix)
 	default:
 		line(n, clean, maxRepositoryText)
+		if strings.ContainsAny(text, "[{") { // as in app/[id]
+			n.Warn(strictyaml.Quote(text)+" protects only the path with exactly that name", "if it is meant as a pattern, list each path")
+		}
 	}
 
 	return clean

@@ -14,7 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/projections"
 )
 
-// pullRequestTurns is in how many turns a conversation's pull request is looked for. Each job takes two.
+// pullRequestTurns is how many turns are searched for a conversation's pull request. Each job takes two.
 const pullRequestTurns = 20
 
 // issueKey matches the conversation of an issue, OWNER/NAME#N.

@@ -88,7 +88,7 @@ func channelOf(id ID, mailID, mailType, sender string) string {
 		return "seat"
 	case strings.HasPrefix(mailID, "repository:"), strings.HasPrefix(sender, "repository:"): // an issue's key has no scheme
 		return "repository"
-	case found && outcome.WithStranger(scheme):
+	case found && outcome.WithStranger(scheme) && scheme != "repository":
 		return scheme
 	case strings.HasPrefix(mailID, "hook:"):
 		return "webhook"
