@@ -155,7 +155,7 @@ roles:
       command: [on-branch.sh, claude, -p, --model, claude-sonnet-4-6, --max-budget-usd, "5", --allowedTools, "Bash,Edit,Write"]
       env: {REPOSITORY: "${secret:repository}"}
       model_provider: anthropic # the node attaches the key, and counts the tokens at the role's price
-      models: [claude-sonnet-4-6] # the coder can ask no dearer one
+      models: [claude-sonnet-4-6] # the coder cannot use a more expensive model
       timeout: 2h
 
   - handle: reporter

@@ -123,7 +123,7 @@ func jobKeys() keys {
 			"retries":    integer(0, 10).doc("How often a lost launch is repeated: by default 0, or 2 with repository."),
 
 			"model_provider": scalar.doc("One of providers, or anthropic or openai. The node attaches its key to the command's requests, and counts the tokens. Needs network."),
-			"models":         oneOrMore(scalar).doc("The models that the command may ask through model_provider. The first replaces any other."),
+			"models":         oneOrMore(scalar).doc("The models that the command may ask through model_provider. A request for an unlisted model goes to the first."),
 		}, "command").doc("A command for long tasks. An agent starts it with run_sandbox, and runner.sandbox for each mail."),
 		"repository": repository().doc("The repository whose labelled issues become pull requests. Needs runner.sandbox, network and a local sandbox."),
 	}

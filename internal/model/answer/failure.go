@@ -16,8 +16,11 @@ func IsError(member json.RawMessage) bool {
 
 // Failed reports whether an event with that name, or a whole answer, is an error.
 func Failed(name string, data []byte) bool {
-	if name == "error" || !bytes.Contains(data, []byte(`"error"`)) {
-		return name == "error"
+	if name == "error" {
+		return true
+	}
+	if !bytes.Contains(data, []byte(`"error"`)) {
+		return false
 	}
 
 	var event struct{ Type, Error any }

@@ -32,14 +32,14 @@ func newAllowed() *allowed {
 		"messages": content, "input": content, "system": content, "instructions": content,
 		"tools": a.someTools, "tool_choice": textOr(keep, a.toolChoice),
 		"cache_control": cacheControl, "output_config": outputConfig, "reasoning": reasoning, "metadata": only("user_id"),
-		"service_tier": keepIf("default flex standard_only", remove),
+		"service_tier": keepIf("default flex standard_only", remove), "prompt_cache_options": only("mode"),
 
 		"background": notCounted, "deferred": notCounted, "inference_geo": notRouted, "provider": notRouted,
 		"previous_response_id": notInline, "conversation": notInline, "prompt": notInline,
 	}.plus(`model stream stream_options max_tokens max_output_tokens max_completion_tokens n stop stop_sequences
 		temperature top_p top_k seed frequency_penalty presence_penalty logit_bias logprobs top_logprobs
 		thinking reasoning_effort verbosity text response_format output_format parallel_tool_calls functions function_call
-		context_management truncation include store prompt_cache_key user safety_identifier client_metadata`)
+		context_management compaction truncation include store prompt_cache_key user safety_identifier client_metadata`)
 
 	a.partShape = shape{
 		"type": keepIf(`message agent_message text (input|output|reasoning)_text refusal
@@ -48,14 +48,15 @@ func newAllowed() *allowed {
 			tool_(use|result|reference|addition|removal|definition) additional_tools tool_search_(call|output)
 			(function|custom_tool|local_shell|apply_patch|computer)_call(_output)?`, notInline),
 		"content": content, "output": textOr(keep, a.partOrParts), "source": a.part, "file": a.part,
-		"tools": tools, "tool": a.part, "definition": a.tool,
+		"tools": tools, "tool": a.part, "definition": a.tool, "tool_changes": listOf(a.part),
+		"thinking_blocks": listOf(a.part), "extra_content": shape{"google": only("thought_signature")}.apply,
 		"image_url": textOr(dataURL, shape{"url": dataURL}.plus("detail").apply), "file_data": dataURL,
 		"url": notInline, "file_url": notInline, "file_id": notInline, "audio": notInline,
 		"cache_control": cacheControl, "output_config": outputConfig, "reasoning": textOr(keep, reasoning),
 	}.plus(`id role name namespace author recipient phase status text refusal annotations citations title context
 		data media_type detail filename thinking signature summary encrypted_content reasoning_content reasoning_details
 		input arguments encrypted_function_args action operation execution caller call_id tool_use_id tool_call_id tool_name
-		tool_calls function_call is_error`)
+		tool_calls function_call is_error reasoning_text clear_at prompt_cache_breakpoint`)
 
 	a.toolShape = shape{"tools": tools, "cache_control": cacheControl}.plus(`type name description function custom
 		parameters input_schema input_examples output_schema format strict defer_loading eager_input_streaming execution
@@ -63,6 +64,8 @@ func newAllowed() *allowed {
 
 	return a
 }
+
+var needsID = oneOf("tool_use local_shell_call(_output)?")
 
 // part is the rule for a message, an item of the input, or a piece of their content.
 func (a *allowed) part(f *filter, value []byte) error {
@@ -77,8 +80,8 @@ func (a *allowed) part(f *filter, value []byte) error {
 	case kind == "reasoning" && !o.has("encrypted_content") && !o.has("content"): // it is stored at the provider
 		return remove(f, o["type"])
 	case kind == "search_result": // its source is only a label
-		return f.write(o, shape{"content": listOf(a.part), "source": textOr(keep, notInline)}.plus("type title citations"))
-	case kind != "tool_use": // by any other id, the provider could look up an item of the account
+		return f.write(o, shape{"content": listOf(a.part), "source": textOr(keep, notInline), "cache_control": cacheControl}.plus("type title citations"))
+	case !needsID(kind) && !o.has("encrypted_content"): // by any other id, the provider could look up an item of the account
 		delete(o, "id")
 	}
 

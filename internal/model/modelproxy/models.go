@@ -35,10 +35,10 @@ func (p *Proxy) models() []string {
 	return p.cfg.Models
 }
 
-// pinModel keeps a launch whose role has a price, but lists no models, to the first model that is offered tools. Until then
-// no answer can have made the agent do anything, so that model is the one that its settings name.
+// pinModel keeps a launch whose role has a price, but lists no models, to the first model that is offered tools. So what
+// those tools run cannot ask a dearer one.
 func (p *Proxy) pinModel(q request) {
-	if p.cfg.Room.Price != nil && len(p.cfg.Models) == 0 && bytes.Contains(q.body, []byte(`"tools":[{`)) {
+	if p.cfg.Room.Price != nil && len(p.cfg.Models) == 0 && !q.free && bytes.Contains(q.body, []byte(`"tools":[{`)) {
 		p.pinned.CompareAndSwap(nil, new(q.model))
 	}
 }

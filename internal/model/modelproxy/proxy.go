@@ -5,7 +5,7 @@
 // The proxy reads on for some minutes if the command hangs up.
 //
 // The provider gets only the parts of a request that allowed.go lists. So the command cannot have it run a tool, fetch
-// an address or read what the account stores, and cannot choose a model or a service that the role's price does not cover.
+// an address or read what the account stores, and cannot choose a dearer service, or a model outside the role's list.
 package modelproxy
 
 import (
@@ -55,7 +55,7 @@ type Config struct {
 	URL     string      // at which the provider generates answers
 	Header  http.Header // added to each request
 	Secrets []string    // removed from each answer
-	Models  []string    // that may be asked; the first replaces any other
+	Models  []string    // that may be asked; a request for an unlisted one goes to the first
 	Room    budget.Headroom
 }
 
