@@ -203,13 +203,17 @@ func (p *poller) readMail(ctx context.Context, at address, w *watch) (_ *thread,
 	return t, sent, nil
 }
 
-// noteIgnored explains why nothing happens for somebody who has given the seat her own token.
+// noteIgnored explains why a label starts nothing. A stranger can set one through an issue template, so only the bot's own
+// is an error of the seat: somebody has given it her personal token.
 func (p *poller) noteIgnored(t *thread, w *watch) {
-	switch {
-	case !t.selfLabelled():
-		w.ignored = nil
-	case w.ignored == nil:
+	w.ignored = nil
+	if t.selfLabelled() {
 		w.ignored = errors.New(t.unwanted())
+	}
+
+	counts := t.writers[t.labelling.By.Login] && !t.selfLabelled()
+	if !counts && t.labelling.ID > w.logged {
+		w.logged = t.labelling.ID
 		p.Log.Warn("repository_label_ignored", "seat", p.seat, "issue", t.issue, "do", t.unwanted())
 	}
 }
@@ -260,7 +264,8 @@ func (p *poller) readLogs(ctx context.Context, commit string, failures []forge.F
 			return nil, err
 		case err != nil:
 			logs[i] = "(it could not be read)"
-			p.Log.Warn("repository_log_unread", "seat", p.seat, "commit", commit, "err", err, "do", "let the token read the repository's actions")
+			p.Log.Warn("repository_log_unread", "seat", p.seat, "commit", commit, "err", err,
+				"do", "on GitHub, let the token read actions; Gitea lists its runs only for the repository's owners")
 		case end != "":
 			logs[i] = end
 		}

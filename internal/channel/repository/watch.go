@@ -31,7 +31,8 @@ type watch struct {
 	head  string // the commit whose checks may start a round; "" for none
 	round round
 
-	failures int // in a row
+	logged   int64 // the last labelling that the node log calls ignored
+	failures int   // in a row
 	// failure, checksFailure and ignored are what the seat's channel error says of the issue.
 	failure, checksFailure, ignored error
 }

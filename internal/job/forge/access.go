@@ -25,7 +25,7 @@ func (u User) isPerson() bool { return u.ID > 0 && u.Type != "Bot" }
 
 type settings struct {
 	DefaultBranch string `json:"default_branch"`
-	Permissions   struct{ Admin bool }
+	Permissions   struct{ Admin, Push bool }
 }
 
 func (c *Client) readSettings(ctx context.Context) (settings, error) {
@@ -75,9 +75,6 @@ func (cs *Clients) Check(ctx context.Context, repo events.RepositorySpec) error 
 	if _, err := c.Self(ctx); err != nil {
 		return err
 	}
-	if _, err := c.readSettings(ctx); err != nil {
-		return err
-	}
 	if err := c.checkPush(ctx); err != nil {
 		return err
 	}
@@ -90,6 +87,11 @@ func (cs *Clients) Check(ctx context.Context, repo events.RepositorySpec) error 
 
 // checkPush makes the first request of a push. The API only shows the rights of the account, and its token may have fewer.
 func (c *Client) checkPush(ctx context.Context) error {
+	cannot := misconfigured("its token cannot push", "give the bot and its secret %s the right to write the code of %s", c.secretName, c.name)
+	if s, err := c.readSettings(ctx); err != nil || c.gitea && !s.Permissions.Push { // Gitea lets a reader begin a push
+		return cmp.Or(err, cannot)
+	}
+
 	token, err := c.token(ctx)
 	if err != nil {
 		return err
@@ -104,7 +106,7 @@ func (c *Client) checkPush(ctx context.Context) error {
 
 	response, err := c.send(r, token)
 	if Status(err) != 0 {
-		return misconfigured("its token cannot push", "give the bot and its secret %s the right to write the code of %s", c.secretName, c.name)
+		return cannot
 	}
 	if err != nil {
 		return err
@@ -123,20 +125,33 @@ func (c *Client) checkLabel(ctx context.Context, label string) error {
 
 // Writers says, by login, which of the users are people who may write to the repository now.
 func (c *Client) Writers(ctx context.Context, users []User) (map[string]bool, error) {
+	if !c.gitea {
+		return c.askForEach(ctx, users)
+	}
+
+	// Gitea's assignees are its writers, unless a team may only read.
+	team, err := c.readingTeam(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if team == "" {
+		return c.assignees(ctx)
+	}
+
+	// It shows the rights of others only to administrators, and understates those that come from a team.
+	if s, err := c.settings(ctx); err != nil || !s.Permissions.Admin {
+		return nil, cmp.Or(err, misconfigured("its writers cannot be told from its readers", "the team %q may not write the code of %s, "+
+			"so make the bot an administrator there, and add the people who instruct it as collaborators", team, c.name))
+	}
+
+	return c.askForEach(ctx, users)
+}
+
+func (c *Client) askForEach(ctx context.Context, users []User) (map[string]bool, error) {
 	writes := map[string]bool{}
 	for _, u := range users {
 		if u.isPerson() {
 			writes[u.Login] = false
-		}
-	}
-
-	if c.gitea {
-		s, err := c.settings(ctx)
-		if err != nil {
-			return nil, err
-		}
-		if !s.Permissions.Admin {
-			return c.assignees(ctx)
 		}
 	}
 
@@ -161,24 +176,26 @@ func mayWrite(permission string) bool {
 	return slices.Contains([]string{"write", "admin", "owner"}, permission)
 }
 
-// assignees is Writers for Gitea, which shows the rights of others only to administrators. Its assignees are the writers,
-// unless a team may only read.
-func (c *Client) assignees(ctx context.Context) (map[string]bool, error) {
+// readingTeam returns the name of a team in Gitea that has the repository and may not write its code, or "".
+func (c *Client) readingTeam(ctx context.Context) (string, error) {
 	type team struct {
 		Name, Permission string
 		Units            map[string]string `json:"units_map"`
 	}
 	teams, err := get[[]team](ctx, c, c.at("/teams"))
-	if err != nil && Status(err) != http.StatusMethodNotAllowed { // which says that no organization owns the repository
-		return nil, err
+	if Status(err) == http.StatusMethodNotAllowed { // no organization owns the repository
+		return "", nil
 	}
 	for _, t := range teams {
 		if !mayWrite(cmp.Or(t.Units["repo.code"], t.Permission)) {
-			return nil, misconfigured("its writers cannot be told from its readers",
-				"make the bot an administrator of %s, because the team %q may not write its code", c.name, t.Name)
+			return t.Name, err
 		}
 	}
 
+	return "", err
+}
+
+func (c *Client) assignees(ctx context.Context) (map[string]bool, error) {
 	users, err := get[[]User](ctx, c, c.at("/assignees"))
 	writes := map[string]bool{}
 	for _, u := range users {
