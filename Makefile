@@ -252,7 +252,7 @@ trial-archive: build ## 1,000 approved calls through kills, a freeze and an outa
 	@$(ARCHIVE_TRIAL) -run '^TestInAFolder$$' $(ARGS) | $(QUIET) | tools/expect '^--- PASS'
 
 # Each part is a target interop-NAME. They take too long for `make ci`.
-INTEROP := adapters agents model-key frameworks service acp archive webhooks openapi prometheus proxies containers howto portable web install race
+INTEROP := adapters agents model-key frameworks service acp archive forges webhooks openapi prometheus proxies containers howto portable web install race
 
 .PHONY: interop
 interop: ## slow trials against outside programs, outside CI; ONLY=part,part chooses
@@ -280,6 +280,10 @@ interop-acp:
 .PHONY: interop-archive
 interop-archive: build
 	@tools/seaweedfs $(CACHE) $(ARCHIVE_TRIAL) -run Bucket $(ARGS) | $(QUIET) | tools/expect '^--- PASS: TestInABucket'
+
+.PHONY: interop-forges
+interop-forges:
+	@tools/forges $(CACHE) $(ARGS)
 
 .PHONY: interop-webhooks
 interop-webhooks:

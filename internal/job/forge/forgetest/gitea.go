@@ -127,6 +127,11 @@ func (g *Gitea) configure(settings []string) {
 	if os.Geteuid() == 0 {
 		g.check(os.Chown(g.dir, nobody, nobody))
 		g.check(os.Chown(file, nobody, nobody))
+
+		// The program may be in root's home, which that user cannot enter.
+		reachable := filepath.Join(g.dir, "gitea")
+		g.check(exec.CommandContext(g.tb.Context(), "install", "-m", "755", g.program, reachable).Run())
+		g.program = reachable
 	}
 }
 

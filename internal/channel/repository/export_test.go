@@ -1,0 +1,10 @@
+package repository
+
+const MaxText = maxText
+
+var (
+	ParseAddress = parseAddress
+	CutMarker    = cutMarker
+	CommentText  = commentText
+	ChecksText   = checksText
+)

@@ -1,0 +1,197 @@
+package repository_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/channel/channeltest"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/forge/forgetest"
+)
+
+func TestContract(t *testing.T) {
+	channeltest.Run(t, func(t *testing.T) channeltest.Subject {
+		r := newRig(t)
+		var issue *forgetest.Issue
+
+		return channeltest.Subject{
+			Role: r.role(),
+			Start: func(_ context.Context, store func(context.Context, events.Mail) (uint64, error)) channel.Channel {
+				r.stop()
+				r.store = store
+				r.restart()
+				return r.channel
+			},
+			Say: func(n int) bool {
+				if issue == nil {
+					issue = r.labelled("ada", "ada")
+				} else if n == 2 {
+					r.Comment(issue, "ada", "more")
+				}
+				r.pass(time.Minute)
+				return len(locked(r, &r.sent)) >= n
+			},
+			Received: func() (texts []string) {
+				for _, c := range issue.Comments {
+					if c.By == "bot" {
+						texts = append(texts, c.Text)
+					}
+				}
+				return texts
+			},
+		}
+	})
+}
+
+func TestAnOutsidersIssue(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		early := r.labelled("eve", "ada")
+		late := r.labelled("eve", "ada")
+		edit := func(i *forgetest.Issue) {
+			r.Change(i, func() { i.Title = "edited" })
+			r.Change(i, func() { i.Body = "edited" })
+		}
+		r.pass(time.Second)
+		edit(early)
+		mail := r.expect("left out", "Say hello")
+
+		r.unassignable(jobOf(mail[0]), "set the label again")
+		r.Comment(early, "ada", "the task")
+		r.has(r.background(jobOf(mail[0])), "left out", "the task", "!edited")
+
+		edit(late)
+		r.has(r.background(jobOf(mail[1])), "left out", "!edited")
+		_, err := r.propose(jobOf(mail[1]))
+		r.must(err)
+		r.has(r.Issues[2].Title, "issue 2", "!edited")
+	})
+}
+
+func TestUnwantedWorkIsDeclined(t *testing.T) {
+	for why, change := range map[string]func(issue, pull *forgetest.Issue, j *job.Record){
+		"issue is closed":         func(i, _ *forgetest.Issue, _ *job.Record) { i.Closed = true },
+		"no longer has the label": func(i, _ *forgetest.Issue, _ *job.Record) { i.Labels = nil },
+		"deleted":                 func(i, _ *forgetest.Issue, _ *job.Record) { i.Deleted = true },
+		"#2 is closed":            func(_, p *forgetest.Issue, _ *job.Record) { p.Closed = true },
+		"only on the issues of":   func(_, _ *forgetest.Issue, j *job.Record) { j.Baggage.ReplyTo = "repository:team/other#1" },
+	} {
+		play(t, func(t *testing.T, r *rig) {
+			issue, pull, j := r.inReview()
+			r.must(r.issues.Wanted(t.Context(), r.repo, j))
+			r.Do(func() { change(issue, pull, &j) })
+			r.declined(r.issues.Wanted(t.Context(), r.repo, j), why)
+			r.unassignable(j, why)
+		})
+	}
+}
+
+func TestLostAccessIsNotFinal(t *testing.T) {
+	play(t, func(t *testing.T, r *rig) {
+		_, pull, j := r.inReview()
+		r.Do(func() { delete(r.Rights, "bot") })
+		if err := r.issues.Wanted(t.Context(), r.repo, j); err == nil || errors.As(err, new(*job.DeclinedError)) {
+			t.Errorf("got %v, want an error that is not final", err)
+		}
+
+		time.AfterFunc(time.Hour, func() { r.Do(func() { r.Rights["bot"] = "write" }) })
+		r.reply(r.sent[0], "first"+strings.Repeat("é", 50_000)+"last")
+		r.has(pull.Comments[0].Text, "first", "shortened", "last")
+	})
+}
+
+func TestFindTrustsOnlyTheBot(t *testing.T) {
+	play(t, func(t *testing.T, r *rig) {
+		issue := r.labelled("ada", "ada")
+		p := r.reply(r.expect("Greet")[0], "done")
+		r.Add(forgetest.Issue{Branch: "tenure/dev/1", SHA: "c0"})
+		for _, by := range []string{"bot", "ada"} {
+			r.Do(func() { issue.Comments[0].By = by })
+			if found, err := r.channel.Find(t.Context(), p); err != nil || (found != "") != (by == "bot") {
+				t.Errorf("a marker of %s: %q, %v", by, found, err)
+			}
+		}
+	})
+}
+
+func TestTheOldestCommentsAreCut(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		issue, _, j := r.inReview()
+		for n := range 6 {
+			r.Comment(issue, "ada", fmt.Sprint("number ", n, strings.Repeat(".", 60_000)))
+		}
+		r.has(r.background(j), "Greet", "Older comments", "number 3", "number 5", "!number 2")
+	})
+}
+
+func TestProposeAfterARefusal(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		r.labelled("ada", "ada")
+		r.Add(forgetest.Issue{By: "eve", Branch: "tenure/dev/1", Fork: true})
+		j := jobOf(r.expect("Greet")...)
+		r.Do(func() { r.Fail["/pulls POST"] = http.StatusUnprocessableEntity })
+		_, err := r.propose(j)
+		r.declined(err, "could not be opened")
+
+		r.Do(func() { clear(r.Fail) })
+		for range 2 {
+			url, err := r.propose(j)
+			r.must(err)
+			r.has(url, "/pull/3")
+			r.Do(func() { r.Issues[2].Closed = true })
+		}
+		r.has(r.Issues[2].Title+r.Issues[2].Body+r.Issues[2].Base, "Greet", "Closes #1", "main")
+	})
+}
+
+// The forge acts on a request after its node has died, while another job asks for the same pull request.
+func TestProposeWaitsForARequestInFlight(t *testing.T) {
+	play(t, func(t *testing.T, r *rig) {
+		var posts atomic.Int32
+		first, die := context.WithCancel(t.Context())
+		defer die()
+		r.transport = roundTripper(func(req *http.Request) (*http.Response, error) {
+			if req.Method != http.MethodPost || posts.Add(1) > 1 {
+				return r.RoundTrip(req)
+			}
+			time.AfterFunc(10*time.Second, func() { r.Add(forgetest.Issue{Branch: "tenure/dev/1", SHA: "c0"}) })
+			die()
+			return nil, context.Canceled
+		})
+
+		r.restart()
+		r.labelled("ada", "ada")
+		j := jobOf(r.expect("Greet")...)
+		_, err := r.issues.Propose(first, r.repo, j, first.Err)
+		r.has(fmt.Sprint(err), "canceled")
+
+		r.restart()
+		j.Key = "another"
+		if url, err := r.propose(j); !strings.HasSuffix(url, "/pull/2") || posts.Load() != 1 {
+			t.Errorf("got %q, %v after %d requests", url, err, posts.Load())
+		}
+	})
+}
+
+func TestSendLooksBeforeItWrites(t *testing.T) {
+	play(t, func(t *testing.T, r *rig) {
+		r.inReview()
+		p := channel.Post{Seat: "dev", Kind: "pull_request", To: "repository:team/shop#1", Role: r.role()}
+		url, err := r.channel.Send(t.Context(), p)
+		r.must(err)
+		r.has(url, "/pull/2")
+
+		p.Fence = func() error { return errors.New("fenced") }
+		for _, p.Kind = range []string{p.Kind, channel.KindReply} {
+			_, err := r.channel.Send(t.Context(), p)
+			r.has(fmt.Sprint(err), "fenced")
+		}
+	})
+}

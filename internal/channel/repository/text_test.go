@@ -1,0 +1,47 @@
+package repository_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/channel/repository"
+	"github.com/seat-tenure/tenure/internal/job/forge"
+)
+
+func FuzzAddress(f *testing.F) {
+	f.Add("repository:team/shop#12/round/2")
+	f.Add("repository:team/shop#012")
+	f.Fuzz(func(t *testing.T, to string) {
+		if at, ok := repository.ParseAddress(to); ok && at.String() != to {
+			t.Errorf("%q is read as %q", to, at)
+		}
+	})
+}
+
+func FuzzMarker(f *testing.F) {
+	f.Add("done\n<!-- tenure:dev:ab:0 -->")
+	f.Fuzz(func(t *testing.T, text string) {
+		p := channel.Post{Seat: "dev", ID: "1", Text: text}
+		to, _ := repository.ParseAddress("repository:team/shop#1/round/3")
+		rest, m := repository.CutMarker(repository.CommentText(p, to, 3))
+		if m.String() != "<!-- tenure:dev:"+p.Key()+":3 -->" || strings.Contains(rest, "<!-- tenure:") || !strings.HasSuffix(rest, "what to try next.") {
+			t.Errorf("got %q and %v", rest, m)
+		}
+	})
+}
+
+func FuzzChecksText(f *testing.F) {
+	f.Add("`````\n`\x1b[0m``")
+	f.Add(strings.Repeat("x", 5000))
+	f.Fuzz(func(t *testing.T, output string) {
+		failures := make([]forge.Failure, 30)
+		for i := range failures {
+			failures[i] = forge.Failure{Name: output, Description: output}
+		}
+		text := repository.ChecksText("c1", failures, map[int]string{0: output, 1: output, 2: output})
+		if strings.Count(text, "```") != 2 || len(text) > repository.MaxText {
+			t.Errorf("got %d bytes: %.500q", len(text), text)
+		}
+	})
+}
