@@ -133,7 +133,7 @@ type tracked struct {
 
 	promised map[string]bool // digests of the parts of writes that may still land
 
-	rejections int // of its pushes
+	setbacks setbacks
 }
 
 // Name implements part.Part.

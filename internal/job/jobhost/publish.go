@@ -1,6 +1,7 @@
 package jobhost
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -12,16 +13,16 @@ import (
 	"github.com/seat-tenure/tenure/internal/job/mirror"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/turn"
 )
 
 const (
 	// namePush is the tool in the attestation of a push.
 	namePush = "git_push"
-	// publishFor is how long after its command has ended a job keeps trying to publish.
-	publishFor = 24 * time.Hour
 	// maxRejections is how often the forge may reject a push. It also rejects one because it is busy.
 	maxRejections = 4
+	rejectedPause = 5 * time.Second
 	// maxPushing bounds the bundles that a seat has in memory.
 	maxPushing = 4
 )
@@ -63,22 +64,58 @@ func (s *seat) publish(ctx context.Context, j job.Record) error {
 	case ctx.Err() != nil:
 		return err
 	case errors.Is(err, errBranchMoved), errors.Is(err, sandbox.ErrBundleLost), errors.Is(err, mirror.ErrStartLost):
+		p.forgetSetbacks()
 		return p.record(ctx, func(j *job.Record) { *j = job.Redo(*j, err.Error(), utcNow()) })
 	case final:
 		why = declined.Why
-	case time.Since(j.Since) >= publishFor:
-		why = "it has failed for 24 hours: " + err.Error()
 	default:
-		if next, changed := job.Explain(p.j, err.Error()); changed {
-			_ = p.record(ctx, func(j *job.Record) { j.Why = next.Why }) // the next try repeats it
+		if p.awaitRetry(ctx, err) {
+			return err
 		}
-		return err
+		why = "it has failed for 24 hours: " + err.Error()
 	}
 
 	return p.record(ctx, func(j *job.Record) {
 		j.Push.PullRequest = url
 		*j = job.Published(*j, why, utcNow())
 	})
+}
+
+// setbacks are the failures that one tenure has had in publishing one launch.
+type setbacks struct {
+	since      time.Time
+	rejections int
+}
+
+func (p *publisher) forgetSetbacks() {
+	p.track(p.j.Key, func(t *tracked) { t.setbacks = setbacks{} })
+}
+
+// awaitRetry waits after a try that has failed, and reports whether another is to follow.
+func (p *publisher) awaitRetry(ctx context.Context, failed error) bool {
+	var failing time.Duration
+	p.track(p.j.Key, func(t *tracked) {
+		t.setbacks.since = cmp.Or(t.setbacks.since, time.Now())
+		failing = time.Since(t.setbacks.since)
+	})
+
+	pause, again := job.PublishAgain(p.j, failing, time.Now())
+	if errors.Is(failed, mirror.ErrRejected) {
+		pause = max(pause, rejectedPause)
+	}
+	if again {
+		p.explain(ctx, failed)
+		retry.Sleep(ctx, pause)
+	}
+
+	return again
+}
+
+// explain stores why the job waits. The next try repeats a write that fails.
+func (p *publisher) explain(ctx context.Context, reason error) {
+	if next, changed := job.Explain(p.j, reason.Error()); changed {
+		_ = p.record(ctx, func(j *job.Record) { j.Why = next.Why })
+	}
 }
 
 // try returns the address of the pull request, or "" if there is no branch.
@@ -185,7 +222,8 @@ func (p *publisher) push(ctx context.Context, staged mirror.Staged) error {
 
 	conclude(events.CallFailed)
 	p.track(p.j.Key, func(t *tracked) {
-		if t.rejections++; t.rejections >= maxRejections {
+		t.setbacks.rejections++
+		if t.setbacks.rejections >= maxRejections {
 			err = &job.DeclinedError{Why: err.Error()}
 		}
 	})
