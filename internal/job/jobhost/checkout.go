@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"reflect"
 	"strings"
 	"time"
 
@@ -46,6 +47,10 @@ func (p *placer) checkoutOf(ctx context.Context, j job.Record, spec *events.Sand
 	}
 
 	c, err := p.readCheckout(ctx, j, *spec.Repository)
+	if now, _ := p.nextSpec(j); !reflect.DeepEqual(now, spec) { // a first clone can take minutes
+		return c, errRevised.Error(), nil
+	}
+
 	declined, final := errors.AsType[*job.DeclinedError](err)
 	if err == nil || final {
 		return c, "", declined

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"reflect"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -29,6 +30,8 @@ const (
 
 var (
 	errNotOwed     = errors.New("the job no longer publishes this launch")
+	errTaken       = errors.New("it waits until the person who has taken the conversation returns it")
+	errRevised     = errors.New("the role's settings have just changed")
 	errBranchMoved = errors.New("somebody else changed the branch while the command ran")
 )
 
@@ -66,6 +69,10 @@ func (s *seat) publish(ctx context.Context, j job.Record) error {
 	case errors.Is(err, errBranchMoved), errors.Is(err, sandbox.ErrBundleLost), errors.Is(err, mirror.ErrStartLost):
 		p.forgetSetbacks()
 		return p.record(ctx, func(j *job.Record) { *j = job.Redo(*j, err.Error(), utcNow()) })
+	case errors.Is(err, errTaken): // for as long as she likes
+		p.forgetSetbacks()
+		p.explain(ctx, err)
+		return err
 	case final:
 		why = declined.Why
 	default:
@@ -130,6 +137,9 @@ func (p *publisher) try(ctx context.Context) (url string, _ error) {
 	}
 	p.repo = *role.Sandbox.Repository
 
+	if err := p.fence(); err != nil {
+		return "", err
+	}
 	if !p.j.Push.Pushed {
 		if err := p.updateBranch(ctx); err != nil {
 			return "", err
@@ -257,10 +267,16 @@ func (p *publisher) attest(ctx context.Context) (conclude func(events.CallOutcom
 	return conclude, p.Shell.Attest(writing, e)
 }
 
-// fence fails once nothing more may be done at the forge for this launch.
+// fence fails if this try may do nothing more at the forge.
 func (p *publisher) fence() error {
-	if !p.owedBy(p.get(p.j.Key)) || p.erasing(p.j.Baggage.Chain) {
+	role, _ := p.Company().Role(p.handle())
+	switch {
+	case !p.owedBy(p.get(p.j.Key)) || p.erasing(p.j.Baggage.Chain):
 		return errNotOwed
+	case role.Sandbox == nil || !reflect.DeepEqual(role.Sandbox.Repository, &p.repo):
+		return errRevised
+	case taking(p.jobs(), p.j.Conversation) != nil:
+		return errTaken
 	}
 
 	return p.Repositories.Fence(p.handle(), p.tenure.Epoch)
