@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,14 +14,31 @@ import (
 	"github.com/seat-tenure/tenure/internal/job"
 )
 
-// After the forge has failed for a job, the seat asks it nothing for skipFor, and nothing about that job for skipIssueFor. So one
-// issue that cannot be read does not block the queue.
+// After the forge has failed for a job, the seat asks it nothing for skipFor, and nothing about that job for skipIssueFor.
 const skipIssueFor = 3 * skipFor
 
-// forgeDelay is a pause after a failure of the forge.
-type forgeDelay struct {
-	why   string
-	until time.Time
+// forgeFailure is why and when the forge has last failed.
+type forgeFailure struct {
+	why string
+	at  time.Time
+}
+
+// within returns why the forge has failed if that is less than d ago, or "".
+func (f forgeFailure) within(d time.Duration) string {
+	if time.Since(f.at) >= d {
+		return ""
+	}
+
+	return f.why
+}
+
+// failedLast sorts each job for which the forge has failed as if it had been created then. So issues that cannot be read do not
+// block the others, however many they are.
+func (p *placer) failedLast(queue []*job.Record) {
+	maps.DeleteFunc(p.failures, func(key string, _ forgeFailure) bool { return key != "" && !p.get(key).Queued })
+
+	joined := func(j *job.Record) time.Time { return cmp.Or(p.failures[j.Key].at, j.Created) }
+	slices.SortStableFunc(queue, func(a, b *job.Record) int { return joined(a).Compare(joined(b)) })
 }
 
 // checkout is what a launch finds of its repository. It is zero without one.
@@ -42,7 +61,7 @@ func (p *placer) checkoutOf(ctx context.Context, j job.Record, spec *events.Sand
 	if spec.Repository == nil {
 		return c, "", nil
 	}
-	if why := cmp.Or(p.delays[j.Key].why, p.delays[""].why); why != "" {
+	if why := cmp.Or(p.failures[j.Key].within(skipIssueFor), p.failures[""].within(skipFor)); why != "" {
 		return c, why, nil
 	}
 
@@ -57,8 +76,8 @@ func (p *placer) checkoutOf(ctx context.Context, j job.Record, spec *events.Sand
 	}
 
 	why = "the repository cannot be read: " + err.Error()
-	p.delays[j.Key] = forgeDelay{why, time.Now().Add(skipIssueFor)}
-	p.delays[""] = forgeDelay{why, time.Now().Add(skipFor)}
+	p.failures[j.Key] = forgeFailure{why, time.Now()}
+	p.failures[""] = p.failures[j.Key]
 
 	return c, why, nil
 }

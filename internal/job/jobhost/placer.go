@@ -30,9 +30,9 @@ const (
 // the tenure that has recorded a launch starts it, and only on the recorded node. See ADR 0130.
 type placer struct {
 	*seat
-	skipped map[string]skippedNode
-	blocked map[string]bool       // the parties that get no further launch in this round
-	delays  map[string]forgeDelay // by job key; that of "" is for all
+	skipped  map[string]skippedNode
+	blocked  map[string]bool         // the parties that get no further launch in this round
+	failures map[string]forgeFailure // by job key; that of "" is for all
 }
 
 type skippedNode struct {
@@ -44,7 +44,7 @@ type skippedNode struct {
 func (s *seat) wakePlacer(j job.Record) {
 	if j.Queued {
 		s.startPlacer.Do(func() {
-			s.spawn((&placer{seat: s, skipped: map[string]skippedNode{}, delays: map[string]forgeDelay{}}).run)
+			s.spawn((&placer{seat: s, skipped: map[string]skippedNode{}, failures: map[string]forgeFailure{}}).run)
 		})
 	}
 
@@ -89,7 +89,7 @@ func (p *placer) round(ctx context.Context, queue []*job.Record) (reasons map[st
 		nodes, halted = p.survey(ctx, role.Sandbox)
 	}
 
-	maps.DeleteFunc(p.delays, func(_ string, d forgeDelay) bool { return time.Now().After(d.until) })
+	p.failedLast(queue)
 	p.blocked = map[string]bool{}
 	reasons = map[string]string{}
 	for _, j := range queue {
