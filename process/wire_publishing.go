@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 
 	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/forge"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/job/mirror"
@@ -16,7 +15,7 @@ import (
 const mirrorsDir = "_repositories"
 
 // wirePublishing lets the jobs of the seats that this node holds push their work, and open pull requests.
-func (n *Node) wirePublishing(issues job.Issues, forges *forge.Clients, sandboxes *sandbox.Router) (jobhost.Repositories, module) {
+func (n *Node) wirePublishing(issues jobhost.Issues, forges *forge.Clients, sandboxes *sandbox.Router) (jobhost.Repositories, module) {
 	repositories := jobhost.Repositories{
 		Issues: issues, Git: n.Git, Bundle: sandboxes.Bundle,
 		Fence: func(handle string, epoch uint64) error { return n.host.Fence(handle, epoch) },

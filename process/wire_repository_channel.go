@@ -4,8 +4,8 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/repository"
-	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/forge"
+	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/part"
@@ -15,7 +15,7 @@ import (
 // Its module must come after the memory's, so that a poller ends before its seat's jobs are unloaded.
 func (n *Node) wireRepositoryChannel(
 	secrets secretReader, channels *channel.Router, memories *memory.Memories, report health.Reporter,
-) (job.Issues, *forge.Clients, module) {
+) (jobhost.Issues, *forge.Clients, module) {
 	forges := &forge.Clients{Secret: secrets, Transport: n.ForgeTransport}
 	channels.Add(&repository.Channel{Forges: forges, Company: n.company})
 

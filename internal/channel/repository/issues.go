@@ -18,15 +18,13 @@ import (
 // maxGenerations bounds the posts that open a pull request for one branch, for as long as the event log keeps posts.
 const maxGenerations = 50
 
-// Issues implements job.Issues. Its router must have a Channel.
+// Issues implements jobhost.Issues. Its router must have a Channel.
 type Issues struct {
 	Forges *forge.Clients
 	Router *channel.Router
 }
 
-var _ job.Issues = (*Issues)(nil)
-
-// Assign implements job.Issues.
+// Assign implements jobhost.Issues.
 func (is *Issues) Assign(ctx context.Context, repo events.RepositorySpec, j job.Record) (job.Assignment, error) {
 	if _, ok := parseAddress(j.Baggage.ReplyTo); !ok {
 		return job.Assignment{}, nil
@@ -51,7 +49,7 @@ func (is *Issues) Assign(ctx context.Context, repo events.RepositorySpec, j job.
 	return job.Assignment{Ref: "refs/heads/" + at.branch(j.Handle), Background: t.background(mail)}, nil
 }
 
-// Wanted implements job.Issues.
+// Wanted implements jobhost.Issues.
 func (is *Issues) Wanted(ctx context.Context, repo events.RepositorySpec, j job.Record) error {
 	c, at, err := is.issueOf(ctx, repo, j)
 	if err != nil {
@@ -65,7 +63,7 @@ func (is *Issues) Wanted(ctx context.Context, repo events.RepositorySpec, j job.
 	return decline(t.unwanted())
 }
 
-// Propose implements job.Issues.
+// Propose implements jobhost.Issues.
 //
 // The post's id is that of the branch, because a cancelled job's request may still be in flight. A post that has ended
 // cannot be sent again, so the id also has a generation. One begins only after all before it have ended.

@@ -22,6 +22,8 @@ func Removed(c company.Company, k Key) bool {
 		return !role.Runner.Traits().Remote
 	case k.Kind == health.Mailbox:
 		return role.EmailAccount == nil || role.EmailAccount.IMAP.Addr == ""
+	case k.Kind == health.Repository:
+		return role.Sandbox == nil || role.Sandbox.Repository == nil
 	case k.Kind == health.Channel:
 		return strings.HasPrefix(k.Name, events.CallbackPrefix) && c.CheckReplyTo(k.Name) != nil
 	case k.Kind == health.Provider:

@@ -35,16 +35,6 @@ var (
 	errBranchMoved = errors.New("somebody else changed the branch while the command ran")
 )
 
-// Repositories are what the jobs of a role with a repository work with.
-type Repositories struct {
-	Issues job.Issues
-	Git    mirror.Git
-	// Bundle returns the commits that a launch has made, or nothing if it has made none. It may fail with sandbox.ErrBundleLost.
-	Bundle func(context.Context, sandbox.Ref) ([]byte, error)
-	// Fence fails once this node may not act for the seat.
-	Fence func(handle string, epoch uint64) error
-}
-
 // A publisher makes one try at pushing the work of a launch and opening its pull request. It starts from the record and the
 // branch as they are, so any holder can continue after any step. See ADR 0131.
 //
