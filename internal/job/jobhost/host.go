@@ -216,11 +216,16 @@ func (h *Host) Holding(handle string) string { return holding(h.Records.Jobs(han
 
 func holding(jobs []*job.Record) string {
 	for _, j := range jobs {
-		if job.Holds(*j) {
+		if holdsNow(jobs, j) {
 			return j.ID()
 		}
 	}
 	return ""
+}
+
+// holdsNow is job.Holds, except that no work waits behind a push that waits for a person to return its conversation.
+func holdsNow(jobs []*job.Record, j *job.Record) bool {
+	return job.Holds(*j) && (!j.Push.Due || taking(jobs, j.Conversation) == nil)
 }
 
 // Holds implements turn.ConversationRuns.
@@ -228,7 +233,7 @@ func (h *Host) Holds(handle string) map[string]string { return holds(h.Records.J
 
 func holds(jobs []*job.Record) (byConversation map[string]string) {
 	for _, j := range slices.Backward(jobs) { // the first wins, as in holding
-		if job.Holds(*j) {
+		if holdsNow(jobs, j) {
 			if byConversation == nil {
 				byConversation = map[string]string{}
 			}
