@@ -187,6 +187,10 @@ SIM = GOGC=400 go test -count=1 -v -timeout $(SIM_TIMEOUT) -run '^TestSeeds$$' .
 sim: ## whole fleets broken on purpose, in virtual time: SEEDS=200 from SEED=1 on; SAVE=dir keeps what fails as a story
 	@$(SIM) -sim.seeds=$(SEEDS) -sim.seed=$(SEED) $(if $(SAVE),-sim.save=$(abspath $(SAVE))) | $(SIM_SHOWS) | tools/expect '[0-9] seeds: '
 
+.PHONY: sim-sandboxes
+sim-sandboxes: ## the same for placing sandboxes and publishing their work: SEEDS=200 from SEED=1 on
+	@$(SIM) -run 'EachLaunchOnce|OnlyRecordedCommits' -sim.seeds=$(SEEDS) -sim.seed=$(SEED) | $(SIM_SHOWS) | tools/expect '[0-9] seeds: '
+
 .PHONY: sim-budget sim-new
 sim-budget sim-new: export SIM_TIMEOUT := $(TEST_TIMEOUT)
 sim-budget: ## the fixed seeds that `make ci` plays

@@ -31,12 +31,17 @@ var hardPlacings = []string{
 // TestSeedsStartEachLaunchOnce: two seats place sandboxes on four nodes, while requests and answers are lost or late, and
 // holders and hosts die or freeze. A launch starts at most once, on its recorded node, and every task ends.
 func TestSeedsStartEachLaunchOnce(t *testing.T) {
+	playPlacers(t, []string{"launch", "task that is done"}, hardPlacings, func(_ *testing.T, w *placers) []string { return w.play() })
+}
+
+// playPlacers plays each seed in a new fleet. Together the seeds must reach the wanted cases, and ten of them also the hard ones.
+func playPlacers(t *testing.T, wanted, hard []string, play func(*testing.T, *placers) (faults []string)) {
 	seen := map[string]int{}
 	for n := *seed; n < *seed+uint64(*seeds); n++ {
 		t.Run(fmt.Sprint("seed=", n), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := newPlacers(t, n)
-				if faults := w.play(); len(faults) > 0 {
+				if faults := play(t, w); len(faults) > 0 {
 					outcome{faults: faults, log: w.story()}.report(t)
 				}
 				for what, times := range w.launches.seen {
@@ -47,9 +52,8 @@ func TestSeedsStartEachLaunchOnce(t *testing.T) {
 	}
 
 	t.Logf("%d seeds: %v", *seeds, seen)
-	wanted := []string{"launch", "task that is done"}
 	if *seeds >= 10 {
-		wanted = append(wanted, hardPlacings...)
+		wanted = append(wanted, hard...)
 	}
 	for _, what := range wanted {
 		if seen[what] == 0 && !t.Failed() {
@@ -76,6 +80,11 @@ func (w *placers) play() []string {
 	w.f.Advance(65 * time.Second) // the last late messages arrive
 	w.checkTasks()
 
+	return w.verdict()
+}
+
+// verdict stops the fleet, and returns what went wrong.
+func (w *placers) verdict() []string {
 	for _, p := range w.all {
 		w.acts.Go(func() { _ = p.Stop() }) // a killed one ends with an error
 	}
@@ -119,7 +128,11 @@ func (w *placers) plan() {
 
 // incident does something to a node, for less than a minute.
 func (w *placers) incident(draw *rand.Rand) {
-	p := w.nodes[string(rune('a'+draw.IntN(4)))]
+	w.strike(w.nodes[string(rune('a'+draw.IntN(4)))], draw)
+}
+
+// strike is an incident of a chosen process.
+func (w *placers) strike(p *process, draw *rand.Rand) {
 	if !p.running() || p.stopped {
 		return
 	}

@@ -47,6 +47,11 @@ type placers struct {
 	launches *launchJudge
 	disks    map[string]*sandboxDisk // by node; they outlast a restart
 
+	// A world that builds on this one replaces these before a node joins.
+	given    func(*process, *node.Given)
+	run      func(sandboxtest.Launch) (time.Duration, sandbox.Status)
+	recorded func(events.JobRecorded)
+
 	processes sync.Map // by incarnation
 	holders   sync.Map // by seat, the process that last recorded a job
 	messages  atomic.Int64
@@ -59,6 +64,10 @@ func newPlacers(t *testing.T, seed uint64) *placers {
 		script: sim.Script{Seed: seed}, f: seattest.New(t, ttl), judge: sim.NewJudge(ttl), service: newService(), ctx: t.Context(),
 		nodes: map[string]*process{}, history: map[events.Stream][]events.Message{}, granted: map[sim.Verb]int{},
 	}}
+	w.given = func(*process, *node.Given) {}
+	w.run = w.command
+	w.recorded = func(events.JobRecorded) {}
+
 	for _, st := range []events.Stream{events.StreamFleet, events.StreamCursor, events.StreamWork, events.StreamDead, events.StreamMemories} {
 		w.f.Conn.Tell(st, w.stored)
 	}
@@ -76,6 +85,7 @@ func (w *placers) stored(msg events.Message) {
 	if j, is := r.Event.(events.JobRecorded); is {
 		holder, _ := w.processes.Load(j.Owner)
 		w.holders.Store(j.Handle, holder)
+		w.recorded(j)
 		if w.launches.record(j) && j.Sandbox.Node != j.Owner.NodeID() {
 			w.disturb(holder.(*process), "start request", 4) // without a cap, the holder awaits no write in between
 		}
@@ -107,7 +117,7 @@ func (w *placers) join(id string) {
 		w.disks[id] = &sandboxDisk{}
 		w.disks[id].Run = func(l sandboxtest.Launch) (time.Duration, sandbox.Status) {
 			w.launches.start(id, l.Ref)
-			return w.command(l)
+			return w.run(l)
 		}
 	}
 
@@ -122,6 +132,7 @@ func (w *placers) join(id string) {
 		g.Company = &roster.Document{Name: "company.yaml", Text: []byte(placingCompany), First: true}
 		g.Config.Seat.Sandboxes = config.OrAuto(fmt.Sprint(placingSlots))
 		g.SandboxMachine = machine{w.disks[id], w, p}
+		w.given(p, g)
 	})
 
 	w.note(string(p.Self) + " starts")
@@ -209,6 +220,18 @@ func (m machine) Stop(ctx context.Context, ref sandbox.Ref) error {
 	}
 
 	return m.disk.Stop(ctx, ref)
+}
+
+func (m machine) ReadBundle(ctx context.Context, ref sandbox.Ref, offset int64) (sandbox.Chunk, error) {
+	if !m.alive() {
+		return sandbox.Chunk{}, errNobody
+	}
+
+	if holder, _ := m.w.holders.Load(ref.Seat); holder != m.p {
+		m.w.disturb(m.p, "bundle", 6)
+	}
+
+	return m.disk.ReadBundle(ctx, ref, offset)
 }
 
 // Running is called for a survey, and with a longer deadline for a reservation. It must not wait, because its caller holds a
