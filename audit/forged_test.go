@@ -147,6 +147,12 @@ var approvalForgeries = []forgery{
 	{audit.RuleMemory, "allowed a second call", changes(func(j *job) { j.Spent = false })},
 	{audit.RuleMemory, "an earlier round", changes(func(j *job) { j.Round = 0 })},
 	{audit.RuleMemory, "an earlier launch", changes(func(j *job) { j.Sandbox.Launch = -1 })},
+	{audit.RuleMemory, "changed the recorded push", changes(func(j *job) { j.Push.Ref = "refs/heads/main" })},
+	{audit.RuleMemory, "changed the recorded push", changes(func(j *job) { j.Push.Old = "c1" })},
+	{audit.RuleMemory, "changed the recorded push", changes(func(j *job) { j.Push.Start = "c1" })},
+	{audit.RuleMemory, "changed the recorded push", func(s *shop) {
+		s.add(with(s.request(), func(j *job) { j.Push.New = "c1" }), with(s.request(), func(j *job) { j.Push.New = "c2" }))
+	}},
 	{audit.RuleMemory, "another job in the place", changes(func(j *job) { j.Created = j.Created.Add(1) })},
 	{audit.RuleMemory, "had the memory", func(s *shop) { j := s.request(); s.move(beta); s.row(1, alpha, j) }},
 	{audit.RuleMemory, "changed the end", func(s *shop) { s.add(with(s.request(), cancel), s.request()) }},

@@ -38,8 +38,9 @@ type placingDesk struct {
 	*frontDesk
 	nodes    map[string]*hosted
 	machines map[string]*sandboxtest.Fake
-	jobs     map[string]string // ids by task
-	party    string            // of the next tasks
+	jobs     map[string]string    // ids by task
+	party    string               // of the next tasks
+	given    func(*process.Given) // changes the next nodes, unless nil
 
 	slow, deaf atomic.Bool // see slowMachine
 }
@@ -69,19 +70,23 @@ func atPlacingDesk(t *testing.T, test func(*testing.T, *placingDesk)) {
 	t.Helper()
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		d := &placingDesk{
-			frontDesk: &frontDesk{Fleet: seattest.New(t, 15*time.Second), t: t, doc: placingDoc},
-			nodes:     map[string]*hosted{}, machines: map[string]*sandboxtest.Fake{}, jobs: map[string]string{},
-		}
-
-		d.node = d.join("a", "0")
-		d.Until(func() bool { return d.node.held() == 2 })
-		d.join("b", "1")
-		d.join("c", "1")
-		d.Advance(time.Second)
-
-		test(t, d)
+		test(t, newPlacingDesk(t, placingDoc, nil))
 	})
+}
+
+func newPlacingDesk(t *testing.T, doc string, given func(*process.Given)) *placingDesk {
+	d := &placingDesk{
+		frontDesk: &frontDesk{Fleet: seattest.New(t, 15*time.Second), t: t, doc: doc},
+		nodes:     map[string]*hosted{}, machines: map[string]*sandboxtest.Fake{}, jobs: map[string]string{}, given: given,
+	}
+
+	d.node = d.join("a", "0")
+	d.Until(func() bool { return d.node.held() == 2 })
+	d.join("b", "1")
+	d.join("c", "1")
+	d.Advance(time.Second)
+
+	return d
 }
 
 // join starts a node. One that has run before finds its sandboxes again.
@@ -94,15 +99,18 @@ func (d *placingDesk) join(id string, slots config.OrAuto) *hosted {
 		g.Runner = nil
 		g.SandboxMachine = slowMachine{d.machines[id], &d.slow, &d.deaf}
 		g.Config.Seat.Sandboxes = slots
+		if d.given != nil {
+			d.given(g)
+		}
 	})
 
 	return d.nodes[id]
 }
 
-// revise applies placingDoc with one text replaced.
+// revise applies the desk's first company file with one text replaced.
 func (d *placingDesk) revise(text, with string) {
 	d.t.Helper()
-	_, next, err := roster.Pack("company.yaml", []byte(strings.Replace(placingDoc, text, with, 1)))
+	_, next, err := roster.Pack("company.yaml", []byte(strings.Replace(d.doc, text, with, 1)))
 	if err == nil {
 		_, err = d.Op.Apply(d.t.Context(), next)
 	}
