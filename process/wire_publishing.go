@@ -20,11 +20,14 @@ func (n *Node) wirePublishing(issues jobhost.Issues, forges *forge.Clients, sand
 		Issues: issues, Git: n.Git, Bundle: sandboxes.Bundle,
 		Fence: func(handle string, epoch uint64) error { return n.host.Fence(handle, epoch) },
 	}
-	if n.Git != nil || n.SeatsDir == "" {
+	if n.Git != nil {
 		return repositories, module{}
 	}
 
-	mirrors := &mirror.Mirrors{Dir: filepath.Join(n.SeatsDir, mirrorsDir), Token: forges.Token}
+	mirrors := &mirror.Mirrors{Token: forges.Token}
+	if n.SeatsDir != "" {
+		mirrors.Dir = filepath.Join(n.SeatsDir, mirrorsDir)
+	}
 	repositories.Git = mirrors
 
 	return repositories, module{loops: []task{mirrors.Run}, preflight: checkGit}

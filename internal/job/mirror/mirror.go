@@ -2,7 +2,7 @@
 // made, and pushes them.
 //
 // It never opens an agent's tree. The commits come as a bundle, and their objects stay in a temporary folder beside the clone,
-// which so has only what the forge has.
+// so the clone has only what the forge has.
 package mirror
 
 import (
@@ -13,6 +13,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -29,6 +30,8 @@ const (
 	keepUnused   = 7 * 24 * time.Hour
 	sweepEvery   = time.Hour
 )
+
+var damaged = regexp.MustCompile(`is corrupt|is empty|bad object|reference broken|bad config`)
 
 // Git reads and changes the branches of issues; *Mirrors does.
 type Git interface {
@@ -81,6 +84,10 @@ func (m *Mirrors) clone(name string) *clone {
 
 // open returns the clone of a repository, and a git that works in it.
 func (m *Mirrors) open(ctx context.Context, repo events.RepositorySpec) (*clone, git, error) {
+	if !filepath.IsAbs(m.Dir) {
+		return nil, git{}, errors.New("this node has no folder for seats, and so none for clones")
+	}
+
 	c := m.clone(events.RowKey(repo.URL))
 	token, err := m.Token(ctx, repo)
 
@@ -134,6 +141,9 @@ func (c *clone) fetch(ctx context.Context, g git, ref string) error {
 
 	_, err := g.run(ctx, args...)
 	c.tidy = err == nil
+	if err != nil && damaged.MatchString(err.Error()) { // the next fetch clones anew
+		return errors.Join(err, os.RemoveAll(c.dir))
+	}
 	if err != nil && strings.Contains(err.Error(), "couldn't find remote ref HEAD") {
 		return errors.New("the repository has no default branch; push a first commit")
 	}

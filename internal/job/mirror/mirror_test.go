@@ -119,7 +119,9 @@ func TestWhatMayBePushed(t *testing.T) {
 		"a .git entry":             {`git update-ref HEAD $(git commit-tree -m x -p HEAD $({ git ls-tree HEAD; printf '040000 tree %s\t.git\n' $(git rev-parse HEAD:deploy); } | git mktree))`, "malformed"},
 		"a missing object":         {forged + "put a 1; forge $(git rev-parse HEAD HEAD)", "malformed"},
 		"a tag":                    {forged + "put a 1; git tag -m x v1; forge $(git rev-parse v1 v1) --revs", "lacks the commit"},
-		"no bundle":                {"echo hello >../bundle", "not a git bundle"},
+		// The pack has only the header of a blob of 300 MiB.
+		"a huge file": {`printf '# v2 git bundle\n%s HEAD\n\nPACK\0\0\0\2\0\0\0\1\260\200\200\260\11' $(git rev-parse HEAD) >../bundle`, "over limit"},
+		"no bundle":   {"echo hello >../bundle", "not a git bundle"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -233,6 +235,17 @@ func TestNodeCleansUpAfterAKill(t *testing.T) {
 		t.Errorf("the node has %q, want only the clone", left)
 	}
 	if b := r.read(); b.Base != main {
+		t.Errorf("got %+v", b)
+	}
+}
+
+func TestDamagedCloneIsReplaced(t *testing.T) {
+	r := newRig(t)
+	r.read()
+	r.sh(`for f in '` + r.Dir + `'/*/objects/??/*; do rm -f "$f"; echo x >"$f"; done`)
+
+	r.Read(t.Context(), r.repo, r.push) // which finds the damage
+	if b := r.read(); b.Base != r.push.Start {
 		t.Errorf("got %+v", b)
 	}
 }

@@ -36,5 +36,9 @@ fi
 # The holder has the starting commit and the default branch already.
 set -- HEAD --not "$tenure_start" $(g rev-parse --quiet --verify refs/remotes/origin/HEAD)
 tenure_commits=$(g rev-list --count "$@" --)
+if [ "$tenure_commits" = 0 ] && g checkout --quiet "$tenure_branch" --; then # the command may have left the branch after its work
+	tenure_commits=$(g rev-list --count "$@" --)
+fi
+
 : >"$tenure_bundle"
 [ "$tenure_commits" = 0 ] || g bundle create --quiet "$tenure_bundle" "$@" --

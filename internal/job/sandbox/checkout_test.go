@@ -2,13 +2,20 @@ package sandbox_test
 
 import (
 	"context"
+	"crypto/rand"
+	"crypto/rsa"
+	"crypto/x509"
 	"encoding/hex"
+	"encoding/pem"
 	"errors"
+	"fmt"
+	"io"
 	"net/http"
 	"net/http/cgi"
 	"net/http/httptest"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 
@@ -21,10 +28,11 @@ import (
 // checkoutRig has a node, and a forge that lets the secret "token" read and push.
 type checkoutRig struct {
 	*testing.T
-	node node
-	dir  string
-	repo events.RepositorySpec
-	push events.JobPush
+	node  node
+	forge http.ServeMux
+	dir   string
+	repo  events.RepositorySpec
+	push  events.JobPush
 }
 
 func newCheckoutRig(t *testing.T) *checkoutRig {
@@ -42,15 +50,16 @@ func newCheckoutRig(t *testing.T) *checkoutRig {
 		git clone -q --bare . ../team/other.git; git rev-parse --verify HEAD`)
 
 	backend := &cgi.Handler{Path: git, Args: []string{"http-backend"}, Env: []string{"GIT_PROJECT_ROOT=" + r.dir, "GIT_HTTP_EXPORT_ALL=1"}}
-	forge := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+	r.forge.HandleFunc("/", func(w http.ResponseWriter, req *http.Request) {
 		w.Header().Set("Set-Cookie", "session=private")
-		want, _ := secrets(req.Context(), "token")
-		if _, got, _ := req.BasicAuth(); got != want || req.UserAgent() == "broken" {
+		if _, got, _ := req.BasicAuth(); got != token || req.UserAgent() == "broken" {
 			http.Error(w, "private", http.StatusUnauthorized)
 			return
 		}
 		backend.ServeHTTP(w, req)
-	}))
+	})
+
+	forge := httptest.NewServer(&r.forge)
 	t.Cleanup(forge.Close)
 	r.repo = events.RepositorySpec{URL: forge.URL + "/team/shop", API: "gitea", Token: "token"}
 
@@ -134,7 +143,6 @@ func TestCheckoutCanOnlyRead(t *testing.T) {
 		for agent in git broken; do curl -si -A $agent "$url/info/refs?service=git-upload-pack"; done | grep -ac private
 		cat /proc/[0-9]*/environ /proc/[0-9]*/cmdline .git/config | od -An -v -tx1 | tr -d ' \n'`)
 
-	token, _ := secrets(t.Context(), "token")
 	answers, visible, _ := strings.Cut(s.Stdout, "\n")
 	if answers != "403 403 403 403 0" || !logHas("can only read")(s) || strings.Contains(visible, hex.EncodeToString([]byte(token))) {
 		t.Errorf("got %.100q and %s", s.Stdout, s.Stderr)
@@ -191,5 +199,41 @@ func TestCheckoutsSecretIsChecked(t *testing.T) {
 		if err := sandbox.Check(t.Context(), spec, secrets); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
 		}
+	}
+}
+
+func TestCheckoutsSecretIsNotInTheKeepersEnvironment(t *testing.T) {
+	t.Setenv("FORGE_TOKEN", token)
+	if slices.Contains(sandbox.KeeperEnv(token), "FORGE_TOKEN="+token) {
+		t.Error("the keeper has FORGE_TOKEN")
+	}
+}
+
+func TestCheckoutThatEndsOnAnotherBranch(t *testing.T) {
+	r := newCheckoutRig(t)
+	for _, script := range []string{`echo x >numbers; git commit -qam mine; git checkout -q main`, `git branch -m mine; echo x >numbers`} {
+		ref, s := r.run(script)
+		if bundle, _ := r.bundle(ref); len(bundle) == 0 {
+			t.Errorf("%s: the work is lost: %+v", script, s)
+		}
+	}
+}
+
+func TestCheckoutOfAnAppAsksOnlyToRead(t *testing.T) {
+	r := newCheckoutRig(t)
+	key, _ := rsa.GenerateKey(rand.Reader, 2048)
+	r.node.Secrets = func(context.Context, string) (string, error) {
+		return string(pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(key)})), nil
+	}
+	r.repo = events.RepositorySpec{URL: r.repo.URL, API: "github", AppID: "1", AppKey: "key"}
+
+	r.forge.HandleFunc("/api/v3/", func(w http.ResponseWriter, req *http.Request) {
+		if body, _ := io.ReadAll(req.Body); strings.Contains(string(body), "write") {
+			t.Errorf("the keeper has asked for %s", body)
+		}
+		fmt.Fprintf(w, `{"id":1,"token":%q,"permissions":{"contents":"write","issues":"write","pull_requests":"write"}}`, token)
+	})
+	if _, s := r.run("tail -1 numbers"); s.Stdout != "1000\n" {
+		t.Errorf("got %+v", s)
 	}
 }

@@ -13,3 +13,8 @@ func Tail(size int, secret string, chunks []string) string {
 	}
 	return t.String()
 }
+
+// KeeperEnv returns the environment of a keeper whose repository has that secret.
+func KeeperEnv(secret string) []string {
+	return launchPlan{Checkout: &checkoutPlan{Secret: secret}}.keeperEnv()
+}
