@@ -338,6 +338,10 @@ func (s *seat) update(ctx context.Context, key string, decide func(job.Record) (
 		if err == nil && j.State != old.State && !job.TraitsOf(j.Kind).Hidden {
 			s.logState(j)
 		}
+		if err == nil && j.Lost > old.Lost {
+			s.log(j).Warn("sandbox_retried", "launch", old.Sandbox.Launch, "host", old.Sandbox.Node)
+		}
+
 		return err
 	})
 	return position, err

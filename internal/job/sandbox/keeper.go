@@ -57,6 +57,8 @@ type launchPlan struct {
 	Confined *child.Confinement
 	Model    *modelproxy.Config
 	Checkout *checkoutPlan
+
+	PollWithin time.Duration // see Input
 }
 
 // keeperRequest is the one request of a connection.
@@ -231,6 +233,10 @@ func (k *keeper) handle(conn net.Conn) {
 		<-k.done
 		return
 	}
+	if k.model != nil {
+		k.model.AdmitFor(k.PollWithin)
+	}
+
 	k.mu.Lock()
 	if until := time.Now().Add(req.TTL); until.After(k.deadline) {
 		k.deadline = until

@@ -27,6 +27,8 @@ const (
 	// correctFor is how long after its start a launch's charge can be corrected. The ledger forgets a charge a day
 	// later, and would then add the correction to it.
 	correctFor = (budget.CountDays - 1) * 24 * time.Hour
+	// minPollWithin keeps a short restart of the node from delaying the command.
+	minPollWithin = 30 * time.Second
 	// dummyKey is for clients that do not start without a key.
 	dummyKey = "attached-by-the-node"
 )
@@ -85,6 +87,7 @@ func (k *keeper) serveModel(ctx context.Context, dir string, proxy *egress.Proxy
 		Refused:   func(path, why string) { refusals.Add(path+": "+why, "") }, // one path can be refused for several reasons
 		Changed:   func(how string) { changes.Add(how, "") },
 	})
+	k.model.AdmitFor(k.PollWithin)
 	proxy.Own = k.model
 
 	url := "http://" + proxy.Address().String()

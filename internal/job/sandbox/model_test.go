@@ -22,7 +22,9 @@ import (
 const modelKey = "key-of-the-node-4711"
 
 // asking starts a script that can call ask, with room for three answers. The key is in the node's environment.
-func asking(t *testing.T, script string) (node, sandbox.Ref) {
+func asking(t *testing.T, script string) (node, sandbox.Ref) { return askingWithin(t, script, 0) }
+
+func askingWithin(t *testing.T, script string, poll events.Millis) (node, sandbox.Ref) {
 	if err := child.CanIsolateNetwork(); err != nil {
 		t.Skip(err)
 	}
@@ -44,7 +46,7 @@ func asking(t *testing.T, script string) (node, sandbox.Ref) {
 	ref.Spec.Network = &events.NetworkSpec{}
 	ref.Spec.Model = &events.ModelProviderSpec{Name: "anthropic", API: "anthropic", Models: []string{"cheap"}}
 	n := startNode(t, t.TempDir(), true)
-	start(t, n, ref, sandbox.Input{Room: budget.Headroom{Tokens: 330, MicroUSD: budget.MaxAmount}})
+	start(t, n, ref, sandbox.Input{PollWithin: poll, Room: budget.Headroom{Tokens: 330, MicroUSD: budget.MaxAmount}})
 
 	return n, ref
 }
@@ -76,6 +78,17 @@ func TestModelIsSealedByTheLastPoll(t *testing.T) {
 	}
 	if s := pollUntil(t, n, ref, ended); s.Stdout != "200 502 " || string(s.Usage) != string(last.Usage) {
 		t.Errorf("got %q and %s after %s", s.Stdout, s.Usage, last.Usage)
+	}
+}
+
+func TestModelWaitsForAPoll(t *testing.T) {
+	n, ref := askingWithin(t, `sleep 0.1; ask --max-time 0.3; : >refused; ask`, 50)
+	eventually(t, "the end of the first request", func() bool {
+		_, err := os.Stat(filepath.Join(n.Dir, ref.ID, "work", "refused"))
+		return err == nil
+	})
+	if s := pollUntil(t, n, ref, ended); s.Stdout != "000 200 " {
+		t.Errorf("got %q", s.Stdout)
 	}
 }
 

@@ -97,6 +97,10 @@ func (r *Router) node(ref Ref) string {
 // Start implements Provider.
 func (r *Router) Start(ctx context.Context, ref Ref, in Input) error {
 	ref.Spec.LostAfter = events.MillisOf(LostAfter(ref.Spec, r.LeaseTTL))
+	if ref.Spec.Model != nil {
+		in.PollWithin = events.MillisOf(max(r.LeaseTTL, minPollWithin))
+	}
+
 	args, withdraw := r.offerInput(ref, in)
 	defer withdraw()
 	failed, err := r.start.Call(ctx, r.node(ref), args)

@@ -60,6 +60,8 @@ type Input struct {
 	Reseeded bool   `json:"reseeded,omitempty"` // the previous launch's files are gone
 	// Room is what the launch may use through its model proxy.
 	Room budget.Headroom `json:"room,omitzero"`
+	// PollWithin is for how long after a poll the model proxy passes requests. The Router sets it.
+	PollWithin events.Millis `json:"poll_within_ms,omitempty"`
 	// Push says what to check out of the spec's repository, and for which branch.
 	Push events.JobPush `json:"push,omitzero"`
 	// Host has reserved the launch's slot, and no other may start it. It is empty unless the sandbox is placed.

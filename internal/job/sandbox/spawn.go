@@ -2,6 +2,7 @@ package sandbox
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -77,6 +78,7 @@ func (l *Local) prepare(ctx context.Context, ref Ref, in Input) (launchPlan, err
 	if env.model != nil {
 		plan.Model = env.model
 		plan.Model.Room = in.Room
+		plan.PollWithin = cmp.Or(in.PollWithin.Duration(), minPollWithin)
 		plan.Secrets = append(plan.Secrets, env.model.Secrets...)
 	}
 	if env.checkout != nil {

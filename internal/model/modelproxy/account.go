@@ -5,13 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget"
 )
 
 var (
-	errExhausted = errors.New("this launch has used the room that its budget had at its start; raise the cap, or wait until it resets")
+	errExhausted = errors.New("this launch has used the room that its budget, or its sender's allowance, had at its start; raise that limit, or wait until it resets")
 	errSealed    = errors.New("this launch is ending, or has had an answer that was too long to count")
 )
 
@@ -24,9 +25,10 @@ type account struct {
 	settled   budget.Tally
 	estimated bool // some of settled is
 	open      map[*request]struct{}
-	changed   chan struct{} // closed and replaced when a request is settled
+	changed   chan struct{} // closed and replaced by wake
 	sealed    bool
-	version   int // of the count
+	version   int       // of the count
+	until     time.Time // see AdmitFor; zero for no limit
 }
 
 // total counts open requests at their estimates. The caller holds mu.
@@ -51,7 +53,7 @@ func (a *account) count() budget.Count {
 	return budget.Count{Usage: a.total(), Settled: a.settled.Total(), Version: a.version}
 }
 
-// admit opens a request. It waits while those that are open might use up the room.
+// admit opens a request. It waits while those that are open might use up the room, and after the time of AdmitFor.
 func (a *account) admit(ctx context.Context, q *request) error {
 	for {
 		again, err := a.tryAdmit(q)
@@ -74,7 +76,7 @@ func (a *account) tryAdmit(q *request) (again <-chan struct{}, _ error) {
 		return nil, errSealed
 	case a.room.Exhausted(a.settled.Total()):
 		return nil, errExhausted
-	case a.room.Exhausted(a.total()):
+	case a.room.Exhausted(a.total()), !a.until.IsZero() && time.Now().After(a.until):
 		return a.changed, nil
 	}
 
@@ -98,6 +100,20 @@ func (a *account) settle(q *request, c charge) {
 	a.version++
 	_ = a.store(a.count()) // if it fails, the stored estimate stands, and the next admission tries again
 
+	a.wake()
+}
+
+// AdmitFor makes the requests that come more than d from now wait for the next call. A keeper calls it at each poll, so that a launch
+// stops spending while nobody collects its count.
+func (a *account) AdmitFor(d time.Duration) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.until = time.Now().Add(d)
+	a.wake()
+}
+
+// wake has all who wait look at the account again. The caller holds mu.
+func (a *account) wake() {
 	close(a.changed)
 	a.changed = make(chan struct{})
 }
@@ -115,6 +131,7 @@ func (a *account) Seal() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.sealed = true
+	a.wake()
 }
 
 // awaitSettled returns once no request is open.

@@ -32,7 +32,7 @@ func newAllowed() *allowed {
 		"messages": content, "input": content, "system": content, "instructions": content,
 		"tools": a.someTools, "tool_choice": textOr(keep, a.toolChoice),
 		"cache_control": cacheControl, "output_config": outputConfig, "reasoning": reasoning, "metadata": only("user_id"),
-		"service_tier": keepIf("default flex standard_only", remove), "prompt_cache_options": only("mode"),
+		"service_tier": keepIf("default flex standard_only", remove("service_tier")), "prompt_cache_options": only("mode"),
 
 		"background": notCounted, "deferred": notCounted, "inference_geo": notRouted, "provider": notRouted,
 		"previous_response_id": notInline, "conversation": notInline, "prompt": notInline,
@@ -78,7 +78,7 @@ func (a *allowed) part(f *filter, value []byte) error {
 	case kind == "" && o.has("id") && !o.has("role"): // a reference to a stored item needs no type
 		return notInline(f, o["id"])
 	case kind == "reasoning" && !o.has("encrypted_content") && !o.has("content"): // it is stored at the provider
-		return remove(f, o["type"])
+		return remove("stored item")(f, o["type"])
 	case kind == "search_result": // its source is only a label
 		return f.write(o, shape{"content": listOf(a.part), "source": textOr(keep, notInline), "cache_control": cacheControl}.plus("type title citations"))
 	case !needsID(kind) && !o.has("encrypted_content"): // by any other id, the provider could look up an item of the account

@@ -187,9 +187,12 @@ func keepIf(patterns string, other rule) rule {
 	}
 }
 
-func remove(f *filter, value []byte) error {
-	f.note("removed %.60q", textOf(value))
-	return errRemoved
+// remove is for a value that the request can do without. what names it in the log.
+func remove(what string) rule {
+	return func(f *filter, value []byte) error {
+		f.note("removed the %s %.60q", what, textOf(value))
+		return errRemoved
+	}
 }
 
 // refuse is for a value without which the request would mean something else.
