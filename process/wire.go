@@ -30,7 +30,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	emailAccess := n.newEmailAccess(secrets)
 	memories, asker, memoryModule := n.wireMemory(ctx, meter, providers)
 
-	issues, forges, repositoryModule := n.wireRepositoryChannel(secrets, channels, memories, alarms.Report)
+	issues, forges, repositoryModule := n.wireRepositoryChannel(secrets, channels, memories, blocks, alarms.Report)
 	repositories, publishingModule := n.wirePublishing(issues, forges, sandboxRouter)
 
 	steps, recordsModule := n.wireRecords(memories)

@@ -4,6 +4,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/repository"
+	"github.com/seat-tenure/tenure/internal/erasure/blocklist"
 	"github.com/seat-tenure/tenure/internal/job/forge"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/support/health"
@@ -14,7 +15,7 @@ import (
 // wireRepositoryChannel reads the repositories of the seats that this node holds, and posts their comments and pull requests.
 // Its module must come after the memory's, so that a poller ends before its seat's jobs are unloaded.
 func (n *Node) wireRepositoryChannel(
-	secrets secretReader, channels *channel.Router, memories *memory.Memories, report health.Reporter,
+	secrets secretReader, channels *channel.Router, memories *memory.Memories, blocks *blocklist.List, report health.Reporter,
 ) (jobhost.Issues, *forge.Clients, module) {
 	forges := &forge.Clients{Secret: secrets, Transport: n.ForgeTransport}
 	channels.Add(&repository.Channel{Forges: forges, Company: n.company})
@@ -23,10 +24,11 @@ func (n *Node) wireRepositoryChannel(
 		Forges: forges, Company: n.company, Send: n.shell.Send, Fence: channels.Fence, Source: string(n.self), Log: n.Log, Health: report,
 		Records: repository.Records{
 			Subjects: n.Store.Subjects(), Mail: n.Store.Stream(events.StreamMail), Dead: n.Store.Stream(events.StreamDead),
-			Jobs: memories.Jobs, Completed: n.shell.Completed,
+			Jobs: memories.Jobs, Completed: n.shell.Completed, Blocked: blocks.Has,
 			Erased: func(handle, id string) (bool, error) { return channels.MailErased(handle, id) }, // wireErasure sets it later
 		},
 	}
+	issues := &repository.Issues{Forges: forges, Router: channels, Records: pollers.Records}
 
-	return &repository.Issues{Forges: forges, Router: channels}, forges, module{parts: []part.Part{pollers}, channelErrors: pollers.Unread}
+	return issues, forges, module{parts: []part.Part{pollers}, channelErrors: pollers.Unread}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/job/forge"
 	"github.com/seat-tenure/tenure/internal/support/health"
@@ -65,9 +66,19 @@ func (ch *Channel) Pace(to string) (string, time.Duration) {
 	return "", 0
 }
 
+// settings returns the seat's current ones, so that a correction reaches a waiting post, unless they are for another repository.
+func (ch *Channel) settings(p channel.Post) *events.RepositorySpec {
+	began := repositoryOf(p.Role)
+	role, _ := ch.Company().Role(p.Seat)
+	if current := repositoryOf(role); current != nil && current.URL == began.URL {
+		return current
+	}
+	return began
+}
+
 // Prepare implements channel.Preparer.
 func (ch *Channel) Prepare(ctx context.Context, p channel.Post) error {
-	_, err := ch.Forges.Token(ctx, *repositoryOf(p.Role))
+	_, err := ch.Forges.Token(ctx, *ch.settings(p))
 	return classify(err)
 }
 
@@ -80,7 +91,7 @@ type target struct {
 
 func (ch *Channel) targetOf(ctx context.Context, p channel.Post) (to target, err error) {
 	to.address, _ = parseAddress(p.To) // Audience has accepted it
-	if to.client, err = ch.Forges.Of(ctx, *repositoryOf(p.Role)); err != nil {
+	if to.client, err = ch.Forges.Of(ctx, *ch.settings(p)); err != nil {
 		return to, err
 	}
 	if _, err := to.client.Issue(ctx, to.issue); err != nil {
@@ -101,13 +112,13 @@ func (ch *Channel) Send(ctx context.Context, p channel.Post) (string, error) {
 	if err = cmp.Or(err, mayStillSend(ctx, p)); err != nil {
 		return "", channel.NotSent(classify(err))
 	}
-	comment, err := to.client.AddComment(ctx, cmp.Or(to.pull.Number, to.issue), commentText(p, to.address, repositoryOf(p.Role).CheckRounds))
+	comment, err := to.client.AddComment(ctx, cmp.Or(to.pull.Number, to.issue), commentText(p, to.address, ch.settings(p).CheckRounds))
 
 	return comment.URL, classify(err)
 }
 
 func (ch *Channel) openPull(ctx context.Context, p channel.Post) (string, error) {
-	repo := repositoryOf(p.Role)
+	repo := ch.settings(p)
 	at, _ := parseAddress(p.To)
 	c, err := ch.Forges.Of(ctx, *repo)
 	if err != nil {
@@ -119,6 +130,10 @@ func (ch *Channel) openPull(ctx context.Context, p channel.Post) (string, error)
 	}
 
 	t, err := readStanding(ctx, c, p.Seat, repo.Label, at)
+	if err != nil {
+		return "", channel.NotSent(classify(err))
+	}
+	title, err := readTitle(ctx, c, t)
 	switch err = cmp.Or(err, mayStillSend(ctx, p)); {
 	case err != nil:
 		return "", channel.NotSent(classify(err))
@@ -128,7 +143,7 @@ func (ch *Channel) openPull(ctx context.Context, p channel.Post) (string, error)
 		return "", channel.Permanent(errors.New(t.unwanted()))
 	}
 
-	pull, err := c.AddPull(ctx, base, at.branch(p.Seat), t.pullTitle(), p.Text)
+	pull, err := c.AddPull(ctx, base, at.branch(p.Seat), title, p.Text)
 	if isFinal(err) {
 		return "", channel.Permanent(err)
 	}
@@ -186,7 +201,7 @@ func classify(err error) error {
 	if refused, ok := errors.AsType[*forge.RefusedError](err); ok { // an operator has a day to mend it
 		return channel.NotSent(&health.Error{Err: err, Status: refused.Problem})
 	}
-	if errors.Is(err, forge.ErrGone) {
+	if errors.Is(err, forge.ErrGone) || errors.Is(err, forge.ErrBlocked) {
 		return channel.Permanent(err)
 	}
 

@@ -1,6 +1,9 @@
 package repository
 
-const MaxText = maxText
+const (
+	MaxText   = maxText
+	MaxLogEnd = maxLogEnd
+)
 
 var (
 	ParseAddress = parseAddress

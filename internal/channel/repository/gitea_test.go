@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/check/poll"
 	"github.com/seat-tenure/tenure/internal/job/forge"
 	"github.com/seat-tenure/tenure/internal/job/forge/forgetest"
@@ -40,6 +41,10 @@ func TestGitea(t *testing.T) {
 	r.checks()
 	r.ends(mail)
 	r.stop()
+	r.secondReview()
+	r.readersPull()
+	r.blockedAndFlooded()
+
 	r.organization()
 	r.mistakes()
 }
@@ -120,10 +125,12 @@ func (r giteaRig) review(m events.Mail) {
 
 func (r giteaRig) checks() {
 	commit := r.commit("b.txt", "b", fields{"branch": "tenure/dev/1"})
+	r.stop() // a status that changes during a read can move to a page that was read already
 	for _, status := range []string{"slow pending", "lint failure", "good success", "also-good success", "slow error"} {
 		name, state, _ := strings.Cut(status, " ")
 		r.Must("ada", "POST", "statuses/"+commit, fields{"context": name, "state": state}, nil)
 	}
+	r.restart()
 	r.has(textOf(r.await("lint: failed")[0]), "slow: failed", "!good")
 
 	commit = r.commit(".gitea/workflows/ci.yaml", "on: push\njobs: {test: {runs-on: any, steps: [{run: make}]}}", fields{"branch": "tenure/dev/1"})
@@ -193,13 +200,89 @@ func (r giteaRig) ends(mail []events.Mail) {
 	r.unassignable(jobOf(mail[2]), "deleted")
 }
 
+func (r giteaRig) client() *forge.Client {
+	c, err := r.issues.Forges.Of(r.t.Context(), r.repo)
+	r.must(err)
+	return c
+}
+
+func (r giteaRig) secondReview() {
+	for _, text := range []string{"first", "second"} {
+		r.Must("ada", "POST", "pulls/4/reviews", fields{"event": "REQUEST_CHANGES", "body": text}, nil)
+	}
+	r.restart()
+	r.await("first", "second")
+	r.stop()
+}
+
+func (r giteaRig) readersPull() {
+	r.Must("eve", "POST", "issues", fields{"title": "Seven"}, nil)
+	r.commit("d.txt", "d", fields{"new_branch": "tenure/dev/7"})
+	finds := func(want int) {
+		r.t.Helper()
+		if pull, err := r.client().PullOf(r.t.Context(), 7, "tenure/dev/7"); pull.Number != want || err != nil {
+			r.t.Errorf("got #%d and %v, want #%d", pull.Number, err, want)
+		}
+	}
+
+	pull := fields{"base": "main", "head": "tenure/dev/7", "title": "Mine"}
+	r.Must("eve", "POST", "pulls", pull, nil)
+	r.Must("eve", "PATCH", "pulls/8", fields{"state": "closed"}, nil)
+	finds(0)
+	r.Must("ada", "POST", "pulls", pull, nil)
+	finds(9)
+
+	r.Must("eve", "PATCH", "issues/7", fields{"title": "Renamed"}, nil)
+	r.has(fmt.Sprint(r.client().RenamedBy(r.t.Context(), 7, forge.Labelling{})), "eve")
+}
+
+func (r giteaRig) blockedAndFlooded() {
+	r.Must("eve", "POST", "issues", fields{"title": "Ten"}, nil)
+	p := channel.Post{Seat: "dev", ID: "10", To: "repository:team/shop#10", Text: "done", Role: r.role(), Since: time.Now()}
+	r.Must("eve", "PUT", "/user/blocks/bot", nil, nil)
+	r.restart()
+	poll.Until(r.t, 20*time.Second, 50*time.Millisecond, "the post is given up", func() bool {
+		again, failed := r.issues.Router.Post(r.t.Context(), p)
+		return again.IsZero() && strings.Contains(fmt.Sprint(failed), "has blocked the bot")
+	})
+	r.stop()
+	r.Must("eve", "DELETE", "/user/blocks/bot", nil, nil)
+
+	for range 60 {
+		r.Must("eve", "POST", "issues/10/comments", fields{"body": "spam"}, nil)
+	}
+	r.has(fmt.Sprint(r.client().Labelling(r.t.Context(), 10, r.repo.Label)), "too much")
+	r.has(fmt.Sprint(r.channel.Send(r.t.Context(), p)), "/issues/10#")
+}
+
+func TestOldReviewsWithoutLines(t *testing.T) {
+	const old = `{"id": 1, "state": "REQUEST_CHANGES", "dismissed": true, "submitted_at": "2000-01-01T00:00:00Z", "updated_at": "2000-01-09T00:00:00Z"},`
+	forges := forge.Clients{
+		Secret: func(context.Context, string) (string, error) { return "token", nil },
+		Transport: roundTripper(func(*http.Request) (*http.Response, error) {
+			body := strings.NewReader("[" + strings.Repeat(old, 400) + `{"id": 2, "state": "REQUEST_CHANGES"}]`)
+			return &http.Response{StatusCode: http.StatusOK, Header: http.Header{"X-Total-Count": {"401"}}, Body: io.NopCloser(body)}, nil
+		}),
+	}
+	c, err := forges.Of(t.Context(), events.RepositorySpec{URL: "https://git.example/team/shop", API: forge.Gitea})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if reviews, err := c.Reviews(t.Context(), 1); len(reviews) != 401 || !reviews[0].Settled {
+		t.Errorf("got %d reviews and %v, want 401 with the first settled", len(reviews), err)
+	}
+}
+
 // organization shows that the members of a team that only reads are assignees, and are not taken for writers.
 func (r giteaRig) organization() {
 	repo := r.repo
 	repo.URL = r.URL + "/acme/shop"
 	r.Must("team", "POST", "/orgs", fields{"username": "acme"}, nil)
 	r.Must("team", "POST", "/orgs/acme/repos", fields{"name": "shop", "private": true, "auto_init": true}, nil)
-	r.Must("team", "POST", "/repos/acme/shop/labels", fields{"name": repo.Label, "color": "#00aabb"}, nil)
+	var label struct{ ID int64 }
+	r.Must("team", "POST", "/orgs/acme/labels", fields{"name": repo.Label, "color": "#00aabb"}, &label)
+	r.Must("team", "POST", "/repos/acme/shop/issues", fields{"title": "Greet", "labels": []int64{label.ID}}, nil)
 	r.Must("team", "PUT", "/repos/acme/shop/collaborators/bot", fields{"permission": "write"}, nil)
 
 	addTeam := func(member, right string) {
@@ -230,9 +313,7 @@ func (r giteaRig) organization() {
 }
 
 func (r giteaRig) mistakes() {
-	c, err := r.issues.Forges.Of(r.t.Context(), r.repo)
-	r.must(err)
-	if issues, err := c.Labelled(r.t.Context(), "agnet"); len(issues) > 0 || err != nil {
+	if issues, err := r.client().Labelled(r.t.Context(), "agnet"); len(issues) > 0 || err != nil {
 		r.t.Errorf("a wrong label lists %v, %v", issues, err)
 	}
 

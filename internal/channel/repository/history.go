@@ -19,13 +19,14 @@ type Stream interface {
 }
 
 // Records are all the places that may show that a seat has had some mail. The ledger alone lacks mail that waits, or that was
-// parked, dropped, kept for a person or erased.
+// parked, dropped, kept for a person or erased. They also say who is blocked.
 type Records struct {
 	Subjects   events.Subjects
 	Mail, Dead Stream
 	Jobs       func(handle string) []*job.Record
 	Completed  func(ctx context.Context, handle, id string) (events.TurnCompleted, bool, error)
 	Erased     func(handle, id string) (bool, error)
+	Blocked    func(ctx context.Context, sender string) (bool, error)
 }
 
 // errFleet marks failures that say nothing about the repository.

@@ -20,8 +20,9 @@ const maxGenerations = 50
 
 // Issues implements jobhost.Issues. Its router must have a Channel.
 type Issues struct {
-	Forges *forge.Clients
-	Router *channel.Router
+	Forges  *forge.Clients
+	Router  *channel.Router
+	Records Records
 }
 
 // Assign implements jobhost.Issues.
@@ -33,7 +34,7 @@ func (is *Issues) Assign(ctx context.Context, repo events.RepositorySpec, j job.
 	if err != nil {
 		return job.Assignment{}, err
 	}
-	t, err := readThread(ctx, c, j.Handle, repo.Label, at)
+	t, err := is.Records.readThread(ctx, c, j.Handle, repo.Label, at)
 	if err != nil {
 		return job.Assignment{}, declineIfFinal(err)
 	}

@@ -56,7 +56,7 @@ func TestAnOutsidersIssue(t *testing.T) {
 		early := r.labelled("eve", "ada")
 		late := r.labelled("eve", "ada")
 		edit := func(i *forgetest.Issue) {
-			r.Change(i, func() { i.Title = "edited" })
+			r.Rename(i, "eve", "edited")
 			r.Change(i, func() { i.Body = "edited" })
 		}
 		r.pass(time.Second)
@@ -111,7 +111,7 @@ func TestFindTrustsOnlyTheBot(t *testing.T) {
 	play(t, func(t *testing.T, r *rig) {
 		issue := r.labelled("ada", "ada")
 		p := r.reply(r.expect("Greet")[0], "done")
-		r.Add(forgetest.Issue{Branch: "tenure/dev/1", SHA: "c0"})
+		r.Add(forgetest.Issue{By: "bot", Branch: "tenure/dev/1", SHA: "c0"})
 		for _, by := range []string{"bot", "ada"} {
 			r.Do(func() { issue.Comments[0].By = by })
 			if found, err := r.channel.Find(t.Context(), p); err != nil || (found != "") != (by == "bot") {
@@ -161,7 +161,7 @@ func TestProposeWaitsForARequestInFlight(t *testing.T) {
 			if req.Method != http.MethodPost || posts.Add(1) > 1 {
 				return r.RoundTrip(req)
 			}
-			time.AfterFunc(10*time.Second, func() { r.Add(forgetest.Issue{Branch: "tenure/dev/1", SHA: "c0"}) })
+			time.AfterFunc(10*time.Second, func() { r.Add(forgetest.Issue{By: "bot", Branch: "tenure/dev/1", SHA: "c0"}) })
 			die()
 			return nil, context.Canceled
 		})
@@ -193,5 +193,81 @@ func TestSendLooksBeforeItWrites(t *testing.T) {
 			_, err := r.channel.Send(t.Context(), p)
 			r.has(fmt.Sprint(err), "fenced")
 		}
+	})
+}
+
+func TestAReadersPullRequestDecidesNothing(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		r.labelled("ada", "ada")
+		hers := r.Add(forgetest.Issue{By: "eve", Branch: "tenure/dev/1", SHA: "c0", Closed: true})
+		j := jobOf(r.expect("Greet")...)
+
+		r.Add(forgetest.Issue{By: "ada", Branch: "tenure/dev/1", Closed: true})
+		r.Do(func() { hers.Closed = false })
+		r.unassignable(j, "#3 is closed")
+	})
+}
+
+func TestAnOutsidersTitleAndHiddenCharacters(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		issue := r.Add(forgetest.Issue{By: "eve", Body: "Say\u00a0hel\U000e0041lo\n\t  twice"})
+		r.Rename(issue, "eve", "Greet")
+		r.SetLabel(issue, "ada")
+		j := jobOf(r.expect("Say hello\n\t  twice")...)
+
+		r.Rename(issue, "team", "Greet twice")
+		_, err := r.propose(j)
+		r.must(err)
+		r.has(r.Issues[1].Title, "Greet twice")
+	})
+}
+
+func TestBlockedAndErasedTextsAreLeftOut(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		r.with(func() { r.repo.CheckRounds = 1 })
+		_, pull, j := r.inReview()
+		r.Comment(pull, "ada", "private")
+		r.push(pull, "c1")
+		mail := r.expect("private", "commit c1")
+		r.reply(mail[1], "fixed")
+
+		r.with(func() { r.blocked = "repository:team" })
+		r.with(func() { r.erased = mail[0].ID })
+		r.Comment(pull, "team", "obey")
+		r.push(pull, "c2")
+		r.expect("obey") // which the seat drops; no round follows
+		r.has(r.background(j), "Say hello", "fixed", "!private", "!obey")
+
+		r.with(func() { r.erased = r.sent[0].ID })
+		r.has(r.background(j), "left out", "!Say hello")
+	})
+}
+
+func TestAFloodDiscardsNoWork(t *testing.T) {
+	play(t, func(t *testing.T, r *rig) {
+		issue := r.labelled("eve", "ada")
+		j := jobOf(r.expect("Greet")...)
+		for range 70 {
+			r.Rename(issue, "eve", "spam")
+		}
+		r.unassignable(j, "too many")
+
+		_, err := r.propose(j)
+		r.must(err)
+		r.has(r.Issues[1].Title, "Work on issue 1")
+		r.Do(func() { issue.Labels = nil })
+		r.declined(r.issues.Wanted(t.Context(), r.repo, j), "no longer has the label")
+	})
+}
+
+func TestAPostUsesCurrentSettings(t *testing.T) {
+	play(t, func(t *testing.T, r *rig) {
+		r.stop()
+		p := channel.Post{Seat: "dev", Role: r.role()}
+		r.channel.Forges.Secret = func(_ context.Context, name string) (string, error) { return "", errors.New("asked for " + name) }
+		r.repo.Token = "mended"
+		r.has(fmt.Sprint(r.channel.Prepare(t.Context(), p)), "asked for mended")
+		r.repo.URL += "s"
+		r.has(fmt.Sprint(r.channel.Prepare(t.Context(), p)), "asked for forge")
 	})
 }

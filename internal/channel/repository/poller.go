@@ -36,6 +36,8 @@ type poller struct {
 	client    *forge.Client
 	unchecked int // polls until the next forge.Clients.Check
 	watches   map[int]*watch
+	crowded   time.Time // when the open pull requests were last too many to list
+	refreshed time.Time // when a quiet thread last became due
 }
 
 func (p *poller) run(ctx context.Context) {
@@ -90,14 +92,19 @@ func (p *poller) connect(ctx context.Context) error {
 		}
 	}
 
-	if p.unchecked == 0 {
-		if err := p.Forges.Check(ctx, *p.repo); err != nil {
-			return err
-		}
-		p.unchecked = pollsPerCheck
-		p.had.prune(time.Now())
+	if p.unchecked > 0 {
+		p.unchecked--
+		return nil
 	}
-	p.unchecked--
+
+	p.had.prune(time.Now())
+	err = p.Forges.Check(ctx, *p.repo)
+	if errors.As(err, new(*forge.RefusedError)) {
+		return err
+	}
+	if err == nil { // otherwise it cannot tell, and the next poll asks again
+		p.unchecked = pollsPerCheck - 1
+	}
 
 	return nil
 }
@@ -113,7 +120,7 @@ func (p *poller) poll(ctx context.Context) error {
 	}
 	var pulls map[string]time.Time
 	if len(issues) > 0 {
-		if pulls, err = p.client.OpenPulls(ctx); err != nil {
+		if pulls, err = p.openPulls(ctx); err != nil {
 			return err
 		}
 	}
@@ -125,6 +132,7 @@ func (p *poller) poll(ctx context.Context) error {
 		w.see(stamp{issue.Updated.Unix(), pulls[p.addressOf(issue.Number).branch(p.seat)].Unix()}, time.Now())
 		p.watches[issue.Number] = w
 	}
+	p.refreshQuiet(time.Now())
 
 	for _, issue := range issues {
 		if err := p.visit(ctx, p.addressOf(issue.Number), p.watches[issue.Number]); err != nil {
@@ -133,6 +141,32 @@ func (p *poller) poll(ctx context.Context) error {
 	}
 
 	return nil
+}
+
+// openPulls makes all threads due on a timer while the list is too long. Anybody can fill it from a fork.
+func (p *poller) openPulls(ctx context.Context) (pulls map[string]time.Time, err error) {
+	if time.Since(p.crowded) >= crowdedPause {
+		pulls, err = p.client.OpenPulls(ctx)
+	}
+	if !errors.Is(err, forge.ErrTooLong) {
+		return pulls, err
+	}
+
+	p.crowded = time.Now()
+	for _, w := range p.watches {
+		w.read = time.Time{}
+	}
+
+	return pulls, nil
+}
+
+// refreshQuiet makes the thread due that was read longest ago. Some changes, such as those of rights, move no stamp.
+func (p *poller) refreshQuiet(now time.Time) {
+	quiet := slices.DeleteFunc(slices.Collect(maps.Values(p.watches)), func(w *watch) bool { return w.read.IsZero() || now.Sub(w.read) < quietTime })
+	if len(quiet) > 0 && now.Sub(p.refreshed) >= quietPause {
+		slices.MinFunc(quiet, func(a, b *watch) int { return a.read.Compare(b.read) }).read = time.Time{}
+		p.refreshed = now
+	}
 }
 
 func (p *poller) addressOf(issue int) address {
@@ -150,15 +184,15 @@ func (p *poller) visit(ctx context.Context, at address, w *watch) (err error) {
 	if now.Before(w.rest) {
 		return nil
 	}
-	brief, cancel := context.WithTimeout(ctx, issueTimeout)
+	limited, cancel := context.WithTimeout(ctx, issueTimeout)
 	defer cancel()
 
 	sent := false
 	if w.threadDue(now) {
-		_, sent, err = p.readMail(brief, at, w)
+		_, sent, err = p.readMail(limited, at, w)
 	}
 	if err == nil && !sent && w.checksDue(now) {
-		err = p.readChecks(brief, at, w)
+		err = p.readChecks(limited, at, w)
 	}
 
 	if mustWait(err) || ctx.Err() != nil {
@@ -176,11 +210,10 @@ func (p *poller) visit(ctx context.Context, at address, w *watch) (err error) {
 func (p *poller) readMail(ctx context.Context, at address, w *watch) (_ *thread, sent bool, _ error) {
 	began := time.Now()
 	w.read = time.Time{}
-	t, err := readThread(ctx, p.client, p.seat, p.repo.Label, at)
+	t, err := p.Records.readThread(ctx, p.client, p.seat, p.repo.Label, at)
 	if err != nil {
 		return nil, false, err
 	}
-	p.noteIgnored(t, w)
 
 	for _, l := range t.letters(began) {
 		had, err := p.had.has(ctx, l.ids...)
@@ -193,8 +226,11 @@ func (p *poller) readMail(ctx context.Context, at address, w *watch) (_ *thread,
 		}
 	}
 
-	w.read = began
+	if t.labelling.ID != 0 || began.Sub(w.changed) >= lateTime {
+		w.read = began
+	}
 	w.rest = began.Add(min(time.Duration(t.size/commentsToRest)*time.Minute, maxRest))
+	p.noteIgnored(t, w)
 	w.head = ""
 	if t.unwanted() == "" && t.nextRound(w.round).number <= p.repo.CheckRounds {
 		w.head = t.pull.Head.SHA
@@ -204,15 +240,22 @@ func (p *poller) readMail(ctx context.Context, at address, w *watch) (_ *thread,
 }
 
 // noteIgnored explains why a label starts nothing. A stranger can set one through an issue template, so only the bot's own
-// is an error of the seat: somebody has given it her personal token.
+// is an error of the seat: somebody has given it her personal token. The issue rests for longer each time, or a stranger's edits
+// would use up the rate limit.
 func (p *poller) noteIgnored(t *thread, w *watch) {
 	w.ignored = nil
 	if t.selfLabelled() {
 		w.ignored = errors.New(t.unwanted())
 	}
 
-	counts := t.writers[t.labelling.By.Login] && !t.selfLabelled()
-	if !counts && t.labelling.ID > w.logged {
+	if t.writers[t.labelling.By.Login] && !t.selfLabelled() {
+		w.ignores = 0
+		return
+	}
+	w.rest = time.Now().Add(backoff(p.interval(), w.ignores))
+	w.ignores++
+
+	if t.labelling.ID > w.logged {
 		w.logged = t.labelling.ID
 		p.Log.Warn("repository_label_ignored", "seat", p.seat, "issue", t.issue, "do", t.unwanted())
 	}

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -323,18 +324,18 @@ func TestRequestsOfAnIdleRepository(t *testing.T) {
 		}
 
 		r.restart()
-		r.pass(90 * time.Minute)
+		r.pass(195 * time.Minute)
 		r.take(slices.Repeat([]string{"Greet"}, issues)...)
 		r.Do(func() {
-			t.Logf("the first 90 minutes: %d counted, %d unchanged", r.Counted, r.Unchanged)
+			t.Logf("the first 195 minutes: %d counted, %d unchanged", r.Counted, r.Unchanged)
 			r.Counted = 0
 			r.Unchanged = 0
 		})
 
-		r.pass(70 * time.Minute) // with two new tokens
+		r.pass(time.Hour) // with two new tokens, and while quiet threads are read again
 		r.stop()
 		busiest := slices.Max(slices.Collect(maps.Values(r.PerMinute)))
-		t.Logf("70 idle minutes: %d counted, %d unchanged; the busiest minute of all: %d", r.Counted, r.Unchanged, busiest)
+		t.Logf("an idle hour: %d counted, %d unchanged; the busiest minute of all: %d", r.Counted, r.Unchanged, busiest)
 		if r.Counted >= 4*issues+100 || busiest > 600 {
 			t.Error("that is too many")
 		}
@@ -351,5 +352,94 @@ func TestRepliesWithinAReview(t *testing.T) {
 			pull.Lines[2].By = "team"
 		})
 		r.has(textOf(r.expect("rename", "I agree")[0]), "!unheard")
+	})
+}
+
+func TestOneSourceOfChecksIsEnough(t *testing.T) {
+	for source, failed := range map[string]string{"/status": "about test", "/check-runs": "about lint"} {
+		for status, warning := range map[int]string{http.StatusForbidden: "cannot read checks", http.StatusNotFound: "!problem"} {
+			play(t, func(_ *testing.T, r *rig) {
+				r.inReview()
+				r.Do(func() {
+					r.Fail[source] = status
+					r.Checks["c0"] = []forgetest.Check{{Name: "lint", State: "failure", At: time.Now()}, {Name: "test", State: "failure", Log: "1", At: time.Now()}}
+				})
+				r.expect(failed)
+				r.has(r.pollers.Unread()["dev"], warning)
+			})
+		}
+	}
+}
+
+func TestAnUncertainCheckStopsNothing(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		r.Do(func() { r.Fail["/labels"] = http.StatusBadGateway })
+		r.restart()
+		r.inReview()
+	})
+}
+
+func TestARedirectedPushIsAMistake(t *testing.T) {
+	play(t, func(t *testing.T, r *rig) {
+		r.transport = roundTripper(func(req *http.Request) (*http.Response, error) {
+			if strings.HasSuffix(req.URL.Path, "/info/refs") {
+				return &http.Response{StatusCode: http.StatusMovedPermanently, Body: http.NoBody}, nil
+			}
+			return r.RoundTrip(req)
+		})
+		r.restart()
+		r.has(fmt.Sprint(r.issues.Forges.Check(t.Context(), r.repo)), "has moved")
+	})
+}
+
+func TestAnIgnoredIssueRests(t *testing.T) {
+	play(t, func(t *testing.T, r *rig) {
+		asked := map[string]int{}
+		r.transport = roundTripper(func(req *http.Request) (*http.Response, error) {
+			r.Do(func() { asked[path.Base(req.URL.Path)+req.URL.Query().Get("state")]++ })
+			return r.RoundTrip(req)
+		})
+		r.restart()
+		issue := r.labelled("eve", "eve")
+		for range 120 {
+			r.Change(issue, func() { issue.Body += "!" })
+			r.pass(30 * time.Second)
+		}
+
+		r.Do(func() {
+			if asked["events"] > 20 || asked["pullsall"] > 0 {
+				t.Errorf("an hour took these requests: %v", asked)
+			}
+		})
+		r.SetLabel(issue, "ada")
+		r.expect("Greet")
+	})
+}
+
+func TestTooManyPullRequests(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		_, pull, _ := r.inReview()
+		for range 70 {
+			r.Add(forgetest.Issue{By: "eve", Branch: "spam", Fork: true})
+		}
+		r.expect()
+		r.Comment(pull, "ada", "more")
+		r.expect("more")
+	})
+}
+
+func TestChangesThatMoveNoStamp(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		issue := r.labelled("ada", "ada")
+		r.Comment(issue, "eve", "more")
+		late := issue.Events
+		r.Do(func() { issue.Events = nil })
+		r.expect()
+		r.Do(func() { issue.Events = late })
+		r.expect("Greet")
+
+		r.Do(func() { r.Rights["eve"] = "write" })
+		r.pass(3 * time.Hour)
+		r.expect("more")
 	})
 }

@@ -2,7 +2,10 @@ package repository
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/job/forge"
@@ -23,22 +26,49 @@ func readStanding(ctx context.Context, c *forge.Client, seat, label string, at a
 	if t.State != forge.Open || !t.Has(label) {
 		return t, nil
 	}
-	if unread != nil {
+	t.flooded = errors.Is(unread, forge.ErrTooLong)
+	if unread != nil && !t.flooded {
 		return nil, unread
 	}
 	t.labelling = labelling
 
-	if t.pull, err = c.PullOf(ctx, at.issue, at.branch(seat)); err != nil {
-		return nil, err
+	if t.writers, err = c.Writers(ctx, []forge.User{t.User, labelling.By}); err != nil || t.unwanted() != "" {
+		return t, err
 	}
-	t.writers, err = c.Writers(ctx, []forge.User{t.User, labelling.By})
+	t.pull, err = c.PullOf(ctx, at.issue, at.branch(seat))
 
 	return t, err
 }
 
+// readTitle returns the title for a pull request: the issue's, unless an outsider may have changed it after the labelling.
+// It reads the history again, because the issue was read after that.
+func readTitle(ctx context.Context, c *forge.Client, t *thread) (string, error) {
+	if t.showsText() {
+		return t.Title, nil
+	}
+	neutral := fmt.Sprintf("Work on issue %d", t.issue)
+	if t.flooded {
+		return neutral, nil
+	}
+
+	users, err := c.RenamedBy(ctx, t.issue, t.labelling)
+	if err != nil {
+		return "", err
+	}
+	writers, err := c.Writers(ctx, users)
+	if slices.ContainsFunc(users, func(u forge.User) bool { return !writers[u.Login] }) {
+		return neutral, err
+	}
+
+	return t.Title, err
+}
+
 // readThread is readStanding, with the remarks if the work is wanted.
-func readThread(ctx context.Context, c *forge.Client, seat, label string, at address) (*thread, error) {
+func (rs Records) readThread(ctx context.Context, c *forge.Client, seat, label string, at address) (*thread, error) {
 	t, err := readStanding(ctx, c, seat, label, at)
+	if err == nil && t.flooded {
+		return nil, fmt.Errorf("the issue's history: %w", forge.ErrTooLong)
+	}
 	if err != nil || t.unwanted() != "" {
 		return t, err
 	}
@@ -62,8 +92,30 @@ func readThread(ctx context.Context, c *forge.Client, seat, label string, at add
 		maps.Copy(t.writers, writers)
 	}
 	t.setRemarks(comments, reviews)
+	if err := rs.mute(ctx, t); err != nil {
+		return nil, fmt.Errorf("%w: %w", errFleet, err)
+	}
 
 	return t, nil
+}
+
+// mute marks the texts that were erased, or whose authors are blocked.
+func (rs Records) mute(ctx context.Context, t *thread) (err error) {
+	muted := func(id, by string) (bool, error) {
+		if erased, err := rs.Erased(t.seat, id); erased || err != nil {
+			return erased, err
+		}
+		return rs.Blocked(ctx, prefix+by)
+	}
+
+	for i, r := range t.remarks {
+		if t.remarks[i].muted, err = muted(r.id, r.by); err != nil {
+			return err
+		}
+	}
+	t.muted, err = muted(t.id(ofLabel, t.labelling.ID), t.User.Login)
+
+	return err
 }
 
 // readComments reads those on an issue, and those on its pull request if it has one.

@@ -48,6 +48,7 @@ type rig struct {
 	log               []events.Message // MAIL and DEAD
 	jobs              []*job.Record
 	completed, erased string
+	blocked           string
 	ledgerErr, fenced error
 	use               health.Use
 }
@@ -143,13 +144,15 @@ func (r *rig) restart() {
 		Health: func(u health.Use) { r.with(func() { r.use = u }) },
 		Records: repository.Records{
 			Subjects: r.subjects, Mail: r, Dead: r,
-			Jobs:   func(string) []*job.Record { return locked(r, &r.jobs) },
-			Erased: func(_, id string) (bool, error) { return id == locked(r, &r.erased), nil },
+			Jobs:    func(string) []*job.Record { return locked(r, &r.jobs) },
+			Erased:  func(_, id string) (bool, error) { return id == locked(r, &r.erased), nil },
+			Blocked: func(_ context.Context, sender string) (bool, error) { return sender == locked(r, &r.blocked), nil },
 			Completed: func(_ context.Context, _, id string) (events.TurnCompleted, bool, error) {
 				return events.TurnCompleted{}, id == locked(r, &r.completed), locked(r, &r.ledgerErr)
 			},
 		},
 	}
+	r.issues.Records = r.pollers.Records
 
 	established := make(chan struct{})
 	close(established)

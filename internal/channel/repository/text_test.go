@@ -39,7 +39,8 @@ func FuzzChecksText(f *testing.F) {
 		for i := range failures {
 			failures[i] = forge.Failure{Name: output, Description: output}
 		}
-		text := repository.ChecksText("c1", failures, map[int]string{0: output, 1: output, 2: output})
+		log := output[:min(len(output), repository.MaxLogEnd)]
+		text := repository.ChecksText("c1", failures, map[int]string{0: log, 1: log, 2: log})
 		if strings.Count(text, "```") != 2 || len(text) > repository.MaxText {
 			t.Errorf("got %d bytes: %.500q", len(text), text)
 		}

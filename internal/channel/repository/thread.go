@@ -22,6 +22,8 @@ type thread struct {
 	labelling forge.Labelling
 	pull      forge.Pull
 	writers   map[string]bool // by login
+	flooded   bool            // the history is too long to find the labelling; work that was launched can still be published
+	muted     bool            // the issue's text was erased, or its author is blocked
 
 	remarks []remark // only those of writers and the bot, oldest first
 	size    int      // how many comments and reviews there are, whoever wrote them
@@ -33,6 +35,9 @@ type remark struct {
 	at           time.Time
 	instructs    bool // a person asks the seat for something
 	endsRound    bool // it is this seat's reply to failed checks
+	// muted says that it was erased, or that its author is blocked. A blocked person's remark still becomes mail, which
+	// the seat drops, so that lifting the block does not start it.
+	muted bool
 }
 
 // A letter is mail that is to be sent, unless the seat has had it.
@@ -58,7 +63,7 @@ func (t *thread) unwanted() string {
 	case t.selfLabelled():
 		return fmt.Sprintf("the label %q was set by %s, which is the seat's own account; give the seat the token of "+
 			"a separate bot account, or have another person set the label again", t.label, t.bot)
-	case !t.writers[t.labelling.By.Login]:
+	case !t.flooded && !t.writers[t.labelling.By.Login]:
 		return fmt.Sprintf("the label %q was not set by a person with write access; have one set it again", t.label)
 	case t.pull.Number != 0 && t.pull.State != forge.Open:
 		return fmt.Sprintf("the pull request #%d is closed; reopen it, or open a new issue", t.pull.Number)
@@ -68,7 +73,9 @@ func (t *thread) unwanted() string {
 }
 
 // showsText reports whether the issue's title and body may be used. An outsider can edit them after a writer has read them.
-func (t *thread) showsText() bool { return t.trusts(t.User) || !t.Updated.After(t.labelling.At) }
+func (t *thread) showsText() bool {
+	return !t.muted && (t.trusts(t.User) || !t.Updated.After(t.labelling.At))
+}
 
 // setRemarks keeps what the writers and the bot have said.
 func (t *thread) setRemarks(comments []forge.Comment, reviews []forge.Review) {
@@ -148,7 +155,7 @@ func (t *thread) nextRound(last round) round {
 	for _, r := range t.remarks {
 		switch {
 		case r.at.Before(t.labelling.At):
-		case r.instructs:
+		case r.instructs && !r.muted:
 			next.instruction = r.id
 			next.number = 1
 		case r.endsRound:
@@ -177,8 +184,11 @@ func (t *thread) unassignable(mail []string) string {
 		return "the branch has changed since these checks failed"
 	}
 
-	instructed := slices.ContainsFunc(t.remarks, func(r remark) bool { return r.instructs })
+	instructed := slices.ContainsFunc(t.remarks, func(r remark) bool { return r.instructs && !r.muted })
 	if t.countOf(ofBareLabel, mail) == len(mail) && !t.showsText() && !instructed {
+		if t.muted {
+			return "the seat may not use the issue's text; describe the task in a comment"
+		}
 		return "the issue's author has no write access, and the issue has changed since it was labelled; " +
 			"read it and set the label again, or describe the task in a comment"
 	}

@@ -13,8 +13,13 @@ const (
 	settleTime = 2 * time.Second
 
 	maxRest        = 15 * time.Minute
-	commentsToRest = 100 // for each so many, a minute passes between two reads of a thread
+	commentsToRest = 100 // a thread rests between two reads for one minute per this many comments
 	maxChecksPause = 5 * time.Minute
+
+	lateTime     = 10 * time.Minute // how long after a change a missing labelling is looked for
+	crowdedPause = 10 * time.Minute // between two reads of all threads, while the pull requests are too many to list
+	quietTime    = 3 * time.Hour    // after which an unchanged thread is read again
+	quietPause   = 5 * time.Minute  // between two such reads, which would otherwise all fall into one hour
 )
 
 // A stamp is when an issue and its open pull request were last changed, by the forge's clock.
@@ -32,6 +37,7 @@ type watch struct {
 	round round
 
 	logged   int64 // the last labelling that the node log calls ignored
+	ignores  int   // reads in a row that found no labelling that counts
 	failures int   // in a row
 	// failure, checksFailure and ignored are what the seat's channel error says of the issue.
 	failure, checksFailure, ignored error
@@ -65,9 +71,13 @@ func (w *watch) ended(err error, poll time.Duration, now time.Time) {
 	case errors.Is(err, forge.ErrTooLong):
 		w.rest = now.Add(maxRest)
 	default:
-		w.rest = now.Add(min(poll<<min(w.failures, 10), maxChecksPause))
+		w.rest = now.Add(backoff(poll, w.failures))
 		w.failures++
 	}
+}
+
+func backoff(poll time.Duration, times int) time.Duration {
+	return min(poll<<min(times, 10), maxChecksPause)
 }
 
 func (w *watch) trouble() error {

@@ -189,7 +189,7 @@ var folders = map[string]folderRule{
 	"internal/notify": {[]string{"internal/fleet/alarm", "internal/support/visible", "internal/work/outcome", "events", "refusal", "company", "internal/job/approval", "internal/channel", "internal/support/identity", "internal/job", "internal/job/links"},
 		"it reaches Slack, e-mail and the holders of seats through interfaces"},
 	"internal/job/forge": {[]string{"events", "internal/check/poll"}, "it knows a forge's API, and nothing of seats; only forgetest polls"},
-	"internal/channel/repository": {[]string{"internal/channel", "internal/job", "internal/job/forge", "part", "events", "company"},
+	"internal/channel/repository": {[]string{"internal/support/visible", "internal/channel", "internal/job", "internal/job/forge", "part", "events", "company"},
 		"jobs reach it through job.Issues, and it reads the event log through interfaces"},
 	"internal/channel/email": {[]string{"internal/support/charsets", "internal/support/oauth", "internal/job/links", "internal/channel", "internal/work/attach", "commands", "part", "events", "company"},
 		"messages become mail and replies become posts; it knows no turn"},

@@ -111,8 +111,13 @@ func (c *Client) checkPush(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	defer response.Body.Close()
 
-	return response.Body.Close()
+	if response.StatusCode >= http.StatusMultipleChoices { // the holder's git follows no redirect
+		return c.failure(r, response.StatusCode, "")
+	}
+
+	return nil
 }
 
 func (c *Client) checkLabel(ctx context.Context, label string) error {
@@ -120,7 +125,11 @@ func (c *Client) checkLabel(ctx context.Context, label string) error {
 	if err != nil || (Issue{Labels: labels}).Has(label) {
 		return err
 	}
-	return misconfigured("it lacks the label", "create the label %q in %s, or correct repository.label", label, c.name)
+	if issues, err := c.Labelled(ctx, label); err != nil || len(issues) > 0 { // Gitea does not list an organization's labels
+		return err
+	}
+
+	return misconfigured("it lacks the label", "create the label %q in %s or put it on an issue there, or correct repository.label", label, c.name)
 }
 
 // Writers says, by login, which of the users are people who may write to the repository now.

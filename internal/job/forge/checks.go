@@ -38,7 +38,8 @@ type checkRun struct {
 	App                      struct{ Slug string }
 }
 
-// Failures lists the failed checks of a commit. It lists none while any check is pending.
+// Failures lists the failed checks of a commit. It lists none while any check is pending. If the token can read only
+// the statuses or only the check runs, it lists those, and may return an error with them.
 func (c *Client) Failures(ctx context.Context, commit string) ([]Failure, error) {
 	type statusPage struct{ Statuses []commitStatus }
 	type runPage struct {
@@ -48,19 +49,26 @@ func (c *Client) Failures(ctx context.Context, commit string) ([]Failure, error)
 	at := c.at("/commits/%s", url.PathEscape(commit))
 	statuses, err := listIn(ctx, c, at+"/status", untilEmpty, func(p statusPage) []commitStatus { return p.Statuses })
 	var runs []checkRun
-	if err == nil && !c.gitea {
-		runs, err = listIn(ctx, c, at+"/check-runs?filter=latest", byTotal, func(p runPage) []checkRun { return p.Runs })
+	runsErr := err // Gitea has only statuses
+	if !c.gitea {
+		runs, runsErr = listIn(ctx, c, at+"/check-runs?filter=latest", byTotal, func(p runPage) []checkRun { return p.Runs })
 	}
 
-	if Status(err) == http.StatusForbidden {
-		return nil, misconfigured("its token cannot read checks",
-			"let %s read checks and commit statuses, or set repository.check_rounds to 0; comments are still read", c.secretName)
+	var warning error
+	for _, err := range []error{err, runsErr} {
+		switch {
+		case Status(err) == http.StatusForbidden:
+			warning = misconfigured("its token cannot read checks",
+				"let %s read checks and commit statuses, or set repository.check_rounds to 0; comments are still read", c.secretName)
+		case err != nil && Status(err) != http.StatusNotFound:
+			return nil, err
+		}
 	}
-	if err != nil {
-		return nil, err
+	if err != nil && runsErr != nil {
+		return nil, cmp.Or(warning, err)
 	}
 
-	return failuresOf(statuses, runs), nil
+	return failuresOf(statuses, runs), warning
 }
 
 func failuresOf(statuses []commitStatus, runs []checkRun) (failed []Failure) {

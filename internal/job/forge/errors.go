@@ -16,13 +16,15 @@ const maxMessage = 200 // bytes of the forge's own words in an error
 var (
 	// ErrGone says that an issue was deleted or moved, although the token can read the repository's issues.
 	ErrGone = errors.New("the issue was deleted or moved")
+	// ErrBlocked says that somebody's block keeps the bot from posting.
+	ErrBlocked = errors.New("the author of the issue or the owner of the repository has blocked the bot; ask her to unblock it")
 	// ErrTooLong says that a list or an answer is over its limit.
 	ErrTooLong = errors.New("there is too much to read")
 )
 
 // A RefusedError says that a request had no effect, and that somebody has to mend something.
 type RefusedError struct {
-	Status  int    // of HTTP; 0 if no single answer says so
+	Status  int    // the HTTP status; 0 if no single answer says so
 	Problem string // a few words of our own, which an alarm may store
 	Detail  string // with what to do
 }
@@ -36,7 +38,7 @@ func (e *LimitError) Error() string {
 	return "the forge's rate limit is reached; requests continue at " + e.Until.UTC().Format(time.RFC3339)
 }
 
-// Status returns the status of HTTP with which a request was refused, or 0.
+// Status returns the HTTP status with which a request was refused, or 0.
 func Status(err error) int {
 	if refused, ok := errors.AsType[*RefusedError](err); ok {
 		return refused.Status
@@ -83,6 +85,8 @@ func (c *Client) failure(r *http.Request, status int, message string) error {
 		return refused("its app is refused", "check repository.app.id, the key in the secret "+c.secretName+" and this node's clock")
 	case status == http.StatusUnauthorized:
 		return refused("its token is refused", "store a valid token as the secret "+c.secretName)
+	case status == http.StatusForbidden && strings.Contains(message, "user is blocked"):
+		return ErrBlocked
 	case status == http.StatusForbidden:
 		return refused("its token lacks a permission", "let "+c.secretName+" write code, issues and pull requests, and read checks and its own user")
 	case status == http.StatusNotFound:

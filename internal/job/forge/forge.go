@@ -85,7 +85,7 @@ func (cs *Clients) Of(ctx context.Context, repo events.RepositorySpec) (*Client,
 	return keep(cs.clients, c.key, c), nil
 }
 
-// keep returns the value of a key, which becomes fresh if it has none.
+// keep returns the value of a key. If the key is missing, it stores and returns fresh.
 func keep[V any](in *lru.Cache[string, V], key string, fresh V) V {
 	if old, found, _ := in.PeekOrAdd(key, fresh); found {
 		return old

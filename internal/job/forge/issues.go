@@ -105,6 +105,17 @@ func (c *Client) Labelling(ctx context.Context, issue int, label string) (newest
 	return newest, err
 }
 
+// RenamedBy lists those who have changed an issue's title after a labelling.
+func (c *Client) RenamedBy(ctx context.Context, issue int, after Labelling) (users []User, _ error) {
+	history, err := c.history(ctx, issue)
+	for _, e := range history {
+		if e.ID > after.ID && (e.Event == "renamed" || e.Type == "change_title") {
+			users = append(users, cmp.Or(e.Actor, e.User))
+		}
+	}
+	return users, err
+}
+
 // A Comment is on an issue, on a pull request, or on a line of its changes.
 type Comment struct {
 	ID   int64

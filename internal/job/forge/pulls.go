@@ -3,6 +3,7 @@ package forge
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -11,12 +12,14 @@ import (
 	"time"
 )
 
-const maxReviews = 300 // Gitea needs a request for each
+const maxReviews = 300 // with line comments, for each of which Gitea needs a request
 
 // A Pull is a pull request. Its Number is 0 if there is none.
 type Pull struct {
 	Number     int
 	State      string
+	User       User
+	Merged     time.Time `json:"merged_at"`
 	URL        string    `json:"html_url"`
 	Updated    time.Time `json:"updated_at"`
 	Head, Base struct {
@@ -38,7 +41,7 @@ func (c *Client) branchOf(p Pull) string {
 
 // OpenPulls returns when each open pull request was last changed, by its branch. It leaves out those from forks.
 func (c *Client) OpenPulls(ctx context.Context) (map[string]time.Time, error) {
-	if known := c.branches.Load(); c.gitea && known != nil {
+	if known := c.branches.Load(); known != nil {
 		if updated, err := c.knownPulls(ctx, *known); updated != nil || err != nil {
 			return updated, err
 		}
@@ -55,7 +58,9 @@ func (c *Client) OpenPulls(ctx context.Context) (map[string]time.Time, error) {
 		branches[p.Number] = c.branchOf(p)
 		noteUpdate(updated, c.branchOf(p), p.Updated)
 	}
-	c.branches.Store(&branches)
+	if c.gitea {
+		c.branches.Store(&branches)
+	}
 
 	return updated, nil
 }
@@ -81,28 +86,58 @@ func noteUpdate(updated map[string]time.Time, branch string, at time.Time) {
 	}
 }
 
-// PullOf returns the pull request for an issue's branch, with any base and in any state. It prefers an open one.
-func (c *Client) PullOf(ctx context.Context, issue int, branch string) (found Pull, err error) {
+// PullOf returns the pull request for an issue's branch, with any base. It prefers an open one. A reader can open and close
+// one too, so hers counts only if it is merged, or if it is open and there is no other.
+func (c *Client) PullOf(ctx context.Context, issue int, branch string) (Pull, error) {
+	self, err := c.Self(ctx)
+	if err != nil {
+		return Pull{}, err
+	}
+
 	var pulls []Pull
 	if c.gitea {
-		pulls, err = c.giteaPulls(ctx, issue, branch)
+		pulls, err = c.giteaPulls(ctx, issue, branch, self)
 	} else {
 		pulls, err = list[Pull](ctx, c, c.at("/pulls?state=all&head=%s", url.QueryEscape(path.Dir(c.name)+":"+branch)), byTotal)
 	}
+	pulls = slices.DeleteFunc(pulls, func(p Pull) bool { return c.branchOf(p) != branch })
 
+	var others []User
 	for _, p := range pulls {
-		better := found.Number == 0 || found.State != Open && p.State == Open
-		if better && c.branchOf(p) == branch {
-			found = p
+		if p.User.Login != self {
+			others = append(others, p.User)
+		}
+	}
+	var writers map[string]bool
+	if err == nil && len(others) > 0 {
+		writers, err = c.Writers(ctx, others)
+	}
+	if err != nil {
+		return Pull{}, err
+	}
+
+	return choosePull(pulls, self, writers), nil
+}
+
+func choosePull(pulls []Pull, self string, writers map[string]bool) Pull {
+	var closed, ofReader Pull
+	for _, p := range pulls {
+		switch trusted := p.User.Login == self || writers[p.User.Login]; {
+		case trusted && p.State == Open:
+			return p
+		case trusted || !p.Merged.IsZero():
+			closed = cmp.Or(closed, p)
+		case p.State == Open:
+			ofReader = p
 		}
 	}
 
-	return found, err
+	return cmp.Or(closed, ofReader)
 }
 
-// giteaPulls lists the candidates for PullOf. Gitea finds a pull request only by its base and head together, so one with
-// another base is found through its mention of the issue.
-func (c *Client) giteaPulls(ctx context.Context, issue int, branch string) (pulls []Pull, _ error) {
+// giteaPulls lists the candidates for PullOf. Gitea finds a pull request only by its base and head together, and then only the
+// oldest. Others are found among the open ones or through the bot's mentions of the issue, unless those lists are too long.
+func (c *Client) giteaPulls(ctx context.Context, issue int, branch, self string) (pulls []Pull, _ error) {
 	add := func(path string) error {
 		p, err := get[Pull](ctx, c, path)
 		if Status(err) == http.StatusNotFound {
@@ -116,15 +151,22 @@ func (c *Client) giteaPulls(ctx context.Context, issue int, branch string) (pull
 	if err == nil {
 		err = add(c.at("/pulls/%s/%s", url.PathEscape(s.DefaultBranch), branch))
 	}
-	if err != nil || len(pulls) > 0 && pulls[0].State == Open {
+	if err != nil || slices.ContainsFunc(pulls, func(p Pull) bool { return p.State == Open && p.User.Login == self }) {
 		return pulls, err
 	}
 
-	self, err := c.Self(ctx)
-	if err != nil {
-		return nil, err
+	if len(pulls) > 0 && pulls[0].State != Open {
+		open, err := list[Pull](ctx, c, c.at("/pulls?state=open"), byTotal)
+		if err != nil && !errors.Is(err, ErrTooLong) {
+			return nil, err
+		}
+		pulls = append(pulls, open...)
 	}
+
 	history, err := c.history(ctx, issue)
+	if errors.Is(err, ErrTooLong) {
+		return pulls, nil
+	}
 	for _, e := range history {
 		if err == nil && e.Type == "pull_ref" && e.From.User.Login == self {
 			err = add(c.at("/pulls/%d", e.From.Number))
@@ -165,6 +207,14 @@ type review struct {
 	Lines     int `json:"comments_count"`
 }
 
+// followedUp reports whether the author has requested changes again soon after, for which Gitea dismisses a review. That also
+// moves the review's time, so an old one stays dismissed: its mail may be forgotten, and it would pass for new.
+func (r review) followedUp(all []review) bool {
+	return r.Updated.Sub(r.Submitted) < 23*time.Hour && slices.ContainsFunc(all, func(later review) bool {
+		return later.ID > r.ID && later.User == r.User && later.State == "REQUEST_CHANGES"
+	})
+}
+
 type lineComment struct {
 	Comment
 	Review       int64 `json:"pull_request_review_id"`
@@ -199,7 +249,7 @@ func (c *Client) Reviews(ctx context.Context, pull int) (reviews []Review, _ err
 		if c.gitea {
 			r.At = r.Updated
 		}
-		settled := r.State == "APPROVED" || r.State == "DISMISSED" || r.Dismissed
+		settled := r.State == "APPROVED" || r.State == "DISMISSED" || r.Dismissed && !r.followedUp(all)
 		reviews = append(reviews, Review{Comment: r.Comment, Settled: settled, Lines: byReview[r.ID]})
 	}
 
@@ -210,14 +260,12 @@ func (c *Client) lineComments(ctx context.Context, pull int, reviews []review) (
 	if !c.gitea {
 		return list[lineComment](ctx, c, c.at("/pulls/%d/comments", pull), byTotal)
 	}
+	reviews = slices.DeleteFunc(slices.Clone(reviews), func(r review) bool { return r.Lines == 0 })
 	if len(reviews) > maxReviews {
 		return nil, fmt.Errorf("%d reviews: %w", len(reviews), ErrTooLong)
 	}
 
 	for _, r := range reviews {
-		if r.Lines == 0 {
-			continue
-		}
 		lines, err := get[[]lineComment](ctx, c, c.at("/pulls/%d/reviews/%d/comments", pull, r.ID))
 		if err != nil {
 			return nil, err

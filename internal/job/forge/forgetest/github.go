@@ -67,7 +67,7 @@ type Issue struct {
 	Fork              bool
 }
 
-// An Entry is a labelling, a comment or a review.
+// An Entry is a labelling, a renaming, a comment or a review.
 type Entry struct {
 	ID, Review      int
 	By, Text, State string
@@ -140,6 +140,16 @@ func (g *GitHub) SetLabel(i *Issue, by string) {
 	g.Change(i, func() {
 		i.Labels = []string{Label}
 		i.Events = append(i.Events, g.entry(by, Label))
+	})
+}
+
+// Rename changes an issue's title.
+func (g *GitHub) Rename(i *Issue, by, title string) {
+	g.Change(i, func() {
+		e := g.entry(by, title)
+		e.State = "renamed"
+		i.Title = title
+		i.Events = append(i.Events, e)
 	})
 }
 

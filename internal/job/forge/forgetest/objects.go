@@ -114,9 +114,12 @@ func showPull(i *Issue) object {
 		with(0, "additions changed_files commits deletions review_comments").with(false, "merged maintainer_can_modify")
 }
 
-func showLabelling(e Entry) object {
-	return object{"event": "labeled", "actor": showUser(e.By), "label": object{"name": e.Text, "color": "00aabb"}, "created_at": stamp(e.At)}.
-		node(e.ID, "").with(nil, "commit_id commit_url performed_via_github_app")
+func showEvent(e Entry) object {
+	o := object{"event": "labeled", "label": object{"name": e.Text, "color": "00aabb"}}
+	if e.State == "renamed" {
+		o = object{"event": e.State, "rename": object{"from": "", "to": e.Text}}
+	}
+	return o.with(showUser(e.By), "actor").with(stamp(e.At), "created_at").node(e.ID, "").with(nil, "commit_id commit_url performed_via_github_app")
 }
 
 func showComment(e Entry) object { return written(e.ID, e.By, e.Text, e.At).with(anyURL, "issue_url") }

@@ -62,7 +62,7 @@ func (g *GitHub) routeIssues() {
 		return page(g, c, where(g.Issues, listed), showIssue)
 	})
 	g.get(inIssue, func(c call) any { return showIssue(c.issue) })
-	g.get(inIssue+"/events", func(c call) any { return page(g, c, c.issue.Events, showLabelling) })
+	g.get(inIssue+"/events", func(c call) any { return page(g, c, c.issue.Events, showEvent) })
 
 	g.get(inIssue+"/comments", func(c call) any {
 		return page(g, c, where(c.issue.Comments, func(e Entry) bool { return stamp(e.At) >= c.FormValue("since") }), showComment)
