@@ -288,6 +288,7 @@ interop-archive: build
 .PHONY: interop-forges
 interop-forges:
 	@tools/forges $(CACHE) $(ARGS)
+	@tools/gitea $(CACHE) tools/agents/run $(CURDIR)/.cache/agents forges
 
 .PHONY: interop-webhooks
 interop-webhooks:
