@@ -233,7 +233,7 @@ func (k *keeper) handle(conn net.Conn) {
 		<-k.done
 		return
 	}
-	if k.model != nil {
+	if k.model != nil && req.TTL > 0 { // a node that has just started asks without one
 		k.model.AdmitFor(k.PollWithin)
 	}
 

@@ -65,7 +65,14 @@ func newAllowed() *allowed {
 	return a
 }
 
-var needsID = oneOf("tool_use local_shell_call(_output)?")
+var (
+	isLinkedByID = oneOf("tool_use local_shell_call(_output)?")
+	isEncrypted  = oneOf("reasoning (context_)?compaction")
+)
+
+func needsID(kind string, o object) bool {
+	return isLinkedByID(kind) || isEncrypted(kind) && o.has("encrypted_content")
+}
 
 // part is the rule for a message, an item of the input, or a piece of their content.
 func (a *allowed) part(f *filter, value []byte) error {
@@ -81,7 +88,7 @@ func (a *allowed) part(f *filter, value []byte) error {
 		return remove("stored item")(f, o["type"])
 	case kind == "search_result": // its source is only a label
 		return f.write(o, shape{"content": listOf(a.part), "source": textOr(keep, notInline), "cache_control": cacheControl}.plus("type title citations"))
-	case !needsID(kind) && !o.has("encrypted_content"): // by any other id, the provider could look up an item of the account
+	case !needsID(kind, o): // by any other id, the provider could look up an item of the account
 		delete(o, "id")
 	}
 

@@ -57,6 +57,7 @@ var filtered = [][2]string{
 	{`{"input":[{"encrypted_content":"e","id":"r","type":"reasoning"},{"id":"c","type":"local_shell_call_output"}]}`, ""},
 	{`{"compaction":{},"messages":[{"clear_at":"never","role":"system","thinking_blocks":[{"signature":"s","type":"thinking"}]}]}`, ""},
 	{inMessage(`{"tool_changes":[{"tool":{"definition":{"type":"mcp"}}}]}`), inMessage(`{"tool_changes":[{"tool":{}}]}`)},
+	{`{"input":[{"encrypted_content":"e","id":"m","role":"user"}]}`, `{"input":[{"encrypted_content":"e","role":"user"}]}`},
 	{`{"previous_response_id":"r"}`, refused},
 	{`{"conversation":"c"}`, refused},
 	{`{"prompt":{"id":"p"}}`, refused},
