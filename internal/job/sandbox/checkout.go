@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/child"
@@ -50,6 +51,21 @@ func (get Secrets) checkout(ctx context.Context, repo *events.RepositorySpec, va
 	}
 
 	return &checkoutPlan{Secret: value, Git: git}, nil
+}
+
+// telltales returns the longest line of each secret, which no commit may add. A short one could be there by chance.
+func telltales(secrets []string) string {
+	const shortest = 8
+
+	var lines []string
+	for _, s := range secrets {
+		longest := strings.TrimSpace(slices.MaxFunc(strings.Split(s, "\n"), func(a, b string) int { return len(a) - len(b) }))
+		if len(longest) >= shortest {
+			lines = append(lines, longest)
+		}
+	}
+
+	return strings.Join(lines, "\n")
 }
 
 // serveRepository lets the command read its repository at the proxy's own address, and wraps it in checkout.sh.

@@ -7,6 +7,8 @@
 set -eu
 tenure_git=$1 tenure_url=$2 tenure_start=$3 tenure_branch=$4 tenure_bundle=$5 tenure_unready=$6
 shift 6
+tenure_secrets=${JOB_SECRETS-} # one in each line
+unset JOB_SECRETS
 
 g() { "$tenure_git" -c core.hooksPath=/dev/null "$@" </dev/null; }
 
@@ -27,18 +29,37 @@ fi
 [ -n "$tenure_branch" ] || exec "$@"
 "$@"
 
-exec >&2
+exec 3>&1 >&2
+
+# The command may have committed its work, and then left that branch.
+has_work() { [ -n "$(g rev-list --max-count=1 "$1" --not "$tenure_start" --remotes --)" ]; }
+if ! has_work HEAD; then
+	for tenure_other in $(g for-each-ref --format='%(refname)' "refs/heads/$tenure_branch") \
+		$(g for-each-ref --format='%(refname)' --sort=-committerdate refs/heads); do
+		if has_work "$tenure_other"; then
+			g checkout --quiet --merge "$tenure_other" --
+			break
+		fi
+	done
+fi
+
 g add --all
 if ! g diff --cached --quiet || [ -e .git/MERGE_HEAD ]; then
 	g commit --quiet --no-gpg-sign --message "Work on issue #${tenure_branch##*/}"
 fi
 
 # The holder has the starting commit and the default branch already.
-set -- HEAD --not "$tenure_start" $(g rev-parse --quiet --verify refs/remotes/origin/HEAD)
-tenure_commits=$(g rev-list --count "$@" --)
-if [ "$tenure_commits" = 0 ] && g checkout --quiet "$tenure_branch" --; then # the command may have left the branch after its work
-	tenure_commits=$(g rev-list --count "$@" --)
+set -- HEAD --not "$tenure_start" $(g rev-parse --quiet --verify refs/remotes/origin/HEAD) --
+
+# This catches a mistake, such as a stray .env. A command that wants to give a secret away can encode it.
+has_secret() { grep -qaF -f /dev/fd/4; } 4<<EOF
+$tenure_secrets
+EOF
+if [ -n "$tenure_secrets" ] && g log --cc --text --no-color --format='%w(0,1,1)%B' --unified=0 "$@" | grep -av '^[-@]' | has_secret; then
+	printf '\nNothing was pushed, because the commits contain a secret of sandbox.env.\n' >&3
+	exit 1
 fi
 
+tenure_commits=$(g rev-list --count "$@")
 : >"$tenure_bundle"
-[ "$tenure_commits" = 0 ] || g bundle create --quiet "$tenure_bundle" "$@" --
+[ "$tenure_commits" = 0 ] || g bundle create --quiet "$tenure_bundle" "$@"

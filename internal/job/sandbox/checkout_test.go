@@ -33,6 +33,7 @@ type checkoutRig struct {
 	dir   string
 	repo  events.RepositorySpec
 	push  events.JobPush
+	env   map[string]string
 }
 
 func newCheckoutRig(t *testing.T) *checkoutRig {
@@ -82,7 +83,8 @@ func (r *checkoutRig) sh(script string) string {
 
 func (r *checkoutRig) run(script string) (sandbox.Ref, sandbox.Status) {
 	ref := shell(script)
-	ref.Spec.Env = nil
+	ref.Spec.Env = r.env
+	ref.Spec.Secrets = map[string]string{"npm": "npm"}
 	ref.Spec.Confine = true
 	ref.Spec.Network = &events.NetworkSpec{}
 	ref.Spec.Repository = &r.repo
@@ -211,10 +213,36 @@ func TestCheckoutsSecretIsNotInTheKeepersEnvironment(t *testing.T) {
 
 func TestCheckoutThatEndsOnAnotherBranch(t *testing.T) {
 	r := newCheckoutRig(t)
-	for _, script := range []string{`echo x >numbers; git commit -qam mine; git checkout -q main`, `git branch -m mine; echo x >numbers`} {
-		ref, s := r.run(script)
-		if bundle, _ := r.bundle(ref); len(bundle) == 0 {
+	for _, script := range []string{
+		`git commit -qam mine; git checkout -q main; echo >test.log`,
+		`git checkout -qb fix; git commit -qam mine; git checkout -q main`,
+		`git branch -m mine`,
+	} {
+		ref, s := r.run("echo fixed >numbers; " + script)
+		bundle, _ := r.bundle(ref)
+		os.WriteFile(r.dir+"/bundle", bundle, 0o600)
+		if got := r.sh("cd first; git fetch -q ../bundle HEAD; git show FETCH_HEAD:numbers"); got != "fixed" {
 			t.Errorf("%s: the work is lost: %+v", script, s)
+		}
+	}
+}
+
+func TestCheckoutPublishesNoSecret(t *testing.T) {
+	r := newCheckoutRig(t)
+	r.env = map[string]string{"NPM": "${secret:npm}"}
+	r.node.Secrets = func(_ context.Context, name string) (string, error) {
+		return map[string]string{"token": token, "npm": "-BEGIN\n\n-npm_$(a)*\\secret\n"}[name], nil
+	}
+
+	for script, leaks := range map[string]bool{
+		`echo -BEGIN npm >file`: false,
+		`printenv NPM >.npmrc`:  true,
+		`printf '\0%s' "$NPM" >numbers; git commit -qam a; rm numbers`: true,
+		`git commit -q --allow-empty -m "$NPM"`:                        true,
+	} {
+		ref, s := r.run(script)
+		if _, lost := r.bundle(ref); lost != leaks || strings.Contains(s.Stdout, "contain a secret") != leaks {
+			t.Errorf("%s: got %+v", script, s)
 		}
 	}
 }
@@ -228,7 +256,7 @@ func TestCheckoutOfAnAppAsksOnlyToRead(t *testing.T) {
 	r.repo = events.RepositorySpec{URL: r.repo.URL, API: "github", AppID: "1", AppKey: "key"}
 
 	r.forge.HandleFunc("/api/v3/", func(w http.ResponseWriter, req *http.Request) {
-		if body, _ := io.ReadAll(req.Body); strings.Contains(string(body), "write") {
+		if body, _ := io.ReadAll(req.Body); req.Method == http.MethodPost && !strings.Contains(string(body), `"permissions":{"contents":"read"}`) {
 			t.Errorf("the keeper has asked for %s", body)
 		}
 		fmt.Fprintf(w, `{"id":1,"token":%q,"permissions":{"contents":"write","issues":"write","pull_requests":"write"}}`, token)

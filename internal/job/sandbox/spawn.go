@@ -84,6 +84,7 @@ func (l *Local) prepare(ctx context.Context, ref Ref, in Input) (launchPlan, err
 	if env.checkout != nil {
 		plan.Checkout = env.checkout
 		plan.Checkout.Push = in.Push
+		plan.Env = append(plan.Env, "JOB_SECRETS="+telltales(env.secrets))
 		plan.Secrets = append(plan.Secrets, env.checkout.Secret)
 	}
 
