@@ -243,6 +243,17 @@ func TestBlockedAndErasedTextsAreLeftOut(t *testing.T) {
 	})
 }
 
+func TestTheLabelsMailIsThatOfTheAuthor(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		r.labelled("eve", "ada")
+		r.has(r.expect("Say hello")[0].Sender, "repository:eve")
+
+		r.with(func() { r.blocked = "repository:ada" })
+		r.labelled("eve", "ada")
+		r.has(r.expect("left out")[0].Sender, "repository:ada") // so the seat drops it
+	})
+}
+
 func TestAFloodDiscardsNoWork(t *testing.T) {
 	play(t, func(t *testing.T, r *rig) {
 		issue := r.labelled("eve", "ada")

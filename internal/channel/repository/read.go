@@ -114,6 +114,9 @@ func (rs Records) mute(ctx context.Context, t *thread) (err error) {
 		}
 	}
 	t.muted, err = muted(t.id(ofLabel, t.labelling.ID), t.User.Login)
+	if err == nil && !t.muted {
+		t.muted, err = rs.Blocked(ctx, prefix+t.labelling.By.Login)
+	}
 
 	return err
 }

@@ -1,6 +1,7 @@
 package repository
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -23,7 +24,7 @@ type thread struct {
 	pull      forge.Pull
 	writers   map[string]bool // by login
 	flooded   bool            // the history is too long to find the labelling; work that was launched can still be published
-	muted     bool            // the issue's text was erased, or its author is blocked
+	muted     bool            // the issue's text was erased, or its author or the labeller is blocked
 
 	remarks []remark // only those of writers and the bot, oldest first
 	size    int      // how many comments and reviews there are, whoever wrote them
@@ -130,7 +131,7 @@ func (t *thread) letters(now time.Time) (all []letter) {
 		if !t.showsText() {
 			slices.Reverse(ids)
 		}
-		all = append(all, letter{ids: ids, by: t.labelling.By.Login, text: t.issueText(), to: t.address})
+		all = append(all, letter{ids: ids, by: t.labelSender(), text: t.issueText(), to: t.address})
 	}
 	for _, r := range t.remarks {
 		if r.instructs && counts(r.at) {
@@ -139,6 +140,15 @@ func (t *thread) letters(now time.Time) (all []letter) {
 	}
 
 	return all
+}
+
+// labelSender returns the sender of the label's mail. That is the issue's author if it has her words, so that her erasure finds them.
+func (t *thread) labelSender() string {
+	if t.showsText() {
+		return cmp.Or(t.User.Login, t.labelling.By.Login)
+	}
+
+	return t.labelling.By.Login
 }
 
 // A round is one mail about failed checks.

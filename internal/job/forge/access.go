@@ -125,7 +125,10 @@ func (c *Client) checkLabel(ctx context.Context, label string) error {
 	if err != nil || (Issue{Labels: labels}).Has(label) {
 		return err
 	}
-	if issues, err := c.Labelled(ctx, label); err != nil || len(issues) > 0 { // Gitea does not list an organization's labels
+
+	// Gitea does not list an organization's labels.
+	issues, err := get[[]Issue](ctx, c, c.at("/issues?state=all&labels=%s", url.QueryEscape(label)))
+	if err != nil || slices.ContainsFunc(issues, func(i Issue) bool { return i.Has(label) }) {
 		return err
 	}
 

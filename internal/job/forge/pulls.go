@@ -136,7 +136,7 @@ func choosePull(pulls []Pull, self string, writers map[string]bool) Pull {
 }
 
 // giteaPulls lists the candidates for PullOf. Gitea finds a pull request only by its base and head together, and then only the
-// oldest. Others are found among the open ones or through the bot's mentions of the issue, unless those lists are too long.
+// oldest. Others are found in the list of pull requests, or through the bot's mentions of the issue, unless those lists are too long.
 func (c *Client) giteaPulls(ctx context.Context, issue int, branch, self string) (pulls []Pull, _ error) {
 	add := func(path string) error {
 		p, err := get[Pull](ctx, c, path)
@@ -156,11 +156,16 @@ func (c *Client) giteaPulls(ctx context.Context, issue int, branch, self string)
 	}
 
 	if len(pulls) > 0 && pulls[0].State != Open {
-		open, err := list[Pull](ctx, c, c.at("/pulls?state=open"), byTotal)
+		state := "all" // a writer's closed one may be hidden behind a reader's
+		if pulls[0].User.Login == self {
+			state = Open
+		}
+
+		others, err := list[Pull](ctx, c, c.at("/pulls?state=%s", state), byTotal)
 		if err != nil && !errors.Is(err, ErrTooLong) {
 			return nil, err
 		}
-		pulls = append(pulls, open...)
+		pulls = append(pulls, others...)
 	}
 
 	history, err := c.history(ctx, issue)
