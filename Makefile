@@ -196,8 +196,9 @@ sim-budget sim-new: export SIM_TIMEOUT := $(TEST_TIMEOUT)
 sim-budget: ## the fixed seeds that `make ci` plays
 	@$(MAKE) --no-print-directory sim SEEDS=$(CI_SEEDS)
 
-sim-new: ## 60 new seeds; it prints how to play them again
+sim-new: ## 60 new seeds, with the command to play them again, and 20 fixed ones of sim-sandboxes
 	@seed=$$(date +%s); echo "make sim SEED=$$seed SEEDS=$(CI_SEEDS)"; $(MAKE) --no-print-directory sim SEED=$$seed SEEDS=$(CI_SEEDS)
+	@$(MAKE) --no-print-directory sim-sandboxes SEEDS=20
 
 .PHONY: model
 model: ## the models in docs/model, checked with spin, and their unsafe variants (Debian: spin, gcc)

@@ -13,16 +13,15 @@ import (
 const Publishing = "publishes its work"
 
 const (
-	// publishFor is how long after its command has ended a job keeps trying to publish.
+	// publishFor is how long one holder keeps trying to publish a launch.
 	publishFor      = 24 * time.Hour
 	maxPublishPause = 5 * time.Minute
 )
 
-// PublishAgain returns the pause before the next try at publishing j, which has been failing for some time on this holder. The
-// pause grows, because each try can fetch a bundle and store an attestation. A job that had no tries for a day, as in a fleet that
-// was stopped, is not given up at its first failure.
-func PublishAgain(j Record, failing time.Duration, now time.Time) (pause time.Duration, again bool) {
-	return min(failing/4, maxPublishPause), now.Sub(j.Since) < publishFor || failing < maxPublishPause
+// PublishAgain returns the pause before the next try at publishing, which has been failing for some time on this holder. The
+// pause grows, because each try can fetch a bundle and store an attestation.
+func PublishAgain(failing time.Duration) (pause time.Duration, again bool) {
+	return min(failing/4, maxPublishPause), failing < publishFor
 }
 
 // beginPublishing keeps the result of a launch that has worked on an issue. The job keeps its sandbox, which has the commits.

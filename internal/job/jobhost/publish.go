@@ -21,7 +21,7 @@ import (
 const (
 	// namePush is the tool in the attestation of a push.
 	namePush = "git_push"
-	// maxRejections is how often the forge may reject a push. It also rejects one because it is busy.
+	// maxRejections is how often the forge may reject a push. Its reason may be a passing one.
 	maxRejections = 4
 	rejectedPause = 5 * time.Second
 	// maxPushing bounds the bundles that a seat has in memory.
@@ -96,7 +96,7 @@ func (p *publisher) awaitRetry(ctx context.Context, failed error) bool {
 		failing = time.Since(t.setbacks.since)
 	})
 
-	pause, again := job.PublishAgain(p.j, failing, time.Now())
+	pause, again := job.PublishAgain(failing)
 	if errors.Is(failed, mirror.ErrRejected) {
 		pause = max(pause, rejectedPause)
 	}

@@ -31,7 +31,13 @@ const (
 	sweepEvery   = time.Hour
 )
 
-var damaged = regexp.MustCompile(`is corrupt|is empty|bad object|reference broken|bad config`)
+var damage = regexp.MustCompile(`is corrupt|is empty|bad object|reference broken|bad config|not a git repository:|unexpected line in`)
+
+// damaged reports whether git has failed because of the clone. What the forge says is about its own copy.
+func damaged(err error) bool {
+	own, _, _ := strings.Cut(fmt.Sprint(err), "remote:")
+	return damage.MatchString(own)
+}
 
 // Git reads and changes the branches of issues; *Mirrors does.
 type Git interface {
@@ -109,6 +115,9 @@ func (m *Mirrors) Read(ctx context.Context, repo events.RepositorySpec, p events
 	defer c.lock.Release(1)
 
 	if err := c.fetch(ctx, g, p.Ref); err != nil {
+		if damaged(err) { // the next fetch clones anew
+			err = errors.Join(err, os.RemoveAll(c.dir))
+		}
 		return b, err
 	}
 	if b.Base, err = g.resolve(ctx, baseRef); err != nil || p.Ref == "" {
@@ -141,9 +150,6 @@ func (c *clone) fetch(ctx context.Context, g git, ref string) error {
 
 	_, err := g.run(ctx, args...)
 	c.tidy = err == nil
-	if err != nil && damaged.MatchString(err.Error()) { // the next fetch clones anew
-		return errors.Join(err, os.RemoveAll(c.dir))
-	}
 	if err != nil && strings.Contains(err.Error(), "couldn't find remote ref HEAD") {
 		return errors.New("the repository has no default branch; push a first commit")
 	}

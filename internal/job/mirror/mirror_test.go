@@ -184,6 +184,11 @@ func TestRejectionHasTheForgesReason(t *testing.T) {
 	if err := staged.Push(t.Context()); !errors.Is(err, mirror.ErrRejected) || !strings.Contains(err.Error(), "unsigned") || strings.Contains(err.Error(), token) {
 		t.Errorf("got %v", err)
 	}
+
+	r.sh(`printf '#!/bin/sh\necho Internal Server Error; exit 1' >../shop.git/hooks/pre-receive`)
+	if err := staged.Push(t.Context()); err == nil || errors.Is(err, mirror.ErrRejected) {
+		t.Errorf("a busy forge: got %v", err)
+	}
 }
 
 func TestRewrittenDefaultBranch(t *testing.T) {
@@ -242,11 +247,13 @@ func TestNodeCleansUpAfterAKill(t *testing.T) {
 func TestDamagedCloneIsReplaced(t *testing.T) {
 	r := newRig(t)
 	r.read()
-	r.sh(`for f in '` + r.Dir + `'/*/objects/??/*; do rm -f "$f"; echo x >"$f"; done`)
-
-	r.Read(t.Context(), r.repo, r.push) // which finds the damage
-	if b := r.read(); b.Base != r.push.Start {
-		t.Errorf("got %+v", b)
+	for _, files := range []string{"objects/??/*", "config", "HEAD", "packed-refs"} {
+		r.sh(`cd '` + r.Dir + `'/*; for f in ` + files + `; do rm -f $f; echo [ >$f; done`)
+		r.restart()
+		r.Read(t.Context(), r.repo, r.push) // which finds the damage
+		if b := r.read(); b.Base != r.push.Start {
+			t.Errorf("%s: got %+v", files, b)
+		}
 	}
 }
 

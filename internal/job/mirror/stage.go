@@ -25,6 +25,7 @@ const (
 var (
 	bundleHeader = regexp.MustCompile(`^# v2 git bundle\n(?:-.*\n)*([0-9a-f]{40}) HEAD$`)
 	diskFailure  = regexp.MustCompile(`(No space left on device|Out of diskspace|quota exceeded|Read-only file system|Input/output error)$`)
+	busyForge    = regexp.MustCompile(`(?i)internal (server )?error|\(failure\)|(cannot|failed to) lock|unpacker error|unable to migrate`)
 	rejectedRef  = regexp.MustCompile(`(?m)^!\t\S+\t(\[(?:remote )?rejected\].*)`)
 )
 
@@ -119,6 +120,9 @@ func (s *stage) Push(ctx context.Context) error {
 
 	lease := "--force-with-lease=" + s.push.Ref + ":" + s.push.Old
 	output, err := s.run(ctx, "push", "--porcelain", lease, s.remote, s.push.New+":"+s.push.Ref)
+	if err != nil && busyForge.MatchString(output+err.Error()) { // which says nothing against the commits
+		return err
+	}
 	if rejected := rejectedRef.FindStringSubmatch(output); err != nil && rejected != nil {
 		return fmt.Errorf("%w: %s: %w", ErrRejected, s.quotable(rejected[1]), err)
 	}
