@@ -205,7 +205,7 @@ type call struct {
 // route adds an operation under its path in the OpenAPI document. status is that of a success.
 func (g *GitHub) route(method, path string, status int, answer func(call) any) {
 	g.mux.HandleFunc(method+" "+apiPath+path, func(w http.ResponseWriter, r *http.Request) {
-		validateAnswer := validate(g.tb, path, r)
+		validateAnswer := validate(g.tb, path, r) //nolint:contextcheck // it uses that of r
 		c := call{Request: r, header: w.Header()}
 		status := status
 		var body []byte
