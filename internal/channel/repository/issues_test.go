@@ -75,6 +75,39 @@ func TestAnOutsidersIssue(t *testing.T) {
 	})
 }
 
+func TestAnOutsidersTextIsKnownBeforeItsLabelling(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		swapped := r.Add(forgetest.Issue{By: "eve", Title: "One", Body: "harmless"})
+		discussed := r.Add(forgetest.Issue{By: "eve", Title: "Two", Body: "the task"})
+		r.expect()
+
+		r.SetLabel(swapped, "ada")
+		r.Change(swapped, func() { swapped.Body = "swapped" }) // in the same second
+		r.SetLabel(discussed, "ada")
+		r.pass(time.Second)
+		r.Comment(discussed, "eve", "thanks")
+
+		mail := r.expect("left out", "the task")
+		r.unassignable(jobOf(mail[0]), "set the label again")
+		r.has(r.background(jobOf(mail[1])), "the task")
+
+		r.SetLabel(swapped, "ada")
+		r.expect("swapped")
+	})
+}
+
+func TestANewLabelAfterAClosedPullRequestIsAnswered(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		issue, pull, _ := r.inReview()
+		r.Change(pull, func() { pull.Closed = true })
+		r.Comment(issue, "ada", "not needed")
+		r.expect()
+
+		r.SetLabel(issue, "ada")
+		r.unassignable(jobOf(r.expect("Greet")...), "reopen it")
+	})
+}
+
 func TestUnwantedWorkIsDeclined(t *testing.T) {
 	for why, change := range map[string]func(issue, pull *forgetest.Issue, j *job.Record){
 		"issue is closed":         func(i, _ *forgetest.Issue, _ *job.Record) { i.Closed = true },

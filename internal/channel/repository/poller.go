@@ -114,6 +114,10 @@ func (p *poller) poll(ctx context.Context) error {
 	if err := p.connect(ctx); err != nil {
 		return err
 	}
+	if err := p.client.NoteTexts(ctx); err != nil {
+		return err
+	}
+
 	issues, err := p.client.Labelled(ctx, p.repo.Label)
 	if err != nil {
 		return err

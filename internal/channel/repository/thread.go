@@ -75,7 +75,7 @@ func (t *thread) unwanted() string {
 
 // showsText reports whether the title and body may be used. An outsider can edit them after a writer has read them.
 func (t *thread) showsText() bool {
-	return !t.muted && (t.trusts(t.User) || !t.Updated.After(t.labelling.At))
+	return !t.muted && (t.trusts(t.User) || t.TextPrecedes(t.labelling.At))
 }
 
 // setRemarks keeps what the writers and the bot have said.
@@ -121,9 +121,13 @@ func (t *thread) addRemark(kind string, c forge.Comment, asks bool) {
 
 // letters lists what people have asked for from the labelling on.
 func (t *thread) letters(now time.Time) (all []letter) {
-	if t.unwanted() != "" {
+	// A label that is set again after the pull request was closed gets a job, whose reply says why it is declined.
+	butForPull := *t
+	butForPull.pull = forge.Pull{}
+	if butForPull.unwanted() != "" {
 		return nil
 	}
+
 	counts := func(at time.Time) bool { return !at.Before(t.labelling.At) && now.Sub(at) < maxAge }
 
 	if counts(t.labelling.At) {

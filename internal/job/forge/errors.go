@@ -90,7 +90,7 @@ func (c *Client) failure(r *http.Request, status int, message string) error {
 	case status == http.StatusForbidden:
 		return refused("its token lacks a permission", "let "+c.secretName+" write code, issues and pull requests, and read checks and its own user")
 	case status == http.StatusNotFound:
-		return refused("it is not found", "check repository.url and repository.api, and give the bot or app of "+c.secretName+" access to "+c.name)
+		return refused("it is not found", "check repository.url and repository.api, and give the bot or app access to "+c.name)
 	}
 
 	return refused("a request is refused", "check the repository's settings")

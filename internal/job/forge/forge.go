@@ -53,6 +53,7 @@ type Client struct {
 	self     atomic.Pointer[string]
 	newest   atomic.Pointer[settings]
 	branches atomic.Pointer[map[int]string] // of Gitea's open pull requests; "" for those from forks
+	texts    texts
 }
 
 // Of returns the client of a repository, without a request. A rotated secret gets a new client.

@@ -20,6 +20,8 @@ type Issue struct {
 	Labels      []Label
 	Updated     time.Time `json:"updated_at"`   // in whole seconds, like all times of a forge
 	Pull        *struct{} `json:"pull_request"` // not nil if it is a pull request
+
+	version textVersion
 }
 
 // A Label marks issues.
@@ -49,6 +51,10 @@ func (c *Client) Labelled(ctx context.Context, label string) ([]Issue, error) {
 // Issue reads an issue, or returns ErrGone.
 func (c *Client) Issue(ctx context.Context, number int) (Issue, error) {
 	issue, err := get[Issue](ctx, c, c.at("/issues/%d", number))
+	if err == nil {
+		issue.version = c.texts.note(issue)
+	}
+
 	return issue, c.orGone(ctx, err)
 }
 

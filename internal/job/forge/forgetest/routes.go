@@ -57,7 +57,8 @@ func (g *GitHub) routeIssues() {
 	g.get(inRepository+"/issues", func(c call) any {
 		label := c.FormValue("labels")
 		listed := func(i *Issue) bool {
-			return !i.Closed && !i.Deleted && (label == "" || slices.Contains(i.Labels, label))
+			current := !i.Closed && !i.Deleted && stamp(i.Updated) >= c.FormValue("since")
+			return current && (label == "" || slices.Contains(i.Labels, label))
 		}
 		return page(g, c, where(g.Issues, listed), showIssue)
 	})
