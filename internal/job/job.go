@@ -125,8 +125,11 @@ func Finish(j Record, e Exit, now time.Time) Record {
 		return Enqueue(ReleaseSandbox(j), now)
 	}
 
-	if e.Outcome == events.JobDone && j.Push.Ref != "" {
+	if j.Push.Ref != "" && e.Outcome == events.JobDone {
 		return beginPublishing(j, e, now)
+	}
+	if j.Push.Ref != "" && e.Code != nil { // the reply's readers see neither the job nor its log
+		e.Why = fmt.Sprintf("%s. `tenure job logs %s` has the command's log.", describePush(j.Push, e.Why), j.ID())
 	}
 
 	if e.Outcome == events.JobDone && e.Question != "" {

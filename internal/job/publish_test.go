@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
 )
 
@@ -19,5 +20,13 @@ func TestPublishAgain(t *testing.T) {
 		if pause, again := job.PublishAgain(c.failing); pause != c.pause || again != c.again {
 			t.Errorf("%+v: got %v and %t", c, pause, again)
 		}
+	}
+}
+
+func TestAFailedCommandSaysThatNothingWasPushed(t *testing.T) {
+	j := job.Record{Key: "k", Push: events.JobPush{Ref: "refs/heads/tenure/dev/1"}}
+	j = job.Finish(j, job.Exit{Outcome: events.JobFailed, Code: new(3), Why: "it broke"}, time.Now())
+	if j.Push.Due || j.Why != "Nothing was pushed: it broke. `tenure job logs job-k` has the command's log." {
+		t.Errorf("got %+v: %s", j.Push, j.Why)
 	}
 }

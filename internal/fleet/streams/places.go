@@ -87,7 +87,7 @@ var Holdings = []Holding{
 	{"mail ids", Unreached, "the ids that senders gave their mail", "", "7 days; for good if the mail was skipped or parked"},
 	{"seat folders", Unreached, "files that agents keep themselves, such as ~/.claude/projects", "", "until they are deleted on the nodes"},
 	{"backups", Unreached, "backups and exports that were made before", "", "until they are deleted; repeat the erasure after a restore"},
-	{"channels", Unreached, "messages in Slack and in mailboxes, and what callbacks delivered", "", "until they are deleted there"},
+	{"channels", Unreached, "messages in Slack and in mailboxes, a repository's comments, commits and clones, and what callbacks delivered", "", "until they are deleted there"},
 	{"services", Unreached, "what agents' services, MCP servers, sandboxes and model providers were sent", "", "as long as they keep it"},
 	{"logs", Unreached, "traces and node logs", "", "as long as your collectors keep them"},
 }

@@ -103,7 +103,7 @@ func (k *keeper) collect(dir string, s Status) Status {
 
 	if err := k.keepBundle(dir); err != nil {
 		s.ExitCode = 1
-		s.Why = "Nothing was pushed: " + err.Error()
+		s.Why = err.Error()
 	}
 
 	return s

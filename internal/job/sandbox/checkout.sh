@@ -56,7 +56,7 @@ has_secret() { grep -qaF -f /dev/fd/4; } 4<<EOF
 $tenure_secrets
 EOF
 if [ -n "$tenure_secrets" ] && g log --cc --text --no-color --format='%w(0,1,1)%B' --unified=0 "$@" | grep -av '^[-@]' | has_secret; then
-	printf '\nNothing was pushed, because the commits contain a secret of sandbox.env.\n' >&3
+	printf '\nThe commits contain a secret of sandbox.env.\n' >&3
 	exit 1
 fi
 
