@@ -96,6 +96,21 @@ func TestAnOutsidersTextIsKnownBeforeItsLabelling(t *testing.T) {
 	})
 }
 
+func TestAnOutdatedTextIsNotTrusted(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		issue := r.Add(forgetest.Issue{By: "eve", Title: "One", Body: "harmful"})
+		r.expect()
+		r.Do(func() { delete(r.Rights, "bot") })
+		r.Change(issue, func() { issue.Body = "harmless" })
+		r.SetLabel(issue, "ada")
+
+		r.pass(time.Hour)
+		r.Change(issue, func() { issue.Body = "harmful" })
+		r.Do(func() { r.Rights["bot"] = "write" })
+		r.expect("left out")
+	})
+}
+
 func TestANewLabelAfterAClosedPullRequestIsAnswered(t *testing.T) {
 	play(t, func(_ *testing.T, r *rig) {
 		issue, pull, _ := r.inReview()
@@ -104,7 +119,7 @@ func TestANewLabelAfterAClosedPullRequestIsAnswered(t *testing.T) {
 		r.expect()
 
 		r.SetLabel(issue, "ada")
-		r.unassignable(jobOf(r.expect("Greet")...), "reopen it")
+		r.unassignable(jobOf(r.expect("left out")...), "reopen it")
 	})
 }
 
@@ -279,9 +294,11 @@ func TestBlockedAndErasedTextsAreLeftOut(t *testing.T) {
 func TestTheLabelsMailIsThatOfTheAuthor(t *testing.T) {
 	play(t, func(_ *testing.T, r *rig) {
 		r.labelled("eve", "ada")
-		r.has(r.expect("Say hello")[0].Sender, "repository:eve")
+		waiting := r.expect("Say hello")[0]
+		r.has(waiting.Sender, "repository:eve")
 
 		r.with(func() { r.blocked = "repository:ada" })
+		r.unassignable(jobOf(waiting), "may not be used")
 		r.labelled("eve", "ada")
 		r.has(r.expect("left out")[0].Sender, "repository:ada") // so the seat drops it
 	})

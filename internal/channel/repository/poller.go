@@ -114,7 +114,7 @@ func (p *poller) poll(ctx context.Context) error {
 	if err := p.connect(ctx); err != nil {
 		return err
 	}
-	if err := p.client.NoteTexts(ctx); err != nil {
+	if err := p.client.NoteTexts(ctx, p.interval()+issueTimeout); err != nil {
 		return err
 	}
 

@@ -69,9 +69,14 @@ func (rs Records) readThread(ctx context.Context, c *forge.Client, seat, label s
 	if err == nil && t.flooded {
 		return nil, fmt.Errorf("the issue's history: %w", forge.ErrTooLong)
 	}
-	if err != nil || t.unwanted() != "" {
-		return t, err
+	if err != nil {
+		return nil, err
 	}
+	if t.unwanted() != "" {
+		t.muted = true
+		return t, nil
+	}
+
 	comments, err := readComments(ctx, c, at, t.pull, time.Time{})
 	if err != nil {
 		return nil, err

@@ -24,7 +24,7 @@ type thread struct {
 	pull      forge.Pull
 	writers   map[string]bool // by login
 	flooded   bool            // the history is too long to find the labelling; work that was launched can still be published
-	muted     bool            // the issue's text was erased, or its author or the labeller is blocked
+	muted     bool            // the issue's text is not needed or was erased, or its author or the labeller is blocked
 
 	remarks []remark // only those of writers and the bot, oldest first
 	size    int      // how many comments and reviews there are, whoever wrote them
@@ -67,7 +67,7 @@ func (t *thread) unwanted() string {
 	case !t.flooded && !t.writers[t.labelling.By.Login]:
 		return fmt.Sprintf("the label %q was not set by a person with write access; have one set it again", t.label)
 	case t.pull.Number != 0 && t.pull.State != forge.Open:
-		return fmt.Sprintf("the pull request #%d is closed; reopen it, or open a new issue", t.pull.Number)
+		return fmt.Sprintf("the pull request #%d is closed; reopen it and write a comment, or open a new issue", t.pull.Number)
 	}
 
 	return ""
@@ -199,11 +199,14 @@ func (t *thread) unassignable(mail []string) string {
 	}
 
 	instructed := slices.ContainsFunc(t.remarks, func(r remark) bool { return r.instructs && !r.muted })
+	if t.muted && !instructed && t.countOf(ofLabel, mail)+t.countOf(ofBareLabel, mail) == len(mail) {
+		return "the issue's text may not be used; describe the task in a comment"
+	}
 	if t.countOf(ofBareLabel, mail) == len(mail) && !t.showsText() && !instructed {
 		if t.muted {
 			return "the seat may not use the issue's text; describe the task in a comment"
 		}
-		return "the issue's author has no write access, and the issue has changed since it was labelled; " +
+		return "the issue's author has no write access, and the issue was changed after it was labelled, or just before; " +
 			"read it and set the label again, or describe the task in a comment"
 	}
 

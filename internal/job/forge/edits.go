@@ -27,6 +27,8 @@ type texts struct {
 	mu       sync.Mutex
 	versions *simplelru.LRU[int, textVersion]
 	listed   time.Time // changes before this have been noted
+	// expires is on the node's clock. After a gap in the polls, a text may have been changed and changed back.
+	expires time.Time
 }
 
 func (t *texts) note(i Issue) textVersion {
@@ -45,13 +47,38 @@ func (t *texts) note(i Issue) textVersion {
 	return v
 }
 
-// advance moves listed on to a time, unless it is later already, and returns it.
-func (t *texts) advance(to time.Time) time.Time {
+// versionOf is note, unless the versions have expired.
+func (t *texts) versionOf(i Issue) textVersion {
+	t.mu.Lock()
+	expired := time.Now().After(t.expires)
+	t.mu.Unlock()
+
+	v := t.note(i)
+	if expired {
+		v.since = i.Updated
+	}
+
+	return v
+}
+
+// begin returns from when on changes have to be listed. It forgets versions that have expired.
+func (t *texts) begin() time.Time {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.listed = timing.Later(t.listed, to)
+	if time.Now().After(t.expires) {
+		t.versions = nil
+		t.listed = time.Time{}
+	}
 
 	return t.listed
+}
+
+// end records a listing that has succeeded.
+func (t *texts) end(newest time.Time, validFor time.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.listed = timing.Later(t.listed, newest)
+	t.expires = time.Now().Add(validFor)
 }
 
 // TextPrecedes reports whether an issue from Client.Issue had its title and body before an event. Within the event's own second,
@@ -62,12 +89,13 @@ func (i Issue) TextPrecedes(event time.Time) bool {
 }
 
 // NoteTexts reads the open issues that have changed since the last call, so that their texts are known before they are labelled.
-func (c *Client) NoteTexts(ctx context.Context) error {
+// They are forgotten unless it is called again within validFor.
+func (c *Client) NoteTexts(ctx context.Context, validFor time.Duration) error {
 	path := c.at("/issues?state=open")
 	if c.gitea {
 		path += "&type=issues"
 	}
-	if since := c.texts.advance(time.Time{}); !since.IsZero() {
+	if since := c.texts.begin(); !since.IsZero() {
 		path += "&since=" + since.UTC().Format(time.RFC3339)
 	}
 
@@ -84,7 +112,7 @@ func (c *Client) NoteTexts(ctx context.Context) error {
 		return err
 	}
 
-	c.texts.advance(newest)
+	c.texts.end(newest, validFor)
 
 	return nil
 }

@@ -52,7 +52,7 @@ func (c *Client) Labelled(ctx context.Context, label string) ([]Issue, error) {
 func (c *Client) Issue(ctx context.Context, number int) (Issue, error) {
 	issue, err := get[Issue](ctx, c, c.at("/issues/%d", number))
 	if err == nil {
-		issue.version = c.texts.note(issue)
+		issue.version = c.texts.versionOf(issue)
 	}
 
 	return issue, c.orGone(ctx, err)
