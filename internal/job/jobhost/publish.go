@@ -21,7 +21,7 @@ import (
 const (
 	// namePush is the tool in the attestation of a push.
 	namePush = "git_push"
-	// maxRejections is how often the forge may reject a push. Its reason may be a passing one.
+	// maxRejections is how often the forge may reject a push. Its reason may be temporary.
 	maxRejections = 4
 	rejectedPause = 5 * time.Second
 	// maxPushing bounds the bundles that a seat has in memory.

@@ -189,6 +189,11 @@ func TestRejectionHasTheForgesReason(t *testing.T) {
 	if err := staged.Push(t.Context()); err == nil || errors.Is(err, mirror.ErrRejected) {
 		t.Errorf("a busy forge: got %v", err)
 	}
+
+	r.sh(`rm ../shop.git/hooks/pre-receive; git push -q origin main:refs/heads/tenure`)
+	if err := staged.Push(t.Context()); !errors.Is(err, mirror.ErrRejected) {
+		t.Errorf("a branch in the way: got %v", err)
+	}
 }
 
 func TestRewrittenDefaultBranch(t *testing.T) {

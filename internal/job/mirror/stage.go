@@ -26,6 +26,7 @@ var (
 	bundleHeader = regexp.MustCompile(`^# v2 git bundle\n(?:-.*\n)*([0-9a-f]{40}) HEAD$`)
 	diskFailure  = regexp.MustCompile(`(No space left on device|Out of diskspace|quota exceeded|Read-only file system|Input/output error)$`)
 	busyForge    = regexp.MustCompile(`(?i)internal (server )?error|\(failure\)|(cannot|failed to) lock|unpacker error|unable to migrate`)
+	lasting      = regexp.MustCompile(`exists; cannot create|exceeds maximum|fsck error`)
 	rejectedRef  = regexp.MustCompile(`(?m)^!\t\S+\t(\[(?:remote )?rejected\].*)`)
 )
 
@@ -120,7 +121,7 @@ func (s *stage) Push(ctx context.Context) error {
 
 	lease := "--force-with-lease=" + s.push.Ref + ":" + s.push.Old
 	output, err := s.run(ctx, "push", "--porcelain", lease, s.remote, s.push.New+":"+s.push.Ref)
-	if err != nil && busyForge.MatchString(output+err.Error()) { // which says nothing against the commits
+	if said := fmt.Sprint(output, err); busyForge.MatchString(said) && !lasting.MatchString(said) { // which says nothing against the commits
 		return err
 	}
 	if rejected := rejectedRef.FindStringSubmatch(output); err != nil && rejected != nil {

@@ -55,7 +55,7 @@ func (get Secrets) checkout(ctx context.Context, repo *events.RepositorySpec, va
 
 // telltales returns the longest line of each secret, which no commit may add. A short one could be there by chance.
 func telltales(secrets []string) string {
-	const shortest = 8
+	const shortest = 12
 
 	var lines []string
 	for _, s := range secrets {

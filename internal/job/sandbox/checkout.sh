@@ -31,16 +31,26 @@ fi
 
 exec 3>&1 >&2
 
-# The command may have committed its work, and then left that branch.
-has_work() { [ -n "$(g rev-list --max-count=1 "$1" --not "$tenure_start" --remotes --)" ]; }
-if ! has_work HEAD; then
-	for tenure_other in $(g for-each-ref --format='%(refname)' "refs/heads/$tenure_branch") \
-		$(g for-each-ref --format='%(refname)' --sort=-committerdate refs/heads); do
-		if has_work "$tenure_other"; then
-			g checkout --quiet --merge "$tenure_other" --
-			break
-		fi
+# The holder has these commits already.
+tenure_known="$tenure_start $(g rev-parse --quiet --verify refs/remotes/origin/HEAD || true)"
+
+# has_work REF [--remotes]
+has_work() { [ -n "$(g rev-list --max-count=1 --ignore-missing "$1" --not $tenure_known ${2-} --)" ]; }
+
+# find_work prints the issue's branch if that has new commits, or else the newest branch with commits of the command's own.
+find_work() {
+	has_work "refs/heads/$tenure_branch" && echo "refs/heads/$tenure_branch" && return
+	for tenure_other in $(g for-each-ref --format='%(refname)' --sort=-committerdate refs/heads); do
+		has_work "$tenure_other" --remotes && echo "$tenure_other" && return
 	done
+	return 1
+}
+
+# The command may have committed its work, and then left for a branch on which it did nothing.
+if [ "$(g branch --show-current)" != "$tenure_branch" ] && ! has_work HEAD --remotes && g diff --quiet HEAD --; then
+	if tenure_work=$(find_work); then
+		g checkout --quiet --force "$tenure_work" --
+	fi
 fi
 
 g add --all
@@ -48,17 +58,21 @@ if ! g diff --cached --quiet || [ -e .git/MERGE_HEAD ]; then
 	g commit --quiet --no-gpg-sign --message "Work on issue #${tenure_branch##*/}"
 fi
 
-# The holder has the starting commit and the default branch already.
-set -- HEAD --not "$tenure_start" $(g rev-parse --quiet --verify refs/remotes/origin/HEAD) --
+set -- HEAD --not $tenure_known --
 
-# This catches a mistake, such as a stray .env. A command that wants to give a secret away can encode it.
-has_secret() { grep -qaF -f /dev/fd/4; } 4<<EOF
-$tenure_secrets
+# This catches a mistake, such as a stray .env. A command that wants to give a secret away can encode it. A value that the
+# repository has already is no secret from its readers.
+added() { g log --cc --text --no-color --format='%w(0,1,1)%B' --unified=0 "$@" | grep -a '^[+ ]' | grep -av '^+++ '; }
+has_secret() { "$@" -qaF -f /dev/fd/4; } 4<<EOF
+$tenure_secret
 EOF
-if [ -n "$tenure_secrets" ] && g log --cc --text --no-color --format='%w(0,1,1)%B' --unified=0 "$@" | grep -av '^[-@]' | has_secret; then
-	printf '\nThe commits contain a secret of sandbox.env.\n' >&3
-	exit 1
-fi
+in_start() { g grep "$@" "$tenure_start" --; }
+printf '%s\n' "$tenure_secrets" | while IFS= read -r tenure_secret; do
+	if [ -n "$tenure_secret" ] && added "$@" | has_secret grep && ! has_secret in_start; then
+		printf '\nThe commits contain a secret of sandbox.env.\n' >&3
+		exit 1
+	fi
+done
 
 tenure_commits=$(g rev-list --count "$@")
 : >"$tenure_bundle"

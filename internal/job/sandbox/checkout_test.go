@@ -45,7 +45,7 @@ func newCheckoutRig(t *testing.T) *checkoutRig {
 
 	r := &checkoutRig{T: t, node: startNode(t, t.TempDir(), true), dir: t.TempDir()}
 	r.push.Ref = "refs/heads/tenure/dev/7"
-	r.push.Start = r.sh(`git init -q -b main first; cd first; seq 1000 >numbers; echo x >HEAD; git add .
+	r.push.Start = r.sh(`git init -q -b main first; cd first; seq 1000 >numbers; echo postgres-for-tests >HEAD; git add .
 		git -c user.name=a -c user.email=a@example.org commit -qm first
 		git clone -q --bare -c uploadpack.allowFilter=true -c http.receivepack=true . ../team/shop.git
 		git clone -q --bare . ../team/other.git; git rev-parse --verify HEAD`)
@@ -84,7 +84,7 @@ func (r *checkoutRig) sh(script string) string {
 func (r *checkoutRig) run(script string) (sandbox.Ref, sandbox.Status) {
 	ref := shell(script)
 	ref.Spec.Env = r.env
-	ref.Spec.Secrets = map[string]string{"npm": "npm"}
+	ref.Spec.Secrets = map[string]string{"npm": "npm", "db": "db"}
 	ref.Spec.Confine = true
 	ref.Spec.Network = &events.NetworkSpec{}
 	ref.Spec.Repository = &r.repo
@@ -217,6 +217,8 @@ func TestCheckoutThatEndsOnAnotherBranch(t *testing.T) {
 		`git commit -qam mine; git checkout -q main; echo >test.log`,
 		`git checkout -qb fix; git commit -qam mine; git checkout -q main`,
 		`git branch -m mine`,
+		`git stash -q; git checkout -qb try; echo wrong >numbers; git commit -qam try; git checkout -q -; git stash pop`,
+		`git commit -qam theirs; git update-ref refs/remotes/origin/other HEAD; git checkout -q main`,
 	} {
 		ref, s := r.run("echo fixed >numbers; " + script)
 		bundle, _ := r.bundle(ref)
@@ -229,13 +231,13 @@ func TestCheckoutThatEndsOnAnotherBranch(t *testing.T) {
 
 func TestCheckoutPublishesNoSecret(t *testing.T) {
 	r := newCheckoutRig(t)
-	r.env = map[string]string{"NPM": "${secret:npm}"}
+	r.env = map[string]string{"NPM": "${secret:npm}", "DB": "${secret:db}"}
 	r.node.Secrets = func(_ context.Context, name string) (string, error) {
-		return map[string]string{"token": token, "npm": "-BEGIN\n\n-npm_$(a)*\\secret\n"}[name], nil
+		return map[string]string{"token": token, "db": "postgres-for-tests", "npm": "-BEGIN\n\n-npm_$(a)*\\secret\n"}[name], nil
 	}
 
 	for script, leaks := range map[string]bool{
-		`echo -BEGIN npm >file`: false,
+		`echo -BEGIN $DB >file`: false,
 		`printenv NPM >.npmrc`:  true,
 		`printf '\0%s' "$NPM" >numbers; git commit -qam a; rm numbers`: true,
 		`git commit -q --allow-empty -m "$NPM"`:                        true,
