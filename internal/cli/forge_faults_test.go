@@ -193,3 +193,27 @@ func (f *forgeFleet) freezeHolder(task gatedTask) {
 		f.t.Errorf("after the late push the branch is at %s, want the person's commit %s", head, hers)
 	}
 }
+
+// TestForgeTakesThirtyAtOnce: the holder dies for good, and with it the sandboxes that it hosts.
+func TestForgeTakesThirtyAtOnce(t *testing.T) {
+	f := newForgeFleet(t)
+	var issues []int
+	for n := range 30 {
+		issues = append(issues, f.label(fmt.Sprint("Task ", n), fmt.Sprintf("run: printf %d >number", n)))
+	}
+
+	f.start(f.company(), "--coordination-lease-ttl-seconds", "6")
+	f.awaitPull(issues[5])
+	holder, epoch := tenureOf(t, f.nodes, "dev")
+	f.nodes[holder].Kill()
+	f.awaitSuccessor(epoch)
+	delete(f.nodes, holder)
+
+	for n, issue := range issues {
+		f.awaitReply(f.awaitPull(issue).Number, 1, "Pushed")
+		f.wantFile(branchOfIssue(issue), "number", fmt.Sprint(n))
+	}
+
+	f.finish()
+	f.wantPulls(len(issues))
+}
