@@ -55,6 +55,11 @@ func logHas(text string) func(sandbox.Status) bool {
 	return func(s sandbox.Status) bool { return strings.Contains(s.Stderr, text) }
 }
 
+// answered waits for the count too, because the command gets an answer before that is settled.
+func answered(s sandbox.Status) bool {
+	return logHas("asked")(s) && strings.Contains(string(s.Usage), `"settled"`)
+}
+
 func TestModelIsReachedInEachFormOfRequest(t *testing.T) {
 	n, ref := asking(t, `ask; ask --noproxy '*'; ask --proxytunnel; ask; echo '{}' >"$JOB_USAGE_FILE"
 cat /proc/[0-9]*/environ /proc/[0-9]*/cmdline | grep -c 'node-471[1]'`)
@@ -71,7 +76,7 @@ cat /proc/[0-9]*/environ /proc/[0-9]*/cmdline | grep -c 'node-471[1]'`)
 
 func TestModelIsSealedByTheLastPoll(t *testing.T) {
 	n, ref := asking(t, `ask; echo asked >&2; until [ -e go ]; do sleep 0.05; done; ask`)
-	pollUntil(t, n, ref, logHas("asked"))
+	pollUntil(t, n, ref, answered)
 	last := pollUntil(t, n, ref.Ending(), logHas("asked"))
 	if err := os.WriteFile(filepath.Join(n.Dir, ref.ID, "work", "go"), nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -94,7 +99,7 @@ func TestModelWaitsForAPoll(t *testing.T) {
 
 func TestModelUsageOutlastsTheKeeper(t *testing.T) {
 	n, ref := asking(t, `ask; echo asked >&2; sleep 600`)
-	pollUntil(t, n, ref, logHas("asked"))
+	pollUntil(t, n, ref, answered)
 	processes, _ := filepath.Glob("/proc/[0-9]*")
 	for _, dir := range processes {
 		if args, _ := os.ReadFile(dir + "/cmdline"); !strings.HasSuffix(string(args), ref.ID+"/control\x00") {
@@ -126,7 +131,7 @@ func TestModelKeyIsChecked(t *testing.T) {
 func TestModelUsageIsChargedBeforeItIsDeleted(t *testing.T) {
 	for age, want := range map[time.Duration]int{time.Hour: 1, budget.CountDays * 24 * time.Hour: 0} {
 		n, ref := asking(t, `ask; echo asked >&2; sleep 600`)
-		pollUntil(t, n, ref, logHas("asked"))
+		pollUntil(t, n, ref, answered)
 		os.Chtimes(filepath.Join(n.Dir, ref.ID, "control", "launch.json"), time.Time{}, time.Now().Add(-age))
 
 		stop(t, n, sandbox.Ref{ID: ref.ID})
