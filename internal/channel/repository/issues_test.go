@@ -287,7 +287,7 @@ func TestBlockedAndErasedTextsAreLeftOut(t *testing.T) {
 		r.has(r.background(j), "Say hello", "fixed", "!private", "!obey")
 
 		r.with(func() { r.erased = r.sent[0].ID })
-		r.has(r.background(j), "left out", "!Say hello")
+		r.has(r.background(jobOf(mail[0])), "left out", "!Say hello")
 	})
 }
 

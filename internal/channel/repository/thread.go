@@ -199,13 +199,12 @@ func (t *thread) unassignable(mail []string) string {
 	}
 
 	instructed := slices.ContainsFunc(t.remarks, func(r remark) bool { return r.instructs && !r.muted })
-	if t.muted && !instructed && t.countOf(ofLabel, mail)+t.countOf(ofBareLabel, mail) == len(mail) {
+	lacksTask := t.countOf(ofBareLabel, mail) == len(mail) && !t.showsText() && !instructed
+	carriesText := t.countOf(ofLabel, mail) > 0
+	switch {
+	case t.muted && (lacksTask || carriesText):
 		return "the issue's text may not be used; describe the task in a comment"
-	}
-	if t.countOf(ofBareLabel, mail) == len(mail) && !t.showsText() && !instructed {
-		if t.muted {
-			return "the seat may not use the issue's text; describe the task in a comment"
-		}
+	case lacksTask:
 		return "the issue's author has no write access, and the issue was changed after it was labelled, or just before; " +
 			"read it and set the label again, or describe the task in a comment"
 	}
