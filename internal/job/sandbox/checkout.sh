@@ -37,20 +37,19 @@ tenure_known="$tenure_start $(g rev-parse --quiet --verify refs/remotes/origin/H
 # has_work REF [--remotes]
 has_work() { [ -n "$(g rev-list --max-count=1 --ignore-missing "$1" --not $tenure_known ${2-} --)" ]; }
 
-# find_work prints the issue's branch if that has new commits, or else the newest branch with commits of the command's own.
-find_work() {
-	has_work "refs/heads/$tenure_branch" && echo "refs/heads/$tenure_branch" && return
+# The command may have committed its work, and then left that branch. A side branch may be an abandoned attempt, so it counts only
+# if there is no other work.
+if has_work HEAD --remotes; then
+	:
+elif has_work "refs/heads/$tenure_branch"; then
+	[ "$(g branch --show-current)" = "$tenure_branch" ] || g checkout --quiet "$tenure_branch" --
+elif [ -z "$(g status --porcelain)" ]; then
 	for tenure_other in $(g for-each-ref --format='%(refname)' --sort=-committerdate refs/heads); do
-		has_work "$tenure_other" --remotes && echo "$tenure_other" && return
+		if has_work "$tenure_other" --remotes; then
+			g checkout --quiet "$tenure_other" --
+			break
+		fi
 	done
-	return 1
-}
-
-# The command may have committed its work, and then left for a branch on which it did nothing.
-if [ "$(g branch --show-current)" != "$tenure_branch" ] && ! has_work HEAD --remotes && g diff --quiet HEAD --; then
-	if tenure_work=$(find_work); then
-		g checkout --quiet --force "$tenure_work" --
-	fi
 fi
 
 g add --all
@@ -62,7 +61,7 @@ set -- HEAD --not $tenure_known --
 
 # This catches a mistake, such as a stray .env. A command that wants to give a secret away can encode it. A value that the
 # repository has already is no secret from its readers.
-added() { g log --cc --text --no-color --format='%w(0,1,1)%B' --unified=0 "$@" | grep -a '^[+ ]' | grep -av '^+++ '; }
+added() { g log --cc --text --no-color --format='%w(0,1,1)%B' --unified=0 "$@" | grep -a '^[+ ]' | grep -avE '^\+\+\+ "?b/'; }
 has_secret() { "$@" -qaF -f /dev/fd/4; } 4<<EOF
 $tenure_secret
 EOF

@@ -214,8 +214,8 @@ func TestCheckoutsSecretIsNotInTheKeepersEnvironment(t *testing.T) {
 func TestCheckoutThatEndsOnAnotherBranch(t *testing.T) {
 	r := newCheckoutRig(t)
 	for _, script := range []string{
-		`git commit -qam mine; git checkout -q main; echo >test.log`,
-		`git checkout -qb fix; git commit -qam mine; git checkout -q main`,
+		`git commit -qam mine; git checkout -q main; echo >test.log; echo >HEAD`,
+		`git checkout -qb fix; git commit -qam mine; git checkout -q -`,
 		`git branch -m mine`,
 		`git stash -q; git checkout -qb try; echo wrong >numbers; git commit -qam try; git checkout -q -; git stash pop`,
 		`git commit -qam theirs; git update-ref refs/remotes/origin/other HEAD; git checkout -q main`,
@@ -237,8 +237,8 @@ func TestCheckoutPublishesNoSecret(t *testing.T) {
 	}
 
 	for script, leaks := range map[string]bool{
-		`echo -BEGIN $DB >file`: false,
-		`printenv NPM >.npmrc`:  true,
+		`echo -BEGIN $DB >file`:                                        false,
+		`printenv NPM | sed "s/^/++ /" >.npmrc`:                        true,
 		`printf '\0%s' "$NPM" >numbers; git commit -qam a; rm numbers`: true,
 		`git commit -q --allow-empty -m "$NPM"`:                        true,
 	} {
