@@ -287,6 +287,7 @@ func TestBlockedAndErasedTextsAreLeftOut(t *testing.T) {
 		r.has(r.background(j), "Say hello", "fixed", "!private", "!obey")
 
 		r.with(func() { r.erased = r.sent[0].ID })
+		r.unassignable(j, "may not be used")
 		r.has(r.background(jobOf(mail[0])), "left out", "!Say hello")
 	})
 }

@@ -203,7 +203,7 @@ func (t *thread) unassignable(mail []string) string {
 	carriesText := t.countOf(ofLabel, mail) > 0
 	switch {
 	case t.muted && (lacksTask || carriesText):
-		return "the issue's text may not be used; describe the task in a comment"
+		return "the issue's text may not be used; describe the task in a new comment"
 	case lacksTask:
 		return "the issue's author has no write access, and the issue was changed after it was labelled, or just before; " +
 			"read it and set the label again, or describe the task in a comment"

@@ -39,14 +39,15 @@ has_work() { [ -n "$(g rev-list --max-count=1 --ignore-missing "$1" --not $tenur
 
 # The command may have committed its work, and then left that branch. A side branch may be an abandoned attempt, so it counts only
 # if there is no other work.
+on_branch() { [ "$(g branch --show-current)" = "$tenure_branch" ]; }
 if has_work HEAD --remotes; then
 	:
 elif has_work "refs/heads/$tenure_branch"; then
-	[ "$(g branch --show-current)" = "$tenure_branch" ] || g checkout --quiet "$tenure_branch" --
-elif [ -z "$(g status --porcelain)" ]; then
+	on_branch || g checkout --quiet "$tenure_branch" -- || g checkout --quiet --force "$tenure_branch" --
+elif [ -z "$(g status --porcelain)" ] || { ! on_branch && g diff --quiet HEAD --; }; then
 	for tenure_other in $(g for-each-ref --format='%(refname)' --sort=-committerdate refs/heads); do
-		if has_work "$tenure_other" --remotes; then
-			g checkout --quiet "$tenure_other" --
+		if has_work "$tenure_other" --remotes && g checkout --quiet "$tenure_other" --; then
+			printf '\nThe commits were taken from the branch %s.\n' "${tenure_other#refs/heads/}" >&3
 			break
 		fi
 	done

@@ -217,6 +217,8 @@ func TestCheckoutThatEndsOnAnotherBranch(t *testing.T) {
 		`git commit -qam mine; git checkout -q main; echo >test.log; echo >HEAD`,
 		`git checkout -qb fix; git commit -qam mine; git checkout -q -`,
 		`git branch -m mine`,
+		`echo 1 >log; git add .; git commit -qm mine; git checkout -q main; echo 2 >log`,
+		`git checkout -qb fix; git commit -qam mine; git checkout -q main; echo >log`,
 		`git stash -q; git checkout -qb try; echo wrong >numbers; git commit -qam try; git checkout -q -; git stash pop`,
 		`git commit -qam theirs; git update-ref refs/remotes/origin/other HEAD; git checkout -q main`,
 	} {
