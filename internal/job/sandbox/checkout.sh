@@ -46,7 +46,8 @@ elif has_work "refs/heads/$tenure_branch"; then
 	on_branch || g checkout --quiet "$tenure_branch" -- || g checkout --quiet --force "$tenure_branch" --
 elif [ -z "$(g status --porcelain)" ] || { ! on_branch && g diff --quiet HEAD --; }; then
 	for tenure_other in $(g for-each-ref --format='%(refname)' --sort=-committerdate refs/heads); do
-		if has_work "$tenure_other" --remotes && g checkout --quiet "$tenure_other" --; then
+		if has_work "$tenure_other" --remotes; then
+			g checkout --quiet --force "$tenure_other" --
 			printf '\nThe commits were taken from the branch %s.\n' "${tenure_other#refs/heads/}" >&3
 			break
 		fi

@@ -219,6 +219,7 @@ func TestCheckoutThatEndsOnAnotherBranch(t *testing.T) {
 		`git branch -m mine`,
 		`echo 1 >log; git add .; git commit -qm mine; git checkout -q main; echo 2 >log`,
 		`git checkout -qb fix; git commit -qam mine; git checkout -q main; echo >log`,
+		`git checkout -qb fix; echo 1 >log; git add .; git commit -qm mine; git checkout -q main; echo 2 >log`,
 		`git stash -q; git checkout -qb try; echo wrong >numbers; git commit -qam try; git checkout -q -; git stash pop`,
 		`git commit -qam theirs; git update-ref refs/remotes/origin/other HEAD; git checkout -q main`,
 	} {
@@ -227,6 +228,9 @@ func TestCheckoutThatEndsOnAnotherBranch(t *testing.T) {
 		os.WriteFile(r.dir+"/bundle", bundle, 0o600)
 		if got := r.sh("cd first; git fetch -q ../bundle HEAD; git show FETCH_HEAD:numbers"); got != "fixed" {
 			t.Errorf("%s: the work is lost: %+v", script, s)
+		}
+		if strings.Contains(script, "-qb fix") && !strings.Contains(s.Stdout, "taken from the branch fix") {
+			t.Errorf("%s: the reply does not name the branch: %+v", script, s)
 		}
 	}
 }
