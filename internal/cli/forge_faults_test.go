@@ -62,7 +62,8 @@ func TestForgeSurvivesKillsAndAFreeze(t *testing.T) {
 	for _, kill := range publishingKills {
 		faults = append(faults, func(task gatedTask) { f.killHolder(task, kill) })
 	}
-	faults = append(faults, f.freezeHolder)
+	var frozen string
+	faults = append(faults, func(task gatedTask) { frozen = f.freezeHolder(task) })
 
 	var tasks []gatedTask
 	for _, fault := range faults {
@@ -78,6 +79,11 @@ func TestForgeSurvivesKillsAndAFreeze(t *testing.T) {
 	}
 
 	f.awaitPolls()
+
+	// The frozen node may have missed the stop of a sandbox. It sweeps when it starts, and then only every ten minutes.
+	f.nodes[frozen].Kill()
+	f.run(frozen, f.nodes[frozen].Cmd.Args[1:])
+
 	f.finish()
 	f.wantPulls(30)
 	for _, task := range tasks {
@@ -167,7 +173,8 @@ func (f *forgeFleet) awaitSuccessor(epoch uint64) {
 }
 
 // freezeHolder lets a holder's push arrive after its successor has finished, and a person has added a commit.
-func (f *forgeFleet) freezeHolder(task gatedTask) {
+// It returns the node that was frozen.
+func (f *forgeFleet) freezeHolder(task gatedTask) string {
 	push := f.trap(pushRequest, nil)
 	task.gate.pass()
 	push.await()
@@ -192,6 +199,8 @@ func (f *forgeFleet) freezeHolder(task gatedTask) {
 	if head := f.head(task.issue); head != hers {
 		f.t.Errorf("after the late push the branch is at %s, want the person's commit %s", head, hers)
 	}
+
+	return holder
 }
 
 // TestForgeTakesThirtyAtOnce: the holder dies for good, and with it the sandboxes that it hosts.
