@@ -80,7 +80,7 @@ func TestForgeSurvivesKillsAndAFreeze(t *testing.T) {
 
 	f.awaitPolls()
 
-	// The frozen node may have missed the stop of a sandbox. It sweeps when it starts, and then only every ten minutes.
+	// A node that is frozen for lost_after misses the stops of its sandboxes. It sweeps when it starts, and then only every ten minutes.
 	f.nodes[frozen].Kill()
 	f.run(frozen, f.nodes[frozen].Cmd.Args[1:])
 
