@@ -66,10 +66,8 @@ func TestForgeSurvivesKillsAndAFreeze(t *testing.T) {
 	faults = append(faults, func(task gatedTask) { frozen = f.freezeHolder(task) })
 
 	var tasks []gatedTask
-	for i, fault := range faults {
-		if i == len(faults)-1 {
-			f.finish() // the restart below must not hide a sandbox that an earlier task has left
-		}
+	for _, fault := range faults {
+		f.finish() // a node's restart must not hide a sandbox that an earlier task has left
 
 		three := f.beginThree(len(tasks))
 		fault(three[0])
