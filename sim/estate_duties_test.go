@@ -53,7 +53,7 @@ func TestEstateRetentionWaitsForASilentNode(t *testing.T) {
 		o.evict("b", false)
 		o.start("b")
 		if o.awaitEqualCopies("ab"); o.logged("estate_copy_not_served", "reason=below_floor") != 1 || o.nodes["a"].Log.Count("estate_copy_not_served") > 0 {
-			t.Error("want exactly the node that missed purged events to rebuild")
+			t.Errorf("want exactly the node that missed purged events to rebuild\na:\n%s\nb:\n%s", o.nodes["a"].Log, o.nodes["b"].Log)
 		}
 	})
 }

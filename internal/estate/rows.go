@@ -122,7 +122,7 @@ func (r *replica) discard(a anchor) error {
 	r.follower.stop()
 	r.indexer.stop()
 	r.vectors.stop()
-	if _, reason := r.state(); reason == reasonBelowFloor {
+	if _, reason := r.state(); reason == reasonBelowFloor && reason != r.reason {
 		r.warnNotServed(reason) // the rebuild may be over before the next report
 	}
 	r.update(func() { r.cp, r.catalog, r.health = checkpoint{}, records.NewCatalog(), health{gap: r.health.gap} })
