@@ -3,6 +3,7 @@ package process
 import (
 	"context"
 	"net/http"
+	"slices"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/channel"
@@ -31,10 +32,13 @@ func (n *Node) wireSlack(
 ) module {
 	connector := slack.NewConnector(api, n.roster.Current, n.Log)
 	incoming := &slack.Events{API: api, Files: files, Notify: channels.Notify, Pressed: notices.Press, Blocked: blocks.Has}
+	used := perRevision(n, func(c company.Company) bool { // a large company is too much to search each second
+		return slices.ContainsFunc(c.Roles, func(r company.Role) bool { return r.Slack != nil })
+	})
 	sockets := &slack.Sockets{
 		Events: incoming, Self: n.self, Company: n.roster.Current, Nodes: n.unlapsedNodes, Send: n.shell.Send, Log: n.Log,
 		Held:  func() []string { return n.host.Held() },
-		Ready: func() bool { return len(n.NotReady()) == 0 && !posture.State().Withdrawn() },
+		Ready: func() bool { return used() && len(n.NotReady()) == 0 && !posture.State().Withdrawn() },
 	}
 	channels.Add(api)
 	return module{

@@ -76,6 +76,10 @@ func (s *Sockets) Run(ctx context.Context) error {
 }
 
 func (s *Sockets) wanted(ctx context.Context, open map[socketKey]context.CancelFunc) (map[socketKey]bool, error) {
+	if !s.Ready() {
+		return nil, nil
+	}
+
 	c, _ := s.Company()
 	var apps []*company.Role
 	for i := range c.Roles {
@@ -83,7 +87,7 @@ func (s *Sockets) wanted(ctx context.Context, open map[socketKey]context.CancelF
 			apps = append(apps, role)
 		}
 	}
-	if len(apps) == 0 || !s.Ready() {
+	if len(apps) == 0 {
 		return nil, nil
 	}
 	nodes, err := s.Nodes()
