@@ -53,7 +53,8 @@ const (
 	MayDuplicate Resend = iota
 	// SameID sends again at once, because the receiver drops repeats of Post.Key.
 	SameID
-	// LookUp waits until the attempt is over, and sends again only if Find lacks the message. It needs a Finder.
+	// LookUp waits until the attempt is over, and sends again only if Find lacks the message or the thread stays
+	// Unsearchable. It needs a Finder.
 	LookUp
 )
 

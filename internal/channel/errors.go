@@ -9,6 +9,7 @@ import (
 type failure struct {
 	error
 	permanent, notSent bool
+	unsearchable       bool
 	retryAfter         time.Duration
 }
 
@@ -34,6 +35,10 @@ func Permanent(err error) error { return mark(err, func(f *failure) { f.permanen
 
 // NotSent marks an error after which the receiver certainly lacks the message.
 func NotSent(err error) error { return mark(err, func(f *failure) { f.notSent = true }) }
+
+// Unsearchable marks an error of Find: the receiver answers, but does not show this one thread. A stranger may have
+// flooded it. If that lasts, the post is sent again, at the risk of a copy.
+func Unsearchable(err error) error { return mark(err, func(f *failure) { f.unsearchable = true }) }
 
 // RetryAfter marks an error whose retry must wait at least d.
 func RetryAfter(err error, d time.Duration) error {

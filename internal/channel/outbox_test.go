@@ -62,6 +62,49 @@ func TestFailedSends(t *testing.T) {
 	}
 }
 
+// unreadable is a channel whose searches fail.
+type unreadable struct {
+	*fake
+	search func() error
+}
+
+func (u unreadable) Find(context.Context, channel.Post) (string, error) { return "", u.search() }
+
+func TestFailedSearches(t *testing.T) {
+	down := errors.New("down")
+	flooded := channel.Unsearchable(down)
+	for name, c := range map[string]struct {
+		search             error
+		lasts              time.Duration
+		lost, sends, blind int
+	}{
+		"a flooded thread gets the post":    {flooded, 48 * time.Hour, 1, 2, 1},
+		"copies are bounded":                {flooded, 48 * time.Hour, 1000, 3, 2},
+		"a short failure risks no copy":     {flooded, 29 * time.Minute, 1, 2, 0},
+		"an outage risks no copy":           {down, 5 * time.Hour, 1, 2, 0},
+		"the search goes on past the bound": {flooded, 5 * time.Hour, 3, 4, 2},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			search := func() error { return map[bool]error{true: c.search}[time.Since(began) < c.lasts] }
+
+			var sends, blind int
+			f := newFake(channel.LookUp)
+			f.fail = func(channel.Post) error {
+				if sends++; sends > 1 && search() != nil {
+					blind++
+				}
+				return map[bool]error{true: down}[sends <= c.lost]
+			}
+
+			err := post(t, newRouter(t, unreadable{f, search}), channel.Post{Seat: "desk", ID: "m", To: "fake:ada", Text: "hi"})
+			if sends != c.sends || blind != c.blind || (err == nil) != (sends > c.lost) {
+				t.Errorf("%s: %d sends, %d of them blind, and %v; want %d and %d", name, sends, blind, err, c.sends, c.blind)
+			}
+		})
+	}
+}
+
 type splitting struct{ *fake }
 
 func (splitting) Split(text string) []string { return strings.Fields(text) }

@@ -24,6 +24,10 @@ const (
 	maxBackoff     = 5 * time.Minute
 	maxWhy         = 500
 	maxUnknown     = 3 // attempts of one node that may each have left a message
+
+	// A post to a thread that has been Unsearchable for searchFor is sent again, at most maxRisked times.
+	searchFor = 30 * time.Minute
+	maxRisked = 2
 )
 
 func (t Traits) timeout() time.Duration { return cmp.Or(t.Timeout, sendTimeout) }
@@ -38,6 +42,8 @@ type progress struct {
 	settled      int       // attempts up to this one are no longer in flight
 	absent       int       // attempts up to this one left no message
 	unknown      int       // attempts of this node whose outcome it does not know
+	unsearchable time.Time // when searches began to find the thread Unsearchable, or zero
+	risked       int       // attempts that this node took for absent without proof
 	ended        bool      // the outcome is known, and is message or why
 	message, why string
 }
@@ -69,6 +75,23 @@ func (p progress) next(resend Resend, now time.Time) action {
 		return actPost
 	}
 	return actSearch
+}
+
+// searched takes in the error of a search, and reports whether to send the post again without knowing.
+func (p *progress) searched(err error, now time.Time) (risk bool) {
+	switch f := failureOf(err); {
+	case f.retryAfter > 0: // a rate limit says nothing, and a flood can cause it
+	case !f.unsearchable:
+		p.unsearchable = time.Time{}
+	case p.unsearchable.IsZero():
+		p.unsearchable = now
+	case now.Sub(p.unsearchable) >= searchFor && p.risked < maxRisked:
+		p.unsearchable = time.Time{}
+		p.risked++
+		return true
+	}
+
+	return false
 }
 
 // A posting carries one Post to its end.
@@ -175,7 +198,11 @@ func (p *posting) loggedTo() string {
 func (p *posting) search(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
 	defer cancel()
-	if p.message, err = p.channel.(Finder).Find(ctx, p.Post); err != nil {
+
+	p.message, err = p.channel.(Finder).Find(ctx, p.Post)
+	if p.searched(err, time.Now()) {
+		p.outbox.log.Warn("chat_reply_may_double", "seat", p.Seat, "event", p.ID, "err", err)
+	} else if err != nil {
 		p.report(ctx, err)
 		return fmt.Errorf("cannot tell whether an earlier attempt arrived: %w", err)
 	}

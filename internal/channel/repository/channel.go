@@ -21,8 +21,10 @@ const KindPullRequest = "pull_request"
 
 const (
 	sendTimeout  = 15 * time.Second
-	postInterval = time.Second // GitHub allows 80 a minute
-	clockMargin  = time.Hour   // by which the forge's clock may be behind a node's
+	postInterval = time.Second      // GitHub allows 80 a minute
+	clockMargin  = time.Hour        // by which the forge's clock may be behind a node's
+	floodedAfter = 25 * time.Second // then finished work stops waiting for an issue's history
+	seekPullFor  = 30 * time.Minute // then the issue gets a comment whose pull request cannot be looked up
 )
 
 // Channel posts comments, and opens pull requests. The id of a message is its web address.
@@ -42,7 +44,7 @@ var _ interface {
 func (*Channel) Traits() channel.Traits {
 	return channel.Traits{
 		Scheme: scheme, Name: "the repository", Resend: channel.LookUp, Timeout: sendTimeout,
-		Advice: "check the token of the seat's repository, and that the issue still exists",
+		Advice: "check the token of the seat's repository, that the issue still exists, and that its author has not blocked the bot",
 	}
 }
 
@@ -87,6 +89,7 @@ type target struct {
 	address
 	client *forge.Client
 	pull   forge.Pull
+	unread error // why pull is not known
 }
 
 func (ch *Channel) targetOf(ctx context.Context, p channel.Post) (to target, err error) {
@@ -97,18 +100,23 @@ func (ch *Channel) targetOf(ctx context.Context, p channel.Post) (to target, err
 	if _, err := to.client.Issue(ctx, to.issue); err != nil {
 		return to, err
 	}
-	to.pull, err = to.client.PullOf(ctx, to.issue, to.branch(p.Seat))
+	to.pull, to.unread = to.client.PullOf(ctx, to.issue, to.branch(p.Seat))
 
-	return to, err
+	return to, nil
 }
 
 // Send implements channel.Channel.
 func (ch *Channel) Send(ctx context.Context, p channel.Post) (string, error) {
+	ctx = forge.Hurry(ctx, sendTimeout/5) // an attempt reads up to four such lists
 	if p.Kind == KindPullRequest {
 		return ch.openPull(ctx, p)
 	}
 
 	to, err := ch.targetOf(ctx, p)
+	useIssue := forge.MayBeFlood(to.unread) && time.Since(p.Since) >= seekPullFor
+	if !useIssue {
+		err = cmp.Or(err, to.unread)
+	}
 	if err = cmp.Or(err, mayStillSend(ctx, p)); err != nil {
 		return "", channel.NotSent(classify(err))
 	}
@@ -175,22 +183,49 @@ func mayStillSend(ctx context.Context, p channel.Post) error {
 // Find implements channel.Finder.
 func (ch *Channel) Find(ctx context.Context, p channel.Post) (string, error) {
 	to, err := ch.targetOf(ctx, p)
-	if err != nil || p.Kind == KindPullRequest {
-		return to.pull.URL, classify(err)
+	if err != nil {
+		return "", classify(err)
 	}
+	if p.Kind == KindPullRequest {
+		return to.pull.URL, unsearched(to.unread)
+	}
+
 	bot, err := to.client.Self(ctx)
 	if err != nil {
 		return "", classify(err)
 	}
 
-	comments, err := readComments(ctx, to.client, to.address, to.pull, p.Since.Add(-clockMargin))
-	for _, c := range comments {
-		if _, m := cutMarker(c.Body); c.User.Login == bot && m.post == p.Key() {
-			return cmp.Or(c.URL, p.To), nil
-		}
+	isPost := func(c forge.Comment) bool {
+		_, m := cutMarker(c.Body)
+		return c.User.Login == bot && m.post == p.Key()
 	}
 
-	return "", classify(err)
+	// The pull request may have been opened since the attempt, so the issue is searched too.
+	unread := to.unread
+	for _, number := range []int{to.pull.Number, to.issue} {
+		if number == 0 {
+			continue
+		}
+
+		c, err := to.client.FindComment(ctx, number, p.Since.Add(-clockMargin), isPost)
+		if c != nil {
+			return cmp.Or(c.URL, p.To), nil
+		}
+		if err != nil && !forge.MayBeFlood(err) {
+			return "", classify(err)
+		}
+		unread = cmp.Or(unread, err)
+	}
+
+	return "", unsearched(unread)
+}
+
+// unsearched is classify for a list of an issue that could be read itself.
+func unsearched(err error) error {
+	if forge.MayBeFlood(err) {
+		return channel.Unsearchable(err)
+	}
+	return classify(err)
 }
 
 // classify marks an error for the outbox.

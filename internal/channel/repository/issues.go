@@ -56,7 +56,7 @@ func (is *Issues) Wanted(ctx context.Context, repo events.RepositorySpec, j job.
 	if err != nil {
 		return err
 	}
-	t, err := readStanding(ctx, c, j.Handle, repo.Label, at)
+	t, err := readStanding(forge.Hurry(ctx, floodedAfter), c, j.Handle, repo.Label, at)
 	if err != nil {
 		return declineIfFinal(err)
 	}
@@ -77,7 +77,7 @@ func (is *Issues) Propose(ctx context.Context, repo events.RepositorySpec, j job
 	post := channel.Post{Seat: j.Handle, Kind: KindPullRequest, To: at.String(), Text: fmt.Sprintf("Closes #%d", at.issue), Fence: fence}
 
 	for generation := 1; generation <= maxGenerations; generation++ {
-		pull, unread := c.PullOf(ctx, at.issue, at.branch(j.Handle))
+		pull, unread := c.PullOf(forge.Hurry(ctx, floodedAfter), at.issue, at.branch(j.Handle))
 		if pull.Number != 0 {
 			return pull.URL, nil
 		}

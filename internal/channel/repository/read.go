@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/seat-tenure/tenure/internal/job/forge"
 )
@@ -52,6 +51,9 @@ func readTitle(ctx context.Context, c *forge.Client, t *thread) (string, error) 
 	}
 
 	users, err := c.RenamedBy(ctx, t.issue, t.labelling)
+	if errors.Is(err, forge.ErrTooLong) {
+		return neutral, nil
+	}
 	if err != nil {
 		return "", err
 	}
@@ -77,7 +79,7 @@ func (rs Records) readThread(ctx context.Context, c *forge.Client, seat, label s
 		return t, nil
 	}
 
-	comments, err := readComments(ctx, c, at, t.pull, time.Time{})
+	comments, err := readComments(ctx, c, at, t.pull)
 	if err != nil {
 		return nil, err
 	}
@@ -127,12 +129,12 @@ func (rs Records) mute(ctx context.Context, t *thread) (err error) {
 }
 
 // readComments reads those on an issue, and those on its pull request if it has one.
-func readComments(ctx context.Context, c *forge.Client, at address, pull forge.Pull, since time.Time) ([]forge.Comment, error) {
-	comments, err := c.Comments(ctx, at.issue, since)
+func readComments(ctx context.Context, c *forge.Client, at address, pull forge.Pull) ([]forge.Comment, error) {
+	comments, err := c.Comments(ctx, at.issue)
 	if err != nil || pull.Number == 0 {
 		return comments, err
 	}
-	more, err := c.Comments(ctx, pull.Number, since)
+	more, err := c.Comments(ctx, pull.Number)
 
 	return append(comments, more...), err
 }

@@ -152,6 +152,11 @@ func (b bot) read(ctx context.Context, at Address, oldest time.Time, fn func(m o
 		if wait := retryAfter(err); wait > 0 && hasTime(ctx, wait) && retry.Sleep(ctx, wait) {
 			continue // starting over would meet the same limit
 		}
+
+		outOfTime := retryAfter(err) > 0 || err != nil && ctx.Err() != nil
+		if outOfTime && cursor != "" {
+			break
+		}
 		if err != nil {
 			return err
 		}
@@ -166,7 +171,7 @@ func (b bot) read(ctx context.Context, at Address, oldest time.Time, fn func(m o
 		}
 		cursor = next
 	}
-	return fmt.Errorf("%s could not be read to its end", at)
+	return channel.Unsearchable(fmt.Errorf("%s could not be read to its end", at))
 }
 
 func (b bot) page(ctx context.Context, at Address, oldest time.Time, cursor string) (_ []object, more bool, next string, _ error) {

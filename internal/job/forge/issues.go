@@ -96,7 +96,7 @@ func (c *Client) history(ctx context.Context, issue int) ([]issueEvent, error) {
 	if c.gitea {
 		path = c.at("/issues/%d/timeline", issue)
 	}
-	return list[issueEvent](ctx, c, path, untilEmpty)
+	return floodable[issueEvent](ctx, c, path, untilEmpty)
 }
 
 // Labelling returns the newest labelling of an issue with a label, or the zero value.
@@ -134,13 +134,29 @@ type Comment struct {
 	Line int // 0 if it is not known
 }
 
-// Comments lists those of an issue or a pull request that were written or edited since a time, which may be zero.
-func (c *Client) Comments(ctx context.Context, number int, since time.Time) ([]Comment, error) {
-	path := c.at("/issues/%d/comments", number)
-	if !since.IsZero() {
-		path += "?since=" + since.UTC().Format(time.RFC3339)
+// Comments lists those of an issue or a pull request.
+func (c *Client) Comments(ctx context.Context, number int) ([]Comment, error) {
+	return list[Comment](ctx, c, c.at("/issues/%d/comments", number), unpaged)
+}
+
+// FindComment returns a comment that matches, of those written or edited since a time. It returns nil if there is none.
+func (c *Client) FindComment(ctx context.Context, number int, since time.Time, match func(Comment) bool) (found *Comment, _ error) {
+	path := c.at("/issues/%d/comments?since=%s", number, since.UTC().Format(time.RFC3339))
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+
+	_, err := listIn(ctx, c, path, unpaged, func(page []Comment) []struct{} {
+		if i := slices.IndexFunc(page, match); i >= 0 {
+			found = &page[i]
+			stop() // no further page is read
+		}
+		return make([]struct{}, len(page))
+	})
+	if found != nil {
+		return found, nil
 	}
-	return list[Comment](ctx, c, path, unpaged)
+
+	return nil, err
 }
 
 // AddComment comments on an issue or a pull request.

@@ -47,7 +47,13 @@ func (l *limit) await(ctx context.Context) error {
 	if time.Now().Before(until) {
 		return &LimitError{until}
 	}
-	return l.pace.Wait(ctx)
+
+	err := l.pace.Wait(ctx)
+	if err != nil { // Wait fails early if the deadline is too near, and floodable must see it pass
+		<-ctx.Done()
+	}
+
+	return err
 }
 
 func (l *limit) reached(wait time.Duration) error {

@@ -98,7 +98,7 @@ func (c *Client) PullOf(ctx context.Context, issue int, branch string) (Pull, er
 	if c.gitea {
 		pulls, err = c.giteaPulls(ctx, issue, branch, self)
 	} else {
-		pulls, err = list[Pull](ctx, c, c.at("/pulls?state=all&head=%s", url.QueryEscape(path.Dir(c.name)+":"+branch)), byTotal)
+		pulls, err = c.githubPulls(ctx, branch)
 	}
 	pulls = slices.DeleteFunc(pulls, func(p Pull) bool { return c.branchOf(p) != branch })
 
@@ -112,7 +112,7 @@ func (c *Client) PullOf(ctx context.Context, issue int, branch string) (Pull, er
 	if err == nil && len(others) > 0 {
 		writers, err = c.Writers(ctx, others)
 	}
-	if err != nil {
+	if err != nil && !errors.Is(err, ErrTooLong) { // so many authors are readers
 		return Pull{}, err
 	}
 
@@ -133,6 +133,17 @@ func choosePull(pulls []Pull, self string, writers map[string]bool) Pull {
 	}
 
 	return cmp.Or(closed, ofReader)
+}
+
+// githubPulls lists the candidates for PullOf: only the open ones, if a reader has opened and closed too many.
+func (c *Client) githubPulls(ctx context.Context, branch string) ([]Pull, error) {
+	head := url.QueryEscape(path.Dir(c.name) + ":" + branch)
+	pulls, err := floodable[Pull](ctx, c, c.at("/pulls?state=all&head=%s", head), byTotal)
+	if errors.Is(err, ErrTooLong) {
+		return list[Pull](ctx, c, c.at("/pulls?state=open&head=%s", head), byTotal)
+	}
+
+	return pulls, err
 }
 
 // giteaPulls lists the candidates for PullOf. Gitea finds a pull request only by its base and head together, and then only the
@@ -161,7 +172,7 @@ func (c *Client) giteaPulls(ctx context.Context, issue int, branch, self string)
 			state = Open
 		}
 
-		others, err := list[Pull](ctx, c, c.at("/pulls?state=%s", state), byTotal)
+		others, err := floodable[Pull](ctx, c, c.at("/pulls?state=%s", state), byTotal)
 		if err != nil && !errors.Is(err, ErrTooLong) {
 			return nil, err
 		}
