@@ -30,7 +30,7 @@ func TestAShortLeaseLapsesBeforeItsHoldersPresence(t *testing.T) {
 		short: seat(handle: "eve") { state } long: seat(handle: "fay") { state }
 		explainPlacement(handle: "eve") { verdict group eligible } }`, nil))
 	for _, want := range []string{
-		`"short":{"state":"UNOWNED"}`, `"long":{"state":"HELD"}`, `"verdict":"waiting","group":"anywhere, lease_ttl 6s","eligible":["node-a"]`,
+		`"short":{"state":"UNOWNED"}`, `"long":{"state":"HELD"}`, `"verdict":"waiting","group":"anywhere, silent node-c","eligible":["node-a"]`,
 	} {
 		if !strings.Contains(got.Raw, want) {
 			t.Errorf("got %s, want %s", got.Raw, want)

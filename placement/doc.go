@@ -5,7 +5,7 @@
 // placement form a group; each node counted in shares may run
 // ceil(group / counted nodes that match) of it, and room in one group is never
 // room in another (P2, P3). Nodes that could not run a seat count as not matching
-// it for a while.
+// it for a while. So do nodes that have been silent for longer than its lease lasts.
 //
 // Guarantees, for a node that obeys its Plan:
 //

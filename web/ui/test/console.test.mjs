@@ -9,11 +9,6 @@ let fleet
 
 before(async () => {
   fleet = await start('--nodes', '3')
-  // A seat with its own lease_ttl is shared out apart from the others, so a node could stay empty.
-  // These tests need at least one seat on each node.
-  const demo = readFileSync(new URL('../../../examples/acme/company.yaml', import.meta.url), 'utf8')
-  writeFileSync(`${fleet.dir}/even.yaml`, demo.replace(/^ *lease_ttl: .*\n/m, ''))
-  fleet.tenure('company', 'apply', `${fleet.dir}/even.yaml`, '--reason', 'even shares')
   await balanced(5)
 }, { timeout: 2 * patience })
 after(() => fleet?.stop())
