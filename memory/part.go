@@ -89,7 +89,7 @@ type Memories struct {
 	EraseRecord func(ctx context.Context, handle, workKey string) error
 	// Forgotten, if not nil, returns what makes the digest that a person's tombstone keeps of its row's scope.
 	Forgotten func(context.Context) (func(scope string) string, error)
-	openings  openings
+	openings  *openings
 	meanings  meanings
 
 	preloaded sync.Map // *takeover by commands.Tenure
@@ -116,7 +116,7 @@ func (m *Memories) present() time.Time {
 // New returns the memories of a node that holds no seat yet.
 func New(d Deps) *Memories {
 	return &Memories{
-		Deps: d, openings: openings{shell: d.Shell, flight: make(chan struct{}, 1)}, meanings: meanings{endpoint: d.Embeddings, began: time.Now(), log: d.Log},
+		Deps: d, openings: newOpenings(d.Shell), meanings: meanings{endpoint: d.Embeddings, began: time.Now(), log: d.Log},
 		seats: map[string]*seat{}, warm: map[string]*copied{}, due: make(chan struct{}, 1), overgrown: make(chan struct{}, 1), began: d.moment(),
 	}
 }

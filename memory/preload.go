@@ -6,6 +6,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 // preloadFresh is how long preloaded rows are used. A seat that waited longer for its other parts reads its own.
@@ -24,7 +25,7 @@ func (m *Memories) Preload(ctx context.Context, tenures []commands.Tenure) (disc
 	loading, cancel := context.WithTimeout(ctx, openFor)
 	defer cancel()
 	all, positions := map[string]*takeover{}, map[string]uint64{}
-	for i, opened := range m.Shell.OpenMemories(loading, tenures) {
+	for i, opened := range m.Shell.OpenMemories(retry.Patient(loading), tenures) {
 		handle := tenures[i].Lease.ID
 		all[handle] = m.newTakeover(ctx, opened)
 		if opened.Err == nil && !opened.Memory.First {
@@ -58,5 +59,11 @@ func (m *Memories) takeOver(ctx context.Context, tenure commands.Tenure) *takeov
 	if t, ok := m.preloaded.LoadAndDelete(tenure); ok {
 		return t.(*takeover)
 	}
-	return m.newTakeover(ctx, m.openings.open(ctx, tenure))
+
+	opened, err := m.openings.Do(ctx, tenure)
+	if err != nil {
+		return &takeover{err: err}
+	}
+
+	return m.newTakeover(ctx, opened)
 }

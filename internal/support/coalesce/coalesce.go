@@ -1,5 +1,5 @@
-// Package coalesce lets callers that want the same thing at the same time share one read. Unlike with singleflight,
-// nobody gets the result of a read that began before they asked.
+// Package coalesce lets callers that want the same thing at the same time share one read or write. Unlike with
+// singleflight, nobody gets the result of a read that began before they asked.
 package coalesce
 
 import (
