@@ -427,6 +427,10 @@ TRIAL = go test -c -o $(BIN)/$@ ./bench/failover && unshare -rn $(BIN)/$@ -test.
 trial-failover: build ## 200 web chats with short leases through 20 kills, freezes and cuts (iproute2); ARGS=-faults=3 for fewer
 	$(TRIAL) -test.run '^TestChatsSurviveFaults$$' $(FAILOVER) | tools/expect '^--- PASS'
 
+.PHONY: trial-follower
+trial-follower: build ## healthy seats go on through 20 kills and freezes of a server that leads no stream (iproute2); ARGS=-faults=4 for fewer
+	$(TRIAL) -test.run '^TestHealthySeatsOutlastAFollower$$' $(FAILOVER) | tools/expect '^--- PASS'
+
 .PHONY: trial-load
 trial-load: build ## ten minutes of full load, with the archive on, move no seat with the shortest lease (iproute2); ARGS=-load=1m for less
 	$(TRIAL) -test.run '^TestLoadMovesNoSeat$$' -ttl 5s $(FAILOVER) | tools/expect '^--- PASS'

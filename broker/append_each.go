@@ -141,7 +141,7 @@ func (b *eachBatch) fail(err error) {
 
 // drop takes the culprit of a refused batch out of it and says whether it found
 // one. What the log has for the culprit may be an earlier send of this very
-// batch: then all of it landed, and every member is looked at.
+// batch: then all of it landed.
 func (b *eachBatch) drop(ctx context.Context, refusal error) bool {
 	var conflict *events.ConflictError
 	b.culprits++
@@ -156,6 +156,10 @@ func (b *eachBatch) drop(ctx context.Context, refusal error) bool {
 		w := b.ws[member]
 		if !covered(w.Check.Subject, there.Subject) || w.Check.Last == there.Seq {
 			continue
+		}
+		if b.unknown && len(b.left) == len(b.ws) && ours(there, w) { // every send had these members, in this order
+			b.landed(there.Seq + uint64(len(b.left)-1-i))
+			return true
 		}
 		if b.unknown {
 			return b.sort(ctx)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 // hintTimeout bounds a read that only saves time. It may have gone to a server that has stopped.
@@ -17,7 +18,12 @@ const hintTimeout = 500 * time.Millisecond
 // Hints returns the newest message of many literal subjects with one request; a zero message means that there is none.
 // A replica answers, so a hint is good only for a write that checks it. Subjects in doubt are left out.
 func (l *Log) Hints(ctx context.Context, st events.Stream, subjects []string) map[string]events.Message {
-	ctx, cancel := context.WithTimeout(ctx, hintTimeout)
+	limit := hintTimeout
+	if retry.IsPatient(ctx) { // without hints, a busy broker would get a request for each subject
+		limit = DefaultTimeout
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	msgs, _, err := l.store.Stream(st).Newest(ctx, subjects...)
 	if err != nil {

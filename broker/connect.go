@@ -68,6 +68,8 @@ type Conn struct {
 
 	mu       sync.Mutex
 	watchers map[chan struct{}]struct{} // told about each reconnect
+
+	hedge hedge
 }
 
 // Connect opens a connection, trying until ctx ends.
@@ -164,6 +166,7 @@ func (c *Conn) options(cfg ConnectConfig) (string, []nats.Option, error) {
 		nats.ReconnectHandler(func(nc *nats.Conn) {
 			log.Info("broker_reconnected", "server", nc.ConnectedServerName())
 			c.refused.Store(false)
+			c.hedge.reset()
 			c.reconnected()
 			c.wakes.missed()
 		}),

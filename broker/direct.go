@@ -149,21 +149,31 @@ func (s *jsStream) multiLastOnce(ctx context.Context, request map[string]any) (m
 	}
 }
 
-// askAnother is how long one server has to begin its answer.
-const askAnother = time.Second
-
-// firstAnswer sends a direct get until an answer begins, each time with another subject to answer to. The
-// broker hands it to any server that has the stream. One that was stopped gets its share too until the
-// others notice, which takes them a minute or more, so with a single try every third would fail.
+// firstAnswer sends a direct get until an answer begins, each time with another subject to answer to. See hedge.
 func (s *jsStream) firstAnswer(ctx context.Context, answers *listener, inbox string, body []byte) (*nats.Msg, error) {
-	for n := 1; ; n++ {
-		if err := s.js.conn.nc.PublishRequest(api+"DIRECT.GET."+s.name, inbox+"."+strconv.Itoa(n), body); err != nil {
+	sent := map[string]time.Time{}
+	for n := 0; ; n++ {
+		reply := inbox + "." + strconv.Itoa(n+1)
+		sent[reply] = time.Now()
+		if err := s.js.conn.nc.PublishRequest(api+"DIRECT.GET."+s.name, reply, body); err != nil {
 			return nil, err
 		}
-		patience, cancel := context.WithTimeout(ctx, askAnother)
+
+		delay := askAnother
+		if s.js.clustered && len(body) <= maxHedgedSize {
+			delay = s.js.conn.hedge.delay(n)
+		}
+
+		patience, cancel := context.WithTimeout(ctx, delay)
 		m, err := answers.next(patience)
 		tryAgain := err != nil && patience.Err() != nil && ctx.Err() == nil
 		cancel()
+
+		if err == nil {
+			s.js.conn.hedge.observe(time.Since(sent[m.Subject]))
+		} else if tryAgain && n >= maxHedged { // that is more than one lost server
+			s.js.conn.hedge.observe(askAnother)
+		}
 		if !tryAgain {
 			return m, err
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
 )
@@ -52,11 +53,14 @@ func (s *jsStream) directEach(ctx context.Context, seqs []uint64) []events.Messa
 	}
 	ctx, cancel := s.js.conn.bound(ctx, askAnother)
 	defer cancel()
+	silent := time.AfterFunc(s.js.conn.hedge.delay(0), cancel)
+	defer silent.Stop()
 	for range seqs {
 		m, err := answers.next(ctx)
 		if err != nil {
 			return found
 		}
+		silent.Reset(s.js.conn.hedge.delay(0))
 		i, err := strconv.Atoi(m.Subject[len(inbox)+1:])
 		// A replica that does not have the message answers without a position.
 		if msg, bad := directMessage(s.stream, m); err == nil && bad == nil && readWhole(m) {

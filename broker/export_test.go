@@ -189,3 +189,32 @@ func WatchBehind(ctx context.Context, st events.Stream, clustered bool, arrived 
 	f.s.heads.reach(1)
 	return f.watch(ctx, nil)
 }
+
+var LedElsewhere = ledElsewhere
+
+func (s *Server) Leaders() map[string]string { return s.leaders() }
+
+// Consumers counts those that this server runs.
+func (s *Server) Consumers() int {
+	info, err := s.ns.Jsz(nil)
+	if err != nil {
+		return -1
+	}
+	return info.Consumers
+}
+
+// HedgeDelay is the delay after answers with these latencies.
+func HedgeDelay(missed int, latencies ...time.Duration) time.Duration {
+	var h hedge
+	for _, l := range latencies {
+		h.observe(l)
+	}
+	return h.delay(missed)
+}
+
+func Pacing(least, most time.Duration) func(time.Time) time.Duration {
+	return (&pacing{least: least, most: most}).next
+}
+
+// SeemBusy makes the store take its broker for busy.
+func SeemBusy(j *JetStream) { j.conn.hedge.observe(askAnother) }

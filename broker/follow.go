@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/nats-io/nats.go"
-	"github.com/nats-io/nuid"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/support/retry"
@@ -19,6 +19,7 @@ import (
 const (
 	pullExpires    = time.Minute      // of one pull request
 	consumerUnused = 30 * time.Second // then the broker removes a consumer we lost
+	busySilence    = 20 * time.Second // how much longer a busy broker may be silent
 	followPauseMin = 50 * time.Millisecond
 	followPauseMax = 2 * time.Second // between attempts, so that a blip makes no heap of consumers
 	// A reader that may be behind asks for heartbeats this often, in pulls that last this long.
@@ -27,6 +28,9 @@ const (
 	// pullBytes is how much is on its way to one reader at most. The broker cuts a
 	// connection for which more than 64 MB wait, with all that goes over it.
 	pullBytes = 4 << 20
+	// pullCount is how many messages that may be. With fewer, a reader that has dropped its filters
+	// gets less in a slow round trip than a large fleet renews meanwhile.
+	pullCount = unreadAnswers * 3 / 4
 	// catchUp is from how many messages on a reader of several filters reads all of
 	// them and drops what they leave out. To find its next message among several
 	// filters the broker looks at every subject of a block, unless the block ends
@@ -61,6 +65,9 @@ var (
 // was swapped underneath is never read on.
 func (s *jsStream) Follow(ctx context.Context, from uint64, filters []string, fn func([]events.Message, bool) error) error {
 	f := &follower{s: s, next: max(from, 1), filters: filters, fn: fn, creating: fullTimeout}
+	f.searches = pacing{least: localPauseMin, most: localPauseMax}
+	defer func() { f.abandon(f.spare) }()
+
 	for _, filter := range filters {
 		if err := checkFilter(s.settings, filter); err != nil {
 			return err
@@ -69,8 +76,13 @@ func (s *jsStream) Follow(ctx context.Context, from uint64, filters []string, fn
 	for pauses := retry.Backoff(followPauseMin, followPauseMax); ; {
 		before := f.next
 		err := f.round(ctx)
+		if !errors.Is(err, errMoved) { // the next round may have another server or other filters
+			f.abandon(f.spare)
+			f.spare = ""
+		}
+
 		switch {
-		case errors.Is(err, errFarther) && ctx.Err() == nil:
+		case (errors.Is(err, errFarther) || errors.Is(err, errMoved)) && ctx.Err() == nil:
 			pauses.Reset()
 			continue
 		case ctx.Err() != nil:
@@ -99,6 +111,9 @@ type follower struct {
 	// Up to this position the present consumer reads without the filters, see
 	// catchUp; 0: it has them.
 	until uint64
+	// Once it is near the end, only its own pending messages count as falling behind: renewals
+	// alone can keep a busy reader catchUp positions away for ever.
+	near  bool
 	name  string           // of the present consumer
 	inbox string           // where its messages come
 	heard *listener        // of inbox
@@ -111,6 +126,11 @@ type follower struct {
 	received atomic.Uint64 // position of the last message received, for watch
 	creating timeout       // full at first: a short read ends too soon to learn that the broker is slow
 	probing  timeout       // apart, because the broker serves probes after other requests
+
+	// See seekLocal.
+	local    bool   // the present consumer is on the connection's server
+	spare    string // a local consumer for the next round, which may begin before next
+	searches pacing
 
 	// See alive.
 	level    bool      // what the reader was told last
@@ -128,9 +148,10 @@ func (f *follower) round(ctx context.Context) (err error) {
 		return err
 	}
 	f.until = 0
-	if len(f.filters) > 1 && f.last >= f.next+catchUp {
+	if len(f.filters) > 1 && f.last >= f.next+catchUp && !f.near {
 		f.until = f.last
 	}
+	f.near = f.until == 0
 	f.inbox, f.seen, f.asked, f.room, f.batch, f.bytes = f.s.js.conn.nc.NewInbox(), 0, 0, pullBytes, nil, 0
 	f.sent, f.stuck, f.expected = 0, time.Time{}, 0
 	f.received.Store(f.next - 1)
@@ -139,12 +160,13 @@ func (f *follower) round(ctx context.Context) (err error) {
 	}
 	defer f.heard.stop()
 	if err := f.create(ctx); err != nil {
-		f.abandon() // it may have been made
+		f.abandon(f.name) // it may have been made
 		return err
 	}
 	defer func() {
-		if ctx.Err() == nil && (errors.Is(err, errAgain) || errors.Is(err, events.ErrUnavailable)) {
-			f.abandon()
+		goesOn := errors.Is(err, errAgain) || errors.Is(err, errMoved) || errors.Is(err, events.ErrUnavailable)
+		if ctx.Err() == nil && goesOn {
+			f.abandon(f.name)
 		} else {
 			f.remove(ctx)
 		}
@@ -161,7 +183,7 @@ func (f *follower) round(ctx context.Context) (err error) {
 
 // same verifies that the stream is the one that was read so far.
 func (f *follower) same(ctx context.Context) error {
-	info, err := f.s.Info(ctx)
+	info, err := f.s.Info(retry.Patient(ctx))
 	if err != nil {
 		return err
 	}
@@ -176,50 +198,6 @@ func (f *follower) same(ctx context.Context) error {
 	return nil
 }
 
-type consumerConfig struct {
-	Name          string   `json:"name"`
-	DeliverPolicy string   `json:"deliver_policy"`
-	StartSeq      uint64   `json:"opt_start_seq"`
-	AckPolicy     string   `json:"ack_policy"`
-	ReplayPolicy  string   `json:"replay_policy"`
-	Filters       []string `json:"filter_subjects,omitempty"`
-	Replicas      int      `json:"num_replicas"`
-	Memory        bool     `json:"mem_storage"`
-	Inactive      int64    `json:"inactive_threshold"`
-}
-
-// create makes the consumer. It ignores how many messages the broker says are pending: the
-// consumer's server may lag.
-func (f *follower) create(ctx context.Context) error {
-	f.name = "follow-" + nuid.Next()
-	filters := f.filters
-	if f.until > 0 {
-		filters = nil
-	}
-	req := map[string]any{"stream_name": f.s.name, "action": "create", "config": consumerConfig{
-		Name: f.name, DeliverPolicy: "by_start_sequence", StartSeq: f.next, AckPolicy: "none", ReplayPolicy: "instant",
-		Filters: filters, Replicas: 1, Memory: true, Inactive: consumerUnused.Nanoseconds(),
-	}}
-	return f.askConsumer(ctx, &f.creating, "CREATE", req)
-}
-
-// subject is that of a request about the present consumer.
-func (f *follower) subject(verb string) string {
-	return "CONSUMER." + verb + "." + f.s.name + "." + f.name
-}
-
-// remove deletes the consumer; if that fails, the broker does it by itself.
-func (f *follower) remove(ctx context.Context) {
-	if f.s.js.conn.Connected() {
-		_ = f.s.js.ask(context.WithoutCancel(ctx), f.subject("DELETE"), struct{}{}, &struct{}{})
-	}
-}
-
-// abandon is remove without the wait for an answer, which a lost server would never give.
-func (f *follower) abandon() {
-	_ = f.s.js.conn.nc.PublishRequest(api+f.subject("DELETE"), f.inbox, nil)
-}
-
 // pull asks for the next messages, once the last request is used up.
 func (f *follower) pull() error {
 	if f.asked > 0 {
@@ -230,22 +208,29 @@ func (f *follower) pull() error {
 	if !f.level {
 		expires, heartbeat = signsSoonFor, signSoon
 	}
-	body := fmt.Sprintf(`{"batch":%d,"max_bytes":%d,"expires":%d,"idle_heartbeat":%d}`, MaxFollow, f.room, expires.Nanoseconds(), heartbeat.Nanoseconds())
-	if err := f.s.js.conn.nc.PublishRequest(api+f.subject("MSG.NEXT"), f.inbox, []byte(body)); err != nil {
+	body := fmt.Sprintf(`{"batch":%d,"max_bytes":%d,"expires":%d,"idle_heartbeat":%d}`, pullCount, f.room, expires.Nanoseconds(), heartbeat.Nanoseconds())
+	if err := f.s.js.conn.nc.PublishRequest(api+f.subject("MSG.NEXT", f.name), f.inbox, []byte(body)); err != nil {
 		return askError(err)
 	}
-	f.asked = MaxFollow
+	f.asked = pullCount
 	return nil
 }
 
 func (f *follower) read(ctx context.Context, reconnects <-chan struct{}) error {
 	ctx, cancel := context.WithCancelCause(ctx)
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		cancel(f.watch(ctx, reconnects)) // this ends the wait for a message
-	}()
-	defer func() { cancel(nil); <-done }()
+	var beside sync.WaitGroup
+	defer beside.Wait()
+	defer cancel(nil)
+
+	// Both end the wait for a message.
+	beside.Go(func() { cancel(f.watch(ctx, reconnects)) })
+	if f.s.js.clustered && !f.local && f.until == 0 {
+		beside.Go(func() {
+			f.spare = f.seekLocal(ctx)
+			cancel(errMoved)
+		})
+	}
+
 	for {
 		if err := f.pull(); err != nil {
 			return err
@@ -264,6 +249,7 @@ func (f *follower) read(ctx context.Context, reconnects <-chan struct{}) error {
 			}
 			if errors.Is(err, errFarther) {
 				f.next = max(f.next, f.until+1) // what is left out up to there was seen
+				f.near = f.until > 0
 			}
 			return err
 		}
@@ -299,7 +285,13 @@ func (f *follower) receive(ctx context.Context) (*nats.Msg, error) {
 	if err := f.tell(false); err != nil {
 		return nil, err
 	}
-	return f.within(ctx, silence-overdue)
+
+	m, err = f.within(ctx, silence-overdue)
+	if errors.Is(err, errQuiet) && f.s.js.conn.hedge.busy() { // new consumers for all its readers would stall it for good
+		return f.within(ctx, busySilence)
+	}
+
+	return m, err
 }
 
 // within returns the next message that comes in that time, or else errQuiet.
@@ -310,7 +302,7 @@ func (f *follower) within(ctx context.Context, d time.Duration) (*nats.Msg, erro
 	switch {
 	case err == nil:
 		return m, nil
-	case errors.Is(context.Cause(ctx), errAgain):
+	case errors.Is(context.Cause(ctx), errAgain), errors.Is(context.Cause(ctx), errMoved):
 		return nil, context.Cause(ctx)
 	case ctx.Err() == nil && quiet.Err() != nil:
 		return nil, errQuiet
@@ -348,7 +340,7 @@ func (f *follower) take(m *nats.Msg) (pending uint64, err error) {
 		case "Batch Completed": // of a pull that is used up
 			return 1, nil
 		case "Message Size Exceeds MaxBytes": // the pull's bytes are used up
-			if f.asked == MaxFollow {
+			if f.asked == pullCount {
 				f.room *= 2 // one message alone is larger
 			}
 			f.asked = 0
@@ -364,6 +356,9 @@ func (f *follower) take(m *nats.Msg) (pending uint64, err error) {
 	}
 	f.seen++
 	f.asked--
+	if meta.Sequence.Stream < f.next { // the consumer before has brought it
+		return meta.NumPending, nil
+	}
 	f.received.Store(meta.Sequence.Stream)
 	if f.until == 0 || f.wanted(m.Subject) {
 		f.bytes += m.Size()

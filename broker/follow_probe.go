@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 // A consumer lives on one server of a cluster, and nothing tells its reader when that server
@@ -67,11 +68,13 @@ func (t *timeout) run(ctx context.Context, ask func(context.Context) error) erro
 }
 
 // askConsumer sends a request about the present consumer. In a cluster it gives up after t,
-// since another server can read instead.
-func (f *follower) askConsumer(ctx context.Context, t *timeout, verb string, request any) error {
-	ask := func(ctx context.Context) error { return f.s.js.ask(ctx, f.subject(verb), request, &struct{}{}) }
+// since another server can read instead, unless all are busy.
+func (f *follower) askConsumer(ctx context.Context, t *timeout, ask func(context.Context) error) error {
 	if !f.s.js.clustered {
 		return ask(ctx)
+	}
+	if f.s.js.conn.hedge.busy() {
+		return ask(retry.Patient(ctx))
 	}
 	return t.run(ctx, ask)
 }
@@ -99,7 +102,9 @@ func (f *follower) watch(ctx context.Context, reconnects <-chan struct{}) error 
 		if len(f.heard.messages) > 0 || !s.look(f.s.heads.newest.Load(), received) {
 			continue
 		}
-		err := f.askConsumer(ctx, &f.probing, "INFO", struct{}{})
+		err := f.askConsumer(ctx, &f.probing, func(ctx context.Context) error {
+			return f.s.js.ask(ctx, f.subject("INFO", f.name), struct{}{}, &struct{}{})
+		})
 		if err != nil && f.received.Load() == received && len(f.heard.messages) == 0 {
 			return errQuiet
 		}

@@ -35,7 +35,9 @@ func lose(t *testing.T, s *broker.Server, subject string) {
 func TestFollowLeavesConsumerThatFailsAProbe(t *testing.T) {
 	t.Parallel()
 	b := natstest.R3(t)
-	s := b.Store(0).Stream(events.StreamCursor)
+	store := b.Store(0)
+	broker.SeemBusy(store) // or the search for a local consumer would delete some too
+	s := store.Stream(events.StreamCursor)
 	lose(t, b.Server(0), "$JS.API.CONSUMER.INFO.>")
 	nc := dial(t, b.Server(0).NodeURL())
 	deletions := hear(t, nc, "$JS.API.CONSUMER.DELETE.>")
@@ -64,6 +66,57 @@ func TestFollowLeavesConsumerThatFailsAProbe(t *testing.T) {
 	for i := range 2 {
 		if _, err := deletions.NextMsg(enough); err != nil {
 			t.Fatalf("consumer %d was not deleted: %v", i+1, err)
+		}
+	}
+}
+
+// TestReadersMoveToTheirOwnServer proves that they miss and repeat nothing on the way.
+func TestReadersMoveToTheirOwnServer(t *testing.T) {
+	t.Parallel()
+	b := natstest.R3(t)
+	s := b.Store(0).Stream(events.StreamFleet)
+	ctx, cancel := context.WithCancel(t.Context())
+	var reading sync.WaitGroup
+	defer reading.Wait()
+	defer cancel()
+
+	var positions [6]atomic.Uint64
+	for i := range positions {
+		reading.Go(func() {
+			_ = s.Follow(ctx, 1, nil, func(batch []events.Message, _ bool) error {
+				for _, m := range batch {
+					if before := positions[i].Swap(m.Seq); m.Seq != before+1 {
+						t.Errorf("reader %d got %d after %d", i, m.Seq, before)
+					}
+				}
+				return nil
+			})
+		})
+	}
+
+	poll.Until(t, 3*enough, time.Millisecond, "all consumers are on the readers' server", func() bool {
+		mustAppend(t, s, write(grammar.Host("ada"), "", nil))
+		return b.Server(0).Consumers() == len(positions) && b.Server(1).Consumers()+b.Server(2).Consumers() == 0
+	})
+
+	last := mustAppend(t, s, write(grammar.Host("ada"), "", nil))
+	for i := range positions {
+		poll.Until(t, enough, 10*time.Millisecond, "the reader has all", func() bool { return positions[i].Load() == last })
+	}
+}
+
+func TestADirectGetIsRepeatedSoonOnlyAtAQuickBroker(t *testing.T) {
+	const ms = time.Millisecond
+	for name, c := range map[string]struct{ got, want time.Duration }{
+		"unknown":         {broker.HedgeDelay(0), 100 * ms},
+		"quick":           {broker.HedgeDelay(0, ms), 100 * ms},
+		"silent":          {broker.HedgeDelay(7, ms), time.Second},
+		"one slow answer": {broker.HedgeDelay(0, ms, 200*ms), 600 * ms},
+		"very slow":       {broker.HedgeDelay(0, time.Minute, 50*ms), time.Second},
+		"quick again":     {broker.HedgeDelay(0, time.Minute, ms), 100 * ms},
+	} {
+		if c.got != c.want {
+			t.Errorf("%s: %v, want %v", name, c.got, c.want)
 		}
 	}
 }

@@ -140,16 +140,11 @@ func Removable(members []Member, name string, replicas int) (Member, error) {
 // RemoveMember removes a server from the cluster, which then moves its replicas to another. After events.ErrUnknown the
 // removal may still take effect.
 func (s *Server) RemoveMember(ctx context.Context, m Member) error {
-	nc, err := s.connectAsSystem()
-	if err != nil {
-		return err
-	}
-	defer nc.Close()
 	ctx, cancel := context.WithTimeout(ctx, removeTimeout)
 	defer cancel()
 	for {
 		// An answer may be lost in an election, so the list of members decides.
-		failed := requestRemoval(ctx, nc, m.ID)
+		failed := s.askAsSystem(ctx, server.JSApiRemoveServer, server.JSApiMetaServerRemoveRequest{Peer: m.ID})
 		if members, err := s.knownMembers(); err == nil && findMember(members, m.ID) < 0 {
 			return nil
 		}
@@ -159,18 +154,25 @@ func (s *Server) RemoveMember(ctx context.Context, m Member) error {
 	}
 }
 
-func requestRemoval(ctx context.Context, nc *nats.Conn, id string) error {
+// askAsSystem sends one request to the part of JetStream's API that needs the system account.
+func (s *Server) askAsSystem(ctx context.Context, subject string, request any) error {
+	nc, err := s.connectAsSystem()
+	if err != nil {
+		return err
+	}
+	defer nc.Close()
+
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
-	request, err := json.Marshal(server.JSApiMetaServerRemoveRequest{Peer: id})
+	body, err := json.Marshal(request)
 	if err != nil {
 		return err
 	}
-	msg, err := nc.RequestWithContext(ctx, server.JSApiRemoveServer, request)
+	msg, err := nc.RequestWithContext(ctx, subject, body)
 	if err != nil {
 		return err
 	}
-	var response server.JSApiMetaServerRemoveResponse
+	var response server.ApiResponse
 	if err := json.Unmarshal(msg.Data, &response); err != nil {
 		return err
 	}

@@ -219,7 +219,7 @@ func (j *JetStream) Subscribe(ctx context.Context, subject string, fn func(event
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := j.conn.bound(ctx, j.timeout)
+	ctx, cancel := j.conn.bound(ctx, j.patience(ctx))
 	defer cancel()
 	if err := j.conn.nc.FlushWithContext(ctx); err != nil {
 		stop()
@@ -236,6 +236,14 @@ func (j *JetStream) ask(ctx context.Context, subject string, request, answer any
 	return j.askWith(ctx, j.conn.nc.RequestWithContext, subject, request, answer)
 }
 
+// patience is how long a request waits for its answer.
+func (j *JetStream) patience(ctx context.Context) time.Duration {
+	if retry.IsPatient(ctx) {
+		return 4 * j.timeout
+	}
+	return j.timeout
+}
+
 // A requester sends a request and returns its answer.
 type requester func(ctx context.Context, subject string, body []byte) (*nats.Msg, error)
 
@@ -244,7 +252,7 @@ func (j *JetStream) askWith(ctx context.Context, send requester, subject string,
 	if err != nil {
 		return fmt.Errorf("ask the broker: %w", err)
 	}
-	ctx, cancel := j.conn.bound(ctx, j.timeout)
+	ctx, cancel := j.conn.bound(ctx, j.patience(ctx))
 	defer cancel()
 	msg, err := send(ctx, api+subject, body)
 	if err != nil {

@@ -21,19 +21,26 @@ const (
 // CurrentReplicas returns the ServerIDs of the servers that keep up with a replicated stream, as its leader sees them.
 // The stream "FILES" is the estate's bucket, for which it returns events.ErrNotFound until that exists.
 func (j *JetStream) CurrentReplicas(ctx context.Context, st events.Stream) ([]string, error) {
-	var info struct{ Cluster server.ClusterInfo }
-	name, bucket := j.Subjects().StreamName(st), j.objects().(jsObjects)
-	if st == streams.Files {
-		name = bucket.stream.name
+	if st != streams.Files {
+		return j.currentReplicas(ctx, j.Subjects().StreamName(st))
 	}
+
+	bucket := j.objects().(jsObjects)
+	ids, err := j.currentReplicas(ctx, bucket.stream.name)
+	if err != nil && bucket.absent(ctx, err) {
+		return nil, events.ErrNotFound
+	}
+
+	return ids, err
+}
+
+func (j *JetStream) currentReplicas(ctx context.Context, name string) ([]string, error) {
+	var info struct{ Cluster server.ClusterInfo }
 	if err := j.ask(ctx, "STREAM.INFO."+name, struct{}{}, &info); err != nil {
-		if st == streams.Files && bucket.absent(ctx, err) {
-			return nil, events.ErrNotFound
-		}
 		return nil, err
 	}
 	if info.Cluster.Leader == "" {
-		return nil, fmt.Errorf("%w: stream %s has no leader", events.ErrUnavailable, st)
+		return nil, fmt.Errorf("%w: stream %s has no leader", events.ErrUnavailable, name)
 	}
 	ids := []string{ServerID(info.Cluster.Leader)}
 	for _, r := range info.Cluster.Replicas {

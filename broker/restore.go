@@ -215,8 +215,7 @@ func (r *Restorer) passLead(ctx context.Context, name string, checked map[string
 	if next < 0 || slices.ContainsFunc(peers, func(p *jetstream.PeerInfo) bool { return !p.Current }) {
 		return info, nil
 	}
-	request := map[string]any{"placement": map[string]string{"preferred": peers[next].Name}}
-	_ = r.j.ask(ctx, "STREAM.LEADER.STEPDOWN."+name, request, &struct{}{}) // the next answer shows what it did
+	_ = r.j.stepDown(ctx, name, peers[next].Name) // the next answer shows what it did
 	retry.Sleep(ctx, openRetry)
 	return r.ledInfo(ctx, name)
 }

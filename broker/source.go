@@ -5,13 +5,18 @@ import (
 	"errors"
 	"fmt"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/seat-tenure/tenure/events"
 )
 
-// readAhead is how many batches a Source reads and decodes while its reader is at
-// work on one: on two processors a rebuild folds and commits in one half of the
-// time and reads in the other.
-const readAhead = 2
+// A Source reads and decodes ahead while its reader is at work. On two processors a rebuild then folds in one half of the
+// time and reads in the other. And in a burst the consumer stays near the end, where its filters are cheap: see catchUp.
+const (
+	aheadBatches = 256
+	aheadBytes   = 2 * pullBytes
+	eventBytes   = 512 // what a decoded event takes besides its data, roughly
+)
 
 // Source reads a stream as decoded events, in order, from a position on.
 type Source struct {
@@ -39,6 +44,23 @@ type batch struct {
 	events   []events.Recorded
 	caughtUp bool // when it was read
 	pending  uint64
+	bytes    int64 // its part of aheadBytes
+}
+
+// with adds the batches that wait already, so that a slow reader pays for fewer commits. It stops once there are
+// MaxFollow events or more.
+func (b batch) with(waiting <-chan batch) batch {
+	for len(waiting) > 0 {
+		if len(b.events) >= MaxFollow {
+			b.caughtUp = false
+			break
+		}
+
+		next := <-waiting
+		b = batch{append(b.events, next.events...), next.caughtUp, next.pending, b.bytes + next.bytes}
+	}
+
+	return b
 }
 
 // Pending returns how many messages the broker had yet to send after the present batch, 0 if that is
@@ -52,11 +74,12 @@ func (s *Source) Pending() uint64 { return s.pending }
 func (s *Source) Follow(ctx context.Context, st events.Stream, from uint64, fn func(batch []events.Recorded, caughtUp bool) error) error {
 	reading, cancel := context.WithCancel(ctx)
 	defer cancel()
-	batches := make(chan batch, readAhead)
+	batches := make(chan batch, aheadBatches)
+	room := semaphore.NewWeighted(aheadBytes)
 	var ended error // set before batches is closed
 	go func() {
 		defer close(batches)
-		ended = s.read(reading, st, from, batches)
+		ended = s.read(reading, st, from, batches, room)
 	}()
 	stop := func(why error) error {
 		cancel()
@@ -68,6 +91,9 @@ func (s *Source) Follow(ctx context.Context, st events.Stream, from uint64, fn f
 		if ctx.Err() != nil {
 			return stop(context.Cause(ctx))
 		}
+
+		b = b.with(batches)
+		room.Release(b.bytes)
 		s.pending = b.pending
 		if err := fn(b.events, b.caughtUp); err != nil {
 			return stop(err)
@@ -77,8 +103,11 @@ func (s *Source) Follow(ctx context.Context, st events.Stream, from uint64, fn f
 }
 
 // read puts the decoded batches of the stream into batches until ctx ends.
-func (s *Source) read(ctx context.Context, st events.Stream, from uint64, batches chan<- batch) error {
+func (s *Source) read(ctx context.Context, st events.Stream, from uint64, batches chan<- batch, room *semaphore.Weighted) error {
 	put := func(b batch) error {
+		if room.Acquire(ctx, b.bytes) != nil {
+			return context.Cause(ctx)
+		}
 		select {
 		case batches <- b:
 			return nil
@@ -111,8 +140,9 @@ func (s *Source) read(ctx context.Context, st events.Stream, from uint64, batche
 			decoded = append(decoded, r)
 		}
 		b := batch{events: decoded, caughtUp: caughtUp}
-		if len(msgs) > 0 {
-			b.pending = msgs[len(msgs)-1].Pending
+		for _, msg := range msgs {
+			b.pending = msg.Pending
+			b.bytes = min(b.bytes+int64(len(msg.Data))+eventBytes, aheadBytes)
 		}
 		return put(b)
 	})

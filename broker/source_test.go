@@ -17,7 +17,7 @@ import (
 // all that stands before it, and once the reader has said why it stops, or its
 // context has ended, nothing more is handed over and nothing goes on reading.
 func TestSourceStops(t *testing.T) {
-	const n = 3000 // several batches more than are read ahead
+	const n = 20_000 // several batches more than are read ahead
 	enough := errors.New("enough")
 	for _, tt := range []struct {
 		name string

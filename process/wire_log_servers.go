@@ -15,7 +15,8 @@ import (
 // wireLogServers watches and reports on the servers of the event log.
 func (n *Node) wireLogServers() module {
 	servers := &operate.LogServers{} // in memory there are neither servers nor replicas
-	if js, ok := n.Store.(*broker.JetStream); ok {
+	js, ok := n.Store.(*broker.JetStream)
+	if ok {
 		servers = &operate.LogServers{
 			Server: n.server, Wanted: n.Config.Stream.Replicas, Current: js.CurrentReplicas, Level: n.shell.Level, Nodes: n.nodeIDs,
 		}
@@ -28,10 +29,17 @@ func (n *Node) wireLogServers() module {
 	if n.Config.Clustered() {
 		m.loops = append(m.loops, n.twin.await, func(ctx context.Context) error { return replicas.Watch(ctx, n.Store, n.nodeIDs, n.Log) })
 	}
+	if ok && n.gathersLeaders() {
+		m.loops = append(m.loops, func(ctx context.Context) error { return n.server.GatherLeaders(ctx, js) })
+	}
 	if n.Metrics != nil && servers.Wanted > 1 {
 		m.loops = append(m.loops, servers.Run)
 	}
 	return m
+}
+
+func (n *Node) gathersLeaders() bool {
+	return n.server != nil && n.Config.Stream.Replicas > 1 && n.Config.Stream.Cluster.Leaders != "elected"
 }
 
 // ping returns nil if a process of that node answers. No build knows the question, so its refusal is the answer.

@@ -36,7 +36,7 @@ var (
 // A scenario is one system that loses a machine again and again.
 type scenario struct {
 	system string        // tenure or restate
-	loses  string        // a server; a node without a replica; or a server while all leaders are gathered on the first
+	loses  string        // a node without a replica; a server with leaders as elected; or one with all gathered on the first
 	delay  time.Duration // of each packet between two machines
 }
 
@@ -193,7 +193,13 @@ func (s scenario) start(ctx context.Context, n *network) (system, error) {
 	if err != nil {
 		return nil, err
 	}
-	return startFleet(ctx, n, *program, company(provider, len(n.machines), *ttl, "", ""))
+
+	var flags []string
+	if s.loses == "server" {
+		flags = []string{"--stream-cluster-leaders", "elected"}
+	}
+
+	return startFleet(ctx, n, *program, company(provider, len(n.machines), *ttl, "", ""), flags...)
 }
 
 // figures has the median and the range for each fault and for all together, and the worst of all.

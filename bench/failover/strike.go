@@ -70,13 +70,18 @@ func strike(ctx context.Context, s system, machines []*machine, victim *machine,
 	if err != nil {
 		return outage{}, err
 	}
+	return strikeNow(ctx, s, seats, victim, f)
+}
+
+// strikeNow is strike for a system that is calm, and has these seats on all its machines.
+func strikeNow(ctx context.Context, s system, seats map[*machine][]string, victim *machine, f fault) (outage, error) {
 	retry.Sleep(ctx, rand.N(2*time.Second)) // any moment between two renewals
 	for m, held := range seats {
 		if err := s.ask(ctx, m, held[0]); err != nil {
 			return outage{}, fmt.Errorf("before the fault: %w", err)
 		}
 	}
-	survivors := slices.DeleteFunc(slices.Clone(machines), func(m *machine) bool { return m == victim })
+	survivors := slices.DeleteFunc(slices.Collect(maps.Keys(seats)), func(m *machine) bool { return m == victim })
 	began := time.Now()
 	heal, err := victim.suffer(ctx, f)
 	if err != nil {

@@ -27,7 +27,7 @@ import (
 )
 
 var (
-	faultCount = flag.Int("faults", 20, "of TestChatsSurviveFaults")
+	faultCount = flag.Int("faults", 20, "how many a trial has")
 	loadFor    = flag.Duration("load", 10*time.Minute, "how long TestLoadMovesNoSeat lasts")
 )
 

@@ -76,6 +76,8 @@ type ClusterSection struct {
 	Name   string
 	Listen string   // host:port for the other servers
 	Routes []string // every server of the cluster, this one too
+	// Leaders is gather, or elected to leave them where elections put them.
+	Leaders string
 }
 
 // StreamTLSSection is what this node shows to servers and clients of the log, and whose
@@ -179,7 +181,7 @@ func Default() Config {
 	return Config{
 		Node:         NodeSection{ID: "node-0", Labels: map[string]string{}, Roles: slices.Clone(Roles)},
 		DataDir:      "./data",
-		Stream:       StreamSection{Type: StreamEmbedded, Prefix: "crewlet", Replicas: 1},
+		Stream:       StreamSection{Type: StreamEmbedded, Prefix: "crewlet", Replicas: 1, Cluster: ClusterSection{Leaders: "gather"}},
 		Coordination: CoordinationSection{Type: CoordinationLocal, LeaseTTLSeconds: 45},
 		Seat:         SeatSection{Limits: "adaptive", SweepInterval: 5 * time.Second, ClaimLimitPerSweep: 4, ReleaseLimitPerSweep: 2},
 		Mailbox:      MailboxSection{Grace: 24 * time.Hour, Tick: 15 * time.Minute, RetireBudget: 30 * time.Second, ResumeAfter: 15 * time.Minute, AskTimeout: 24 * time.Hour},
@@ -207,7 +209,7 @@ func (c Config) Clustered() bool {
 
 // lowerWords puts the values that are one of a few words into lower case.
 func (c *Config) lowerWords() {
-	for _, word := range []*string{&c.Stream.Type, &c.Coordination.Type, &c.Seat.Limits, &c.Logging.Level, &c.Logging.Format} {
+	for _, word := range []*string{&c.Stream.Type, &c.Stream.Cluster.Leaders, &c.Coordination.Type, &c.Seat.Limits, &c.Logging.Level, &c.Logging.Format} {
 		*word = strings.ToLower(*word)
 	}
 	for i, role := range c.Node.Roles {

@@ -36,6 +36,7 @@ var everyField = []field{
 	{path: "stream.cluster.name", at: func(c *Config) any { return &c.Stream.Cluster.Name }, usage: "name of the embedded cluster"},
 	{path: "stream.cluster.listen", at: func(c *Config) any { return &c.Stream.Cluster.Listen }, usage: "host:port for the cluster's other servers"},
 	{path: "stream.cluster.routes", at: func(c *Config) any { return &c.Stream.Cluster.Routes }, usage: "every server of the cluster, 3 or 5, this one too", secret: true},
+	{path: "stream.cluster.leaders", at: func(c *Config) any { return &c.Stream.Cluster.Leaders }, usage: "gather moves the streams' leaders to one server, elected leaves them where they are"},
 	{path: "stream.urls", at: func(c *Config) any { return &c.Stream.URLs }, usage: "URLs of an external server", secret: true},
 	{path: "stream.credentials", at: func(c *Config) any { return &c.Stream.Credentials }, usage: "credentials file for an external server"},
 	{path: "stream.tls.cert", at: func(c *Config) any { return &c.Stream.TLS.Cert }, usage: "certificate file for the log's servers and clients"},

@@ -21,6 +21,9 @@ func (k *check) stream() {
 	if s.Replicas != 1 && s.Replicas != 3 && s.Replicas != 5 {
 		k.refuse("stream.replicas", fmt.Sprintf("%d copies: only an odd number outvotes a lost one", s.Replicas), "write 1, 3 or 5")
 	}
+	if s.Cluster.Leaders != "" { // a ClusterSection that a program has filled in may lack it
+		k.oneOf("stream.cluster.leaders", s.Cluster.Leaders, "gather", "elected")
+	}
 	switch s.Type {
 	case StreamEmbedded:
 		if s.Listen != "" {
@@ -37,6 +40,7 @@ func (k *check) stream() {
 		k.unused("stream.cluster.name", s.Cluster.Name != "", "an embedded stream")
 		k.unused("stream.cluster.listen", s.Cluster.Listen != "", "an embedded stream")
 		k.unused("stream.cluster.routes", len(s.Cluster.Routes) > 0, "an embedded stream")
+		k.unused("stream.cluster.leaders", s.Cluster.Leaders == "elected", "an embedded stream")
 		k.urls()
 	}
 }

@@ -246,8 +246,12 @@ func (s *Store) purge(ctx context.Context, filter string, below uint64) error {
 
 // insist repeats a request while the broker does not answer.
 func insist(ctx context.Context, request func() error) error {
-	for began := time.Now(); ; {
+	var began time.Time
+	for {
 		err := request()
+		if began.IsZero() { // only now: a write that a leader dropped as it stepped down takes longer than retryFor to fail
+			began = time.Now()
+		}
 		retryable := errors.Is(err, events.ErrUnavailable) || errors.Is(err, events.ErrUnknown) || errors.Is(err, events.ErrBusy)
 		if !retryable || time.Since(began) > retryFor || !retry.Sleep(ctx, retryEvery) {
 			return err
