@@ -2,6 +2,7 @@ package commands
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/seat-tenure/tenure/aggregates"
@@ -14,7 +15,7 @@ type hinter interface {
 }
 
 // minHinted is the fewest seats for which hints are read. The leader answers for fewer just as fast.
-const minHinted = 16
+const minHinted = 4
 
 // hintedLog answers from hints where it has one.
 type hintedLog struct {
@@ -85,4 +86,23 @@ func (s *Shell) withHints(ctx context.Context, cs []Claiming) []Claiming {
 		}
 	}
 	return cs
+}
+
+// cursorHints returns what a replica has of these mailboxes' cursors. Another node may have made them, and each
+// one that exists would cost a batch its refusal.
+func (s *Shell) cursorHints(ctx context.Context, all []Registration) map[string]events.Message {
+	hints := map[string]events.Message{}
+	if s.hinter == nil || len(all) < minHinted {
+		return hints
+	}
+
+	for some := range slices.Chunk(all, maxTakeOver) {
+		var subjects []string
+		for _, r := range some {
+			subjects = append(subjects, s.cursorSubjects(r.Handle)...)
+		}
+		maps.Copy(hints, s.hinter.Hints(ctx, events.StreamCursor, subjects))
+	}
+
+	return hints
 }

@@ -1,9 +1,11 @@
 package commands
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates"
@@ -244,7 +246,37 @@ func (s *Shell) renewal(t Tenure) (events.Write, error) {
 // Established records that the seat admits turns (H2). It is refused, like any
 // write of a holder in FLEET, once another tenure was claimed (design §4).
 func (s *Shell) Established(ctx context.Context, t Tenure) error {
-	return s.onTenure(ctx, t, events.SeatEstablished{Handle: t.Lease.ID, Epoch: t.Epoch, Owner: t.Owner})
+	e := events.SeatEstablished{Handle: t.Lease.ID, Epoch: t.Epoch, Owner: t.Owner}
+	w, err := s.write(s.of(t), e, s.subjects.TenureCheck(t.Lease, t.Claimed))
+	if err != nil {
+		return err
+	}
+
+	failed, err := s.establishing.Do(ctx, w)
+	if errors.Is(failed, errBatchFailed) {
+		_, failed = s.log.Append(ctx, events.StreamFleet, w)
+	}
+
+	return reported(t, cmp.Or(err, failed))
+}
+
+// errBatchFailed says nothing about one member: another's tenure or context may have ended.
+var errBatchFailed = errors.New("the batch has failed")
+
+// reportEach writes the reports of seats that come up together, each with the check of its own tenure.
+func (s *Shell) reportEach(ctx context.Context, ws []events.Write) []error {
+	if len(ws) == 1 {
+		_, err := s.log.Append(ctx, events.StreamFleet, ws[0])
+		return []error{err}
+	}
+
+	_, err := s.log.AppendBatch(ctx, events.StreamFleet, ws)
+	silent := errors.Is(err, events.ErrUnknown) || errors.Is(err, events.ErrUnavailable)
+	if err != nil && (!silent || ctx.Err() != nil) { // a silent log is not to get each of them again
+		err = errBatchFailed
+	}
+
+	return slices.Repeat([]error{err}, len(ws))
 }
 
 // Unproven records that a teardown of the seat cannot be proven, so that the
@@ -270,7 +302,14 @@ func (s *Shell) onTenure(ctx context.Context, t Tenure, e events.Event) error {
 	if err != nil {
 		return err
 	}
-	if _, err = s.log.Append(ctx, events.StreamFleet, w); errors.Is(err, events.ErrConflict) {
+	_, err = s.log.Append(ctx, events.StreamFleet, w)
+
+	return reported(t, err)
+}
+
+// reported says what the result of a report's write means.
+func reported(t Tenure, err error) error {
+	if errors.Is(err, events.ErrConflict) {
 		return &aggregates.EndedError{Lease: t.Lease, Epoch: t.Epoch}
 	}
 	if err != nil {

@@ -75,8 +75,7 @@ func (c *Cursors) create(ctx context.Context, handle string) error {
 }
 
 // Registration asks for one mailbox to be registered. What the caller last saw of it
-// is a hint, which the appends check: a wrong one costs time. Where many are old,
-// as when two nodes boot at once, read them anew before each call.
+// is a hint, which the appends check: a wrong one costs time.
 type Registration struct {
 	Handle, AgentID string
 	Known           aggregates.Mailbox // its record
@@ -130,11 +129,15 @@ func (c *Cursors) RegisterAll(ctx context.Context, all []Registration) []error {
 func (c *Cursors) createAll(ctx context.Context, mail events.StreamIdentity, all []Registration, errs []error) {
 	var ws []events.Write
 	var of []int
+	hints := c.shell.cursorHints(ctx, all)
 	for i, r := range all {
 		if r.HasCursors || r.Known.State != aggregates.MailboxUnknown {
 			continue
 		}
 		for _, box := range events.Mailboxes {
+			if hints[c.shell.subjects.Cursor(r.Handle, box)].Seq > 0 {
+				continue
+			}
 			decided, err := aggregates.DecideCursor(r.Handle, box, aggregates.Cursor{}, aggregates.CreateCursor{Mail: mail})
 			if err == nil {
 				var w events.Write

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/support/coalesce"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
@@ -40,6 +41,8 @@ type Shell struct {
 	ttl      time.Duration // the fleet's; 0 if the log does not tell
 	hinter   hinter        // nil if the log gives no hints
 
+	establishing *coalesce.Batcher[events.Write, error]
+
 	screen *func(context.Context, *events.Mail) error // see ScreenMail; a pointer, so that a Shell stays comparable
 
 	requesterKey *func(context.Context) ([]byte, error) // see ProveRequesters
@@ -56,6 +59,7 @@ func New(log Log, subjects events.Subjects, self events.Incarnation) *Shell {
 	}
 	s.hinter, _ = log.(hinter)
 	s.log = leveledLog{dryLog{log}, s}
+	s.establishing = coalesce.NewBatcher(s.reportEach)
 	return s
 }
 

@@ -80,6 +80,25 @@ func TestRegistrarsShare(t *testing.T) {
 	})
 }
 
+// TestRegistrarsStartTogether has the shares change while mailboxes are registered in several batches.
+func TestRegistrarsStartTogether(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const seats = 450
+		f := newFleet(t)
+		nodes := []*hosted{boot(t, f, "a", nil, nil)}
+		nodes[0].apply(t, fleettest.Echoes(seats, ""))
+		nodes = append(nodes, boot(t, f, "b", nil, nil))
+
+		awaitShares(t, 2*time.Minute, nodes, seats/2, seats/2)
+		for _, h := range nodes {
+			if n := h.logs.Count("msg=seat_mailbox_unregistered"); n > 0 {
+				t.Errorf("%s could not register %d mailboxes", h.Config.Node.ID, n)
+			}
+		}
+	})
+}
+
 // TestTheDeadHaveNoShare proves that a node which died, and whose presence nobody ever
 // ends, is not waited for each time the company gets more seats (U1).
 func TestTheDeadHaveNoShare(t *testing.T) {

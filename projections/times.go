@@ -32,7 +32,7 @@ func stampTime(rows Rows, r events.Recorded) error {
 		return err
 	}
 	left := stampsBefore(page, at)
-	for len(left) == 0 && len(page) > 0 {
+	for len(page) > 0 && page[0].At > at { // not for the same time, which all events of an atomic batch have
 		// The page before begins earlier. From the first key on, a store would pass over
 		// all that were dropped already.
 		full, err := rows.Scan(keyTimes, keyTimes+descending(page[0].At), 1)

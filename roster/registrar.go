@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates"
-	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/projections"
@@ -86,9 +85,6 @@ func (r *registrar) outdated(w walkOf) bool {
 	return err == nil && seen > w.revision
 }
 
-// registerBatch bounds how many mailboxes are registered at once.
-const registerBatch = 1000
-
 // walk registers this node's share of what is missing. It returns the pause before the
 // next walk, 0 when no node has anything left to register.
 func (r *registrar) walk(ctx context.Context, w *walkOf) (pause time.Duration) {
@@ -97,33 +93,19 @@ func (r *registrar) walk(ctx context.Context, w *walkOf) (pause time.Duration) {
 		return registerAgain
 	}
 	mine := missing
+	var own share
 	if len(missing) > shareFrom {
-		share, err := r.shareOf()
-		if err != nil {
+		var err error
+		if own, err = r.shareOf(); err != nil {
 			return registerAgain
 		}
-		mine = slices.DeleteFunc(slices.Clone(missing), func(m commands.Registration) bool { return !share.has(m.Handle) })
+		mine = slices.DeleteFunc(slices.Clone(missing), func(m commands.Registration) bool { return !own.has(m.Handle) })
 	}
 	others := len(missing) - len(mine)
-	if r.others.stuck(others, r.Now(), othersPatience(r.Store.LeaseTTL())) {
+	if r.others.stuck(others, r.Now(), own.patience(r.Store.LeaseTTL())) {
 		mine, others = missing, 0
 	}
-	again := waits
-	for batch := range slices.Chunk(mine, registerBatch) {
-		done := r.Working("registration of mailboxes")
-		r.refresh(ctx, batch)
-		errs := r.Cursors.RegisterAll(ctx, batch)
-		done()
-		for i, err := range errs {
-			if err == nil {
-				continue
-			}
-			again = true // mail for the seat is kept meanwhile
-			if ctx.Err() == nil {
-				r.Log.Warn("seat_mailbox_unregistered", "seat", batch[i].Handle, "err", err)
-			}
-		}
-	}
+	again := !r.register(ctx, mine, own) || waits
 	switch {
 	case again:
 		return registerAgain
@@ -162,45 +144,6 @@ func (r *registrar) missing(ctx context.Context, w *walkOf) (missing []commands.
 	}
 	w.open = open
 	return missing, waits, true
-}
-
-// fewMissing need no hints but the view's.
-const fewMissing = 128
-
-// refresh reads the records of these mailboxes from the log, in a few requests for all: another
-// node that starts at the same time registers them, too. If that fails, the older hints stay.
-func (r *registrar) refresh(ctx context.Context, missing []commands.Registration) {
-	if len(missing) <= fewMissing {
-		return
-	}
-	subjects := r.Store.Subjects()
-	cursors, err := r.Store.Stream(events.StreamCursor).Subjects(ctx, subjects.Cursors())
-	if err != nil {
-		return
-	}
-	records := map[string]aggregates.Mailbox{}
-	msgs, err := broker.FactsOf(r.Store, events.StreamFleet).LastPerSubject(ctx, subjects.MailboxRecords())
-	if err != nil {
-		return
-	}
-	for _, msg := range msgs {
-		if e, err := events.Decode(subjects, msg); err == nil {
-			records[msg.Subject] = aggregates.EvolveMailbox(aggregates.Mailbox{}, e.Seq, e.Event)
-		}
-	}
-	for i := range missing {
-		m := &missing[i]
-		// Under another agent it may be a newer revision's, which the view has not yet:
-		// with the older hint it is left as it is.
-		now := records[subjects.MailboxRecord(m.Handle)]
-		if others := now.State == aggregates.MailboxRegistered && now.AgentID != m.AgentID; now.Last > m.Known.Last && !others {
-			m.Known = now
-		}
-		m.HasCursors = true
-		for _, box := range events.Mailboxes {
-			m.HasCursors = m.HasCursors && cursors[subjects.Cursor(m.Handle, box)] > 0
-		}
-	}
 }
 
 // recordOf is the mailbox's record as the view has it.

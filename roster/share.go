@@ -14,19 +14,23 @@ import (
 type share struct{ at, of int }
 
 // has says whether the seat is in the share, the same on every node.
-func (s share) has(handle string) bool {
+func (s share) has(handle string) bool { return pick(handle, s.of) == s.at }
+
+// pick maps a name to a number below n.
+func pick(name string, n int) int {
 	h := fnv.New32a()
-	_, _ = h.Write([]byte(handle)) // never fails
-	return int(h.Sum32()%uint32(s.of)) == s.at
+	_, _ = h.Write([]byte(name)) // never fails
+	return int(h.Sum32() % uint32(n))
 }
 
 // shareFrom is how many missing mailboxes at most each node tries to register, all of
 // them; more are shared out.
 const shareFrom = 16
 
-// othersPatience is how long a node waits while the others register nothing of their
+// patience is how long a node waits while the others register nothing of their
 // shares. Then it registers everything: one of them has a presence and does not work.
-func othersPatience(ttl time.Duration) time.Duration { return 2 * ttl / 3 }
+// The nodes take turns, or they would all write the same records.
+func (s share) patience(ttl time.Duration) time.Duration { return 2*ttl/3 + time.Duration(s.at)*ttl/9 }
 
 // shareOf is this node's share: the nodes with a presence have equal ones, in the order
 // of their ids, and this one has a share also before its presence is in the view. A node

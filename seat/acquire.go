@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/part"
 )
 
@@ -45,6 +45,7 @@ type acquisition struct {
 	lock   seatLock
 	tenure commands.Tenure
 	boxes  commands.Mailboxes
+	setUp  func()        // lets the next seat of its batch come up; may be called again
 	err    error         // constant once the acquisition has ended
 	ended  chan struct{} // closed then
 }
@@ -90,16 +91,19 @@ func (h *Host) acquireEach(ctx context.Context, want []wanted, turned func()) []
 		for _, discard := range h.preload(ctx, going(won)) {
 			defer discard()
 		}
-		var work errgroup.Group
-		work.SetLimit(maxSetUps)
+
+		var work sync.WaitGroup
+		slots := make(chan struct{}, maxSetUps)
 		for _, a := range won {
-			work.Go(func() error {
+			slots <- struct{}{}
+			a.setUp = sync.OnceFunc(func() { <-slots })
+			work.Go(func() {
+				defer a.setUp()
 				h.establish(ctx, a, began)
 				a.end(a.err)
-				return nil
 			})
 		}
-		_ = work.Wait() // none of them fails
+		work.Wait()
 	})
 	return all
 }
@@ -177,12 +181,14 @@ func (h *Host) takeOverEach(ctx context.Context, all []*acquisition) {
 	ctx, cancel := context.WithTimeout(ctx, setUpTimeout)
 	defer cancel()
 	ts, last := make([]commands.Tenure, len(all)), uint64(0)
+	ttl := h.cfg.TTL
 	for i, a := range all {
+		ttl = min(ttl, h.cfg.ttlOf(a.tenure))
 		ts[i], last = a.tenure, max(last, a.tenure.Last)
 	}
-	taken := h.deps.Takeover.TakeOverEach(ctx, ts)
+	taken := h.deps.Takeover.TakeOverEach(retry.Patient(ctx), ts)
 	// The takeover took its time, so the view is mostly there already.
-	gated := h.gateClaim(ctx, last)
+	gated := h.gateClaim(ctx, last, ttl)
 	for i, a := range all {
 		if a.boxes, a.err = taken[i].Mailboxes, taken[i].Err; a.err == nil {
 			a.err = gated
@@ -243,7 +249,7 @@ func (h *Host) attach(ctx context.Context, a *acquisition) error {
 	if over { // a renewal was refused while the seat waited for its turn
 		return &NotHeldError{a.handle, a.tenure.Epoch}
 	}
-	up, err := h.bringUp(ctx, part.Held{Tenure: a.tenure, Mailboxes: a.boxes, Established: established})
+	up, err := h.bringUp(retry.Patient(ctx), part.Held{Tenure: a.tenure, Mailboxes: a.boxes, Established: established})
 	h.mu.Lock()
 	s := h.held[a.handle]
 	// Of an answer that is missing the node is not the cause: it may come in a moment, here too.
@@ -260,6 +266,7 @@ func (h *Host) attach(ctx context.Context, a *acquisition) error {
 		return err
 	}
 	h.log.Info(logAttached, keySeat, a.handle, keyEpoch, a.tenure.Epoch)
+	a.setUp() // so that many seats share the write of their reports
 	if err := h.tellEstablished(ctx, a.tenure); errors.As(err, new(*aggregates.EndedError)) {
 		return fmt.Errorf("lost while it was being established: %w", err)
 	}

@@ -1,6 +1,9 @@
 package seat
 
-import "strings"
+import (
+	"strings"
+	"time"
+)
 
 // Live takes a seat through those phases and says what came of it: "established",
 // "refused", or nothing of both.
@@ -24,3 +27,5 @@ func Live(through []string) (came string) {
 
 // StopsWithin is how long a shutdown may take.
 const StopsWithin = leaveTimeout + partingTimeout
+
+func Backpressure() func(time.Duration, int, time.Time) bool { return new(backpressure).yields }

@@ -46,8 +46,9 @@ type Sight struct {
 	// presences first (V1).
 	Older []Older
 
-	level  int                                  // the fleet's feature level
-	unseen map[events.Incarnation]time.Duration // see Host.Unseen
+	latency time.Duration                        // of the log, when it was asked for the presences
+	level   int                                  // the fleet's feature level
+	unseen  map[events.Incarnation]time.Duration // see Host.Unseen
 }
 
 // Owner is who has a seat's newest tenure.
@@ -87,6 +88,9 @@ func (h *Host) view(s Sight, earlier reading) placement.View {
 		Seats: s.Seats, Nodes: others, Unseen: s.unseen, Failing: h.handoffs.Failing(), Revision: earlier.revision,
 		Owners: func(yield func(string, events.Incarnation) bool) {
 			for handle, o := range s.Owners {
+				if o.Never {
+					continue
+				}
 				preferred[handle] = o.Preferred // on the way: a company may be large
 				// The node knows what it has better than any view does. It counts such a seat once,
 				// also if the lease is another node's by now.

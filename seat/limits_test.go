@@ -78,14 +78,14 @@ func (d distant) ClaimEach(ctx context.Context, cs []commands.Claiming, unseen c
 
 func TestSlowBatchesGrowWhileTheyAreInTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const seats = 4 + 8 + 12 + 16
+		const seats = 4 + 16 + 20 + 24
 		f, sizes := seattest.New(t, ttl), make(chan int, seats)
 		f.Seats(handles(seats)...)
 		f.Start(seattest.Config{
 			ID: "a", Limits: seat.Limits{Claim: 4, Release: 2, Adaptive: true},
 			Leases: func(l seat.Leases) seat.Leases { return distant{l, sizes} },
 		})
-		for _, want := range []int{4, 8, 12, 16} {
+		for _, want := range []int{4, 16, 20, 24} {
 			if got := <-sizes; got != want {
 				t.Fatalf("a batch had %d seats, want %d", got, want)
 			}

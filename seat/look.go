@@ -3,6 +3,7 @@ package seat
 import (
 	"context"
 	"sync"
+	"time"
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
@@ -49,7 +50,9 @@ func (s *Sighting) Look(ctx context.Context) (Sight, error) {
 		return Sight{}, err
 	}
 	sight.Behind, sight.Unread = behind, unread
+	asked := time.Now()
 	sight.Presences, err = s.presences(ctx)
+	sight.latency = time.Since(asked)
 	for i := range sight.Presences {
 		// A node below the fleet's level can run no seat. It must get no share, and leaves no question unanswered.
 		if f := &sight.Presences[i].Facts; level.Reported(f.Level) < sight.level {

@@ -1,8 +1,10 @@
 package seat
 
 import (
+	"errors"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/placement"
@@ -13,26 +15,44 @@ import (
 // since the last time: the rows of a large company are most of what a pass costs,
 // and few of them change between two passes. Its zero value has read none.
 type roster struct {
-	mark    uint64          // of the view that it was last brought up to
-	seats   map[string]seen // by handle
-	handles []string        // of seats, ascending
-	usable  map[string]bool // whether the seat may run on its mailbox, by handle
+	mark     uint64         // of the view that it was last brought up to
+	seats    []seen         // by handle, ascending
+	index    map[string]int // of each handle in seats
+	owners   map[string]Owner
+	unsorted bool // a seat was added since the last sort
 }
 
 // seen is one seat as the view had it.
 type seen struct {
 	seat   placement.Seat
 	listed bool
+	usable bool // it may run on its mailbox
 	holder *projections.Holder
-	owner  Owner
 }
 
-func see(s projections.Seat) seen {
-	o := Owner{Preferred: s.Preferred, Never: s.Epoch == 0}
-	if s.Holder != nil {
-		o.Incarnation, o.Held = s.Holder.Owner, true
+// at returns the entry of a seat, which is valid until the next call. No seat's row is ever deleted.
+func (o *roster) at(handle string) *seen {
+	i, known := o.index[handle]
+	if !known {
+		i = len(o.seats)
+		o.index[handle] = i
+		o.seats = append(o.seats, seen{seat: placement.Seat{Handle: handle}})
+		o.unsorted = true
 	}
-	return seen{s.Placement(), s.Listed(), s.Holder, o}
+	return &o.seats[i]
+}
+
+func (o *roster) seeMailbox(m projections.Mailbox) { o.at(m.Handle).usable = m.Usable() }
+
+func (o *roster) seeSeat(s projections.Seat) {
+	owner := Owner{Preferred: s.Preferred, Never: s.Epoch == 0}
+	if s.Holder != nil {
+		owner.Incarnation, owner.Held = s.Holder.Owner, true
+	}
+	o.owners[s.Handle] = owner
+
+	entry := o.at(s.Handle)
+	*entry = seen{s.Placement(), s.Listed(), entry.usable, s.Holder}
 }
 
 // update brings the roster up to what r has. After an error the mark is as it was, so
@@ -41,52 +61,45 @@ func (o *roster) update(r projections.Reader) error {
 	changed, now, known := r.ChangedSeats(o.mark)
 	var err error
 	if known {
-		err = o.readAgain(r, changed)
+		err = errors.Join(readEach(changed.Mailboxes, r.Mailbox, o.seeMailbox), readEach(changed.Seats, r.Seat, o.seeSeat))
 	} else {
-		err = o.readAll(r)
+		*o = roster{index: map[string]int{}, owners: map[string]Owner{}}
+		err = errors.Join(eachSeat(r, o.seeSeat), projections.EachMailbox(r, o.seeMailbox))
 	}
 	if err != nil {
 		return err
 	}
-	if len(o.handles) != len(o.seats) { // no seat's row is ever deleted
-		o.handles = slices.Sorted(maps.Keys(o.seats))
+
+	if o.unsorted {
+		slices.SortFunc(o.seats, func(a, b seen) int { return strings.Compare(a.seat.Handle, b.seat.Handle) })
+		for i, s := range o.seats {
+			o.index[s.seat.Handle] = i
+		}
+		o.unsorted = false
 	}
 	o.mark = now
+
 	return nil
 }
 
-func (o *roster) readAll(r projections.Reader) error {
-	*o = roster{seats: map[string]seen{}, usable: map[string]bool{}}
-	err := projections.EachMailbox(r, func(m projections.Mailbox) { o.usable[m.Handle] = m.Usable() })
-	if err != nil {
-		return err
+// readEach passes the rows of these seats to see.
+func readEach[T any](handles []string, read func(string) (T, bool, error), see func(T)) error {
+	rows := make(map[string]T, len(handles))
+	err := projections.Reread(rows, handles, read)
+	for _, row := range rows {
+		see(row)
 	}
-	return eachSeat(r, func(s projections.Seat) { o.seats[s.Handle] = see(s) })
-}
-
-func (o *roster) readAgain(r projections.Reader, changed projections.Changed) error {
-	err := projections.Reread(o.usable, changed.Mailboxes, func(handle string) (bool, bool, error) {
-		m, found, err := r.Mailbox(handle)
-		return m.Usable(), found, err
-	})
-	if err != nil {
-		return err
-	}
-	return projections.Reread(o.seats, changed.Seats, func(handle string) (seen, bool, error) {
-		s, found, err := r.Seat(handle)
-		return see(s), found, err
-	})
+	return err
 }
 
 // tell adds what the seats are to a sight, in maps and lists of its own.
 func (o *roster) tell(sight *Sight, protocol int) {
-	sight.Owners, sight.Seats = make(map[string]Owner, len(o.seats)), make([]placement.Seat, 0, len(o.seats))
-	for _, handle := range o.handles {
-		s := o.seats[handle]
-		if s.listed && o.usable[handle] { // no mailbox, no seat to run yet (R2); one that is being deleted is waited for (R8)
+	sight.Owners = maps.Clone(o.owners)
+	sight.Seats = make([]placement.Seat, 0, len(o.seats))
+	for _, s := range o.seats {
+		if s.listed && s.usable { // no mailbox, no seat to run yet (R2); one that is being deleted is waited for (R8)
 			sight.Seats = append(sight.Seats, s.seat)
 		}
-		sight.Older = appendOlder(sight.Older, protocol, events.SeatLease(handle), s.holder)
-		sight.Owners[handle] = s.owner
+		sight.Older = appendOlder(sight.Older, protocol, events.SeatLease(s.seat.Handle), s.holder)
 	}
 }

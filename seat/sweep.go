@@ -25,6 +25,7 @@ type Pass struct {
 	NextLapse time.Duration
 
 	lag       lag
+	free      int   // seats without a holder, before its claims
 	swept     Swept // for the observer
 	leftShort bool  // a seat with a short lease may be waiting, because the log did not answer
 
@@ -66,6 +67,8 @@ type sweeper struct {
 	batch int            // how many seats the next batch of a pass acquires
 	late  []*acquisition // that outlasted their pass
 	slow  bool           // the newest batch had seats that outlasted it, and none that came up
+
+	pressure backpressure
 
 	shortTTLs    []time.Duration // of the company's seats, each once
 	capped       []string        // seats whose lease_ttl is above the fleet's
@@ -190,6 +193,9 @@ func (w *sweeper) sweep(ctx context.Context) Pass {
 	if recent.nodes == nil || earlier.at.Equal(recent.at) {
 		recent = reading{view.Nodes, time.Now(), w.presence.facts().CompanyRevision}
 	}
+	if w.cfg.Limits.Adaptive && w.pressure.yields(sight.latency, before.free, time.Now()) {
+		view.Behind = true
+	}
 	plan := placement.Sweep(view)
 	stale := sight.lag().stale(before.lag)
 	if stale {
@@ -198,7 +204,7 @@ func (w *sweeper) sweep(ctx context.Context) Pass {
 	plan.Decommissioned, plan.Moved = w.judged(plan.Decommissioned, sight), w.judged(plan.Moved, sight)
 	pass := Pass{
 		Held: plan.Held, Capacity: plan.Capacity, Full: plan.Full, Unplaceable: plan.Unplaceable,
-		recent: recent, earlier: earlier, lag: sight.lag(),
+		recent: recent, earlier: earlier, lag: sight.lag(), free: plan.Free,
 	}
 	w.handoffs.Recall(ctx, view)
 	pass.Released = w.giveBackExcess(ctx, sight, view, plan)

@@ -20,7 +20,7 @@ func (w *sweeper) claimPlanned(ctx context.Context, plan placement.Plan, owners 
 	}
 	plan.Claim = w.failedLast(plan.Claim)
 	start, claims := time.Now(), plan.Claims()
-	turned := func() { w.beat.Waits(max(setUpTimeout, w.cfg.SweepInterval)) }
+	turned := func() { w.beat.Waits(max(setUpTimeout, w.cfg.SweepInterval+maxLag)) }
 	interval := w.cfg.SweepInterval
 	if len(plan.Claim) > firstClaims && w.reclaimable(owners) > firstClaims {
 		interval *= 2 // no rest between passes
@@ -36,8 +36,10 @@ func (w *sweeper) claimPlanned(ctx context.Context, plan placement.Plan, owners 
 		}
 		turned()
 		began := time.Now()
-		errs, goOn := w.outcomes(ctx, w.acquireEach(ctx, want, turned))
-		w.nextBatch(errs, time.Since(began))
+		coming := w.acquireEach(ctx, want, turned)
+		lag := busyFor(time.Since(began), w.cfg.SweepInterval)
+		errs, goOn := w.outcomes(ctx, coming, w.cfg.SweepInterval+lag)
+		w.nextBatch(errs, time.Since(began), goOn && lag > 0)
 		for i, err := range errs {
 			if err == nil {
 				claimed++
@@ -60,13 +62,13 @@ func (w *sweeper) claimPlanned(ctx context.Context, plan placement.Plan, owners 
 // come up, the late ones hang, and must not hold up the rest.
 const maxLate = 4
 
-// outcomes waits for the acquisitions, but no longer than a sweep interval: one seat that hangs must not keep
+// outcomes waits for the acquisitions, but no longer than limit: one seat that hangs must not keep
 // the node from the others (P5). all is false if some are still coming up. These count as claimed, so they have
 // no error, and hearLate takes in how they end. The next batch is then a single seat, because a slow node that
 // starts many at once brings up none in time.
-func (w *sweeper) outcomes(ctx context.Context, began []*acquisition) (errs []error, all bool) {
+func (w *sweeper) outcomes(ctx context.Context, began []*acquisition, limit time.Duration) (errs []error, all bool) {
 	// A node that is told to stop waits, too: most of them end at once then.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), w.cfg.SweepInterval)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), limit)
 	defer cancel()
 	errs, all = make([]error, len(began)), true
 	up := false
@@ -128,8 +130,8 @@ func (w *sweeper) notAcquired(handle string, err error, next time.Duration) (tim
 // nextBatch chooses the size of the next batch: one after a timeout, of the log or of a
 // part; Limits.Claim if no seat was won; twice as many if it was quick, a few more if it was in time. A batch that
 // times out has cost the log its writes, and their undoing, for nothing: a fleet that
-// went on with large ones would keep a busy log from ever catching up.
-func (w *sweeper) nextBatch(errs []error, took time.Duration) {
+// went on with large ones would keep a busy log from ever catching up. busy says that only the log was slow.
+func (w *sweeper) nextBatch(errs []error, took time.Duration, busy bool) {
 	unanswered := slices.ContainsFunc(errs, func(err error) bool { return outcomeOf(err) == OutcomeUnknown })
 	won := slices.ContainsFunc(errs, func(err error) bool { return err == nil })
 	switch {
@@ -137,6 +139,8 @@ func (w *sweeper) nextBatch(errs []error, took time.Duration) {
 		w.batch = 1
 	case !won:
 		w.batch = w.cfg.Limits.batch()
+	case busy && w.batch < busyBatch:
+		w.batch = min(4*w.batch, busyBatch)
 	case took < w.cfg.SweepInterval/2:
 		w.batch = min(2*w.batch, maxBatch)
 	case took < w.cfg.SweepInterval: // on a busy fleet most of that is round trips, which a larger batch shares
