@@ -36,7 +36,7 @@ func (s slowStream) Next(ctx context.Context, filter string, from uint64) (event
 }
 
 // TestManyRenewalsAnswerLost proves that the members of a large batch whose answer was
-// lost are looked at many at once: one after the other, on a log that takes a tenth of
+// lost are settled together: one after the other, on a log that takes a tenth of
 // a second for an answer, they would not be settled in time.
 func TestManyRenewalsAnswerLost(t *testing.T) {
 	bubble(t, func(t *testing.T, a, _ node) {
