@@ -53,14 +53,20 @@ func (s *jsStream) directEach(ctx context.Context, seqs []uint64) []events.Messa
 	}
 	ctx, cancel := s.js.conn.bound(ctx, askAnother)
 	defer cancel()
-	silent := time.AfterFunc(s.js.conn.hedge.delay(0), cancel)
+
+	delay := askAnother
+	if s.js.clustered {
+		delay = s.js.conn.hedge.delay(0)
+	}
+
+	silent := time.AfterFunc(delay, cancel)
 	defer silent.Stop()
 	for range seqs {
 		m, err := answers.next(ctx)
 		if err != nil {
 			return found
 		}
-		silent.Reset(s.js.conn.hedge.delay(0))
+		silent.Reset(delay)
 		i, err := strconv.Atoi(m.Subject[len(inbox)+1:])
 		// A replica that does not have the message answers without a position.
 		if msg, bad := directMessage(s.stream, m); err == nil && bad == nil && readWhole(m) {

@@ -216,5 +216,4 @@ func Pacing(least, most time.Duration) func(time.Time) time.Duration {
 	return (&pacing{least: least, most: most}).next
 }
 
-// SeemBusy makes the store take its broker for busy.
-func SeemBusy(j *JetStream) { j.conn.hedge.observe(askAnother) }
+func StayRemote(j *JetStream) { j.stayRemote = true }

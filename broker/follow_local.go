@@ -27,7 +27,7 @@ var errMoved = errors.New("the reader has a local consumer")
 // a cluster without a meta leader makes no other.
 func (f *follower) seekLocal(ctx context.Context) string {
 	for retry.Sleep(ctx, f.searches.next(time.Now())) {
-		if f.s.js.conn.hedge.busy() {
+		if f.s.js.conn.hedge.busy() || f.s.js.stayRemote {
 			continue
 		}
 		if name := f.tryLocal(ctx); name != "" {

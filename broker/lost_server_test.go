@@ -36,7 +36,7 @@ func TestFollowLeavesConsumerThatFailsAProbe(t *testing.T) {
 	t.Parallel()
 	b := natstest.R3(t)
 	store := b.Store(0)
-	broker.SeemBusy(store) // or the search for a local consumer would delete some too
+	broker.StayRemote(store) // or the search for a local consumer would delete some too
 	s := store.Stream(events.StreamCursor)
 	lose(t, b.Server(0), "$JS.API.CONSUMER.INFO.>")
 	nc := dial(t, b.Server(0).NodeURL())
@@ -94,7 +94,7 @@ func TestReadersMoveToTheirOwnServer(t *testing.T) {
 		})
 	}
 
-	poll.Until(t, 3*enough, time.Millisecond, "all consumers are on the readers' server", func() bool {
+	poll.Until(t, enough, 10*time.Millisecond, "all consumers are on the readers' server", func() bool {
 		mustAppend(t, s, write(grammar.Host("ada"), "", nil))
 		return b.Server(0).Consumers() == len(positions) && b.Server(1).Consumers()+b.Server(2).Consumers() == 0
 	})

@@ -40,6 +40,8 @@ type JetStream struct {
 	guard    restoreGuard
 	// clustered is whether several servers carry the log, or could: an operator may copy it to them at any time.
 	clustered bool
+	// stayRemote keeps readers from seeking a local consumer, for tests of the others.
+	stayRemote bool
 }
 
 var _ Store = (*JetStream)(nil)

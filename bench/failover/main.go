@@ -48,6 +48,7 @@ func (s scenario) String() string {
 var goals = map[string]float64{
 	"tenure/node/lost-worst": 8, "tenure/node/healthy-worst": 3.5,
 	"tenure/server/lost": 10, "tenure/server/lost-worst": 16, "tenure/server/healthy-worst": 10,
+	"tenure/gathered/lost": 10, "tenure/gathered/lost-worst": 16, "tenure/gathered/healthy-worst": 10,
 }
 
 func main() {

@@ -79,6 +79,7 @@ func TestFailedSearches(t *testing.T) {
 		lost, sends, blind int
 	}{
 		"a flooded thread gets the post":    {flooded, 48 * time.Hour, 1, 2, 1},
+		"too long for the rate limit":       {channel.RetryAfter(flooded, time.Minute), 48 * time.Hour, 1, 2, 1},
 		"copies are bounded":                {flooded, 48 * time.Hour, 1000, 3, 2},
 		"a short failure risks no copy":     {flooded, 29 * time.Minute, 1, 2, 0},
 		"an outage risks no copy":           {down, 5 * time.Hour, 1, 2, 0},

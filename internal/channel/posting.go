@@ -80,7 +80,7 @@ func (p progress) next(resend Resend, now time.Time) action {
 // searched takes in the error of a search, and reports whether to send the post again without knowing.
 func (p *progress) searched(err error, now time.Time) (risk bool) {
 	switch f := failureOf(err); {
-	case f.retryAfter > 0: // a rate limit says nothing, and a flood can cause it
+	case f.retryAfter > 0 && !f.unsearchable: // a rate limit says nothing, and a flood can cause it
 	case !f.unsearchable:
 		p.unsearchable = time.Time{}
 	case p.unsearchable.IsZero():

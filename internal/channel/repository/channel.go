@@ -107,7 +107,10 @@ func (ch *Channel) targetOf(ctx context.Context, p channel.Post) (to target, err
 
 // Send implements channel.Channel.
 func (ch *Channel) Send(ctx context.Context, p channel.Post) (string, error) {
-	ctx = forge.Hurry(ctx, sendTimeout/5) // an attempt reads up to four such lists
+	if time.Since(p.Since) >= floodedAfter {
+		ctx = forge.Hurry(ctx, sendTimeout/5) // an attempt reads up to four such lists
+	}
+
 	if p.Kind == KindPullRequest {
 		return ch.openPull(ctx, p)
 	}

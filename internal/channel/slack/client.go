@@ -155,7 +155,7 @@ func (b bot) read(ctx context.Context, at Address, oldest time.Time, fn func(m o
 
 		outOfTime := retryAfter(err) > 0 || err != nil && ctx.Err() != nil
 		if outOfTime && cursor != "" {
-			break
+			return channel.Unsearchable(fmt.Errorf("%s could not be read to its end: %w", at, err))
 		}
 		if err != nil {
 			return err
@@ -171,6 +171,7 @@ func (b bot) read(ctx context.Context, at Address, oldest time.Time, fn func(m o
 		}
 		cursor = next
 	}
+
 	return channel.Unsearchable(fmt.Errorf("%s could not be read to its end", at))
 }
 

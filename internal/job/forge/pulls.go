@@ -100,6 +100,9 @@ func (c *Client) PullOf(ctx context.Context, issue int, branch string) (Pull, er
 	} else {
 		pulls, err = c.githubPulls(ctx, branch)
 	}
+	if err != nil {
+		return Pull{}, err
+	}
 	pulls = slices.DeleteFunc(pulls, func(p Pull) bool { return c.branchOf(p) != branch })
 
 	var others []User
@@ -109,7 +112,7 @@ func (c *Client) PullOf(ctx context.Context, issue int, branch string) (Pull, er
 		}
 	}
 	var writers map[string]bool
-	if err == nil && len(others) > 0 {
+	if len(others) > 0 {
 		writers, err = c.Writers(ctx, others)
 	}
 	if err != nil && !errors.Is(err, ErrTooLong) { // so many authors are readers
