@@ -60,6 +60,9 @@ func (q queryResolver) ExplainPlacement(ctx context.Context, handle string, with
 		x = placement.Explain(v, handle)
 	}
 	x.Why += whyFenced(seat.Ended, x.Verdict == placement.SeatFree, q.deps.LeaseTTL)
+	if seat.LeaseTTL > 0 {
+		x.Why += "; its role has lease_ttl " + seat.LeaseTTL.Duration().String()
+	}
 	if h := seat.Holder; h != nil && h.TTL.Duration() != cmp.Or(seat.LeaseTTL.Duration(), q.deps.LeaseTTL) {
 		x.Why += "; its present tenure has a lease TTL of " + h.TTL.Duration().String()
 	}
