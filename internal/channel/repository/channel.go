@@ -155,7 +155,7 @@ func (ch *Channel) openPull(ctx context.Context, p channel.Post) (string, error)
 	}
 
 	pull, err := c.AddPull(ctx, base, at.branch(p.Seat), title, p.Text)
-	if isFinal(err) {
+	if isFinal(err) || t.flooded && isDuplicate(err) { // a flood may hide the first one from every retry
 		return "", channel.Permanent(err)
 	}
 
@@ -167,9 +167,15 @@ func (ch *Channel) openPull(ctx context.Context, p channel.Post) (string, error)
 func isFinal(err error) bool {
 	status := forge.Status(err)
 	if status == http.StatusUnprocessableEntity { // GitHub has no code for these two
-		return !strings.Contains(err.Error(), "already exists") && !strings.Contains(err.Error(), "too quickly")
+		return !isDuplicate(err) && !strings.Contains(err.Error(), "too quickly")
 	}
 	return status == http.StatusNotFound
+}
+
+// isDuplicate reports whether a pull request was refused because one is open for the same base and branch.
+func isDuplicate(err error) bool {
+	status := forge.Status(err)
+	return status == http.StatusConflict || status == http.StatusUnprocessableEntity && strings.Contains(err.Error(), "already exists")
 }
 
 // mayStillSend is asked between the reads of an attempt and its write. A process that was frozen may run before its timers do.

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -162,4 +163,34 @@ func TestTheIssueGetsAReplyWhosePullRequestStaysUnknown(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestTooManyPullRequestsDeclineNoWork(t *testing.T) {
+	play(t, func(t *testing.T, r *rig) {
+		r.labelled("eve", "ada")
+		j := jobOf(r.expect("Greet")...)
+
+		var posts atomic.Int32
+		oversized := strings.Repeat(" ", 17<<20)
+		r.transport = roundTripper(func(req *http.Request) (*http.Response, error) {
+			if req.URL.Query().Has("head") {
+				return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(oversized))}, nil
+			}
+			if req.Method == http.MethodPost && strings.HasSuffix(req.URL.Path, "/pulls") && posts.Add(1) > 1 {
+				refusal := strings.NewReader(`{"message":"A pull request already exists"}`)
+				return &http.Response{StatusCode: http.StatusUnprocessableEntity, Body: io.NopCloser(refusal)}, nil
+			}
+			return r.RoundTrip(req)
+		})
+		r.restart()
+
+		url, err := r.propose(j)
+		r.must(err)
+		r.has(url, "/2")
+
+		began := time.Now()
+		if url, err = r.propose(j); err == nil || !strings.Contains(err.Error(), "already exists") || time.Since(began) > time.Hour {
+			t.Errorf("the next proposal ends after %v with %q, %v", time.Since(began), url, err)
+		}
+	})
 }

@@ -81,6 +81,9 @@ func (is *Issues) Propose(ctx context.Context, repo events.RepositorySpec, j job
 		if pull.Number != 0 {
 			return pull.URL, nil
 		}
+		if errors.Is(unread, forge.ErrTooLong) {
+			unread = nil // the forge refuses a second open one for the same base
+		}
 		if err := cmp.Or(is.Wanted(ctx, repo, j), unread); err != nil {
 			return "", err
 		}

@@ -35,6 +35,10 @@ func readStanding(ctx context.Context, c *forge.Client, seat, label string, at a
 		return t, err
 	}
 	t.pull, err = c.PullOf(ctx, at.issue, at.branch(seat))
+	if errors.Is(err, forge.ErrTooLong) { // a reader can open pull requests from the branch
+		t.flooded = true
+		return t, nil
+	}
 
 	return t, err
 }
@@ -69,7 +73,7 @@ func readTitle(ctx context.Context, c *forge.Client, t *thread) (string, error) 
 func (rs Records) readThread(ctx context.Context, c *forge.Client, seat, label string, at address) (*thread, error) {
 	t, err := readStanding(ctx, c, seat, label, at)
 	if err == nil && t.flooded {
-		return nil, fmt.Errorf("the issue's history: %w", forge.ErrTooLong)
+		return nil, fmt.Errorf("the issue's history or its pull requests: %w", forge.ErrTooLong)
 	}
 	if err != nil {
 		return nil, err

@@ -23,7 +23,7 @@ type thread struct {
 	labelling forge.Labelling
 	pull      forge.Pull
 	writers   map[string]bool // by login
-	flooded   bool            // the history is too long to find the labelling; work that was launched can still be published
+	flooded   bool            // the history or the pull requests are too long to read; work that was launched can still be published
 	muted     bool            // the text is not needed or was erased, or its author or the labeller is blocked
 
 	remarks []remark // only those of writers and the bot, oldest first
