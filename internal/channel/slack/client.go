@@ -153,8 +153,7 @@ func (b bot) read(ctx context.Context, at Address, oldest time.Time, fn func(m o
 			continue // starting over would meet the same limit
 		}
 
-		outOfTime := retryAfter(err) > 0 || err != nil && ctx.Err() != nil
-		if outOfTime && cursor != "" {
+		if err != nil && cursor != "" { // Slack has answered for the first page, so this is no outage
 			return channel.Unsearchable(fmt.Errorf("%s could not be read to its end: %w", at, err))
 		}
 		if err != nil {

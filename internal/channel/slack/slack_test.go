@@ -214,18 +214,19 @@ func TestPostingThroughFaults(t *testing.T) {
 		atLeast    time.Duration
 		fails      string
 	}{
-		"no fault":           {posts: 1},
-		"429 needs no read":  {post: faults{slacktest.RateLimit(40)}, read: faults{slacktest.Refuse("missing_scope")}, posts: 1, atLeast: 40 * time.Second},
-		"a lost response":    {post: lost, posts: 1, atLeast: 15 * time.Second},
-		"a lost request":     {post: faults{slacktest.Hang}, posts: 1, atLeast: 25 * time.Second},
-		"an internal error":  {post: faults{slacktest.Refuse("internal_error")}, posts: 1, atLeast: 15 * time.Second},
-		"an empty response":  {post: faults{slacktest.Respond(`{}`)}, posts: 1},
-		"a page fails":       {post: lost, read: faults{nil, slacktest.LoseResponse, nil, slacktest.RateLimit(60)}, posts: 1, atLeast: 75 * time.Second},
-		"incomplete reads":   {post: lost, read: faults{slacktest.Respond(`{}`), slacktest.Respond(`{"ok":true,"has_more":true}`)}, posts: 1},
-		"reading is refused": {post: lost, read: faults{slacktest.Refuse("missing_scope")}, posts: 1, fails: "missing_scope"},
-		"a permanent error":  {post: faults{slacktest.Refuse("is_archived")}, fails: "is_archived"},
-		"a revoked token":    {post: slices.Repeat(faults{slacktest.Refuse("token_revoked")}, 5), posts: 1},
-		"a day of limits":    {post: slices.Repeat(faults{slacktest.RateLimit(3600)}, 30), atLeast: 24 * time.Hour, fails: "24 hours"},
+		"no fault":            {posts: 1},
+		"429 needs no read":   {post: faults{slacktest.RateLimit(40)}, read: faults{slacktest.Refuse("missing_scope")}, posts: 1, atLeast: 40 * time.Second},
+		"a lost response":     {post: lost, posts: 1, atLeast: 15 * time.Second},
+		"a lost request":      {post: faults{slacktest.Hang}, posts: 1, atLeast: 25 * time.Second},
+		"an internal error":   {post: faults{slacktest.Refuse("internal_error")}, posts: 1, atLeast: 15 * time.Second},
+		"an empty response":   {post: faults{slacktest.Respond(`{}`)}, posts: 1},
+		"a page fails":        {post: lost, read: faults{nil, slacktest.LoseResponse, nil, slacktest.RateLimit(60)}, posts: 1, atLeast: 75 * time.Second},
+		"a page always hangs": {post: faults{slacktest.Hang}, read: slices.Repeat(faults{nil, slacktest.Hang}, 1000), posts: 1, atLeast: 30 * time.Minute},
+		"incomplete reads":    {post: lost, read: faults{slacktest.Respond(`{}`), slacktest.Respond(`{"ok":true,"has_more":true}`)}, posts: 1},
+		"reading is refused":  {post: lost, read: faults{slacktest.Refuse("missing_scope")}, posts: 1, fails: "missing_scope"},
+		"a permanent error":   {post: faults{slacktest.Refuse("is_archived")}, fails: "is_archived"},
+		"a revoked token":     {post: slices.Repeat(faults{slacktest.Refuse("token_revoked")}, 5), posts: 1},
+		"a day of limits":     {post: slices.Repeat(faults{slacktest.RateLimit(3600)}, 30), atLeast: 24 * time.Hour, fails: "24 hours"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			atDesk(t, func(t *testing.T, d *desk) {
