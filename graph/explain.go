@@ -60,14 +60,14 @@ func (q queryResolver) ExplainPlacement(ctx context.Context, handle string, with
 		x = placement.Explain(v, handle)
 	}
 	x.Why += whyFenced(seat.Ended, x.Verdict == placement.SeatFree, q.deps.LeaseTTL)
+	if x.Verdict == placement.SeatUnproven && seat.Unproven != nil && seat.Unproven.Why != "" {
+		x.Why += ": " + seat.Unproven.Why
+	}
 	if seat.LeaseTTL > 0 {
 		x.Why += "; its role has lease_ttl " + seat.LeaseTTL.Duration().String()
 	}
 	if h := seat.Holder; h != nil && h.TTL.Duration() != cmp.Or(seat.LeaseTTL.Duration(), q.deps.LeaseTTL) {
 		x.Why += "; its present tenure has a lease TTL of " + h.TTL.Duration().String()
-	}
-	if x.Verdict == placement.SeatUnproven && seat.Unproven != nil && seat.Unproven.Why != "" {
-		x.Why += ": " + seat.Unproven.Why
 	}
 	x.Why = notStarted(tried.Items) + x.Why
 	for _, n := range known.nodes {
