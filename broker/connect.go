@@ -69,7 +69,8 @@ type Conn struct {
 	mu       sync.Mutex
 	watchers map[chan struct{}]struct{} // told about each reconnect
 
-	hedge hedge
+	hedge         hedge
+	leaderAnswers atomic.Uint64 // how often the leader of FLEET has told its state, to any caller
 }
 
 // Connect opens a connection, trying until ctx ends.

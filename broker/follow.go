@@ -25,6 +25,9 @@ const (
 	// A reader that may be behind asks for heartbeats this often, in pulls that last this long.
 	// If a consumer finds nothing to send, only its heartbeats tell how far it has looked.
 	signSoon, signsSoonFor = 50 * time.Millisecond, time.Second
+	// busySlowdown stretches both while the broker is busy. Most readers are behind then, and a consumer whose pull has
+	// expired stands still until the next one arrives.
+	busySlowdown = 10
 	// pullBytes is how much is on its way to one reader at most. The broker cuts a
 	// connection for which more than 64 MB wait, with all that goes over it.
 	pullBytes = 4 << 20
@@ -208,6 +211,10 @@ func (f *follower) pull() error {
 	if !f.level {
 		expires, heartbeat = signsSoonFor, signSoon
 	}
+	if !f.level && f.s.js.conn.hedge.busy() {
+		expires *= busySlowdown
+		heartbeat *= busySlowdown
+	}
 	body := fmt.Sprintf(`{"batch":%d,"max_bytes":%d,"expires":%d,"idle_heartbeat":%d}`, pullCount, f.room, expires.Nanoseconds(), heartbeat.Nanoseconds())
 	if err := f.s.js.conn.nc.PublishRequest(api+f.subject("MSG.NEXT", f.name), f.inbox, []byte(body)); err != nil {
 		return askError(err)
@@ -296,6 +303,10 @@ func (f *follower) receive(ctx context.Context) (*nats.Msg, error) {
 
 // within returns the next message that comes in that time, or else errQuiet.
 func (f *follower) within(ctx context.Context, d time.Duration) (*nats.Msg, error) {
+	if ctx.Err() == nil && f.heard.peek() != nil { // a burst needs no timer for each message
+		return f.heard.next(ctx)
+	}
+
 	quiet, cancel := context.WithTimeout(ctx, d)
 	defer cancel()
 	m, err := f.heard.next(quiet)

@@ -3,6 +3,7 @@ package broker
 import (
 	"errors"
 	"log/slog"
+	"runtime"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -49,6 +50,8 @@ func (c *Conn) frozen() bool {
 			return false
 		}
 	}
+
+	runtime.Gosched() // in a starved process, timers run before the goroutine that reads the connection
 	after := c.nc.Stats()
 	return c.Connected() && after.Reconnects == before.Reconnects && after.InMsgs == before.InMsgs
 }

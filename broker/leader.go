@@ -28,13 +28,24 @@ func (c *Conn) seekLeader(ctx context.Context, prefix string, log *slog.Logger) 
 		if !c.Connected() || len(c.nc.Servers()) < 2 {
 			return false, false // there is nothing to leave
 		}
-		_, err := fleet.info(ctx, struct{}{})
-		return true, !errors.Is(err, events.ErrUnavailable) // a refusal is an answer
+		return true, c.hearsLeader(func() error {
+			_, err := fleet.info(ctx, struct{}{})
+			return err
+		})
 	}
 	whileSilent(c.closed, ask, func(questions int) {
 		log.Warn("broker_cut_off", "server", c.nc.ConnectedServerName(), "unanswered", questions, "do", "nothing, if it stops; else see whether the servers that carry the log reach each other")
 		_ = c.nc.ForceReconnect() // it fails only if the connection is closed
 	})
+}
+
+// hearsLeader reports whether the leader answers ask, or a more patient caller meanwhile. If all nodes left their
+// servers because the leader is slow, their new consumers would slow it down further.
+func (c *Conn) hearsLeader(ask func() error) bool {
+	before := c.leaderAnswers.Load()
+	answered := !errors.Is(ask(), events.ErrUnavailable) // a refusal is an answer
+
+	return answered || c.leaderAnswers.Load() != before
 }
 
 // whileSilent calls leave whenever too many questions in a row got no answer. It counts questions, not time: after a

@@ -14,6 +14,7 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/broker/natstest"
+	"github.com/seat-tenure/tenure/events"
 )
 
 // names counts the lines of a log by their names.
@@ -223,5 +224,20 @@ func TestExpiredCredentialsAreRenewed(t *testing.T) {
 	node.await(t, "broker_reconnected", 1)
 	if refused, errors := node.count("broker_refused"), node.count("broker_error"); refused+errors > 0 {
 		t.Errorf("it logs %d refusals and %d errors", refused, errors)
+	}
+}
+
+func TestASlowLeaderIsNotSilent(t *testing.T) {
+	store := natstest.R1(t).Store(0)
+	for answers, want := range map[events.Stream]bool{events.StreamFleet: true, events.StreamMail: false} {
+		got := broker.HearsLeader(store, func() error {
+			if _, err := store.Stream(answers).Info(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			return events.ErrUnavailable
+		})
+		if got != want {
+			t.Errorf("while %s answers another caller: got %v", answers, got)
+		}
 	}
 }

@@ -159,6 +159,9 @@ func (s *jsStream) infoWith(ctx context.Context, send requester, req any) (strea
 	if why := i.doubt(); why != "" {
 		return i, fmt.Errorf("%w: stream %s: %s", events.ErrUnavailable, s.name, why)
 	}
+	if s.stream == events.StreamFleet {
+		s.js.conn.leaderAnswers.Add(1)
+	}
 	return i, nil
 }
 
