@@ -17,15 +17,17 @@ type readable interface {
 	Scan(prefix, after string, limit int) ([]projections.KeyRow, error)
 	Recall(key string) (any, bool)
 	Absent(key string)
+	Committed() uint64
 }
 
 // stored is the rows of a transaction. It keeps the seals of those that were read:
 // who reads a row mostly writes it then, and the tally wants the seal of what was
 // there before.
 type stored struct {
-	txn    *badger.Txn
-	seals  map[string]sealed
-	memory *memory // nil: each row is read and compared with its seal
+	txn      *badger.Txn
+	seals    map[string]sealed
+	memory   *memory // nil: each row is read and compared with its seal
+	position uint64  // of the newest event that has rows here
 }
 
 // sealed is what was found under a key.
@@ -35,6 +37,10 @@ type sealed struct {
 }
 
 func (s *stored) Get(key string) ([]byte, bool, error) {
+	if was, known := s.seals[key]; known && !was.found {
+		return nil, false, nil
+	}
+
 	row, sum, found, err := getRow(s.txn, key)
 	if err == nil {
 		s.seals[key] = sealed{sum, found}
@@ -64,8 +70,10 @@ func (s *stored) Recall(key string) (any, bool) {
 	return row.value, ok
 }
 
-// Absent spares the tally a look at what was there before.
+// Absent spares Get and the tally a look at what was there before.
 func (s *stored) Absent(key string) { s.seals[key] = sealed{} }
+
+func (s *stored) Committed() uint64 { return s.position }
 
 // edit is the new state of a row. The zero value deletes it.
 type edit struct {
@@ -104,6 +112,21 @@ type overlay struct {
 }
 
 func newOverlay(under readable) overlay { return overlay{under: under, rows: map[string]edit{}} }
+
+// maxReused is how many rows a map may have had to be used again. A map never shrinks, so after a company of
+// 10,000 seats each further event would walk all that room.
+const maxReused = 64
+
+// reset drops all changes.
+func (o *overlay) reset() {
+	if len(o.rows) > maxReused {
+		o.rows = map[string]edit{}
+	}
+	clear(o.rows)
+}
+
+// Committed returns the position of the stream's newest event that is stored. Projections look for this method.
+func (o *overlay) Committed() uint64 { return o.under.Committed() }
 
 // Remember implements projections.Remembering, for a row that was just put.
 func (o *overlay) Remember(key string, row any) { o.rows[key] = edit{o.rows[key].data, row} }

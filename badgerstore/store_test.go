@@ -198,6 +198,29 @@ func TestRebuildComesBackToRows(t *testing.T) {
 	}
 }
 
+// A row of the index of events spans 256 positions, and a batch reads only those that an earlier one can have begun.
+func TestRowsDoNotDependOnBatches(t *testing.T) {
+	log := claims(800)
+	want := rowstest.Memory{}
+	for _, r := range log {
+		if err := projections.Apply(want, r); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	whole := newSource(fleet, log...)
+	whole.batch = len(log)
+	withTally := rebuilt(t, whole)
+
+	for _, size := range []int{100, 255, 256, 257} {
+		src := newSource(fleet, log...)
+		src.batch = size
+		if got := rebuilt(t, src); got != withTally || onlyRows(got) != want.Dump() {
+			t.Errorf("batches of %d give other rows", size)
+		}
+	}
+}
+
 // onlyRows leaves out the store's own.
 func onlyRows(dump string) string {
 	var b strings.Builder

@@ -48,7 +48,7 @@ func newBatch(l *life, s *Store, cp Checkpoint, m *memory) (*batch, error) {
 // commit that failed must not be counted.
 func (b *batch) begin() error {
 	b.txn, b.bytes, b.dirty, b.tally = b.db.NewTransaction(true), 0, false, tally{}
-	b.stored = &stored{b.txn, map[string]sealed{}, b.memory}
+	b.stored = &stored{b.txn, map[string]sealed{}, b.memory, b.committed.Seq}
 	b.rows = newOverlay(b.stored)
 	row, _, found, err := getRow(b.txn, keyTally)
 	if err != nil || !found {
@@ -66,7 +66,7 @@ func (b *batch) discard() { b.txn.Discard() }
 // add runs fn and takes its rows, all of them or none.
 func (b *batch) add(cp Checkpoint, fn func(projections.Rows) error) error {
 	o := &b.event
-	clear(o.rows)
+	o.reset()
 	o.under = &b.rows
 	if err := fn(o); err != nil {
 		return err

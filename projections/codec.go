@@ -82,10 +82,15 @@ func put(rows Rows, key string, row any) error {
 
 // putNew is put for a key that has the position of the present event, and so cannot have a row yet.
 func putNew(rows Rows, key string, row any) error {
+	noteAbsent(rows, key)
+	return put(rows, key, row)
+}
+
+// noteAbsent tells rows that key never had a row.
+func noteAbsent(rows Rows, key string) {
 	if memory, ok := rows.(Remembering); ok {
 		memory.Absent(key)
 	}
-	return put(rows, key, row)
 }
 
 // putHot is put for a row of at most MaxDeferred bytes that most events write.

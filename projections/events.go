@@ -32,12 +32,18 @@ func indexEvent(rows Rows, r events.Recorded) error {
 		lists = append(lists, eventsOf("", node, name))
 	}
 	of, last := descending(r.Seq>>8), []byte{byte(r.Seq)}
+	batch, batched := rows.(batching)
 	for _, list := range lists {
-		row, _, err := rows.Get(list + of)
+		key := list + of
+		if batched && batch.Committed()>>8 < r.Seq>>8 { // only this batch can have begun the row
+			batch.Absent(key)
+		}
+
+		row, _, err := rows.Get(key)
 		if err != nil {
 			return err
 		}
-		if err := rows.Put(list+of, hex.AppendEncode(slices.Clip(row), last)); err != nil {
+		if err := rows.Put(key, hex.AppendEncode(slices.Clip(row), last)); err != nil {
 			return err
 		}
 	}

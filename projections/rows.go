@@ -39,6 +39,13 @@ type Remembering interface {
 	Absent(key string)
 }
 
+// batching is an optional interface of Rows that commit many events at once. Their Absent speaks only of what is committed.
+type batching interface {
+	Remembering
+	// Committed returns the position of the stream's newest event whose rows are committed.
+	Committed() uint64
+}
+
 // KeyRow is one row under its key.
 type KeyRow struct {
 	Key string

@@ -100,7 +100,7 @@ func warnOfPlainText(report *ProblemReport, tokens token.Tokens) {
 		if strings.ContainsRune("“„‘", first) && strings.ContainsRune("”“’", last) {
 			report.warn(problemAt(tk, "these curly quotes are part of the text", `write straight ones: "`))
 		}
-		if innerTab.MatchString(tk.Origin) {
+		if strings.Contains(tk.Origin, "\t") && innerTab.MatchString(tk.Origin) {
 			report.warn(problemAt(tk, "a tab within this text is dropped", tabFix))
 		}
 		if c := tk.Next; tk.NextType() == token.CommentType && c.Position.Line == tk.Position.Line && strings.Contains(tk.Value, " ") && c.Value != "" && c.Value[0] != ' ' {

@@ -125,6 +125,9 @@ func (f *Fleet) leasesBelow(needs int) (older []olderLease, err error) {
 		for _, d := range fleet.Duties {
 			add(events.Lease{Kind: events.KindWorker, ID: d.Name}, d.Holder)
 		}
+		if fleet.Held == 0 {
+			return nil
+		}
 		for after := ""; ; {
 			page, err := v.Seats(projections.SeatFilter{}, after, projections.MaxPage)
 			for _, s := range page.Items {
