@@ -35,7 +35,9 @@ func (h Hints) View() View {
 		}
 	}
 	for handle, owner := range h.Owners {
-		if h.Alive(owner) && !short[handle].lapsesIn(h.Unseen[owner]) {
+		seat, isShort := short[handle]
+		lapsed := isShort && seat.lapsesIn(h.Unseen[owner])
+		if !lapsed && h.Alive(owner) {
 			v.Owner[handle] = owner.NodeID()
 		}
 	}

@@ -29,3 +29,5 @@ func Live(through []string) (came string) {
 const StopsWithin = leaveTimeout + partingTimeout
 
 func Backpressure() func(time.Duration, int, time.Time) bool { return new(backpressure).yields }
+
+var Rests = rests

@@ -83,7 +83,7 @@ func (h *Host) view(s Sight, earlier reading) placement.View {
 		}
 	}
 	here := h.phases()
-	preferred := make(map[string]string, len(s.Owners))
+	preferred := make(map[string]string, len(here))
 	v := placement.Hints{
 		Seats: s.Seats, Nodes: others, Unseen: s.unseen, Failing: h.handoffs.Failing(), Revision: earlier.revision,
 		Owners: func(yield func(string, events.Incarnation) bool) {
@@ -91,10 +91,17 @@ func (h *Host) view(s Sight, earlier reading) placement.View {
 				if o.Never {
 					continue
 				}
-				preferred[handle] = o.Preferred // on the way: a company may be large
+
+				// A company may be large, and seats at live peers are seldom tried, so their order hardly matters.
+				_, own := here[handle]
+				_, atPeer := others[o.Incarnation]
+				if own || !o.Held || !atPeer {
+					preferred[handle] = o.Preferred
+				}
+
 				// The node knows what it has better than any view does. It counts such a seat once,
 				// also if the lease is another node's by now.
-				if _, own := here[handle]; o.Held && !own && !yield(handle, o.Incarnation) {
+				if o.Held && !own && !yield(handle, o.Incarnation) {
 					return
 				}
 			}

@@ -20,14 +20,17 @@ type roster struct {
 	index    map[string]int // of each handle in seats
 	owners   map[string]Owner
 	unsorted bool // a seat was added since the last sort
+
+	runnable []placement.Seat // what tell last made of seats, which sights share; nil after a change
 }
 
 // seen is one seat as the view had it.
 type seen struct {
-	seat   placement.Seat
-	listed bool
-	usable bool // it may run on its mailbox
-	holder *projections.Holder
+	seat     placement.Seat
+	listed   bool
+	usable   bool // it may run on its mailbox
+	holder   *projections.Holder
+	protocol int // the holder's, where a pass need not follow a pointer for it
 }
 
 // at returns the entry of a seat, which is valid until the next call. No seat's row is ever deleted.
@@ -42,17 +45,30 @@ func (o *roster) at(handle string) *seen {
 	return &o.seats[i]
 }
 
-func (o *roster) seeMailbox(m projections.Mailbox) { o.at(m.Handle).usable = m.Usable() }
+func (o *roster) seeMailbox(m projections.Mailbox) {
+	o.at(m.Handle).usable = m.Usable()
+	o.runnable = nil
+}
 
 func (o *roster) seeSeat(s projections.Seat) {
+	entry := o.at(s.Handle)
+	if seat := s.Placement(); entry.listed != s.Listed() || !samePlacement(entry.seat, seat) {
+		entry.seat = seat
+		entry.listed = s.Listed()
+		o.runnable = nil
+	}
+
+	entry.holder = s.Holder
 	owner := Owner{Preferred: s.Preferred, Never: s.Epoch == 0}
 	if s.Holder != nil {
 		owner.Incarnation, owner.Held = s.Holder.Owner, true
+		entry.protocol = s.Holder.Protocol
 	}
-	o.owners[s.Handle] = owner
+	o.owners[entry.seat.Handle] = owner
+}
 
-	entry := o.at(s.Handle)
-	*entry = seen{s.Placement(), s.Listed(), entry.usable, s.Holder}
+func samePlacement(a, b placement.Seat) bool {
+	return a.Node == b.Node && a.LeaseTTL == b.LeaseTTL && maps.Equal(a.Labels, b.Labels)
 }
 
 // update brings the roster up to what r has. After an error the mark is as it was, so
@@ -92,14 +108,22 @@ func readEach[T any](handles []string, read func(string) (T, bool, error), see f
 	return err
 }
 
-// tell adds what the seats are to a sight, in maps and lists of its own.
+// tell adds what the seats are to a sight, in maps and lists that no update changes.
 func (o *roster) tell(sight *Sight, protocol int) {
-	sight.Owners = maps.Clone(o.owners)
-	sight.Seats = make([]placement.Seat, 0, len(o.seats))
-	for _, s := range o.seats {
-		if s.listed && s.usable { // no mailbox, no seat to run yet (R2); one that is being deleted is waited for (R8)
-			sight.Seats = append(sight.Seats, s.seat)
+	if o.runnable == nil {
+		o.runnable = make([]placement.Seat, 0, len(o.seats))
+		for _, s := range o.seats {
+			if s.listed && s.usable { // no mailbox, no seat to run yet (R2); one that is being deleted is waited for (R8)
+				o.runnable = append(o.runnable, s.seat)
+			}
 		}
-		sight.Older = appendOlder(sight.Older, protocol, events.SeatLease(s.seat.Handle), s.holder)
+	}
+	sight.Seats = slices.Clip(o.runnable)
+	sight.Owners = maps.Clone(o.owners)
+
+	for i := range o.seats {
+		if s := &o.seats[i]; s.protocol < protocol {
+			sight.Older = appendOlder(sight.Older, protocol, events.SeatLease(s.seat.Handle), s.holder)
+		}
 	}
 }

@@ -81,6 +81,7 @@ func TestLookKeepsUp(t *testing.T) {
 		watcher := f.Start(seattest.Config{ID: "z", Behind: func() bool { return true }})
 		kept := sightingOf(watcher.View)
 		var a, b *seattest.Node
+		dev := events.RosterSeat{Handle: "dev", AgentID: "dev", Node: "b"}
 		for _, step := range []struct {
 			what string
 			do   func()
@@ -93,6 +94,11 @@ func TestLookKeepsUp(t *testing.T) {
 				f.Roster(events.RosterSeat{Handle: "dev", AgentID: "dev", Node: "b"}, events.RosterSeat{Handle: "ops", AgentID: "ops"},
 					events.RosterSeat{Handle: "qa", AgentID: "qa"})
 			}},
+			{"one seat is left", func() { f.Seats("dev") }},
+			{"only its pin changes", func() { f.Roster(dev) }},
+			{"only its labels change", func() { dev.Labels = map[string]string{"zone": "eu"}; f.Roster(dev) }},
+			{"only its TTL changes", func() { dev.LeaseTTL = 6000; f.Roster(dev) }},
+			{"all may run anywhere", func() { f.Seats("dev", "ops", "qa") }},
 			{"one node is killed", func() { a.Kill() }},
 			{"the other stops", func() { b.Stop() }},
 		} {

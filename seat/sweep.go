@@ -26,6 +26,7 @@ type Pass struct {
 
 	lag       lag
 	free      int   // seats without a holder, before its claims
+	rests     bool  // the next pass is put off
 	swept     Swept // for the observer
 	leftShort bool  // a seat with a short lease may be waiting, because the log did not answer
 
@@ -93,7 +94,7 @@ func (w *sweeper) caughtUp() bool {
 // run runs a pass every interval, and early ones as P5 allows: one for a
 // wake within an interval, and one at the moment the next lease can lapse.
 // A pass that was withheld is repeated once the node has caught up; within a TTL of the start, the first
-// interval begins anew then. The loss of a short lease brings a pass at once.
+// interval begins anew then. The loss of a short lease brings a pass at once. On a slow log, see rests.
 func (w *sweeper) run(ctx context.Context) {
 	w.beat = w.deps.Watchdog.Watch("sweep")
 	defer w.beat.Done()
@@ -107,6 +108,7 @@ func (w *sweeper) run(ctx context.Context) {
 	defer lapse.Stop()
 	wake := w.wake // nil once this interval's early pass was run
 	for start := time.Now(); ; {
+		regular := false
 		var poll <-chan time.Time
 		if w.withheld {
 			poll = time.After(catchUpPoll)
@@ -135,6 +137,7 @@ func (w *sweeper) run(ctx context.Context) {
 			default:
 			}
 			due.Reset(w.cfg.SweepInterval)
+			regular = true
 		case <-wake:
 			wake = nil
 		case <-lapse.C:
@@ -143,6 +146,12 @@ func (w *sweeper) run(ctx context.Context) {
 		pass := w.sweep(ctx)
 		w.observeSweep(pass, time.Since(began))
 		w.withheld = pass.swept.End == SweepWithheld || pass.lag.blocksClaims()
+		if pass.rests && regular { // else early passes could put off the regular one for ever
+			due.Reset(w.cfg.rest())
+		}
+		if pass.rests && pass.free > firstClaims { // a repeated pass would only yield
+			w.withheld = false
+		}
 		if next := w.nextPass(pass); next > 0 {
 			lapse.Reset(next)
 		} else {
@@ -205,6 +214,7 @@ func (w *sweeper) sweep(ctx context.Context) Pass {
 	pass := Pass{
 		Held: plan.Held, Capacity: plan.Capacity, Full: plan.Full, Unplaceable: plan.Unplaceable,
 		recent: recent, earlier: earlier, lag: sight.lag(), free: plan.Free,
+		rests: w.cfg.Limits.Adaptive && len(w.shortTTLs) == 0 && rests(sight.latency, len(sight.Seats), plan),
 	}
 	w.handoffs.Recall(ctx, view)
 	pass.Released = w.giveBackExcess(ctx, sight, view, plan)
