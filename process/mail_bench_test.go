@@ -3,6 +3,7 @@ package process_test
 import (
 	"bytes"
 	"fmt"
+	"math"
 	"os"
 	"runtime"
 	"sync"
@@ -87,16 +88,17 @@ func BenchmarkRecordedTurns(b *testing.B) {
 	b.ReportMetric(float64(took["0"])/float64(took["720h"]), "rate-with/without")
 }
 
-// BenchmarkSoak runs 100,000 turns of kept programs, and logs the most that the whole node, with its broker, holds
+// BenchmarkSoak runs 100,000 turns of kept programs, and logs what the whole node, with its broker, holds
 // during each fifth of them. Its two seats soon remember as many turns as a seat may. From then on their memories
-// shrink and grow, about once in each fifth.
+// shrink and grow, about once in each fifth. The peaks of the heap are compactions, so its growth is read from the troughs.
 func BenchmarkSoak(b *testing.B) {
 	const total, window, step = 100_000, 20_000, 1000
 	node, send := mailLoad(b, 2, keptSed)
-	var heap, files []int
+	var heap, files, troughs []int
 	for b.Loop() {
 		for range total / window {
 			var mostHeap, mostFiles, goroutines int
+			trough := math.MaxInt
 			for range window / step {
 				send(step)
 				node.logs.Reset()
@@ -109,13 +111,16 @@ func BenchmarkSoak(b *testing.B) {
 				runtime.GC() // the first leaves what sync.Pools hold
 				runtime.ReadMemStats(&m)
 				mostHeap, mostFiles, goroutines = max(mostHeap, int(m.HeapAlloc>>20)), max(mostFiles, len(open)), max(goroutines, runtime.NumGoroutine())
+				trough = min(trough, int(m.HeapAlloc))
 			}
 			heap, files = append(heap, mostHeap), append(files, mostFiles)
-			b.Logf("%d turns: heap %d MB, %d descriptors, %d goroutines", len(heap)*window, mostHeap, mostFiles, goroutines)
+			troughs = append(troughs, trough)
+			b.Logf("%d turns: heap %d to %d MB, %d descriptors, %d goroutines", len(heap)*window, trough>>20, mostHeap, mostFiles, goroutines)
 		}
 	}
 	last, middle := len(heap)-1, len(heap)/2
 	b.ReportMetric(float64(heap[last])/float64(heap[middle]), "heap-last/middle")
+	b.ReportMetric(float64(troughs[last]-troughs[middle])/float64((last-middle)*window), "kept-B/turn")
 	b.ReportMetric(float64(files[last])/float64(files[middle]), "descriptors-last/middle")
 }
 
