@@ -155,7 +155,8 @@ func (ch *Channel) openPull(ctx context.Context, p channel.Post) (string, error)
 	}
 
 	pull, err := c.AddPull(ctx, base, at.branch(p.Seat), title, p.Text)
-	if isFinal(err) || t.flooded && isDuplicate(err) { // a flood may hide the first one from every retry
+	hidden := isDuplicate(err) && time.Since(p.Since) >= seekPullFor // a flood can hide it from every retry
+	if isFinal(err) || hidden {
 		return "", channel.Permanent(err)
 	}
 

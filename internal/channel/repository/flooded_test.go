@@ -165,7 +165,7 @@ func TestTheIssueGetsAReplyWhosePullRequestStaysUnknown(t *testing.T) {
 	}
 }
 
-func TestTooManyPullRequestsDeclineNoWork(t *testing.T) {
+func TestProposingWithoutTheListOfPullRequests(t *testing.T) {
 	play(t, func(t *testing.T, r *rig) {
 		r.labelled("eve", "ada")
 		j := jobOf(r.expect("Greet")...)
@@ -189,8 +189,10 @@ func TestTooManyPullRequestsDeclineNoWork(t *testing.T) {
 		r.has(url, "/2")
 
 		began := time.Now()
-		if url, err = r.propose(j); err == nil || !strings.Contains(err.Error(), "already exists") || time.Since(began) > time.Hour {
-			t.Errorf("the next proposal ends after %v with %q, %v", time.Since(began), url, err)
+		_, err = r.propose(j)
+		r.declined(err, "already exists")
+		if took := time.Since(began); took < 30*time.Minute || took > time.Hour {
+			t.Errorf("the hidden pull request was sought for %v", took)
 		}
 	})
 }
