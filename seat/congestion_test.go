@@ -89,6 +89,14 @@ func TestOnlyALargeCompanyRestsOnASlowLog(t *testing.T) {
 			if got := passes(a) - before; got < 3 || (got <= 5) != c.rests {
 				t.Errorf("%s: %d passes in a minute", name, got)
 			}
+
+			before = passes(a)
+			f.Until(func() bool { return passes(a) > before })
+			f.Seats("dev") // the early pass for this ends a rest
+			f.Advance(8 * time.Second)
+			if got := passes(a) - before; got < 3 {
+				t.Errorf("%s: %d passes around a revision, want an early one between two others", name, got)
+			}
 		})
 	}
 }

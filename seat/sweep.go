@@ -107,6 +107,7 @@ func (w *sweeper) run(ctx context.Context) {
 	defer due.Stop()
 	defer lapse.Stop()
 	wake := w.wake // nil once this interval's early pass was run
+	var intervalEnds time.Time
 	for start := time.Now(); ; {
 		regular := false
 		var poll <-chan time.Time
@@ -137,6 +138,7 @@ func (w *sweeper) run(ctx context.Context) {
 			default:
 			}
 			due.Reset(w.cfg.SweepInterval)
+			intervalEnds = time.Now().Add(w.cfg.SweepInterval)
 			regular = true
 		case <-wake:
 			wake = nil
@@ -146,8 +148,11 @@ func (w *sweeper) run(ctx context.Context) {
 		pass := w.sweep(ctx)
 		w.observeSweep(pass, time.Since(began))
 		w.withheld = pass.swept.End == SweepWithheld || pass.lag.blocksClaims()
-		if pass.rests && regular { // else early passes could put off the regular one for ever
+		switch {
+		case pass.rests && regular: // early passes must not put off the regular one for ever
 			due.Reset(w.cfg.rest())
+		case !pass.rests && !regular: // any rest is over
+			due.Reset(time.Until(intervalEnds))
 		}
 		if pass.rests && pass.free > firstClaims { // a repeated pass would only yield
 			w.withheld = false
