@@ -147,21 +147,28 @@ func (w *sweeper) run(ctx context.Context) {
 		began := time.Now()
 		pass := w.sweep(ctx)
 		w.observeSweep(pass, time.Since(began))
-		w.withheld = pass.swept.End == SweepWithheld || pass.lag.blocksClaims()
-		switch {
-		case pass.rests && regular: // early passes must not put off the regular one for ever
-			due.Reset(w.cfg.rest())
-		case !pass.rests && !regular: // any rest is over
-			due.Reset(time.Until(intervalEnds))
-		}
-		if pass.rests && pass.free > firstClaims { // a repeated pass would only yield
-			w.withheld = false
-		}
+		w.reschedule(due, pass, regular, intervalEnds)
 		if next := w.nextPass(pass); next > 0 {
 			lapse.Reset(next)
 		} else {
 			lapse.Stop()
 		}
+	}
+}
+
+// reschedule notes whether a pass is to be repeated, and begins or ends a rest.
+func (w *sweeper) reschedule(due *time.Timer, pass Pass, regular bool, intervalEnds time.Time) {
+	w.withheld = pass.swept.End == SweepWithheld || pass.lag.blocksClaims()
+
+	switch {
+	case pass.rests && regular: // early passes must not put off the regular one for ever
+		due.Reset(w.cfg.rest())
+	case !pass.rests && !regular: // any rest is over
+		due.Reset(time.Until(intervalEnds))
+	}
+
+	if pass.rests && pass.free > firstClaims { // a repeated pass would only yield
+		w.withheld = false
 	}
 }
 
