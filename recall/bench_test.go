@@ -84,3 +84,14 @@ func BenchmarkPut20000(b *testing.B) {
 		index(documents...)
 	}
 }
+
+// BenchmarkSearchRareWords20000 finds few documents, so it shows what a search costs for the size of the index alone.
+func BenchmarkSearchRareWords20000(b *testing.B) {
+	documents, _ := generated(b)
+	x := index(documents...)
+	x.Put(recall.Document{ID: "rare", Text: "order 4711 is a zeppelin"})
+
+	for b.Loop() {
+		x.SearchExcept("4711 zeppelin", recall.Vector{}, 8, nil)
+	}
+}

@@ -50,9 +50,9 @@ type scratch struct {
 	kept    []bool   // by slot
 	sums    []gain   // by slot; zero between uses
 	touched []uint32 // the slots of sums that are in use
-	found   []match  // by slot
-	rank    []int32  // by slot, from 1
-	gains   []gain   // of all words
+	rank    []int32  // by slot, the position in a list of matches, from 1; zero between uses
+	found   []match
+	gains   []gain // of all words
 
 	candidates []uint32 // see chooseCandidates
 	chosen     []posting
@@ -66,6 +66,9 @@ func zeroed[T any](s []T, n int) []T {
 	clear(s)
 	return s
 }
+
+// resized is zeroed for an s that is zero up to its capacity, so that it need not be cleared.
+func resized[T any](s []T, n int) []T { return slices.Grow(s[:0], n)[:n] }
 
 // Search returns at most limit documents that keep accepts, the best first and the newest first
 // among equals. A nil keep accepts all. The query may be a whole mail. One shared word makes a hit.
@@ -123,7 +126,10 @@ func (s *search) run(text string, vector Vector, limit int) (hits []Hit) {
 	}
 	if s.documents > 0 {
 		s.query, s.meanLength = s.parse(text), max(1, length/float64(s.documents))
-		s.sums, s.gains = zeroed(s.sums, len(s.rows)), s.gains[:0]
+		s.sums = resized(s.sums, len(s.rows))
+		s.rank = resized(s.rank, len(s.rows))
+		s.gains = s.gains[:0]
+
 		matches := s.byWords()
 		if len(vector.Values) > 0 {
 			matches = s.fuse(matches, s.byMeaning(vector, s.kept))
@@ -138,8 +144,7 @@ func (s *search) run(text string, vector Vector, limit int) (hits []Hit) {
 // byWords scores the documents that match a word. A mail asks in one sentence and chats in the
 // others, so a document's best sentence counts for more than words scattered over all of them.
 func (s *search) byWords() []match {
-	s.found = zeroed(s.found, len(s.rows))
-	found := s.found
+	s.found = s.found[:0]
 	var common []*word
 	for _, w := range s.words {
 		if s.weigh(w); s.isCommon(w.frequency) {
@@ -170,17 +175,35 @@ func (s *search) byWords() []match {
 			boost = ofQuestion
 		}
 		s.drain(func(sum gain) {
-			m := &found[sum.slot]
-			m.slot, m.score = sum.slot, max(m.score, boost*sum.score)
+			m := s.match(sum.slot)
+			m.score = max(m.score, boost*sum.score)
 			m.strong = m.strong || sum.cover >= strongCover*weight
 		})
 	}
 	for _, w := range s.words {
 		for _, g := range w.gains {
-			found[g.slot].score += ofWhole * g.score
+			s.match(g.slot).score += ofWhole * g.score
 		}
 	}
-	return slices.DeleteFunc(found, func(m match) bool { return m.score == 0 })
+
+	s.unrank(s.found)
+	return s.found
+}
+
+// match returns a document's entry in found, which it adds if necessary. The pointer is valid until the next call.
+func (s *search) match(slot uint32) *match {
+	if s.rank[slot] == 0 {
+		s.found = append(s.found, match{slot: slot})
+		s.rank[slot] = int32(len(s.found))
+	}
+	return &s.found[s.rank[slot]-1]
+}
+
+// unrank ends a use of rank.
+func (s *search) unrank(matches []match) {
+	for _, m := range matches {
+		s.rank[m.slot] = 0
+	}
 }
 
 func (s sentence) weight() (sum float64) {
@@ -275,7 +298,8 @@ func (s *search) drain(each func(gain)) {
 // hits returns the best matches, and says why each was found.
 func (s *search) hits(matches []match, limit int) (hits []Hit) {
 	matches = s.best(matches, limit)
-	s.rank = zeroed(s.rank, len(s.rows))
+	defer s.unrank(matches)
+
 	rank := s.rank
 	for _, m := range matches {
 		hits = append(hits, Hit{ID: s.rows[m.slot].id, Score: m.score, Weak: !m.strong && !m.near})
@@ -302,7 +326,7 @@ func (x *Index) best(matches []match, limit int) []match {
 		return nil
 	}
 	var top []match
-	for _, m := range slices.Backward(matches) { // later slots are mostly newer, and win ties
+	for _, m := range slices.Backward(matches) { // later matches are mostly newer, and win ties
 		if len(top) == limit && x.order(m, top[limit-1]) > 0 {
 			continue
 		}
