@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -65,10 +66,12 @@ func (x *Index) locate(ctx context.Context, j *journal) error {
 		}
 	}
 	j.first, j.last = info.First, info.Last
-	if j == &x.completions {
+	if j == &x.completions || j.oldest == info.First {
 		return nil
 	}
-	oldest, err := stream.Next(ctx, x.filter(j), info.First) // a backup's marker outlasts the records after it
+
+	oldest, err := steps.Oldest(ctx, stream, x.options.Store.Subjects(), info.First)
+	j.oldest = oldest.Seq
 	if errors.Is(err, events.ErrNotFound) {
 		oldest.Seq, err = info.Last+1, nil
 	}
@@ -113,13 +116,9 @@ func (x *Index) messages(ctx context.Context, j *journal) iter.Seq2[events.Messa
 	if j.last < from+maxSingly {
 		return follow.Walk(ctx, stream.Next, x.filter(j), from, j.last)
 	}
-	span := follow.Span{From: from, To: j.last, Filters: []string{x.filter(j)}, Patience: silentFor, Name: j.stream}
-	if j == &x.records { // without the histories, which repeat the steps
-		span.Filters = nil
-		for _, part := range []string{events.PartSteps, events.PartEnded, events.PartFailed, events.PartJoined} {
-			span.Filters = append(span.Filters, x.options.Store.Subjects().Turns("", "", "", part))
-		}
-	}
+
+	// A busy node reads every few seconds. To make a consumer with filters, NATS may visit every subject of the stream.
+	span := follow.Span{From: from, To: j.last, Patience: silentFor, Name: j.stream}
 	return follow.Read(ctx, stream, span)
 }
 
@@ -140,6 +139,10 @@ func (x *Index) take(ctx context.Context, j *journal) error {
 		if err != nil {
 			return cmp.Or(x.store(j, b), err)
 		}
+		if j == &x.records && strings.HasSuffix(m.Subject, ".history") { // it repeats the steps, so it is not worth decoding
+			continue
+		}
+
 		var e entry
 		var ok bool
 		recorded, _ := events.Decode(x.options.Store.Subjects(), m) // what this build cannot read, it cannot show either

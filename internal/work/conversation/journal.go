@@ -43,6 +43,7 @@ type journal struct {
 	erased   uint64 // position in FLEET up to which erasures have been applied to the files
 
 	first, last uint64 // positions of the stream, when it was last looked at
+	oldest      uint64 // position of its oldest record then; 0 if none was found
 	floor       uint64 // entries below it were given up, because there were too many
 	since       int64  // entries that were stored by then have expired
 }

@@ -3,6 +3,7 @@ package steps
 import (
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -40,4 +41,19 @@ func (r Reader) Begin(ctx context.Context) (time.Time, error) {
 		return time.Now().Add(-r.Keep()), nil
 	}
 	return oldest.At, ignoreNotFound(err)
+}
+
+// Oldest returns the oldest record of a stream that begins at first. A backup's marker can outlast the records after it.
+//
+// It does not search from first: NATS would then visit every subject of the stream, and hold up its writers meanwhile.
+func Oldest(ctx context.Context, stream Stream, subjects events.Subjects, first uint64) (events.Message, error) {
+	records := subjects.Turns("", "", "", "")
+
+	m, err := stream.Get(ctx, first)
+	isRecord := strings.Count(m.Subject, ".") == strings.Count(records, ".")
+	if isRecord || ignoreNotFound(err) != nil {
+		return m, err
+	}
+
+	return stream.Next(ctx, records, first+1)
 }

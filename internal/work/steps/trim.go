@@ -78,7 +78,7 @@ func (t *Trimmer) Trim(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		oldest, err := t.Stream.Next(ctx, t.Subjects.Turns("", "", "", ""), x.First)
+		oldest, err := Oldest(ctx, t.Stream, t.Subjects, x.First)
 		if err != nil {
 			return ignoreNotFound(err)
 		}
