@@ -137,11 +137,14 @@ func (f fault) narrowed(out string) fault {
 	return f
 }
 
+// quickBuild leaves out inlining and debug data. Each fault compiles most of the module again, which takes longer than its tests.
+var quickBuild = []string{"-gcflags=./...=-l -dwarf=false", "-gcflags=./graph/...=-N -l -dwarf=false"}
+
 // test runs f's command, over the source that the build flags say.
 func (f fault) test(ctx context.Context, root string, build ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*patience)
 	defer cancel()
-	args := slices.Concat([]string{"test", "-count=1", "-vet=off", "-failfast", "-timeout", patience.String(), "-run", f.tests}, build, strings.Split(f.pkg, ","), f.flags)
+	args := slices.Concat([]string{"test", "-count=1", "-vet=off", "-failfast", "-timeout", patience.String(), "-run", f.tests}, quickBuild, build, strings.Split(f.pkg, ","), f.flags)
 	if f.pkg == "./sim" {
 		args = append(args, "-sim.minimise=false")
 	}
