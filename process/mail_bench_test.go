@@ -98,9 +98,13 @@ func BenchmarkSoak(b *testing.B) {
 	for b.Loop() {
 		for range total / window {
 			var mostHeap, mostFiles, goroutines int
+			var cpu time.Duration
 			trough := math.MaxInt
 			for range window / step {
+				before := cpuTime(b)
 				send(step)
+				cpu += cpuTime(b) - before
+
 				node.logs.Reset()
 				open, err := os.ReadDir("/proc/self/fd")
 				if err != nil {
@@ -115,7 +119,7 @@ func BenchmarkSoak(b *testing.B) {
 			}
 			heap, files = append(heap, mostHeap), append(files, mostFiles)
 			troughs = append(troughs, trough)
-			b.Logf("%d turns: heap %d to %d MB, %d descriptors, %d goroutines", len(heap)*window, trough>>20, mostHeap, mostFiles, goroutines)
+			b.Logf("%d turns: heap %d to %d MB, %d descriptors, %d goroutines, %v a turn", len(heap)*window, trough>>20, mostHeap, mostFiles, goroutines, cpu/window)
 		}
 	}
 	last, middle := len(heap)-1, len(heap)/2
