@@ -56,7 +56,6 @@ func TestInteropShop(t *testing.T) {
 	company := strings.NewReplacer("https://shop.example", s.url, "on-branch.sh, claude", programs,
 		"github.com,", strings.Replace(s.url, "http://127.0.0.1", "localhost", 1)+",", // the git server, in the coder's network
 		"imap.shop.example", down, "smtp.shop.example", down,
-		"lease_ttl: 6s", "# lease_ttl: 6s", // with it, support is placed apart, and a node may hold two seats
 		`cron: "0 8 * * *"`, onceIn(20*time.Second)).Replace(read(t, shopFile))
 	s.nodes[0].must(nil, "company", "apply", fileOf(t, "company.yaml", company), "--reason", "we open")
 	s.settle()
