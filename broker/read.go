@@ -218,6 +218,19 @@ func (s *jsStream) Purge(ctx context.Context, filter string, below uint64) error
 	if err := checkPurge(s.settings, filter, below); err != nil {
 		return err
 	}
+
+	// With a filter, NATS loads every block that matches, even those above below, and holds up the stream meanwhile.
+	// TURNS has gigabytes of them. Without one, it drops only the first blocks.
+	if s.stream == events.StreamTurns && filter == s.filter() {
+		info, err := s.Info(ctx)
+		if err != nil {
+			return err
+		}
+		if below <= info.Last { // beyond the end, it would also move the stream's sequence there
+			filter = ""
+		}
+	}
+
 	req := struct {
 		Filter string `json:"filter"`
 		Seq    uint64 `json:"seq"`

@@ -61,4 +61,17 @@ func BenchmarkTurnStart(b *testing.B) {
 			}
 		})
 	}
+
+	// Each purge removes one of the oldest messages.
+	below := uint64(1)
+	for name, filter := range map[string]string{"purge": r.Subjects.Prefix() + ".turns.>", "purge-filtered": r.Subjects.Turns("", "", "", "")} {
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				below++
+				if err := r.Stream.Purge(b.Context(), filter, below); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
 }

@@ -43,14 +43,20 @@ func (r Reader) Begin(ctx context.Context) (time.Time, error) {
 	return oldest.At, ignoreNotFound(err)
 }
 
+// PositionedStream is a Stream that can also be read by position.
+type PositionedStream interface {
+	Stream
+	Get(ctx context.Context, seq uint64) (events.Message, error)
+}
+
 // Oldest returns the oldest record of a stream that begins at first. A backup's marker can outlast the records after it.
 //
 // It does not search from first: NATS would then visit every subject of the stream, and hold up its writers meanwhile.
-func Oldest(ctx context.Context, stream Stream, subjects events.Subjects, first uint64) (events.Message, error) {
+func Oldest(ctx context.Context, stream PositionedStream, subjects events.Subjects, first uint64) (events.Message, error) {
 	records := subjects.Turns("", "", "", "")
 
 	m, err := stream.Get(ctx, first)
-	isRecord := strings.Count(m.Subject, ".") == strings.Count(records, ".")
+	isRecord := strings.Count(m.Subject, ".") == strings.Count(records, ".") // a marker has fewer tokens
 	if isRecord || ignoreNotFound(err) != nil {
 		return m, err
 	}

@@ -14,7 +14,6 @@ import (
 
 // Stream is what readers need of the stream TURNS; broker.Stream has it.
 type Stream interface {
-	Get(ctx context.Context, seq uint64) (events.Message, error)
 	Last(ctx context.Context, filter string) (events.Message, error)
 	Next(ctx context.Context, filter string, from uint64) (events.Message, error)
 	LastPerSubject(ctx context.Context, filter string) ([]events.Message, error)

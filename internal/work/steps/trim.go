@@ -19,7 +19,7 @@ type Extent struct {
 // Trimmer purges the records that are too old, and the oldest while there are too many. The stream has no limits of its
 // own: a broker reserves room for max_bytes, and nodes verify a stream's settings and never change them.
 type Trimmer struct {
-	Stream   Stream
+	Stream   PositionedStream
 	Subjects events.Subjects
 	Extent   func(context.Context) (Extent, error)
 	// Limits returns the retention; ok is false while it is not known.
