@@ -220,14 +220,15 @@ func (s *jsStream) Purge(ctx context.Context, filter string, below uint64) error
 	}
 
 	// With a filter, NATS loads every block that matches, even those above below, and holds up the stream meanwhile.
-	// TURNS has gigabytes of them. Without one, it drops only the first blocks.
+	// TURNS has gigabytes of them. Without a filter, it drops only the first blocks. That is safe only up to a stored
+	// message: otherwise NATS moves the stream's sequence, or loses track of where an emptied block begins.
 	if s.stream == events.StreamTurns && filter == s.filter() {
-		info, err := s.Info(ctx)
-		if err != nil {
-			return err
-		}
-		if below <= info.Last { // beyond the end, it would also move the stream's sequence there
+		switch kept, err := s.Next(ctx, filter, below); {
+		case err == nil:
 			filter = ""
+			below = kept.Seq
+		case !errors.Is(err, events.ErrNotFound):
+			return err
 		}
 	}
 
