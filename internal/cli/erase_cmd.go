@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -84,6 +85,10 @@ func (c *cli) erase(cmd *cobra.Command, f *eraseFlags) error {
 		got, err := ask[struct{ Erase model.Erasure }](cmd.Context(), cl,
 			`mutation($name: String, $dryRun: Boolean, $reason: String!) { erase(`+kind+`: $name, dryRun: $dryRun, reason: $reason) { `+receiptFields+` } }`,
 			map[string]any{"name": name, "dryRun": dryRun, "reason": reason})
+
+		if said, ok := errors.AsType[*client.APIError](err); ok && !dryRun && said.Extensions.Code == client.CodeUnavailable {
+			err = fmt.Errorf("%w; the erasure may not have begun, so run this command again", err)
+		}
 		return got.Erase, err
 	}
 	var e model.Erasure
