@@ -55,6 +55,11 @@ func (s *Server) GatherLeaders(ctx context.Context, j *JetStream) error {
 	return context.Cause(ctx)
 }
 
+// LeadsFleet reports whether this server believes that it leads FLEET. It sends no message.
+func (s *Server) LeadsFleet(subjects events.Subjects) bool {
+	return s.ns.JetStreamIsStreamLeader(server.DEFAULT_GLOBAL_ACCOUNT, subjects.StreamName(events.StreamFleet))
+}
+
 // ledElsewhere returns the groups whose leaders should step down for self, sorted. There are none during an election.
 func ledElsewhere(leaders map[string]string, fleet, self string) (groups []string) {
 	if leaders[fleet] != self {

@@ -49,6 +49,12 @@ func TestLeadersGather(t *testing.T) {
 		leaders := slices.Collect(maps.Values(s.Leaders()))
 		return len(leaders) > 2 && slices.Equal(slices.Compact(leaders), []string{s.Name()})
 	})
+
+	subjects := b.Store(0).Subjects()
+	poll.Until(t, enough, 100*time.Millisecond, "only the leader says that it leads", func() bool {
+		leader := b.Leader(t, events.StreamFleet)
+		return b.Server(leader).LeadsFleet(subjects) && !b.Server((leader+1)%b.Len()).LeadsFleet(subjects)
+	})
 }
 
 func TestPacingStartsAnewOnlyAfterARest(t *testing.T) {

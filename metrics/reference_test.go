@@ -42,6 +42,7 @@ func whole() *metrics.Set {
 		events.StreamDead:  {State: projections.CopyOutOfService, LagKnown: true},
 	}
 	st.StoreStopped = func() bool { return false }
+	st.Leads = func() bool { return true }
 	st.MissingReplicas = func() (int, bool) { return 0, true }
 	m.Read(st)
 	m.ReadBudgets(func() (o budget.Overview, known bool) {

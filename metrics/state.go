@@ -46,6 +46,8 @@ type State struct {
 	StoreStopped func() bool
 	// MissingReplicas, unless nil, counts the replicas of the event log that are not current.
 	MissingReplicas func() (n int, known bool)
+	// Leads, unless nil, reports whether the broker in this node leads FLEET.
+	Leads func() bool
 }
 
 // Read makes scrapes look at st.
@@ -56,7 +58,7 @@ type state struct {
 	of State
 
 	running, unproven, unprovenAge, silent, silentLapse, ready, connected, storeStopped, head *prometheus.Desc
-	position, lag, copyState, foreign, missingReplicas                                        *prometheus.Desc
+	position, lag, copyState, foreign, missingReplicas, leads                                 *prometheus.Desc
 }
 
 func newState(of State) *state {
@@ -78,6 +80,8 @@ func newState(of State) *state {
 		connected: desc("tenure_broker_connected", "1 while the broker answers."),
 		storeStopped: desc("tenure_broker_store_stopped",
 			"1 once the broker in this node refuses writes to the log, which lasts until the node is restarted. Only nodes that host a replica have this series."),
+		leads: desc("tenure_broker_leader",
+			"1 while the broker in this node leads the stream FLEET. By default, the leaders of most other streams move there too. Only the servers of an embedded cluster have this series."),
 		missingReplicas: desc("tenure_log_replicas_missing",
 			"How many replicas of the event log are offline or behind, for the stream that has the fewest current replicas. There is no such series without replication, or while a stream has no leader."),
 		head: desc("tenure_log_clock_head",
@@ -101,7 +105,7 @@ var copyStates = []projections.CopyState{
 // Describe implements prometheus.Collector.
 func (s *state) Describe(to chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		s.running, s.unproven, s.unprovenAge, s.silent, s.silentLapse, s.ready, s.connected, s.storeStopped, s.head, s.position, s.lag, s.copyState, s.foreign, s.missingReplicas,
+		s.running, s.unproven, s.unprovenAge, s.silent, s.silentLapse, s.ready, s.connected, s.storeStopped, s.head, s.position, s.lag, s.copyState, s.foreign, s.missingReplicas, s.leads,
 	} {
 		to <- d
 	}
@@ -129,6 +133,9 @@ func (s *state) Collect(to chan<- prometheus.Metric) {
 	send(s.connected, truth(s.of.Connected()))
 	if s.of.StoreStopped != nil {
 		send(s.storeStopped, truth(s.of.StoreStopped()))
+	}
+	if s.of.Leads != nil {
+		send(s.leads, truth(s.of.Leads()))
 	}
 	if s.of.MissingReplicas != nil {
 		if n, known := s.of.MissingReplicas(); known {

@@ -24,7 +24,12 @@ func (n *Node) wireLogServers() module {
 	m := module{
 		api:      func(d *graph.Deps) { d.LogServers, d.Ping = servers, n.ping },
 		operator: func(d *operate.Deps) { d.LogServers = servers },
-		metrics:  func(s *metrics.State) { s.MissingReplicas = servers.Missing },
+		metrics: func(s *metrics.State) {
+			s.MissingReplicas = servers.Missing
+			if n.server != nil && n.Config.Clustered() {
+				s.Leads = func() bool { return n.server.LeadsFleet(n.Store.Subjects()) }
+			}
+		},
 	}
 	if n.Config.Clustered() {
 		m.loops = append(m.loops, n.twin.await, func(ctx context.Context) error { return replicas.Watch(ctx, n.Store, n.nodeIDs, n.Log) })
