@@ -19,5 +19,12 @@ at 19s reply seat=s1 in=T1
 at 19.2s crash seat=s1 how=in-place for=1s
 at 21s write seat=s1 in=T1 times=3
 at 39s slow seat=s1 times=4 for=200ms
+at 40.4s write seat=s1 in=T1 times=1
 at 40.7s write seat=s1 in=T1 times=1
+at 41s write seat=s1 in=T1 times=1
+at 41.3s write seat=s1 in=T1 times=1
+at 41.6s write seat=s1 in=T1 times=1
+at 41.9s write seat=s1 in=T1 times=1
+at 42.2s write seat=s1 in=T1 times=1
+at 42.5s write seat=s1 in=T1 times=1
 at 44s reply seat=s1 in=T1 how=keep-agent
