@@ -187,6 +187,7 @@ func (s *search) byWords() []match {
 	}
 
 	s.unrank(s.found)
+
 	return s.found
 }
 
