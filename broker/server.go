@@ -110,6 +110,11 @@ func StartServer(ctx context.Context, cfg ServerConfig) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	if err := removeTemporaryBlocks(cfg.StoreDir); err != nil {
+		return nil, err
+	}
+
 	return cfg.start(ctx, false)
 }
 
