@@ -219,3 +219,5 @@ func Pacing(least, most time.Duration) func(time.Time) time.Duration {
 func StayRemote(j *JetStream) { j.stayRemote = true }
 
 func HearsLeader(j *JetStream, ask func() error) bool { return j.conn.hearsLeader(ask) }
+
+const MaxBlockRecords = maxBlockRecords

@@ -220,13 +220,12 @@ func (s *jsStream) Purge(ctx context.Context, filter string, below uint64) error
 	}
 
 	// With a filter, NATS loads every block that matches, even those above below, and holds up the stream meanwhile.
-	// TURNS has gigabytes of them. Without a filter, it drops only the first blocks. That is safe only up to a stored
-	// message: otherwise NATS moves the stream's sequence, or loses track of where an emptied block begins.
+	// TURNS has gigabytes of them. Without a filter, it drops only the first blocks.
 	if s.stream == events.StreamTurns && filter == s.filter() {
-		switch kept, err := s.Next(ctx, filter, below); {
+		switch kept, err := s.nextBeforeLastBlock(ctx, below); {
 		case err == nil:
 			filter = ""
-			below = kept.Seq
+			below = kept
 		case !errors.Is(err, events.ErrNotFound):
 			return err
 		}
@@ -237,6 +236,26 @@ func (s *jsStream) Purge(ctx context.Context, filter string, below uint64) error
 		Seq    uint64 `json:"seq"`
 	}{filter, below}
 	return s.js.ask(ctx, "STREAM.PURGE."+s.name, req, &struct{}{})
+}
+
+// maxBlockRecords is more than a block of NATS holds of TURNS: a block has at most 8 MiB, and a record over 256 bytes.
+const maxBlockRecords = (8 << 20) / 256
+
+// nextBeforeLastBlock returns the first stored sequence at or after from, or ErrNotFound if that may be in the last block.
+//
+// A purge without a filter must not empty the last block, even if it arrives after an erasure: NATS then loses track of
+// where the block begins, and the next purge can remove too much.
+func (s *jsStream) nextBeforeLastBlock(ctx context.Context, from uint64) (uint64, error) {
+	next, err := s.Next(ctx, s.filter(), from)
+	if err != nil {
+		return 0, err
+	}
+
+	if _, err := s.Next(ctx, s.filter(), next.Seq+maxBlockRecords); err != nil {
+		return 0, err
+	}
+
+	return next.Seq, nil
 }
 
 // Delete implements Stream. It leaves the bytes on disk, which is faster.
