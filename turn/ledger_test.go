@@ -69,6 +69,36 @@ func TestLedgerWithoutALeader(t *testing.T) {
 	})
 }
 
+// The ledger knows only ids (K1, K2), so whichever copy completes first stands for both.
+func TestRepeatRunsInPlaceOfFailedMail(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := fleetOf(t)
+		var completed []string
+		sit(t, f, &agent{do: func(_ context.Context, req turn.Request, _ turn.Calls) (turn.Reply, error) {
+			data := string(req.Events[0].Data)
+			if data == `{"n":1}` {
+				return turn.Reply{}, errors.New("not now")
+			}
+			completed = append(completed, data)
+
+			return turn.Reply{JSON: []byte(`{}`)}, nil
+		}})
+
+		send(t, f, "e1")
+		f.Advance(100 * time.Millisecond)
+
+		repeat := events.Mail{Handle: "dev", Mailbox: events.Inbox, ID: "e1", Type: events.TaskAssigned, Time: time.Now(), Data: []byte(`{"n":2}`)}
+		if _, err := f.Op.Send(t.Context(), repeat); err != nil {
+			t.Fatal(err)
+		}
+		f.Advance(time.Minute)
+
+		if got := skips(f); len(completed) != 1 || !slices.Equal(got, []string{"e1 already_completed"}) || waiting(t, f) > 0 {
+			t.Errorf("completed %q, skipped %q, or something waits", completed, got)
+		}
+	})
+}
+
 // TestNobodyWaitsForTheLedger proves that a seat which is let go, or handed over, while
 // its mail waits for a ledger without a leader is not kept for that: no turn has begun.
 func TestNobodyWaitsForTheLedger(t *testing.T) {

@@ -36,7 +36,7 @@ const usedIDQuery = `query Hint($handle: ID!, $id: ID!) {
   waitingMail(handle: $handle, first: 50) { edges { node { id } } }
 }`
 
-// whyNoTurn says why mail that is about to be sent will not get a turn; "" if no reason is known.
+// whyNoTurn says why mail that is about to be sent may not get a turn; "" if no reason is known.
 func whyNoTurn(ctx context.Context, cl *client.Client, handle string, f sendFlags) string {
 	if !events.Ledgered(f.mailType) {
 		return fmt.Sprintf("mail of type %q runs no turn and is parked; use --type %s, and put your own type into --data", f.mailType, events.ExternalNotification)
@@ -58,5 +58,11 @@ func whyNoTurn(ctx context.Context, cl *client.Client, handle string, f sendFlag
 	if got.Completion == nil && !slices.ContainsFunc(got.WaitingMail.Edges, func(e edge) bool { return e.Node.ID == f.id }) {
 		return ""
 	}
-	return fmt.Sprintf("this mail is skipped: %s already got mail with the id %s, and the result is that of the earlier mail; that is right if you repeat a command, but give new work a new --id", handle, plain.Text(f.id))
+
+	const advice = "that is right if you repeat a command, but give new work a new --id"
+	if got.Completion == nil { // failed mail returns behind newer mail, so either can complete the id
+		return fmt.Sprintf("%s has unfinished mail with the id %s: if that completes first, this mail is skipped; while it waits for a retry, this mail can run in its place; %s", handle, plain.Text(f.id), advice)
+	}
+
+	return fmt.Sprintf("this mail is skipped: %s already got mail with the id %s, and the result is that of the earlier mail; %s", handle, plain.Text(f.id), advice)
 }

@@ -18,7 +18,7 @@ func TestHints(t *testing.T) {
 		{"send show --id x --data 2 --wait -o jsonl", `"skipped":true`, "this mail is skipped"},
 		{"seat pause env --reason test", "", ""},
 		{"send env --id y", "sent", ""},
-		{"send env --id y", "sent", "this mail is skipped"},
+		{"send env --id y", "sent", "can run in its place"},
 		{"send show --type github.issue", "sent", "runs no turn"},
 		{"saga ls --seat shwo", "", "did you mean show?"},
 		{"fleet --timeout 1d --addr " + node.url + "/graphql", "READY", ""},

@@ -54,8 +54,8 @@ func (c *cli) sendCommand() *cobra.Command {
 		Use:   "send HANDLE",
 		Short: "send mail to a seat, and wait for the answer",
 		Long: `Sends mail to a seat's inbox. The mail is kept even if no node holds the seat now. If you
-send it again with the same --id, no second turn starts. A turn that a crash interrupts
-still runs again.
+send it again with the same --id, only one of the two is completed, and the other is
+skipped. A turn that a crash interrupts still runs again.
 
 --data is the content of the mail: JSON, @FILE, or - for stdin. --attach adds a file; a
 mail can have 10, of 20 MiB each.
