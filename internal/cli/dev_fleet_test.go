@@ -157,6 +157,20 @@ func awaitAlone(t *testing.T, p *running) {
 	})
 }
 
+// awaitOneLeader waits until the metrics of three nodes name one leader and two followers.
+func awaitOneLeader(t *testing.T, dir string) {
+	t.Helper()
+	fleettest.Eventually(t, fleetLimit, "one server says that it leads", func() bool {
+		var pages []byte
+		for i := 1; i <= 3; i++ {
+			_, page, _ := fleettest.Client(t, nodeAddr(t, dir, i)).Get(t.Context(), "/metrics")
+			pages = append(pages, page...)
+		}
+
+		return bytes.Count(pages, []byte("\ntenure_broker_leader 1\n")) == 1 && bytes.Count(pages, []byte("\ntenure_broker_leader 0\n")) == 2
+	})
+}
+
 // TestFleetLosesANode: thirty seats on three processes settle at ten each. One
 // is killed: by the log the others claim its seats within the TTL and two seconds
 // of their last renewals, mail is worked on, the history is legal. The command
@@ -173,6 +187,7 @@ func TestFleetLosesANode(t *testing.T) {
 	awaitSpread(t, even, p)
 	awaitSeen(t, p, even)
 	t.Logf("settled after %v", time.Since(began))
+	awaitOneLeader(t, dir)
 
 	began = time.Now()
 	killed := began
