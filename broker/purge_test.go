@@ -115,6 +115,20 @@ func TestPurgeOfAllTurnsAmongErasures(t *testing.T) {
 	}
 }
 
+func TestPurgeOfManyTurnsOnThreeServers(t *testing.T) {
+	t.Parallel()
+	store := natstest.R3(t).Store(0)
+	leveltest.Raise(t, store)
+	turns := store.Stream(events.StreamTurns)
+	stored := appendRecords(t, store, broker.MaxBlockRecords+20)
+
+	if err := turns.Purge(t.Context(), store.Subjects().Prefix()+".turns.>", stored[10]); err != nil {
+		t.Fatal(err)
+	}
+
+	holdsOnly(t, turns, stored[10:])
+}
+
 func watchPurges(t *testing.T, b *natstest.Brokers) *nats.Subscription {
 	t.Helper()
 

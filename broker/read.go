@@ -242,17 +242,24 @@ func (s *jsStream) Purge(ctx context.Context, filter string, below uint64) error
 const maxBlockRecords = (8 << 20) / 256
 
 // nextBeforeLastBlock returns the first stored sequence at or after from, or ErrNotFound if that may be in the last block.
+// It judges by the number of records alone, so a stream of few large ones is purged the slow way.
 //
 // A purge without a filter must not empty the last block, even if it arrives after an erasure: NATS then loses track of
 // where the block begins, and the next purge can remove too much.
 func (s *jsStream) nextBeforeLastBlock(ctx context.Context, from uint64) (uint64, error) {
+	info, err := s.Info(ctx)
+	if err != nil {
+		return 0, err
+	}
+
 	next, err := s.Next(ctx, s.filter(), from)
 	if err != nil {
 		return 0, err
 	}
 
-	if _, err := s.Next(ctx, s.filter(), next.Seq+maxBlockRecords); err != nil {
-		return 0, err
+	mostBefore := max(next.Seq, info.First) - info.First
+	if info.Messages <= mostBefore+maxBlockRecords {
+		return 0, events.ErrNotFound
 	}
 
 	return next.Seq, nil
