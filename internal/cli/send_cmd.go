@@ -93,7 +93,7 @@ runs a turn.`,
 
 func (f *sendFlags) addIDAndWait(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringVar(&f.id, "id", "", "event id; a repeat with the same id starts no second turn (default a new UUID)")
+	flags.StringVar(&f.id, "id", "", "event id; once it is completed, a repeat is skipped (default a new UUID)")
 	flags.DurationVar(&f.wait, "wait", 0, "wait for the completion: --wait for "+human(defaultWait)+", --wait=5m for another time")
 	flags.Lookup("wait").NoOptDefVal = defaultWait.String()
 	flags.BoolVar(&f.follow, "follow", false, "with --wait: wait through jobs and questions to other seats, for the last reply")
