@@ -83,6 +83,7 @@ func TestPurgeOfAllTurnsAmongErasures(t *testing.T) {
 		{appended: end, below: 4, unfiltered: true},
 		{erased: []uint64{5, 9, 10}, below: 9, unfiltered: true, killed: true},
 		{below: 20, unfiltered: true},
+		{erased: []uint64{30}, below: 20},
 		{below: 21},
 		{erased: []uint64{end - 1, end}, below: end - 1},
 		{appended: 3, below: end + 2, killed: true},
@@ -97,9 +98,8 @@ func TestPurgeOfAllTurnsAmongErasures(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		request, err := requests.NextMsg(time.Minute)
-		if err != nil || strings.Contains(string(request.Data), `"filter":""`) != c.unfiltered {
-			t.Fatalf("%+v: the purge took the other path, or none: %v", c, err)
+		if purgedUnfiltered(t, requests) != c.unfiltered {
+			t.Fatalf("%+v: the purge took the other path", c)
 		}
 
 		stored = slices.DeleteFunc(stored, func(seq uint64) bool { return seq < c.below || slices.Contains(c.erased, seq) })
@@ -117,13 +117,19 @@ func TestPurgeOfAllTurnsAmongErasures(t *testing.T) {
 
 func TestPurgeOfManyTurnsOnThreeServers(t *testing.T) {
 	t.Parallel()
-	store := natstest.R3(t).Store(0)
+	b := natstest.R3(t)
+	store := b.Store(0)
+	requests := watchPurges(t, b)
 	leveltest.Raise(t, store)
 	turns := store.Stream(events.StreamTurns)
 	stored := appendRecords(t, store, broker.MaxBlockRecords+20)
 
 	if err := turns.Purge(t.Context(), store.Subjects().Prefix()+".turns.>", stored[10]); err != nil {
 		t.Fatal(err)
+	}
+
+	if !purgedUnfiltered(t, requests) {
+		t.Error("the purge kept its filter")
 	}
 
 	holdsOnly(t, turns, stored[10:])
@@ -144,6 +150,17 @@ func watchPurges(t *testing.T, b *natstest.Brokers) *nats.Subscription {
 	}
 
 	return requests
+}
+
+func purgedUnfiltered(t *testing.T, requests *nats.Subscription) bool {
+	t.Helper()
+
+	request, err := requests.NextMsg(time.Minute)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	return strings.Contains(string(request.Data), `"filter":""`)
 }
 
 // appendRecords stores n messages in TURNS, and returns their sequences.
