@@ -106,7 +106,10 @@ func one(ctx context.Context, program, dir string, s Sizes, seats int) (f found,
 		return f, err
 	}
 	prefix := fmt.Sprintf("start/%d-seats/", seats)
-	f.figures = append(f.figures, seconds(prefix+"first", cold), seconds(prefix+"again", again))
+	restart := seconds(prefix+"again", again)
+	restart.Goal = 5
+	restart.AtMost = true
+	f.figures = append(f.figures, seconds(prefix+"first", cold), restart)
 	if f.idle, err = n.watch(ctx, fleet.Server(), s.Idle); err != nil {
 		return f, err
 	}
