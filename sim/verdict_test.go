@@ -36,6 +36,7 @@ func (w *world) verdict() []string {
 	for _, v := range report.Violations {
 		faults = append(faults, fmt.Sprintf("audit: %v", v))
 	}
+
 	return faults
 }
 
@@ -66,5 +67,6 @@ func (w *world) audited() audit.Report {
 			}
 		}
 	}
+
 	return auditor.Finish()
 }
