@@ -44,7 +44,8 @@ func (w *world) verdict() []string {
 // not in it, and what is said of the events before them holds for it alone. Of
 // CURSOR and MEMORIES it has all that was ever read, except takings that were erased open. The caller holds w.mu.
 func (w *world) audited() audit.Report {
-	auditor, fleet := audit.New(w.f.Subjects), w.f.Conn.Stream(events.StreamFleet)
+	auditor := audit.New(w.f.Subjects)
+	fleet := w.f.Conn.Stream(events.StreamFleet)
 	for _, msg := range w.history[events.StreamFleet] {
 		if _, err := fleet.Get(w.ctx, msg.Seq); err == nil {
 			auditor.Add(msg)
