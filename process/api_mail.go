@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
@@ -169,22 +170,48 @@ func (a answers) leaveOutDone(ctx context.Context, handle string, c *model.Inbox
 	if running > mostLooks { // some would be left, so the seat is shown as working either way
 		return
 	}
-	c.Open = slices.DeleteFunc(c.Open, func(o events.OpenMail) bool {
+
+	var done []uint64
+	for _, o := range c.Open {
 		if !o.Running || *looks == 0 {
-			return false
+			continue
 		}
+
 		*looks--
-		msg, err := a.n.mail.Next(ctx, handle, events.Inbox, o.Seq)
-		if errors.Is(err, events.ErrNotFound) || err == nil && msg.Seq != o.Seq {
-			return true // settled and purged since the cursor was read
+		if a.isDone(ctx, handle, o.Seq) {
+			done = append(done, o.Seq)
 		}
-		if err != nil {
-			return false
-		}
-		m, _ := events.DecodeMail(a.n.Store.Subjects(), msg)
-		_, done, err := a.n.shell.Completed(ctx, handle, m.ID)
-		return err == nil && done
-	})
+	}
+
+	if len(done) == 0 {
+		return
+	}
+
+	// Their earlier failures go too, or they would look final. That of other mail stays: it may be newer than the
+	// completion, since mail stays open until its reply is posted.
+	rest := aggregates.Cursor{CursorSnapshot: c.CursorSnapshot}.SettledAhead(done...)
+	ownFailure := slices.ContainsFunc(c.Failed.Seqs, func(seq uint64) bool { return slices.Contains(done, seq) })
+	if !ownFailure {
+		rest.Failed = c.Failed
+	}
+
+	c.CursorSnapshot = rest.CursorSnapshot
+}
+
+// isDone reports whether a message of the inbox is known to need no more turns.
+func (a answers) isDone(ctx context.Context, handle string, seq uint64) bool {
+	msg, err := a.n.mail.Next(ctx, handle, events.Inbox, seq)
+	if errors.Is(err, events.ErrNotFound) || err == nil && msg.Seq != seq {
+		return true // settled and purged since the cursor was read
+	}
+	if err != nil {
+		return false
+	}
+
+	m, _ := events.DecodeMail(a.n.Store.Subjects(), msg)
+	_, done, err := a.n.shell.Completed(ctx, handle, m.ID)
+
+	return err == nil && done
 }
 
 func (a answers) cursorOf(msg events.Message) (model.InboxCursor, error) {
