@@ -95,7 +95,7 @@ func (r *reading) fromHTML(source string, isXML bool) (string, error) {
 		return "", err
 	}
 
-	spellOut(page, r)
+	spellOut(page, styles, r)
 	styles.apply(page, r)
 	separate(page)
 	separateNumbers(page, r)

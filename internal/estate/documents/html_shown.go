@@ -27,7 +27,10 @@ func contentOf(page *html.Node, styles sheet, r *reading) *html.Node {
 		return page
 	}
 
-	if title := dom.FindFirstNode(page, named("h1")); title != nil && !dom.ContainsNode(content, named("h1")) {
+	isConcealed := func(n *html.Node) bool { return styles.has(n, concealed) }
+	titles := slices.DeleteFunc(outermost(page, func(n *html.Node) bool { return named("h1")(n) || isConcealed(n) }), isConcealed)
+	if len(titles) > 0 && !dom.ContainsNode(content, named("h1")) {
+		title := titles[0]
 		if named("header")(title.Parent) {
 			title = title.Parent
 		}
@@ -55,7 +58,7 @@ func contentOf(page *html.Node, styles sheet, r *reading) *html.Node {
 }
 
 // spellOut replaces icons and controls with their words, and reports what has none.
-func spellOut(page *html.Node, r *reading) {
+func spellOut(page *html.Node, styles sheet, r *reading) {
 	for _, n := range dom.FindAllNodes(page, named("iframe", "frame", "object", "embed", "canvas")) {
 		r.miss("what it embeds was not read", cmp.Or(attribute(n, "src"), attribute(n, "data"), n.Data))
 	}
@@ -76,6 +79,9 @@ func spellOut(page *html.Node, r *reading) {
 		words := wordsOf(n)
 		if n.Data == "img" && isUndescribed(n) {
 			r.miss(unreadPicture, "")
+		}
+		if words != "" && (isReplaced(n) || n.Data == "img") && styles.has(n, concealed) { // apply sees only elements with text
+			r.miss(hiddenText, words)
 		}
 
 		switch {

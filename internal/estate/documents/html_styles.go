@@ -161,15 +161,21 @@ func (s sheet) apply(page *html.Node, r *reading) {
 		}
 	}
 
-	for _, n := range outermost(page, func(n *html.Node) bool { return s.has(n, concealed) }) {
-		opens := opened[attribute(n, "id")] || attribute(n, "role") == "tabpanel" || attribute(n, "hidden") == "until-found"
-		takesNoColumn := named("td", "th")(n) && sheet{}.has(n, concealed) // a class often hides it only on small screens
+	takesNoColumn := func(n *html.Node) bool {
+		return named("td", "th")(n) && sheet{}.has(n, concealed) // a class often hides it only on small screens
+	}
+	for _, n := range outermost(page, takesNoColumn) {
+		r.miss("a hidden cell was left out", dom.CollectText(n))
+		dom.RemoveNode(n)
+	}
 
-		switch {
-		case takesNoColumn:
-			r.miss("a hidden cell was left out", dom.CollectText(n))
-			dom.RemoveNode(n)
-		case !opens && hasText(n):
+	staysHidden := func(n *html.Node) bool {
+		opens := opened[attribute(n, "id")] || attribute(n, "role") == "tabpanel" || attribute(n, "hidden") == "until-found"
+
+		return !opens && s.has(n, concealed)
+	}
+	for _, n := range outermost(page, staysHidden) {
+		if hasText(n) {
 			r.miss(hiddenText, dom.CollectText(n))
 			pad(n)
 		}

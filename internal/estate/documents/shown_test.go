@@ -118,6 +118,10 @@ func TestHTMLSaysWhatABrowserShows(t *testing.T) {
 		{`<p>a<!--#include file="rates.html" -->`, "a", "rates.html"},
 		{`<p>Write &lt;!-- a --&gt; or <code>{{ b }}</code>`, "Write <!-- a --> or `{{ b }}`"},
 		{"---\ntitle: Hire\n---\n<p>a{% comment %}b{% endcomment %} {{ rate }}", "# Hire\n\na {{ rate }}", "{{ rate }}"},
+		{`<dialog><h1>Sale</h1></dialog><h1>Hire</h1><main>Free</main>`, "# Hire\n\nFree"},
+		{`<div role=tabpanel hidden>Rates<p hidden>Staff only</div>`, "*", "Staff only"},
+		{`<div role=tabpanel hidden><table><tr><th>a<th>b<tr><td hidden>7<td>1<td>2`, "| a | b |\n|---|---|\n| 1 | 2 |", "hidden cell"},
+		{`<p>a<textarea hidden>Staff only</textarea>`, "*", "Staff only"},
 		{`<div id=app></div><script src=a></script>`, "", "script"},
 		{"<?xml version='1.0' encoding='windows-1250'?><p>Kask: 9 z\xb3", "Kask: 9 zł"},
 	} {
