@@ -162,6 +162,9 @@ func nameByRoles(page *html.Node) {
 		table.Data = "table"
 		for _, n := range parts {
 			n.Data = tagsByRole[attribute(n, "role")]
+			for _, span := range []string{"colspan", "rowspan"} {
+				n.Attr = append(n.Attr, html.Attribute{Key: span, Val: attribute(n, "aria-"+span)})
+			}
 		}
 	}
 }

@@ -169,8 +169,10 @@ func headerRows(rows []*html.Node) int {
 
 		cells := cellsOf(row)
 		namesGroup := row != rows[0] && (len(cells) == 1 || rows[0].Parent.Data == "thead")
+		// Its values may be empty, or pictures.
+		namesRow := row != rows[0] && len(cells) > 0 && cells[0].Data == "th" && cells[len(cells)-1].Data == "td"
 
-		return namesGroup || slices.ContainsFunc(cells, isValue)
+		return namesGroup || namesRow || slices.ContainsFunc(cells, isValue)
 	})
 	if body < 1 || body > maxHeaderRows {
 		return 1

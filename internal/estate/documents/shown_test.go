@@ -40,6 +40,7 @@ func TestCellsKeepTheirRowsAndColumns(t *testing.T) {
 		{`<tr><td>a<td class="hidden md:table-cell">1`, "| a | 1 |\n|---|---|", "may hide"},
 		{`<tr style="text-decoration:line-through"><td>a<td>1`, "| ~~a~~ | ~~1~~ |\n|---|---|"},
 		{`<thead><tr><th><th><tbody><tr><td>Bike<td>Day<tr><td>City<td>9`, "| Bike | Day |\n|---|---|\n| City | 9 |"},
+		{`<tr><th>Day<th>Hours<tr><th>Monday<td><tr><th>Tuesday<td>9-5`, "| Day | Hours |\n|---|---|\n| Monday |  |\n| Tuesday | 9-5 |"},
 		{`<tr><td>Menu<td><h1>Hire</h1>By the day`, "Menu\n\n# Hire\n\nBy the day"},
 	} {
 		checkReading(t, "a.html", "<table>"+c[0]+"</table>", c[1], c[2])
@@ -122,6 +123,7 @@ func TestHTMLSaysWhatABrowserShows(t *testing.T) {
 		{`<div role=tabpanel hidden>Rates<p hidden>Staff only</div>`, "*", "Staff only"},
 		{`<div role=tabpanel hidden><table><tr><th>a<th>b<tr><td hidden>7<td>1<td>2`, "| a | b |\n|---|---|\n| 1 | 2 |", "hidden cell"},
 		{`<p>a<textarea hidden>Staff only</textarea>`, "*", "Staff only"},
+		{`<div role=table><p role=row><u role=cell aria-colspan=2>a</u><u role=cell>9</u></div>`, "| a | a | 9 |\n|---|---|---|"},
 		{`<div id=app></div><script src=a></script>`, "", "script"},
 		{"<?xml version='1.0' encoding='windows-1250'?><p>Kask: 9 z\xb3", "Kask: 9 zł"},
 	} {
