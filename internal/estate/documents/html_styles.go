@@ -50,7 +50,10 @@ var (
 	// notAlways matches comments, and rules for some media only.
 	notAlways = regexp.MustCompile(`(?s)/\*.*?(?:\*/|$)|@[^{};]*\{(?:[^{}]*\{[^{}]*\})+[^{}]*\}`)
 	// subject matches the end of a selector, as selectorsOf spells it.
-	subject = regexp.MustCompile(`[\w-]*[.#]?[\w-]+$`)
+	subject = regexp.MustCompile(`[\pL\w-]*[.#]?[\pL\w-]+$`)
+	// narrowing matches what picks some of a subject's elements, whatever the reader does.
+	narrowing  = regexp.MustCompile(`(:(nth-|first-|last-|only-|not)[\w-]*(\([^()]*\))?|\[[^\[\]]*\])+$`)
+	leadingTag = regexp.MustCompile(`(^|[\s>+~])\w+`)
 )
 
 const hiddenText = "it may hide text, which the agent reads all the same"
@@ -92,8 +95,13 @@ func sheetOf(page *html.Node, r *reading) sheet {
 			}
 
 			for selector := range strings.SplitSeq(selectors[strings.LastIndex(selectors, ";")+1:], ",") {
-				selector = strings.TrimSpace(selector)
-				last := subject.FindString(pseudoElement.ReplaceAllString(selector, ""))
+				selector = leadingTag.ReplaceAllStringFunc(strings.TrimSpace(selector), strings.ToLower)
+				bare := pseudoElement.ReplaceAllString(selector, "")
+				if l&(struckOut|superscript) != 0 {
+					bare = narrowing.ReplaceAllString(bare, "")
+				}
+
+				last := subject.FindString(bare)
 				if i := strings.IndexAny(last, ".#"); i > 0 && last != selector { // it may follow another class
 					last = last[i:]
 				}

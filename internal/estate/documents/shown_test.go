@@ -124,6 +124,8 @@ func TestHTMLSaysWhatABrowserShows(t *testing.T) {
 		{`<div role=tabpanel hidden><table><tr><th>a<th>b<tr><td hidden>7<td>1<td>2`, "| a | b |\n|---|---|\n| 1 | 2 |", "hidden cell"},
 		{`<p>a<textarea hidden>Staff only</textarea>`, "*", "Staff only"},
 		{`<div role=table><p role=row><u role=cell aria-colspan=2>a</u><u role=cell>9</u></div>`, "| a | a | 9 |\n|---|---|---|"},
+		{`<style>.a u:first-child{text-decoration:line-through}</style><p class=a><u>12</u> <u>9</u>`, "12 9", "not applied"},
+		{`<style>U.früher{text-decoration:line-through}</style><u class=früher>12</u> 9`, "~~12~~ 9"},
 		{`<div id=app></div><script src=a></script>`, "", "script"},
 		{"<?xml version='1.0' encoding='windows-1250'?><p>Kask: 9 z\xb3", "Kask: 9 zł"},
 	} {
