@@ -178,10 +178,12 @@ var (
 
 // separate keeps apart what the converter would run together, such as a question and its answer.
 func separate(page *html.Node) {
-	for _, n := range dom.FindAllNodes(page, named("summary", "dt", "dd", "legend", "button", "label", "ol", "table")) {
+	for _, n := range dom.FindAllNodes(page, named("summary", "dt", "dd", "legend", "button", "label", "ol", "table", "center")) {
 		switch n.Data {
 		case "button", "label":
 			pad(n)
+		case "center":
+			n.Data = "div"
 		case "ol":
 			numberItems(n)
 		case "table":
@@ -221,7 +223,7 @@ func beginsLine(n *html.Node) bool {
 }
 
 // unmarked reports whether an element leaves no mark of its own in Markdown.
-func unmarked(n *html.Node) bool { return named("span", "font", "u", "small", "center")(n) }
+func unmarked(n *html.Node) bool { return named("span", "font", "u", "small")(n) }
 
 // checkSize refuses a page that would take the converter long.
 func checkSize(page *html.Node) error {

@@ -201,11 +201,14 @@ func separateNumbers(page *html.Node, r *reading) {
 
 // numberItems writes out the labels of a list that Markdown would count differently.
 func numberItems(list *html.Node) {
-	items := slices.DeleteFunc(dom.AllChildElements(list), func(n *html.Node) bool { return n.Data != "li" })
+	items := slices.DeleteFunc(outermost(list, named("li", "ol", "ul")), named("ol", "ul"))
 	kind := cmp.Or(attribute(list, "type"), "1")
 	_, reversed := dom.GetAttribute(list, "reversed")
 	jumps := slices.ContainsFunc(items, func(item *html.Node) bool { return attribute(item, "value") != "" || !hasText(item) })
-	if kind == "1" && !reversed && !jumps {
+	// The converter counts what stands before the first item as an item, and items within a wrapper as one.
+	hasLead := len(items) > 0 && (dom.FirstChildElement(list) != items[0] || list.FirstChild != items[0] && strings.TrimSpace(list.FirstChild.Data) != "")
+	isWrapped := slices.ContainsFunc(items, func(item *html.Node) bool { return item.Parent != list })
+	if kind == "1" && !reversed && !jumps && !hasLead && !isWrapped {
 		return
 	}
 

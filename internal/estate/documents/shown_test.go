@@ -126,6 +126,9 @@ func TestHTMLSaysWhatABrowserShows(t *testing.T) {
 		{`<div role=table><p role=row><u role=cell aria-colspan=2>a</u><u role=cell>9</u></div>`, "| a | a | 9 |\n|---|---|---|"},
 		{`<style>.a u:first-child{text-decoration:line-through}</style><p class=a><u>12</u> <u>9</u>`, "12 9", "not applied"},
 		{`<style>U.früher{text-decoration:line-through}</style><u class=früher>12</u> 9`, "~~12~~ 9"},
+		{`<center>12</center><center>50</center>`, "12\n\n50"},
+		{`<ol>Steps<li>a<li>b</ol>`, "- Steps\n- 1. a\n- 2. b"},
+		{`<ol><li>a</li><div><li>b<li>c</div></ol>`, "- 1. a\n  \n  2. b\n  \n  3. c"},
 		{`<div id=app></div><script src=a></script>`, "", "script"},
 		{"<?xml version='1.0' encoding='windows-1250'?><p>Kask: 9 z\xb3", "Kask: 9 zł"},
 	} {
