@@ -12,6 +12,8 @@ import (
 
 // This file spells out what a browser shows and the converter would drop or run together.
 
+const outsideMain = "text outside its <main> was left out"
+
 // contentOf returns the page's visible main elements, or all of it if it has none. It reports prose that it leaves out.
 func contentOf(page *html.Node, styles sheet, r *reading) *html.Node {
 	isMain := func(n *html.Node) bool { return named("main")(n) || attribute(n, "role") == "main" }
@@ -45,10 +47,17 @@ func contentOf(page *html.Node, styles sheet, r *reading) *html.Node {
 	})
 
 	const sentence = 30 // bytes; labels and the like are shorter
+
+	// Emphasis may cut a sentence into short texts.
+	for _, p := range outermost(page, named("p")) {
+		if words := strings.Join(strings.Fields(dom.CollectText(p)), " "); len(words) >= sentence {
+			r.miss(outsideMain, words)
+		}
+	}
 	for n := range page.Descendants() {
 		isProse := n.Type == html.TextNode && len(strings.TrimSpace(n.Data)) >= sentence
 		if isProse || named("td")(n) && hasText(n) {
-			r.miss("text outside its <main> was left out", dom.CollectText(n))
+			r.miss(outsideMain, dom.CollectText(n))
 
 			break
 		}
@@ -59,7 +68,7 @@ func contentOf(page *html.Node, styles sheet, r *reading) *html.Node {
 
 // spellOut replaces icons and controls with their words, and reports what has none.
 func spellOut(page *html.Node, styles sheet, r *reading) {
-	for _, n := range dom.FindAllNodes(page, named("iframe", "frame", "object", "embed", "canvas")) {
+	for _, n := range dom.FindAllNodes(page, named("iframe", "frame", "object", "embed", "canvas", "video", "audio")) {
 		r.miss("what it embeds was not read", cmp.Or(attribute(n, "src"), attribute(n, "data"), n.Data))
 	}
 	for _, n := range outermost(page, named("math")) {
@@ -107,6 +116,9 @@ func wordsOf(n *html.Node) string {
 		var all []string
 		for _, part := range outermost(n, named(tags...)) {
 			all = append(all, strings.TrimSpace(dom.CollectText(part)))
+			if group := part.Parent; group.Data == "optgroup" && dom.FirstChildElement(group) == part {
+				all[len(all)-1] = attribute(group, "label") + ": " + all[len(all)-1]
+			}
 			if _, selected := dom.GetAttribute(part, "selected"); selected {
 				all[len(all)-1] += " (selected)"
 			}

@@ -129,6 +129,9 @@ func TestHTMLSaysWhatABrowserShows(t *testing.T) {
 		{`<center>12</center><center>50</center>`, "12\n\n50"},
 		{`<ol>Steps<li>a<li>b</ol>`, "- Steps\n- 1. a\n- 2. b"},
 		{`<ol><li>a</li><div><li>b<li>c</div></ol>`, "- 1. a\n  \n  2. b\n  \n  3. c"},
+		{`<main>Hire</main><p>A deposit of <b>50 EUR</b> is due <i>before</i> you ride.`, "Hire", "A deposit"},
+		{`<p>Watch<video src=lock.mp4></video>`, "Watch", "lock.mp4"},
+		{`<select><optgroup label=Adults><option>9<option>12<optgroup label=Children><option>5</select>`, "Adults: 9 / 12 / Children: 5"},
 		{`<div id=app></div><script src=a></script>`, "", "script"},
 		{"<?xml version='1.0' encoding='windows-1250'?><p>Kask: 9 z\xb3", "Kask: 9 zł"},
 	} {
