@@ -147,8 +147,15 @@ func labelAround(n *html.Node) string {
 	if n.Type != html.ElementNode || n.Parent == nil || !named("span", "div", "i", "td", "th")(n.Parent) {
 		return ""
 	}
-	for sibling := range n.Parent.ChildNodes() {
-		if sibling != n && !isBlank(sibling) {
+
+	// Searching from the first child would pass the same blanks again for each element.
+	for next := n.NextSibling; next != nil; next = next.NextSibling {
+		if !isBlank(next) {
+			return ""
+		}
+	}
+	for prev := n.PrevSibling; prev != nil; prev = prev.PrevSibling {
+		if !isBlank(prev) {
 			return ""
 		}
 	}

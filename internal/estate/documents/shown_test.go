@@ -271,6 +271,7 @@ func BenchmarkReading(b *testing.B) {
 		{"prose.html", "", "<h2>Hire</h2><p>A bike costs <b>9 EUR</b> a <a href=a>day</a>."},
 		{"table.html", "<table>", "<tr><td>City<td colspan=2>9 EUR"},
 		{"comments.html", "", "Some words that stand alone. <!-- a --><script></script>"},
+		{"blanks.html", "<div>", " <input type=hidden><svg></svg>"},
 		{"prose.md", "", "## Hire\n\nA bike costs `9` EUR a [day](a). <!-- a -->\n\n"},
 		{"open.md", "", "<!-- {# <table> ` ``\n"},
 	} {
