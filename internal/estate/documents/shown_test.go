@@ -162,7 +162,7 @@ func TestElementsThatAreLeftOpenAreNotMultiplied(t *testing.T) {
 func TestCommentsAreNotPublished(t *testing.T) {
 	for _, comment := range []string{
 		"<!-- x\n\n`x -->", "{/* x */}", "{{/* x */}}", "{# x #}", "{#TODO x #}", "{#x#}", "{%- comment -%}x{%- endcomment -%}", "{% # x %}",
-		"{{< comment >}}x{{< /comment >}}", "{::comment}x{:/comment}", "[//]: # (x)", `[comment]: <> "x"`,
+		"{{< comment >}}x{{< /comment >}}", "{::comment}x{:/comment}", "[//]: # (x)", "[//]: #(x)", `[comment]: <> "x"`,
 	} {
 		checkReading(t, "a.md", "It`s a\n\n"+comment+"\n`b`", "It`s a\n\n\n`b`", "")
 
@@ -180,6 +180,7 @@ func TestCommentsAreNotPublished(t *testing.T) {
 	checkReading(t, "a.md", "<table><tr><th>Bike<th data-hidden>Margin</table>", "*", "may hide")
 	checkReading(t, "a.md", "<table><tr><th>Bike<th data-hidden>Margin"+strings.Repeat("<tr><td>City<td>40", 80)+"</table>", "*", "may hide")
 
+	checkReading(t, "a.md", "<table><td colspan=2>a<!-- </table> b --></table>", "<table><td colspan=2>a</table>", "stays in HTML")
 	checkReading(t, "a.md", "a <!-- b", "a <!-- b", "no end")
 	checkReading(t, "a.md", "a\n\n    <!-- b -->", "a", "looks like a comment")
 	checkReading(t, "a.md", "{% raw %}{# a #}<!-- b -->{% endraw %}", "{% raw %}{# a #}{% endraw %}", "")

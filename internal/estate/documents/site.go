@@ -77,7 +77,7 @@ func (r *reading) readMarkdown(source string, isMDX bool) {
 var (
 	// opening matches what begins code, a comment or a table in HTML, and an escaped character that therefore does not.
 	opening = regexp.MustCompile("(?i)\\\\[`<{\\\\]|`+|~~~+|<!--|<table[\\s>]|" +
-		`\{\{?-?\s*/\*|\{#-?(\s|\w+:?\s+\w+\s)|\{#[^{}\n]*#\}|\{%-?\s*raw\b|\{%-?\s*(comment\b|#)|\{\{[<%]\s*comment\s*[>%]|\{::comment|\[[^\[\]\n]{0,20}\]:[ \t]*(#|<>)[ \t]+["'(]`)
+		`\{\{?-?\s*/\*|\{#-?(\s|\w+:?\s+\w+\s)|\{#[^{}\n]*#\}|\{%-?\s*raw\b|\{%-?\s*(comment\b|#)|\{\{[<%]\s*comment\s*[>%]|\{::comment|\[[^\[\]\n]{0,20}\]:[ \t]*(#|<>)[ \t]*["'(]`)
 	// closings has the end of each kind of comment, by a pattern for its opening.
 	closings = []struct{ opening, closing *regexp.Regexp }{
 		{regexp.MustCompile(`^<!`), regexp.MustCompile(`-->`)},
@@ -249,7 +249,8 @@ func (r *reading) longTable(table string) string {
 		return ""
 	}
 
-	if !notOnlyHTML.MatchString(table) {
+	endsInComment := strings.LastIndex(table, "<!--") > strings.LastIndex(table, "-->") // the rest of that would be published
+	if !endsInComment && !notOnlyHTML.MatchString(table) {
 		if text, err := r.fromHTML(table, false); err == nil {
 			return "\n" + text
 		}
