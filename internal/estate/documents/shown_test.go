@@ -132,6 +132,8 @@ func TestHTMLSaysWhatABrowserShows(t *testing.T) {
 		{`<main>Hire</main><p>A deposit of <b>50 EUR</b> is due <i>before</i> you ride.`, "Hire", "A deposit"},
 		{`<p>Watch<video src=lock.mp4></video>`, "Watch", "lock.mp4"},
 		{`<select><optgroup label=Adults><option>9<option>12<optgroup label=Children><option>5</select>`, "Adults: 9 / 12 / Children: 5"},
+		{`<meta charset=unicode><p>Helmets are free.`, "Helmets are free."},
+		{`<meta charset=unheard-of><p>Helmets are free.`, "Helmets are free."},
 		{`<div id=app></div><script src=a></script>`, "", "script"},
 		{"<?xml version='1.0' encoding='windows-1250'?><p>Kask: 9 z\xb3", "Kask: 9 zł"},
 	} {

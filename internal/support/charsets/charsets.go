@@ -41,12 +41,19 @@ func OfHTML(data []byte) string {
 	head := htmlComment.ReplaceAll(data[:min(len(data), 2048)], nil)
 	for _, pattern := range ownLabels {
 		m := pattern.FindSubmatch(head)
-		if m != nil && !bytes.HasPrefix(bytes.ToLower(m[1]), []byte("utf-16")) { // it could not have been read if that were true
+		if m != nil && !isUTF16(string(m[1])) { // it could not have been read if that were true
 			return string(m[1])
 		}
 	}
 
 	return ""
+}
+
+// isUTF16 also knows the other labels of that encoding, such as Word's "unicode".
+func isUTF16(label string) bool {
+	name, _ := htmlindex.Name(encodingOf(label)) // "" for an unknown one
+
+	return strings.HasPrefix(name, "utf-16") || strings.HasPrefix(strings.ToLower(label), "utf-16")
 }
 
 // aliases has the labels that programs write and browsers do not know, without punctuation. Numbers are code pages.
