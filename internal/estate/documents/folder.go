@@ -71,6 +71,10 @@ func Open(dir, prefix string) (*Folder, error) {
 		case entries > maxFiles:
 			return fmt.Errorf("%s has more than %d files; sync its folders one by one, each to its own prefix", dir, maxFiles)
 		case hidden && entry.IsDir():
+			if strings.HasPrefix(entry.Name(), "...") { // it has the pages below one that is named like that
+				f.Documents = append(f.Documents, Document{Name: name, Skipped: hiddenByDots})
+			}
+
 			return fs.SkipDir
 		case strings.Count(name, "/") >= maxDepth || len(name) > maxName:
 			return fmt.Errorf("%s is more than %d folders deep, or has more than %d bytes; move it up", plain.Text(name), maxDepth, maxName)

@@ -237,6 +237,10 @@ func TestDraftsOfAnyFormatAreWithheld(t *testing.T) {
 	}
 }
 
+func TestAFolderThatIsHiddenByDotsIsReported(t *testing.T) {
+	newDesk(t, "...by-card/a.md", "a").sync(gently, "skipped ...by-card")
+}
+
 func TestEachSyncReportsWhatIsMissedAndKeepsPages(t *testing.T) {
 	d := newDesk(t, "a.html", "a<iframe src=b></iframe>")
 	d.sync(gently, "skipped a.html, created a.html")
