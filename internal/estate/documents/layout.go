@@ -80,7 +80,7 @@ func markdownOf(lines []line) string {
 		lastLevel = level
 	}
 
-	return strings.TrimLeft(strings.ReplaceAll(string(out), "\u00ad", "")+"\n", "\n")
+	return strings.TrimLeft(strings.ReplaceAll(string(out), softHyphen, "")+"\n", "\n")
 }
 
 var (

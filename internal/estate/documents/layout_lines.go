@@ -61,9 +61,13 @@ const (
 	wordGap  = 0.18
 	cellGap  = 0.9
 	sameLine = 0.65 // between baselines
+	nextLine = 1.1  // between baselines; the characters of vertical text are closer
+	centSize = 0.8  // digits that are smaller than this are no part of the number before them
 	minRise  = 0.15
 	markSize = 0.95 // raised text is smaller than this
 )
+
+const softHyphen = "\u00ad"
 
 func firstRune(text string) rune {
 	r, _ := utf8.DecodeRuneInString(text)
@@ -100,8 +104,8 @@ func beginsRow(row []piece, p piece) bool {
 	shift := math.Abs(last.baseline - p.baseline)
 
 	switch {
-	case p.follows == afterText:
-		return false
+	case p.follows == afterText: // PDFium can take a column of short cells for one vertical word
+		return p.turns == last.turns && shift > nextLine*size
 	case p.turns != last.turns:
 		return true
 	case p.follows == afterSpace || min(last.size, p.size) < markSize*size: // one may be the other's footnote mark
@@ -198,11 +202,14 @@ func spell(pieces []piece) string {
 	for i, p := range pieces {
 		raised := p.isRaisedAbove(base)
 		endsRaised := wasRaised && !raised && beginsWord(p.text)
-		if i > 0 && p.follows != afterText || endsRaised {
+		if i > 0 && (p.follows != afterText || !raised && p.isCentsOf(pieces[i-1])) || endsRaised {
 			b.WriteByte(' ')
 		}
 		if raised && !wasRaised {
 			b.WriteByte('^')
+		}
+		if p.text == softHyphen && p.hasRoomAfter(pieces[:i]) { // some fonts give every hyphen this name, even that in 2-4
+			p.text = "-"
 		}
 		b.WriteString(p.text)
 
@@ -213,6 +220,17 @@ func spell(pieces []piece) string {
 	}
 
 	return b.String()
+}
+
+func (p piece) isCentsOf(before piece) bool {
+	return p.isNumber() && before.isNumber() && p.size < centSize*before.size
+}
+
+// hasRoomAfter reports whether a piece has a width, and does not share it with the last of the pieces before it.
+func (p piece) hasRoomAfter(before []piece) bool {
+	least := wordGap * p.size
+
+	return p.length() > least && (len(before) == 0 || p.gapTo(before[len(before)-1].span) > -least)
 }
 
 func (p piece) isRaisedAbove(base piece) bool {

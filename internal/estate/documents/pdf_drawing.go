@@ -36,7 +36,8 @@ type shape struct {
 }
 
 // flaws returns what a drawing takes from the meaning of a page's text.
-func (d *drawing) flaws(pieces []piece, pageArea float64) map[flaw]bool {
+func (d *drawing) flaws(pieces []piece, page box) map[flaw]bool {
+	pageArea := page.area()
 	amount := 0
 	for _, p := range pieces {
 		amount += len(p.text)
@@ -47,6 +48,7 @@ func (d *drawing) flaws(pieces []piece, pageArea float64) map[flaw]bool {
 		covered += picture.area()
 	}
 
+	isCutOff := func(p piece) bool { return !p.isOn(page) }
 	scan := covered > pictureShare*pageArea
 	onlyCaption := scan && amount <= maxCaption
 	recognised := scan && d.invisible
@@ -59,7 +61,7 @@ func (d *drawing) flaws(pieces []piece, pageArea float64) map[flaw]bool {
 		mostlyPicture: onlyCaption,
 		unreadFigure:  !onlyCaption && !recognised && !crowded && slices.ContainsFunc(d.pictures, isFigure),
 		outlines:      d.outlines > outlineShare*pageArea,
-		invisibleText: d.invisible && !scan, // OCR lays invisible text over a scan
+		invisibleText: d.invisible && !scan || slices.ContainsFunc(pieces, isCutOff), // OCR lays invisible text over a scan
 		struckText:    !crowded && slices.ContainsFunc(pieces, d.strikes),
 		unexamined:    crowded || d.partial,
 	}
@@ -68,13 +70,18 @@ func (d *drawing) flaws(pieces []piece, pageArea float64) map[flaw]bool {
 // amountOn returns how many bytes of text stand on a picture.
 func amountOn(picture box, pieces []piece) (amount int) {
 	for _, p := range pieces {
-		at := picture.turned(p.turns)
-		if at.x.overlaps(p.span) && at.y.from < p.baseline && p.baseline < at.y.to {
+		if p.isOn(picture) {
 			amount += len(p.text)
 		}
 	}
 
 	return amount
+}
+
+func (p piece) isOn(b box) bool {
+	at := b.turned(p.turns)
+
+	return at.x.overlaps(p.span) && at.y.overlaps(span{p.baseline, p.baseline + p.size/2})
 }
 
 // strikes reports whether a line runs through a word. An underline is lower, and a background is thicker.
@@ -113,12 +120,12 @@ func (p loadedPage) drawingFlaws(pieces []piece) (map[flaw]bool, error) {
 		}
 	}
 
-	size, err := p.lib.GetPageSize(&requests.GetPageSize{Page: p.ref})
+	shown, err := p.lib.FPDF_GetPageBoundingBox(&requests.FPDF_GetPageBoundingBox{Page: p.ref})
 	if err != nil {
 		return nil, err
 	}
 
-	return d.flaws(pieces, size.Width*size.Height), nil
+	return d.flaws(pieces, boxOf(shown.Rect)), nil
 }
 
 // examine adds an object to d. groups has the matrices of the groups that it is in, from the outermost inwards.

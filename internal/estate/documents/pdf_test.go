@@ -18,6 +18,7 @@ import (
 )
 
 // A samplePDF has equal pages, which inherit their fonts: F is Helvetica, and U has glyphs that stand for no characters.
+// S calls its hyphen a soft one.
 type samplePDF struct {
 	content       string
 	page, catalog string // further entries
@@ -27,6 +28,7 @@ type samplePDF struct {
 
 func (s samplePDF) bytes() []byte {
 	const fonts = "/Resources<</XObject<</G 4 0 R>>/Font<</F<</Type/Font/Subtype/Type1/BaseFont/Helvetica/Encoding/WinAnsiEncoding>>" +
+		"/S<</Type/Font/Subtype/Type1/BaseFont/Helvetica/ToUnicode 9999 0 R>>" +
 		"/U<</Type/Font/Subtype/Type1/BaseFont/Helvetica/Encoding<</Differences[65/g1/g2]>>/FirstChar 65/LastChar 66/Widths[600 600]>>>>>>"
 	var kids, pages strings.Builder
 	for i := range s.morePages + 1 {
@@ -38,6 +40,7 @@ func (s samplePDF) bytes() []byte {
 	out = fmt.Appendf(out, "2 0 obj <</Type/Pages/MediaBox[0 0 800 800]%s/Kids[%s]/Count %d>> endobj\n", fonts, &kids, s.morePages+1)
 	out = fmt.Appendf(out, "3 0 obj <</Length %d>> stream\n%s\nendstream endobj\n", len(s.content), s.content)
 	out = fmt.Appendf(out, "4 0 obj <</Subtype/Form/BBox[0 0 80 14]%s/Length %d>> stream\n%s\nendstream endobj\n", fonts, len(s.appearance), s.appearance)
+	out = append(out, "9999 0 obj <</Length 35>> stream\n1 beginbfchar <2D> <00AD> endbfchar\nendstream endobj\n"...)
 
 	return fmt.Appendf(out, "%strailer <</Root 1 0 R>>\n", &pages)
 }
@@ -112,11 +115,18 @@ const (
 	drawImage = " 0 0 cm BI /W 1/H 1/BPC 8/CS/G ID x EI"
 )
 
+// fullPage has more text than a caption.
+var fullPage = drawRows(slices.Repeat([]string{strings.Repeat("Weekends ", 10)}, 4)...)
+
 var pdfCases = map[string]pdfCase{
-	"raised cents":    drawn(drawRows("A day costs 24"+raiseText+"50"+lowerText+"."), "A day costs 24^50.", ""),
-	"raised letter":   drawn(drawRows("Locks"+raiseText+"b"+lowerText+", too"), "Locks^b, too", ""),
-	"footnote":        drawn(drawRows(raiseText+"2"+lowerText+"7 days"), "^2 7 days", ""),
-	"lowered text":    drawn(drawRows("H) Tj /F 6 Tf -2 Ts (2"+lowerText+"O"), "H2O", ""),
+	"raised cents":  drawn(drawRows("A day costs 24"+raiseText+"50"+lowerText+"."), "A day costs 24^50.", ""),
+	"raised letter": drawn(drawRows("Locks"+raiseText+"b"+lowerText+", too"), "Locks^b, too", ""),
+	"footnote":      drawn(drawRows(raiseText+"2"+lowerText+"7 days"), "^2 7 days", ""),
+	"lowered text":  drawn(drawRows("H) Tj /F 6 Tf -2 Ts (2"+lowerText+"O"), "H2O", ""),
+	"small cents":   drawn(drawRows("A day costs 24) Tj /F 6 Tf (50"+lowerText+" EUR"), "A day costs 24 50 EUR", ""),
+	"short cells": drawn(drawRows("Bike", "Tandem", "Trailer")+drawRows("|Day", "|40", "|9")+drawRows("||Week", "||200", "||45"),
+		"Bike\nTandem\nTrailer\n\nDay\n40\n9\n\nWeek\n200\n45", ""),
+	"soft hyphens":    drawn("BT /S 10 Tf 40 700 Td (In 2-4 days at -5 C, by bi-) Tj 0 -14 Td (cycle) Tj ET", "In 2-4 days at -5 C, by bicycle", ""),
 	"divided word":    drawn(drawRows("Your bi-", "cycle."), "Your bicycle.", ""),
 	"address":         drawn(drawRows("Ask hire@city-", "bikes.example or lost-", "keys@b.example"), "Ask hire@city-bikes.example or lost-keys@b.example", ""),
 	"codes":           drawn(drawRows("Use RIDE-", "15 for a 3-", "day trip to Baden-", "Baden"), "Use RIDE-15 for a 3-day trip to Baden-Baden", ""),
@@ -176,8 +186,8 @@ var pdfCases = map[string]pdfCase{
 
 	"scans with a header": {samplePDF{content: drawRows("Rates") + "700 0 0 650" + drawImage, morePages: 2}, "", "much of page 1 and 2 later pages"},
 	"logo":                drawn(drawRows("Rates")+"90 0 0 90"+drawImage, "Rates", ""),
-	"screenshot":          drawn(drawRows(strings.Repeat("Weekends ", 40))+"400 0 0 200"+drawImage, "", "beside the text on page 1"),
-	"letter paper":        drawn("q 800 0 0 800"+drawImage+" Q "+drawRows(strings.Repeat("Weekends ", 40)), "", ""),
+	"screenshot":          drawn(fullPage+"400 0 0 200"+drawImage, "", "beside the text on page 1"),
+	"letter paper":        drawn("q 800 0 0 800"+drawImage+" Q "+fullPage, "", ""),
 	"half a character":    drawn(strings.Replace(drawFromLeft("a = b"), "0062", "D835", 1), "", "a font on page 1"),
 	"unknown glyphs":      drawn(drawRows("Rates ) Tj /U 10 Tf (ABBA"), "", "a font on page 1"),
 
@@ -193,8 +203,11 @@ var pdfCases = map[string]pdfCase{
 	"background":        drawn("q 0.9 g 39 698 30 11 re f Q "+drawRows("30 24"), "", ""),
 	"rule beside text":  drawn(drawRows("30")+"54 703 m 300 703 l S", "", ""),
 	"invisible":         drawn(drawRows("24 ) Tj 3 Tr (30"), "", "invisible text on page 1"),
+	"beside the page":   drawn(drawRows("24")+drawText(900, 600, "30"), "", "invisible text on page 1"),
+	"cropped":           {samplePDF{content: drawRows("24") + drawText(40, 100, "30"), page: "/CropBox[0 400 800 800]"}, "", "invisible text on page 1"},
+	"turned corner":     {samplePDF{content: "0 1 -1 0 1400 0 cm " + drawText(760, 20, "24"), page: "/MediaBox[1000 0 1400 800]/Rotate 90"}, "24", ""},
 	"invisible space":   drawn(drawRows("24) Tj 3 Tr ( "), "24", ""),
-	"scan after OCR":    drawn("3 Tr "+drawRows(strings.Repeat("Weekends ", 40))+"700 0 0 650"+drawImage, "", ""),
+	"scan after OCR":    drawn("3 Tr "+fullPage+"700 0 0 650"+drawImage, "", ""),
 }
 
 // pdfFolder returns a function that reads a file as the only document of a folder. PDFium starts only once.
