@@ -3,14 +3,17 @@ package documents
 import (
 	"archive/zip"
 	"bytes"
+	"cmp"
 	"encoding/xml"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 )
 
 const (
@@ -26,8 +29,11 @@ var beyondPandoc = map[string]string{
 	"txbxContent": "a text box", "chart": "a chart", "relIds": "a diagram", "OLEObject": "an embedded object", "altChunk": "an embedded document",
 	"checkBox": "a check box", "ddList": "a field of a form", "gridBefore": "a table with an indented row", "hMerge": "a merged cell",
 	"dstrike": "a double strikethrough", "fldSimple": "a field", "position": "raised or lowered text", "cr": "an old kind of line break",
-	"sym": "a character of a symbol font", "customXml": "text in custom XML",
+	"sym": "a character of a symbol font", "customXml": "text in custom XML", "ruby": "a phonetic guide", "ptab": "an alignment tab",
+	"dir": "text with a direction of its own", "bdo": "text with a direction of its own",
 }
+
+const lostNumbers = "automatic numbers such as 3.2 may be missing or shortened; sync it as a PDF instead"
 
 // plainLabel matches the labels of lists that pandoc keeps, such as "%1." or a bullet. It loses "%1.%2" and "Article %1".
 var plainLabel = regexp.MustCompile(`^(\(?%\d[.)]?|[^%]*)$`)
@@ -35,11 +41,27 @@ var plainLabel = regexp.MustCompile(`^(\(?%\d[.)]?|[^%]*)$`)
 // A wordInspector finds where pandoc's text would differ from what Word shows.
 type wordInspector struct {
 	*reading
-	paragraphs   int
-	hiddenStyles map[string]bool
-	bases        map[string]string
-	usedStyles   map[string]string // with some text that has each
+	paragraphs int
+	label      string // the words so far of a paragraph in a header or footer
+	traits     map[styleTrait]bool
+	bases      map[string]string
+	usedStyles map[string]string // with some text that has each
 }
+
+// A styleTrait is something that a style does to its text.
+type styleTrait struct {
+	style string
+	trait
+}
+
+type trait int
+
+const (
+	hidesText trait = iota
+	strikesText
+	makesHeading
+	numbersText // in at least one paragraph
+)
 
 // inspectWord reports what pandoc will miss. It refuses a file that is too large, or whose hidden text pandoc would publish.
 func (r *reading) inspectWord(data []byte) error {
@@ -48,7 +70,9 @@ func (r *reading) inspectWord(data []byte) error {
 		return errNotWord
 	}
 
-	w := wordInspector{reading: r, hiddenStyles: map[string]bool{directlyHidden: true}, bases: map[string]string{}, usedStyles: map[string]string{}}
+	w := wordInspector{reading: r, traits: map[styleTrait]bool{}, bases: map[string]string{}, usedStyles: map[string]string{}}
+	w.traits[styleTrait{directlyHidden, hidesText}] = true
+
 	room := uint64(maxWordXML)
 	for _, file := range archive.File {
 		if path.Dir(file.Name) != "word" || path.Ext(file.Name) != ".xml" || strings.HasPrefix(file.Name, "word/comments") {
@@ -67,24 +91,36 @@ func (r *reading) inspectWord(data []byte) error {
 	if w.paragraphs > maxWordParagraphs {
 		return fmt.Errorf("it has more than %d paragraphs and cells; divide it into several documents", maxWordParagraphs)
 	}
-	for style, text := range w.usedStyles {
-		if w.isHidden(style) {
+
+	return w.inspectStyles()
+}
+
+func (w *wordInspector) inspectStyles() error {
+	for _, style := range slices.Sorted(maps.Keys(w.usedStyles)) {
+		text := w.usedStyles[style]
+		if w.has(style, hidesText) {
 			return fmt.Errorf("it has hidden text, which the agent would read (%s); remove it with Word's Inspect Document", excerpt(text))
+		}
+		if w.has(style, strikesText) {
+			w.miss("text that a style strikes out may be read as if it still applied; delete it", text)
+		}
+		if w.has(style, makesHeading) && w.has(style, numbersText) {
+			w.miss(lostNumbers, "")
 		}
 	}
 
 	return nil
 }
 
-func (w *wordInspector) isHidden(style string) bool {
+func (w *wordInspector) has(style string, t trait) bool {
 	for range maxWordNesting { // styles can be based on each other
-		if style == "" || w.hiddenStyles[style] {
+		if style == "" || w.traits[styleTrait{style, t}] {
 			break
 		}
 		style = w.bases[style]
 	}
 
-	return w.hiddenStyles[style]
+	return style != "" && w.traits[styleTrait{style, t}]
 }
 
 // directlyHidden stands for the style of a run that is hidden by itself. No style has this name.
@@ -93,7 +129,7 @@ const directlyHidden = "\x00"
 // A wordElement is an element that is open.
 type wordElement struct {
 	name, styleID string
-	style         string // of a paragraph or a run
+	style         string // of a table, a paragraph or a run
 }
 
 func (w *wordInspector) inspectPart(file *zip.File) error {
@@ -119,7 +155,7 @@ func (w *wordInspector) inspectPart(file *zip.File) error {
 		case xml.EndElement:
 			open = open[:len(open)-1]
 		case xml.CharData:
-			if len(open) > 0 && open[len(open)-1].name == "t" {
+			if len(open) > 0 {
 				w.inspectText(open, strings.TrimSpace(string(t)))
 			}
 		}
@@ -137,37 +173,61 @@ func (w *wordInspector) inspectElement(open []wordElement, e xml.StartElement) {
 	owner := &open[len(open)-2] // properties lie within an element of their own
 	switch name := e.Name.Local; {
 	case name == "vanish" && owner.name == "style":
-		w.hiddenStyles[owner.styleID] = true
+		w.traits[styleTrait{owner.styleID, hidesText}] = true
+	case (name == "strike" || name == "dstrike") && owner.name == "style":
+		w.traits[styleTrait{owner.styleID, strikesText}] = true
+	case name == "name" && strings.HasPrefix(strings.ToLower(value), "heading "):
+		w.traits[styleTrait{open[len(open)-1].styleID, makesHeading}] = true
+	case name == "numId" && len(open) > 2:
+		numbered := open[len(open)-3] // a style or a paragraph
+		w.traits[styleTrait{cmp.Or(numbered.styleID, numbered.style), numbersText}] = true
 	case name == "p":
 		w.paragraphs++
+		w.label = ""
 	case name == "basedOn":
 		w.bases[open[len(open)-1].styleID] = value
 	case name == "vanish":
 		owner.style = directlyHidden
-	case (name == "rStyle" || name == "pStyle") && owner.style == "":
+	case (name == "rStyle" || name == "pStyle" || name == "tblStyle") && owner.style == "":
 		owner.style = value
 	case name == "lvlText" && !plainLabel.MatchString(value):
-		w.miss("automatic numbers such as 3.2 may be missing or shortened; sync it as a PDF instead", "")
-	case beyondPandoc[name] != "" && open[0].name == "document":
+		w.miss(lostNumbers, "")
+	case name == "textpath" && xmlAttribute(e, "string") != "":
+		w.miss("a watermark or WordArt was left out", xmlAttribute(e, "string"))
+	case beyondPandoc[name] != "" && slices.Contains([]string{"document", "footnotes", "endnotes"}, open[0].name):
 		w.miss("it has "+beyondPandoc[name]+", which may be missing or misread; sync it as a PDF instead", "")
 	}
 }
 
 func (w *wordInspector) inspectText(open []wordElement, text string) {
-	const pageLabel = 8 // bytes, as in "Page 12"
-
-	if open[0].name == "hdr" || open[0].name == "ftr" {
-		if len(text) > pageLabel {
-			w.miss("its headers and footers were left out", text)
+	switch name := open[len(open)-1].name; {
+	case name == "instrText" && strings.HasPrefix(text, "SEQ Table"): // pandoc gives the caption to the next table, or drops it
+		w.miss("it has a table's caption, which may be missing or misplaced; sync it as a PDF instead", "")
+	case name != "t" || text == "":
+	case open[0].name == "hdr" || open[0].name == "ftr":
+		w.inspectLabel(text)
+	default:
+		for _, e := range open {
+			if e.style != "" {
+				w.usedStyles[e.style] = text
+			}
 		}
-
-		return
 	}
+}
 
-	for _, e := range open {
-		if text != "" && e.style != "" {
-			w.usedStyles[e.style] = text
-		}
+// inspectLabel reports a header or footer that is more than a page's number. Word divides text into runs wherever it was edited.
+func (w *wordInspector) inspectLabel(run string) {
+	const (
+		pageLabel = 8  // bytes, as in "Page 12"
+		pageWords = 14 // bytes, as in "Seite 1 von 2" without its numbers
+	)
+
+	if len(run) > pageLabel || strings.ContainsFunc(run, unicode.IsLetter) {
+		w.label += run + " "
+	}
+	if len(run) > pageLabel || len(w.label) > pageWords {
+		w.miss("its headers and footers were left out", w.label)
+		w.label = ""
 	}
 }
 

@@ -82,6 +82,43 @@ func TestWordFilesAreRead(t *testing.T) {
 	}
 }
 
+func TestWhatPandocLosesIsReported(t *testing.T) {
+	const (
+		number = `<w:numPr><w:numId w:val="1"/></w:numPr>`
+		styles = `<w:style w:styleId="old"><w:rPr><w:strike/></w:rPr></w:style><w:style w:styleId="h"><w:name w:val="heading 1"/></w:style>` +
+			`<w:style w:styleId="clause"><w:basedOn w:val="h"/><w:pPr>` + number + "</w:pPr></w:style>"
+	)
+
+	styled := func(style, properties string) string {
+		return docx(`<w:p><w:pPr><w:pStyle w:val="`+style+`"/>`+properties+"</w:pPr>"+wordRun("", "Hire")+"</w:p>", "styles", styles)
+	}
+	footer := func(runs ...string) string {
+		return docx("", "ftr", "<w:p>"+wordRun("", strings.Join(runs, "</w:t></w:r><w:r><w:t>"))+"</w:p>")
+	}
+
+	for i, c := range []struct{ file, want string }{
+		{styled("old", ""), "strikes out"},
+		{styled("h", number), "automatic numbers"},
+		{styled("clause", ""), "automatic numbers"},
+		{styled("h", ""), ""},
+		{styled("list", number), ""},
+		{docx("<w:p><w:pPr>"+number+`</w:pPr></w:p><w:p><w:pPr><w:pStyle w:val="h"/></w:pPr>`+wordRun("", "Hire")+"</w:p>", "styles", styles), ""},
+		{footer("Valid ", "until ", "31 May"), "Valid until 31 May"},
+		{footer("Seite ", "12", " von ", "30"), ""},
+		{docx("", "hdr", `<w:p><w:pict><w:textpath string="VOID"/></w:pict></w:p>`), "VOID"},
+		{docx("", "footnotes", "<w:footnote><w:p><w:fldSimple/></w:p></w:footnote>"), "a field"},
+		{docx("<w:p><w:r><w:instrText> SEQ Table </w:instrText></w:r></w:p>"), "caption"},
+		{docx("<w:p><w:r><w:ruby/></w:r></w:p>"), "phonetic"},
+		{docx("<w:p><w:r><w:ptab/></w:r></w:p>"), "tab"},
+		{docx(`<w:p><w:dir w:val="ltr"/></w:p>`), "direction"},
+	} {
+		missed, err := documents.InspectWord(c.file)
+		if err != nil || !strings.Contains(missed, c.want) || c.want == "" && missed != "" {
+			t.Errorf("%d: got %q and %v, want %q", i, missed, err, c.want)
+		}
+	}
+}
+
 func TestWordFilesSayWhatToInstall(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	checkReading(t, "a.docx", docx(wordParagraph("Hire")), "", "install pandoc")
@@ -105,6 +142,7 @@ func TestHiddenTextInWordIsRefused(t *testing.T) {
 		"<w:p>" + wordRun("<w:vanish/>", "Staff") + "</w:p>",
 		"<w:p>" + wordRun(`<w:rStyle w:val="b"/>`, "Staff") + "</w:p>",
 		`<w:p><w:pPr><w:pStyle w:val="a"/></w:pPr>` + wordRun("", "Staff") + "</w:p>",
+		`<w:tbl><w:tblPr><w:tblStyle w:val="a"/></w:tblPr><w:tr><w:tc>` + wordParagraph("Staff") + "</w:tc></w:tr></w:tbl>",
 	} {
 		if _, err := documents.InspectWord(docx(body, "styles", styles)); !strings.Contains(fmt.Sprint(err), "hidden text") {
 			t.Errorf("%s: got %v", body, err)
