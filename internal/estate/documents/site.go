@@ -249,8 +249,7 @@ func (r *reading) longTable(table string) string {
 		return ""
 	}
 
-	endsInComment := strings.LastIndex(table, "<!--") > strings.LastIndex(table, "-->") // the rest of that would be published
-	if !endsInComment && !notOnlyHTML.MatchString(table) {
+	if !notOnlyHTML.MatchString(table) && strings.LastIndex(table, "<!--") <= strings.LastIndex(table, "-->") { // its end is in no comment
 		if text, err := r.fromHTML(table, false); err == nil {
 			return "\n" + text
 		}
