@@ -69,6 +69,7 @@ const (
 	unreadFigure    flaw = "a picture beside the text on %s was not read; if it has words that matter, put them into the text"
 	struckText      flaw = "text with a line through it on %s was read as if it still applied; delete it, or save it as HTML"
 	invisibleText   flaw = "invisible text on %s was read with the rest; check it, or export the document without it"
+	layeredText     flaw = "text in a layer on %s was read, though the layer may be hidden; check it, or export the document without layers"
 	unexamined      flaw = "it draws too much to check %s for scans and for struck-out or invisible text; check that, or divide the document"
 	unknownGlyphs   flaw = "a font on %s does not say what its characters mean; export it with another font, or run ocrmypdf --force-ocr"
 	doubtfulSpaces  flaw = "Arabic or Hebrew words with vowel signs on %s may have been split; check them, or save it as HTML"

@@ -26,7 +26,10 @@ type drawing struct {
 	pictures  []box
 	outlines  float64 // the area of shapes that may be letters
 	shapes    []shape
-	invisible bool // some text is neither filled nor outlined
+	texts     int  // objects with text
+	invisible bool // some text is in the invisible mode, which OCR uses
+	unpainted bool // some text is transparent, or only clips
+	layered   bool // some text is in a layer; PDFium does not say whether that is switched on
 	partial   bool // not all objects were examined
 }
 
@@ -61,7 +64,8 @@ func (d *drawing) flaws(pieces []piece, page box) map[flaw]bool {
 		mostlyPicture: onlyCaption,
 		unreadFigure:  !onlyCaption && !recognised && !crowded && slices.ContainsFunc(d.pictures, isFigure),
 		outlines:      d.outlines > outlineShare*pageArea,
-		invisibleText: d.invisible && !scan || slices.ContainsFunc(pieces, isCutOff), // OCR lays invisible text over a scan
+		invisibleText: d.invisible && !scan || d.unpainted || slices.ContainsFunc(pieces, isCutOff), // OCR lays invisible text over a scan
+		layeredText:   d.layered,
 		struckText:    !crowded && slices.ContainsFunc(pieces, d.strikes),
 		unexamined:    crowded || d.partial,
 	}
@@ -140,12 +144,6 @@ func (p loadedPage) examine(d *drawing, object references.FPDF_PAGEOBJECT, group
 	if kind.Type == enums.FPDF_PAGEOBJ_FORM {
 		return p.examineGroup(d, object, groups)
 	}
-	if kind.Type == enums.FPDF_PAGEOBJ_TEXT {
-		mode, err := p.lib.FPDFTextObj_GetTextRenderMode(&requests.FPDFTextObj_GetTextRenderMode{PageObject: object})
-		if err != nil || mode.TextRenderMode != enums.FPDF_TEXTRENDERMODE_INVISIBLE {
-			return err
-		}
-	}
 
 	bounds, err := p.lib.FPDFPageObj_GetBounds(&requests.FPDFPageObj_GetBounds{PageObject: object})
 	if err != nil {
@@ -156,7 +154,9 @@ func (p loadedPage) examine(d *drawing, object references.FPDF_PAGEOBJECT, group
 
 	switch kind.Type {
 	case enums.FPDF_PAGEOBJ_TEXT:
-		d.invisible = d.invisible || area > 0 // a space has none
+		if area > 0 { // a space has none
+			return p.examineText(d, object)
+		}
 	case enums.FPDF_PAGEOBJ_IMAGE:
 		d.pictures = append(d.pictures, at)
 	case enums.FPDF_PAGEOBJ_PATH:
@@ -184,6 +184,7 @@ func (p loadedPage) examineGroup(d *drawing, group references.FPDF_PAGEOBJECT, g
 		return err
 	}
 
+	textsBefore := d.texts
 	groups = append(groups, placed.Matrix)
 	for i := 0; i < count.Count && !d.partial; i++ {
 		inner, err := p.lib.FPDFFormObj_GetObject(&requests.FPDFFormObj_GetObject{PageObject: group, Index: uint64(i)})
@@ -195,7 +196,14 @@ func (p loadedPage) examineGroup(d *drawing, group references.FPDF_PAGEOBJECT, g
 		}
 	}
 
-	return nil
+	if d.texts == textsBefore {
+		return nil
+	}
+
+	// PDFium does not hand a group's transparency and layer down to its text.
+	d.unpainted = d.unpainted || p.hasClearFill(group)
+
+	return p.examineMarks(d, group)
 }
 
 // onPage returns where a rectangle in nested groups is drawn. It is exact for groups that are turned by quarters.

@@ -18,7 +18,7 @@ import (
 )
 
 // A samplePDF has equal pages, which inherit their fonts: F is Helvetica, and U has glyphs that stand for no characters.
-// S calls its hyphen a soft one.
+// S calls its hyphen a soft one. The state T makes fills transparent, and L is a layer.
 type samplePDF struct {
 	content       string
 	page, catalog string // further entries
@@ -27,7 +27,8 @@ type samplePDF struct {
 }
 
 func (s samplePDF) bytes() []byte {
-	const fonts = "/Resources<</XObject<</G 4 0 R>>/Font<</F<</Type/Font/Subtype/Type1/BaseFont/Helvetica/Encoding/WinAnsiEncoding>>" +
+	const fonts = "/Resources<</ExtGState<</T<</ca 0>>>>/Properties<</L<</Type/OCG/Name(Old)>>>>" +
+		"/XObject<</G 4 0 R>>/Font<</F<</Type/Font/Subtype/Type1/BaseFont/Helvetica/Encoding/WinAnsiEncoding>>" +
 		"/S<</Type/Font/Subtype/Type1/BaseFont/Helvetica/ToUnicode 9999 0 R>>" +
 		"/U<</Type/Font/Subtype/Type1/BaseFont/Helvetica/Encoding<</Differences[65/g1/g2]>>/FirstChar 65/LastChar 66/Widths[600 600]>>>>>>"
 	var kids, pages strings.Builder
@@ -208,6 +209,15 @@ var pdfCases = map[string]pdfCase{
 	"turned corner":     {samplePDF{content: "0 1 -1 0 1400 0 cm " + drawText(760, 20, "24"), page: "/MediaBox[1000 0 1400 800]/Rotate 90"}, "24", ""},
 	"invisible space":   drawn(drawRows("24) Tj 3 Tr ( "), "24", ""),
 	"scan after OCR":    drawn("3 Tr "+fullPage+"700 0 0 650"+drawImage, "", ""),
+
+	"transparent":              drawn(drawRows("24 ) Tj /T gs (30"), "", "invisible text on page 1"),
+	"transparent on a picture": drawn("q 800 0 0 800"+drawImage+" Q /T gs "+fullPage, "", "invisible text on page 1"),
+	"transparent group":        {samplePDF{content: "/T gs /G Do", appearance: drawText(2, 3, "30")}, "", "invisible text on page 1"},
+	"hollow letters":           drawn("/T gs 2 Tr "+drawRows("24"), "24", ""),
+	"clipping text":            drawn(drawRows("24 ) Tj 7 Tr (30"), "", "invisible text on page 1"),
+	"layer":                    drawn("/OC/L BDC /P BMC "+drawRows("30")+"EMC EMC", "", "layer on page 1"),
+	"group in a layer":         {samplePDF{content: "/OC/L BDC /G Do EMC", appearance: drawText(2, 3, "30")}, "", "layer on page 1"},
+	"layer without text":       {samplePDF{content: drawRows("24") + "/OC/L BDC /G Do EMC", appearance: "2 6 m 13 6 l S"}, "24", ""},
 }
 
 // pdfFolder returns a function that reads a file as the only document of a folder. PDFium starts only once.
