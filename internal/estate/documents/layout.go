@@ -86,6 +86,7 @@ func markdownOf(lines []line) string {
 var (
 	looksLikeMarkup = regexp.MustCompile("^(#+ |~~~|```)")
 	finalHyphen     = regexp.MustCompile(`[\pL\pN]([-\x{2010}\x{ad}])$`)
+	closingDash     = regexp.MustCompile(`\pN[.,]\pN{2}[-\x{2010}]$`) // as in the refund 5,00-
 	firstSyllables  = regexp.MustCompile(`^\pP*(\pL+['’])?\pL\p{Ll}+.$`)
 	lastSyllables   = regexp.MustCompile(`^\p{Ll}{2,}(['’]\p{Ll}+)?\pP*(\^.*)?$`)
 )
@@ -101,6 +102,10 @@ func hyphenBetween(above, below line) (hyphen string, dividesWord bool) {
 	}
 
 	after, _, _ := strings.Cut(below.text(), " ")
+	if closingDash.MatchString(before) && !unicode.IsLower(firstRune(after)) { // joined, two amounts would be a range
+		return "", false
+	}
+
 	dividesWord = firstSyllables.MatchString(before) && lastSyllables.MatchString(after)
 	tableRows := len(above.cells) > 1 && len(below.cells) > 1
 	if tableRows && !below.cells[0].overlaps(above.cells[len(above.cells)-1].span) { // the next word is in another column

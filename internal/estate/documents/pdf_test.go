@@ -131,6 +131,8 @@ var pdfCases = map[string]pdfCase{
 	"divided word":    drawn(drawRows("Your bi-", "cycle."), "Your bicycle.", ""),
 	"address":         drawn(drawRows("Ask hire@city-", "bikes.example or lost-", "keys@b.example"), "Ask hire@city-bikes.example or lost-keys@b.example", ""),
 	"codes":           drawn(drawRows("Use RIDE-", "15 for a 3-", "day trip to Baden-", "Baden"), "Use RIDE-15 for a 3-day trip to Baden-Baden", ""),
+	"refund":          rowByRow("", "5,00-", "12", "2.50-", "Helmet"),
+	"range":           drawn(drawRows("In 2-", "4 days on a 1.50-", "metre bike"), "In 2-4 days on a 1.50-metre bike", ""),
 	"hyphen in a row": rowByRow("", "tandem|on week-", "trailer|daily"),
 	"number sign":     drawn(drawRows("# of bikes"), `\# of bikes`, ""),
 
