@@ -9,8 +9,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
+	"syscall"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/support/platform"
 )
 
 // Limits of pandoc.
@@ -66,6 +70,11 @@ func runPandoc(ctx context.Context, program string, data []byte) (string, error)
 		"--from=docx", "--to=html", "--template="+template, "--wrap=none", "--track-changes=accept", "--quiet")
 	cmd.Stdin = bytes.NewReader(data)
 	cmd.WaitDelay = time.Second
+
+	// Only this process keeps pandoc's time limit, so pandoc must not outlive it.
+	cmd.SysProcAttr = platform.KillWithParent(&syscall.SysProcAttr{})
+	runtime.LockOSThread() // the signal is tied to the thread
+	defer runtime.UnlockOSThread()
 
 	out, err := cmd.StdoutPipe()
 	if err != nil {

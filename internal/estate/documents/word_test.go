@@ -3,13 +3,17 @@ package documents_test
 import (
 	"archive/zip"
 	"fmt"
+	"io"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
 
 	"github.com/seat-tenure/tenure/internal/estate/documents"
+	"github.com/seat-tenure/tenure/internal/support/platform"
 )
 
 // docx returns a Word file. more has the names of other parts and their content in turn.
@@ -122,6 +126,39 @@ func TestWhatPandocLosesIsReported(t *testing.T) {
 func TestWordFilesSayWhatToInstall(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	checkReading(t, "a.docx", docx(wordParagraph("Hire")), "", "install pandoc")
+}
+
+// A stand-in for pandoc kills the copy of this test that started it, and says so if it lives on.
+func TestPandocEndsWithItsParent(t *testing.T) {
+	const script = "#!/bin/sh\necho started >&3\nkill -KILL $PPID\nwhile kill -0 $PPID; do :; done\necho survived >&3\n"
+
+	if platform.Portable {
+		t.Skip("it needs parent-death signals")
+	}
+	if os.Getenv("START_PANDOC") != "" {
+		_, _, err := documents.TextOf("a.docx", docx(wordParagraph("Hire")))
+		t.Fatal("it was not killed:", err)
+	}
+
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "pandoc"), []byte(script), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	r, w, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+
+	parent := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
+	parent.Env = append(os.Environ(), "START_PANDOC=1", "PATH="+dir, "TMPDIR="+dir)
+	parent.ExtraFiles = []*os.File{w}
+	out, _ := parent.CombinedOutput()
+	_ = w.Close()
+
+	if said, err := io.ReadAll(r); string(said) != "started\n" {
+		t.Errorf("pandoc said %q (%v), and its parent %q", said, err, out)
+	}
 }
 
 // The fuzzer writes the XML, since it could hardly change an archive without damaging it.
