@@ -1,7 +1,6 @@
 package documents
 
 import (
-	"encoding/json"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,7 +12,6 @@ import (
 // templates: it leaves out what a site would not publish, and reports what a site would add.
 
 var (
-	draftKey       = regexp.MustCompile(`(?im)^["']?(draft["']?\s*[:=]\s*["']?(true|yes|on)|publish(ed)?["']?\s*[:=]\s*["']?(false|no|off)|status["']?\s*[:=]\s*["']?draft)["']?[ \t]*(#|$)`)
 	restrictingKey = regexp.MustCompile(`(?im)^((hidden|unlisted|private|headless|\s+draft)\s*[:=]\s*true|(publish|expiry)_?date\s*[:=]).*`)
 	hiddenElement  = regexp.MustCompile(`<\w+[^<>]*(\shidden(\s+[\w:-]+)*\s*(=|/?>)|display\W+none).*|%%(?s:.*?)%%|\{\s*//.*`) // or a comment of Obsidian or MDX
 	hiddenColumn   = regexp.MustCompile(`<th\b[^<>]*\sdata-hidden\b.*`)                                                        // of GitBook
@@ -29,18 +27,6 @@ func withoutPreamble(source string) string {
 	}
 
 	return source
-}
-
-// isDraft reports whether the front matter tells a site not to publish the document.
-func isDraft(name, source string) bool {
-	_, size := records.FrontMatter(source)
-
-	var inJSON struct{ Draft bool }
-	if strings.HasPrefix(source, "{") && formatOf(name) != plainFormat {
-		_ = json.NewDecoder(strings.NewReader(source)).Decode(&inJSON) // else it is no front matter
-	}
-
-	return draftKey.MatchString(source[:size]) || inJSON.Draft
 }
 
 func (r *reading) checkFrontMatter(front string) {

@@ -1,0 +1,10 @@
+package documents_test
+
+import "testing"
+
+func TestDraftsBetweenBracesAreWithheld(t *testing.T) {
+	checkReading(t, "a.md", "---\n{draft: true}\n---\na", "", "")
+	checkReading(t, "a.md", "---\n{title: Bo's, draft: true, by: 'Al'}\n---\na", "", "")
+	checkReading(t, "a.html", "---json\n{\n  \"title\": \"A\",\n  \"draft\": true\n}\n---\na", "", "")
+	checkReading(t, "a.md", "---\n{title: \"a, draft: true\", draft: false}\n---\na", "---\n{title: \"a, draft: true\", draft: false}\n---\na", "")
+}
