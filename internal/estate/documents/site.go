@@ -181,8 +181,13 @@ func (r *reading) codeLength(before, mark, rest string) int {
 	isFence := len(mark) >= 3 && !strings.Contains(info, mark[:1]) && lineStart.MatchString(before)
 
 	if isFence {
+		isQuoted := strings.Contains(before, ">")
 		size := 0
 		for line := range strings.Lines(rest) {
+			if isQuoted && size > 0 && !strings.HasPrefix(strings.TrimSpace(line), ">") { // the code ends with its quote
+				return size
+			}
+
 			size += len(line)
 			if fence := strings.Trim(line, " \t>\n"); strings.HasPrefix(fence, mark) && strings.Trim(fence, mark[:1]) == "" {
 				return size

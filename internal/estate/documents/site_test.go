@@ -8,3 +8,8 @@ func TestDraftsBetweenBracesAreWithheld(t *testing.T) {
 	checkReading(t, "a.html", "---json\n{\n  \"title\": \"A\",\n  \"draft\": true\n}\n---\na", "", "")
 	checkReading(t, "a.md", "---\n{title: \"a, draft: true\", draft: false}\n---\na", "---\n{title: \"a, draft: true\", draft: false}\n---\na", "")
 }
+
+func TestCodeEndsWithItsQuote(t *testing.T) {
+	checkReading(t, "a.md", "> ```\n> <!-- a -->\n\n<!-- b -->\n\n> ```\n> c", "> ```\n> <!-- a -->\n\n\n\n> ```\n> c", "no end")
+	checkReading(t, "a.md", "> ```\n> a\n\n<!-- b -->c", "> ```\n> a\n\nc", "")
+}
