@@ -67,7 +67,7 @@ var (
 	// closings has the end of each kind of comment, by a pattern for its opening.
 	closings = []struct{ opening, closing *regexp.Regexp }{
 		{regexp.MustCompile(`^<!`), regexp.MustCompile(`-->`)},
-		{regexp.MustCompile(`^\[`), regexp.MustCompile(`(?m)["')][ \t]*$|\n$`)},
+		{regexp.MustCompile(`^\[`), regexp.MustCompile(`(?m)["')][.,;!]?[ \t]*$|\n$`)},
 		{regexp.MustCompile(`\*$`), regexp.MustCompile(`\*/\s*-?\}\}?`)},
 		{regexp.MustCompile(`^\{#`), regexp.MustCompile(`#\}`)},
 		{regexp.MustCompile(`#$`), regexp.MustCompile(`%\}`)},
@@ -114,7 +114,7 @@ func (r *reading) withoutComments(source string) (text, prose string) {
 				rawUntil = at + len(body)
 			}
 			both(mark)
-		case mark[0] == '{' && at < rawUntil: // the site shows it as it is
+		case mark[0] == '{' && at < rawUntil, mark[0] == '[' && !lineStart.MatchString(before): // the site shows it as it is
 			both(mark)
 		case mark[0] == '`' || mark[0] == '~':
 			at += r.codeLength(before, mark, source[at:])
@@ -169,7 +169,8 @@ func closingOf(mark string) *regexp.Regexp {
 func (r *reading) checkComment(before, comment string) {
 	mayBeCode := strings.HasPrefix(before, "    ") || strings.HasPrefix(before, "\t")
 	mayBeProse := strings.TrimSpace(before) != "" && strings.Contains(comment, "\n\n")
-	if mayBeCode || mayBeProse {
+	endsInProse := comment[0] == '[' && !strings.ContainsAny(comment[len(strings.TrimRight(comment, " \t"))-1:], `"')`)
+	if mayBeCode || mayBeProse || endsInProse {
 		r.miss("what looks like a comment was left out; if it is an example, put it between backticks", comment)
 	}
 }

@@ -13,3 +13,9 @@ func TestCodeEndsWithItsQuote(t *testing.T) {
 	checkReading(t, "a.md", "> ```\n> <!-- a -->\n\n<!-- b -->\n\n> ```\n> c", "> ```\n> <!-- a -->\n\n\n\n> ```\n> c", "no end")
 	checkReading(t, "a.md", "> ```\n> a\n\n<!-- b -->c", "> ```\n> a\n\nc", "")
 }
+
+func TestTextAroundALinkThatIsACommentIsKeptOrReported(t *testing.T) {
+	checkReading(t, "a.md", "[//]: # (note).\nLocks are free.", "Locks are free.", "looks like a comment")
+	checkReading(t, "a.md", "[//]: # (note) Locks\nare free.\n\na", "a", "looks like a comment")
+	checkReading(t, "a.md", "See [a]:#(b) here\nand there", "See [a]:#(b) here\nand there", "")
+}
