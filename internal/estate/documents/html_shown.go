@@ -75,6 +75,12 @@ func spellOut(page *html.Node, styles sheet, r *reading) {
 		r.miss("a formula has lost its layout", dom.CollectText(n))
 	}
 
+	for _, n := range outermost(page, func(n *html.Node) bool { return named("option", "optgroup")(n) && styles.has(n, concealed) }) {
+		if _, selected := dom.GetAttribute(n, "selected"); !selected && hasText(n) { // a closed list shows the selected one
+			r.miss(hiddenText, dom.CollectText(n))
+		}
+	}
+
 	for _, cell := range dom.FindAllNodes(page, named("td", "th")) {
 		icon := dom.FindFirstNode(cell, isIcon)
 		hasWords := func(n *html.Node) bool { return wordsOf(n) != "" }

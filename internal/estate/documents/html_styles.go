@@ -18,6 +18,7 @@ const (
 	concealed
 	notStruck
 	generated // text that a style adds
+	faded     // hidden, or only at the start of an animation
 	decimal
 	lowerAlpha
 	upperAlpha
@@ -41,6 +42,7 @@ var (
 		upperAlpha:  regexp.MustCompile(`list-style[^;]*upper-(alpha|latin)`),
 		lowerRoman:  regexp.MustCompile(`list-style[^;]*lower-roman`),
 		upperRoman:  regexp.MustCompile(`list-style[^;]*upper-roman`),
+		faded:       regexp.MustCompile(`(^|[\s;])opacity\s*:\s*0(\.0*)?%?\s*(;|!|$)`),
 		superscript: regexp.MustCompile(`vertical-align\s*:\s*super`),
 		concealed:   regexp.MustCompile(`display\s*:\s*none|(^|[\s;])visibility\s*:\s*hidden`),
 	}
@@ -54,6 +56,8 @@ var (
 	// narrowing matches what picks some of a subject's elements, whatever the reader does.
 	narrowing  = regexp.MustCompile(`(:(nth-|first-|last-|only-|not)[\w-]*(\([^()]*\))?|\[[^\[\]]*\])+$`)
 	leadingTag = regexp.MustCompile(`(^|[\s>+~])\w+`)
+	// byAttribute matches the end of a selector that picks by an attribute, with the bracket and the name.
+	byAttribute = regexp.MustCompile(`(\[[\w-]+)[^\[\]]*\]$`)
 )
 
 const hiddenText = "it may hide text, which the agent reads all the same"
@@ -80,6 +84,11 @@ func sheetOf(page *html.Node, r *reading) sheet {
 		for _, name := range selectorsOf(n) {
 			used[name] = true
 		}
+		for _, a := range n.Attr {
+			if n.FirstChild != nil && a.Key != "hidden" { // apply knows that one
+				used["["+a.Key] = true
+			}
+		}
 	}
 
 	for _, style := range dom.FindAllNodes(page, named("style")) {
@@ -101,6 +110,10 @@ func sheetOf(page *html.Node, r *reading) sheet {
 					bare = narrowing.ReplaceAllString(bare, "")
 				}
 
+				if m := byAttribute.FindStringSubmatch(selector); m != nil && l&(concealed|faded) != 0 && used[strings.ToLower(m[1])] {
+					r.miss(hiddenText, selector)
+				}
+
 				last := subject.FindString(bare)
 				if i := strings.IndexAny(last, ".#"); i > 0 && last != selector { // it may follow another class
 					last = last[i:]
@@ -118,7 +131,7 @@ func sheetOf(page *html.Node, r *reading) sheet {
 					r.miss("a style may give a list other labels than 1, 2, 3; use <ol type=a>", selector)
 				case l&(struckOut|superscript) != 0:
 					r.miss("a style that strikes out or raises text was not applied; use <del> or <sup>", selector)
-				case l&concealed != 0 && strings.ContainsAny(last, ".#"):
+				case l&(concealed|faded) != 0 && strings.ContainsAny(last, ".#"):
 					r.miss(hiddenText, selector)
 				}
 			}
@@ -164,7 +177,7 @@ func (s sheet) has(n *html.Node, wanted look) bool {
 func (s sheet) apply(page *html.Node, r *reading) {
 	opened := map[string]bool{}
 	for n := range page.Descendants() {
-		for id := range strings.FieldsSeq(attribute(n, "aria-controls")) {
+		for id := range strings.FieldsSeq(attribute(n, "aria-controls") + " " + attribute(n, "popovertarget")) {
 			opened[id] = true
 		}
 	}
@@ -177,15 +190,25 @@ func (s sheet) apply(page *html.Node, r *reading) {
 		dom.RemoveNode(n)
 	}
 
+	opens := func(n *html.Node) bool {
+		return opened[attribute(n, "id")] || attribute(n, "role") == "tabpanel" || attribute(n, "hidden") == "until-found"
+	}
 	staysHidden := func(n *html.Node) bool {
-		opens := opened[attribute(n, "id")] || attribute(n, "role") == "tabpanel" || attribute(n, "hidden") == "until-found"
+		_, isPopover := dom.GetAttribute(n, "popover")
 
-		return !opens && s.has(n, concealed)
+		return !opens(n) && (isPopover || s.has(n, concealed))
 	}
 	for _, n := range outermost(page, staysHidden) {
 		if hasText(n) {
 			r.miss(hiddenText, dom.CollectText(n))
 			pad(n)
+		}
+	}
+
+	// These get no blanks, since an animation may fade a word in letter by letter.
+	for _, n := range outermost(page, func(n *html.Node) bool { return !opens(n) && s.has(n, faded) }) {
+		if hasText(n) {
+			r.miss(hiddenText, dom.CollectText(n))
 		}
 	}
 

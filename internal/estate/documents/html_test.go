@@ -1,0 +1,15 @@
+package documents_test
+
+import "testing"
+
+func TestMoreWaysToHideTextAreReported(t *testing.T) {
+	checkReading(t, "a.html", "<style>[data-staff]{display:none}</style><p data-staff>a", "a", "[data-staff]")
+	checkReading(t, "a.html", "<style>[hidden],[data-b],input[type=radio]{display:none}</style><p>a<input type=radio>", "*", "")
+	checkReading(t, "a.html", "<style>.a{opacity:0}</style><main class=a>Staff</main>", "Staff", "may hide")
+	checkReading(t, "a.html", `<p>B<span style="opacity: 0;">ike</span>`, "Bike", "may hide")
+	checkReading(t, "a.html", "<style>@keyframes a{from{opacity:0}}p{opacity:0.5}</style><p>a", "a", "")
+	checkReading(t, "a.html", "<p popover>Staff", "Staff", "may hide")
+	checkReading(t, "a.html", "<button popovertarget=a>When?</button><p id=a popover>Now", "*", "")
+	checkReading(t, "a.html", "<select><option>9<option hidden>Staff</select>", "*", "Staff")
+	checkReading(t, "a.html", "<select><option hidden selected>Choose<option>9</select>", "*", "")
+}
