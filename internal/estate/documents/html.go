@@ -98,7 +98,7 @@ func (r *reading) fromHTML(source string, isXML bool) (string, error) {
 	spellOut(page, styles, r)
 	styles.apply(page, r)
 	separate(page)
-	separateNumbers(page, r)
+	separateNumbers(page, styles, r)
 	joinTexts(page)
 	escape(page)
 
@@ -178,6 +178,16 @@ var (
 
 // separate keeps apart what the converter would run together, such as a question and its answer.
 func separate(page *html.Node) {
+	for _, pre := range outermost(page, named("pre")) { // in it, the converter begins a line only for a div or a br
+		for _, n := range dom.FindAllNodes(pre, named("td", "th", "tr", "p", "li")) {
+			if !named("td", "th")(n) {
+				n.Data = "div"
+			} else if n.NextSibling != nil {
+				n.AppendChild(textNode(" "))
+			}
+		}
+	}
+
 	for _, n := range dom.FindAllNodes(page, named("summary", "dt", "dd", "legend", "button", "label", "ol", "table", "center")) {
 		switch n.Data {
 		case "button", "label":

@@ -185,7 +185,7 @@ func valueOf(input *html.Node) string {
 }
 
 // separateNumbers keeps digits apart that only the styles of their elements tell apart, such as a price and its cents.
-func separateNumbers(page *html.Node, r *reading) {
+func separateNumbers(page *html.Node, styles sheet, r *reading) {
 	const digits = "0123456789"
 
 	differ := func(a, b *html.Node) bool {
@@ -196,19 +196,24 @@ func separateNumbers(page *html.Node, r *reading) {
 	}
 
 	var last *html.Node // a text of this line that ends with a digit
+	var parted bool     // whether a style may have ended the line since
 	var visit func(*html.Node)
 	visit = func(n *html.Node) {
 		if n.Type == html.TextNode && n.Data != "" {
-			if last != nil && strings.ContainsAny(n.Data[:1], digits) && differ(last.Parent, n.Parent) {
+			if last != nil && strings.ContainsAny(n.Data[:1], digits) && (parted || differ(last.Parent, n.Parent)) {
 				n.Data = " " + n.Data
 				r.miss("digits in different styles were read as two numbers", last.Data[strings.LastIndex(last.Data, " ")+1:]+n.Data)
 			}
 
 			last = nil
+			parted = false
 			if strings.ContainsAny(n.Data[len(n.Data)-1:], digits) {
 				last = n
 			}
 		}
+
+		isLine := n.Type == html.ElementNode && styles.has(n, ownLine)
+		parted = parted || isLine
 
 		breaks := dom.NameIsBlockNode(dom.NodeName(n)) || named("br", "td", "th", "caption", "code")(n)
 		if breaks {
@@ -217,6 +222,8 @@ func separateNumbers(page *html.Node, r *reading) {
 		for child := n.FirstChild; child != nil && !named("pre", "code")(n); child = child.NextSibling {
 			visit(child)
 		}
+
+		parted = parted || isLine
 		if breaks {
 			last = nil
 		}

@@ -19,6 +19,7 @@ const (
 	notStruck
 	generated // text that a style adds
 	faded     // hidden, or only at the start of an animation
+	ownLine   // it may stand on a line of its own
 	decimal
 	lowerAlpha
 	upperAlpha
@@ -43,6 +44,7 @@ var (
 		lowerRoman:  regexp.MustCompile(`list-style[^;]*lower-roman`),
 		upperRoman:  regexp.MustCompile(`list-style[^;]*upper-roman`),
 		faded:       regexp.MustCompile(`(^|[\s;])opacity\s*:\s*0(\.0*)?%?\s*(;|!|$)`),
+		ownLine:     regexp.MustCompile(`display\s*:\s*(block|flex|grid|list-item|table)`),
 		superscript: regexp.MustCompile(`vertical-align\s*:\s*super`),
 		concealed:   regexp.MustCompile(`display\s*:\s*none|(^|[\s;])visibility\s*:\s*hidden`),
 	}
@@ -117,6 +119,10 @@ func sheetOf(page *html.Node, r *reading) sheet {
 				last := subject.FindString(bare)
 				if i := strings.IndexAny(last, ".#"); i > 0 && last != selector { // it may follow another class
 					last = last[i:]
+				}
+
+				if l&ownLine != 0 && used[last] && !pseudoElement.MatchString(selector) { // what follows from it is reported
+					s[last] |= ownLine
 				}
 
 				isUsual := slices.Contains([]string{"del", "s", "strike", "sup"}, last)

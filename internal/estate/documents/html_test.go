@@ -13,3 +13,9 @@ func TestMoreWaysToHideTextAreReported(t *testing.T) {
 	checkReading(t, "a.html", "<select><option>9<option hidden>Staff</select>", "*", "Staff")
 	checkReading(t, "a.html", "<select><option hidden selected>Choose<option>9</select>", "*", "")
 }
+
+func TestDigitsOfOtherLinesOrCellsStayApart(t *testing.T) {
+	checkReading(t, "a.html", `<span style="display:block">12</span><span style="display:block">50</span>`, "12 50", "two numbers")
+	checkReading(t, "a.html", "<style>.a span{display:block}</style><p class=a><span><u>12</u></span><span><u>50</u></span>", "12 50", "two numbers")
+	checkReading(t, "a.html", "<pre>a<table><tr><td>12<td>50<tr><td>1<td>2</table></pre>", "```\na\n12 50\n1 2\n```", "")
+}
