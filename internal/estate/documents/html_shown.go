@@ -233,6 +233,10 @@ func separateNumbers(page *html.Node, styles sheet, r *reading) {
 
 // numberItems writes out the labels of a list that Markdown would count differently.
 func numberItems(list *html.Node) {
+	if start := leadingNumber.FindString(attribute(list, "start")); start != "" { // the converter takes only a bare number
+		list.Attr = slices.Insert(list.Attr, 0, html.Attribute{Key: "start", Val: start})
+	}
+
 	items := slices.DeleteFunc(outermost(list, named("li", "ol", "ul")), named("ol", "ul"))
 	kind := cmp.Or(attribute(list, "type"), "1")
 	_, reversed := dom.GetAttribute(list, "reversed")

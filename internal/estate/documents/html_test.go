@@ -19,3 +19,8 @@ func TestDigitsOfOtherLinesOrCellsStayApart(t *testing.T) {
 	checkReading(t, "a.html", "<style>.a span{display:block}</style><p class=a><span><u>12</u></span><span><u>50</u></span>", "12 50", "two numbers")
 	checkReading(t, "a.html", "<pre>a<table><tr><td>12<td>50<tr><td>1<td>2</table></pre>", "```\na\n12 50\n1 2\n```", "")
 }
+
+func TestAListStartsWhereABrowserStartsIt(t *testing.T) {
+	checkReading(t, "a.html", `<ol start=" 5"><li>a<li>b</ol>`, "5. a\n6. b", "")
+	checkReading(t, "a.html", `<ol start="5." type=a><li>a</ol>`, "- e. a", "")
+}
