@@ -263,5 +263,8 @@ func strikeOut(n *html.Node) {
 		if words := strings.TrimSpace(inner.Data); inner.Type == html.TextNode && words != "" {
 			inner.Data = strings.Replace(inner.Data, words, "~~"+words+"~~", 1)
 		}
+		if alt := attribute(inner, "alt"); alt != "" && named("img")(inner) {
+			inner.Attr = slices.Insert(inner.Attr, 0, html.Attribute{Key: "alt", Val: "~~" + alt + "~~"})
+		}
 	}
 }

@@ -24,3 +24,7 @@ func TestAListStartsWhereABrowserStartsIt(t *testing.T) {
 	checkReading(t, "a.html", `<ol start=" 5"><li>a<li>b</ol>`, "5. a\n6. b", "")
 	checkReading(t, "a.html", `<ol start="5." type=a><li>a</ol>`, "- e. a", "")
 }
+
+func TestAPictureIsStruckOutToo(t *testing.T) {
+	checkReading(t, "a.html", `<del><img src=a alt="12 EUR"></del> 9 EUR`, "![~~12 EUR~~](a) 9 EUR", "")
+}
