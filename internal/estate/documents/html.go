@@ -39,7 +39,10 @@ func (r *reading) readHTML(source string, isXML bool) error {
 	}
 
 	var ignored reading // what looks like a comment now is text that the page shows
-	published, prose := ignored.withoutComments(text)
+
+	// The parser has dropped those of HTML. A NUL, which no text has, keeps the ones that were escaped.
+	published, prose := ignored.withoutComments(strings.ReplaceAll(text, "<!--", "<\x00!--"))
+	published = strings.ReplaceAll(published, "\x00", "")
 	r.reportTemplates(serverInclude.FindString(source), prose)
 
 	r.text = text

@@ -28,3 +28,7 @@ func TestAListStartsWhereABrowserStartsIt(t *testing.T) {
 func TestAPictureIsStruckOutToo(t *testing.T) {
 	checkReading(t, "a.html", `<del><img src=a alt="12 EUR"></del> 9 EUR`, "![~~12 EUR~~](a) 9 EUR", "")
 }
+
+func TestAnEscapedCommentIsText(t *testing.T) {
+	checkReading(t, "a.html", "---\na: b\n---\n<p>Write &lt;!-- a --&gt;{# b #}", "Write <!-- a -->", "")
+}
