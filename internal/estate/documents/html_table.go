@@ -162,6 +162,7 @@ func cellsOf(row *html.Node) []*html.Node { return outermost(row, named("td", "t
 // headerRows returns how many rows name the columns. Markdown needs at least one.
 func headerRows(rows []*html.Node) int {
 	isValue := func(cell *html.Node) bool { return cell.Data == "td" && hasText(cell) }
+	hasGroups := len(rows) > 0 && slices.ContainsFunc(cellsOf(rows[0]), func(cell *html.Node) bool { return spanOf(cell, "colspan") > 1 })
 	body := slices.IndexFunc(rows, func(row *html.Node) bool {
 		if row.Parent.Data == "thead" {
 			return false
@@ -169,10 +170,11 @@ func headerRows(rows []*html.Node) int {
 
 		cells := cellsOf(row)
 		namesGroup := row != rows[0] && (len(cells) == 1 || rows[0].Parent.Data == "thead")
-		// Its values may be empty, or pictures.
+		// Its values may be empty, or pictures. Below a group of columns, several names are those of the columns.
+		namesColumns := hasGroups && len(cells) > 1 && cells[1].Data == "th"
 		namesRow := row != rows[0] && len(cells) > 0 && cells[0].Data == "th" && cells[len(cells)-1].Data == "td"
 
-		return namesGroup || namesRow || slices.ContainsFunc(cells, isValue)
+		return namesGroup || namesRow && !namesColumns || slices.ContainsFunc(cells, isValue)
 	})
 	if body < 1 || body > maxHeaderRows {
 		return 1

@@ -32,3 +32,7 @@ func TestAPictureIsStruckOutToo(t *testing.T) {
 func TestAnEscapedCommentIsText(t *testing.T) {
 	checkReading(t, "a.html", "---\na: b\n---\n<p>Write &lt;!-- a --&gt;{# b #}", "Write <!-- a -->", "")
 }
+
+func TestAHeaderMayEndWithAnEmptyCell(t *testing.T) {
+	checkReading(t, "a.html", "<table><tr><th colspan=2>June<td><tr><th>Day<th>Week<td><tr><td>9<td>40<td>a", "| June: Day | June: Week |  |\n|---|---|---|\n| 9 | 40 | a |", "")
+}
