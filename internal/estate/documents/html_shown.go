@@ -122,7 +122,7 @@ func wordsOf(n *html.Node) string {
 		var all []string
 		for _, part := range outermost(n, named(tags...)) {
 			all = append(all, strings.TrimSpace(dom.CollectText(part)))
-			if group := part.Parent; group.Data == "optgroup" && dom.FirstChildElement(group) == part {
+			if group := part.Parent; group.Data == "optgroup" && attribute(group, "label") != "" && dom.FirstChildElement(group) == part {
 				all[len(all)-1] = attribute(group, "label") + ": " + all[len(all)-1]
 			}
 			if _, selected := dom.GetAttribute(part, "selected"); selected {

@@ -36,3 +36,7 @@ func TestAnEscapedCommentIsText(t *testing.T) {
 func TestAHeaderMayEndWithAnEmptyCell(t *testing.T) {
 	checkReading(t, "a.html", "<table><tr><th colspan=2>June<td><tr><th>Day<th>Week<td><tr><td>9<td>40<td>a", "| June: Day | June: Week |  |\n|---|---|---|\n| 9 | 40 | a |", "")
 }
+
+func TestAGroupOfOptionsNeedsNoLabel(t *testing.T) {
+	checkReading(t, "a.html", "<select><optgroup><option>9</select>", "9", "")
+}
