@@ -41,16 +41,20 @@ func (p loadedPage) pieces() ([]piece, error) {
 	if err := c.load(count.Count); err != nil {
 		return nil, err
 	}
+	if err := c.loadBoxes(); err != nil {
+		return nil, err
+	}
 
 	return c.pieces()
 }
 
-// pageChars asks PDFium where the characters of a page stand. Each call costs microseconds, so it asks only about the
-// ends of a word, and about the font only at a height that it has not met.
+// pageChars asks PDFium where the characters of a page stand. Each call costs microseconds, so it asks about the font
+// only at a height that it has not met.
 type pageChars struct {
 	lib   pdfium.Pdfium
 	ref   references.FPDF_TEXTPAGE
-	chars []rune // by PDFium's index; the second half of a surrogate pair is noChar
+	chars []rune                  // by PDFium's index; the second half of a surrogate pair is noChar
+	boxes []structs.FPDF_FS_RECTF // by the same index
 
 	turns  int            // of the character that was measured last
 	styles map[span]style // of the characters with those turns, by their bottom and top
@@ -92,7 +96,29 @@ func (c *pageChars) load(count int) error {
 	return nil
 }
 
+func (c *pageChars) loadBoxes() error {
+	c.boxes = make([]structs.FPDF_FS_RECTF, len(c.chars))
+	for i, char := range c.chars {
+		if char == noChar || unicode.IsSpace(char) {
+			continue
+		}
+
+		loose, err := c.lib.FPDFText_GetLooseCharBox(&requests.FPDFText_GetLooseCharBox{TextPage: c.ref, Index: i})
+		if err != nil {
+			return err
+		}
+		c.boxes[i] = loose.Rect
+	}
+
+	return nil
+}
+
 func (c *pageChars) pieces() (pieces []piece, _ error) {
+	followsSpace, err := c.narrowSpaces()
+	if err != nil {
+		return nil, err
+	}
+
 	before := afterBreak
 	word := 0
 
@@ -105,8 +131,12 @@ func (c *pageChars) pieces() (pieces []piece, _ error) {
 			before = max(before, afterSpace)
 		default:
 			first := i
-			for i+1 < len(c.chars) && sameRun(char, c.chars[i+1]) {
+			for i+1 < len(c.chars) && sameRun(char, c.chars[i+1]) && !followsSpace[i+1] {
 				i++
+			}
+
+			if followsSpace[first] {
+				before = max(before, afterSpace)
 			}
 			if before != afterText {
 				word++
@@ -198,11 +228,7 @@ func (c *pageChars) hyphen(p piece, index int) ([]piece, error) {
 
 // measure returns the place and style of a character.
 func (c *pageChars) measure(index int) (piece, error) {
-	loose, err := c.lib.FPDFText_GetLooseCharBox(&requests.FPDFText_GetLooseCharBox{TextPage: c.ref, Index: index})
-	if err != nil {
-		return piece{}, err
-	}
-	bounds := boxOf(loose.Rect)
+	bounds := boxOf(c.boxes[index])
 	upright := bounds.turned(c.turns)
 	if known, ok := c.styles[upright.y]; ok && !isRightToLeft(c.chars[index]) {
 		return piece{span: upright.x, style: known, origin: upright.x.from}, nil

@@ -1,0 +1,99 @@
+package documents
+
+import (
+	"slices"
+	"unicode"
+
+	"github.com/klippa-app/go-pdfium/requests"
+)
+
+// narrowSpace is the least by which a space is wider than the gaps near it, as a multiple of the font's size. Kerning
+// stays below it, and a thin space is above it.
+const narrowSpace = 0.15
+
+// A gap is the room between two characters of a line, where PDFium saw no space.
+type gap struct {
+	next  int     // the index of the character after it
+	width float64 // as a multiple of the font's size
+}
+
+// narrowSpaces returns the indexes of the characters that follow a space which PDFium has missed. It misses those that
+// are drawn only as a narrow gap, as in tightly justified text.
+func (c *pageChars) narrowSpaces() (map[int]bool, error) {
+	gaps, err := c.gaps()
+	if err != nil {
+		return nil, err
+	}
+
+	spaces := map[int]bool{}
+	for i, g := range gaps {
+		if !standsOut(gaps, i) {
+			continue
+		}
+
+		before, err := c.hasOnlyInkBox(g.next - 1)
+		if err != nil {
+			return nil, err
+		}
+		after, err := c.hasOnlyInkBox(g.next)
+		if err != nil {
+			return nil, err
+		}
+
+		spaces[g.next] = !before && !after
+	}
+
+	return spaces, nil
+}
+
+// gaps leaves out right-to-left letters, whose order is settled later, and combining marks, which stand over their letters.
+func (c *pageChars) gaps() (gaps []gap, _ error) {
+	var last piece
+	adjacent := false
+
+	for i, char := range c.chars {
+		if char == noChar || unicode.IsSpace(char) || isRightToLeft(char) || unicode.IsMark(char) {
+			adjacent = false
+
+			continue
+		}
+
+		p, err := c.measure(i)
+		if err != nil {
+			return nil, err
+		}
+		if adjacent && p.turns == last.turns && p.isLevelWith(last) && p.size > 0 {
+			gaps = append(gaps, gap{next: i, width: max(0, p.from-last.to) / max(p.size, last.size)})
+		}
+
+		last = p
+		adjacent = true
+	}
+
+	return gaps, nil
+}
+
+// standsOut compares a gap with the median of the five around it, so that spaced-out letters remain one word.
+func standsOut(gaps []gap, i int) bool {
+	if gaps[i].width <= narrowSpace {
+		return false
+	}
+
+	var near []float64
+	for _, g := range gaps[max(0, i-2):min(len(gaps), i+3)] {
+		near = append(near, g.width)
+	}
+	slices.Sort(near)
+
+	return gaps[i].width-near[(len(near)-1)/2] > narrowSpace
+}
+
+// hasOnlyInkBox reports whether a character's box lacks its side bearings, which then look like gaps.
+func (c *pageChars) hasOnlyInkBox(index int) (bool, error) {
+	ink, err := c.lib.FPDFText_GetCharBox(&requests.FPDFText_GetCharBox{TextPage: c.ref, Index: index})
+	if err != nil {
+		return false, err
+	}
+
+	return boxOf(c.boxes[index]) == box{x: span{ink.Left, ink.Right}, y: span{ink.Bottom, ink.Top}}, nil
+}
