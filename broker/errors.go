@@ -163,7 +163,9 @@ func readError(e *apiError) error {
 	switch e.ErrCode {
 	case codeNoMessage, codeSequenceNotFound:
 		return events.ErrNotFound
-	case codeNotAvailable, codeNotLeader, codeInsufficient, codeNoPeers, codeStreamNotFound:
+	case codeNotAvailable, codeNotLeader:
+		return leaderlessError{fmt.Errorf("%w: %s (code %d)", events.ErrUnavailable, e.Description, e.ErrCode)}
+	case codeInsufficient, codeNoPeers, codeStreamNotFound:
 		// A server that has just started, or is cut off, does not know of streams
 		// that exist: no answer, rather than "there is none".
 		return fmt.Errorf("%w: %s (code %d)", events.ErrUnavailable, e.Description, e.ErrCode)

@@ -221,3 +221,8 @@ func StayRemote(j *JetStream) { j.stayRemote = true }
 func HearsLeader(j *JetStream, ask func() error) bool { return j.conn.hearsLeader(ask) }
 
 const MaxBlockRecords = maxBlockRecords
+
+// StepDown asks a stream's leader to hand over to another server.
+func (j *JetStream) StepDown(ctx context.Context, st events.Stream, successor string) error {
+	return j.stepDown(ctx, j.Subjects().StreamName(st), successor)
+}

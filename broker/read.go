@@ -30,9 +30,14 @@ func (s *jsStream) leaderRead(ctx context.Context, req getRequest) (events.Messa
 			Time    time.Time `json:"time"`
 		} `json:"message"`
 	}
-	if err := s.js.askWith(ctx, s.js.reread, "STREAM.MSG.GET."+s.name, req, &answer); err != nil {
+
+	err := awaitingLeader(ctx, s.js.timeout, func() error {
+		return s.js.askWith(ctx, s.js.reread, "STREAM.MSG.GET."+s.name, req, &answer)
+	})
+	if err != nil {
 		return events.Message{}, err
 	}
+
 	m := answer.Message
 	msg := events.Message{Stream: s.stream, Seq: m.Seq, Subject: m.Subject, At: m.Time.UTC(), Header: events.Header{}, Data: m.Data}
 	if len(m.Header) > 0 {
@@ -151,13 +156,23 @@ func (s *jsStream) info(ctx context.Context, req any) (streamInfo, error) {
 	return s.infoWith(ctx, s.js.conn.nc.RequestWithContext, req)
 }
 
-func (s *jsStream) infoWith(ctx context.Context, send requester, req any) (streamInfo, error) {
+func (s *jsStream) infoWith(ctx context.Context, send requester, req any) (i streamInfo, err error) {
+	err = awaitingLeader(ctx, s.js.timeout, func() error {
+		i, err = s.infoOnce(ctx, send, req)
+
+		return err
+	})
+
+	return i, err
+}
+
+func (s *jsStream) infoOnce(ctx context.Context, send requester, req any) (streamInfo, error) {
 	var i streamInfo
 	if err := s.js.askWith(ctx, send, "STREAM.INFO."+s.name, req, &i); err != nil {
 		return i, err
 	}
 	if why := i.doubt(); why != "" {
-		return i, fmt.Errorf("%w: stream %s: %s", events.ErrUnavailable, s.name, why)
+		return i, leaderlessError{fmt.Errorf("%w: stream %s: %s", events.ErrUnavailable, s.name, why)}
 	}
 	if s.stream == events.StreamFleet {
 		s.js.conn.leaderAnswers.Add(1)
