@@ -57,22 +57,30 @@ func TestPassagesFollowTheSubject(t *testing.T) {
 
 // The old subject was named by its title and wins every stretch. The new one has only a word in its page's text.
 func TestANewSubjectOutlastsSmallTalk(t *testing.T) {
-	x := estate.NewIndex()
-	for path, text := range map[string]string{
-		"sauna": "# Sauna evenings\n\nSauna evenings begin at six.",
-		"boats": "# Boats\n\nWe also mend a rudder.",
-		"post":  "# Post\n\nHow long does it take? Two days.",
-	} {
-		x.Put(records.Record{Kind: events.EstatePage, ID: path, Version: 1, Text: text})
-	}
+	// Only five long pages fit, and the follow-up takes three of them.
+	for _, paragraphs := range []int{0, 100} {
+		x := estate.NewIndex()
+		for path, text := range map[string]string{
+			"sauna":   "# Sauna evenings\n\nSauna evenings begin at six.",
+			"towels":  "# Towels\n\nBring one to sauna evenings.",
+			"drinks":  "# Drinks\n\nThe bar is open on sauna evenings.",
+			"boats":   "# Boats\n\nWe also mend a rudder.",
+			"post":    "# Post\n\nHow long does it take? Two days.",
+			"refunds": "# Refunds\n\nHow long does it take? A week.",
+			"keys":    "# Keys\n\nHow long does it take? An hour.",
+		} {
+			text += strings.Repeat("\n\nLorem ipsum dolor sit amet, consectetur adipiscing.", paragraphs)
+			x.Put(records.Record{Kind: events.EstatePage, ID: path, Version: 1, Text: text})
+		}
 
-	earlier := []records.Exchange{{Asked: "Sauna evenings?"}, {Asked: "Yesterday my old rudder snapped"}}
-	for _, filler := range []string{"thanks", "ok", "great", "yes", "fine"} {
-		earlier = append(earlier, records.Exchange{Asked: filler})
+		earlier := []records.Exchange{{Asked: "Sauna evenings?"}, {Asked: "Yesterday my old rudder snapped"}}
+		for _, filler := range []string{"thanks", "ok", "great", "yes", "fine"} {
+			earlier = append(earlier, records.Exchange{Asked: filler})
 
-		got := x.Passages("How long does that take?", earlier)
-		if !slices.ContainsFunc(got, func(p records.Passage) bool { return p.Path == "boats" }) {
-			t.Errorf("after %q: got %v, want the page about boats", filler, got)
+			got := x.Passages("How long does that take?", earlier)
+			if !slices.ContainsFunc(got, func(p records.Passage) bool { return p.Path == "boats" }) {
+				t.Errorf("with %d paragraphs, after %q: got %.20v, want the page about boats", paragraphs, filler, got)
+			}
 		}
 	}
 }

@@ -140,18 +140,16 @@ func (x *searchIndex) subjectPages(q records.Request, meanings map[string]recall
 	all := slices.Concat(rankings[1], rankings[0], rankings[2]) // among equals, the whole conversation decides
 	rankings = slices.Insert(rankings, 0, named(all, x.titlesOf(all), q.Earlier))
 
+	// Within a stretch, an older subject can outscore a newer one that only a word or two have named.
+	for _, turn := range slices.Backward(q.Earlier[max(0, len(q.Earlier)-singleTurns):]) {
+		rankings = append(rankings, x.find(q, turn.Asked, recall.Vector{}, 1))
+	}
+
 	for place := range openingPages {
 		for _, hits := range rankings {
 			if place < len(hits) && (place == 0 || !hits[place].Weak) {
 				paths = append(paths, keyOf(hits[place].ID).ID)
 			}
-		}
-	}
-
-	// Within a stretch, an older subject can outscore a newer one that only a word or two have named.
-	for _, turn := range slices.Backward(q.Earlier[max(0, len(q.Earlier)-singleTurns):]) {
-		for _, best := range x.find(q, turn.Asked, recall.Vector{}, 1) {
-			paths = append(paths, keyOf(best.ID).ID)
 		}
 	}
 
