@@ -1,6 +1,7 @@
 package documents
 
 import (
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 const (
 	maxProseColumns = 6
 	minProseLines   = 3
+	minTableRows    = 3
 	minProseWidth   = 8   // times the font's size
 	blockGap        = 2.2 // times the font's size; such a gap across all columns ends them
 )
@@ -178,4 +180,58 @@ func readsUpwards(lines []line) bool {
 	}
 
 	return false
+}
+
+// readsTableDownwards reports whether a page has a table that is drawn column by column, so that its text has no rows.
+func readsTableDownwards(lines []line) bool {
+	const window = 100 // earlier lines that are compared
+
+	for i := 1; i < len(lines); i++ {
+		if lines[i].baseline < lines[i-1].baseline+lines[i].size { // no new column begins
+			continue
+		}
+
+		left, right := levelColumns(lines[max(i-window, 0):i], lines[i:])
+		if len(right) > 0 && !mayBeProse(left, right) {
+			return true
+		}
+	}
+
+	return false
+}
+
+// levelColumns returns the end of the earlier lines and the beginning of the later ones, if they are two columns whose lines
+// mostly stand in pairs. A cell of two lines, or an empty one, leaves a line without a partner.
+func levelColumns(earlier, later []line) (left, right []line) {
+	top := slices.IndexFunc(earlier, later[0].isAfter)
+	if top < 0 {
+		return nil, nil
+	}
+
+	pairs := 1
+	left, right = earlier[top:], later[:1]
+	for i := 1; i < min(len(later), 2*len(left)) && later[i].baseline < later[i-1].baseline; i++ {
+		if slices.ContainsFunc(left, later[i].isAfter) {
+			pairs++
+			right = later[:i+1]
+		}
+	}
+
+	if pairs < minTableRows || 3*pairs < 2*max(len(left), len(right)) {
+		return nil, nil
+	}
+
+	return left, right
+}
+
+// isAfter reports whether a line begins after the end of another on the same baseline.
+func (l line) isAfter(o line) bool {
+	return math.Abs(l.baseline-o.baseline) <= minRise*l.size && o.cells[len(o.cells)-1].to < l.cells[0].from
+}
+
+// mayBeProse reports whether neither of two columns is narrow, and sentences run on in one of them.
+func mayBeProse(left, right []line) bool {
+	isWide := func(l line) bool { return l.cells[0].length() >= minProseWidth*l.size }
+
+	return slices.ContainsFunc(left, isWide) && slices.ContainsFunc(right, isWide) && max(proseVerdict(left), proseVerdict(right)) != notProse
 }

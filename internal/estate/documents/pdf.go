@@ -78,6 +78,7 @@ const (
 	outlines        flaw = "a drawing or watermark on %s was not read; if it has words that matter, put them into the text"
 	outOfOrder      flaw = "the boxes of text on %s may have been read in the wrong order; check it, or save it as HTML"
 	emptyCells      flaw = "a table on %s has empty or merged cells, so its values lose their columns; fill each cell, or save it as HTML"
+	lostRows        flaw = "text that stands side by side on %s was read column by column; if it is a table, it lost its rows, so save it as HTML"
 	doubtfulColumns flaw = "text that stands side by side on %s was read row by row; if it is no table, export it in one column"
 )
 
@@ -249,6 +250,7 @@ func (t *pdfText) addPage(page loadedPage, number int) error {
 
 	flaws[unreadNotes] = unread
 	flaws[doubtfulColumns] = doubtful
+	flaws[lostRows] = readsTableDownwards(lines)
 	flaws[outOfOrder] = readsUpwards(lines)
 	flaws[unknownGlyphs] = slices.ContainsFunc(rows, hasUnknownGlyphs)
 	flaws[doubtfulSpaces] = matchesRightToLeft(lines, spaceBeforeVowel)

@@ -126,7 +126,7 @@ var pdfCases = map[string]pdfCase{
 	"lowered text":  drawn(drawRows("H) Tj /F 6 Tf -2 Ts (2"+lowerText+"O"), "H2O", ""),
 	"small cents":   drawn(drawRows("A day costs 24) Tj /F 6 Tf (50"+lowerText+" EUR"), "A day costs 24 50 EUR", ""),
 	"short cells": drawn(drawRows("Bike", "Tandem", "Trailer")+drawRows("|Day", "|40", "|9")+drawRows("||Week", "||200", "||45"),
-		"Bike\nTandem\nTrailer\n\nDay\n40\n9\n\nWeek\n200\n45", ""),
+		"Bike\nTandem\nTrailer\n\nDay\n40\n9\n\nWeek\n200\n45", "column by column"),
 	"soft hyphens":    drawn("BT /S 10 Tf 40 700 Td (In 2-4 days at -5 C, by bi-) Tj 0 -14 Td (cycle) Tj ET", "In 2-4 days at -5 C, by bicycle", ""),
 	"divided word":    drawn(drawRows("Your bi-", "cycle."), "Your bicycle.", ""),
 	"address":         drawn(drawRows("Ask hire@city-", "bikes.example or lost-", "keys@b.example"), "Ask hire@city-bikes.example or lost-keys@b.example", ""),
@@ -172,6 +172,11 @@ var pdfCases = map[string]pdfCase{
 	"empty cell":            rowByRow("table on page 1", "Bike|Day|Week", "Tandem||200"),
 	"empty cell and corner": drawn(drawRows("|Day|Week", "Tandem||200", "Trailer|9"), "", "table on page 1"),
 	"merged first cell":     drawn(drawRows("Bike|Day|Week", "Tandem|40|200", "|9|45"), "", "table on page 1"),
+
+	"table by columns": drawn(drawRows("Rates", "city bike with a basket", "and a lock", "racing bike with pedals", "trailer for two children")+
+		drawRows("", "|12", "", "|30", "|9", "Ask us."), "", "page 1 was read column by column"),
+	"prose by columns": drawn(drawRows("A bike that comes back after", "the shop has closed is charged", "for another day.")+
+		drawRows("|We mend a flat tyre for free if", "|you bring the bike to one of", "|our shops."), "", ""),
 
 	"filled field":  annotated("/Subtype/Widget/FT/Tx/V(80)/AP<</N 4 0 R>>", "form fields on page 1"),
 	"empty field":   annotated("/Subtype/Widget/FT/Tx", ""),
