@@ -8,12 +8,13 @@ import (
 )
 
 // narrowSpace is the least by which a space is wider than the gaps near it, as a multiple of the font's size. Kerning
-// stays below it, and a thin space is above it.
+// stays below it, and a thin space is above it. It is less than wordGap, which is measured from zero.
 const narrowSpace = 0.15
 
 // A gap is the room between two characters of a line, where PDFium saw no space.
 type gap struct {
 	next  int     // the index of the character after it
+	word  int     // the same for gaps between which PDFium saw no space
 	width float64 // as a multiple of the font's size
 }
 
@@ -50,10 +51,12 @@ func (c *pageChars) narrowSpaces() (map[int]bool, error) {
 func (c *pageChars) gaps() (gaps []gap, _ error) {
 	var last piece
 	adjacent := false
+	word := 0
 
 	for i, char := range c.chars {
 		if char == noChar || unicode.IsSpace(char) || isRightToLeft(char) || unicode.IsMark(char) {
 			adjacent = false
+			word++
 
 			continue
 		}
@@ -63,7 +66,7 @@ func (c *pageChars) gaps() (gaps []gap, _ error) {
 			return nil, err
 		}
 		if adjacent && p.turns == last.turns && p.isLevelWith(last) && p.size > 0 {
-			gaps = append(gaps, gap{next: i, width: max(0, p.from-last.to) / max(p.size, last.size)})
+			gaps = append(gaps, gap{next: i, word: word, width: max(0, p.from-last.to) / max(p.size, last.size)})
 		}
 
 		last = p
@@ -73,7 +76,7 @@ func (c *pageChars) gaps() (gaps []gap, _ error) {
 	return gaps, nil
 }
 
-// standsOut compares a gap with the median of the five around it, so that spaced-out letters remain one word.
+// standsOut compares a gap with the median of the five around it in its word, so that spaced-out letters remain one word.
 func standsOut(gaps []gap, i int) bool {
 	if gaps[i].width <= narrowSpace {
 		return false
@@ -81,7 +84,9 @@ func standsOut(gaps []gap, i int) bool {
 
 	var near []float64
 	for _, g := range gaps[max(0, i-2):min(len(gaps), i+3)] {
-		near = append(near, g.width)
+		if g.word == gaps[i].word {
+			near = append(near, g.width)
+		}
 	}
 	slices.Sort(near)
 

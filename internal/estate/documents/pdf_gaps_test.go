@@ -19,6 +19,7 @@ func TestANarrowGapInAPDFIsASpace(t *testing.T) {
 		"turned":             {"0 1 -1 0 800 0 cm " + line("[(Bikes from)-170(Monday)]TJ"), "Bikes from Monday"},
 		"kerning":            {line("[(Sizes 5)-90(10 onl)60(y)]TJ"), "Sizes 510 only"},
 		"spaced-out letters": {line("(Open on )Tj 1.7 Tc (MONDAY)Tj 0 Tc ( only)Tj"), "Open on MONDAY only"},
+		"a spaced-out price": {line("(Costs )Tj 1.7 Tc (250)Tj 0 Tc ( or )Tj 1.7 Tc (25)Tj 0 Tc ( francs)Tj"), "Costs 250 or 25 francs"},
 		"boxes of ink":       {line("/Span<</ActualText(1)>> BDC (1)Tj EMC (000 francs)Tj"), "1000 francs"},
 	} {
 		got := read(t, samplePDF{content: c.content}.bytes())
