@@ -244,7 +244,8 @@ func numberItems(list *html.Node) {
 	// The converter counts what stands before the first item as an item, and items within a wrapper as one.
 	hasLead := len(items) > 0 && (dom.FirstChildElement(list) != items[0] || list.FirstChild != items[0] && strings.TrimSpace(list.FirstChild.Data) != "")
 	isWrapped := slices.ContainsFunc(items, func(item *html.Node) bool { return item.Parent != list })
-	if kind == "1" && !reversed && !jumps && !hasLead && !isWrapped {
+	countsUp := kind == "1" && !reversed && !jumps
+	if countsUp && !hasLead && !isWrapped {
 		return
 	}
 

@@ -202,7 +202,8 @@ func spell(pieces []piece) string {
 	for i, p := range pieces {
 		raised := p.isRaisedAbove(base)
 		endsRaised := wasRaised && !raised && beginsWord(p.text)
-		if i > 0 && (p.follows != afterText || !raised && p.isCentsOf(pieces[i-1])) || endsRaised {
+		isCents := i > 0 && !raised && p.isCentsOf(pieces[i-1])
+		if i > 0 && p.follows != afterText || isCents || endsRaised {
 			b.WriteByte(' ')
 		}
 		if raised && !wasRaised {
