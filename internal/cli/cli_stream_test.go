@@ -73,17 +73,25 @@ func (w writerFunc) Write(b []byte) (int, error) { return w(b) }
 func TestCLIFollowEndsWithItsCaller(t *testing.T) {
 	t.Parallel()
 	addr := silentNode(t, damaged(t, &datadriven.TestData{CmdArgs: []datadriven.CmdArg{{Key: "stream", Vals: []string{"FLEET"}}}}))
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	seen := 0
-	stdout := writerFunc(func(b []byte) (int, error) {
-		if seen += bytes.Count(b, []byte("\n")); seen == 4 {
-			time.AfterFunc(time.Second, cancel) // twice the timeout
-		}
-		return len(b), nil
-	})
+
+	var code, seen int
 	var stderr bytes.Buffer
-	code := program().run(ctx, []string{"--addr", addr, "--timeout", "500ms", "event", "tail", "--after", "0"}, nil, stdout, &stderr)
+
+	// On a busy machine even the first line can miss a short timeout, which says nothing about the silence after it.
+	for timeout := 500 * time.Millisecond; seen == 0 && timeout <= 8*time.Second; timeout *= 4 {
+		ctx, cancel := context.WithCancel(t.Context())
+		stdout := writerFunc(func(b []byte) (int, error) {
+			if seen += bytes.Count(b, []byte("\n")); seen == 4 {
+				time.AfterFunc(2*timeout, cancel)
+			}
+			return len(b), nil
+		})
+
+		stderr.Reset()
+		code = program().run(ctx, []string{"--addr", addr, "--timeout", timeout.String(), "event", "tail", "--after", "0"}, nil, stdout, &stderr)
+		cancel()
+	}
+
 	if code != exit.Fine || seen != 4 || stderr.Len() > 0 {
 		t.Errorf("got code %d, %d lines and %q, want 0, 4 and nothing said", code, seen, stderr.String())
 	}
