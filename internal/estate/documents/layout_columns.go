@@ -1,7 +1,6 @@
 package documents
 
 import (
-	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -204,6 +203,10 @@ func readsTableDownwards(lines []line) bool {
 // mostly stand in pairs. A cell of two lines, or an empty one, leaves a line without a partner.
 func levelColumns(earlier, later []line) (left, right []line) {
 	top := slices.IndexFunc(earlier, later[0].isAfter)
+	if top < 0 && len(later) > 1 { // the table's corner may be empty
+		later = later[1:]
+		top = slices.IndexFunc(earlier, later[0].isAfter)
+	}
 	if top < 0 {
 		return nil, nil
 	}
@@ -226,7 +229,7 @@ func levelColumns(earlier, later []line) (left, right []line) {
 
 // isAfter reports whether a line begins after the end of another on the same baseline.
 func (l line) isAfter(o line) bool {
-	return math.Abs(l.baseline-o.baseline) <= minRise*l.size && o.cells[len(o.cells)-1].to < l.cells[0].from
+	return areLevel(l.baseline, o.baseline, l.size) && o.cells[len(o.cells)-1].to < l.cells[0].from
 }
 
 // mayBeProse reports whether neither of two columns is narrow, and sentences run on in one of them.

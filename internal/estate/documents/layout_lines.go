@@ -115,7 +115,9 @@ func beginsRow(row []piece, p piece) bool {
 	}
 }
 
-func (p piece) isLevelWith(o piece) bool { return math.Abs(p.baseline-o.baseline) <= minRise*p.size }
+func (p piece) isLevelWith(o piece) bool { return areLevel(p.baseline, o.baseline, p.size) }
+
+func areLevel(baseline, other, size float64) bool { return math.Abs(baseline-other) <= minRise*size }
 
 func separatorByGap(a, b piece) separator {
 	if a.gapTo(b.span) > wordGap*max(a.size, b.size) {

@@ -175,6 +175,7 @@ var pdfCases = map[string]pdfCase{
 
 	"table by columns": drawn(drawRows("Rates", "city bike with a basket", "and a lock", "racing bike with pedals", "trailer for two children")+
 		drawRows("", "|12", "", "|30", "|9", "Ask us."), "", "page 1 was read column by column"),
+	"an empty corner": drawn(drawRows("", "Tandem", "Trailer", "Cargo")+drawRows("|Day", "|40", "|9", "|55"), "", "column by column"),
 	"prose by columns": drawn(drawRows("A bike that comes back after", "the shop has closed is charged", "for another day.")+
 		drawRows("|We mend a flat tyre for free if", "|you bring the bike to one of", "|our shops."), "", ""),
 
