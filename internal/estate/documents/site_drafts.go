@@ -22,7 +22,7 @@ func isDraft(name, source string) bool {
 
 	var inJSON struct{ Draft bool }
 	if strings.HasPrefix(source, "{") && formatOf(name) != plainFormat {
-		_ = json.NewDecoder(strings.NewReader(source)).Decode(&inJSON) // else it is no front matter
+		_ = json.NewDecoder(strings.NewReader(source)).Decode(&inJSON) // text that is not JSON is not front matter
 	}
 
 	return draftKey.MatchString(source[:size]) || draftKey.MatchString(otherKeys(source)) || inJSON.Draft

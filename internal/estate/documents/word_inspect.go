@@ -186,6 +186,8 @@ func (w *wordInspector) inspectElement(open []wordElement, e xml.StartElement) {
 		w.label = ""
 	case name == "basedOn":
 		w.bases[open[len(open)-1].styleID] = value
+	case (name == "del" || name == "hidden") && open[len(open)-1].name == "trPr":
+		w.miss("a table's row that is deleted or hidden may have been read; accept all changes, or remove the row", "")
 	case name == "vanish":
 		owner.style = directlyHidden
 	case (name == "rStyle" || name == "pStyle" || name == "tblStyle") && owner.style == "":

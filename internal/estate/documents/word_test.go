@@ -115,6 +115,8 @@ func TestWhatPandocLosesIsReported(t *testing.T) {
 		{docx("<w:p><w:r><w:ruby/></w:r></w:p>"), "phonetic"},
 		{docx("<w:p><w:r><w:ptab/></w:r></w:p>"), "tab"},
 		{docx(`<w:p><w:dir w:val="ltr"/></w:p>`), "direction"},
+		{docx(`<w:tbl><w:tr><w:trPr><w:del w:id="1"/></w:trPr></w:tr></w:tbl>`), "deleted or hidden"},
+		{docx("<w:tbl><w:tr><w:trPr><w:hidden/></w:trPr></w:tr></w:tbl>"), "deleted or hidden"},
 	} {
 		missed, err := documents.InspectWord(c.file)
 		if err != nil || !strings.Contains(missed, c.want) || c.want == "" && missed != "" {
@@ -128,7 +130,7 @@ func TestWordFilesSayWhatToInstall(t *testing.T) {
 	checkReading(t, "a.docx", docx(wordParagraph("Hire")), "", "install pandoc")
 }
 
-// A stand-in for pandoc kills the copy of this test that started it, and says so if it lives on.
+// The test runs itself in a second process. A fake pandoc kills that process, and reports if it survives its parent.
 func TestPandocEndsWithItsParent(t *testing.T) {
 	const script = "#!/bin/sh\necho started >&3\nkill -KILL $PPID\nwhile kill -0 $PPID; do :; done\necho survived >&3\n"
 
