@@ -21,6 +21,11 @@ type box struct{ x, y span }
 
 func (b box) area() float64 { return b.x.length() * b.y.length() }
 
+// within returns the part of a box that lies in another. Its lengths are negative if there is none.
+func (b box) within(o box) box {
+	return box{span{max(b.x.from, o.x.from), min(b.x.to, o.x.to)}, span{max(b.y.from, o.y.from), min(b.y.to, o.y.to)}}
+}
+
 // turned returns where a box is after the page has been turned clockwise by some quarters.
 func (b box) turned(quarters int) box {
 	for range quarters {

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/klippa-app/go-pdfium"
@@ -18,8 +16,6 @@ import (
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
 	"github.com/tetratelabs/wazero/experimental"
-
-	"github.com/seat-tenure/tenure/plain"
 )
 
 // Limits of a PDF.
@@ -51,63 +47,6 @@ func (p *pdfReader) close() {
 	}
 }
 
-// pdfText is what a PDF says.
-type pdfText struct {
-	lines []line
-	blank int            // pages without text
-	xfa   bool           // it has a form that only Adobe's programs draw
-	flaws map[flaw][]int // the pages that have each flaw, in order
-}
-
-// A flaw is a difference between what a person sees on a page and its text. It is a sentence with a place for the pages.
-type flaw string
-
-const tryOCR = "; if it is a scan, run it through OCR, such as ocrmypdf"
-
-const (
-	mostlyPicture   flaw = "a picture that was not read takes up much of %s; if it has text, run ocrmypdf --redo-ocr"
-	unreadFigure    flaw = "a picture beside the text on %s was not read; if it has words that matter, put them into the text"
-	struckText      flaw = "text with a line through it on %s was read as if it still applied; delete it, or save it as HTML"
-	invisibleText   flaw = "invisible text on %s was read with the rest; check it, or export the document without it"
-	layeredText     flaw = "text in a layer on %s was read, though the layer may be hidden; check it, or export the document without layers"
-	unexamined      flaw = "it draws too much to check %s for scans and for struck-out or invisible text; check that, or divide the document"
-	unknownGlyphs   flaw = "a font on %s does not say what its characters mean; export it with another font, or run ocrmypdf --force-ocr"
-	doubtfulSpaces  flaw = "Arabic or Hebrew words with vowel signs on %s may have been split; check them, or save it as HTML"
-	doubtfulDigits  flaw = "groups of digits in Arabic or Hebrew text on %s may have changed order; check them, or save it as HTML"
-	unreadNotes     flaw = "comments, stamps or form fields on %s were not read; put what they say into the text"
-	outlines        flaw = "a drawing or watermark on %s was not read; if it has words that matter, put them into the text"
-	outOfOrder      flaw = "the boxes of text on %s may have been read in the wrong order; check it, or save it as HTML"
-	emptyCells      flaw = "a table on %s has empty or merged cells, so its values lose their columns; fill each cell, or save it as HTML"
-	lostRows        flaw = "text that stands side by side on %s was read column by column; if it is a table, it lost its rows, so save it as HTML"
-	doubtfulColumns flaw = "text that stands side by side on %s was read row by row; if it is no table, export it in one column"
-)
-
-func (t *pdfText) note(f flaw, page int) {
-	if !slices.Contains(t.flaws[f], page) {
-		t.flaws[f] = append(t.flaws[f], page)
-	}
-}
-
-func (t *pdfText) missed() (sentences []string) {
-	if t.blank > 0 {
-		sentences = append(sentences, "it has "+plain.Count(t.blank, "page")+" without text"+tryOCR)
-	}
-	if t.xfa {
-		sentences = append(sentences, "its XFA form was not read; print it to a new PDF")
-	}
-
-	for _, f := range slices.Sorted(maps.Keys(t.flaws)) {
-		pages := t.flaws[f]
-		where := fmt.Sprint("page ", pages[0])
-		if len(pages) > 1 {
-			where += " and " + plain.Count(len(pages)-1, "later page")
-		}
-		sentences = append(sentences, fmt.Sprintf(string(f), where))
-	}
-
-	return sentences
-}
-
 func (p *pdfReader) reading(ctx context.Context, data []byte) (reading, error) {
 	found, err := p.text(ctx, data)
 	if err != nil {
@@ -116,6 +55,9 @@ func (p *pdfReader) reading(ctx context.Context, data []byte) (reading, error) {
 
 	for _, page := range pagesWithEmptyCells(found.lines) {
 		found.note(emptyCells, page)
+	}
+	for _, v := range found.views {
+		found.note(unexamined, v.number)
 	}
 
 	return reading{text: markdownOf(found.lines), missed: found.missed()}, nil
@@ -131,13 +73,16 @@ func (p *pdfReader) text(ctx context.Context, data []byte) (pdfText, error) {
 
 	if p.spent < interpretFor {
 		text, err := p.read(ctx, wazero.NewRuntimeConfigInterpreter(), data, interpretFor-p.spent)
-		if p.spent >= interpretFor {
-			p.close()
+		if p.spent < interpretFor {
+			return text, err
 		}
-		if !errors.Is(err, errTooSlow) {
+
+		p.close()
+		if !errors.Is(err, errTooSlow) && len(text.views) == 0 {
 			return text, err
 		}
 	}
+
 	return p.read(ctx, wazero.NewRuntimeConfig(), data, maxPDFTime)
 }
 
@@ -167,28 +112,48 @@ func (p *pdfReader) read(ctx context.Context, runtime wazero.RuntimeConfig, data
 		return pdfText{}, err
 	}
 
-	began, killed := time.Now(), make(chan struct{})
+	began := time.Now()
 	defer func() { p.spent += time.Since(began) }()
-	timer := time.AfterFunc(limit, func() {
-		defer close(killed)
-		_ = instance.Kill() // the call that is under way fails
-	})
-	text, err := linesOf(instance, data)
-	if !timer.Stop() {
-		<-killed
-		return pdfText{}, errTooSlow
-	}
-	_ = instance.Close() // it is not used again
+
+	text, err := readWithin(limit, instance, data)
 	switch {
 	case errors.Is(err, pdferrors.ErrPassword):
 		return pdfText{}, errors.New("it needs a password; save a copy without one")
 	case errors.Is(err, pdferrors.ErrFormat):
 		return pdfText{}, errors.New("it is damaged; export it again")
-	case errors.Is(err, errTooMuchText), errors.Is(err, errTooManyPages):
+	case errors.Is(err, errTooSlow), errors.Is(err, errTooMuchText), errors.Is(err, errTooManyPages):
 		return pdfText{}, err
 	case err != nil:
 		return pdfText{}, fmt.Errorf("it is damaged, or needs more than %d MiB of memory; export it again", maxPDFMemory>>20)
 	}
+	return text, nil
+}
+
+// readWithin renders the pages only when it has all their text. So a document is never lost because it takes too long or
+// too much memory to render: the pages that are left stay in its views. It ends the instance.
+func readWithin(limit time.Duration, instance pdfium.Pdfium, data []byte) (pdfText, error) {
+	killed := make(chan struct{})
+	timer := time.AfterFunc(limit, func() {
+		defer close(killed)
+		_ = instance.Kill() // the call that is under way fails
+	})
+
+	text, err := linesOf(instance, data)
+	if err == nil {
+		text.compareViews()
+	}
+
+	if timer.Stop() {
+		_ = instance.Close() // it is not used again
+
+		return text, err
+	}
+
+	<-killed
+	if err != nil {
+		return pdfText{}, errTooSlow
+	}
+
 	return text, nil
 }
 
@@ -225,42 +190,4 @@ func linesOf(instance pdfium.Pdfium, data []byte) (text pdfText, _ error) {
 	}
 
 	return text, nil
-}
-
-func (t *pdfText) addPage(page loadedPage, number int) error {
-	pieces, err := page.pieces()
-	if err != nil {
-		return err
-	}
-	flaws, err := page.drawingFlaws(pieces)
-	if err != nil {
-		return err
-	}
-	unread, err := page.hasNotes()
-	if err != nil {
-		return err
-	}
-
-	rows := groupIntoRows(pieces)
-	lines, doubtful := untangle(linesFrom(rows, number), maxProseColumns)
-	t.lines = append(t.lines, lines...)
-	if len(lines) == 0 {
-		t.blank++
-	}
-
-	flaws[unreadNotes] = unread
-	flaws[doubtfulColumns] = doubtful
-	flaws[lostRows] = readsTableDownwards(lines)
-	flaws[outOfOrder] = readsUpwards(lines)
-	flaws[unknownGlyphs] = slices.ContainsFunc(rows, hasUnknownGlyphs)
-	flaws[doubtfulSpaces] = matchesRightToLeft(lines, spaceBeforeVowel)
-	flaws[doubtfulDigits] = matchesRightToLeft(lines, digitGroups)
-
-	for f, found := range flaws {
-		if found {
-			t.note(f, number)
-		}
-	}
-
-	return nil
 }

@@ -131,9 +131,7 @@ func (c *pageChars) pieces() (pieces []piece, _ error) {
 			before = max(before, afterSpace)
 		default:
 			first := i
-			for i+1 < len(c.chars) && sameRun(char, c.chars[i+1]) && !followsSpace[i+1] {
-				i++
-			}
+			i = c.endOfRun(first, followsSpace)
 
 			if followsSpace[first] {
 				before = max(before, afterSpace)
@@ -157,16 +155,6 @@ func (c *pageChars) pieces() (pieces []piece, _ error) {
 	}
 
 	return pieces, nil
-}
-
-// sameRun reports whether two characters can be measured as one. PDFium's order of right-to-left letters is not
-// reliable, so each of those needs its own place.
-func sameRun(a, b rune) bool {
-	if unicode.IsLetter(a) {
-		return unicode.IsLetter(b) && !isRightToLeft(a) && !isRightToLeft(b)
-	}
-
-	return a == b || unicode.IsDigit(a) && unicode.IsDigit(b)
 }
 
 // run returns the characters from first to last as one piece, or as several if its ends differ in style.

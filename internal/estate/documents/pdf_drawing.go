@@ -1,6 +1,7 @@
 package documents
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/klippa-app/go-pdfium/enums"
@@ -13,6 +14,8 @@ const (
 	maxCaption    = 300        // bytes of text; a page with more is no mere picture
 	pictureShare  = 0.4        // of a page with its margins
 	figureShare   = 0.05       // of a page; a letterhead is smaller
+	headShare     = 0.17       // of a page's height
+	minPicture    = 5          // points; no letter fits into less
 	maxLabels     = 100        // bytes of text; a picture with more on it is a background
 	outlineShare  = 0.02       // of a page; a logo is smaller
 	letterPoints  = 24         // most letters have more in their outline, and a box with round corners fewer
@@ -23,6 +26,7 @@ const (
 
 // A drawing is what a page has besides visible text.
 type drawing struct {
+	page      box // the part that is shown
 	pictures  []box
 	outlines  float64 // the area of shapes that may be letters
 	shapes    []shape
@@ -38,37 +42,68 @@ type shape struct {
 	straight bool // it is a single line, which may slant
 }
 
-// flaws returns what a drawing takes from the meaning of a page's text.
-func (d *drawing) flaws(pieces []piece, page box) map[flaw]bool {
-	pageArea := page.area()
-	amount := 0
-	for _, p := range pieces {
-		amount += len(p.text)
-	}
-
+func (d *drawing) isScan() bool {
 	covered := 0.0
 	for _, picture := range d.pictures {
 		covered += picture.area()
 	}
 
-	isCutOff := func(p piece) bool { return !p.isOn(page) }
-	scan := covered > pictureShare*pageArea
-	onlyCaption := scan && amount <= maxCaption
-	recognised := scan && d.invisible
+	return covered > pictureShare*d.page.area()
+}
+
+// isRecognised reports whether OCR has laid its invisible text over a scan.
+func (d *drawing) isRecognised() bool { return d.invisible && d.isScan() }
+
+// flaws returns what a drawing takes from the meaning of a page's text, and the pictures that are its background.
+func (d *drawing) flaws(pieces []piece) (_ map[flaw]bool, backgrounds []box) {
+	amount := 0
+	for _, p := range pieces {
+		amount += len(p.text)
+	}
+
+	isCutOff := func(p piece) bool { return !p.isOn(d.page) }
+	onlyCaption := d.isScan() && amount <= maxCaption
 	crowded := (len(d.shapes)+len(d.pictures))*len(pieces) > maxCrossings
-	isFigure := func(picture box) bool {
-		return picture.area() > figureShare*pageArea && amountOn(picture, pieces) <= maxLabels
+
+	hasFigure := false
+	if !onlyCaption && !d.isRecognised() && !crowded {
+		hasFigure, backgrounds = d.sortPictures(pieces)
 	}
 
 	return map[flaw]bool{
 		mostlyPicture: onlyCaption,
-		unreadFigure:  !onlyCaption && !recognised && !crowded && slices.ContainsFunc(d.pictures, isFigure),
-		outlines:      d.outlines > outlineShare*pageArea,
-		invisibleText: d.invisible && !scan || d.unpainted || slices.ContainsFunc(pieces, isCutOff), // OCR lays invisible text over a scan
+		unreadFigure:  hasFigure,
+		outlines:      d.outlines > outlineShare*d.page.area(),
+		invisibleText: d.invisible && !d.isScan() || d.unpainted || slices.ContainsFunc(pieces, isCutOff),
 		layeredText:   d.layered,
 		struckText:    !crowded && slices.ContainsFunc(pieces, d.strikes),
 		unexamined:    crowded || d.partial,
+	}, backgrounds
+}
+
+// sortPictures tells figures from backgrounds. It passes over rules, and over logos at the page's head or foot.
+func (d *drawing) sortPictures(pieces []piece) (hasFigure bool, backgrounds []box) {
+	for _, picture := range d.pictures {
+		isRule := min(picture.x.length(), picture.y.length()) < minPicture
+		isLogo := picture.area() <= figureShare*d.page.area() && !picture.y.overlaps(d.page.body().y)
+
+		switch {
+		case isRule, isLogo:
+		case amountOn(picture, pieces) > maxLabels:
+			backgrounds = append(backgrounds, picture)
+		default:
+			return true, nil
+		}
 	}
+
+	return false, backgrounds
+}
+
+// body returns a page without its head and foot.
+func (b box) body() box {
+	margin := headShare * b.y.length()
+
+	return box{b.x, span{b.y.from + margin, b.y.to - margin}}
 }
 
 // amountOn returns how many bytes of text stand on a picture.
@@ -103,39 +138,77 @@ func (d *drawing) strikes(p piece) bool {
 	})
 }
 
-func (p loadedPage) drawingFlaws(pieces []piece) (map[flaw]bool, error) {
-	if len(pieces) == 0 { // a page without text has its own report
-		return map[flaw]bool{}, nil
-	}
-
-	count, err := p.lib.FPDFPage_CountObjects(&requests.FPDFPage_CountObjects{Page: p.ref})
-	if err != nil {
-		return nil, err
-	}
-
-	var d drawing
-	for i := 0; i < count.Count && !d.partial; i++ {
-		object, err := p.lib.FPDFPage_GetObject(&requests.FPDFPage_GetObject{Page: p.ref, Index: i})
-		if err != nil {
-			return nil, err
-		}
-		if err := p.examine(&d, object.PageObject, nil); err != nil {
-			return nil, err
-		}
-	}
-
+func (p loadedPage) drawing() (d drawing, _ error) {
 	shown, err := p.lib.FPDF_GetPageBoundingBox(&requests.FPDF_GetPageBoundingBox{Page: p.ref})
 	if err != nil {
-		return nil, err
+		return d, err
+	}
+	d.page = boxOf(shown.Rect)
+
+	err = p.eachObject(func(object references.FPDF_PAGEOBJECT) error { return p.examine(&d, object, nil) })
+	d.partial = errors.Is(err, errTooManyObjects)
+	if d.partial {
+		return d, nil
 	}
 
-	return d.flaws(pieces, boxOf(shown.Rect)), nil
+	return d, err
+}
+
+func (p loadedPage) eachObject(visit func(references.FPDF_PAGEOBJECT) error) error {
+	count, err := p.lib.FPDFPage_CountObjects(&requests.FPDFPage_CountObjects{Page: p.ref})
+	if err != nil {
+		return err
+	}
+
+	for i := range count.Count {
+		object, err := p.lib.FPDFPage_GetObject(&requests.FPDFPage_GetObject{Page: p.ref, Index: i})
+		if err != nil {
+			return err
+		}
+		if err := visit(object.PageObject); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+func (p loadedPage) eachObjectOf(group references.FPDF_PAGEOBJECT, visit func(references.FPDF_PAGEOBJECT) error) error {
+	count, err := p.lib.FPDFFormObj_CountObjects(&requests.FPDFFormObj_CountObjects{PageObject: group})
+	if err != nil {
+		return err
+	}
+
+	for i := range count.Count {
+		object, err := p.lib.FPDFFormObj_GetObject(&requests.FPDFFormObj_GetObject{PageObject: group, Index: uint64(i)})
+		if err != nil {
+			return err
+		}
+		if err := visit(object.PageObject); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+var errTooManyObjects = errors.New("too many objects")
+
+// takeHandles subtracts from the objects that may still be examined.
+func (p loadedPage) takeHandles(n int) error {
+	*p.objects -= n
+	if *p.objects < 0 {
+		return errTooManyObjects
+	}
+
+	return nil
 }
 
 // examine adds an object to d. groups has the matrices of the groups that it is in, from the outermost inwards.
 func (p loadedPage) examine(d *drawing, object references.FPDF_PAGEOBJECT, groups []structs.FPDF_FS_MATRIX) error {
-	*p.objects--
-	d.partial = *p.objects < 0
+	if err := p.takeHandles(1); err != nil {
+		return err
+	}
 
 	kind, err := p.lib.FPDFPageObj_GetType(&requests.FPDFPageObj_GetType{PageObject: object})
 	if err != nil {
@@ -179,25 +252,12 @@ func (p loadedPage) examineGroup(d *drawing, group references.FPDF_PAGEOBJECT, g
 	if err != nil {
 		return err
 	}
-	count, err := p.lib.FPDFFormObj_CountObjects(&requests.FPDFFormObj_CountObjects{PageObject: group})
-	if err != nil {
-		return err
-	}
 
 	textsBefore := d.texts
 	groups = append(groups, placed.Matrix)
-	for i := 0; i < count.Count && !d.partial; i++ {
-		inner, err := p.lib.FPDFFormObj_GetObject(&requests.FPDFFormObj_GetObject{PageObject: group, Index: uint64(i)})
-		if err != nil {
-			return err
-		}
-		if err := p.examine(d, inner.PageObject, groups); err != nil {
-			return err
-		}
-	}
-
-	if d.texts == textsBefore {
-		return nil
+	err = p.eachObjectOf(group, func(inner references.FPDF_PAGEOBJECT) error { return p.examine(d, inner, groups) })
+	if err != nil || d.texts == textsBefore {
+		return err
 	}
 
 	// PDFium does not hand a group's transparency and layer down to its text.

@@ -102,3 +102,37 @@ func (c *pageChars) hasOnlyInkBox(index int) (bool, error) {
 
 	return boxOf(c.boxes[index]) == box{x: span{ink.Left, ink.Right}, y: span{ink.Bottom, ink.Top}}, nil
 }
+
+// endOfRun returns the index of the last character that can be measured as one with the first.
+func (c *pageChars) endOfRun(first int, followsSpace map[int]bool) int {
+	last := first
+	for last+1 < len(c.chars) && sameRun(c.chars[first], c.chars[last+1]) && !followsSpace[last+1] && !c.overprints(first, last+1) {
+		last++
+	}
+
+	return last
+}
+
+// overprints reports whether a character stands on those before it in its run. The letters of a ligature share one box.
+func (c *pageChars) overprints(first, next int) bool {
+	if unicode.IsLetter(c.chars[next]) && c.boxes[next] == c.boxes[next-1] {
+		return false
+	}
+
+	start := boxOf(c.boxes[first])
+	end := boxOf(c.boxes[next-1])
+	own := boxOf(c.boxes[next])
+	shared := own.within(box{start.x.union(end.x), start.y.union(end.y)})
+
+	return shared.x.length() > 0 && shared.area() > 0.7*own.area()
+}
+
+// sameRun reports whether two characters can be measured as one. PDFium's order of right-to-left letters is not
+// reliable, so each of those needs its own place.
+func sameRun(a, b rune) bool {
+	if unicode.IsLetter(a) {
+		return unicode.IsLetter(b) && !isRightToLeft(a) && !isRightToLeft(b)
+	}
+
+	return a == b || unicode.IsDigit(a) && unicode.IsDigit(b)
+}

@@ -53,10 +53,11 @@ func (p loadedPage) examineMarks(d *drawing, object references.FPDF_PAGEOBJECT) 
 	}
 
 	// Each mark takes a handle. The first is free, since a tagged PDF has one on all its text.
-	*p.objects -= max(marks.Count-1, 0)
-	d.partial = *p.objects < 0
+	if err := p.takeHandles(max(marks.Count-1, 0)); err != nil {
+		return err
+	}
 
-	for i := 0; i < marks.Count && !d.layered && !d.partial; i++ {
+	for i := 0; i < marks.Count && !d.layered; i++ {
 		mark, err := p.lib.FPDFPageObj_GetMark(&requests.FPDFPageObj_GetMark{PageObject: object, Index: uint64(i)})
 		if err != nil {
 			return err

@@ -23,6 +23,7 @@ type samplePDF struct {
 	content       string
 	page, catalog string // further entries
 	appearance    string // object 4, for annotations and as the group G
+	group         string // its further entries
 	morePages     int
 }
 
@@ -40,7 +41,8 @@ func (s samplePDF) bytes() []byte {
 	out := fmt.Appendf(nil, "%%PDF-1.7\n1 0 obj <</Type/Catalog/Pages 2 0 R%s>> endobj\n", s.catalog)
 	out = fmt.Appendf(out, "2 0 obj <</Type/Pages/MediaBox[0 0 800 800]%s/Kids[%s]/Count %d>> endobj\n", fonts, &kids, s.morePages+1)
 	out = fmt.Appendf(out, "3 0 obj <</Length %d>> stream\n%s\nendstream endobj\n", len(s.content), s.content)
-	out = fmt.Appendf(out, "4 0 obj <</Subtype/Form/BBox[0 0 80 14]%s/Length %d>> stream\n%s\nendstream endobj\n", fonts, len(s.appearance), s.appearance)
+	out = fmt.Appendf(out, "4 0 obj <</Subtype/Form/BBox[0 0 80 14]%s/Length %d>> stream\n%s\nendstream endobj\n", fonts+s.group, len(s.appearance), s.appearance)
+	out = append(out, "9998 0 obj <</Type/OCG/Name(Old)>> endobj\n"...)
 	out = append(out, "9999 0 obj <</Length 35>> stream\n1 beginbfchar <2D> <00AD> endbfchar\nendstream endobj\n"...)
 
 	return fmt.Appendf(out, "%strailer <</Root 1 0 R>>\n", &pages)
@@ -115,6 +117,21 @@ const (
 	lowerText = ") Tj /F 10 Tf 0 Ts ("
 	drawImage = " 0 0 cm BI /W 1/H 1/BPC 8/CS/G ID x EI"
 )
+
+// drawStripes draws a picture of narrow black and white stripes.
+func drawStripes(x, y, width, height int) string {
+	return fmt.Sprintf("q %d 0 0 %d %d %d cm BI /W %d/H 1/BPC 8/CS/G/F/AHx ID %s> EI Q\n",
+		width, height, x, y, width/4*2, strings.Repeat("00ff", width/4))
+}
+
+func inLayer(state, missed string) pdfCase {
+	return pdfCase{samplePDF{
+		content: drawRows("24") + "/G Do", appearance: drawText(2, 3, "30"), group: "/OC 9998 0 R",
+		catalog: "/OCProperties<</OCGs[9998 0 R]/D<</" + state + "[9998 0 R]>>>>",
+	}, "", missed}
+}
+
+const covered = "hidden text on page 1 was"
 
 // fullPage has more text than a caption.
 var fullPage = drawRows(slices.Repeat([]string{strings.Repeat("Weekends ", 10)}, 4)...)
@@ -216,7 +233,37 @@ var pdfCases = map[string]pdfCase{
 	"cropped":           {samplePDF{content: drawRows("24") + drawText(40, 100, "30"), page: "/CropBox[0 400 800 800]"}, "", "invisible text on page 1"},
 	"turned corner":     {samplePDF{content: "0 1 -1 0 1400 0 cm " + drawText(760, 20, "24"), page: "/MediaBox[1000 0 1400 800]/Rotate 90"}, "24", ""},
 	"invisible space":   drawn(drawRows("24) Tj 3 Tr ( "), "24", ""),
-	"scan after OCR":    drawn("3 Tr "+fullPage+"700 0 0 650"+drawImage, "", ""),
+	"scan after OCR":    drawn("3 Tr "+fullPage+drawStripes(0, 200, 600, 600), "", ""),
+
+	"black box":                drawn(drawRows("The code is 4711")+"93 697 24 12 re f", "The code is 4711", covered),
+	"box over some digits":     drawn(drawRows("40001234")+"51 697 11.5 12 re f", "", covered),
+	"white box":                drawn(drawRows("30 24")+"1 g 39 697 13 12 re f", "", covered),
+	"marker pen":               drawn(drawRows("30 24")+"20 w 38 703 m 52 703 l S", "", covered),
+	"black highlight":          {samplePDF{content: drawRows("30 24"), page: "/Annots[<</Subtype/Highlight/C[0 0 0]/Rect[39 697 52 710]/QuadPoints[39 710 52 710 39 697 52 697]>>]"}, "", covered},
+	"under a picture":          drawn(fullPage+drawStripes(0, 600, 600, 200), "", covered),
+	"box on a scan":            drawn("3 Tr "+fullPage+drawStripes(0, 200, 600, 600)+"39 697 48 12 re f", "", covered),
+	"box on a turned page":     {samplePDF{content: "0 1 -1 0 800 0 cm " + drawRows("30 24") + "39 697 13 12 re f", page: "/Rotate 90"}, "", covered},
+	"box on later pages":       {samplePDF{content: drawRows("30 24") + "39 697 13 12 re f", morePages: 1}, "", "hidden text on page 1 and 1 later page"},
+	"clipped":                  drawn("0 695 800 100 re W n "+drawRows("24", "30"), "", covered),
+	"outside its group":        {samplePDF{content: "/G Do", appearance: drawText(2, 3, "24") + drawText(100, 3, "30")}, "", covered},
+	"white":                    drawn(drawRows("24 ) Tj 0.99 g (30"), "", covered),
+	"white across a rule":      drawn("45 600 m 45 800 l S 1 g "+drawRows("Tandem"), "", covered),
+	"blue on blue":             drawn("0 0 1 rg 0 600 300 200 re f "+drawRows("30"), "", covered),
+	"tiny":                     drawn(drawRows("24 ) Tj /F 1 Tf (30"), "", covered),
+	"group that is off":        inLayer("OFF", covered),
+	"group that is on":         inLayer("ON", ""),
+	"white on blue":            drawn("0 0 1 rg 0 600 300 200 re f 1 g "+drawRows("Tandem 11 I"), "Tandem 11 I", ""),
+	"pale and small":           drawn("0.8 g "+drawRows(") Tj /F 5 Tf (Tandem 11 I"), "Tandem 11 I", ""),
+	"frame after its text":     drawn(drawRows("24")+"30 690 40 30 re 32 692 36 26 re f*", "24", ""),
+	"clear box":                drawn(drawRows("24")+"/T gs 39 697 13 12 re f", "24", ""),
+	"new price on a box":       drawn(drawRows("30")+"q 1 g 39 697 13 12 re f Q "+drawRows("24"), "", "under other text"),
+	"new word on a box":        drawn(drawRows("May")+"q 1 g 39 697 23 12 re f Q "+drawRows("June"), "", "under other text"),
+	"new digit on a box":       drawn(drawRows("3")+"q 1 g 39 697 8 12 re f Q "+drawRows("2"), "", "under other text"),
+	"shadow":                   drawn(drawText(42, 699, "24 a")+drawRows("24"), "", ""),
+	"struck by a larger shape": drawn(drawRows("30", "", "", "20")+"40 703 m 51 703 l 40 661 m 51 661 l S", "", "line through"),
+	"picture in a line":        drawn(drawText(40, 400, "A day costs")+drawStripes(100, 400, 24, 10), "", "beside the text on page 1"),
+	"picture of a rule":        drawn(drawRows("Rates")+drawStripes(40, 400, 200, 2), "Rates", ""),
+	"printed background":       drawn(drawStripes(0, 0, 300, 800)+"1 0 0 rg "+fullPage, "", "beside the text on page 1"),
 
 	"transparent":              drawn(drawRows("24 ) Tj /T gs (30"), "", "invisible text on page 1"),
 	"transparent on a picture": drawn("q 800 0 0 800"+drawImage+" Q /T gs "+fullPage, "", "invisible text on page 1"),
