@@ -26,7 +26,7 @@ const (
 )
 
 // conversion is part of each stamp. Raise it when the same file is to make other pages.
-const conversion = "3"
+const conversion = "4"
 
 // incomplete is part of the stamp of a document in which something was missed, so that each sync reports it.
 const incomplete = " incomplete"

@@ -101,7 +101,7 @@ func (r *reading) fromHTML(source string, isXML bool) (string, error) {
 	spellOut(page, styles, r)
 	styles.apply(page, r)
 	separate(page)
-	separateNumbers(page, styles, r)
+	separateByStyles(page, styles, r)
 	joinTexts(page)
 	escape(page)
 

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/JohannesKaufmann/dom"
 	"golang.org/x/net/html"
@@ -12,63 +14,9 @@ import (
 
 // This file spells out what a browser shows and the converter would drop or run together.
 
-const outsideMain = "text outside its <main> was left out"
-
-// contentOf returns the page's visible main elements, or all of it if it has none. It reports prose that it leaves out.
-func contentOf(page *html.Node, styles sheet, r *reading) *html.Node {
-	isMain := func(n *html.Node) bool { return named("main")(n) || attribute(n, "role") == "main" }
-	content := &html.Node{Type: html.ElementNode, Data: "body"}
-
-	for _, n := range outermost(page, func(n *html.Node) bool { return isMain(n) || styles.has(n, concealed) }) {
-		if !styles.has(n, concealed) && hasText(n) {
-			dom.RemoveNode(n)
-			content.AppendChild(n)
-		}
-	}
-	if content.FirstChild == nil {
-		return page
-	}
-
-	isConcealed := func(n *html.Node) bool { return styles.has(n, concealed) }
-	titles := slices.DeleteFunc(outermost(page, func(n *html.Node) bool { return named("h1")(n) || isConcealed(n) }), isConcealed)
-	if len(titles) > 0 && !dom.ContainsNode(content, named("h1")) {
-		title := titles[0]
-		if named("header")(title.Parent) {
-			title = title.Parent
-		}
-		dom.RemoveNode(title)
-		content.InsertBefore(title, content.FirstChild)
-	}
-
-	removeAll(page, func(n *html.Node) bool {
-		frames := slices.Contains([]string{"banner", "contentinfo", "search", "dialog"}, attribute(n, "role"))
-
-		return frames || named("header", "footer", "dialog", "form", "button", "label", "svg", "a")(n) || styles.has(n, concealed)
-	})
-
-	const sentence = 30 // bytes; labels and the like are shorter
-
-	// Emphasis may cut a sentence into short texts.
-	for _, p := range outermost(page, named("p")) {
-		if words := strings.Join(strings.Fields(dom.CollectText(p)), " "); len(words) >= sentence {
-			r.miss(outsideMain, words)
-		}
-	}
-	for n := range page.Descendants() {
-		isProse := n.Type == html.TextNode && len(strings.TrimSpace(n.Data)) >= sentence
-		if isProse || named("td")(n) && hasText(n) {
-			r.miss(outsideMain, dom.CollectText(n))
-
-			break
-		}
-	}
-
-	return content
-}
-
 // spellOut replaces icons and controls with their words, and reports what has none.
 func spellOut(page *html.Node, styles sheet, r *reading) {
-	for _, n := range dom.FindAllNodes(page, named("iframe", "frame", "object", "embed", "canvas", "video", "audio")) {
+	for _, n := range dom.FindAllNodes(page, isEmbedded) {
 		r.miss("what it embeds was not read", cmp.Or(attribute(n, "src"), attribute(n, "data"), n.Data))
 	}
 	for _, n := range outermost(page, named("math")) {
@@ -107,6 +55,8 @@ func spellOut(page *html.Node, styles sheet, r *reading) {
 		}
 	}
 }
+
+var isEmbedded = named("iframe", "frame", "object", "embed", "canvas", "video", "audio")
 
 func isIcon(n *html.Node) bool {
 	return named("svg", "img")(n) || named("i", "span")(n) && n.FirstChild == nil && attribute(n, "class") != "" || strings.HasSuffix(dom.NodeName(n), "-icon")
@@ -184,10 +134,9 @@ func valueOf(input *html.Node) string {
 	return attribute(input, "value")
 }
 
-// separateNumbers keeps digits apart that only the styles of their elements tell apart, such as a price and its cents.
-func separateNumbers(page *html.Node, styles sheet, r *reading) {
-	const digits = "0123456789"
-
+// separateByStyles keeps apart what only the styles of its elements tell apart, such as a price and its cents, or words on
+// two lines.
+func separateByStyles(page *html.Node, styles sheet, r *reading) {
 	differ := func(a, b *html.Node) bool {
 		shrinks := named("small", "sub", "sup")
 		otherTag := a.Data != b.Data && (shrinks(a) || shrinks(b) || a.Parent == b.Parent)
@@ -195,32 +144,43 @@ func separateNumbers(page *html.Node, styles sheet, r *reading) {
 		return a != b && (otherTag || attribute(a, "class") != attribute(b, "class") || attribute(a, "style") != attribute(b, "style"))
 	}
 
-	var last *html.Node // a text of this line that ends with a digit
+	var last *html.Node // the text before this one on the line
 	var parted bool     // whether a style may have ended the line since
-	var visit func(*html.Node)
-	visit = func(n *html.Node) {
+	follow := func(n *html.Node) {
+		end, _ := utf8.DecodeLastRuneInString(last.Data)
+		start := firstRune(n.Data)
+
+		switch {
+		case unicode.IsDigit(end) && unicode.IsDigit(start) && (parted || differ(last.Parent, n.Parent)):
+			n.Data = " " + n.Data
+			r.miss("digits in different styles were read as two numbers", last.Data[strings.LastIndex(last.Data, " ")+1:]+n.Data)
+		case parted && !unicode.IsSpace(end) && !unicode.IsSpace(start):
+			n.Data = " " + n.Data
+		}
+	}
+
+	var visit func(n *html.Node, isItem bool)
+	visit = func(n *html.Node, isItem bool) {
 		if n.Type == html.TextNode && n.Data != "" {
-			if last != nil && strings.ContainsAny(n.Data[:1], digits) && (parted || differ(last.Parent, n.Parent)) {
-				n.Data = " " + n.Data
-				r.miss("digits in different styles were read as two numbers", last.Data[strings.LastIndex(last.Data, " ")+1:]+n.Data)
+			if last != nil {
+				follow(n)
 			}
 
-			last = nil
+			last = n
 			parted = false
-			if strings.ContainsAny(n.Data[len(n.Data)-1:], digits) {
-				last = n
-			}
 		}
 
-		isLine := n.Type == html.ElementNode && styles.has(n, ownLine)
+		isLine := n.Type == html.ElementNode && (styles.has(n, ownLine) || isItem)
 		parted = parted || isLine
 
 		breaks := dom.NameIsBlockNode(dom.NodeName(n)) || named("br", "td", "th", "caption", "code")(n)
 		if breaks {
 			last = nil
 		}
+
+		hasItems := n.Type == html.ElementNode && styles.has(n, container)
 		for child := n.FirstChild; child != nil && !named("pre", "code")(n); child = child.NextSibling {
-			visit(child)
+			visit(child, hasItems)
 		}
 
 		parted = parted || isLine
@@ -228,7 +188,7 @@ func separateNumbers(page *html.Node, styles sheet, r *reading) {
 			last = nil
 		}
 	}
-	visit(page)
+	visit(page, false)
 }
 
 // numberItems writes out the labels of a list that Markdown would count differently.

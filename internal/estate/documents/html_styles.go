@@ -20,6 +20,7 @@ const (
 	generated // text that a style adds
 	faded     // hidden, or only at the start of an animation
 	ownLine   // it may stand on a line of its own
+	container // each of its children is a box of its own
 	decimal
 	lowerAlpha
 	upperAlpha
@@ -45,6 +46,7 @@ var (
 		upperRoman:  regexp.MustCompile(`list-style[^;]*upper-roman`),
 		faded:       regexp.MustCompile(`(^|[\s;])opacity\s*:\s*0(\.0*)?%?\s*(;|!|$)`),
 		ownLine:     regexp.MustCompile(`display\s*:\s*(block|flex|grid|list-item|table)`),
+		container:   regexp.MustCompile(`display\s*:\s*(inline-)?(flex|grid)`),
 		superscript: regexp.MustCompile(`vertical-align\s*:\s*super`),
 		concealed:   regexp.MustCompile(`display\s*:\s*none|(^|[\s;])visibility\s*:\s*hidden`),
 	}
@@ -80,7 +82,11 @@ type sheet map[string]look
 
 // sheetOf reads the simple rules of a page's own style sheets. It reports the others that may matter.
 func sheetOf(page *html.Node, r *reading) sheet {
-	s := sheet{".line-through": struckOut, ".text-decoration-line-through": struckOut, ".hidden": concealed, ".d-none": concealed} // Tailwind's and Bootstrap's
+	s := sheet{ // Tailwind's and Bootstrap's
+		".line-through": struckOut, ".hidden": concealed, ".block": ownLine, ".flex": ownLine | container, ".grid": ownLine | container,
+		".text-decoration-line-through": struckOut, ".d-none": concealed, ".d-block": ownLine, ".d-flex": ownLine | container,
+	}
+
 	used := map[string]bool{}
 	for n := range page.Descendants() {
 		for _, name := range selectorsOf(n) {
@@ -121,8 +127,8 @@ func sheetOf(page *html.Node, r *reading) sheet {
 					last = last[i:]
 				}
 
-				if l&ownLine != 0 && used[last] && !pseudoElement.MatchString(selector) { // what follows from it is reported
-					s[last] |= ownLine
+				if used[last] && !pseudoElement.MatchString(selector) { // at worst, a space is added or a number is reported
+					s[last] |= l & (ownLine | container)
 				}
 
 				isUsual := slices.Contains([]string{"del", "s", "strike", "sup"}, last)

@@ -20,6 +20,13 @@ type line struct {
 type cell struct {
 	text string
 	span
+	terms []term
+}
+
+// A term is a part of a cell that has no space.
+type term struct {
+	span
+	numeric bool
 }
 
 func (l line) text() string {

@@ -1,6 +1,7 @@
 package documents
 
 import (
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -10,7 +11,8 @@ import (
 const (
 	maxProseColumns = 6
 	minProseLines   = 3
-	minTableRows    = 3
+	minTableRows    = 2
+	cellOffset      = 2   // times the font's size, by which the cells of a row may differ in height
 	minProseWidth   = 8   // times the font's size
 	blockGap        = 2.2 // times the font's size; such a gap across all columns ends them
 )
@@ -190,8 +192,11 @@ func readsTableDownwards(lines []line) bool {
 			continue
 		}
 
-		left, right := levelColumns(lines[max(i-window, 0):i], lines[i:])
-		if len(right) > 0 && !mayBeProse(left, right) {
+		left, right := adjacentColumns(lines[max(i-window, 0):i], lines[i:min(i+window, len(lines))])
+		if min(len(left), len(right)) < minTableRows {
+			continue
+		}
+		if !mayBeProse(left, right) || breakTogether(left, right) {
 			return true
 		}
 	}
@@ -199,37 +204,62 @@ func readsTableDownwards(lines []line) bool {
 	return false
 }
 
-// levelColumns returns the end of the earlier lines and the beginning of the later ones, if they are two columns whose lines
-// mostly stand in pairs. A cell of two lines, or an empty one, leaves a line without a partner.
-func levelColumns(earlier, later []line) (left, right []line) {
-	top := slices.IndexFunc(earlier, later[0].isAfter)
-	if top < 0 && len(later) > 1 { // the table's corner may be empty
-		later = later[1:]
-		top = slices.IndexFunc(earlier, later[0].isAfter)
+// adjacentColumns returns the end of the earlier lines and the beginning of the later ones, as far as they stand side by side.
+func adjacentColumns(earlier, later []line) (left, right []line) {
+	first := later[0]
+	isLeft := func(l line) bool { return l.cells[len(l.cells)-1].to < first.cells[0].from }
+	descends := func(lines []line, i int) bool { return lines[i].baseline < lines[i-1].baseline }
+
+	top := len(earlier)
+	for top > 0 && isLeft(earlier[top-1]) && earlier[top-1].baseline < first.baseline+cellOffset*first.size {
+		top--
+		if top > 0 && !descends(earlier, top) {
+			break
+		}
 	}
-	if top < 0 {
+	left = earlier[top:]
+	if len(left) == 0 {
 		return nil, nil
 	}
 
-	pairs := 1
-	left, right = earlier[top:], later[:1]
-	for i := 1; i < min(len(later), 2*len(left)) && later[i].baseline < later[i-1].baseline; i++ {
-		if slices.ContainsFunc(left, later[i].isAfter) {
-			pairs++
-			right = later[:i+1]
+	last := left[len(left)-1]
+	end := 1
+	for end < len(later) && descends(later, end) && later[end].cells[0].from > last.cells[0].to {
+		end++
+	}
+
+	// The columns must share more than an edge.
+	if later[end-1].baseline > left[0].baseline-first.size {
+		return nil, nil
+	}
+
+	return left, later[:end]
+}
+
+// breakTogether reports whether two columns begin their paragraphs at the same heights, as the rows of a table do.
+func breakTogether(left, right []line) bool {
+	leading := math.Inf(1)
+	for _, column := range [][]line{left, right} {
+		for i := 1; i < len(column); i++ {
+			leading = min(leading, column[i-1].baseline-column[i].baseline)
 		}
 	}
 
-	if pairs < minTableRows || 3*pairs < 2*max(len(left), len(right)) {
-		return nil, nil
+	starts := func(column, other []line) (baselines []float64) {
+		for i := 1; i < len(column); i++ {
+			l := column[i]
+			isBeside := l.baseline > other[len(other)-1].baseline-l.size
+			if isBeside && column[i-1].baseline-l.baseline > leading+minRise*l.size {
+				baselines = append(baselines, l.baseline)
+			}
+		}
+
+		return baselines
 	}
 
-	return left, right
-}
+	onLeft := starts(left, right)
 
-// isAfter reports whether a line begins after the end of another on the same baseline.
-func (l line) isAfter(o line) bool {
-	return areLevel(l.baseline, o.baseline, l.size) && o.cells[len(o.cells)-1].to < l.cells[0].from
+	return len(onLeft) > 0 && slices.EqualFunc(onLeft, starts(right, left), func(a, b float64) bool { return areLevel(a, b, left[0].size) })
 }
 
 // mayBeProse reports whether neither of two columns is narrow, and sentences run on in one of them.

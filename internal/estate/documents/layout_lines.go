@@ -169,7 +169,7 @@ func linesFrom(rows [][]piece, page int) (lines []line) {
 		if fromRight {
 			slices.Reverse(cells)
 			for i := range cells {
-				cells[i].span = cells[i].mirrored()
+				cells[i].mirror()
 			}
 		}
 		lines = append(lines, line{cells: cells, baseline: most.baseline, size: most.size, page: page})
@@ -188,6 +188,7 @@ func divideIntoCells(row []piece, fromRight bool) (cells []cell) {
 			n++
 		}
 
+		c.terms = termsOf(row[:n])
 		if slices.ContainsFunc(row[:n], piece.rightToLeft) {
 			c.text = orientBrackets(spell(readingOrder(row[:n], fromRight)))
 		} else {

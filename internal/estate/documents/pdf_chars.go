@@ -21,31 +21,37 @@ type loadedPage struct {
 }
 
 // pieces returns the page's text in the order in which it is drawn, and subtracts its characters from room.
-func (p loadedPage) pieces() ([]piece, error) {
+func (p loadedPage) pieces() (_ []piece, doubtfulGap bool, _ error) {
 	loaded, err := p.lib.FPDFText_LoadPage(&requests.FPDFText_LoadPage{Page: p.ref})
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	defer p.lib.FPDFText_ClosePage(&requests.FPDFText_ClosePage{TextPage: loaded.TextPage})
 
 	count, err := p.lib.FPDFText_CountChars(&requests.FPDFText_CountChars{TextPage: loaded.TextPage})
 	if err != nil || count.Count <= 0 {
-		return nil, err
+		return nil, false, err
 	}
 	*p.room -= count.Count
 	if *p.room < 0 {
-		return nil, errTooMuchText
+		return nil, false, errTooMuchText
 	}
 
 	c := pageChars{lib: p.lib, ref: loaded.TextPage, styles: map[span]style{}}
 	if err := c.load(count.Count); err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	if err := c.loadBoxes(); err != nil {
-		return nil, err
+		return nil, false, err
 	}
 
-	return c.pieces()
+	followsSpace, doubtfulGap, err := c.narrowSpaces()
+	if err != nil {
+		return nil, false, err
+	}
+	pieces, err := c.pieces(followsSpace)
+
+	return pieces, doubtfulGap, err
 }
 
 // pageChars asks PDFium where the characters of a page stand. Each call costs microseconds, so it asks about the font
@@ -113,12 +119,7 @@ func (c *pageChars) loadBoxes() error {
 	return nil
 }
 
-func (c *pageChars) pieces() (pieces []piece, _ error) {
-	followsSpace, err := c.narrowSpaces()
-	if err != nil {
-		return nil, err
-	}
-
+func (c *pageChars) pieces(followsSpace map[int]bool) (pieces []piece, _ error) {
 	before := afterBreak
 	word := 0
 

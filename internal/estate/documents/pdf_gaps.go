@@ -19,32 +19,39 @@ type gap struct {
 }
 
 // narrowSpaces returns the indexes of the characters that follow a space which PDFium has missed. It misses those that
-// are drawn only as a narrow gap, as in tightly justified text.
-func (c *pageChars) narrowSpaces() (map[int]bool, error) {
+// are drawn only as a narrow gap, as in tightly justified text. Where few characters stand apart,
+// it is doubtful whether those are spaces or a spaced-out word.
+func (c *pageChars) narrowSpaces() (spaces map[int]bool, doubtful bool, _ error) {
 	gaps, err := c.gaps()
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 
-	spaces := map[int]bool{}
+	spaces = map[int]bool{}
 	for i, g := range gaps {
-		if !standsOut(gaps, i) {
+		if g.width <= narrowSpace {
 			continue
 		}
 
-		before, err := c.hasOnlyInkBox(g.next - 1)
-		if err != nil {
-			return nil, err
-		}
-		after, err := c.hasOnlyInkBox(g.next)
-		if err != nil {
-			return nil, err
+		near := gaps[max(0, i-2):min(len(gaps), i+3)]
+		inWord := slices.DeleteFunc(slices.Clone(near), func(o gap) bool { return o.word != g.word })
+		isSpace := g.standsOutFrom(inWord)
+		partsDigits := unicode.IsDigit(c.chars[g.next-1]) && unicode.IsDigit(c.chars[g.next])
+		if !isSpace && !partsDigits && !g.standsOutFrom(near) {
+			continue
 		}
 
-		spaces[g.next] = !before && !after
+		switch measured, err := c.hasBearings(g); {
+		case err != nil:
+			return nil, false, err
+		case measured && isSpace:
+			spaces[g.next] = true
+		case measured:
+			doubtful = true
+		}
 	}
 
-	return spaces, nil
+	return spaces, doubtful, nil
 }
 
 // gaps leaves out right-to-left letters, whose order is settled later, and combining marks, which stand over their letters.
@@ -76,31 +83,30 @@ func (c *pageChars) gaps() (gaps []gap, _ error) {
 	return gaps, nil
 }
 
-// standsOut compares a gap with the median of the five around it in its word, so that spaced-out letters remain one word.
-func standsOut(gaps []gap, i int) bool {
-	if gaps[i].width <= narrowSpace {
-		return false
+// standsOutFrom compares a gap with the median of some around it, so that spaced-out letters remain one word.
+func (g gap) standsOutFrom(near []gap) bool {
+	var widths []float64
+	for _, o := range near {
+		widths = append(widths, o.width)
 	}
+	slices.Sort(widths)
 
-	var near []float64
-	for _, g := range gaps[max(0, i-2):min(len(gaps), i+3)] {
-		if g.word == gaps[i].word {
-			near = append(near, g.width)
-		}
-	}
-	slices.Sort(near)
-
-	return gaps[i].width-near[(len(near)-1)/2] > narrowSpace
+	return g.width-widths[(len(widths)-1)/2] > narrowSpace
 }
 
-// hasOnlyInkBox reports whether a character's box lacks its side bearings, which then look like gaps.
-func (c *pageChars) hasOnlyInkBox(index int) (bool, error) {
-	ink, err := c.lib.FPDFText_GetCharBox(&requests.FPDFText_GetCharBox{TextPage: c.ref, Index: index})
-	if err != nil {
-		return false, err
+// hasBearings reports whether the boxes on both sides of a gap have their side bearings, which would else look like a gap.
+func (c *pageChars) hasBearings(g gap) (bool, error) {
+	for _, index := range []int{g.next - 1, g.next} {
+		ink, err := c.lib.FPDFText_GetCharBox(&requests.FPDFText_GetCharBox{TextPage: c.ref, Index: index})
+		if err != nil {
+			return false, err
+		}
+		if boxOf(c.boxes[index]) == (box{x: span{ink.Left, ink.Right}, y: span{ink.Bottom, ink.Top}}) {
+			return false, nil
+		}
 	}
 
-	return boxOf(c.boxes[index]) == box{x: span{ink.Left, ink.Right}, y: span{ink.Bottom, ink.Top}}, nil
+	return true, nil
 }
 
 // endOfRun returns the index of the last character that can be measured as one with the first.

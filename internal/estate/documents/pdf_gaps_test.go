@@ -1,6 +1,8 @@
 package documents_test
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -12,7 +14,11 @@ func TestANarrowGapInAPDFIsASpace(t *testing.T) {
 	read := pdfFolder(t)
 	line := func(operators string) string { return "BT /F 10 Tf 40 700 Td " + operators + " ET" }
 
+	doubtful := []string{"a spaced-out price", "single digits", "single letters"}
+
 	for name, c := range map[string]struct{ content, want string }{
+		"single digits":      {line("[(Sizes 5)-170(7 only)]TJ"), "Sizes 57 only"},
+		"single letters":     {line("[(Sizes S)-170(M only)]TJ"), "Sizes SM only"},
 		"between letters":    {line("[(Bikes from)-170(Monday)]TJ"), "Bikes from Monday"},
 		"between digits":     {line("[(Sizes 5)-170(10 only)]TJ"), "Sizes 5 10 only"},
 		"after a sign":       {line("[(Tandem)-170(@)-170(40 francs)]TJ"), "Tandem @ 40 francs"},
@@ -25,6 +31,9 @@ func TestANarrowGapInAPDFIsASpace(t *testing.T) {
 		got := read(t, samplePDF{content: c.content}.bytes())
 		if len(got.Pages) != 1 || got.Pages[0].Text != c.want+"\n" {
 			t.Errorf("%s: got %+v and %v, want %q", name, got.Pages, got.Err, c.want)
+		}
+		if strings.Contains(got.Skipped, "stand apart") != slices.Contains(doubtful, name) {
+			t.Errorf("%s: it reports %q", name, got.Skipped)
 		}
 	}
 }

@@ -192,7 +192,16 @@ var pdfCases = map[string]pdfCase{
 
 	"table by columns": drawn(drawRows("Rates", "city bike with a basket", "and a lock", "racing bike with pedals", "trailer for two children")+
 		drawRows("", "|12", "", "|30", "|9", "Ask us."), "", "page 1 was read column by column"),
-	"an empty corner": drawn(drawRows("", "Tandem", "Trailer", "Cargo")+drawRows("|Day", "|40", "|9", "|55"), "", "column by column"),
+	"an empty corner":          drawn(drawRows("", "Tandem", "Trailer", "Cargo")+drawRows("|Day", "|40", "|9", "|55"), "", "column by column"),
+	"two rows by columns":      drawn(drawRows("Tandem", "Trailer")+drawRows("|40", "|9"), "", "column by column"),
+	"centred cells by columns": drawn(drawRows("Tandem", "with a lock", "", "Trailer", "for two")+"1 0 0 1 0 -7 cm "+drawRows("|40", "", "", "|9"), "", "column by column"),
+	"sentences by columns": drawn(drawRows("A bike that comes back after", "the shop has closed for the", "night is late.", "", "A bike that does not come", "back at all is lost.")+
+		drawRows("|We charge for one more day", "|at the usual rate.", "", "", "|We keep the deposit until", "|the police have found it."), "", "column by column"),
+	"paragraphs by columns": drawn(drawRows("A bike that comes back after", "the shop has closed for the", "night is late.", "", "A bike that does not come", "back at all is lost.")+
+		drawRows("|We charge for one more day", "|at the usual rate.", "", "|We keep the deposit until", "|the police have found it", "|and brought it back."), "", ""),
+	"tight table":    drawn(drawText(40, 700, "City 12 60")+drawText(40, 686, "Kids")+drawText(74, 686, "30"), "", "table on page 1"),
+	"tight headings": drawn(drawText(40, 700, "Bike Day Week")+drawText(40, 686, "Kids")+drawText(83, 686, "30"), "", "table on page 1"),
+	"tight label":    drawn(drawText(40, 700, "City bike 60")+drawText(40, 686, "Kids")+drawText(81, 686, "30"), "City bike 60\nKids 30", ""),
 	"prose by columns": drawn(drawRows("A bike that comes back after", "the shop has closed is charged", "for another day.")+
 		drawRows("|We mend a flat tyre for free if", "|you bring the bike to one of", "|our shops."), "", ""),
 

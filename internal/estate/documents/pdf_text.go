@@ -23,23 +23,24 @@ type flaw string
 const tryOCR = "; if it is a scan, run it through OCR, such as ocrmypdf"
 
 const (
-	mostlyPicture   flaw = "a picture that was not read takes up much of %s; if it has text, run ocrmypdf --redo-ocr"
-	unreadFigure    flaw = "a picture beside the text on %s was not read; if it has words that matter, put them into the text"
-	struckText      flaw = "text with a line through it on %s was read as if it still applied; delete it, or save it as HTML"
-	invisibleText   flaw = "invisible text on %s was read with the rest; check it, or export the document without it"
-	coveredText     flaw = "hidden text on %s was read with the rest; look for text that is covered, cut off, tiny, in its background's colour or in a font that is not embedded"
-	overprint       flaw = "text on %s that lies under other text was read with it; check it, or export the document without it"
-	layeredText     flaw = "text in a layer on %s was read, though the layer may be hidden; check it, or export the document without layers"
-	unexamined      flaw = "it draws too much to check %s for scans and for struck-out or hidden text; check that, or divide the document"
-	unknownGlyphs   flaw = "a font on %s does not say what its characters mean; export it with another font, or run ocrmypdf --force-ocr"
-	doubtfulSpaces  flaw = "Arabic or Hebrew words with vowel signs on %s may have been split; check them, or save it as HTML"
-	doubtfulDigits  flaw = "groups of digits in Arabic or Hebrew text on %s may have changed order; check them, or save it as HTML"
-	unreadNotes     flaw = "comments, stamps or form fields on %s were not read; put what they say into the text"
-	outlines        flaw = "a drawing or watermark on %s was not read; if it has words that matter, put them into the text"
-	outOfOrder      flaw = "the boxes of text on %s may have been read in the wrong order; check it, or save it as HTML"
-	emptyCells      flaw = "a table on %s has empty or merged cells, so its values lose their columns; fill each cell, or save it as HTML"
-	lostRows        flaw = "text that stands side by side on %s was read column by column; if it is a table, it lost its rows, so save it as HTML"
-	doubtfulColumns flaw = "text that stands side by side on %s was read row by row; if it is no table, export it in one column"
+	mostlyPicture    flaw = "a picture that was not read takes up much of %s; if it has text, run ocrmypdf --redo-ocr"
+	unreadFigure     flaw = "a picture beside the text on %s was not read; if it has words that matter, put them into the text"
+	struckText       flaw = "text with a line through it on %s was read as if it still applied; delete it, or save it as HTML"
+	invisibleText    flaw = "invisible text on %s was read with the rest; check it, or export the document without it"
+	coveredText      flaw = "hidden text on %s was read with the rest; look for text that is covered, cut off, tiny, in its background's colour or in a font that is not embedded"
+	overprint        flaw = "text on %s that lies under other text was read with it; check it, or export the document without it"
+	layeredText      flaw = "text in a layer on %s was read, though the layer may be hidden; check it, or export the document without layers"
+	unexamined       flaw = "it draws too much to check %s for scans and for struck-out or hidden text; check that, or divide the document"
+	unknownGlyphs    flaw = "a font on %s does not say what its characters mean; export it with another font, or run ocrmypdf --force-ocr"
+	doubtfulSpaces   flaw = "Arabic or Hebrew words with vowel signs on %s may have been split; check them, or save it as HTML"
+	joinedCharacters flaw = "characters that stand apart on %s were read as one word or number; check them, or save it as HTML"
+	doubtfulDigits   flaw = "groups of digits in Arabic or Hebrew text on %s may have changed order; check them, or save it as HTML"
+	unreadNotes      flaw = "comments, stamps or form fields on %s were not read; put what they say into the text"
+	outlines         flaw = "a drawing or watermark on %s was not read; if it has words that matter, put them into the text"
+	outOfOrder       flaw = "the boxes of text on %s may have been read in the wrong order; check it, or save it as HTML"
+	emptyCells       flaw = "a table on %s has empty or merged cells, so its values lose their columns; fill each cell, or save it as HTML"
+	lostRows         flaw = "text that stands side by side on %s was read column by column; if it is a table, it lost its rows, so save it as HTML"
+	doubtfulColumns  flaw = "text that stands side by side on %s was read row by row; if it is no table, export it in one column"
 )
 
 func (t *pdfText) note(f flaw, page int) {
@@ -77,7 +78,7 @@ func (t *pdfText) missed() (sentences []string) {
 }
 
 func (t *pdfText) addPage(page loadedPage, number int) error {
-	pieces, err := page.pieces()
+	pieces, doubtfulGap, err := page.pieces()
 	if err != nil {
 		return err
 	}
@@ -98,15 +99,17 @@ func (t *pdfText) addPage(page loadedPage, number int) error {
 
 	overprinted, sure := hasOverprint(pieces)
 	t.noteAll(map[flaw]bool{
-		overprint:       overprinted,
-		unexamined:      !sure,
-		unreadNotes:     unread,
-		doubtfulColumns: doubtful,
-		lostRows:        readsTableDownwards(lines),
-		outOfOrder:      readsUpwards(lines),
-		unknownGlyphs:   slices.ContainsFunc(rows, hasUnknownGlyphs),
-		doubtfulSpaces:  matchesRightToLeft(lines, spaceBeforeVowel),
-		doubtfulDigits:  matchesRightToLeft(lines, digitGroups),
+		overprint:        overprinted,
+		unexamined:       !sure,
+		joinedCharacters: doubtfulGap,
+		emptyCells:       hasEmptyCellInTightTable(lines),
+		unreadNotes:      unread,
+		doubtfulColumns:  doubtful,
+		lostRows:         readsTableDownwards(lines),
+		outOfOrder:       readsUpwards(lines),
+		unknownGlyphs:    slices.ContainsFunc(rows, hasUnknownGlyphs),
+		doubtfulSpaces:   matchesRightToLeft(lines, spaceBeforeVowel),
+		doubtfulDigits:   matchesRightToLeft(lines, digitGroups),
 	}, number)
 
 	return nil

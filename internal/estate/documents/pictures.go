@@ -10,17 +10,18 @@ import (
 
 const unreadPicture = "a picture in it has no description, and was not read"
 
-// isUndescribed reports whether an img element may show something that no text says. An empty alt does not prove that a
-// picture is decoration, since editors write one for every screenshot.
-func isUndescribed(img *html.Node) bool {
+// isUndescribed reports whether an img element may show something that no text says.
+func isUndescribed(img *html.Node) bool { return wordsOf(img) == "" && !isDecoration(img) }
+
+// isDecoration does not trust an empty alt, since editors write one for every screenshot.
+func isDecoration(img *html.Node) bool {
 	const iconWidth = 64 // pixels
 
 	width, err := strconv.Atoi(strings.TrimSuffix(attribute(img, "width"), "px"))
 	isSmall := err == nil && width <= iconWidth
 	role := attribute(img, "role")
-	isDecoration := role == "presentation" || role == "none" || attribute(img, "aria-hidden") == "true"
 
-	return wordsOf(img) == "" && !isSmall && !isDecoration
+	return isSmall || role == "presentation" || role == "none" || attribute(img, "aria-hidden") == "true"
 }
 
 var (
