@@ -1,5 +1,6 @@
 # Two roles swap their TTLs while node a holds both seats. Then a is cut off in the middle of two turns. Holder and
 # taker both go by the TTL of the tenure, so s1 moves after 6 seconds and s2 after 30. The next tenures have the new TTLs.
+# Node b stays cordoned until after the cut, since a would give it a seat that is between two turns.
 seed 2
 ttl 30s
 nodes a b
@@ -7,7 +8,7 @@ seats s1 s2
 mail 1s
 for 1m10s
 at 1s lease seat=s1 for=6s
-at 2s drain node=b for=12s
+at 2s drain node=b for=16s
 at 16s crash node=a how=in-place for=100ms
 at 19s turns seat=s1 how=steady times=1 for=50s
 at 19s turns seat=s2 how=steady times=1 for=50s
