@@ -32,18 +32,37 @@ func (t *pdfText) compareViews() {
 }
 
 // rasters renders a page as it is shown, and without its text.
-func (v view) rasters() (shown, behind raster, err error) {
-	shown, err = v.page.render(v.bounds)
+func (v view) rasters() (shown, behind raster, _ error) {
+	var found parts
+	if err := v.page.eachObject(func(object references.FPDF_PAGEOBJECT) error { return v.page.collect(&found, object) }); err != nil {
+		return shown, behind, err
+	}
+
+	var idle []references.FPDF_PAGEOBJECT
+	for i, picture := range found.pictures {
+		if i < len(v.idle) && v.idle[i] {
+			idle = append(idle, picture)
+		}
+	}
+
+	shown, err := v.page.renderWithout(idle, v.bounds)
 	if err != nil || v.recognised { // the words of a scan are in its picture
 		return shown, shown, err
 	}
-
-	if err := v.page.eachObject(v.page.hideText); err != nil {
-		return shown, behind, err
-	}
-	behind, err = v.page.render(v.bounds)
+	behind, err = v.page.renderWithout(found.texts, v.bounds)
 
 	return shown, behind, err
+}
+
+// renderWithout leaves the objects out of later renderings too.
+func (p loadedPage) renderWithout(objects []references.FPDF_PAGEOBJECT, bounds box) (raster, error) {
+	for _, object := range objects {
+		if _, err := p.lib.FPDFPageObj_SetIsActive(&requests.FPDFPageObj_SetIsActive{PageObject: object, Active: false}); err != nil {
+			return raster{}, err
+		}
+	}
+
+	return p.render(bounds)
 }
 
 // render ignores the page's rotation, as the places of its words do.
@@ -81,8 +100,12 @@ func (p loadedPage) render(bounds box) (raster, error) {
 	return r, err
 }
 
-// hideText keeps the text of an object out of later renderings.
-func (p loadedPage) hideText(object references.FPDF_PAGEOBJECT) error {
+// parts has objects of a page in the order in which they are drawn.
+type parts struct {
+	texts, pictures []references.FPDF_PAGEOBJECT
+}
+
+func (p loadedPage) collect(found *parts, object references.FPDF_PAGEOBJECT) error {
 	kind, err := p.lib.FPDFPageObj_GetType(&requests.FPDFPageObj_GetType{PageObject: object})
 	if err != nil {
 		return err
@@ -90,11 +113,13 @@ func (p loadedPage) hideText(object references.FPDF_PAGEOBJECT) error {
 
 	switch kind.Type {
 	case enums.FPDF_PAGEOBJ_FORM:
-		err = p.eachObjectOf(object, p.hideText)
+		return p.eachObjectOf(object, func(inner references.FPDF_PAGEOBJECT) error { return p.collect(found, inner) })
 	case enums.FPDF_PAGEOBJ_TEXT:
-		_, err = p.lib.FPDFPageObj_SetIsActive(&requests.FPDFPageObj_SetIsActive{PageObject: object, Active: false})
+		found.texts = append(found.texts, object)
+	case enums.FPDF_PAGEOBJ_IMAGE:
+		found.pictures = append(found.pictures, object)
 	default:
 	}
 
-	return err
+	return nil
 }

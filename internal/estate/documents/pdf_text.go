@@ -128,9 +128,9 @@ func (t *pdfText) addDrawing(page loadedPage, number int, pieces []piece) error 
 	flaws, backgrounds := d.flaws(pieces)
 	t.noteAll(flaws, number)
 	if !flaws[unexamined] {
-		t.views = append(t.views, view{
-			page: page, number: number, bounds: d.page, words: wordsIn(pieces), backgrounds: backgrounds, recognised: d.isRecognised(),
-		})
+		v := newView(page, number, &d, pieces)
+		v.backgrounds = backgrounds
+		t.views = append(t.views, v)
 	}
 
 	return nil

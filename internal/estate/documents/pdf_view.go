@@ -26,14 +26,24 @@ type view struct {
 	number      int
 	bounds      box
 	words       []word
-	backgrounds []box // pictures with text on them
-	recognised  bool  // it is a scan with the invisible text of OCR
+	backgrounds []box  // pictures with text on them
+	idle        []bool // for each picture, whether it touches no text and so need not be unpacked
+	recognised  bool   // it is a scan with the invisible text of OCR
 }
 
 // A word is the place of a piece that has letters or digits.
 type word struct {
 	span
 	style
+}
+
+func newView(page loadedPage, number int, d *drawing, pieces []piece) view {
+	v := view{page: page, number: number, bounds: d.page, words: wordsIn(pieces), recognised: d.isRecognised()}
+	for _, picture := range d.pictures {
+		v.idle = append(v.idle, amountOn(picture, pieces) == 0)
+	}
+
+	return v
 }
 
 func wordsIn(pieces []piece) (words []word) {
