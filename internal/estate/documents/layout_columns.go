@@ -1,7 +1,6 @@
 package documents
 
 import (
-	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,8 +10,6 @@ import (
 const (
 	maxProseColumns = 6
 	minProseLines   = 3
-	minTableRows    = 2
-	cellOffset      = 2   // times the font's size, by which the cells of a row may differ in height
 	minProseWidth   = 8   // times the font's size
 	blockGap        = 2.2 // times the font's size; such a gap across all columns ends them
 )
@@ -154,13 +151,14 @@ func proseVerdict(column []line) proseLikeness {
 	}
 }
 
+func (l line) isWide() bool { return l.cells[0].length() >= minProseWidth*l.size }
+
 func runsOn(above line, text string) bool {
-	long := above.cells[0].length() >= minProseWidth*above.size
 	first := firstRune(text)
 	wordy := strings.Count(above.cells[0].text, " ") >= 2
 	goesOn := unicode.IsLower(first) && wordy || unicode.Is(unicode.Lo, first) // some scripts have no capitals and no spaces
 
-	return long && goesOn && !endOfSentence.MatchString(above.text())
+	return above.isWide() && goesOn && !endOfSentence.MatchString(above.text())
 }
 
 // readsUpwards reports whether a line of a page is read after one that stands right below it. Slides draw their boxes in any
@@ -181,90 +179,4 @@ func readsUpwards(lines []line) bool {
 	}
 
 	return false
-}
-
-// readsTableDownwards reports whether a page has a table that is drawn column by column, so that its text has no rows.
-func readsTableDownwards(lines []line) bool {
-	const window = 100 // earlier lines that are compared
-
-	for i := 1; i < len(lines); i++ {
-		if lines[i].baseline < lines[i-1].baseline+lines[i].size { // no new column begins
-			continue
-		}
-
-		left, right := adjacentColumns(lines[max(i-window, 0):i], lines[i:min(i+window, len(lines))])
-		if min(len(left), len(right)) < minTableRows {
-			continue
-		}
-		if !mayBeProse(left, right) || breakTogether(left, right) {
-			return true
-		}
-	}
-
-	return false
-}
-
-// adjacentColumns returns the end of the earlier lines and the beginning of the later ones, as far as they stand side by side.
-func adjacentColumns(earlier, later []line) (left, right []line) {
-	first := later[0]
-	isLeft := func(l line) bool { return l.cells[len(l.cells)-1].to < first.cells[0].from }
-	descends := func(lines []line, i int) bool { return lines[i].baseline < lines[i-1].baseline }
-
-	top := len(earlier)
-	for top > 0 && isLeft(earlier[top-1]) && earlier[top-1].baseline < first.baseline+cellOffset*first.size {
-		top--
-		if top > 0 && !descends(earlier, top) {
-			break
-		}
-	}
-	left = earlier[top:]
-	if len(left) == 0 {
-		return nil, nil
-	}
-
-	last := left[len(left)-1]
-	end := 1
-	for end < len(later) && descends(later, end) && later[end].cells[0].from > last.cells[0].to {
-		end++
-	}
-
-	// The columns must share more than an edge.
-	if later[end-1].baseline > left[0].baseline-first.size {
-		return nil, nil
-	}
-
-	return left, later[:end]
-}
-
-// breakTogether reports whether two columns begin their paragraphs at the same heights, as the rows of a table do.
-func breakTogether(left, right []line) bool {
-	leading := math.Inf(1)
-	for _, column := range [][]line{left, right} {
-		for i := 1; i < len(column); i++ {
-			leading = min(leading, column[i-1].baseline-column[i].baseline)
-		}
-	}
-
-	starts := func(column, other []line) (baselines []float64) {
-		for i := 1; i < len(column); i++ {
-			l := column[i]
-			isBeside := l.baseline > other[len(other)-1].baseline-l.size
-			if isBeside && column[i-1].baseline-l.baseline > leading+minRise*l.size {
-				baselines = append(baselines, l.baseline)
-			}
-		}
-
-		return baselines
-	}
-
-	onLeft := starts(left, right)
-
-	return len(onLeft) > 0 && slices.EqualFunc(onLeft, starts(right, left), func(a, b float64) bool { return areLevel(a, b, left[0].size) })
-}
-
-// mayBeProse reports whether neither of two columns is narrow, and sentences run on in one of them.
-func mayBeProse(left, right []line) bool {
-	isWide := func(l line) bool { return l.cells[0].length() >= minProseWidth*l.size }
-
-	return slices.ContainsFunc(left, isWide) && slices.ContainsFunc(right, isWide) && max(proseVerdict(left), proseVerdict(right)) != notProse
 }

@@ -17,8 +17,8 @@ func TestANarrowGapInAPDFIsASpace(t *testing.T) {
 	doubtful := []string{"a spaced-out price", "single digits", "single letters"}
 
 	for name, c := range map[string]struct{ content, want string }{
-		"single digits":      {line("[(Sizes 5)-170(7 only)]TJ"), "Sizes 57 only"},
-		"single letters":     {line("[(Sizes S)-170(M only)]TJ"), "Sizes SM only"},
+		"single digits":      {line("(Sizes )Tj 1.7 Tc (57)Tj 0 Tc ( only)Tj"), "Sizes 57 only"},
+		"single letters":     {line("(Sizes )Tj 1.7 Tc (SM)Tj 0 Tc ( only)Tj"), "Sizes SM only"},
 		"between letters":    {line("[(Bikes from)-170(Monday)]TJ"), "Bikes from Monday"},
 		"between digits":     {line("[(Sizes 5)-170(10 only)]TJ"), "Sizes 5 10 only"},
 		"after a sign":       {line("[(Tandem)-170(@)-170(40 francs)]TJ"), "Tandem @ 40 francs"},

@@ -199,9 +199,11 @@ var pdfCases = map[string]pdfCase{
 		drawRows("|We charge for one more day", "|at the usual rate.", "", "", "|We keep the deposit until", "|the police have found it."), "", "column by column"),
 	"paragraphs by columns": drawn(drawRows("A bike that comes back after", "the shop has closed for the", "night is late.", "", "A bike that does not come", "back at all is lost.")+
 		drawRows("|We charge for one more day", "|at the usual rate.", "", "|We keep the deposit until", "|the police have found it", "|and brought it back."), "", ""),
-	"tight table":    drawn(drawText(40, 700, "City 12 60")+drawText(40, 686, "Kids")+drawText(74, 686, "30"), "", "table on page 1"),
-	"tight headings": drawn(drawText(40, 700, "Bike Day Week")+drawText(40, 686, "Kids")+drawText(83, 686, "30"), "", "table on page 1"),
-	"tight label":    drawn(drawText(40, 700, "City bike 60")+drawText(40, 686, "Kids")+drawText(81, 686, "30"), "City bike 60\nKids 30", ""),
+	"tight table":       drawn(drawText(40, 700, "City 12 60")+drawText(40, 686, "Kids")+drawText(74, 686, "30"), "", "table on page 1"),
+	"tight headings":    drawn(drawText(40, 700, "Bike Day Week")+drawText(40, 686, "Kids")+drawText(83, 686, "30"), "", "table on page 1"),
+	"tight label":       drawn(drawText(40, 700, "City bike 60")+drawText(40, 686, "Kids")+drawText(81, 686, "30"), "City bike 60\nKids 30", ""),
+	"two rows of words": drawn(drawRows("Tandem", "Trailer")+drawRows("|yes", "|no"), "", "column by column"),
+	"wrapped cells":     drawn(drawRows("Late", "return")+drawRows("|We charge for one more day", "|at the usual rate."), "", ""),
 	"prose by columns": drawn(drawRows("A bike that comes back after", "the shop has closed is charged", "for another day.")+
 		drawRows("|We mend a flat tyre for free if", "|you bring the bike to one of", "|our shops."), "", ""),
 
@@ -250,6 +252,7 @@ var pdfCases = map[string]pdfCase{
 	"marker pen":               drawn(drawRows("30 24")+"20 w 38 703 m 52 703 l S", "", covered),
 	"black highlight":          {samplePDF{content: drawRows("30 24"), page: "/Annots[<</Subtype/Highlight/C[0 0 0]/Rect[39 697 52 710]/QuadPoints[39 710 52 710 39 697 52 697]>>]"}, "", covered},
 	"under a picture":          drawn(fullPage+drawStripes(0, 600, 600, 200), "", covered),
+	"under a second picture":   drawn(drawStripes(700, 760, 40, 40)+fullPage+"q 800 0 0 800"+drawImage+" Q", "", covered),
 	"box on a scan":            drawn("3 Tr "+fullPage+drawStripes(0, 200, 600, 600)+"39 697 48 12 re f", "", covered),
 	"box on a turned page":     {samplePDF{content: "0 1 -1 0 800 0 cm " + drawRows("30 24") + "39 697 13 12 re f", page: "/Rotate 90"}, "", covered},
 	"box on later pages":       {samplePDF{content: drawRows("30 24") + "39 697 13 12 re f", morePages: 1}, "", "hidden text on page 1 and 1 later page"},
