@@ -41,3 +41,10 @@ func InterpretFor(t *testing.T, d time.Duration) {
 	interpretFor = d
 	t.Cleanup(func() { interpretFor = before })
 }
+
+// RenderUpTo must be called before the tests run in parallel.
+func RenderUpTo(t *testing.T, pixels int) {
+	before := maxPixels
+	maxPixels = pixels
+	t.Cleanup(func() { maxPixels = before })
+}

@@ -2,6 +2,7 @@ package documents
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -10,6 +11,9 @@ import (
 )
 
 const outsideMain = "text outside its <main> was left out"
+
+// furniture matches the usual names of what stands on every page of a site.
+var furniture = regexp.MustCompile(`(?i)(^|\s)(site-|page-)?(header|footer|logo)(\s|$)`)
 
 // contentOf returns the page's visible main elements, or all of it if it has none. It reports prose that it leaves out.
 func contentOf(page *html.Node, styles sheet, r *reading) *html.Node {
@@ -67,6 +71,9 @@ func reportOutsideMain(page *html.Node, styles sheet, r *reading) {
 		}
 	}
 
+	removeAll(page, func(n *html.Node) bool {
+		return !named("html", "body")(n) && furniture.MatchString(attribute(n, "id")+" "+attribute(n, "class"))
+	})
 	for _, n := range outermost(page, func(n *html.Node) bool { return isEmbedded(n) || named("img")(n) && !isDecoration(n) }) {
 		r.miss("a picture or a frame outside its <main> was left out", cmp.Or(attribute(n, "alt"), attribute(n, "title"), n.Data))
 	}

@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/JohannesKaufmann/dom"
 	"golang.org/x/net/html"
@@ -132,63 +130,6 @@ func valueOf(input *html.Node) string {
 	}
 
 	return attribute(input, "value")
-}
-
-// separateByStyles keeps apart what only the styles of its elements tell apart, such as a price and its cents, or words on
-// two lines.
-func separateByStyles(page *html.Node, styles sheet, r *reading) {
-	differ := func(a, b *html.Node) bool {
-		shrinks := named("small", "sub", "sup")
-		otherTag := a.Data != b.Data && (shrinks(a) || shrinks(b) || a.Parent == b.Parent)
-
-		return a != b && (otherTag || attribute(a, "class") != attribute(b, "class") || attribute(a, "style") != attribute(b, "style"))
-	}
-
-	var last *html.Node // the text before this one on the line
-	var parted bool     // whether a style may have ended the line since
-	follow := func(n *html.Node) {
-		end, _ := utf8.DecodeLastRuneInString(last.Data)
-		start := firstRune(n.Data)
-
-		switch {
-		case unicode.IsDigit(end) && unicode.IsDigit(start) && (parted || differ(last.Parent, n.Parent)):
-			n.Data = " " + n.Data
-			r.miss("digits in different styles were read as two numbers", last.Data[strings.LastIndex(last.Data, " ")+1:]+n.Data)
-		case parted && !unicode.IsSpace(end) && !unicode.IsSpace(start):
-			n.Data = " " + n.Data
-		}
-	}
-
-	var visit func(n *html.Node, isItem bool)
-	visit = func(n *html.Node, isItem bool) {
-		if n.Type == html.TextNode && n.Data != "" {
-			if last != nil {
-				follow(n)
-			}
-
-			last = n
-			parted = false
-		}
-
-		isLine := n.Type == html.ElementNode && (styles.has(n, ownLine) || isItem)
-		parted = parted || isLine
-
-		breaks := dom.NameIsBlockNode(dom.NodeName(n)) || named("br", "td", "th", "caption", "code")(n)
-		if breaks {
-			last = nil
-		}
-
-		hasItems := n.Type == html.ElementNode && styles.has(n, container)
-		for child := n.FirstChild; child != nil && !named("pre", "code")(n); child = child.NextSibling {
-			visit(child, hasItems)
-		}
-
-		parted = parted || isLine
-		if breaks {
-			last = nil
-		}
-	}
-	visit(page, false)
 }
 
 // numberItems writes out the labels of a list that Markdown would count differently.

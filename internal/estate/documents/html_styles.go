@@ -80,6 +80,9 @@ func lookOf(style string) (l look) {
 // A sheet has the looks of classes and ids, by selectors such as ".old".
 type sheet map[string]look
 
+// sometimes comes before a selector whose look holds only in some places, as that of a in "nav a".
+const sometimes = "? "
+
 // sheetOf reads the simple rules of a page's own style sheets. It reports the others that may matter.
 func sheetOf(page *html.Node, r *reading) sheet {
 	s := sheet{ // Tailwind's and Bootstrap's
@@ -127,8 +130,8 @@ func sheetOf(page *html.Node, r *reading) sheet {
 					last = last[i:]
 				}
 
-				if used[last] && !pseudoElement.MatchString(selector) { // at worst, a space is added or a number is reported
-					s[last] |= l & (ownLine | container)
+				if used[last] && !pseudoElement.MatchString(selector) {
+					s[sometimes+last] |= l & (ownLine | container)
 				}
 
 				isUsual := slices.Contains([]string{"del", "s", "strike", "sup"}, last)
@@ -182,6 +185,10 @@ func (s sheet) has(n *html.Node, wanted look) bool {
 	}
 
 	return declarations[wanted].MatchString(strings.ToLower(attribute(n, "style")))
+}
+
+func (s sheet) mayHave(n *html.Node, wanted look) bool {
+	return slices.ContainsFunc(selectorsOf(n), func(name string) bool { return s[sometimes+name]&wanted != 0 })
 }
 
 // apply replaces styles with the elements that say the same. Hidden text stays, since the answers of a FAQ often are hidden

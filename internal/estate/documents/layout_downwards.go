@@ -101,12 +101,13 @@ func adjacentColumns(earlier, later []line) (left, right []line) {
 	return left, later[:end]
 }
 
-// holdsValues reports whether the right column is narrow, and has numbers or a partner for each line on the left.
+// holdsValues reports whether the right column has only short lines, and has numbers or a partner for each line on the left.
 func holdsValues(left, right []line) bool {
 	lacksNumber := func(l line) bool { return !strings.ContainsFunc(l.text(), unicode.IsDigit) }
+	isLong := func(l line) bool { return l.isWide() || len(l.cells[0].terms) > 2 }
 	inPairs := slices.EqualFunc(right, left, line.isAfter)
 
-	return !slices.ContainsFunc(right, line.isWide) && (inPairs || !slices.ContainsFunc(right[1:], lacksNumber))
+	return !slices.ContainsFunc(right, isLong) && (inPairs || !slices.ContainsFunc(right[1:], lacksNumber))
 }
 
 // breakTogether reports whether two columns begin their paragraphs at the same heights, as the rows of a table do.

@@ -21,6 +21,8 @@ type box struct{ x, y span }
 
 func (b box) area() float64 { return b.x.length() * b.y.length() }
 
+func (b box) union(o box) box { return box{b.x.union(o.x), b.y.union(o.y)} }
+
 // within returns the part of a box that lies in another. Its lengths are negative if there is none.
 func (b box) within(o box) box {
 	return box{span{max(b.x.from, o.x.from), min(b.x.to, o.x.to)}, span{max(b.y.from, o.y.from), min(b.y.to, o.y.to)}}
@@ -49,6 +51,7 @@ type piece struct {
 type style struct {
 	turns          int // quarters, anticlockwise
 	size, baseline float64
+	slanted        bool // it is turned further, so the boxes of its letters overlap
 }
 
 // A separator is what stands before a piece.

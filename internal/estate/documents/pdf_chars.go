@@ -251,7 +251,7 @@ func (c *pageChars) measure(index int) (piece, error) {
 		c.turns = turns
 		clear(c.styles)
 	}
-	found := style{turns: turns, size: size, baseline: origin.y.from}
+	found := style{turns: turns, size: size, baseline: origin.y.from, slanted: isSlanted(matrix.Matrix)}
 	c.styles[upright.y] = found
 
 	return piece{span: upright.x, style: found, origin: origin.x.from}, nil
@@ -272,6 +272,12 @@ func turnsAndSize(m structs.FPDF_FS_MATRIX, fontSize float64) (turns int, size f
 	default:
 		return 0, math.Abs(float64(m.D) * fontSize)
 	}
+}
+
+func isSlanted(m structs.FPDF_FS_MATRIX) bool {
+	right, up := math.Abs(float64(m.A)), math.Abs(float64(m.B))
+
+	return min(right, up) > 0.1*max(right, up)
 }
 
 func boxOf(r structs.FPDF_FS_RECTF) box {

@@ -31,7 +31,7 @@ type drawing struct {
 	outlines  float64 // the area of shapes that may be letters
 	shapes    []shape
 	texts     int  // objects with text
-	invisible bool // some text is in the invisible mode, which OCR uses
+	invisible int  // those of them in the invisible mode, which OCR uses
 	unpainted bool // some text is transparent, or only clips
 	layered   bool // some text is in a layer; PDFium does not say whether that is switched on
 	partial   bool // not all objects were examined
@@ -52,10 +52,10 @@ func (d *drawing) isScan() bool {
 }
 
 // isRecognised reports whether OCR has laid its invisible text over a scan.
-func (d *drawing) isRecognised() bool { return d.invisible && d.isScan() }
+func (d *drawing) isRecognised() bool { return 2*d.invisible > d.texts && d.isScan() }
 
-// flaws returns what a drawing takes from the meaning of a page's text, and the pictures that are its background.
-func (d *drawing) flaws(pieces []piece) (_ map[flaw]bool, backgrounds []box) {
+// flaws returns what a drawing takes from the meaning of a page's text, and the box around its backgrounds.
+func (d *drawing) flaws(pieces []piece) (_ map[flaw]bool, background box) {
 	amount := 0
 	for _, p := range pieces {
 		amount += len(p.text)
@@ -67,36 +67,38 @@ func (d *drawing) flaws(pieces []piece) (_ map[flaw]bool, backgrounds []box) {
 
 	hasFigure := false
 	if !onlyCaption && !d.isRecognised() && !crowded {
-		hasFigure, backgrounds = d.sortPictures(pieces)
+		hasFigure, background = d.sortPictures(pieces)
 	}
 
 	return map[flaw]bool{
 		mostlyPicture: onlyCaption,
 		unreadFigure:  hasFigure,
 		outlines:      d.outlines > outlineShare*d.page.area(),
-		invisibleText: d.invisible && !d.isScan() || d.unpainted || slices.ContainsFunc(pieces, isCutOff),
+		invisibleText: d.invisible > 0 && !d.isRecognised() || d.unpainted || slices.ContainsFunc(pieces, isCutOff),
 		layeredText:   d.layered,
 		struckText:    !crowded && slices.ContainsFunc(pieces, d.strikes),
 		unexamined:    crowded || d.partial,
-	}, backgrounds
+	}, background
 }
 
 // sortPictures tells figures from backgrounds. It passes over rules, and over logos at the page's head or foot.
-func (d *drawing) sortPictures(pieces []piece) (hasFigure bool, backgrounds []box) {
+func (d *drawing) sortPictures(pieces []piece) (hasFigure bool, background box) {
 	for _, picture := range d.pictures {
 		isRule := min(picture.x.length(), picture.y.length()) < minPicture
 		isLogo := picture.area() <= figureShare*d.page.area() && !picture.y.overlaps(d.page.body().y)
 
 		switch {
 		case isRule, isLogo:
-		case amountOn(picture, pieces) > maxLabels:
-			backgrounds = append(backgrounds, picture)
+		case amountOn(picture, pieces) <= maxLabels:
+			return true, box{}
+		case background == box{}:
+			background = picture
 		default:
-			return true, nil
+			background = background.union(picture)
 		}
 	}
 
-	return false, backgrounds
+	return false, background
 }
 
 // body returns a page without its head and foot.

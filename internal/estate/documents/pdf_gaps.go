@@ -125,10 +125,9 @@ func (c *pageChars) overprints(first, next int) bool {
 		return false
 	}
 
-	start := boxOf(c.boxes[first])
-	end := boxOf(c.boxes[next-1])
+	run := boxOf(c.boxes[first]).union(boxOf(c.boxes[next-1]))
 	own := boxOf(c.boxes[next])
-	shared := own.within(box{start.x.union(end.x), start.y.union(end.y)})
+	shared := own.within(run)
 
 	return shared.x.length() > 0 && shared.area() > 0.7*own.area()
 }

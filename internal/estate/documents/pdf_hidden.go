@@ -17,7 +17,7 @@ func (p loadedPage) examineText(d *drawing, text references.FPDF_PAGEOBJECT) err
 
 	switch mode.TextRenderMode {
 	case enums.FPDF_TEXTRENDERMODE_INVISIBLE:
-		d.invisible = true
+		d.invisible++
 
 		return nil // no layer shows it
 	case enums.FPDF_TEXTRENDERMODE_CLIP:

@@ -10,7 +10,7 @@ import (
 	"github.com/klippa-app/go-pdfium/requests"
 )
 
-const maxPixels = 4 << 20 // of a rendered page; a smaller page gets one for each point
+var maxPixels = 4 << 20 // of a rendered page; a smaller page gets one for each point
 
 // Annotations are drawn, since a black highlight covers text too. Smoothing would take three times as long.
 const renderFlags = enums.FPDF_RENDER_FLAG_ANNOT | enums.FPDF_RENDER_FLAG_RENDER_NO_SMOOTHTEXT | enums.FPDF_RENDER_FLAG_RENDER_NO_SMOOTHIMAGE
@@ -67,7 +67,7 @@ func (p loadedPage) renderWithout(objects []references.FPDF_PAGEOBJECT, bounds b
 
 // render ignores the page's rotation, as the places of its words do.
 func (p loadedPage) render(bounds box) (raster, error) {
-	r := raster{bounds: bounds, scale: min(1, math.Sqrt(maxPixels/bounds.area()))}
+	r := raster{bounds: bounds, scale: min(1, math.Sqrt(float64(maxPixels)/bounds.area()))}
 	r.width = min(max(1, int(math.Round(bounds.x.length()*r.scale))), maxPixels)
 	r.height = min(max(1, int(math.Round(bounds.y.length()*r.scale))), maxPixels)
 
@@ -86,10 +86,12 @@ func (p loadedPage) render(bounds box) (raster, error) {
 	if err != nil {
 		return r, err
 	}
-	r.pixels = bytes.Repeat([]byte{0xff}, 4*r.width*r.height)
-	if copy(bitmap.Buffer, r.pixels) < len(r.pixels) {
+	if len(bitmap.Buffer) != 4*r.width*r.height {
 		return r, errors.New("no memory for a bitmap")
 	}
+
+	r.pixels = bytes.Repeat([]byte{0xff}, len(bitmap.Buffer)) // white
+	copy(bitmap.Buffer, r.pixels)
 
 	_, err = p.lib.FPDF_RenderPageBitmap(&requests.FPDF_RenderPageBitmap{
 		Bitmap: created.Bitmap, Page: p.ref, SizeX: r.width, SizeY: r.height, Rotate: (4 - rotation.PageRotation) % 4,

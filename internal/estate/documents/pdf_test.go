@@ -203,6 +203,7 @@ var pdfCases = map[string]pdfCase{
 	"tight headings":    drawn(drawText(40, 700, "Bike Day Week")+drawText(40, 686, "Kids")+drawText(83, 686, "30"), "", "table on page 1"),
 	"tight label":       drawn(drawText(40, 700, "City bike 60")+drawText(40, 686, "Kids")+drawText(81, 686, "30"), "City bike 60\nKids 30", ""),
 	"two rows of words": drawn(drawRows("Tandem", "Trailer")+drawRows("|yes", "|no"), "", "column by column"),
+	"head of a letter":  drawn(drawRows("Anna Meier", "Seestrasse 4")+drawRows("|1 May 2026", "|Ref. 4711"), "", ""),
 	"wrapped cells":     drawn(drawRows("Late", "return")+drawRows("|We charge for one more day", "|at the usual rate."), "", ""),
 	"prose by columns": drawn(drawRows("A bike that comes back after", "the shop has closed is charged", "for another day.")+
 		drawRows("|We mend a flat tyre for free if", "|you bring the bike to one of", "|our shops."), "", ""),
@@ -271,6 +272,13 @@ var pdfCases = map[string]pdfCase{
 	"new price on a box":       drawn(drawRows("30")+"q 1 g 39 697 13 12 re f Q "+drawRows("24"), "", "under other text"),
 	"new word on a box":        drawn(drawRows("May")+"q 1 g 39 697 23 12 re f Q "+drawRows("June"), "", "under other text"),
 	"new digit on a box":       drawn(drawRows("3")+"q 1 g 39 697 8 12 re f Q "+drawRows("2"), "", "under other text"),
+	"lower price on a box":     drawn(drawRows("30")+"q 1 g 38 696 60 16 re f Q "+drawText(40, 696, "24"), "", "under other text"),
+	"higher price on a box":    drawn(drawRows("30")+"q 1 g 38 696 60 16 re f Q "+drawText(40, 704, "24"), "", "under other text"),
+	"label on a box":           drawn(drawRows("4711")+"38 690 70 24 re f 1 g BT /F 14 Tf 40 695 Td (REDACTED) Tj ET", "", "under other text"),
+	"slanted label":            drawn("BT /F 10 Tf .866 .5 -.5 .866 100 400 Tm (million) Tj ET", "", ""),
+	"far from the page":        drawn(drawRows("24")+"BT /F 10 Tf 40 100000000000000000000.0 Td (30) Tj ET", "", "invisible text"),
+	"huge letters":             drawn("BT /F 100000000000000000000.0 Tf 40 -10000000000000000000.0 Td (30) Tj ET", "", "text on page 1"),
+	"no scan after OCR":        drawn(fullPage+drawStripes(0, 200, 600, 600)+"3 Tr "+drawText(40, 400, "x"), "", covered),
 	"shadow":                   drawn(drawText(42, 699, "24 a")+drawRows("24"), "", ""),
 	"struck by a larger shape": drawn(drawRows("30", "", "", "20")+"40 703 m 51 703 l 40 661 m 51 661 l S", "", "line through"),
 	"picture in a line":        drawn(drawText(40, 400, "A day costs")+drawStripes(100, 400, 24, 10), "", "beside the text on page 1"),
@@ -326,6 +334,16 @@ func TestAPDFIsReadAsItIsSeenOrReported(t *testing.T) {
 	}
 }
 
+func TestAPDFThatCannotBeRenderedKeepsItsText(t *testing.T) {
+	documents.InterpretFor(t, time.Hour)
+	documents.RenderUpTo(t, 1<<30) // more than PDFium's memory holds
+
+	got := pdfFolder(t)(t, samplePDF{content: drawRows("Rates"), page: "/MediaBox[0 0 14000 14000]", morePages: 1}.bytes())
+	if len(got.Pages) != 1 || !strings.Contains(got.Skipped, "to check page 1 and 1 later page") {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func packedStream(mebibytes int) []byte {
 	out := bytes.NewBufferString("%PDF-1.7\n1 0 obj <</Filter/FlateDecode>> stream\r\n")
 	packer, _ := zlib.NewWriterLevel(out, zlib.BestSpeed)
@@ -346,7 +364,7 @@ func TestAPDFThatUnpacksTooFarIsRefused(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 
-	// Pictures are never unpacked, so they may be larger.
+	// Pictures are not held whole, so they may be larger.
 	picture := bytes.Replace(stream, []byte("1 0 obj <<"), []byte("9 0 obj <</Subtype/Image"), 1)
 	if err := read(t, append(pdfCases["logo"].bytes(), picture...)).Err; err != nil {
 		t.Error(err)

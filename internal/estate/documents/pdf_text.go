@@ -30,7 +30,7 @@ const (
 	coveredText      flaw = "hidden text on %s was read with the rest; look for text that is covered, cut off, tiny, in its background's colour or in a font that is not embedded"
 	overprint        flaw = "text on %s that lies under other text was read with it; check it, or export the document without it"
 	layeredText      flaw = "text in a layer on %s was read, though the layer may be hidden; check it, or export the document without layers"
-	unexamined       flaw = "it draws too much to check %s for scans and for struck-out or hidden text; check that, or divide the document"
+	unexamined       flaw = "it draws too much, or too slowly, to check %s for scans and for struck-out or hidden text; check that, or divide the document"
 	unknownGlyphs    flaw = "a font on %s does not say what its characters mean; export it with another font, or run ocrmypdf --force-ocr"
 	doubtfulSpaces   flaw = "Arabic or Hebrew words with vowel signs on %s may have been split; check them, or save it as HTML"
 	joinedCharacters flaw = "characters that stand apart on %s were read as one word or number; check them, or save it as HTML"
@@ -97,10 +97,7 @@ func (t *pdfText) addPage(page loadedPage, number int) error {
 		t.blank++
 	}
 
-	overprinted, sure := hasOverprint(pieces)
 	t.noteAll(map[flaw]bool{
-		overprint:        overprinted,
-		unexamined:       !sure,
 		joinedCharacters: doubtfulGap,
 		emptyCells:       hasEmptyCellInTightTable(lines),
 		unreadNotes:      unread,
@@ -125,12 +122,14 @@ func (t *pdfText) addDrawing(page loadedPage, number int, pieces []piece) error 
 		return err
 	}
 
-	flaws, backgrounds := d.flaws(pieces)
+	flaws, background := d.flaws(pieces)
+	overprinted, sure := hasOverprint(pieces)
+	flaws[overprint] = overprinted
+	flaws[unexamined] = flaws[unexamined] || !sure
+
 	t.noteAll(flaws, number)
 	if !flaws[unexamined] {
-		v := newView(page, number, &d, pieces)
-		v.backgrounds = backgrounds
-		t.views = append(t.views, v)
+		t.views = append(t.views, newView(page, number, &d, pieces, background))
 	}
 
 	return nil

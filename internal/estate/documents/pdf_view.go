@@ -1,7 +1,7 @@
 package documents
 
 import (
-	"cmp"
+	"iter"
 	"math"
 	"slices"
 	"unicode"
@@ -22,13 +22,13 @@ const (
 
 // A view has what a page should show, according to its text and its drawing.
 type view struct {
-	page        loadedPage
-	number      int
-	bounds      box
-	words       []word
-	backgrounds []box  // pictures with text on them
-	idle        []bool // for each picture, whether it touches no text and so need not be unpacked
-	recognised  bool   // it is a scan with the invisible text of OCR
+	page       loadedPage
+	number     int
+	bounds     box
+	words      []word
+	background box    // around the pictures that have text on them
+	idle       []bool // for each picture, whether it touches no text and so need not be unpacked
+	recognised bool   // it is a scan with the invisible text of OCR
 }
 
 // A word is the place of a piece that has letters or digits.
@@ -37,8 +37,8 @@ type word struct {
 	style
 }
 
-func newView(page loadedPage, number int, d *drawing, pieces []piece) view {
-	v := view{page: page, number: number, bounds: d.page, words: wordsIn(pieces), recognised: d.isRecognised()}
+func newView(page loadedPage, number int, d *drawing, pieces []piece, background box) view {
+	v := view{page: page, number: number, bounds: d.page, words: wordsOn(d.page, pieces), background: background, recognised: d.isRecognised()}
 	for _, picture := range d.pictures {
 		v.idle = append(v.idle, amountOn(picture, pieces) == 0)
 	}
@@ -46,9 +46,9 @@ func newView(page loadedPage, number int, d *drawing, pieces []piece) view {
 	return v
 }
 
-func wordsIn(pieces []piece) (words []word) {
+func wordsOn(page box, pieces []piece) (words []word) {
 	for _, p := range pieces {
-		if p.isWord() {
+		if p.isWord() && p.isOn(page) {
 			words = append(words, word{p.span, p.style})
 		}
 	}
@@ -58,6 +58,20 @@ func wordsIn(pieces []piece) (words []word) {
 
 // isWord leaves out modifier letters, which some programs draw as accents over other letters.
 func (p piece) isWord() bool { return beginsWord(p.text) && !unicode.Is(unicode.Lm, firstRune(p.text)) }
+
+// samples returns places along a span, from its start. Their number is bounded whatever a document gives as its lengths.
+func (s span) samples(step float64) iter.Seq[float64] {
+	const most = 4096
+	step = max(step, s.length()/most)
+
+	return func(yield func(float64) bool) {
+		for i := 0.0; i <= most && i*step <= s.length(); i++ {
+			if !yield(s.from + i*step) {
+				return
+			}
+		}
+	}
+}
 
 // A raster is a rendered page.
 type raster struct {
@@ -112,7 +126,7 @@ func (v view) flaws(shown, behind raster) map[flaw]bool {
 	return map[flaw]bool{
 		coveredText:  slices.ContainsFunc(v.words, isHidden),
 		struckText:   !v.recognised && slices.ContainsFunc(v.words, behind.strikes),
-		unreadFigure: slices.ContainsFunc(v.backgrounds, behind.hasDetail),
+		unreadFigure: behind.hasDetail(v.background),
 	}
 }
 
@@ -127,8 +141,12 @@ func (w word) isShown(pixel float64, hasInk func(turns int, x, y float64) bool) 
 	inked := false
 	lastInk := w.from
 
-	for x := w.from + margin; x <= w.to-margin && x-lastInk <= maxBlank*w.size; x += step {
-		for y := w.baseline + pixel; y <= w.baseline+0.55*w.size; y += step {
+	for x := range (span{w.from + margin, w.to - margin}).samples(step) {
+		if x-lastInk > maxBlank*w.size {
+			return false
+		}
+
+		for y := range (span{w.baseline + pixel, w.baseline + 0.55*w.size}).samples(step) {
 			if hasInk(w.turns, x, y) {
 				inked = true
 				lastInk = x
@@ -160,7 +178,7 @@ func (r raster) strikes(w word) bool {
 		return true
 	}
 
-	for y := w.baseline + 0.2*w.size; y <= w.baseline+0.5*w.size; y += step {
+	for y := range (span{w.baseline + 0.2*w.size, w.baseline + 0.5*w.size}).samples(step) {
 		if runsThrough(y) {
 			return true
 		}
@@ -175,8 +193,8 @@ func (r raster) hasDetail(picture box) bool {
 	pixel := 1 / r.scale
 	edges := 0
 
-	for y := part.y.from; y < part.y.to && edges < minDetail; y += pixel {
-		for x := part.x.from + pixel; x < part.x.to-2*pixel; x += pixel {
+	for y := range part.y.samples(pixel) {
+		for x := range (span{part.x.from + pixel, part.x.to - 2*pixel}).samples(pixel) {
 			if r.at(0, x, y).distance(r.at(0, x+pixel, y)) >= distinct {
 				edges++
 			}
@@ -184,40 +202,4 @@ func (r raster) hasDetail(picture box) bool {
 	}
 
 	return edges >= minDetail
-}
-
-// hasOverprint reports whether a word stands on another, as when a new price is put on a white box over the old one.
-// Then the upper word's ink would pass for that of the lower. It is not sure of a page with too many pairs.
-func hasOverprint(pieces []piece) (found, sure bool) {
-	words := slices.DeleteFunc(slices.Clone(pieces), func(p piece) bool { return !p.isWord() })
-	slices.SortFunc(words, func(a, b piece) int {
-		return cmp.Or(cmp.Compare(a.turns, b.turns), cmp.Compare(a.baseline, b.baseline))
-	})
-
-	pairs := 0
-	for i, lower := range words {
-		for _, upper := range words[i+1:] {
-			if upper.turns != lower.turns || upper.baseline > lower.baseline+lower.size/3 {
-				break
-			}
-			if lower.liesUnder(upper) {
-				return true, true
-			}
-
-			pairs++
-		}
-
-		if pairs > maxCrossings {
-			return false, false
-		}
-	}
-
-	return false, true
-}
-
-func (p piece) liesUnder(o piece) bool {
-	shared := min(p.to, o.to) - max(p.from, o.from)
-	isLigature := p.word == o.word && p.rightToLeft() && o.rightToLeft()
-
-	return shared > min(p.length(), o.length())/2 && p.text != o.text && !isLigature
 }

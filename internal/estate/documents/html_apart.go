@@ -1,0 +1,99 @@
+package documents
+
+import (
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/JohannesKaufmann/dom"
+	"golang.org/x/net/html"
+)
+
+// A parting is what styles put between two texts.
+type parting int
+
+const (
+	together   parting = iota
+	maybeApart         // by a rule that holds only in some places
+	beside             // in boxes of their own, which may touch
+	onTwoLines
+)
+
+// separateByStyles keeps apart what only the styles of its elements tell apart, such as a price and its cents, or words on
+// two lines.
+func separateByStyles(page *html.Node, styles sheet, r *reading) {
+	var last *html.Node // the text before this one on the line
+	var since parting
+
+	var visit func(n *html.Node, asItem parting)
+	visit = func(n *html.Node, asItem parting) {
+		if n.Type == html.TextNode && n.Data != "" {
+			if last != nil {
+				separateTexts(last, n, since, r)
+			}
+
+			last = n
+			since = together
+		}
+		if n.Type != html.ElementNode && n != page {
+			return
+		}
+
+		breaks := dom.NameIsBlockNode(dom.NodeName(n)) || named("br", "td", "th", "caption", "code")(n)
+		own := max(asItem, styles.parting(n, ownLine, onTwoLines))
+		passEdge := func() {
+			since = max(since, own)
+			if breaks {
+				last = nil
+			}
+		}
+
+		passEdge()
+		items := styles.parting(n, container, beside)
+		for child := n.FirstChild; child != nil && !named("pre", "code")(n); child = child.NextSibling {
+			visit(child, items)
+		}
+		passEdge()
+	}
+	visit(page, together)
+}
+
+// parting returns what a look does to an element, which is sure if the element surely has it.
+func (s sheet) parting(n *html.Node, l look, sure parting) parting {
+	switch {
+	case s.has(n, l):
+		return sure
+	case s.mayHave(n, l):
+		return maybeApart
+	default:
+		return together
+	}
+}
+
+// separateTexts puts a space before the second of two texts if a person would see them apart. It reports a guess.
+func separateTexts(first, second *html.Node, between parting, r *reading) {
+	end, _ := utf8.DecodeLastRuneInString(first.Data)
+	start := firstRune(second.Data)
+	bothDigits := unicode.IsDigit(end) && unicode.IsDigit(start)
+	makeOneWord := beginsWord(string(end)) && beginsWord(second.Data)
+	lastWord := first.Data[strings.LastIndex(first.Data, " ")+1:]
+
+	switch {
+	case bothDigits && (between != together || differInStyle(first.Parent, second.Parent)):
+		r.miss("digits in different styles were read as two numbers", lastWord+" "+second.Data)
+	case makeOneWord && between == maybeApart:
+		r.miss("letters that a style may keep apart were read as two words", lastWord+" "+second.Data)
+	case makeOneWord && between == beside, between == onTwoLines:
+	default:
+		return
+	}
+
+	second.Data = " " + second.Data
+}
+
+func differInStyle(a, b *html.Node) bool {
+	shrinks := named("small", "sub", "sup")
+	otherTag := a.Data != b.Data && (shrinks(a) || shrinks(b) || a.Parent == b.Parent)
+
+	return a != b && (otherTag || attribute(a, "class") != attribute(b, "class") || attribute(a, "style") != attribute(b, "style"))
+}
