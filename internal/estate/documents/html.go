@@ -88,6 +88,7 @@ func (r *reading) fromHTML(source string, isXML bool) (string, error) {
 	}
 
 	styles := sheetOf(page, r)
+	hidden := paletteOf(page).hiddenTexts(page)
 	hasScript := dom.ContainsNode(page, named("script"))
 	removeAll(page, isNoContent)
 	removeNavigation(page, r)
@@ -97,6 +98,9 @@ func (r *reading) fromHTML(source string, isXML bool) (string, error) {
 	if err := checkSize(page); err != nil {
 		return "", err
 	}
+
+	reportHidden(page, hidden, r)
+	reportEmptyBoxes(page, styles, r)
 
 	spellOut(page, styles, r)
 	styles.apply(page, r)

@@ -97,3 +97,27 @@ func differInStyle(a, b *html.Node) bool {
 
 	return a != b && (otherTag || attribute(a, "class") != attribute(b, "class") || attribute(a, "style") != attribute(b, "style"))
 }
+
+// reportEmptyBoxes reports a table that only styles make, if it has an empty cell. Its text has no columns.
+func reportEmptyBoxes(page *html.Node, styles sheet, r *reading) {
+	kindOf := func(n *html.Node) string { return n.Data + "." + attribute(n, "class") }
+	isBlank := func(n *html.Node) bool { return dom.FirstChildElement(n) == nil && !hasText(n) && wordsOf(n) == "" }
+
+	for _, n := range dom.FindAllNodes(page, func(n *html.Node) bool { return styles.parting(n, container, beside) != together }) {
+		blank := map[string]bool{}
+		filled := map[string]bool{}
+		for _, item := range dom.AllChildElements(n) {
+			if isBlank(item) {
+				blank[kindOf(item)] = true
+			} else {
+				filled[kindOf(item)] = true
+			}
+
+			if blank[kindOf(item)] && filled[kindOf(item)] {
+				r.miss("boxes that may be a table have an empty cell, so its values lose their columns; use <table>", dom.CollectText(n))
+
+				return
+			}
+		}
+	}
+}

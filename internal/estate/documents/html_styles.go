@@ -1,6 +1,7 @@
 package documents
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -18,9 +19,10 @@ const (
 	concealed
 	notStruck
 	generated // text that a style adds
-	faded     // hidden, or only at the start of an animation
+	faded     // it may be hidden or cut off, or only at the start of an animation
 	ownLine   // it may stand on a line of its own
 	container // each of its children is a box of its own
+	crossing  // a line is laid across it, halfway up
 	decimal
 	lowerAlpha
 	upperAlpha
@@ -34,6 +36,20 @@ var listTypes = []struct {
 	kind string
 }{{decimal, "1"}, {lowerAlpha, "a"}, {upperAlpha, "A"}, {lowerRoman, "i"}, {upperRoman, "I"}}
 
+// Patterns of declarations.
+const (
+	vanishing   = `(^|[\s;])(opacity|font-size)\s*:\s*0(\.0*)?(%|px|pt|r?em)?\s*(;|!|$)`
+	offScreen   = `(^|[\s;])(left|top|text-indent)\s*:\s*-(999|\d{4})`
+	fixedHeight = `(^|[\s;])(max-)?height\s*:\s*[\d.]+(px|pt|r?em|\s*(;|!|$))`
+	clipping    = `overflow(-y)?\s*:\s*(hidden|clip)`
+	halfwayDown = `(^|[\s;])(top|bottom)\s*:\s*(calc\(\s*)?([3-6]\d%|0?\.[4-7]\d*em)`
+	thinLine    = `border-(top|bottom)\s*:|(^|[\s;])height\s*:\s*([1-4]px|0?\.\d+r?em)`
+)
+
+func inAnyOrder(a, b string) string {
+	return fmt.Sprintf(`(?s:(%s).*(%s)|(%[2]s).*(%[1]s))`, a, b)
+}
+
 var (
 	declarations = map[look]*regexp.Regexp{
 		struckOut:   regexp.MustCompile(`text-decoration[^;]*line-through`),
@@ -44,24 +60,13 @@ var (
 		upperAlpha:  regexp.MustCompile(`list-style[^;]*upper-(alpha|latin)`),
 		lowerRoman:  regexp.MustCompile(`list-style[^;]*lower-roman`),
 		upperRoman:  regexp.MustCompile(`list-style[^;]*upper-roman`),
-		faded:       regexp.MustCompile(`(^|[\s;])opacity\s*:\s*0(\.0*)?%?\s*(;|!|$)`),
+		faded:       regexp.MustCompile(strings.Join([]string{vanishing, offScreen, inAnyOrder(fixedHeight, clipping), `line-clamp`}, "|")),
+		crossing:    regexp.MustCompile(inAnyOrder(halfwayDown, thinLine)),
 		ownLine:     regexp.MustCompile(`display\s*:\s*(block|flex|grid|list-item|table)`),
 		container:   regexp.MustCompile(`display\s*:\s*(inline-)?(flex|grid)`),
 		superscript: regexp.MustCompile(`vertical-align\s*:\s*super`),
 		concealed:   regexp.MustCompile(`display\s*:\s*none|(^|[\s;])visibility\s*:\s*hidden`),
 	}
-	// onScreens matches the start of a block whose rules hold on any screen.
-	onScreens     = regexp.MustCompile(`@(media\s+(only\s+)?(screen|all)\s*|(layer|supports)[^{};]*)\{`)
-	pseudoElement = regexp.MustCompile(`::?(before|after|marker)$`)
-	// notAlways matches comments, and rules for some media only.
-	notAlways = regexp.MustCompile(`(?s)/\*.*?(?:\*/|$)|@[^{};]*\{(?:[^{}]*\{[^{}]*\})+[^{}]*\}`)
-	// subject matches the end of a selector, as selectorsOf spells it.
-	subject = regexp.MustCompile(`[\pL\w-]*[.#]?[\pL\w-]+$`)
-	// narrowing matches what picks some of a subject's elements, whatever the reader does.
-	narrowing  = regexp.MustCompile(`(:(nth-|first-|last-|only-|not)[\w-]*(\([^()]*\))?|\[[^\[\]]*\])+$`)
-	leadingTag = regexp.MustCompile(`(^|[\s>+~])\w+`)
-	// byAttribute matches the end of a selector that picks by an attribute, with the bracket and the name.
-	byAttribute = regexp.MustCompile(`(\[[\w-]+)[^\[\]]*\]$`)
 )
 
 const hiddenText = "it may hide text, which the agent reads all the same"
@@ -102,53 +107,10 @@ func sheetOf(page *html.Node, r *reading) sheet {
 		}
 	}
 
-	for _, style := range dom.FindAllNodes(page, named("style")) {
-		if attribute(style, "media") == "print" {
-			continue
-		}
-
-		for rule := range strings.SplitSeq(notAlways.ReplaceAllString(onScreens.ReplaceAllString(dom.CollectText(style), ""), ""), "}") {
-			selectors, body, _ := strings.Cut(rule, "{")
-			l := lookOf(body)
-			if l == 0 {
-				continue
-			}
-
-			for selector := range strings.SplitSeq(selectors[strings.LastIndex(selectors, ";")+1:], ",") {
-				selector = leadingTag.ReplaceAllStringFunc(strings.TrimSpace(selector), strings.ToLower)
-				bare := pseudoElement.ReplaceAllString(selector, "")
-				if l&(struckOut|superscript) != 0 {
-					bare = narrowing.ReplaceAllString(bare, "")
-				}
-
-				if m := byAttribute.FindStringSubmatch(selector); m != nil && l&(concealed|faded) != 0 && used[strings.ToLower(m[1])] {
-					r.miss(hiddenText, selector)
-				}
-
-				last := subject.FindString(bare)
-				if i := strings.IndexAny(last, ".#"); i > 0 && last != selector { // it may follow another class
-					last = last[i:]
-				}
-
-				if used[last] && !pseudoElement.MatchString(selector) {
-					s[sometimes+last] |= l & (ownLine | container)
-				}
-
-				isUsual := slices.Contains([]string{"del", "s", "strike", "sup"}, last)
-				switch {
-				case !used[last] || isUsual:
-				case l&generated != 0:
-					r.miss("text that a style adds was not read", selector)
-				case pseudoElement.MatchString(selector): // its other styles do not touch the element's own text
-				case last == selector:
-					s[last] |= l
-				case l >= lowerAlpha:
-					r.miss("a style may give a list other labels than 1, 2, 3; use <ol type=a>", selector)
-				case l&(struckOut|superscript) != 0:
-					r.miss("a style that strikes out or raises text was not applied; use <del> or <sup>", selector)
-				case l&(concealed|faded) != 0 && strings.ContainsAny(last, ".#"):
-					r.miss(hiddenText, selector)
-				}
+	for selectors, body := range rulesOf(page) {
+		if l := lookOf(body); l != 0 {
+			for selector := range selectorsIn(selectors) {
+				s.add(selector, l, used, r)
 			}
 		}
 	}
@@ -156,21 +118,43 @@ func sheetOf(page *html.Node, r *reading) sheet {
 	return s
 }
 
-func selectorsOf(n *html.Node) (names []string) {
-	const longestTag = 40
-	if n.Type != html.ElementNode || len(n.Data) > longestTag {
-		return nil
+// add takes a rule if the page uses its selector.
+func (s sheet) add(selector string, l look, used map[string]bool, r *reading) {
+	bare := pseudoElement.ReplaceAllString(selector, "")
+	if l&(struckOut|superscript) != 0 {
+		bare = narrowing.ReplaceAllString(bare, "")
 	}
 
-	names = append(names, n.Data)
-	for class := range strings.FieldsSeq(attribute(n, "class")) {
-		names = append(names, "."+class, n.Data+"."+class)
-	}
-	if id := attribute(n, "id"); id != "" {
-		names = append(names, "#"+id, n.Data+"#"+id)
+	if m := byAttribute.FindStringSubmatch(selector); m != nil && l&(concealed|faded) != 0 && used[strings.ToLower(m[1])] {
+		r.miss(hiddenText, selector)
 	}
 
-	return names
+	last := subject.FindString(bare)
+	if i := strings.IndexAny(last, ".#"); i > 0 && last != selector { // it may follow another class
+		last = last[i:]
+	}
+
+	if used[last] && !pseudoElement.MatchString(selector) {
+		s[sometimes+last] |= l & (ownLine | container)
+	}
+
+	isUsual := slices.Contains([]string{"del", "s", "strike", "sup"}, last)
+	switch {
+	case !used[last] || isUsual:
+	case l&generated != 0:
+		r.miss("text that a style adds was not read", selector)
+	case l&crossing != 0 && pseudoElement.MatchString(selector):
+		r.miss("a style may draw a line through text; use <del>", selector)
+	case pseudoElement.MatchString(selector): // its other styles do not touch the element's own text
+	case last == selector:
+		s[last] |= l
+	case l >= lowerAlpha:
+		r.miss("a style may give a list other labels than 1, 2, 3; use <ol type=a>", selector)
+	case l&(struckOut|superscript) != 0:
+		r.miss("a style that strikes out or raises text was not applied; use <del> or <sup>", selector)
+	case l&(concealed|faded) != 0 && strings.ContainsAny(last, ".#"):
+		r.miss(hiddenText, selector)
+	}
 }
 
 func (s sheet) has(n *html.Node, wanted look) bool {

@@ -19,8 +19,8 @@ type gap struct {
 }
 
 // narrowSpaces returns the indexes of the characters that follow a space which PDFium has missed. It misses those that
-// are drawn only as a narrow gap, as in tightly justified text. Where few characters stand apart,
-// it is doubtful whether those are spaces or a spaced-out word.
+// are drawn only as a narrow gap, as in tightly justified text. Where only a few characters stand apart, it is doubtful
+// whether those are spaces or a spaced-out word.
 func (c *pageChars) narrowSpaces() (spaces map[int]bool, doubtful bool, _ error) {
 	gaps, err := c.gaps()
 	if err != nil {

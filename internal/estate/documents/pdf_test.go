@@ -281,6 +281,7 @@ var pdfCases = map[string]pdfCase{
 	"no scan after OCR":        drawn(fullPage+drawStripes(0, 200, 600, 600)+"3 Tr "+drawText(40, 400, "x"), "", covered),
 	"shadow":                   drawn(drawText(42, 699, "24 a")+drawRows("24"), "", ""),
 	"struck by a larger shape": drawn(drawRows("30", "", "", "20")+"40 703 m 51 703 l 40 661 m 51 661 l S", "", "line through"),
+	"struck by a slanted bar":  drawn(drawRows("3000")+"40 700 m 63 705 l 63 706.5 l 40 701.5 l f", "", "line through"),
 	"picture in a line":        drawn(drawText(40, 400, "A day costs")+drawStripes(100, 400, 24, 10), "", "beside the text on page 1"),
 	"picture of a rule":        drawn(drawRows("Rates")+drawStripes(40, 400, 200, 2), "Rates", ""),
 	"printed background":       drawn(drawStripes(0, 0, 300, 800)+"1 0 0 rg "+fullPage, "", "beside the text on page 1"),

@@ -7,13 +7,8 @@ import (
 	"unicode"
 )
 
-// Differences between two colours, out of 255.
 const (
-	faint    = 12 // thin letters in a pale grey are above it
-	distinct = 64
-)
-
-const (
+	distinct      = 64  // between two colours, out of 255
 	minTextPixels = 3   // of a font's size; nobody reads smaller text
 	maxBlank      = 1.0 // within a word, as a multiple of the font's size
 	maxSamples    = 50  // along the font's size, however large that is
@@ -79,16 +74,6 @@ type raster struct {
 	width, height int
 	bounds        box
 	scale         float64 // pixels for each point
-}
-
-type colour [3]byte
-
-func (c colour) distance(o colour) (most int) {
-	for i := range c {
-		most = max(most, int(c[i])-int(o[i]), int(o[i])-int(c[i]))
-	}
-
-	return most
 }
 
 // at returns the colour at a place that is measured with the page turned by some quarters. Beside the page it is black.
@@ -159,18 +144,20 @@ func (w word) isShown(pixel float64, hasInk func(turns int, x, y float64) bool) 
 	return inked && w.to-lastInk <= maxBlank*w.size
 }
 
-// strikes reports whether a thin line runs through a word, whatever shape or picture it is a part of.
+// strikes reports whether a thin line runs through a word, whatever shape or picture it is a part of. It may slant.
 func (r raster) strikes(w word) bool {
 	step := max(1/r.scale, w.size/maxSamples)
 	clearance := max(2/r.scale, w.size/6)
+	middle := (w.from + w.to) / 2
 
-	runsThrough := func(y float64) bool {
-		const samples = 8
+	isOnLine := func(x, y float64) bool {
+		line := r.at(w.turns, x, y)
 
-		for i := range samples {
-			x := w.from + w.length()*(float64(i)+0.5)/samples
-			line := r.at(w.turns, x, y)
-			if min(line.distance(r.at(w.turns, x, y+clearance)), line.distance(r.at(w.turns, x, y-clearance))) < distinct {
+		return min(line.distance(r.at(w.turns, x, y+clearance)), line.distance(r.at(w.turns, x, y-clearance))) >= distinct
+	}
+	runsThrough := func(y, rise float64) bool {
+		for _, along := range []float64{-0.44, 0.44, -0.3, 0.3, -0.15, 0.15} { // of its length, from its middle
+			if !isOnLine(middle+along*w.length(), y+along*rise) {
 				return false
 			}
 		}
@@ -178,9 +165,15 @@ func (r raster) strikes(w word) bool {
 		return true
 	}
 
-	for y := range (span{w.baseline + 0.2*w.size, w.baseline + 0.5*w.size}).samples(step) {
-		if runsThrough(y) {
-			return true
+	for y := range (span{w.baseline + 0.2*w.size, w.baseline + 0.55*w.size}).samples(step) {
+		if !isOnLine(middle, y) {
+			continue
+		}
+
+		for rise := range (span{0, w.size}).samples(step / 2) {
+			if runsThrough(y, rise) || runsThrough(y, -rise) {
+				return true
+			}
 		}
 	}
 

@@ -46,6 +46,8 @@ type wordInspector struct {
 	traits     map[styleTrait]bool
 	bases      map[string]string
 	usedStyles map[string]string // with some text that has each
+	paints     map[string]paint  // of styles
+	usedPaints map[wordPaint]bool
 }
 
 // A styleTrait is something that a style does to its text.
@@ -70,7 +72,10 @@ func (r *reading) inspectWord(data []byte) error {
 		return errNotWord
 	}
 
-	w := wordInspector{reading: r, traits: map[styleTrait]bool{}, bases: map[string]string{}, usedStyles: map[string]string{}}
+	w := wordInspector{
+		reading: r, traits: map[styleTrait]bool{}, bases: map[string]string{}, usedStyles: map[string]string{},
+		paints: map[string]paint{}, usedPaints: map[wordPaint]bool{},
+	}
 	w.traits[styleTrait{directlyHidden, hidesText}] = true
 
 	room := uint64(maxWordXML)
@@ -91,6 +96,8 @@ func (r *reading) inspectWord(data []byte) error {
 	if w.paragraphs > maxWordParagraphs {
 		return fmt.Errorf("it has more than %d paragraphs and cells; divide it into several documents", maxWordParagraphs)
 	}
+
+	w.inspectPaints()
 
 	return w.inspectStyles()
 }
@@ -130,6 +137,8 @@ const directlyHidden = "\x00"
 type wordElement struct {
 	name, styleID string
 	style         string // of a table, a paragraph or a run
+	paint         paint
+	highlighted   bool
 }
 
 func (w *wordInspector) inspectPart(file *zip.File) error {
@@ -151,6 +160,7 @@ func (w *wordInspector) inspectPart(file *zip.File) error {
 		switch t := token.(type) {
 		case xml.StartElement:
 			w.inspectElement(open, t)
+			w.inspectColour(open, t)
 			open = append(open, wordElement{name: t.Name.Local, styleID: xmlAttribute(t, "styleId")})
 		case xml.EndElement:
 			open = open[:len(open)-1]
@@ -209,6 +219,7 @@ func (w *wordInspector) inspectText(open []wordElement, text string) {
 	case open[0].name == "hdr" || open[0].name == "ftr":
 		w.inspectLabel(text)
 	default:
+		w.notePaint(open)
 		for _, e := range open {
 			if e.style != "" {
 				w.usedStyles[e.style] = text

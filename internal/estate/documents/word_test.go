@@ -188,3 +188,35 @@ func TestHiddenTextInWordIsRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestWordTextInTheColourOfItsBackgroundIsReported(t *testing.T) {
+	const (
+		white  = `<w:color w:val="FFFFFF"/>`
+		shaded = `<w:shd w:val="clear" w:fill="000000"/>`
+		styles = `<w:style w:styleId="pale"><w:rPr>` + white + `</w:rPr></w:style><w:style w:styleId="note"><w:basedOn w:val="pale"/></w:style>` +
+			`<w:style w:styleId="banded"><w:tblStylePr><w:tcPr>` + shaded + `</w:tcPr></w:tblStylePr></w:style>`
+	)
+
+	run := func(properties string) string { return "<w:p>" + wordRun(properties, "4711") + "</w:p>" }
+	cell := func(style, properties, content string) string {
+		return `<w:tbl><w:tblPr><w:tblStyle w:val="` + style + `"/></w:tblPr><w:tr><w:tc><w:tcPr>` + properties + "</w:tcPr>" + content + "</w:tc></w:tr></w:tbl>"
+	}
+
+	for body, hidden := range map[string]bool{
+		run(white):                                true,
+		run(`<w:highlight w:val="black"/>`):       true,
+		run(`<w:color w:val="010101"/>` + shaded): true,
+		run(`<w:rStyle w:val="note"/>`):           true,
+		cell("grid", "", run(white)):              true,
+		run(`<w:highlight w:val="yellow"/>`):      false,
+		run(shaded):                               false,
+		cell("grid", shaded, run(white)):          false,
+		cell("banded", "", run(white)):            false,
+		"<w:p><w:pPr><w:rPr>" + white + "</w:rPr></w:pPr>" + wordRun("", "Hire") + "</w:p>": false,
+	} {
+		missed, err := documents.InspectWord(docx(body, "styles", styles))
+		if err != nil || strings.Contains(missed, "colour of its background") != hidden {
+			t.Errorf("%s: got %q and %v", body, missed, err)
+		}
+	}
+}

@@ -1,0 +1,71 @@
+package documents
+
+import (
+	"iter"
+	"regexp"
+	"strings"
+
+	"github.com/JohannesKaufmann/dom"
+	"golang.org/x/net/html"
+)
+
+var (
+	// onScreens matches the start of a block whose rules hold on any screen.
+	onScreens     = regexp.MustCompile(`@(media\s+(only\s+)?(screen|all)\s*|(layer|supports)[^{};]*)\{`)
+	pseudoElement = regexp.MustCompile(`::?(before|after|marker)$`)
+	// notAlways matches comments, and rules for some media only.
+	notAlways = regexp.MustCompile(`(?s)/\*.*?(?:\*/|$)|@[^{};]*\{(?:[^{}]*\{[^{}]*\})+[^{}]*\}`)
+	// subject matches the end of a selector, as selectorsOf spells it.
+	subject = regexp.MustCompile(`[\pL\w-]*[.#]?[\pL\w-]+$`)
+	// narrowing matches what picks some of a subject's elements, whatever the reader does.
+	narrowing  = regexp.MustCompile(`(:(nth-|first-|last-|only-|not)[\w-]*(\([^()]*\))?|\[[^\[\]]*\])+$`)
+	leadingTag = regexp.MustCompile(`(^|[\s>+~])\w+`)
+	// byAttribute matches the end of a selector that picks by an attribute, with the bracket and the name.
+	byAttribute = regexp.MustCompile(`(\[[\w-]+)[^\[\]]*\]$`)
+)
+
+// rulesOf returns the selectors and the body of each rule of a page's own style sheets that holds on any screen.
+func rulesOf(page *html.Node) iter.Seq2[string, string] {
+	return func(yield func(selectors, body string) bool) {
+		for _, style := range dom.FindAllNodes(page, named("style")) {
+			if attribute(style, "media") == "print" {
+				continue
+			}
+
+			for rule := range strings.SplitSeq(notAlways.ReplaceAllString(onScreens.ReplaceAllString(dom.CollectText(style), ""), ""), "}") {
+				selectors, body, _ := strings.Cut(rule, "{")
+				if !yield(selectors[strings.LastIndex(selectors, ";")+1:], body) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// selectorsIn divides a list of selectors, and spells their tags as the parser does.
+func selectorsIn(list string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for selector := range strings.SplitSeq(list, ",") {
+			if !yield(leadingTag.ReplaceAllStringFunc(strings.TrimSpace(selector), strings.ToLower)) {
+				return
+			}
+		}
+	}
+}
+
+func selectorsOf(n *html.Node) (names []string) {
+	const longestTag = 40
+	if n.Type != html.ElementNode || len(n.Data) > longestTag {
+		return nil
+	}
+
+	names = append(names, n.Data)
+	for class := range strings.FieldsSeq(attribute(n, "class")) {
+		names = append(names, "."+class, n.Data+"."+class)
+	}
+	if id := attribute(n, "id"); id != "" {
+		names = append(names, "#"+id, n.Data+"#"+id)
+	}
+
+	return names
+}
