@@ -88,7 +88,8 @@ func (r *reading) fromHTML(source string, isXML bool) (string, error) {
 	}
 
 	styles := sheetOf(page, r)
-	hidden := paletteOf(page).hiddenTexts(page)
+	rules := cascadeOf(page)
+	hidden := rules.hiddenTexts(page)
 	hasScript := dom.ContainsNode(page, named("script"))
 	removeAll(page, isNoContent)
 	removeNavigation(page, r)
@@ -100,12 +101,12 @@ func (r *reading) fromHTML(source string, isXML bool) (string, error) {
 	}
 
 	reportHidden(page, hidden, r)
-	reportEmptyBoxes(page, styles, r)
+	reportEmptyBoxes(page, boxes{styles, rules}, r)
 
 	spellOut(page, styles, r)
 	styles.apply(page, r)
 	separate(page)
-	separateByStyles(page, styles, r)
+	separateByStyles(page, boxes{styles, rules}, r)
 	joinTexts(page)
 	escape(page)
 

@@ -1,6 +1,7 @@
 package documents
 
 import (
+	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -13,15 +14,14 @@ import (
 type parting int
 
 const (
-	together   parting = iota
-	maybeApart         // by a rule that holds only in some places
-	beside             // in boxes of their own, which may touch
+	together parting = iota
+	beside           // in boxes of their own, which may touch
 	onTwoLines
 )
 
 // separateByStyles keeps apart what only the styles of its elements tell apart, such as a price and its cents, or words on
 // two lines.
-func separateByStyles(page *html.Node, styles sheet, r *reading) {
+func separateByStyles(page *html.Node, styles boxes, r *reading) {
 	var last *html.Node // the text before this one on the line
 	var since parting
 
@@ -58,32 +58,38 @@ func separateByStyles(page *html.Node, styles sheet, r *reading) {
 	visit(page, together)
 }
 
-// parting returns what a look does to an element, which is sure if the element surely has it.
-func (s sheet) parting(n *html.Node, l look, sure parting) parting {
-	switch {
-	case s.has(n, l):
-		return sure
-	case s.mayHave(n, l):
-		return maybeApart
-	default:
-		return together
-	}
+// boxes knows which elements a page's styles lay out as boxes.
+type boxes struct {
+	sheet
+	cascade
 }
+
+// parting returns p if an element has a look.
+func (b boxes) parting(n *html.Node, l look, p parting) parting {
+	if b.has(n, l) || b.cascade[n].look&l != 0 {
+		return p
+	}
+
+	return together
+}
+
+var (
+	loneSign   = regexp.MustCompile(`^\s*[-+−\p{Sc}]$`)
+	attachment = regexp.MustCompile(`^[.,%@]`)
+)
 
 // separateTexts puts a space before the second of two texts if a person would see them apart. It reports a guess.
 func separateTexts(first, second *html.Node, between parting, r *reading) {
 	end, _ := utf8.DecodeLastRuneInString(first.Data)
 	start := firstRune(second.Data)
 	bothDigits := unicode.IsDigit(end) && unicode.IsDigit(start)
-	makeOneWord := beginsWord(string(end)) && beginsWord(second.Data)
+	belongTogether := loneSign.MatchString(first.Data) || attachment.MatchString(second.Data) // as in $12.50
 	lastWord := first.Data[strings.LastIndex(first.Data, " ")+1:]
 
 	switch {
 	case bothDigits && (between != together || differInStyle(first.Parent, second.Parent)):
 		r.miss("digits in different styles were read as two numbers", lastWord+" "+second.Data)
-	case makeOneWord && between == maybeApart:
-		r.miss("letters that a style may keep apart were read as two words", lastWord+" "+second.Data)
-	case makeOneWord && between == beside, between == onTwoLines:
+	case between == beside && !belongTogether, between == onTwoLines:
 	default:
 		return
 	}
@@ -99,14 +105,19 @@ func differInStyle(a, b *html.Node) bool {
 }
 
 // reportEmptyBoxes reports a table that only styles make, if it has an empty cell. Its text has no columns.
-func reportEmptyBoxes(page *html.Node, styles sheet, r *reading) {
-	kindOf := func(n *html.Node) string { return n.Data + "." + attribute(n, "class") }
+func reportEmptyBoxes(page *html.Node, styles boxes, r *reading) {
+	kindOf := func(n *html.Node) string { return n.Data + "." + attribute(n, "class") + ";" + attribute(n, "style") }
 	isBlank := func(n *html.Node) bool { return dom.FirstChildElement(n) == nil && !hasText(n) && wordsOf(n) == "" }
 
 	for _, n := range dom.FindAllNodes(page, func(n *html.Node) bool { return styles.parting(n, container, beside) != together }) {
+		items := dom.AllChildElements(n)
+		if len(items) < 3 { // with fewer, no value can seem to belong to another column
+			continue
+		}
+
 		blank := map[string]bool{}
 		filled := map[string]bool{}
-		for _, item := range dom.AllChildElements(n) {
+		for _, item := range items {
 			if isBlank(item) {
 				blank[kindOf(item)] = true
 			} else {

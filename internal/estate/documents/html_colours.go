@@ -9,67 +9,69 @@ import (
 
 var (
 	inkDeclaration    = regexp.MustCompile(`(?:^|[\s;])color\s*:\s*([^;!]+)`)
-	groundDeclaration = regexp.MustCompile(`(?:^|[\s;])background(?:-color|-image)?\s*:\s*([^;!]+)`)
+	groundDeclaration = regexp.MustCompile(`(?:^|[\s;])background(?:-color)?\s*:\s*([^;!]+)`)
+	groundPicture     = regexp.MustCompile(`background(-image)?\s*:[^;]*(url|gradient)\(`)
+	firstValue        = regexp.MustCompile(`^[^\s(]+(\([^)]*\))?`)
+	noAlpha           = regexp.MustCompile(`^rgba?\((\s*\d+[\s,/]+){3}0\s*\)$`)
 )
 
-func paintOf(style string) paint {
+// parsePaint reads the colours of some declarations.
+func parsePaint(style string) paint {
 	style = strings.ToLower(style)
-	valueOf := func(declaration *regexp.Regexp) (value string) {
-		for _, m := range declaration.FindAllStringSubmatch(style, -1) {
-			value = strings.TrimSpace(m[1])
-		}
-		if value == "inherit" || value == "none" {
-			return ""
-		}
+	p := paint{ink: lastColour(inkDeclaration, style), ground: lastColour(groundDeclaration, style)}
 
-		return value
+	switch {
+	case groundPicture.MatchString(style):
+		p.ground = unknownColour
+	case p.ground == transparent, p.ground == "initial", p.ground == "none":
+		p.ground = ""
 	}
 
-	p := paint{ink: valueOf(inkDeclaration), ground: valueOf(groundDeclaration)}
-	if p.ground == "transparent" {
-		p.ground = ""
+	switch {
+	case strings.Contains(style, "background-clip"): // the letters may show the background
+		p.ink = unknownColour
+	case p.ink == "initial", p.ink == "windowtext":
+		p.ink = "black"
 	}
 
 	return p
 }
 
-// A palette has the paints of selectors such as ".note".
-type palette map[string]paint
-
-// add takes a rule for a class or an id to hold wherever that is. What a rule such as "nav a" does to an a is unknown.
-func (p palette) add(selector string, declared paint) {
-	last := subject.FindString(selector)
-	if i := strings.IndexAny(last, ".#"); i >= 0 && last != selector {
-		last = last[i:]
-	} else if last != selector {
-		last = sometimes + last
-		if declared.ink != "" {
-			declared.ink = unknownColour
-		}
-		if declared.ground != "" {
-			declared.ground = unknownColour
-		}
+func lastColour(declaration *regexp.Regexp, style string) (value string) {
+	for _, m := range declaration.FindAllStringSubmatch(style, -1) {
+		value = firstValue.FindString(m[1])
 	}
 
-	p[last] = declared.over(p[last])
+	switch {
+	case value == "inherit", value == "unset":
+		return ""
+	case noAlpha.MatchString(value):
+		return transparent
+	default:
+		return colourName(value)
+	}
 }
 
-func (p palette) paintOf(n *html.Node) paint {
-	own := p[sometimes+n.Data]
-	if named("a")(n) {
-		own = own.over(paint{ink: "blue"})
+// paintOf returns the colours that an element sets.
+func (c cascade) paintOf(n *html.Node) paint {
+	byAttributes := paint{ground: colourName(attribute(n, "bgcolor"))}
+	switch n.Data {
+	case "a":
+		byAttributes.ink = "blue"
+	case "font":
+		byAttributes.ink = colourName(attribute(n, "color"))
+	case "body":
+		byAttributes.ink = colourName(attribute(n, "text"))
+	}
+	if attribute(n, "background") != "" {
+		byAttributes.ground = unknownColour
 	}
 
-	own = paint{ink: strings.ToLower(attribute(n, "color")), ground: strings.ToLower(attribute(n, "bgcolor"))}.over(own)
-	for _, name := range selectorsOf(n) {
-		own = p[name].over(own)
-	}
-
-	return paintOf(attribute(n, "style")).over(own)
+	return parsePaint(attribute(n, "style")).over(c[n].paint).over(byAttributes)
 }
 
 // hiddenTexts returns the texts that have the colour of their background.
-func (p palette) hiddenTexts(page *html.Node) map[*html.Node]bool {
+func (c cascade) hiddenTexts(page *html.Node) map[*html.Node]bool {
 	hidden := map[*html.Node]bool{}
 
 	var visit func(*html.Node, paint)
@@ -78,7 +80,7 @@ func (p palette) hiddenTexts(page *html.Node) map[*html.Node]bool {
 			hidden[n] = true
 		}
 		if n.Type == html.ElementNode {
-			outer = p.paintOf(n).over(outer)
+			outer = c.paintOf(n).over(outer)
 		}
 
 		for child := range n.ChildNodes() {
@@ -90,27 +92,11 @@ func (p palette) hiddenTexts(page *html.Node) map[*html.Node]bool {
 	return hidden
 }
 
-// paletteOf reads the colours of a page's own style sheets.
-func paletteOf(page *html.Node) palette {
-	p := palette{}
-	for selectors, body := range rulesOf(page) {
-		if declared := paintOf(body); declared != (paint{}) {
-			for selector := range selectorsIn(selectors) {
-				p.add(selector, declared)
-			}
-		}
-	}
-
-	return p
-}
-
-// reportHidden reports the first of the hidden texts that is still in the page's content.
+// reportHidden reports the hidden texts that are still in the page's content.
 func reportHidden(content *html.Node, hidden map[*html.Node]bool, r *reading) {
 	for n := range content.Descendants() {
 		if hidden[n] {
-			r.miss(sameColour, "") // a quotation would put it into logs
-
-			return
+			r.miss(sameColour, n.Data)
 		}
 	}
 }

@@ -53,6 +53,16 @@ func selectorsIn(list string) iter.Seq[string] {
 	}
 }
 
+// subjectOf returns the end of a selector, as selectorsOf spells it.
+func subjectOf(selector string) string {
+	last := subject.FindString(selector)
+	if i := strings.IndexAny(last, ".#"); i > 0 && last != selector { // it may follow another class
+		return last[i:]
+	}
+
+	return last
+}
+
 func selectorsOf(n *html.Node) (names []string) {
 	const longestTag = 40
 	if n.Type != html.ElementNode || len(n.Data) > longestTag {

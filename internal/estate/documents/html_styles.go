@@ -40,7 +40,7 @@ var listTypes = []struct {
 const (
 	vanishing   = `(^|[\s;])(opacity|font-size)\s*:\s*0(\.0*)?(%|px|pt|r?em)?\s*(;|!|$)`
 	offScreen   = `(^|[\s;])(left|top|text-indent)\s*:\s*-(999|\d{4})`
-	fixedHeight = `(^|[\s;])(max-)?height\s*:\s*[\d.]+(px|pt|r?em|\s*(;|!|$))`
+	fixedHeight = `(^|[\s;])(max-)?height\s*:\s*([\d.]+(pt|r?em)|([02-9]|\d\d+)(\.\d+)?px|0\s*(;|!|$))` // 1px is for screen readers
 	clipping    = `overflow(-y)?\s*:\s*(hidden|clip)`
 	halfwayDown = `(^|[\s;])(top|bottom)\s*:\s*(calc\(\s*)?([3-6]\d%|0?\.[4-7]\d*em)`
 	thinLine    = `border-(top|bottom)\s*:|(^|[\s;])height\s*:\s*([1-4]px|0?\.\d+r?em)`
@@ -71,10 +71,11 @@ var (
 
 const hiddenText = "it may hide text, which the agent reads all the same"
 
-func lookOf(style string) (l look) {
+// lookOf returns those of the wanted looks that some declarations give.
+func lookOf(style string, wanted look) (l look) {
 	style = strings.ToLower(style)
 	for one, declaration := range declarations {
-		if declaration.MatchString(style) {
+		if one&wanted != 0 && declaration.MatchString(style) {
 			l |= one
 		}
 	}
@@ -84,9 +85,6 @@ func lookOf(style string) (l look) {
 
 // A sheet has the looks of classes and ids, by selectors such as ".old".
 type sheet map[string]look
-
-// sometimes comes before a selector whose look holds only in some places, as that of a in "nav a".
-const sometimes = "? "
 
 // sheetOf reads the simple rules of a page's own style sheets. It reports the others that may matter.
 func sheetOf(page *html.Node, r *reading) sheet {
@@ -108,7 +106,7 @@ func sheetOf(page *html.Node, r *reading) sheet {
 	}
 
 	for selectors, body := range rulesOf(page) {
-		if l := lookOf(body); l != 0 {
+		if l := lookOf(body, ^(ownLine | container)); l != 0 {
 			for selector := range selectorsIn(selectors) {
 				s.add(selector, l, used, r)
 			}
@@ -129,15 +127,7 @@ func (s sheet) add(selector string, l look, used map[string]bool, r *reading) {
 		r.miss(hiddenText, selector)
 	}
 
-	last := subject.FindString(bare)
-	if i := strings.IndexAny(last, ".#"); i > 0 && last != selector { // it may follow another class
-		last = last[i:]
-	}
-
-	if used[last] && !pseudoElement.MatchString(selector) {
-		s[sometimes+last] |= l & (ownLine | container)
-	}
-
+	last := subjectOf(bare)
 	isUsual := slices.Contains([]string{"del", "s", "strike", "sup"}, last)
 	switch {
 	case !used[last] || isUsual:
@@ -169,10 +159,6 @@ func (s sheet) has(n *html.Node, wanted look) bool {
 	}
 
 	return declarations[wanted].MatchString(strings.ToLower(attribute(n, "style")))
-}
-
-func (s sheet) mayHave(n *html.Node, wanted look) bool {
-	return slices.ContainsFunc(selectorsOf(n), func(name string) bool { return s[sometimes+name]&wanted != 0 })
 }
 
 // apply replaces styles with the elements that say the same. Hidden text stays, since the answers of a FAQ often are hidden

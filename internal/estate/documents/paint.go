@@ -10,8 +10,11 @@ import (
 
 const sameColour = "text in the colour of its background was read with the rest; check it, or delete it"
 
-// faint is the least difference between two colours, out of 255, that a person sees. Thin letters in a pale grey are above it.
-const faint = 12
+// Colours that differ by less, out of 255, are hard to tell apart. Most dark text is a little lighter than black.
+const (
+	alike          = 24
+	alikeInTheDark = 56
+)
 
 type colour [3]byte
 
@@ -26,7 +29,20 @@ func (c colour) distance(o colour) (most int) {
 // A paint has the colours of text and of its background as a document names them, in lower case. One that is not set is "".
 type paint struct{ ink, ground string }
 
-const unknownColour = "?"
+const (
+	unknownColour = "?"
+	transparent   = "transparent"
+)
+
+// colourName bounds a name, since it is parsed again for each text.
+func colourName(value string) string {
+	const longest = 64
+	if len(value) > longest {
+		return unknownColour
+	}
+
+	return strings.ToLower(value)
+}
 
 // over returns the paint of an element within another.
 func (p paint) over(outer paint) paint {
@@ -42,9 +58,11 @@ func (p paint) hides() bool {
 
 	ink, inkKnown := parseColour(p.ink)
 	ground, groundKnown := parseColour(p.ground)
-	areAlike := inkKnown && groundKnown && ink.distance(ground) < faint
+	if !inkKnown || !groundKnown {
+		return p.ink == p.ground || p.ink == transparent || p.ground == "currentcolor"
+	}
 
-	return areAlike || p.ink == p.ground || p.ink == "transparent"
+	return ink.distance(ground) < alike || max(ink.distance(colour{}), ground.distance(colour{})) < alikeInTheDark
 }
 
 var rgb = regexp.MustCompile(`^rgba?\(\s*(\d+)[\s,]+(\d+)[\s,]+(\d+)([\s,/]+1)?\s*\)$`)

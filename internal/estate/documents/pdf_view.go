@@ -8,7 +8,8 @@ import (
 )
 
 const (
-	distinct      = 64  // between two colours, out of 255
+	faint         = 12  // between two colours, out of 255; thin letters in a pale grey are above it
+	distinct      = 64  // likewise
 	minTextPixels = 3   // of a font's size; nobody reads smaller text
 	maxBlank      = 1.0 // within a word, as a multiple of the font's size
 	maxSamples    = 50  // along the font's size, however large that is

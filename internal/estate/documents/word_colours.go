@@ -1,22 +1,57 @@
 package documents
 
 import (
+	"cmp"
 	"encoding/xml"
 	"slices"
-	"strings"
 )
 
-// A wordPaint is what colours a text. Styles are looked up at the end, since they may come after the text.
+// highlights has the colours that Word gives by name, other than black and white.
+var highlights = map[string]string{
+	"yellow": "ffff00", "green": "00ff00", "cyan": "00ffff", "magenta": "ff00ff", "blue": "0000ff", "red": "ff0000",
+	"darkblue": "000080", "darkcyan": "008080", "darkgreen": "008000", "darkmagenta": "800080", "darkred": "800000",
+	"darkyellow": "808000", "darkgray": "808080", "lightgray": "c0c0c0",
+}
+
+const (
+	automatic    = "auto"  // black, or white on dark shading
+	defaultStyle = "\x00d" // stands for the document's defaults. No style has this name
+)
+
+// A wordPaint has the colours that an element or a style sets. A highlight lies over any shading.
 type wordPaint struct {
-	direct                paint
-	run, paragraph, table string // their styles
-	highlighted           bool
+	paint
+	highlight string
+}
+
+func (p wordPaint) over(outer wordPaint) wordPaint {
+	return wordPaint{p.paint.over(outer.paint), cmp.Or(p.highlight, outer.highlight)}
+}
+
+func (p wordPaint) hides() bool {
+	if p.ink == automatic {
+		p.ink = ""
+	}
+	if p.highlight != "" {
+		return paint{ink: p.ink, ground: p.highlight}.hides()
+	}
+
+	return p.ink != "" && p.paint.hides()
+}
+
+// paintedElements has the elements that colour a text, from the innermost outwards.
+var paintedElements = [...]string{"r", "p", "tc", "tbl", "document"}
+
+// A paintStack has what each of them sets. Styles are looked up at the end, since they may come after the text.
+type paintStack [len(paintedElements)]struct {
+	wordPaint
+	style string
 }
 
 // inspectColour notes an element that sets a colour.
 func (w *wordInspector) inspectColour(open []wordElement, e xml.StartElement) {
 	set := paintOfProperty(e)
-	if set == (paint{}) || len(open) == 0 {
+	if set == (wordPaint{}) || len(open) == 0 {
 		return
 	}
 
@@ -25,73 +60,68 @@ func (w *wordInspector) inspectColour(open []wordElement, e xml.StartElement) {
 
 	switch {
 	case isPartOfTable && len(open) > 1 && set.ground != "": // such as its first row
-		w.paints[open[1].styleID] = paint{ground: unknownColour}
+		w.paints[open[1].styleID] = wordPaint{paint: paint{ground: unknownColour}}
+	case owner.name == "rPrDefault":
+		w.paints[defaultStyle] = set.over(w.paints[defaultStyle])
 	case owner.name == "style":
 		w.paints[owner.styleID] = set.over(w.paints[owner.styleID])
-	case e.Name.Local == "highlight": // it lies over any shading, and an automatic colour stays black on it
-		owner.paint = paint{ink: owner.paint.ink, ground: set.ground}
-		owner.highlighted = true
 	default:
-		owner.paint = owner.paint.over(set)
+		owner.paint = set.over(owner.paint)
 	}
 }
 
-func paintOfProperty(e xml.StartElement) paint {
-	colourIn := func(attribute string) string {
-		name := strings.ToLower(xmlAttribute(e, attribute))
-		if name == "auto" || name == "none" {
-			return ""
-		}
-
-		return name
-	}
+func paintOfProperty(e xml.StartElement) (p wordPaint) {
+	value := colourName(xmlAttribute(e, "val"))
 
 	switch name := e.Name.Local; {
 	case name == "color":
-		return paint{ink: colourIn("val")}
-	case name == "highlight":
-		return paint{ground: colourIn("val")}
-	case name == "background", name == "shd" && xmlAttribute(e, "val") == "solid":
-		return paint{ground: colourIn("color")}
+		p.ink = value
+	case name == "highlight" && value != "none":
+		p.highlight = cmp.Or(highlights[value], value)
+	case name == "background", name == "shd" && value == "solid":
+		p.ground = colourName(xmlAttribute(e, "color"))
 	case name == "shd":
-		return paint{ground: colourIn("fill")}
-	default:
-		return paint{}
+		p.ground = colourName(xmlAttribute(e, "fill"))
 	}
+
+	if p.ground == automatic {
+		p.ground = ""
+	}
+
+	return p
 }
 
-func (w *wordInspector) notePaint(open []wordElement) {
-	var p wordPaint
+func (w *wordInspector) notePaint(open []wordElement, text string) {
+	var stack paintStack
 	for _, e := range open {
-		p.direct = e.paint.over(p.direct)
-		p.highlighted = p.highlighted || e.highlighted
-
-		switch e.name {
-		case "r":
-			p.run = e.style
-		case "p":
-			p.paragraph = e.style
-		case "tbl":
-			p.table = e.style
+		if i := slices.Index(paintedElements[:], e.name); i >= 0 {
+			stack[i].wordPaint = e.paint.over(stack[i].wordPaint)
+			stack[i].style = e.style
 		}
 	}
 
-	w.usedPaints[p] = true
+	stack[1].style = cmp.Or(stack[1].style, "Normal")
+	stack[len(stack)-1].style = defaultStyle
+	w.usedPaints[stack] = text
 }
 
 func (w *wordInspector) inspectPaints() {
-	for used := range w.usedPaints {
-		p := used.direct
-		for _, style := range []string{used.run, used.paragraph, used.table} {
-			for i := 0; i < maxWordNesting && style != ""; i++ { // styles can be based on each other
+	var hidden []string
+	for stack, text := range w.usedPaints {
+		var p wordPaint
+		for _, layer := range stack {
+			p = p.over(layer.wordPaint)
+			for style := range w.lineage(layer.style) {
 				p = p.over(w.paints[style])
-				style = w.bases[style]
 			}
 		}
 
-		turnsWhite := p.ink == "" && !used.highlighted // on dark shading
-		if p.hides() && !turnsWhite {
-			w.miss(sameColour, "")
+		if p.hides() {
+			hidden = append(hidden, text)
 		}
+	}
+
+	if len(hidden) > 0 {
+		w.miss(sameColour, slices.Min(hidden))
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"maps"
 	"path"
 	"regexp"
@@ -45,9 +46,9 @@ type wordInspector struct {
 	label      string // the words so far of a paragraph in a header or footer
 	traits     map[styleTrait]bool
 	bases      map[string]string
-	usedStyles map[string]string // with some text that has each
-	paints     map[string]paint  // of styles
-	usedPaints map[wordPaint]bool
+	usedStyles map[string]string    // with some text that has each
+	paints     map[string]wordPaint // of styles
+	usedPaints map[paintStack]string
 }
 
 // A styleTrait is something that a style does to its text.
@@ -74,7 +75,7 @@ func (r *reading) inspectWord(data []byte) error {
 
 	w := wordInspector{
 		reading: r, traits: map[styleTrait]bool{}, bases: map[string]string{}, usedStyles: map[string]string{},
-		paints: map[string]paint{}, usedPaints: map[wordPaint]bool{},
+		paints: map[string]wordPaint{}, usedPaints: map[paintStack]string{},
 	}
 	w.traits[styleTrait{directlyHidden, hidesText}] = true
 
@@ -120,14 +121,22 @@ func (w *wordInspector) inspectStyles() error {
 }
 
 func (w *wordInspector) has(style string, t trait) bool {
-	for range maxWordNesting { // styles can be based on each other
-		if style == "" || w.traits[styleTrait{style, t}] {
-			break
+	for base := range w.lineage(style) {
+		if w.traits[styleTrait{base, t}] {
+			return true
 		}
-		style = w.bases[style]
 	}
 
-	return style != "" && w.traits[styleTrait{style, t}]
+	return false
+}
+
+// lineage returns a style and those that it is based on, which may form a circle.
+func (w *wordInspector) lineage(style string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for i := 0; i < maxWordNesting && style != "" && yield(style); i++ {
+			style = w.bases[style]
+		}
+	}
 }
 
 // directlyHidden stands for the style of a run that is hidden by itself. No style has this name.
@@ -137,8 +146,7 @@ const directlyHidden = "\x00"
 type wordElement struct {
 	name, styleID string
 	style         string // of a table, a paragraph or a run
-	paint         paint
-	highlighted   bool
+	paint         wordPaint
 }
 
 func (w *wordInspector) inspectPart(file *zip.File) error {
@@ -219,7 +227,7 @@ func (w *wordInspector) inspectText(open []wordElement, text string) {
 	case open[0].name == "hdr" || open[0].name == "ftr":
 		w.inspectLabel(text)
 	default:
-		w.notePaint(open)
+		w.notePaint(open, text)
 		for _, e := range open {
 			if e.style != "" {
 				w.usedStyles[e.style] = text

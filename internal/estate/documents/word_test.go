@@ -194,6 +194,8 @@ func TestWordTextInTheColourOfItsBackgroundIsReported(t *testing.T) {
 		white  = `<w:color w:val="FFFFFF"/>`
 		shaded = `<w:shd w:val="clear" w:fill="000000"/>`
 		styles = `<w:style w:styleId="pale"><w:rPr>` + white + `</w:rPr></w:style><w:style w:styleId="note"><w:basedOn w:val="pale"/></w:style>` +
+			`<w:style w:styleId="redacted"><w:rPr><w:highlight w:val="black"/></w:rPr></w:style>` +
+			`<w:style w:styleId="label"><w:rPr>` + white + shaded + `</w:rPr></w:style>` +
 			`<w:style w:styleId="banded"><w:tblStylePr><w:tcPr>` + shaded + `</w:tcPr></w:tblStylePr></w:style>`
 	)
 
@@ -203,20 +205,30 @@ func TestWordTextInTheColourOfItsBackgroundIsReported(t *testing.T) {
 	}
 
 	for body, hidden := range map[string]bool{
-		run(white):                                true,
-		run(`<w:highlight w:val="black"/>`):       true,
-		run(`<w:color w:val="010101"/>` + shaded): true,
-		run(`<w:rStyle w:val="note"/>`):           true,
-		cell("grid", "", run(white)):              true,
-		run(`<w:highlight w:val="yellow"/>`):      false,
-		run(shaded):                               false,
-		cell("grid", shaded, run(white)):          false,
-		cell("banded", "", run(white)):            false,
+		run(white):                                                                 true,
+		run(`<w:highlight w:val="black"/>`):                                        true,
+		run(`<w:color w:val="010101"/>` + shaded):                                  true,
+		run(`<w:rStyle w:val="note"/>`):                                            true,
+		cell("grid", "", run(white)):                                               true,
+		run(`<w:highlight w:val="yellow"/>`):                                       false,
+		run(`<w:color w:val="222222"/><w:highlight w:val="black"/>`):               true,
+		run(`<w:color w:val="FFFF00"/><w:highlight w:val="yellow"/>`):              true,
+		run(`<w:rStyle w:val="redacted"/>`):                                        true,
+		run(`<w:rStyle w:val="note"/><w:color w:val="auto"/>`):                     false,
+		cell("grid", `<w:shd w:fill="FFFFFF"/>`, run(`<w:rStyle w:val="label"/>`)): false,
+		run(shaded):                      false,
+		cell("grid", shaded, run(white)): false,
+		cell("banded", "", run(white)):   false,
 		"<w:p><w:pPr><w:rPr>" + white + "</w:rPr></w:pPr>" + wordRun("", "Hire") + "</w:p>": false,
 	} {
 		missed, err := documents.InspectWord(docx(body, "styles", styles))
 		if err != nil || strings.Contains(missed, "colour of its background") != hidden {
 			t.Errorf("%s: got %q and %v", body, missed, err)
 		}
+	}
+
+	black := `<w:docDefaults><w:rPrDefault><w:rPr><w:color w:val="000000"/></w:rPr></w:rPrDefault></w:docDefaults>`
+	if missed, err := documents.InspectWord(docx(run(shaded), "styles", black)); !strings.Contains(missed, "4711") {
+		t.Errorf("black by default: got %q and %v", missed, err)
 	}
 }
