@@ -14,8 +14,9 @@ import (
 type parting int
 
 const (
-	together parting = iota
-	beside           // in boxes of their own, which may touch
+	together   parting = iota
+	maybeApart         // by a rule that may not hold there
+	beside             // in boxes of their own, which may touch
 	onTwoLines
 )
 
@@ -69,12 +70,15 @@ func (b boxes) parting(n *html.Node, l look, p parting) parting {
 	if b.has(n, l) || b.cascade[n].look&l != 0 {
 		return p
 	}
+	if b.cascade[n].guess&l != 0 {
+		return maybeApart
+	}
 
 	return together
 }
 
 var (
-	loneSign   = regexp.MustCompile(`^\s*[-+−\p{Sc}]$`)
+	loneSign   = regexp.MustCompile(`^(\s*[-+−\p{Sc}]|[.,@])$`)
 	attachment = regexp.MustCompile(`^[.,%@]`)
 )
 
@@ -87,8 +91,12 @@ func separateTexts(first, second *html.Node, between parting, r *reading) {
 	lastWord := first.Data[strings.LastIndex(first.Data, " ")+1:]
 
 	switch {
+	case unicode.IsSpace(end), unicode.IsSpace(start):
+		return
 	case bothDigits && (between != together || differInStyle(first.Parent, second.Parent)):
 		r.miss("digits in different styles were read as two numbers", lastWord+" "+second.Data)
+	case between == maybeApart && !belongTogether:
+		r.miss("text that a style may keep apart was read as two words", lastWord+" "+second.Data)
 	case between == beside && !belongTogether, between == onTwoLines:
 	default:
 		return
@@ -111,7 +119,7 @@ func reportEmptyBoxes(page *html.Node, styles boxes, r *reading) {
 
 	for _, n := range dom.FindAllNodes(page, func(n *html.Node) bool { return styles.parting(n, container, beside) != together }) {
 		items := dom.AllChildElements(n)
-		if len(items) < 3 { // with fewer, no value can seem to belong to another column
+		if len(items) < 3 { // one of two is mostly a spacer
 			continue
 		}
 

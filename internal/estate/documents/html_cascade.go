@@ -17,8 +17,8 @@ type scope struct{ within, subject string }
 // A rule has the styles that depend on where an element stands.
 type rule struct {
 	paint
-	look         look
-	weight, rank int // the heavier rule wins, and then the later
+	look, guess  look // a guess comes from a selector that is matched only in part
+	weight, rank int  // the heavier rule wins, and then the later
 }
 
 // A cascade has what the rules of a page's own style sheets say about each of its elements.
@@ -65,16 +65,32 @@ func scopedRules(page *html.Node) map[scope]rule {
 		}
 
 		rank++
+		declared.rank = rank
 		for selector := range selectorsIn(selectors) {
-			declared.weight = 100*strings.Count(selector, "#") + 10*strings.Count(selector, ".") + len(strings.Fields(selector))
-			declared.rank = rank
-
+			r := declared.under(selector)
 			s := scopeOf(selector)
-			rules[s] = declared.over(rules[s])
+			if known := rules[s]; known.weight > r.weight {
+				rules[s] = known.over(r)
+			} else {
+				rules[s] = r.over(known)
+			}
 		}
 	}
 
 	return rules
+}
+
+// under returns a rule as one of its selectors gives it.
+func (r rule) under(selector string) rule {
+	parts := len(strings.Fields(selector))
+	r.weight = 100*strings.Count(selector, "#") + 10*strings.Count(selector, ".") + parts
+
+	if parts > 2 || strings.ContainsAny(selector, ">+~[:") {
+		r.guess = r.look
+		r.look = 0
+	}
+
+	return r
 }
 
 func scopeOf(selector string) scope {
@@ -88,8 +104,10 @@ func scopeOf(selector string) scope {
 		return scope{}
 	case len(parts) == 1 || strings.ContainsAny(selector, "+~"):
 		return scope{subject: subjectOf(parts[len(parts)-1])}
+	case strings.HasPrefix(parts[len(parts)-2], "["): // such as a dark theme
+		return scope{}
 	default:
-		return scope{within: subjectOf(parts[len(parts)-2]), subject: subjectOf(parts[len(parts)-1])}
+		return scope{within: subjectOf(narrowing.ReplaceAllString(parts[len(parts)-2], "")), subject: subjectOf(parts[len(parts)-1])}
 	}
 }
 
@@ -115,6 +133,7 @@ func ruleFor(rules map[scope]rule, names, around []string) (merged rule) {
 func (r rule) over(weaker rule) rule {
 	r.paint = r.paint.over(weaker.paint)
 	r.look |= weaker.look
+	r.guess |= weaker.guess
 
 	return r
 }

@@ -11,6 +11,7 @@ var (
 	inkDeclaration    = regexp.MustCompile(`(?:^|[\s;])color\s*:\s*([^;!]+)`)
 	groundDeclaration = regexp.MustCompile(`(?:^|[\s;])background(?:-color)?\s*:\s*([^;!]+)`)
 	groundPicture     = regexp.MustCompile(`background(-image)?\s*:[^;]*(url|gradient)\(`)
+	clipsToText       = regexp.MustCompile(`background-clip\s*:\s*text`)
 	firstValue        = regexp.MustCompile(`^[^\s(]+(\([^)]*\))?`)
 	noAlpha           = regexp.MustCompile(`^rgba?\((\s*\d+[\s,/]+){3}0\s*\)$`)
 )
@@ -28,7 +29,7 @@ func parsePaint(style string) paint {
 	}
 
 	switch {
-	case strings.Contains(style, "background-clip"): // the letters may show the background
+	case clipsToText.MatchString(style): // the letters show the background
 		p.ink = unknownColour
 	case p.ink == "initial", p.ink == "windowtext":
 		p.ink = "black"
