@@ -82,10 +82,11 @@ func scopedRules(page *html.Node) map[scope]rule {
 
 // under returns a rule as one of its selectors gives it.
 func (r rule) under(selector string) rule {
-	parts := len(strings.Fields(selector))
-	r.weight = 100*strings.Count(selector, "#") + 10*strings.Count(selector, ".") + parts
+	parts := strings.Fields(selector)
+	r.weight = 100*strings.Count(selector, "#") + 10*strings.Count(selector, ".") + len(parts)
 
-	if parts > 2 || strings.ContainsAny(selector, ">+~[:") {
+	shortened := func(part string) bool { return subjectOf(part) != part } // as .price.big is
+	if len(parts) > 2 || strings.ContainsAny(selector, ">+~[:") || slices.ContainsFunc(parts, shortened) {
 		r.guess = r.look
 		r.look = 0
 	}

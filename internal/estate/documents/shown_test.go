@@ -98,6 +98,7 @@ func TestHTMLSaysWhatABrowserShows(t *testing.T) {
 		{`<style>.card span{display:block}</style><a class=card><span>Tandem</span><span>now</span>here</a>`, "Tandem now here"},
 		{`<div class=flex><span>10%</span><span>20%</span><span>$5</span><span>$8</span></div>`, "10% 20% $5 $8"},
 		{`<style>.price>span{display:block}</style><p class=price><span>Day:</span><span>$12</span><span>-5%</span><p>AB<span>7</span>`, "Day: $12 -5%\n\nAB7", "two words"},
+		{`<style>.price.big span{display:block}</style><p class=big>Only $<span>12</span>.50`, "*", "two words"},
 		{`<style>nav li span{display:block}</style><ul><li>Only $<span>12</span>.50</ul>`, "*", "two words"},
 		{`<style>ul li:first-child span{display:block}</style><ul><li><span>12</span><span>50</span></ul>`, "- 12 50", "two numbers"},
 		{`<div class=flex><span>1</span><span>,</span><span>500</span></div>`, "1,500"},
