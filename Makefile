@@ -37,7 +37,7 @@ GO_TEST := go run ./internal/check/retest
 
 # Per package, and several times what the slowest needs. It makes a test that hangs print its stacks.
 TEST_TIMEOUT  ?= 30m
-RACE_TIMEOUT  ?= $(TEST_TIMEOUT)
+RACE_TIMEOUT  ?= 60m
 CASES_TIMEOUT ?= 90m
 SIM_TIMEOUT   ?= 120m
 FUZZTIME      ?= 30s
