@@ -37,7 +37,7 @@ GO_TEST := go run ./internal/check/retest
 
 # Per package, and several times what the slowest needs. It makes a test that hangs print its stacks.
 TEST_TIMEOUT  ?= 30m
-RACE_TIMEOUT  ?= 60m
+RACE_TIMEOUT  ?= $(TEST_TIMEOUT)
 CASES_TIMEOUT ?= 90m
 SIM_TIMEOUT   ?= 120m
 FUZZTIME      ?= 30s
@@ -147,7 +147,9 @@ RACE_SLOW := %/sim %/cli %/documents %/archtest %/companyschema %/proof %/recall
 
 CONCURRENT = $(shell tools/concurrent $(LONGEST) ./...)
 
+# At their default depth, the slowest packages take nearly half an hour on a busy machine.
 .PHONY: test-race
+test-race: RACE_TIMEOUT = 60m
 test-race: ## every package that has concurrency, at its default depth, with the race detector (gcc); SHORT=1 for the short forms; NO_CONFINE as for test
 	$(if $(NO_CONFINE),@echo 'test-race: programs are not kept apart because: $(NO_CONFINE)')
 	@echo 'test-race: compiling and testing with the race detector; with a cold cache the first result takes minutes'
