@@ -12,8 +12,9 @@ import (
 
 var maxPixels = 4 << 20 // of a rendered page; a smaller page gets one for each point
 
-// Annotations are drawn, since a black highlight covers text too. Smoothing would take three times as long.
-const renderFlags = enums.FPDF_RENDER_FLAG_ANNOT | enums.FPDF_RENDER_FLAG_RENDER_NO_SMOOTHTEXT | enums.FPDF_RENDER_FLAG_RENDER_NO_SMOOTHIMAGE
+// Annotations are drawn, since a black highlight covers text too. Smoothing pictures is slow, but text needs it,
+// or a small decimal point would vanish.
+const renderFlags = enums.FPDF_RENDER_FLAG_ANNOT | enums.FPDF_RENDER_FLAG_RENDER_NO_SMOOTHIMAGE
 
 // compareViews renders the pages, and notes where they do not show what their text says. It leaves in t.views the pages
 // from the first that it could not render.

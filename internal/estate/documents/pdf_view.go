@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"unicode"
+	"unicode/utf8"
 )
 
 const (
@@ -27,10 +28,12 @@ type view struct {
 	recognised bool   // it is a scan with the invisible text of OCR
 }
 
-// A word is the place of a piece that has letters or digits.
+// A word is the place of a piece that has letters or digits, or of a sign that is part of a number.
 type word struct {
 	span
 	style
+	digits int
+	isSign bool
 }
 
 func newView(page loadedPage, number int, d *drawing, pieces []piece, background box) view {
@@ -43,9 +46,17 @@ func newView(page loadedPage, number int, d *drawing, pieces []piece, background
 }
 
 func wordsOn(page box, pieces []piece) (words []word) {
-	for _, p := range pieces {
-		if p.isWord() && p.isOn(page) {
-			words = append(words, word{p.span, p.style})
+	for i, p := range pieces {
+		w := word{span: p.span, style: p.style}
+		if p.isNumber() {
+			w.digits = utf8.RuneCountInString(p.text)
+		}
+
+		beforeNumber := i+1 < len(pieces) && pieces[i+1].isNumber() && pieces[i+1].follows == afterText
+		w.isSign = beforeNumber && slices.Contains([]string{"-", "−", "–", ".", ","}, p.text)
+
+		if (p.isWord() || w.isSign) && p.isOn(page) {
+			words = append(words, w)
 		}
 	}
 
@@ -104,9 +115,11 @@ func (v view) flaws(shown, behind raster) map[flaw]bool {
 	}
 
 	isHidden := func(w word) bool {
-		mayMissItsInk := v.recognised && w.length() < w.size // OCR places a single letter only roughly
+		if v.recognised { // OCR places a single character only roughly
+			return w.length() >= w.size && !w.isShown(pixel, hasInk)
+		}
 
-		return !mayMissItsInk && !w.isShown(pixel, hasInk)
+		return slices.ContainsFunc(w.parts(), func(part word) bool { return !part.isShown(pixel, hasInk) })
 	}
 
 	return map[flaw]bool{
@@ -114,6 +127,17 @@ func (v view) flaws(shown, behind raster) map[flaw]bool {
 		struckText:   !v.recognised && slices.ContainsFunc(v.words, behind.strikes),
 		unreadFigure: behind.hasDetail(v.background),
 	}
+}
+
+// parts divides a number into its digits, since hiding one of them changes its value.
+func (w word) parts() []word {
+	parts := slices.Repeat([]word{w}, max(w.digits, 1))
+	width := w.length() / float64(len(parts))
+	for i := range parts {
+		parts[i].span = span{w.from + float64(i)*width, w.from + float64(i+1)*width}
+	}
+
+	return parts
 }
 
 // isShown reports whether a word has ink all along it, at the height that all letters share.
@@ -124,15 +148,20 @@ func (w word) isShown(pixel float64, hasInk func(turns int, x, y float64) bool) 
 
 	step := max(pixel, w.size/maxSamples)
 	margin := min(pixel, w.length()/4) // its neighbours may reach into it
+	heights := span{w.baseline + pixel, w.baseline + 0.55*w.size}
+	if w.isSign { // a point stands on the baseline
+		heights.from = w.baseline - pixel
+	}
+
 	inked := false
 	lastInk := w.from
 
-	for x := range (span{w.from + margin, w.to - margin}).samples(step) {
+	for x := range (span{w.from + margin, w.to - margin}).samples(min(step, w.length()/8)) {
 		if x-lastInk > maxBlank*w.size {
 			return false
 		}
 
-		for y := range (span{w.baseline + pixel, w.baseline + 0.55*w.size}).samples(step) {
+		for y := range heights.samples(step) {
 			if hasInk(w.turns, x, y) {
 				inked = true
 				lastInk = x
