@@ -28,7 +28,7 @@ type view struct {
 	recognised bool   // it is a scan with the invisible text of OCR
 }
 
-// A word is the place of a piece that has letters or digits, or of a sign that is part of a number.
+// A word is the place of a piece that has letters or digits, or of a sign that may be part of a number.
 type word struct {
 	span
 	style
@@ -53,7 +53,8 @@ func wordsOn(page box, pieces []piece) (words []word) {
 		}
 
 		beforeNumber := i+1 < len(pieces) && pieces[i+1].isNumber() && pieces[i+1].follows == afterText
-		w.isSign = beforeNumber && slices.Contains([]string{"-", "−", "–", ".", ","}, p.text)
+		mayBeMinus := slices.Contains([]string{"-", "−", "–"}, p.text)
+		w.isSign = mayBeMinus || beforeNumber && slices.Contains([]string{".", ",", ":", "/"}, p.text)
 
 		if (p.isWord() || w.isSign) && p.isOn(page) {
 			words = append(words, w)
@@ -147,7 +148,8 @@ func (w word) isShown(pixel float64, hasInk func(turns int, x, y float64) bool) 
 	}
 
 	step := max(pixel, w.size/maxSamples)
-	margin := min(pixel, w.length()/4) // its neighbours may reach into it
+	stride := max(min(step, w.length()/8), pixel/8) // finer for a narrow character, but never zero
+	margin := min(pixel, w.length()/4)              // its neighbours may reach into it
 	heights := span{w.baseline + pixel, w.baseline + 0.55*w.size}
 	if w.isSign { // a point stands on the baseline
 		heights.from = w.baseline - pixel
@@ -156,7 +158,7 @@ func (w word) isShown(pixel float64, hasInk func(turns int, x, y float64) bool) 
 	inked := false
 	lastInk := w.from
 
-	for x := range (span{w.from + margin, w.to - margin}).samples(min(step, w.length()/8)) {
+	for x := range (span{w.from + margin, w.to - margin}).samples(stride) {
 		if x-lastInk > maxBlank*w.size {
 			return false
 		}
