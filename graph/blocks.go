@@ -11,7 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
 )
@@ -68,7 +68,7 @@ func (r *resolver) blockDigest(ctx context.Context, view viewer, id string) (str
 	if r.deps.Blocks == nil {
 		return "", model.Unavailablef("only a running node has the key that names senders; senderBlocks lists the digests")
 	}
-	if erasure.IsDigest(id) {
+	if finder.IsDigest(id) {
 		b, err := view.senderBlock(ctx, id)
 		if err != nil || b.Blocked {
 			return id, err
@@ -112,7 +112,7 @@ func (m mutationResolver) BlockSender(ctx context.Context, id string) (*model.Se
 		return nil, err
 	}
 
-	sender, err := erasure.PastedSender(id)
+	sender, err := finder.PastedSender(id)
 	if err != nil {
 		return nil, model.Badf("id", "%v", err)
 	}
@@ -128,7 +128,7 @@ func (m mutationResolver) BlockSender(ctx context.Context, id string) (*model.Se
 // UnblockSender ends a block. Release 0.4.0 could store one for each spelling of a sender, so it ends them all.
 func (m mutationResolver) UnblockSender(ctx context.Context, id string) (*model.SenderBlock, error) {
 	state, err := m.setBlock(ctx, id, false)
-	for more := len(erasure.Spellings(id)) - 1; more > 0 && err == nil; more-- {
+	for more := len(finder.Spellings(id)) - 1; more > 0 && err == nil; more-- {
 		_, err = m.setBlock(ctx, id, false)
 	}
 	return state, err

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/internal/fleet/blob"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
@@ -68,7 +68,7 @@ func TestBlockASender(t *testing.T) {
 }
 
 // exportSender returns the files of a sender's export by name, and its summary.
-func (s *sagaShop) exportSender(id string) (files map[string]string, summary erasure.Summary) {
+func (s *sagaShop) exportSender(id string) (files map[string]string, summary finder.Summary) {
 	s.t.Helper()
 	h := http.Header{"Authorization": {"Bearer " + memoryToken}}
 	got := s.nodes["a"].API.Listener.(*memoryListener).request("POST /senders/export", fmt.Sprintf(`{"id":%q}`, id), h)
@@ -86,7 +86,7 @@ func (s *sagaShop) exportSender(id string) (files map[string]string, summary era
 		data, _ := io.ReadAll(r)
 		files[f.Name] = string(data)
 	}
-	if err := json.Unmarshal([]byte(files[erasure.SummaryFile]), &summary); err != nil || !json.Valid([]byte(files["records.json"])) {
+	if err := json.Unmarshal([]byte(files[finder.SummaryFile]), &summary); err != nil || !json.Valid([]byte(files["records.json"])) {
 		s.t.Fatalf("the export is not JSON (%v): %q", err, files)
 	}
 	return files, summary

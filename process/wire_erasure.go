@@ -12,8 +12,8 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/session"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/webchat"
-	"github.com/seat-tenure/tenure/internal/erasure"
 	"github.com/seat-tenure/tenure/internal/erasure/eraser"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/internal/fleet/blob"
 	"github.com/seat-tenure/tenure/internal/fleet/borrow"
 	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
@@ -57,7 +57,7 @@ func (n *Node) wireErasure(
 
 // erasureKey returns the key under which the event log names customers.
 func (n *Node) erasureKey() *fleetstate.Key {
-	return &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: n.Store, Name: erasure.KeyName, Gate: n.gate.Pass}}
+	return &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: n.Store, Name: finder.KeyName, Gate: n.gate.Pass}}
 }
 
 // erasing is the node as an erasure sees it.
@@ -137,7 +137,7 @@ func (x erasing) Stop(ctx context.Context) error {
 }
 
 // Settle implements eraser.Node.
-func (x erasing) Settle(ctx context.Context, seat string, epoch uint64, set erasure.Set, mail []string) error {
+func (x erasing) Settle(ctx context.Context, seat string, epoch uint64, set finder.Set, mail []string) error {
 	if err := x.n.inboxes.Discard(ctx, seat, epoch, mail); err != nil {
 		return err
 	}
@@ -145,7 +145,7 @@ func (x erasing) Settle(ctx context.Context, seat string, epoch uint64, set eras
 }
 
 // SettleUnheld implements eraser.Node.
-func (x erasing) SettleUnheld(ctx context.Context, seat string, set erasure.Set, mail []string) error {
+func (x erasing) SettleUnheld(ctx context.Context, seat string, set finder.Set, mail []string) error {
 	if events.ValidHandle(seat) != nil {
 		return nil
 	}
@@ -155,7 +155,7 @@ func (x erasing) SettleUnheld(ctx context.Context, seat string, set erasure.Set,
 }
 
 // Forget implements eraser.Node.
-func (x erasing) Forget(ctx context.Context, set erasure.Set) error {
+func (x erasing) Forget(ctx context.Context, set finder.Set) error {
 	x.notices.StopEdits()
 	_ = x.outbox.Forget(ctx, set.HasMail) // the posts are stopped even if ctx ends before they have
 	x.memories.DropWarm()
@@ -170,7 +170,7 @@ func (x erasing) Forget(ctx context.Context, set erasure.Set) error {
 }
 
 // Reread implements eraser.Node.
-func (x erasing) Reread(ctx context.Context, seat string, epoch uint64, set erasure.Set) error {
+func (x erasing) Reread(ctx context.Context, seat string, epoch uint64, set finder.Set) error {
 	// The seat may have moved since its jobs were ended, and its new holder may have read them.
 	return errors.Join(x.jobs.Erase(ctx, seat, epoch, set.Keys(seat)), x.memories.Reread(ctx, seat, epoch, set.Keys(seat)))
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/refusal"
@@ -16,7 +17,7 @@ import (
 // ensureErasureKey creates the key of erasures, unless the fleet has one. Otherwise a later erasure would name its customer
 // under a key that the backup lacks, and match nobody after a restore. The write needs no gate, since it happens once.
 func (s *snapshot) ensureErasureKey(ctx context.Context) error {
-	key := fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: s.Store, Name: erasure.KeyName}}
+	key := fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: s.Store, Name: finder.KeyName}}
 	_, err := patiently(ctx, func() ([]byte, error) {
 		fleet, err := broker.FleetLevel(ctx, s.Store)
 		if err != nil || fleet < level.Three || fleet > level.Max {

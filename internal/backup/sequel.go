@@ -10,6 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/archive"
 	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 )
 
 // longestCall is how long before a backup a call may have begun to count as under way at it.
@@ -35,7 +36,7 @@ type Sequel struct {
 	// Damages are what is wrong with the archive. The other fields come from the segments that verify.
 	Damages []*archive.Damage
 
-	erased erasure.Set // what Repeated had found
+	erased finder.Set // what Repeated had found
 }
 
 // Call is an outside call that the archive attests.
@@ -165,7 +166,7 @@ func (q *sequelFold) sortErasures() {
 		}
 	}
 	found := slices.DeleteFunc(q.found, func(e events.ErasureFound) bool { return !hasErasure(q.Repeated, e.ID) })
-	q.erased = erasure.NewSet(q.file.erasureKey, found)
+	q.erased = finder.NewSet(q.file.erasureKey, found)
 }
 
 func (q *sequelFold) finish() *Sequel {

@@ -14,7 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/archive/archiver"
 	"github.com/seat-tenure/tenure/internal/archive/archivetest"
 	"github.com/seat-tenure/tenure/internal/backup"
-	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
 	"github.com/seat-tenure/tenure/internal/fleet/objects/objectstest"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
@@ -164,10 +164,10 @@ func TestErasedWebChatIsNotRestored(t *testing.T) {
 		var file bytes.Buffer
 		f.check(source(f.Conn).Create(f.t.Context(), &file, "ada"))
 
-		key := fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: f.Conn, Name: erasure.KeyName}}
+		key := fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: f.Conn, Name: finder.KeyName}}
 		f.record(
 			events.ErasureRequested{ID: "since", Kind: events.EraseSender, Subject: "s", By: "ann", Reason: "asked"},
-			events.ErasureFound{ID: "since", Work: []string{erasure.NewSet(must(key.Get(f.t.Context())), nil).TranscriptToken("erased")}},
+			events.ErasureFound{ID: "since", Work: []string{finder.NewSet(must(key.Get(f.t.Context())), nil).TranscriptToken("erased")}},
 		)
 		target := f.newArchive()
 		f.archiveTo(target)

@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
@@ -39,7 +40,7 @@ type File struct {
 
 	waiting    map[jobRef]bool // whether each approval waits
 	fleetEnd   time.Time       // of the last message of FLEET
-	erasureKey erasure.Key     // nil if the backup has none
+	erasureKey finder.Key      // nil if the backup has none
 }
 
 // Verify reads and audits a backup. It refuses one that is damaged or too new with BAD_BACKUP.
@@ -114,7 +115,7 @@ func (f *File) note(m events.Message) error {
 	if m.Stream == events.StreamFleet {
 		f.fleetEnd = m.At
 	}
-	if m.Stream == events.StreamBlobs && m.Subject == fleetstate.Subject(f.subjects, erasure.KeyName) {
+	if m.Stream == events.StreamBlobs && m.Subject == fleetstate.Subject(f.subjects, finder.KeyName) {
 		_ = json.Unmarshal(m.Data, &f.erasureKey) // a key that cannot be read is none
 	}
 

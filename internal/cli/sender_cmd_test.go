@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
 
@@ -18,7 +18,7 @@ func archiveWith(t *testing.T, summary string) string {
 	t.Helper()
 	var out bytes.Buffer
 	w := zip.NewWriter(&out)
-	f, err := w.Create(erasure.SummaryFile)
+	f, err := w.Create(finder.SummaryFile)
 	if err != nil {
 		t.Fatal(err)
 	}

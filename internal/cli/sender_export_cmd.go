@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
@@ -46,7 +46,7 @@ func (c *cli) exportSender(cmd *cobra.Command, id, file string) error {
 	if err != nil {
 		return err
 	}
-	var summary erasure.Summary
+	var summary finder.Summary
 	err = replaceFile(file, func(w io.Writer) error {
 		body, err := cl.ExportSender(cmd.Context(), id)
 		if err != nil {
@@ -72,12 +72,12 @@ func (c *cli) exportSender(cmd *cobra.Command, id, file string) error {
 	return c.output(cmd).senderExport(file, summary)
 }
 
-func readSummary(r io.ReaderAt, size int64) (s erasure.Summary, _ error) {
+func readSummary(r io.ReaderAt, size int64) (s finder.Summary, _ error) {
 	archive, err := zip.NewReader(r, size)
 	if err != nil {
 		return s, err
 	}
-	f, err := archive.Open(erasure.SummaryFile)
+	f, err := archive.Open(finder.SummaryFile)
 	if err != nil {
 		return s, err
 	}
@@ -86,7 +86,7 @@ func readSummary(r io.ReaderAt, size int64) (s erasure.Summary, _ error) {
 	return s, err
 }
 
-func (o output) senderExport(file string, s erasure.Summary) error {
+func (o output) senderExport(file string, s finder.Summary) error {
 	if o.format != formatText {
 		return o.json(s)
 	}

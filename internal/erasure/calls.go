@@ -37,18 +37,3 @@ func IsBlank(e events.Event) bool {
 	c, is := e.(events.CallReturned)
 	return is && c.Why == WhyBlanked && len(c.Args) == 0 && c.Origin.Who == ""
 }
-
-// outsideCall reads the record of a call. It names only the first sender of its turn, and after a crash the turn may have
-// no record. So its mail tells who else had a share in it.
-func (t *Trace) outsideCall(c events.OutsideCall, o events.Origin) {
-	t.Call = c.ID()
-	t.origin(o)
-	t.resumes(c.EventIDs)
-	if len(c.EventIDs) == 1 {
-		return
-	}
-	t.several = true
-	for _, id := range c.EventIDs {
-		t.linkMail(id)
-	}
-}

@@ -79,6 +79,9 @@ type Mask func(key string) Mark
 
 func (m Mask) mail(handle, id string) Mark { return m(ofMail + events.MailToken(handle, id)) }
 
+// EverNamed reports whether an erasure has ever named the seat's mail with that id.
+func (m Mask) EverNamed(handle, id string) bool { return m.mail(handle, id).Fleet > 0 }
+
 // Parked reports whether the mail at that position of DEAD is erased.
 func (m Mask) Parked(position uint64) bool { return m(at(ofParked, position)).Fleet > 0 }
 

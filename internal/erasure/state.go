@@ -1,8 +1,7 @@
-// Package erasure decides what belongs to a customer who is to be erased (ADR 0099). Package eraser carries it out.
+// Package erasure has the state of a customer's erasure, and the masks that hide what it cannot remove (ADR 0099).
+// The views import it, so it imports only package events.
 //
-// A search works on traces and their links, which trace.go defines.
-//
-// This area owns the erasure of a customer from everything that the fleet stores. Start reading at search.go, then
+// This area owns the erasure of a customer from everything that the fleet stores. Start reading at finder/search.go, then
 // erasure/eraser.
 package erasure
 
@@ -13,6 +12,10 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 )
+
+// Restorer is the source of the events that a restore adds. No process has that name, so a node takes over the erasures
+// that it requests.
+const Restorer events.Incarnation = events.RestoreActor + ":00000000"
 
 // Request asks for an erasure.
 type Request struct {
@@ -39,6 +42,20 @@ type State struct {
 
 	Last   uint64             // the position of its newest event
 	Driver events.Incarnation // which wrote that event
+}
+
+// Copies says where the work of others may repeat what an erasure removes. The name of a conversation can identify a
+// customer, so it is never stored or logged.
+type Copies struct {
+	Conversations []Copy // those with open jobs first
+	More          int    // conversations that are not listed
+}
+
+// A Copy is a conversation that an erasure leaves.
+type Copy struct {
+	Seat, Conversation string
+	Shared             bool     // the customer took part in it; otherwise its agent has read rows of hers
+	Jobs               []string // the ids of its open jobs, which go on from what the agent had read
 }
 
 // Done reports whether the erasure is complete.
@@ -75,4 +92,27 @@ func Evolve(s State, r events.Recorded) State {
 	}
 	s.Last, s.Driver = r.Seq, r.Meta.Source
 	return s
+}
+
+// maxListed bounds each list of an event, which must fit one message.
+const maxListed = 4096
+
+// Split divides what was found into events that each fit a message.
+func Split(e events.ErasureFound) (parts []events.ErasureFound) {
+	for i := 0; i == 0 || i*maxListed < max(len(e.Chains), len(e.Mail), len(e.Work), len(e.Waiting), len(e.Parked)); i++ {
+		p := e
+		p.Chains, p.Mail, p.Work = page(e.Chains, i), page(e.Mail, i), page(e.Work, i)
+		p.Waiting, p.Parked = page(e.Waiting, i), page(e.Parked, i)
+		parts = append(parts, p)
+	}
+	return parts
+}
+
+func page[T any](all []T, i int) []T {
+	return slices.Clip(all[min(len(all), i*maxListed):min(len(all), (i+1)*maxListed)])
+}
+
+// Completion returns the event that ends an erasure.
+func Completion(id string, shared []string) events.ErasureCompleted {
+	return events.ErasureCompleted{ID: id, Shared: append([]string{}, page(shared, 0)...)}
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/projections"
@@ -59,15 +59,15 @@ func (l *List) find(ctx context.Context, sender string) (digest string, blocked 
 		return "", false, fmt.Errorf("read the key of the blocked senders: %w", err)
 	}
 
-	names := erasure.Spellings(sender)
+	names := finder.Spellings(sender)
 	for _, name := range names {
-		digest = erasure.Key(key).Blocked(name)
+		digest = finder.Key(key).Blocked(name)
 		if blocked, err := l.hasDigest(ctx, digest); blocked || err != nil {
 			return digest, blocked, err
 		}
 	}
 
-	return erasure.Key(key).Blocked(names[0]), false, nil
+	return finder.Key(key).Blocked(names[0]), false, nil
 }
 
 func (l *List) hasDigest(ctx context.Context, digest string) (blocked bool, _ error) {

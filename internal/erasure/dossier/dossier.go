@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/internal/fleet/blob"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
 	"github.com/seat-tenure/tenure/internal/job"
@@ -42,10 +42,10 @@ type Stores struct {
 }
 
 // Write writes the archive. After an error, what was written is no archive.
-func Write(ctx context.Context, out io.Writer, from Stores, found erasure.Findings, now time.Time) error {
+func Write(ctx context.Context, out io.Writer, from Stores, found finder.Findings, now time.Time) error {
 	w := &writer{
 		Stores: from, found: found, zip: zip.NewWriter(out), names: map[string]string{}, written: tally{},
-		summary: erasure.Summary{Sender: found.Sender, Exported: now.UTC(), Files: []erasure.ExportedFile{}},
+		summary: finder.Summary{Sender: found.Sender, Exported: now.UTC(), Files: []finder.ExportedFile{}},
 	}
 	if err := w.records(ctx); err != nil {
 		return err
@@ -69,7 +69,7 @@ func Write(ctx context.Context, out io.Writer, from Stores, found erasure.Findin
 	if err != nil {
 		return err
 	}
-	if err := w.put(erasure.SummaryFile, append(summary, '\n')); err != nil {
+	if err := w.put(finder.SummaryFile, append(summary, '\n')); err != nil {
 		return err
 	}
 	return w.zip.Close()
@@ -77,17 +77,17 @@ func Write(ctx context.Context, out io.Writer, from Stores, found erasure.Findin
 
 type writer struct {
 	Stores
-	found   erasure.Findings
+	found   finder.Findings
 	zip     *zip.Writer
 	names   map[string]string // of the files that the records list, by digest
 	written tally
-	summary erasure.Summary
+	summary finder.Summary
 }
 
 // tally has the units of each place, so that it counts as the receipt of an erasure does.
 type tally map[streams.Place]map[string]bool
 
-func (c tally) add(t erasure.Trace) {
+func (c tally) add(t finder.Trace) {
 	if t.Place == "" {
 		return
 	}
@@ -137,7 +137,7 @@ func (w *writer) records(ctx context.Context) error {
 		separator = ",\n"
 		return err
 	}
-	byStream := map[events.Stream][]erasure.Trace{}
+	byStream := map[events.Stream][]finder.Trace{}
 	for _, t := range newestJobs(w.found.Own) {
 		if t.Stream != events.StreamBlobs {
 			byStream[t.Stream] = append(byStream[t.Stream], t)
@@ -149,7 +149,7 @@ func (w *writer) records(ctx context.Context) error {
 		}
 	}
 	err = w.Chat(ctx, w.found.Sender, func(seat string, at time.Time, entry any) error {
-		w.written.add(erasure.Trace{Place: streams.WebChats, Unit: seat})
+		w.written.add(finder.Trace{Place: streams.WebChats, Unit: seat})
 		return add(record{Seat: seat, Type: "web-chat-entry", At: at, Data: entry})
 	})
 	if err != nil {
@@ -160,19 +160,19 @@ func (w *writer) records(ctx context.Context) error {
 }
 
 // newestJobs leaves out the older versions of each job, which the newest repeats.
-func newestJobs(all []erasure.Trace) []erasure.Trace {
+func newestJobs(all []finder.Trace) []finder.Trace {
 	newest := map[string]uint64{}
 	for _, t := range all {
 		if t.Place == streams.Jobs {
 			newest[t.Unit] = max(newest[t.Unit], t.Seq)
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(t erasure.Trace) bool { return t.Place == streams.Jobs && t.Seq < newest[t.Unit] })
+	return slices.DeleteFunc(slices.Clone(all), func(t finder.Trace) bool { return t.Place == streams.Jobs && t.Seq < newest[t.Unit] })
 }
 
 // stream adds the records of one stream's messages, oldest first.
-func (w *writer) stream(ctx context.Context, st events.Stream, traces []erasure.Trace, add func(record) error) error {
-	at := map[uint64]erasure.Trace{}
+func (w *writer) stream(ctx context.Context, st events.Stream, traces []finder.Trace, add func(record) error) error {
+	at := map[uint64]finder.Trace{}
 	for _, t := range traces {
 		at[t.Seq] = t
 	}
@@ -191,7 +191,7 @@ func (w *writer) stream(ctx context.Context, st events.Stream, traces []erasure.
 }
 
 // message adds the record of a stored message, if it has one, and those of the messages that a taking keeps.
-func (w *writer) message(ctx context.Context, t erasure.Trace, m events.Message, add func(record) error) error {
+func (w *writer) message(ctx context.Context, t finder.Trace, m events.Message, add func(record) error) error {
 	r, err := w.recordOf(ctx, t.Seat, m)
 	if err != nil || r.Data == nil {
 		return err
@@ -217,7 +217,7 @@ func (w *writer) message(ctx context.Context, t erasure.Trace, m events.Message,
 }
 
 // files writes the files of one mail. Each has a numbered folder, so that no two names collide.
-func (w *writer) files(ctx context.Context, t erasure.Trace) error {
+func (w *writer) files(ctx context.Context, t finder.Trace) error {
 	var g blob.Group
 	if err := json.Unmarshal(t.Data, &g); err != nil {
 		return err
@@ -226,7 +226,7 @@ func (w *writer) files(ctx context.Context, t erasure.Trace) error {
 		digest := blob.Digest(data)
 		// A sender on plain NATS can list any name.
 		path := fmt.Sprintf("files/%d/%s", len(w.summary.Files)+1, attach.CleanName(w.names[digest]))
-		w.summary.Files = append(w.summary.Files, erasure.ExportedFile{Path: path, Seat: g.Seat, Mail: g.ID, Bytes: len(data), Digest: digest})
+		w.summary.Files = append(w.summary.Files, finder.ExportedFile{Path: path, Seat: g.Seat, Mail: g.ID, Bytes: len(data), Digest: digest})
 		w.written.add(t)
 		return w.put(path, data)
 	})

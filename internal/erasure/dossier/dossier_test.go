@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
 	"github.com/seat-tenure/tenure/internal/erasure/dossier"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/internal/fleet/blob"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
 )
@@ -20,8 +21,8 @@ import (
 func export(t *testing.T, marks erasure.Marks, all ...events.Event) *zip.Reader {
 	t.Helper()
 	subjects, _ := events.NewSubjects("acme")
-	found := erasure.Findings{Mask: marks.Mask(), Own: []erasure.Trace{
-		{Ref: erasure.Ref{Stream: events.StreamBlobs}, Place: streams.Attachments, Data: []byte(`{"seat":"desk","id":"m"}`)},
+	found := finder.Findings{Mask: marks.Mask(), Own: []finder.Trace{
+		{Ref: finder.Ref{Stream: events.StreamBlobs}, Place: streams.Attachments, Data: []byte(`{"seat":"desk","id":"m"}`)},
 	}}
 	var stored []events.Message
 	for i, e := range all {
@@ -29,9 +30,9 @@ func export(t *testing.T, marks erasure.Marks, all ...events.Event) *zip.Reader 
 		if err != nil {
 			t.Fatal(err)
 		}
-		ref := erasure.Ref{Stream: events.StreamOf(events.Name(e)), Seq: uint64(i + 1)}
+		ref := finder.Ref{Stream: events.StreamOf(events.Name(e)), Seq: uint64(i + 1)}
 		stored = append(stored, events.Message{Stream: ref.Stream, Seq: ref.Seq, Subject: w.Subject, Header: w.Header, Data: w.Data})
-		found.Own = append(found.Own, erasure.Trace{Ref: ref, Seat: "desk"})
+		found.Own = append(found.Own, finder.Trace{Ref: ref, Seat: "desk"})
 	}
 	var out bytes.Buffer
 	err := dossier.Write(t.Context(), &out, dossier.Stores{
@@ -102,7 +103,7 @@ func TestRecordsLeaveOutWhatMayBeAnotherCustomers(t *testing.T) {
 
 func TestAFlagIsExported(t *testing.T) {
 	flag := events.Message{Stream: streams.Chats, Seq: 1, Data: []byte(`{"note":"rude"}`)}
-	found := erasure.Findings{Own: []erasure.Trace{{Ref: erasure.Ref{Stream: flag.Stream, Seq: flag.Seq}, Seat: "desk"}}}
+	found := finder.Findings{Own: []finder.Trace{{Ref: finder.Ref{Stream: flag.Stream, Seq: flag.Seq}, Seat: "desk"}}}
 	var out bytes.Buffer
 	err := dossier.Write(t.Context(), &out, dossier.Stores{
 		Messages: func(context.Context, events.Stream, []uint64) ([]events.Message, error) {

@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 )
 
 // Turns has what all erasures have named, which are digests. It is for one goroutine at a time.
@@ -21,7 +22,7 @@ type Turns struct {
 	due      uint64
 	marks    erasure.Marks
 	found    []events.ErasureFound
-	set      erasure.Set // of found
+	set      finder.Set // of found
 }
 
 // Read reads the events that are new, from the leader. It returns the position in FLEET of the newest one that may
@@ -37,7 +38,7 @@ func (t *Turns) Read(ctx context.Context) (due uint64, err error) {
 	if len(added) == 0 {
 		return t.due, nil
 	}
-	var key erasure.Key
+	var key finder.Key
 	if t.Key != nil {
 		key, err = t.Key(ctx)
 		if err != nil {
@@ -61,7 +62,7 @@ func (t *Turns) Read(ctx context.Context) (due uint64, err error) {
 		default:
 		}
 	}
-	t.set = erasure.NewSet(key, t.found)
+	t.set = finder.NewSet(key, t.found)
 	return t.due, nil
 }
 

@@ -6,12 +6,13 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 )
 
 // blankCalls replaces the records of calls that other customers' mail still needs by copies without anybody's data.
 // Every holder must have such a call at all times. So blankCalls returns, and the originals go, only after the present
 // holder has the copy: one that is still reading the seat's memory could miss both.
-func (e *Eraser) blankCalls(ctx context.Context, id string, traces []erasure.Trace, unrecorded []string) error {
+func (e *Eraser) blankCalls(ctx context.Context, id string, traces []finder.Trace, unrecorded []string) error {
 	seats := map[string]bool{}
 	for _, t := range traces {
 		if t.Call == "" {

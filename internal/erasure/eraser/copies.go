@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/internal/fleet/follow"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
 )
@@ -21,7 +22,7 @@ func (e *Eraser) Copies(id string) *erasure.Copies {
 }
 
 // keepCopies notes the copies of what an erasure's first search has found. A later search would miss some, since her rows go.
-func (s *scan) keepCopies(ctx context.Context, id string, found []erasure.Trace) error {
+func (s *scan) keepCopies(ctx context.Context, id string, found []finder.Trace) error {
 	if len(s.state(id).Seats) > 0 {
 		return nil
 	}
@@ -46,7 +47,7 @@ func (e *Eraser) expireCopies() (left bool) {
 }
 
 // findCopies reads the memory and the records of her seats once more, now that her rows are known.
-func (s *scan) findCopies(ctx context.Context, found []erasure.Trace) (*erasure.Copies, error) {
+func (s *scan) findCopies(ctx context.Context, found []finder.Trace) (*erasure.Copies, error) {
 	search := s.CopiesOf(found)
 	for _, st := range streams.Searched() {
 		span := follow.Span{From: 1, To: s.read[st], Filters: search.Filters(s.Store.Subjects(), st)}

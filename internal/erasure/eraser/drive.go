@@ -11,6 +11,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 )
@@ -63,7 +64,7 @@ func (e *Eraser) drive(ctx context.Context, id string) error {
 }
 
 // insist repeats a round's steps for a while, which spares the next attempt its search.
-func (s *scan) insist(ctx context.Context, id string, traces []erasure.Trace) error {
+func (s *scan) insist(ctx context.Context, id string, traces []finder.Trace) error {
 	for began, first := time.Now(), true; ; first = false {
 		if _, err := s.driven(id); err != nil {
 			return err
@@ -97,7 +98,7 @@ func (s *scan) complete(ctx context.Context, id string) error {
 }
 
 // remove takes the steps of one round. Each can be repeated. unrecorded has the tokens of rows that no event names.
-func (s *scan) remove(ctx context.Context, id string, traces []erasure.Trace, unrecorded []string) error {
+func (s *scan) remove(ctx context.Context, id string, traces []finder.Trace, unrecorded []string) error {
 	state := s.state(id)
 	if err := s.onNodes(ctx, call{Step: stepStop, ID: id, UpTo: state.Last}); err != nil {
 		return err
@@ -122,19 +123,19 @@ func (s *scan) remove(ctx context.Context, id string, traces []erasure.Trace, un
 	for _, seat := range state.Seats {
 		if err := s.settle(ctx, call{Step: stepSettle, ID: id, Seat: seat, Mail: mail[seat]}, jobs[seat]); err != nil {
 			unsettled = errors.Join(unsettled, fmt.Errorf("end the work on %s: %w", seat, err))
-			traces = slices.DeleteFunc(slices.Clone(traces), func(t erasure.Trace) bool { return t.Seat == seat && pending(t) })
+			traces = slices.DeleteFunc(slices.Clone(traces), func(t finder.Trace) bool { return t.Seat == seat && pending(t) })
 		}
 	}
 	return errors.Join(unsettled, s.drop(ctx, state, traces, unrecorded))
 }
 
 // pending reports whether a message is mail or belongs to a job. Those have to be ended before they are removed.
-func pending(t erasure.Trace) bool {
+func pending(t finder.Trace) bool {
 	return t.Place == streams.Waiting || t.Place == streams.Parked || t.Place == streams.Jobs || strings.Contains(t.Unit, "._jobs.")
 }
 
 // drop removes messages, and what nodes keep of them.
-func (s *scan) drop(ctx context.Context, state erasure.State, traces []erasure.Trace, unrecorded []string) error {
+func (s *scan) drop(ctx context.Context, state erasure.State, traces []finder.Trace, unrecorded []string) error {
 	if err := s.blankCalls(ctx, state.ID, traces, unrecorded); err != nil {
 		return err
 	}
@@ -162,7 +163,7 @@ func (e *Eraser) reread(ctx context.Context, id, seat string, unrecorded []strin
 }
 
 // purge removes messages in their order.
-func (s *scan) purge(ctx context.Context, traces []erasure.Trace) error {
+func (s *scan) purge(ctx context.Context, traces []finder.Trace) error {
 	if err := s.Files.EraseVisitor(ctx, s.Name); err != nil {
 		return fmt.Errorf("erase the web chat: %w", err)
 	}

@@ -12,8 +12,8 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/erasure"
 	"github.com/seat-tenure/tenure/internal/erasure/eraser"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
@@ -38,13 +38,13 @@ func (a *alone) Holder(context.Context, string) (string, uint64, error) {
 }
 func (*alone) IsSeat(string) bool                                         { return false }
 func (*alone) Stop(context.Context) error                                 { return nil }
-func (a *alone) Forget(context.Context, erasure.Set) error                { return a.keeps }
+func (a *alone) Forget(context.Context, finder.Set) error                 { return a.keeps }
 func (*alone) HasVisitor(context.Context, string) (bool, error)           { return false, nil }
 func (*alone) EraseOrphans(context.Context, string) error                 { return nil }
 func (*alone) EraseVisitor(context.Context, string) error                 { return nil }
 func (*alone) AwaitPosition(context.Context, events.Stream, uint64) error { return nil }
 
-func (a *alone) Reread(_ context.Context, seat string, _ uint64, set erasure.Set) error {
+func (a *alone) Reread(_ context.Context, seat string, _ uint64, set finder.Set) error {
 	a.calls++
 	for key := range a.rows {
 		if a.fails == nil && set.Keys(seat)(key) {

@@ -27,6 +27,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/fleet/peer"
@@ -95,9 +96,9 @@ func New(d Deps) *Eraser {
 
 // LoadKey returns the fleet's key, which the first node that needs it creates. Below feature level 3 there is no place
 // for it, and each call makes a new one.
-func (e *Eraser) LoadKey(ctx context.Context) (erasure.Key, error) {
+func (e *Eraser) LoadKey(ctx context.Context) (finder.Key, error) {
 	if err := e.Shell.Require(ctx, level.Three, "erasing"); refusal.Is(err, refusal.NeedsUpgrade) {
-		return erasure.Key(rand.Text()), nil
+		return finder.Key(rand.Text()), nil
 	} else if err != nil {
 		return nil, err
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 )
 
 const MaskFor = maskFor
@@ -21,12 +21,12 @@ var (
 )
 
 // Remove takes the steps of one round.
-func (e *Eraser) Remove(ctx context.Context, id string, traces []erasure.Trace) error {
-	return e.newScan(erasure.NewSet(nil, nil), events.EraseSender, "digest", "").remove(ctx, id, traces, nil)
+func (e *Eraser) Remove(ctx context.Context, id string, traces []finder.Trace) error {
+	return e.newScan(finder.NewSet(nil, nil), events.EraseSender, "digest", "").remove(ctx, id, traces, nil)
 }
 
 // Search reads the streams for what belongs to an erasure. After an error it goes on once, as insist does.
-func (e *Eraser) Search(ctx context.Context, id string) ([]erasure.Trace, error) {
+func (e *Eraser) Search(ctx context.Context, id string) ([]finder.Trace, error) {
 	set, err := e.recorded(ctx, id)
 	if err != nil {
 		return nil, err

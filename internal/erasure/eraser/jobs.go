@@ -5,14 +5,14 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/approval"
 )
 
 // blankJobs leaves a copy without anybody's data of each shared job whose call was made, or may have been. Call it once the
 // turns are stopped, when no job can make its call any more, and before holders remove the jobs.
-func (e *Eraser) blankJobs(ctx context.Context, traces []erasure.Trace) error {
+func (e *Eraser) blankJobs(ctx context.Context, traces []finder.Trace) error {
 	seen := map[string]bool{} // a job has several versions
 	for _, t := range traces {
 		if t.SharedJob == "" || seen[t.SharedJob] {

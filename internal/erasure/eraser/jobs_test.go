@@ -9,8 +9,8 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/erasure"
 	"github.com/seat-tenure/tenure/internal/erasure/eraser"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/approval"
 )
@@ -30,8 +30,8 @@ func TestOnlyASharedJobThatHasMadeItsCallLeavesACopy(t *testing.T) {
 			return j
 		}
 		made, waiting := stored("made", true), stored("waiting", false)
-		version := erasure.Trace{Seat: "dev", SharedJob: made.Key}
-		traces := []erasure.Trace{{}, version, version, {Seat: "dev", SharedJob: waiting.Key}}
+		version := finder.Trace{Seat: "dev", SharedJob: made.Key}
+		traces := []finder.Trace{{}, version, version, {Seat: "dev", SharedJob: waiting.Key}}
 
 		f.Conn.Faults.Refuse(events.StreamMemories, f.Subjects.Job("dev", "*"), 1, errors.New("the disk is full"))
 		if err := e.Remove(t.Context(), "era-1", traces); err == nil || !strings.Contains(err.Error(), "blank a job") {
@@ -52,7 +52,7 @@ func TestOtherTracesCostNoReadOfAJob(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, _, e := erasing(t)
 		f.Conn.Faults.CutOff(true)
-		if err := eraser.BlankJobs(e, t.Context(), []erasure.Trace{{Seat: "dev"}}); err != nil {
+		if err := eraser.BlankJobs(e, t.Context(), []finder.Trace{{Seat: "dev"}}); err != nil {
 			t.Error(err)
 		}
 	})

@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
 )
@@ -100,7 +101,7 @@ func (e *Eraser) removeLate(ctx context.Context, id string, missed bool) error {
 }
 
 // findLate searches for late writes, and notes them before any is removed.
-func (e *Eraser) findLate(ctx context.Context, id string) (*scan, []erasure.Trace, error) {
+func (e *Eraser) findLate(ctx context.Context, id string) (*scan, []finder.Trace, error) {
 	set, err := e.recorded(ctx, id)
 	if err != nil {
 		return nil, nil, err
@@ -110,7 +111,7 @@ func (e *Eraser) findLate(ctx context.Context, id string) (*scan, []erasure.Trac
 	s.OnlyLateWrites(e.aftercareOf(id).Completed)
 
 	traces, found, err := s.next(ctx)
-	traces = erasure.LateWrites(traces)
+	traces = finder.LateWrites(traces)
 	if err != nil || len(traces) == 0 {
 		return s, nil, err
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 )
 
 // ledger is the fold of all erasures. It grows by about 100 bytes for each message that a customer had sent.
@@ -32,8 +33,8 @@ type ledger struct {
 	mail    map[string]string // tokens of mail, with their erasure until that ends: ids may be used again
 	changed chan struct{}     // closed and replaced at every change
 
-	aftercare map[string]erasure.Aftercare // of the erasures that are complete
-	owing     map[string]bool              // those of them that may still owe a search for late writes
+	aftercare map[string]finder.Aftercare // of the erasures that are complete
+	owing     map[string]bool             // those of them that may still owe a search for late writes
 
 	restored map[string]time.Time // open erasures that came with a restore, and when each was seen to have searched
 }
@@ -46,7 +47,7 @@ type failure struct {
 func (l *ledger) init(store broker.Store) {
 	l.store, l.loading, l.failures, l.changed = store, semaphore.NewWeighted(1), map[string]failure{}, make(chan struct{})
 	l.mail = map[string]string{}
-	l.aftercare = map[string]erasure.Aftercare{}
+	l.aftercare = map[string]finder.Aftercare{}
 	l.owing = map[string]bool{}
 	l.restored = map[string]time.Time{}
 	l.running = map[string]bool{}
@@ -148,7 +149,7 @@ func (l *ledger) HasMail(handle, id string) bool {
 		return false
 	}
 	of, found := l.mail[events.MailToken(handle, id)]
-	return found && (l.states[of].Kind == events.EraseConversation || erasure.ResumesJob(id))
+	return found && (l.states[of].Kind == events.EraseConversation || finder.ResumesJob(id))
 }
 
 // Erasing reports whether an erasure that is under way has found the seat's mail with that id.
@@ -223,7 +224,7 @@ func (l *ledger) caughtUp(id string) {
 	delete(l.running, id)
 }
 
-func (l *ledger) aftercareOf(id string) erasure.Aftercare {
+func (l *ledger) aftercareOf(id string) finder.Aftercare {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	return l.aftercare[id]

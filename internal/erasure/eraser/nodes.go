@@ -9,7 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/internal/fleet/peer"
 	"github.com/seat-tenure/tenure/refusal"
 )
@@ -27,13 +27,13 @@ type Node interface {
 	// Stop ends the turns and posts of erased work, and returns once all that they write is stored.
 	Stop(ctx context.Context) error
 	// Settle ends the set's jobs on a seat that the node holds, and completes that mail.
-	Settle(ctx context.Context, seat string, epoch uint64, set erasure.Set, mail []string) error
+	Settle(ctx context.Context, seat string, epoch uint64, set finder.Set, mail []string) error
 	// SettleUnheld is Settle on a borrowed lease.
-	SettleUnheld(ctx context.Context, seat string, set erasure.Set, mail []string) error
+	SettleUnheld(ctx context.Context, seat string, set finder.Set, mail []string) error
 	// Forget drops the node's own copies.
-	Forget(ctx context.Context, set erasure.Set) error
+	Forget(ctx context.Context, set finder.Set) error
 	// Reread has the memory of a seat that the node holds follow the log.
-	Reread(ctx context.Context, seat string, epoch uint64, set erasure.Set) error
+	Reread(ctx context.Context, seat string, epoch uint64, set finder.Set) error
 }
 
 const (
@@ -146,7 +146,7 @@ func (e *Eraser) settle(ctx context.Context, c call, jobs bool) error {
 		c.Mail, rest = rest[:n], rest[n:]
 		held, err := e.onHolder(ctx, c)
 		if err == nil && !held {
-			var set erasure.Set
+			var set finder.Set
 			if set, err = e.recorded(ctx, c.ID); err == nil {
 				err = e.Here.SettleUnheld(ctx, c.Seat, set, c.Mail)
 			}

@@ -8,6 +8,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/internal/fleet/follow"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
 )
@@ -17,26 +18,26 @@ const fetchBatch = 64
 // scan reads the streams for one search.
 type scan struct {
 	*Eraser
-	*erasure.Search
-	set    erasure.Set
+	*finder.Search
+	set    finder.Set
 	read   map[events.Stream]uint64 // up to where
 	unread int                      // messages that could not be decoded
 	// sharing, if not nil, gets each message too.
-	sharing *erasure.Sharing
+	sharing *finder.Sharing
 
 	apologized map[string]bool // by the id of the mail
-	unfetched  []erasure.Ref   // kept after an error, because Wanted asks for each message once
+	unfetched  []finder.Ref    // kept after an error, because Wanted asks for each message once
 }
 
-func (e *Eraser) newScan(set erasure.Set, kind events.ErasureKind, subject, name string) *scan {
-	s := &scan{Eraser: e, Search: erasure.NewSearch(set, kind, subject), set: set, read: map[events.Stream]uint64{}}
+func (e *Eraser) newScan(set finder.Set, kind events.ErasureKind, subject, name string) *scan {
+	s := &scan{Eraser: e, Search: finder.NewSearch(set, kind, subject), set: set, read: map[events.Stream]uint64{}}
 	s.Name, s.IsSeat = name, e.Fleet.IsSeat
 	s.apologized = map[string]bool{}
 	return s
 }
 
 // next reads what is new in the streams, and returns what was not found before.
-func (s *scan) next(ctx context.Context) ([]erasure.Trace, events.ErasureFound, error) {
+func (s *scan) next(ctx context.Context) ([]finder.Trace, events.ErasureFound, error) {
 	if err := s.search(ctx); err != nil {
 		return nil, events.ErasureFound{}, err
 	}
@@ -100,7 +101,7 @@ func (s *scan) follow(ctx context.Context, st events.Stream) error {
 	return nil
 }
 
-func (s *scan) trace(m events.Message) erasure.Trace {
+func (s *scan) trace(m events.Message) finder.Trace {
 	t, err := s.set.TraceOf(s.Store.Subjects(), m)
 	if err != nil {
 		s.unread++
@@ -108,7 +109,7 @@ func (s *scan) trace(m events.Message) erasure.Trace {
 	return t
 }
 
-func (s *scan) fetch(ctx context.Context, wanted []erasure.Ref) error {
+func (s *scan) fetch(ctx context.Context, wanted []finder.Ref) error {
 	seqs := map[events.Stream][]uint64{}
 	for _, ref := range wanted {
 		seqs[ref.Stream] = append(seqs[ref.Stream], ref.Seq)
@@ -129,12 +130,12 @@ func (s *scan) fetch(ctx context.Context, wanted []erasure.Ref) error {
 
 // recorded reads what an erasure has found so far, and adds it to found. It fails if a new leader has less than the ledger:
 // a holder would then leave a shared job alone, and the erasure would remove the other customers' mail with it.
-func (e *Eraser) recorded(ctx context.Context, id string, found ...events.ErasureFound) (erasure.Set, error) {
+func (e *Eraser) recorded(ctx context.Context, id string, found ...events.ErasureFound) (finder.Set, error) {
 	var reached uint64
 	known := e.state(id).Last
 	for r, err := range broker.FactsOf(e.Store, events.StreamFleet).After(ctx, e.Store.Subjects().Erasure(id), 0) {
 		if err != nil {
-			return erasure.Set{}, fmt.Errorf("read %s: %w", id, err)
+			return finder.Set{}, fmt.Errorf("read %s: %w", id, err)
 		}
 		if f, is := r.Event.(events.ErasureFound); is {
 			found = append(found, f)
@@ -142,17 +143,17 @@ func (e *Eraser) recorded(ctx context.Context, id string, found ...events.Erasur
 		reached = r.Seq
 	}
 	if reached < known {
-		return erasure.Set{}, leaderBehind(known)
+		return finder.Set{}, leaderBehind(known)
 	}
 
 	key, err := e.LoadKey(ctx)
 
-	return erasure.NewSet(key, found), err
+	return finder.NewSet(key, found), err
 }
 
 // count is a dry run.
-func (e *Eraser) count(ctx context.Context, key erasure.Key, r events.ErasureRequested, name string) (erasure.State, error) {
-	s := e.newScan(erasure.NewSet(key, nil), r.Kind, r.Subject, name)
+func (e *Eraser) count(ctx context.Context, key finder.Key, r events.ErasureRequested, name string) (erasure.State, error) {
+	s := e.newScan(finder.NewSet(key, nil), r.Kind, r.Subject, name)
 	traces, found, err := s.next(ctx)
 	if err != nil {
 		return erasure.State{}, err

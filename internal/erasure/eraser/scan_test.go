@@ -8,7 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 )
 
 // busyStore calls write when a reader begins to follow MEMORIES.
@@ -47,7 +47,7 @@ func TestSearchFindsARowThatIsReplacedMeanwhile(t *testing.T) {
 			}
 		}}
 		traces, err := e.Search(t.Context(), "era-1")
-		if err != nil || !slices.ContainsFunc(traces, func(tr erasure.Trace) bool { return tr.Seq == newest }) {
+		if err != nil || !slices.ContainsFunc(traces, func(tr finder.Trace) bool { return tr.Seq == newest }) {
 			t.Errorf("found %v (%v), want the row at position %d", traces, err, newest)
 		}
 	})

@@ -13,19 +13,19 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
 )
 
-var erasureKey = erasure.Key("a key")
+var erasureKey = finder.Key("a key")
 
 // erase requests a sender's erasure, which a node takes over, and returns what reports whether it is complete.
 func (r *rig) erase(sender string) (done func() bool) {
 	ctx, id := r.t.Context(), "era-"+events.Digest(sender)[:16]
-	if err := (fleetstate.Cell[erasure.Key]{Broker: r.Conn, Name: "erasure-key"}).Swap(ctx, erasureKey, 0); !errors.Is(err, events.ErrConflict) {
+	if err := (fleetstate.Cell[finder.Key]{Broker: r.Conn, Name: "erasure-key"}).Swap(ctx, erasureKey, 0); !errors.Is(err, events.ErrConflict) {
 		r.must(nil, err)
 	}
 	r.must(nil, r.Op.RecordErasure(ctx, id, events.ErasureRequested{

@@ -16,7 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/broker/natstest"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/conversation"
@@ -164,10 +164,10 @@ func TestOlderTurnsComeFromTheRecord(t *testing.T) {
 
 // workToken returns how an erasure names the records of some mail.
 func workToken(d *desk, id string) string {
-	search := erasure.NewSearch(erasure.NewSet(fleetKey, nil), events.EraseSender, erasure.Key(fleetKey).Digest(events.EraseSender, "chat:ada"))
+	search := finder.NewSearch(finder.NewSet(fleetKey, nil), events.EraseSender, finder.Key(fleetKey).Digest(events.EraseSender, "chat:ada"))
 	m, err := d.store.Stream(events.StreamTurns).Last(d.t.Context(), d.store.Subjects().Turns("shop", "", events.TurnToken(events.DigestAll(id)), ""))
 	d.must(err)
-	trace, err := erasure.NewSet(fleetKey, nil).TraceOf(d.store.Subjects(), m)
+	trace, err := finder.NewSet(fleetKey, nil).TraceOf(d.store.Subjects(), m)
 	d.must(err)
 	search.Add(trace)
 	search.Wanted()

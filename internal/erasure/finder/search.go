@@ -1,4 +1,6 @@
-package erasure
+// Package finder decides what belongs to a customer who is to be erased (ADR 0099). Package eraser carries it out.
+// A search works on traces and their links, which trace.go defines.
+package finder
 
 import (
 	"cmp"

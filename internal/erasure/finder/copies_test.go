@@ -1,10 +1,11 @@
-package erasure_test
+package finder_test
 
 import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/internal/job"
 )
 
@@ -56,8 +57,8 @@ func TestCopiesInAJob(t *testing.T) {
 }
 
 func (s *store) copiesOf(sender string) []erasure.Copy {
-	set := erasure.NewSet(searchKey, nil)
-	search := erasure.NewSearch(set, events.EraseSender, searchKey.Digest(events.EraseSender, sender))
+	set := finder.NewSet(searchKey, nil)
+	search := finder.NewSearch(set, events.EraseSender, searchKey.Digest(events.EraseSender, sender))
 	for _, m := range s.msgs {
 		trace, _ := set.TraceOf(searchSubjects, m)
 		search.Add(trace)
@@ -67,7 +68,7 @@ func (s *store) copiesOf(sender string) []erasure.Copy {
 
 	copies := search.CopiesOf(found)
 	for seq := range uint64(len(s.msgs)) {
-		if m, stored := s.msgs[erasure.Ref{Stream: events.StreamMemories, Seq: seq + 1}]; stored {
+		if m, stored := s.msgs[finder.Ref{Stream: events.StreamMemories, Seq: seq + 1}]; stored {
 			copies.Add(searchSubjects, m, false)
 		}
 	}

@@ -1,4 +1,4 @@
-package erasure_test
+package finder_test
 
 import (
 	"math/rand/v2"
@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 )
 
 // batch adds the completion of a turn that had the mail of several senders.
@@ -52,9 +52,9 @@ func TestSharingKeepsOtherCustomersOutOfAnExport(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newStore()
 			fill(s)
-			sharing := erasure.NewSharing(searchKey, "KIM@c.example", func(handle string) bool { return handle == "desk" })
+			sharing := finder.NewSharing(searchKey, "KIM@c.example", func(handle string) bool { return handle == "desk" })
 			for _, m := range s.msgs {
-				trace, err := erasure.NewSet(searchKey, nil).TraceOf(searchSubjects, m)
+				trace, err := finder.NewSet(searchKey, nil).TraceOf(searchSubjects, m)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -66,7 +66,7 @@ func TestSharingKeepsOtherCustomersOutOfAnExport(t *testing.T) {
 				if strings.Contains(m.Subject, ".vector.") { // no export has these
 					continue
 				}
-				is := func(t erasure.Trace) bool { return t.Ref == ref }
+				is := func(t finder.Trace) bool { return t.Ref == ref }
 				if got := slices.ContainsFunc(own, is); got != (s.whose[ref] == "own") {
 					t.Errorf("own is %t for a message that is %q: %s %s", got, s.whose[ref], m.Subject, m.Data)
 				}

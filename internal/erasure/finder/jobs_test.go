@@ -1,4 +1,4 @@
-package erasure_test
+package finder_test
 
 import (
 	"math/rand/v2"
@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 )
 
 func TestWhichJobsAreShared(t *testing.T) {
@@ -31,7 +31,7 @@ func TestWhichJobsAreShared(t *testing.T) {
 	job("back", "a colleague's, after a turn of both", "dev", "chain4", "another question")
 	shared := func(kind events.ErasureKind, name string) (keys []string) {
 		_, found, _ := s.search(t, rand.New(rand.NewPCG(1, 1)), nil, kind, name)
-		for _, trace := range slices.DeleteFunc(found, func(t erasure.Trace) bool { return t.SharedJob == "" }) {
+		for _, trace := range slices.DeleteFunc(found, func(t finder.Trace) bool { return t.SharedJob == "" }) {
 			keys = append(keys, trace.SharedJob)
 		}
 		return slices.Sorted(slices.Values(keys))

@@ -1,7 +1,8 @@
-package erasure
+package finder
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
@@ -48,4 +49,10 @@ func (s Set) HasSessions() bool { return s.sessions }
 // Keys returns what reports whether the set has the seat's row or job with a key.
 func (s Set) Keys(seat string) func(key string) bool {
 	return func(key string) bool { return s.known[workLink(s.key.work(seat, key))] }
+}
+
+// HasTranscript reports whether a subject of CHATS is that of a web chat which the set names; see TranscriptToken.
+func (s Set) HasTranscript(subject string) bool {
+	tokens := strings.Split(subject, ".")
+	return len(tokens) == 5 && tokens[3] == "log" && s.HasWork(s.key.work("", tokens[4]))
 }

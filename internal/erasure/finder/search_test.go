@@ -1,4 +1,4 @@
-package erasure_test
+package finder_test
 
 import (
 	"encoding/json"
@@ -11,28 +11,29 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 )
 
 var (
-	searchKey         = erasure.Key("a key")
+	searchKey         = finder.Key("a key")
 	searchSubjects, _ = events.NewSubjects("acme")
 )
 
 // store has messages, each with the customer whose it is.
 type store struct {
-	msgs  map[erasure.Ref]events.Message
-	whose map[erasure.Ref]string
+	msgs  map[finder.Ref]events.Message
+	whose map[finder.Ref]string
 }
 
 func newStore() *store {
-	return &store{map[erasure.Ref]events.Message{}, map[erasure.Ref]string{}}
+	return &store{map[finder.Ref]events.Message{}, map[finder.Ref]string{}}
 }
 
 func (s *store) put(whose string, st events.Stream, w events.Write, err error) {
 	if err != nil {
 		panic(err)
 	}
-	ref := erasure.Ref{Stream: st, Seq: uint64(len(s.whose) + 1)}
+	ref := finder.Ref{Stream: st, Seq: uint64(len(s.whose) + 1)}
 	s.msgs[ref], s.whose[ref] = events.Message{Stream: st, Seq: ref.Seq, Subject: w.Subject, Header: w.Header, Data: w.Data}, whose
 }
 
@@ -83,18 +84,18 @@ func (s *store) turn(whose, seat, id, sender, conversation, scope, chain string)
 }
 
 // search runs a search over the messages in a random order.
-func (s *store) search(t *testing.T, rng *rand.Rand, recorded []events.ErasureFound, kind events.ErasureKind, name string) (*erasure.Search, []erasure.Trace, events.ErasureFound) {
+func (s *store) search(t *testing.T, rng *rand.Rand, recorded []events.ErasureFound, kind events.ErasureKind, name string) (*finder.Search, []finder.Trace, events.ErasureFound) {
 	t.Helper()
-	set := erasure.NewSet(searchKey, recorded)
-	search := erasure.NewSearch(set, kind, searchKey.Digest(kind, name))
-	trace := func(ref erasure.Ref) erasure.Trace {
+	set := finder.NewSet(searchKey, recorded)
+	search := finder.NewSearch(set, kind, searchKey.Digest(kind, name))
+	trace := func(ref finder.Ref) finder.Trace {
 		trace, err := set.TraceOf(searchSubjects, s.msgs[ref])
 		if err != nil {
 			t.Fatal(err)
 		}
 		return trace
 	}
-	refs := slices.SortedFunc(maps.Keys(s.msgs), func(a, b erasure.Ref) int { return int(a.Seq) - int(b.Seq) })
+	refs := slices.SortedFunc(maps.Keys(s.msgs), func(a, b finder.Ref) int { return int(a.Seq) - int(b.Seq) })
 	for _, i := range rng.Perm(len(refs)) {
 		search.Add(trace(refs[i]))
 	}
@@ -108,10 +109,10 @@ func (s *store) search(t *testing.T, rng *rand.Rand, recorded []events.ErasureFo
 }
 
 // expect fails unless exactly the customer's messages were found.
-func (s *store) expect(t *testing.T, found []erasure.Trace, customer string) {
+func (s *store) expect(t *testing.T, found []finder.Trace, customer string) {
 	t.Helper()
 	for ref, m := range s.msgs {
-		if got := slices.ContainsFunc(found, func(t erasure.Trace) bool { return t.Ref == ref }); got != (s.whose[ref] == customer) {
+		if got := slices.ContainsFunc(found, func(t finder.Trace) bool { return t.Ref == ref }); got != (s.whose[ref] == customer) {
 			t.Fatalf("found is %t for a message of %q: %s %s", got, s.whose[ref], m.Subject, m.Data)
 		}
 	}
@@ -146,7 +147,7 @@ func TestSearchFindsAllOfHersAndNothingElse(t *testing.T) {
 		}
 
 		// The driver dies after some removals, and the completions, or the records too, have expired.
-		maps.DeleteFunc(s.msgs, func(ref erasure.Ref, _ events.Message) bool {
+		maps.DeleteFunc(s.msgs, func(ref finder.Ref, _ events.Message) bool {
 			return ref.Stream == events.StreamWork || ref.Stream == events.StreamTurns && seed%2 == 0
 		})
 		for _, trace := range found {
@@ -215,7 +216,7 @@ func TestDigestsNeedTheKey(t *testing.T) {
 			t.Errorf("%s: the same is %t", name, got)
 		}
 	}
-	if erasure.Key("another").Digest(events.EraseSender, "email:ada@example.org") == digest {
+	if finder.Key("another").Digest(events.EraseSender, "email:ada@example.org") == digest {
 		t.Error("another key gives the same digest")
 	}
 	once := searchKey.Forgotten("sender:email:ada@example.org")
@@ -248,12 +249,13 @@ func FuzzTraceOf(f *testing.F) {
 		f.Add(string(m.Stream), m.Subject, m.Header.Get(events.HeaderType), m.Data)
 	}
 	f.Fuzz(func(t *testing.T, stream, subject, name string, data []byte) {
-		set, h := erasure.NewSet(searchKey, nil), events.Header{}
+		set := finder.NewSet(searchKey, nil)
+		h := events.Header{}
 		for key, value := range map[string]string{events.HeaderType: name, events.HeaderVersion: "1", events.HeaderID: "1", events.HeaderTime: "2026-01-01T00:00:00Z"} {
 			h.Set(key, value)
 		}
 		trace, _ := set.TraceOf(searchSubjects, events.Message{Stream: events.Stream(stream), Seq: 1, Subject: subject, Header: h, Data: data})
-		search := erasure.NewSearch(set, events.EraseSender, "no digest")
+		search := finder.NewSearch(set, events.EraseSender, "no digest")
 		search.Add(trace)
 		if found, _ := search.Take(); len(search.Wanted())+len(found) > 0 {
 			t.Error("a message belongs to nobody's erasure")

@@ -1,4 +1,4 @@
-package erasure_test
+package finder_test
 
 import (
 	"encoding/json"
@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
 	"github.com/seat-tenure/tenure/internal/work/flags"
 )
@@ -18,19 +18,19 @@ func TestAFlagIsFoundByItself(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	key := erasure.Key("key")
+	key := finder.Key("key")
 	data, _ := json.Marshal(flags.Flag{Reply: flags.Reply{Seat: "desk", Conversation: "c", Mail: "m"}, Kind: flags.Noted, Senders: []string{"slack:U1"}})
 	for _, c := range []struct {
 		kind events.ErasureKind
 		name string
 		want int
 	}{{events.EraseSender, "slack:U1", 1}, {events.EraseConversation, "c", 1}, {events.EraseSender, "slack:U2", 0}, {events.EraseConversation, "d", 0}} {
-		set := erasure.NewSet(key, nil)
+		set := finder.NewSet(key, nil)
 		trace, err := set.TraceOf(subjects, events.Message{Stream: streams.Chats, Seq: 1, Subject: "acme.chats.desk.flag.a.b.note", Data: data})
 		if err != nil {
 			t.Fatal(err)
 		}
-		search := erasure.NewSearch(set, c.kind, key.Digest(c.kind, c.name))
+		search := finder.NewSearch(set, c.kind, key.Digest(c.kind, c.name))
 		search.Add(trace)
 		search.Wanted()
 		if _, found := search.Take(); found.Counts[streams.Flags] != c.want {
@@ -58,11 +58,11 @@ func TestAFlagThatDoesNotNameHerIsFoundThroughHerTurn(t *testing.T) {
 }
 
 func TestOfTheChatsOnlyFlagsAreRead(t *testing.T) {
-	if got := erasure.Filter(searchSubjects, streams.Chats); !slices.Equal(got, []string{"acme.chats.*.flag.>"}) {
+	if got := finder.Filter(searchSubjects, streams.Chats); !slices.Equal(got, []string{"acme.chats.*.flag.>"}) {
 		t.Errorf("the filter is %q", got)
 	}
 	junk := events.Message{Stream: streams.Chats, Subject: "acme.chats.desk.flag.a.b.note", Data: []byte("junk")}
-	if _, err := erasure.NewSet(searchKey, nil).TraceOf(searchSubjects, junk); err == nil {
+	if _, err := finder.NewSet(searchKey, nil).TraceOf(searchSubjects, junk); err == nil {
 		t.Error("a flag that cannot be read is passed over")
 	}
 }

@@ -1,4 +1,4 @@
-package erasure
+package finder
 
 import (
 	"bytes"
@@ -8,23 +8,10 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/erasure"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
 	"github.com/seat-tenure/tenure/internal/job"
 )
-
-// Copies says where the work of others may repeat what an erasure removes. The name of a conversation can identify a
-// customer, so it is never stored or logged.
-type Copies struct {
-	Conversations []Copy // those with open jobs first
-	More          int    // conversations that are not listed
-}
-
-// A Copy is a conversation that an erasure leaves.
-type Copy struct {
-	Seat, Conversation string
-	Shared             bool     // the customer took part in it; otherwise its agent has read rows of hers
-	Jobs               []string // the ids of its open jobs, which go on from what the agent had read
-}
 
 const maxCopies = 500
 
@@ -149,7 +136,7 @@ func (c *CopySearch) namesRow(seat string, data []byte) bool {
 }
 
 // Copies returns what was found.
-func (c *CopySearch) Copies() *Copies {
+func (c *CopySearch) Copies() *erasure.Copies {
 	jobs := map[thread][]string{}
 	for id, in := range c.open {
 		jobs[in] = append(jobs[in], id)
@@ -158,16 +145,16 @@ func (c *CopySearch) Copies() *Copies {
 		}
 	}
 
-	var all []Copy
+	var all []erasure.Copy
 	for in := range c.holding {
 		if in.conversation != "" {
-			all = append(all, Copy{Seat: in.seat, Conversation: in.conversation, Shared: c.hers[in], Jobs: distinct(jobs[in])})
+			all = append(all, erasure.Copy{Seat: in.seat, Conversation: in.conversation, Shared: c.hers[in], Jobs: distinct(jobs[in])})
 		}
 	}
-	slices.SortFunc(all, func(a, b Copy) int {
+	slices.SortFunc(all, func(a, b erasure.Copy) int {
 		return cmp.Or(len(b.Jobs)-len(a.Jobs), cmp.Compare(a.Seat, b.Seat), cmp.Compare(a.Conversation, b.Conversation))
 	})
 	listed := min(len(all), maxCopies)
 
-	return &Copies{Conversations: all[:listed], More: len(all) - listed}
+	return &erasure.Copies{Conversations: all[:listed], More: len(all) - listed}
 }

@@ -1,4 +1,4 @@
-package erasure_test
+package finder_test
 
 import (
 	"fmt"
@@ -6,14 +6,14 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
 )
 
 func TestFlagsAndTombstonesAreLateOnlyIfWrittenBeforeTheEnd(t *testing.T) {
 	completed := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 	person := row("desk", "kim", events.Origin{By: events.ByPerson, Who: "ada"})
-	set := erasure.NewSet(searchKey, []events.ErasureFound{{
+	set := finder.NewSet(searchKey, []events.ErasureFound{{
 		Mail: []string{events.MailToken("desk", "m1")}, Work: []string{searchKey.Digest("work", "desk/"+person.Key)},
 	}})
 
@@ -24,7 +24,7 @@ func TestFlagsAndTombstonesAreLateOnlyIfWrittenBeforeTheEnd(t *testing.T) {
 		tombstone, err := events.Encode(searchSubjects, events.Meta{ID: "1", Time: written}, events.RowForgotten{RowBody: person, Kind: events.KindPerson, Why: "asked"})
 		s.put("kim", events.StreamMemories, tombstone, err)
 
-		search := erasure.NewSearch(set, events.EraseSender, "digest")
+		search := finder.NewSearch(set, events.EraseSender, "digest")
 		search.OnlyLateWrites(completed)
 		for _, m := range s.msgs {
 			m.At = completed.Add(time.Minute)

@@ -1,4 +1,4 @@
-package erasure
+package finder
 
 import (
 	"bytes"
@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/erasure"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/requester"
@@ -325,7 +326,7 @@ func (t *Trace) row(e events.MemoryEvent) {
 	case events.CallBegun:
 		t.outsideCall(e.OutsideCall, body.Origin)
 	case events.CallReturned:
-		if IsBlank(e) { // it is nobody's
+		if erasure.IsBlank(e) { // it is nobody's
 			t.Seat = ""
 		} else {
 			t.outsideCall(e.OutsideCall, body.Origin)
@@ -388,4 +389,19 @@ func (t *Trace) turnsOf(o events.Origin) (turns []link) {
 
 func present(values ...string) []string {
 	return slices.DeleteFunc(slices.Clone(values), func(v string) bool { return v == "" })
+}
+
+// outsideCall reads the record of a call. It names only the first sender of its turn, and after a crash the turn may have
+// no record. So its mail tells who else had a share in it.
+func (t *Trace) outsideCall(c events.OutsideCall, o events.Origin) {
+	t.Call = c.ID()
+	t.origin(o)
+	t.resumes(c.EventIDs)
+	if len(c.EventIDs) == 1 {
+		return
+	}
+	t.several = true
+	for _, id := range c.EventIDs {
+		t.linkMail(id)
+	}
 }

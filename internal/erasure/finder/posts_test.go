@@ -1,16 +1,17 @@
-package erasure_test
+package finder_test
 
 import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 )
 
 // TestPostsThatAnswerNoMail: an erasure masks the address of each post to the customer, whatever the post's id.
 func TestPostsThatAnswerNoMail(t *testing.T) {
 	const hers, others = "mailto:Eve@example.org thread <1@example.org> <> Order 7", "mailto:bob@example.org thread <2@example.org> <> Order 8"
-	key := erasure.Key("a key")
+	key := finder.Key("a key")
 	subjects, _ := events.NewSubjects("acme")
 	resumed := events.TurnCompleted{
 		Handle: "desk", EventID: "job-1.finished", EventIDs: []string{"job-1.finished"}, WorkKey: "w", Epoch: 1, Owner: "a:00000000",
@@ -32,8 +33,9 @@ func TestPostsThatAnswerNoMail(t *testing.T) {
 	} {
 		step := events.ReplyBody{Handle: "desk", Key: "1", EventID: c.id, Kind: "notice", To: c.to}
 		for _, post := range []events.Event{events.ReplyAttempted{ReplyBody: step}, events.ReplyPosted{ReplyBody: step}} {
-			set, traces := erasure.NewSet(key, nil), map[erasure.Ref]erasure.Trace{}
-			search := erasure.NewSearch(set, c.kind, key.Digest(c.kind, c.name))
+			set := finder.NewSet(key, nil)
+			traces := map[finder.Ref]finder.Trace{}
+			search := finder.NewSearch(set, c.kind, key.Digest(c.kind, c.name))
 			for i, e := range []events.Event{post, resumed} {
 				w, err := events.Encode(subjects, events.Meta{ID: "1"}, e)
 				if err != nil {

@@ -1,4 +1,4 @@
-package erasure
+package finder
 
 import (
 	"crypto/sha256"
@@ -10,6 +10,9 @@ import (
 
 // A Key makes digests of names that only the fleet can check a guess against. Exports do not have it.
 type Key []byte
+
+// KeyName is the name under which the nodes share the fleet's Key.
+const KeyName = "erasure-key"
 
 // Digest returns what stands for a sender or a conversation.
 func (k Key) Digest(kind events.ErasureKind, name string) string {

@@ -1,4 +1,4 @@
-package erasure_test
+package finder_test
 
 import (
 	"testing"
@@ -6,6 +6,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 )
 
 func TestALateStepOfAPostIsMasked(t *testing.T) {
@@ -23,7 +24,7 @@ func TestALateStepOfAPostIsMasked(t *testing.T) {
 }
 
 func TestASearchForLateWritesReadsSessionsBeforeTheirTurns(t *testing.T) {
-	s := erasure.NewSearch(erasure.Set{}, events.EraseSender, "")
+	s := finder.NewSearch(finder.Set{}, events.EraseSender, "")
 	all := s.Streams()
 	s.OnlyLateWrites(time.Now())
 	if got := s.Streams(); got[0] != events.StreamBlobs || len(got) != len(all) {

@@ -1,4 +1,4 @@
-package erasure_test
+package finder_test
 
 import (
 	"math/rand/v2"
