@@ -36,7 +36,7 @@ func levelOneFleet(t *testing.T) *seattest.Fleet {
 	return f
 }
 
-// wantLevels checks the fleet's level and its nodes', written as "{1 [{5} {1}]}".
+// wantLevels checks the fleet's level and its nodes', written as "{1 [{6} {1}]}".
 func (h *hosted) wantLevels(t *testing.T, arguments, want string) {
 	t.Helper()
 	synctest.Wait()
@@ -62,7 +62,7 @@ func TestFleetUpgrade(t *testing.T) {
 		ctx, f := t.Context(), levelOneFleet(t)
 		a, old := boot(t, f, "a", levelTwoCompany, nil), boot(t, f, "old", nil, olderBuild)
 		awaitShares(t, time.Minute, []*hosted{a, old}, 1, 1)
-		a.wantLevels(t, "", "{1 [{5} {1}]}")
+		a.wantLevels(t, "", "{1 [{6} {1}]}")
 		if a.logs.Count("company_file_needs_upgrade.*company.timezone.*tenure fleet upgrade") != 1 {
 			t.Error("the start did not say why its file was not applied")
 		}
@@ -79,10 +79,10 @@ func TestFleetUpgrade(t *testing.T) {
 			t.Errorf("export at level 1: %d, %v", status, err)
 		}
 		old.stop()
-		if dry, err := a.client(t).Would(ctx, "upgradeFleet", map[string]any{}); err != nil || !strings.Contains(dry.Would, "from 1 to 5") {
+		if dry, err := a.client(t).Would(ctx, "upgradeFleet", map[string]any{}); err != nil || !strings.Contains(dry.Would, "from 1 to 6") {
 			t.Errorf("dry run: %+v, %v", dry, err)
 		}
-		a.wantLevels(t, "", "{1 [{5}]}")
+		a.wantLevels(t, "", "{1 [{6}]}")
 		for range 2 {
 			if err := a.upgradeFleet(t); err != nil {
 				t.Fatal(err)
@@ -90,17 +90,17 @@ func TestFleetUpgrade(t *testing.T) {
 		}
 		a.apply(t, levelTwoCompany)
 		a.apply(t, fleettest.Echoes(2, ""))
-		a.wantLevels(t, "", "{5 [{5}]}")
+		a.wantLevels(t, "", "{6 [{6}]}")
 
 		history := f.History(events.StreamFleet, f.Subjects.Company())
 		if len(history) != 4 {
 			t.Fatalf("%d revisions, want 4", len(history))
 		}
 		before, after := history[0].Event.(events.CompanyApplied), history[1].Event.(events.CompanyApplied)
-		if !bytes.Equal(before.Document, after.Document) || after.Revision != 2 || after.Level != 5 || history[1].Meta.Reason != "test" {
+		if !bytes.Equal(before.Document, after.Document) || after.Revision != 2 || after.Level != 6 || history[1].Meta.Reason != "test" {
 			t.Errorf("the upgrade wrote %+v", history[1])
 		}
-		a.wantLevels(t, fmt.Sprintf(`(at: {position: "%d"})`, history[1].Seq-1), "{1 [{5}]}")
+		a.wantLevels(t, fmt.Sprintf(`(at: {position: "%d"})`, history[1].Seq-1), "{1 [{6}]}")
 	})
 }
 
@@ -141,7 +141,7 @@ func TestUpgradeFencesALeaseThatComesBack(t *testing.T) {
 func TestFirstRevisionTakesTheLowestLevel(t *testing.T) {
 	t.Parallel()
 	for _, atStart := range []bool{true, false} {
-		for older, want := range map[bool]string{false: "{5 [{5}]}", true: "{1 [{5} {1}]}"} {
+		for older, want := range map[bool]string{false: "{6 [{6}]}", true: "{1 [{6} {1}]}"} {
 			synctest.Test(t, func(t *testing.T) {
 				f, doc := newFleet(t), fleettest.Echoes(1, "")
 				if older {

@@ -52,7 +52,7 @@ func TestAGivenToolNeedsNoUpgrade(t *testing.T) {
 			t.Fatal(err)
 		}
 		fleettest.Eventually(t, time.Minute, "the tool is called", called.Load)
-		a.wantLevels(t, "", "{3 [{5}]}")
+		a.wantLevels(t, "", "{3 [{6}]}")
 	})
 }
 

@@ -18,9 +18,10 @@ const (
 	Two   = 2 // 630c4d3c
 	Three = 3 // bbfdbda0
 	Four  = 4 // 552f964a
-	Five  = 5
+	Five  = 5 // 1d0bff9f
+	Six   = 6
 
-	Max = Five // the highest that this build supports
+	Max = Six // the highest that this build supports
 )
 
 // Reported returns the level that a stored field stands for. Builds of the base level leave the field out.

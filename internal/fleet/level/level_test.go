@@ -30,6 +30,7 @@ func TestReleasedLevelIsFrozen(t *testing.T) {
 		level.Two:   "d76debac39189df5",
 		level.Three: "4fccd5cce2a4b47c",
 		level.Four:  "b453dd1757d00f29",
+		level.Five:  "06b59da0e45e42e5",
 	}
 
 	for released := level.Base; released < level.Max; released++ {
