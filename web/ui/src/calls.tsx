@@ -2,13 +2,15 @@ import type { JSX } from 'preact'
 import { useAnswer } from './answer'
 import { gql } from './api'
 import { inWords } from './arguments'
-import type { Which } from './conversation'
 import { Entry, List, More, said, Unseen } from './list'
 import { nodesOf, type Page } from './pages'
 import { link, note, place } from './place'
 import { mayOpen } from './rights'
 import type { Call, CallOutcome, RecordedCall, WaitingMail } from './schema'
 import { clock, span, took } from './words'
+
+/** Which names a conversation of a seat, or a single mail outside any conversation. */
+export interface Which { handle: string; conversation: string | null; eventId: string | null }
 
 const fields = `position tool to outcome why arguments result began ended epoch eventIds node`
 const listing = gql`query($handle: ID!, $outcomes: [CallOutcome!], $after: String) {

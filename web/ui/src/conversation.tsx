@@ -6,7 +6,7 @@ import { useAnswer } from './answer'
 import { gql } from './api'
 import { Badge, SeatLink } from './badge'
 import { Block } from './block'
-import { FailedCalls } from './calls'
+import { FailedCalls, type Which } from './calls'
 import { Avatar, channels, isSender, nameOf, stateOf, titleOf } from './customer'
 import type { Erasable } from './erase'
 import { Spoken } from './exchange'
@@ -53,7 +53,6 @@ const history = gql`query($handle: ID!, $conversation: String, $eventId: ID, $af
 }`
 const budget = gql`query($handle: ID!) { seat(handle: $handle) { budgetWait } }`
 
-export interface Which { handle: string; conversation: string | null; eventId: string | null }
 type Answered = { conversation: ConversationStatus | null }
 interface Shown { c: ConversationStatus | null; turns: Turn[]; earlier: string | null }
 

@@ -95,7 +95,7 @@ export async function run() {
         await pause(5000)
         continue
       }
-      void lookForNeeds(stop.signal)
+      void lookForNeeds(stop.signal, !!ended.value)
       await list()
       hear()
       began = Date.now()

@@ -3,8 +3,9 @@ import { shown } from './fleet'
 import { link } from './place'
 import type { Tenure } from './schema'
 import { doubtAt, holderAt, type Lane, overlaps, reaches } from './tenures'
-import type { Range } from './timeline'
 import { clock } from './words'
+
+export interface Range { from: number; to: number }
 
 /** LaneRow is one seat: who holds it at the moment that is read, and its tenures as bars. */
 export function LaneRow({ handle, lane, range, moment }: { handle: string; lane: Lane | undefined; range: Range; moment: number }) {

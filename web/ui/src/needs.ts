@@ -1,7 +1,6 @@
 // What needs a person though no event tells of it: turns that fail, mail that was set aside, questions without an answer.
 import { signal } from '@preact/signals'
 import { ask, gql } from './api'
-import { ended } from './fleet'
 import { pages, type Page } from './pages'
 import type { Fleet, Integration, LimitReached, Mailbox, Seat, WaitingMail } from './schema'
 import { seconds } from './words'
@@ -38,9 +37,9 @@ const counting = gql`query($handle: ID!) { mailbox(handle: $handle) { parked } }
 const waiting = gql`query($handle: ID!) { waitingMail(handle: $handle, first: 50) { edges { node { type source at state } } } }`
 
 /** lookForNeeds searches until stop says so. Each search goes on alone, so that a slow one holds up no other. */
-export const lookForNeeds = (stop: AbortSignal) => Promise.all([
+export const lookForNeeds = (stop: AbortSignal, isReplay: boolean) => Promise.all([
   search(turnSearch, lookForFailures, stop),
-  search(mailSearch, lookForMail, stop),
+  search(mailSearch, () => lookForMail(stop, isReplay), stop),
 ])
 
 /** search runs fn repeatedly, for about a fiftieth of the time; more often while it fails, or shows an alarm that may be over. */
@@ -70,7 +69,7 @@ async function lookForFailures(stop: AbortSignal) {
   if (having('UNKNOWN').length) throw new Error('the log does not say now which turns fail')
 }
 
-async function lookForMail(stop: AbortSignal) {
+async function lookForMail(stop: AbortSignal, isReplay: boolean) {
   const found = new Map<string, number>()
   const waits: Box[] = []
   let read = 0
@@ -88,7 +87,7 @@ async function lookForMail(stop: AbortSignal) {
     mailSearch.value = { ...mailSearch.value, read }
   }
   parked.value = found
-  if (!counted && !ended.value) throw new Error('the log does not say now which mail waits')
+  if (!counted && !isReplay) throw new Error('the log does not say now which mail waits')
   await lookForQuestions(waits, stop)
 }
 

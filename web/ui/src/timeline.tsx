@@ -4,7 +4,7 @@ import { useAnswer } from './answer'
 import { gql } from './api'
 import { tint } from './colour'
 import { complete, nodeOf, nodes, seats, shown } from './fleet'
-import { LaneRow, Legend } from './lane'
+import { LaneRow, Legend, type Range } from './lane'
 import { Unseen } from './list'
 import { date, link, note, place } from './place'
 import type { Fleet } from './schema'
@@ -17,8 +17,6 @@ const spans: [string, number][] = [['15 min', 15 * minute], ['1 h', 60 * minute]
 
 /** pointed is the moment under the pointer. */
 const pointed = signal<{ at: number; seat: string | null } | null>(null)
-
-export interface Range { from: number; to: number }
 
 /** The range in the address; without one, the last while up to now. */
 function useRange(): Range & { live: boolean } {
