@@ -106,8 +106,10 @@ func (a *Auditor) attested(rec events.Recorded, e events.CallAttested) {
 		a.note(name, NoteLate, "call %d of the run %q was attested after epoch %d of %s had ended", e.Number, e.Run, e.Epoch, e.Owner)
 	}
 	a.allowedBy(rec, e, on)
-	if e.Approval != (events.Approval{}) && call.outcome != events.CallRefused {
-		a.usedOnce(e, key)
+	if e.Approval != (events.Approval{}) {
+		if call.outcome != events.CallRefused { // a refusal can be stored before its attestation
+			a.usedOnce(e, key)
+		}
 		a.copiedDecision(rec, e.Handle, e.Approval)
 	}
 }

@@ -167,6 +167,30 @@ func TestLegalAttestations(t *testing.T) {
 	}
 }
 
+// A refusal can be stored before its attestation. The decision in that attestation is judged and counted in either order.
+func TestADecisionIsJudgedAlthoughItsRefusalCameFirst(t *testing.T) {
+	for _, refusalFirst := range []bool{false, true} {
+		check := func(by, access string) audit.Report {
+			s := newShop()
+			call := with(s.attest("r"), func(e *attestation) { e.Approval = s.approval(by, access).Approval() })
+			both := []events.Event{call, s.conclude("r", events.CallRefused)}
+			if refusalFirst {
+				slices.Reverse(both)
+			}
+			s.add(both...)
+
+			return s.check()
+		}
+
+		if r := check("ops", "admin"); !r.OK() || r.TokenDecisions["ops"] != 1 {
+			t.Errorf("refusal first: %t; got %v and %s\nwant one legal decision by a token", refusalFirst, r.TokenDecisions, found(r))
+		}
+		if r := check("eve", "decide"); !slices.Equal(rulesOf(r.Violations), []audit.Rule{audit.RuleApproval}) {
+			t.Errorf("refusal first: %t; got %s\nwant a violation, since eve may not decide", refusalFirst, found(r))
+		}
+	}
+}
+
 // TestADecisionCountsOnce tries each choice of a decision's three records. Without any, the call counts once as unjudged.
 func TestADecisionCountsOnce(t *testing.T) {
 	const (

@@ -182,6 +182,9 @@ func (j *join) attest(chapter string, m events.Message, e events.CallAttested) {
 	if a := e.Approval; a != (events.Approval{}) {
 		call.Approval = &Approval{Job: a.Job, By: a.By, At: recorded(a.At), Revision: recorded(a.Revision), Access: recorded(a.Access), Changed: a.Changed}
 	}
+	if call.Outcome != Unknown { // its conclusion was stored first, so it was over by then
+		call.Ended = &call.Began
+	}
 	j.candidates[id] = call
 }
 

@@ -86,6 +86,29 @@ func TestCallsJoinsEventsInAnyOrder(t *testing.T) {
 	}
 }
 
+// A holder that gets no answer to its attestation concludes the call at once, so the refusal can be stored first.
+// Another outcome can only be followed by a copy of its attestation.
+func TestCallsEndsACallWhoseOutcomeCameFirst(t *testing.T) {
+	for _, outcome := range []events.CallOutcome{events.CallRefused, events.CallMade, events.CallFailed} {
+		a := shop.New(t)
+		a.Add(shop.Outcome(1, outcome))
+		a.Flush()
+		a.Add(shop.Refund(1))
+		a.Flush()
+
+		list, err := evidence.Calls(t.Context(), a.Open(), evidence.CallQuery{Seat: shop.Seat, Limit: 9})
+		check(t, err)
+		if len(list.Calls) != 1 {
+			t.Fatalf("%s: got %+v, want one call", outcome, list.Calls)
+		}
+
+		call := list.Calls[0]
+		if call.Outcome != strings.ToUpper(string(outcome)) || call.Ended == nil || !call.Ended.Equal(call.Began) {
+			t.Errorf("%s: got %s from %v to %v, want that outcome, and an end at the beginning", outcome, call.Outcome, call.Began, call.Ended)
+		}
+	}
+}
+
 func checkLists(t *testing.T, a *shop.Archive, newestFirst []string) {
 	t.Helper()
 	for _, outcome := range []string{"", "MADE", evidence.Unknown} {
@@ -141,7 +164,8 @@ func TestExportNoticesARewriteBetweenItsPasses(t *testing.T) {
 	}
 }
 
-// Of three jobs with a call in each chapter, one has the same call twice, and one a first call that was refused.
+// Of four jobs with a call in each chapter, one has the same call twice. Two have a first call that was refused, and one
+// of those refusals was stored before its attestation.
 func TestAuditNotesACallRepeatedAfterARestore(t *testing.T) {
 	again := func(order int) events.CallAttested {
 		call := shop.Refund(order + 100)
@@ -150,9 +174,10 @@ func TestAuditNotesACallRepeatedAfterARestore(t *testing.T) {
 	}
 	a := shop.New(t)
 	a.Add(shop.Refund(1), shop.Refund(2), shop.Outcome(2, events.CallRefused), shop.Refund(3))
+	a.Add(shop.Outcome(4, events.CallRefused), shop.Refund(4))
 	a.Flush()
 	a.Begin(shop.Second)
-	a.Add(shop.Refund(1), again(2), again(3), again(3))
+	a.Add(shop.Refund(1), again(2), again(3), again(3), again(4))
 	a.Flush()
 
 	r, err := evidence.Audit(t.Context(), a.Open(), nil)
