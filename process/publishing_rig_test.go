@@ -172,15 +172,27 @@ func (d *publishingDesk) expectForge(head string, pulls int) {
 }
 
 // expectAttested checks the arguments of each attested call and each outcome, in the order of the event log.
+// A refusal may be stored before its attestation, and then counts as if it had come directly after it.
 func (d *publishingDesk) expectAttested(want ...string) {
 	d.t.Helper()
 	var got []string
+	attested := map[events.CallRef]bool{}
+	refusedEarly := map[events.CallRef]bool{}
+
 	for _, r := range d.History(events.StreamFleet, d.Subjects.Call("dev")) {
 		switch e := r.Event.(type) {
 		case events.CallAttested:
 			got = append(got, string(e.Arguments))
+			attested[e.CallRef] = true
+			if refusedEarly[e.CallRef] {
+				got = append(got, string(events.CallRefused))
+			}
 		case events.CallConcluded:
-			got = append(got, string(e.Outcome))
+			if e.Outcome == events.CallRefused && !attested[e.CallRef] {
+				refusedEarly[e.CallRef] = true
+			} else {
+				got = append(got, string(e.Outcome))
+			}
 		}
 	}
 

@@ -162,6 +162,27 @@ func TestPublishingChecksTheFenceLast(t *testing.T) {
 	}
 }
 
+// A holder that gets no answer to an attestation refuses the push at once, although the attestation may still arrive.
+func TestPublishingRefusesAPushWhoseAttestationIsLate(t *testing.T) {
+	atPublishingDesk(t, func(t *testing.T, d *publishingDesk) {
+		calls := d.Subjects.Call("dev")
+		d.during(mirrortest.Stage, d.fix, func() {
+			d.node.twin.Conn.Faults.LandLate(events.StreamFleet, calls, 1, 20*time.Millisecond)
+			d.failAt(mirrortest.Read, errForgeDown) // so that no later try gets as far as a push
+		})
+		d.Advance(30 * time.Millisecond)
+
+		d.expectAttested(attestedFix, "refused")
+		first := d.History(events.StreamFleet, calls)[0].Event
+		if _, concluded := first.(events.CallConcluded); !concluded {
+			t.Errorf("the first event is %+v, want the refusal", first)
+		}
+		if d.begun(mirrortest.Push) > 0 {
+			t.Error("the commit was pushed")
+		}
+	})
+}
+
 func TestPublishingStopsBeforeAnErasureHasEndedItsJob(t *testing.T) {
 	atPublishingDesk(t, func(_ *testing.T, d *publishingDesk) {
 		faults := d.node.twin.Conn.Faults
