@@ -27,6 +27,20 @@ var violations = map[string]struct {
 			"internal/job/links/a_test.go": `package links_test; import "github.com/seat-tenure/tenure/internal/channel/hook"`,
 		},
 	},
+	"core": {
+		broken: map[string]string{
+			"projections/a.go": `package projections; import "github.com/seat-tenure/tenure/internal/job"`,
+			"seat/a.go":        `package seat; import "github.com/seat-tenure/tenure/internal/agent/runners"`,
+			"broker/a.go":      `package broker; import "github.com/slack-go/slack"`,
+		},
+		fine: map[string]string{
+			"commands/a.go":         `package commands; import ("fmt"; "github.com/seat-tenure/tenure/company")`,
+			"company/a.go":          `package company; import "github.com/seat-tenure/tenure/internal/agent/runners"`,
+			"broker/a.go":           `package broker; import "github.com/nats-io/nats.go"`,
+			"projections/a_test.go": `package projections_test; import "github.com/seat-tenure/tenure/internal/job"`,
+			"turn/a.go":             `package turn; import "github.com/seat-tenure/tenure/internal/job"`,
+		},
+	},
 	"copies": {
 		broken: map[string]string{
 			"graph/a.go": `package graph; func f() { enc.SetEscapeHTML(false) }`,

@@ -1,5 +1,5 @@
 // Package archtest_test holds the rules about the code as a whole: which package
-// may import what (design §8), what the pure core may not touch, and that
+// may import what (design §8), what the pure packages may not touch, and that
 // docs/conformance.md and the tests agree. Every rule says why it exists, so
 // that a failure here can be acted on without asking anybody.
 package archtest_test
@@ -15,7 +15,7 @@ const module = "github.com/seat-tenure/tenure"
 // pure are the packages that decide and fold: values in, values out. Whatever
 // they are fed must give the same answer on every machine and for ever, since
 // who holds a seat is recomputed from the log by every reader.
-var pure = []string{"internal/work/requester", "internal/support/plainjson", "internal/support/shorten", "internal/support/timing", "internal/work/outcome", "internal/budget/allowance", "internal/work/explain", "internal/support/identity", "internal/work/lane", "internal/estate/records", "internal/budget", "internal/job", "internal/fleet/level", "internal/fleet/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
+var pure = []string{"internal/erasure", "internal/work/requester", "internal/support/plainjson", "internal/support/shorten", "internal/support/timing", "internal/work/outcome", "internal/budget/allowance", "internal/work/explain", "internal/support/identity", "internal/work/lane", "internal/estate/records", "internal/budget", "internal/job", "internal/fleet/level", "internal/fleet/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
 
 // shell are the folders that may start goroutines and ask the clock.
 var shell = []string{
@@ -57,13 +57,13 @@ var anywhere = []string{"internal/support/coalesce", "internal/support/health", 
 // a row whose folder does not exist yet says where it will stand.
 var folders = map[string]folderRule{
 	"events":      {nil, "the vocabulary everything else speaks must not depend on its speakers"},
-	"refusal":     {nil, "every layer refuses with the same type of error"},
+	"refusal":     {nil, "every package refuses with the same type of error"},
 	"placement":   {[]string{"events"}, "share arithmetic is checked against a naive oracle; it can only be pure"},
 	"aggregates":  {[]string{"events", "refusal", "placement"}, "decisions are functions of folded events alone"},
 	"sagas":       {[]string{"events", "refusal", "aggregates"}, "a saga decides from facts and commands; who runs it is not its business"},
 	"projections": {[]string{"events", "placement"}, "views fold events; a view that sees decisions could disagree with the log"},
 	"audit":       {[]string{"internal/job/rules", "events", "aggregates", "sagas", "projections", "plain", "company", "tool", "internal/job/approval", "internal/support/identity", "internal/job", "internal/estate/records"}, "an audit recomputes history and must work without a running node"},
-	"company":     {[]string{"internal/work/requester", "internal/agent/rest", "internal/estate/records", "internal/support/hostlist", "internal/support/expr", "internal/budget", "internal/support/cron", "internal/support/identity", "events"}, "the company document is read by every layer and may know none of them"},
+	"company":     {[]string{"internal/work/requester", "internal/agent/rest", "internal/estate/records", "internal/support/hostlist", "internal/support/expr", "internal/budget", "internal/support/cron", "internal/support/identity", "events"}, "the company document is read everywhere, and may know none of its readers"},
 	"clock":       {nil, "the clock seam sits under everything that waits"},
 	"lines":       {nil, "a log and a last word wait for no reader, whatever they say"},
 	"watchdog":    {[]string{"clock", "lines"}, "it watches the loops of all packages above it"},
@@ -78,8 +78,8 @@ var folders = map[string]folderRule{
 	"internal/agent/openapi":    {[]string{"events", "internal/agent/rest", "internal/support/charsets"}, "it reads a document, and fetches nothing"},
 	"internal/estate/documents": {[]string{"events", "plain", "internal/estate/records", "internal/support/charsets"}, "it reads a folder and plans, and asks no node"},
 	"internal/support/charsets": {nil, "e-mail, documents and the answers of APIs are decoded in one way"},
-	"internal/fleet/level":      {[]string{"refusal"}, "every layer asks which level a feature needs"},
-	"internal/agent/runners":    {nil, "every layer asks for a runner's traits, so that none asks for its kind"},
+	"internal/fleet/level":      {[]string{"refusal"}, "every package asks which level a feature needs"},
+	"internal/agent/runners":    {nil, "every package asks for a runner's traits, so that none asks for its kind"},
 	"internal/model/promptpatch": {[]string{"company"},
 		"it edits the text of a company document, and applies nothing"},
 	"internal/model/provider": {[]string{"internal/budget", "company", "openai", "secret"},
@@ -390,6 +390,7 @@ var checks = map[string]func(tree) []string{
 	"folders":      checkFolders,
 	"areas":        checkAreas,
 	"our imports":  checkOurImports,
+	"core":         checkCore,
 	"assembly":     checkAssembly,
 	"core wiring":  checkCoreWiring,
 	"modules":      checkModules,
