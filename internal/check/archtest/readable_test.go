@@ -198,10 +198,15 @@ func statementsOf(node ast.Node) []ast.Stmt {
 	return nil
 }
 
-func TestNewLinesAreReadable(t *testing.T) {
-	added := linesSince(t, lastOldCommit(t))
+// A lineRule objects to what it finds on the new lines of a file.
+type lineRule func(file goFile, isNew func(line int) bool) []string
+
+func checkLinesSince(t *testing.T, commit string, rule lineRule) {
+	t.Helper()
+
+	added := linesSince(t, commit)
 	violations := eachFile(loadTree(t), func(file goFile) []string {
-		return checkReadable(file, func(line int) bool { return added.has(file.path, line) })
+		return rule(file, func(line int) bool { return added.has(file.path, line) })
 	})
 
 	for _, violation := range violations {
@@ -209,9 +214,11 @@ func TestNewLinesAreReadable(t *testing.T) {
 	}
 }
 
+func TestNewLinesAreReadable(t *testing.T) { checkLinesSince(t, lastOldCommit(t), checkReadable) }
+
 func TestReadableRulesCanFail(t *testing.T) {
 	paragraph := strings.Repeat("g()\n", maxParagraph)
-	for _, test := range []struct{ body, want string }{
+	checkSamples(t, checkReadable, []sample{
 		{"if err = ErrNotFound; r.files != nil {}", "does not use"},
 		{"if a, b := g(), h(); a {}", "does not use"},
 		{"switch n := g(); kind { case 1: h(n) }", "does not use"},
@@ -231,7 +238,16 @@ func TestReadableRulesCanFail(t *testing.T) {
 		{paragraph + paragraph, "blank lines"},
 		{paragraph + "\n" + paragraph, ""},
 		{"switch {\n" + strings.Repeat("case a:\n", maxParagraph+1) + "}", ""},
-	} {
+	})
+}
+
+// A sample is the body of a function, with a part of the one objection to it, or "" if it is fine.
+type sample struct{ body, want string }
+
+func checkSamples(t *testing.T, rule lineRule, samples []sample) {
+	t.Helper()
+
+	for _, test := range samples {
 		file, err := parseFile("seat/a.go", "package seat\nfunc f() {\n"+test.body+"\n}")
 		if err != nil {
 			t.Fatal(err)
@@ -242,10 +258,10 @@ func TestReadableRulesCanFail(t *testing.T) {
 			want = append(want, test.want)
 		}
 
-		if got := checkReadable(file, func(int) bool { return true }); !slices.EqualFunc(got, want, strings.Contains) {
+		if got := rule(file, func(int) bool { return true }); !slices.EqualFunc(got, want, strings.Contains) {
 			t.Errorf("%s: got %q, want %q", test.body, got, want)
 		}
-		if got := checkReadable(file, func(int) bool { return false }); got != nil {
+		if got := rule(file, func(int) bool { return false }); got != nil {
 			t.Errorf("%s: got %q for old lines", test.body, got)
 		}
 	}

@@ -111,9 +111,11 @@ func (e *Eraser) findLate(ctx context.Context, id string) (*scan, []finder.Trace
 	s.OnlyLateWrites(e.aftercareOf(id).Completed)
 
 	traces, found, err := s.next(ctx)
-	traces = finder.LateWrites(traces)
-	if err != nil || len(traces) == 0 {
+	if err != nil {
 		return s, nil, err
+	}
+	if traces = finder.LateWrites(traces); len(traces) == 0 {
+		return s, nil, nil
 	}
 
 	// An earlier attempt may have removed rows of which it could not tell the holders.

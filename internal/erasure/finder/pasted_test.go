@@ -12,13 +12,13 @@ func TestPastedSender(t *testing.T) {
 		"a@example.net", "Email:A@Example.net", "Spam <a@example.net>", `"Spam, Inc." <a@example.net>;`, "From: Spam <a@example.net>", "a@example.net,",
 		"mailto:a%40example.net?subject=Re:Hi", "From:a@example[.]net", "[a@example.net](mailto:a@example.net)", "'a@example.net'.", "\u200ba@example.net\u00a0(Spam)",
 	} {
-		if got, err := finder.PastedSender(text); got != "a@example.net" || err != nil {
+		if got, err := finder.PastedSender(text); err != nil || got != "a@example.net" {
 			t.Errorf("%q: got %q, %v", text, got, err)
 		}
 	}
 
 	for _, text := range []string{"slack:U0456", "email:*@example.net", "email:x”a@example.net", "web:shop:user:Ada@example.org", "@ada", "@ada:example.org", "@ada@example.org", "Ada L", "o'neil+a@example.net"} {
-		if got, err := finder.PastedSender(text); got != text || err != nil {
+		if got, err := finder.PastedSender(text); err != nil || got != text {
 			t.Errorf("%q: got %q, %v", text, got, err)
 		}
 	}
