@@ -196,5 +196,6 @@ func (e *Eraser) Find(ctx context.Context, sender string, inCompany func(handle 
 
 	found := finder.Findings{Sender: s.Name, Mask: marks.Mask()}
 	found.Own, found.Shared = s.sharing.Split(traces)
+
 	return found, nil
 }
