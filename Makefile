@@ -50,10 +50,11 @@ COMMA         := ,
 STORED        ?= $(if $(SHORT),300$(COMMA)600,3000$(COMMA)10000$(COMMA)100000)
 
 # How many seeds `make sim` plays, and the first of them. To check that it reached the hard cases, the simulator needs
-# CI_SEEDS seeds if SEED is 1, and 200 otherwise.
-SEEDS    ?= 200
-SEED     ?= 1
-CI_SEEDS := 60
+# FULL_SEEDS seeds if SEED is 1, and 200 otherwise.
+SEEDS      ?= 200
+SEED       ?= 1
+CI_SEEDS   := 20
+FULL_SEEDS := 60
 
 # For how long `make robust` does faults, in seconds.
 ROBUST_SHORT := 100
@@ -108,24 +109,34 @@ PARALLEL      ?= 8
 RACE_PARALLEL ?= 3
 
 # Packages whose tests wait the longest, to begin with: others compute meanwhile.
-LONGEST := ./internal/cli ./broker ./process ./sim ./turn ./internal/job/jobhost ./seat ./duty
+LONGEST := ./internal/check/e2e ./broker ./process ./sim ./turn ./internal/job/jobhost ./seat ./duty
 
 # Compiling and linking yield to running tests, whose leases are short.
 .PHONY: test
 test: export GOGC := 200
-test: ## every package, with long tests in their short forms; in CI, NO_CONFINE='reason' lets it pass where programs cannot be kept apart
+test: ## every package, with long tests in their short forms and a dozen of the end-to-end tests; in CI, NO_CONFINE='reason' lets it pass where programs cannot be kept apart
 	$(if $(NO_CONFINE),@echo 'test: programs are not kept apart because: $(NO_CONFINE)')
 	@echo 'test: compiling and testing; with a cold cache the first result takes minutes'
 	@$(GO_TEST) -toolexec=nice -short -shuffle=on -p $(PACKAGES) -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) $(LONGEST) ./... 2>&1 | tools/progress
 
-# Tests whose short form is skipped or misses their point, and their packages. `make ci-full` runs them without -short.
-SLOW_TESTS    := TestDocsAreTrue TestTutorial TestCase7ShortOfProcessors TestBackupOntoOneServerAndThree TestContract \
-	TestMailboxContract TestAMessagePastALimitIsRefusedAndBlocksNothing TestFiles TestSandboxesSpreadAndSurviveKills
-SLOW_PACKAGES := ./internal/cli ./broker ./turn ./internal/channel/email ./internal/agent/acp
+# It selects no tests by name, so that none is left out. E2E_PROOF are long ones that must not have been skipped.
+E2E_PROOF := TestDocsAreTrue TestTutorial TestCase7ShortOfProcessors TestBackupOntoOneServerAndThree TestSandboxesSpreadAndSurviveKills
 
-# One package at a time, since a test in internal/cli takes the processors from all others.
+.PHONY: e2e
+e2e: ## every end-to-end test, without -short: real nodes, their commands and the manual; NO_CONFINE as for test
+	$(if $(NO_CONFINE),@echo 'e2e: programs are not kept apart because: $(NO_CONFINE)')
+	@$(GO_TEST) -v -shuffle=on -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) ./internal/check/e2e \
+		| $(QUIET) | tools/expect $(foreach test,$(E2E_PROOF),'^--- PASS: $(test) ')
+
+# Tests whose short form is skipped or misses their point, and their packages. `make ci-full` runs them without -short.
+# End-to-end tests do not belong here, since `make e2e` runs them all.
+SLOW_TESTS    := TestContract TestMailboxContract TestAMessagePastALimitIsRefusedAndBlocksNothing TestFiles \
+	TestAPDFIsReadAsItIsSeenOrReported TestAPDFThatTakesTheInterpreterLongIsReadAgain
+SLOW_PACKAGES := ./broker ./turn ./internal/channel/email ./internal/agent/acp ./internal/estate/documents
+
+# One package at a time, so that the clusters of three servers are not short of processors.
 .PHONY: test-slow
-test-slow: ## slow tests without -short: the commands in the manual, contracts and restores on three servers, very large mail, sandboxes on five nodes
+test-slow: ## slow tests without -short: contracts on three servers, very large mail, every sample PDF
 	@$(GO_TEST) -v -p 1 -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) -run "^($$(tr ' ' '|' <<<'$(SLOW_TESTS)'))$$" \
 		$(SLOW_PACKAGES) | $(QUIET) | tools/expect $(foreach test,$(SLOW_TESTS),'^--- PASS: $(test) ')
 
@@ -142,8 +153,11 @@ RACE_CORE := ./process ./turn ./internal/job/jobhost ./seat ./commands ./handoff
 	./internal/budget/meter ./internal/channel ./internal/erasure/eraser
 
 # `make ci-full` adds the other packages that have concurrency, except these, which `make interop` runs. With the detector,
-# sim and cli need ten minutes each. The others are slow too, and their tests share nothing between goroutines.
-RACE_SLOW := %/sim %/cli %/documents %/archtest %/companyschema %/proof %/recall
+# sim, e2e and cli need minutes each. The others are slow too, and their tests share nothing between goroutines.
+RACE_SLOW := %/sim %/e2e %/cli %/documents %/archtest %/companyschema %/proof %/recall
+
+# The short forms of all tests. With -short alone, internal/check/e2e runs only a dozen of its tests.
+ALL_SHORT := -short -run=.
 
 CONCURRENT = $(shell tools/concurrent $(LONGEST) ./...)
 
@@ -153,7 +167,7 @@ test-race: RACE_TIMEOUT = 60m
 test-race: ## every package that has concurrency, at its default depth, with the race detector (gcc); SHORT=1 for the short forms; NO_CONFINE as for test
 	$(if $(NO_CONFINE),@echo 'test-race: programs are not kept apart because: $(NO_CONFINE)')
 	@echo 'test-race: compiling and testing with the race detector; with a cold cache the first result takes minutes'
-	@$(RACE_TEST) $(if $(SHORT),-short) $(CONCURRENT) 2>&1 | tools/progress
+	@$(RACE_TEST) $(if $(SHORT),$(ALL_SHORT)) $(CONCURRENT) 2>&1 | tools/progress
 
 .PHONY: race-core race-rest
 race-core: ## the short tests of the core packages, with the race detector (gcc)
@@ -170,7 +184,7 @@ sim-race: ## a few seeds of the simulator, with the race detector
 .PHONY: test-disturbed
 test-disturbed: ## the short tests with goroutines in unusual orders; ARGS='-count=100 -run=Drain ./seat' chooses
 	@tools/disturb .cache/disturb
-	@$(GO_TEST) -overlay=.cache/disturb/overlay.json -short -shuffle=on -p $(PACKAGES) -parallel $(PARALLEL) -timeout $(CASES_TIMEOUT) \
+	@$(GO_TEST) -overlay=.cache/disturb/overlay.json $(ALL_SHORT) -shuffle=on -p $(PACKAGES) -parallel $(PARALLEL) -timeout $(CASES_TIMEOUT) \
 		$(or $(value ARGS),$(LONGEST) ./...) 2>&1 | tools/progress
 
 # Without the race detector, under which 20 nodes in one process come to nothing on
@@ -193,13 +207,16 @@ sim: ## whole fleets broken on purpose, in virtual time: SEEDS=200 from SEED=1 o
 sim-sandboxes: ## the same for placing sandboxes and publishing their work: SEEDS=200 from SEED=1 on
 	@$(SIM) -run 'EachLaunchOnce|OnlyRecordedCommits' -sim.seeds=$(SEEDS) -sim.seed=$(SEED) | $(SIM_SHOWS) | tools/expect '[0-9] seeds: '
 
-.PHONY: sim-budget sim-new
-sim-budget sim-new: export SIM_TIMEOUT := $(TEST_TIMEOUT)
-sim-budget: ## the fixed seeds that `make ci` plays
+.PHONY: sim-budget sim-fixed sim-new
+sim-budget sim-fixed sim-new: export SIM_TIMEOUT := $(TEST_TIMEOUT)
+sim-budget: ## the 20 fixed seeds that `make ci` plays
 	@$(MAKE) --no-print-directory sim SEEDS=$(CI_SEEDS)
 
+sim-fixed: ## the 60 fixed seeds that `make ci-full` plays, which must reach the hard cases
+	@$(MAKE) --no-print-directory sim SEEDS=$(FULL_SEEDS)
+
 sim-new: ## 60 new seeds, with the command to play them again, and 20 fixed ones of sim-sandboxes
-	@seed=$$(date +%s); echo "make sim SEED=$$seed SEEDS=$(CI_SEEDS)"; $(MAKE) --no-print-directory sim SEED=$$seed SEEDS=$(CI_SEEDS)
+	@seed=$$(date +%s); echo "make sim SEED=$$seed SEEDS=$(FULL_SEEDS)"; $(MAKE) --no-print-directory sim SEED=$$seed SEEDS=$(FULL_SEEDS)
 	@$(MAKE) --no-print-directory sim-sandboxes SEEDS=20
 
 .PHONY: model
@@ -520,14 +537,14 @@ fmt: ## gofmt every Go file
 
 # The stages of the two tiers, which docs/testing.md lists. None has a deadline: .ci/run limits the whole run.
 CI_STAGES   := ci-lint test sim-budget compat-newest shop race-core
-FULL_STAGES := compat test-slow sim-new robust-budget erasure mail web-test sdk-check race-rest sim-race
+FULL_STAGES := compat e2e test-slow sim-fixed sim-new robust-budget erasure mail web-test sdk-check race-rest sim-race
 
 .PHONY: ci ci-full ci-lint compat-newest
 ci: ## all that must pass before a change lands
 	@tools/stages $(CI_STAGES)
 
 ci-full: ## ci, then the slow checks: new seeds, real processes, browsers, older releases, more of the race detector
-	@tools/stages $(filter-out compat-newest,$(CI_STAGES)) $(FULL_STAGES)
+	@tools/stages $(filter-out compat-newest sim-budget,$(CI_STAGES)) $(FULL_STAGES)
 
 ci-lint: build lint generate-check modules-check web-check web-lint sdk
 

@@ -37,7 +37,7 @@ func (d auditorsDesk) expect(line string, code int, pattern string) {
 	var out, said strings.Builder
 	args := strings.Fields(strings.Replace(line, "ARCHIVE", "--archive "+d.Folder+"/ --key "+d.KeyFile, 1))
 	args = append(args, "--addr", "://no-node") // a command that asks a node fails
-	got := run(d.t.Context(), args, strings.NewReader(""), &out, &said)
+	got := Run(d.t.Context(), args, strings.NewReader(""), &out, &said)
 	if got != code || !regexp.MustCompile("(?s)"+pattern).MatchString(out.String()+said.String()) {
 		d.t.Errorf("tenure %s: exit code %d, want %d and %s\n%s%s", line, got, code, pattern, &out, &said)
 	}

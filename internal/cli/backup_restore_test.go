@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/backup"
@@ -66,6 +67,56 @@ func TestARestoreKnowsUntilWhenTheOldFleetWorked(t *testing.T) {
 		}
 		if !got.Equal(want.at) || !strings.Contains(said.String(), want.said) {
 			t.Errorf("--stopped-at %q means %v, want %v; it says: %s", flag, got, want.at, &said)
+		}
+	}
+}
+
+func TestOnlyLongWorkShowsProgressInALog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		report, done := progress(&log, "restore", "waiting")
+		report(1e6)
+		<-time.After(logEvery)
+		report(2e6)
+		report(3e6)
+		done()
+		if got := log.String(); got != "restore: 2.0 MB\n" {
+			t.Errorf("got %q", got)
+		}
+	})
+}
+
+func TestRestoreSaysWhatTheArchiveDoesNotKnow(t *testing.T) {
+	taken := time.Date(2026, 3, 4, 9, 0, 0, 0, time.UTC)
+	for through, want := range map[time.Duration][]string{
+		time.Hour:  {"between the backup and 2026-03-04T10:00:00Z; later calls are unknown", "erased after the archive's end"},
+		-time.Hour: {"all calls since the backup are unknown", "erased after the backup", "no record of this backup"},
+	} {
+		f := &backup.File{Header: audit.ExportHeader{Backup: &audit.BackupHeader{TakenAt: taken}}, Sequel: &backup.Sequel{Through: taken.Add(through)}}
+		var said strings.Builder
+		warnOfSequel(&said, f)
+		warnOfErasures(&said, f)
+		for _, part := range want {
+			if !strings.Contains(said.String(), part) {
+				t.Errorf("got %q, want %q", &said, part)
+			}
+		}
+	}
+}
+
+func TestRestoreCountsEarlierCallsSeparately(t *testing.T) {
+	taken := time.Date(2026, 3, 4, 9, 0, 0, 0, time.UTC)
+	calls := []*backup.Call{{At: taken.Add(-time.Minute)}, {At: taken}, {At: taken.Add(time.Minute)}}
+	f := &backup.File{
+		Header: audit.ExportHeader{Backup: &audit.BackupHeader{TakenAt: taken}},
+		Sequel: &backup.Sequel{Through: taken.Add(time.Hour), Calls: calls},
+	}
+
+	var said strings.Builder
+	warnOfSequel(&said, f)
+	for _, want := range []string{"has 2 calls between the backup and", "also has 1 call from before the backup"} {
+		if !strings.Contains(said.String(), want) {
+			t.Errorf("got %q, want %q", &said, want)
 		}
 	}
 }

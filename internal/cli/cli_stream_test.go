@@ -63,11 +63,6 @@ func TestCLIEveryWaitEnds(t *testing.T) {
 	}
 }
 
-// writerFunc is a stdout that a test looks into.
-type writerFunc func([]byte) (int, error)
-
-func (w writerFunc) Write(b []byte) (int, error) { return w(b) }
-
 // Ctrl-C is how a follow ends: code 0, nothing said. Silence is no fault, even
 // when it lasts longer than the timeout.
 func TestCLIFollowEndsWithItsCaller(t *testing.T) {

@@ -200,19 +200,6 @@ func linesOf(prefix, text string) string {
 	return out
 }
 
-// words splits a command line as a shell does, with single quotes.
-func words(line string) []string {
-	var out []string
-	for i, part := range strings.Split(strings.TrimSpace(line), "'") {
-		if i%2 == 1 {
-			out = append(out, part)
-			continue
-		}
-		out = append(out, strings.Fields(part)...)
-	}
-	return out
-}
-
 // story is a legal history in FLEET and WORK: node-a holds dev, completes a
 // turn and lets go, then node-b holds it.
 func story(t *testing.T) []events.Message {

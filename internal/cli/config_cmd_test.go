@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -82,6 +83,53 @@ func TestConfigCheckWarnsOfMissingSecrets(t *testing.T) {
 		out, code, err := runConfig(t, "check", "--secrets-dir", dir)
 		if code != exit.Fine || strings.Contains(out, "warning: secrets.dir") != warns {
 			t.Errorf("%s: got %d %q %v", dir, code, out, err)
+		}
+	}
+}
+
+// TestConfigCheckReadsFiles: check refuses the tokens, the keys and the certificate that a
+// start would refuse.
+func TestConfigCheckReadsFiles(t *testing.T) {
+	cert, key, _ := selfSigned(t)
+	_, otherKey, _ := selfSigned(t)
+	serverCert, serverKey, _ := selfSigned(t, x509.ExtKeyUsageServerAuth)
+	bothCert, bothKey, _ := selfSigned(t, x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth)
+	clustered := func(cert, key, ca string) []string {
+		return []string{
+			"--node-id", "n1", "--coordination-type", "embedded-kv", "--stream-replicas", "3", "--stream-cluster-name", "acme", "--stream-cluster-listen", "127.0.0.1:6222",
+			"--stream-cluster-routes", "a:6222,b:6222,c:6222", "--stream-tls-cert", cert, "--stream-tls-key", key, "--stream-tls-ca", ca,
+		}
+	}
+	good, bad := fileOf(t, "tokens", "ann:0123456789abcdef\n"), fileOf(t, "tokens", "\nann:secret key\n")
+	endpoint := []string{"--embeddings-url", "https://models.example.com/v1/embeddings", "--embeddings-model", "m", "--embeddings-width", "2"}
+	for _, tc := range []struct {
+		args []string
+		want string // "" for fine
+	}{
+		{[]string{"--api-tokens", good, "--api-tls-cert", cert, "--api-tls-key", key}, ""},
+		{[]string{"--api-tokens", bad}, "api.tokens: " + bad + ":2: "},
+		{[]string{"--api-tokens", bad, "--node-roles", "seats"}, ""},
+		{[]string{"--api-tokens", "absent"}, "api.tokens: absent: no such file or directory"},
+		{[]string{"--api-tls-cert", cert, "--api-tls-key", otherKey}, "api.tls: certificate " + cert + " with key " + otherKey},
+		{append([]string{"--embeddings-key-file", fileOf(t, "key", "secret\n")}, endpoint...), ""},
+		{append([]string{"--embeddings-key-file", bad}, endpoint...), "embeddings.key_file: " + bad + ": write the key alone into the file"},
+		{append([]string{"--embeddings-key-file", "absent"}, endpoint...), "embeddings.key_file: absent: no such file or directory"},
+		{[]string{"--stream-tls-cert", cert, "--stream-tls-key", key, "--stream-tls-ca", cert}, ""},
+		{[]string{"--stream-tls-cert", cert, "--stream-tls-key", otherKey}, "stream.tls: certificate " + cert + " with key " + otherKey},
+		{[]string{"--stream-tls-cert", cert, "--stream-tls-key", key, "--stream-tls-ca", key}, "stream.tls.ca: " + key + " holds no certificate"},
+		{[]string{"--stream-tls-cert", serverCert, "--stream-tls-key", serverKey}, ""},
+		{clustered(cert, key, cert), ""},
+		{clustered(bothCert, bothKey, bothCert), ""},
+		{clustered(serverCert, serverKey, serverCert), "stream.tls.cert: the other servers of the cluster would refuse " + serverCert + ": x509: certificate specifies an incompatible key usage"},
+		{clustered(cert, key, bothCert), "stream.tls.cert: the other servers of the cluster would refuse " + cert},
+	} {
+		_, code, err := runConfig(t, append([]string{"check"}, tc.args...)...)
+		asWanted := err == nil
+		if tc.want != "" {
+			asWanted = err != nil && code == exit.BadConfig && strings.HasPrefix(err.Error(), tc.want)
+		}
+		if !asWanted {
+			t.Errorf("%v: got %d %v, want %q", tc.args, code, err, tc.want)
 		}
 	}
 }

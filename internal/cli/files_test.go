@@ -1,39 +1,35 @@
 package cli
 
 import (
-	"os"
-	"path/filepath"
+	"bytes"
+	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/process/fleettest"
+	"github.com/seat-tenure/tenure/internal/cli/clitest"
 )
 
-// fileOf makes a file with that text, in a folder of its own.
-func fileOf(t *testing.T, name, text string) (path string) {
+var (
+	fileOf      = clitest.File
+	writeFile   = clitest.WriteFile
+	read        = clitest.ReadFile
+	companyFile = clitest.CompanyFile
+	seatLine    = clitest.SeatLine
+	selfSigned  = clitest.SelfSigned
+	words       = clitest.Words
+	chatFlags   = clitest.ChatFlags
+)
+
+type writerFunc = clitest.WriterFunc
+
+// expectRun runs a command, and looks for texts in its output, whatever the blanks.
+func expectRun(t *testing.T, args, stdin string, code int, want ...string) {
 	t.Helper()
-	path = filepath.Join(t.TempDir(), name)
-	writeFile(t, path, text)
-	return path
+	clitest.Expect(t, program().run, args, stdin, code, want...)
 }
 
-// echoFile writes a company of n seats that echo to a file.
-func echoFile(t *testing.T, n int) (path string) {
-	t.Helper()
-	return fileOf(t, "company.yaml", string(fleettest.Echoes(n, "")))
-}
-
-func writeFile(t *testing.T, path, text string) {
-	t.Helper()
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func read(t *testing.T, path string) string {
-	t.Helper()
-	raw, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(raw)
+// runHere runs a command in this process, with nothing on its stdin.
+func runHere(t *testing.T, args ...string) (stdout, stderr string, code int) {
+	var out, errs bytes.Buffer
+	code = Run(t.Context(), args, strings.NewReader(""), &out, &errs)
+	return out.String(), errs.String(), code
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -61,7 +62,7 @@ func TestCase17ProjectionRestarted(t *testing.T) {
 	brokers := natstest.R1(t)
 	store := brokers.Store(0)
 	views, err := badgerstore.Open(t.Context(), t.TempDir(), badgerstore.Options{
-		Fleet: natstest.Prefix, Streams: []events.Stream{events.StreamFleet}, Logger: slogDiscard(),
+		Fleet: natstest.Prefix, Streams: []events.Stream{events.StreamFleet}, Logger: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
 		t.Fatal(err)

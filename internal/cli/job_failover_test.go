@@ -24,7 +24,7 @@ func TestDecisionOutlastsAnElection(t *testing.T) {
 	}))
 	defer node.Close()
 	var out, errs bytes.Buffer
-	code := run(t.Context(), []string{"--addr", node.URL, "job", "approve", "job-1"}, nil, &out, &errs)
+	code := Run(t.Context(), []string{"--addr", node.URL, "job", "approve", "job-1"}, nil, &out, &errs)
 	if code != 0 || int(requests.Load()) != len(responses) || !strings.Contains(out.String(), "accepted") || strings.Count(errs.String(), "retrying") != 2 {
 		t.Errorf("exit %d after %d requests: %s%s", code, requests.Load(), &out, &errs)
 	}

@@ -2,7 +2,7 @@
 //
 // Data goes to stdout and messages to stderr, so that output can be piped; the
 // exit codes are in package exit and never change their meaning. What cannot be seen
-// is written as unknown, never left out. All of the program is behind run,
+// is written as unknown, never left out. All of the program is behind Run,
 // which uses nothing of the process but the streams it is given, the
 // environment and the files that are named.
 //
@@ -35,5 +35,5 @@ func mainCode() int {
 	// and leaves a node running when the reader of its log goes away. Ignored, it
 	// would be ignored in every child as well.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
-	return run(ctx, os.Args[1:], os.Stdin, os.Stdout, os.Stderr)
+	return Run(ctx, os.Args[1:], os.Stdin, os.Stdout, os.Stderr)
 }

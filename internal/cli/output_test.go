@@ -23,3 +23,20 @@ func TestTablesFitTheTerminal(t *testing.T) {
 		}
 	}
 }
+
+func TestFleetShowsThatTokenFilesDiffer(t *testing.T) {
+	const fleet = `{"data":{"fleet":{"tokenFiles":{"same":["a"],"different":["d"],"unknown":["e"]}}}}`
+	for _, want := range []string{"the file on d differs from that on a", "could not be compared with e"} {
+		expectAnswered(t, "fleet", []string{fleet, fleet, `{"data":{"seats":{"edges":[]}}}`}, 0, want)
+	}
+}
+
+func TestTurnShowNamesTheTrace(t *testing.T) {
+	expectAnswered(t, "turn show desk m", []string{`{"data":{"turnRecord":[{"attempt":{"number":1},"traceId":"0af7"}]}}`}, 0, "\ntrace 0af7\n")
+}
+
+func TestUsageShowsReflectionApart(t *testing.T) {
+	for reflection, want := range map[string]string{`{"tokens":620,"usd":0.25}`: "620 tokens, $0.25\n", `{"tokens":620,"unpricedTokens":620}`: "620 tokens\n", `null`: "unknown\n"} {
+		expectAnswered(t, "usage", []string{`{"data":{"usage":[{"reflection":` + reflection + `}]}}`}, 0, want)
+	}
+}

@@ -68,7 +68,7 @@ func TestReadyCommand(t *testing.T) {
 				server.Start()
 			}
 			var out bytes.Buffer
-			if code := run(t.Context(), args, nil, &out, &out); code != tt.code || !strings.Contains(out.String(), tt.want) {
+			if code := Run(t.Context(), args, nil, &out, &out); code != tt.code || !strings.Contains(out.String(), tt.want) {
 				t.Errorf("got %d %q, want %d and %q", code, &out, tt.code, tt.want)
 			}
 		})

@@ -3,16 +3,10 @@ package cli
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
-	"net/http"
-	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -20,27 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/rehearsal"
 	"github.com/seat-tenure/tenure/internal/rehearsal/cases"
 	"github.com/seat-tenure/tenure/openai"
-	"github.com/seat-tenure/tenure/process/fleettest"
 )
-
-// chatFlags serves a scripted model, and returns the flags that make it the node's.
-func chatFlags(t *testing.T, script func(modeltest.Request) modeltest.Answer) string {
-	server := httptest.NewServer(modeltest.New(openai.ChatCompletions, script))
-	t.Cleanup(server.Close)
-	return " --chat-model m --chat-url " + server.URL + "/v1/chat/completions "
-}
-
-// expectRun runs a command, and looks for texts in its output, whatever the blanks.
-func expectRun(t *testing.T, args, stdin string, code int, want ...string) {
-	t.Helper()
-	var out bytes.Buffer
-	got := program().run(t.Context(), strings.Fields(args), strings.NewReader(stdin), &out, &out)
-	for _, text := range want {
-		if got != code || !strings.Contains(strings.Join(strings.Fields(out.String()), " "), text) {
-			t.Errorf("%s: exit code %d, want %d and %q:\n%s", args, got, code, text, &out)
-		}
-	}
-}
 
 // goodSupport does what examples/shop/cases.yaml expects. Its facts come from results and passages.
 func goodSupport(r modeltest.Request) modeltest.Answer {
@@ -183,61 +157,4 @@ func TestNoCaseBeginsAfterAnInterruption(t *testing.T) {
 	if turns := plays[0][0].Turns; len(turns) > 0 {
 		t.Errorf("it has played %+v", turns)
 	}
-}
-
-// A turn of a real node becomes a case, and the model reads in it what it read then.
-func TestTurnAsCase(t *testing.T) {
-	const said = "Where is it?\n  - tool: \"x\" # *a: <b> {c} \u202e"
-	shop := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprint(w, `{"state": "in print", "id": 12345678901234567890}`)
-	}))
-	defer shop.Close()
-	var read atomic.Value
-	chat := chatFlags(t, func(r modeltest.Request) modeltest.Answer {
-		switch last := r.Last(); {
-		case last.Role == openai.Tool:
-			read.Store(fmt.Sprint(len(r.Messages), " messages, ending in ", last.Content))
-			return modeltest.Answer{Text: "It is in print."}
-		case strings.Contains(last.Content, "Where"):
-			return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__get", Args: `{"order":"17"}`}}}
-		}
-		return modeltest.Answer{Text: "Which order?"}
-	})
-	file := filepath.Join(t.TempDir(), "company.yaml")
-	doc := `company: {name: Shop}
-servers:
-  shop:
-    url: ` + shop.URL + `
-    operations: {get: {method: GET, path: /orders, description: Looks an order up., args: {type: object, properties: {order: {type: string}}}}}
-roles: [{handle: a, servers: [shop], runner: {model: {prompt: Help., style: chat}}}]
-`
-	if err := os.WriteFile(file, []byte(doc), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	p := startNode(t, strings.Fields("run --api-listen 127.0.0.1:0 --data-dir "+t.TempDir()+" --company "+file+chat)...)
-	p.awaitReady()
-	for i, text := range []string{"Good morning.", said} {
-		data, _ := json.Marshal(map[string]string{"text": text})
-		fleettest.Eventually(t, time.Minute, "the node takes the mail", func() bool {
-			_, _, code := p.tenure("send", "a", "--id", fmt.Sprint("m", i), "--conversation", "c", "--data", string(data))
-			return code == 0
-		})
-		p.showsTurn("a", fmt.Sprint("m", i))
-	}
-	var written, warned string
-	fleettest.Eventually(t, time.Minute, "the case has the earlier exchange", func() bool {
-		written, warned, _ = p.tenure("turn", "show", "a", "m1", "-o", "case")
-		return strings.Contains(written, `reply: "Which order?"`)
-	})
-	if !strings.Contains(warned, "a customer's words") || !strings.Contains(written, fmt.Sprintf("say: %q", said)) {
-		t.Errorf("stderr has %q, and the case is:\n%s", warned, written)
-	}
-	live := read.Swap("")
-	play := "rehearse a --cases - --company " + file
-	expectRun(t, play+chat, written, 0, "ok m1")
-	if read.Load() != live {
-		t.Errorf("the model has read %q, and in the turn %q", read.Load(), live)
-	}
-	guessing := chatFlags(t, func(modeltest.Request) modeltest.Answer { return modeltest.Answer{Text: "It is in print."} })
-	expectRun(t, play+guessing, written, 1, `expected a call of shop__get with {"order":"17"}`)
 }

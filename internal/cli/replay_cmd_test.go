@@ -25,7 +25,7 @@ func TestReplay(t *testing.T) {
 	var said bytes.Buffer
 	ended := make(chan int, 1)
 	go func() {
-		ended <- run(ctx, []string{"replay", "../../testdata/histories/killed-node.jsonl"}, strings.NewReader(""), printed, &said)
+		ended <- Run(ctx, []string{"replay", "../../testdata/histories/killed-node.jsonl"}, strings.NewReader(""), printed, &said)
 		_ = printed.Close()
 	}()
 	address, err := bufio.NewReader(out).ReadString('\n')
@@ -47,7 +47,7 @@ func TestReplay(t *testing.T) {
 		t.Errorf("signing in with %s: %s", address, signedIn.Status)
 	}
 	var fleet, problems bytes.Buffer
-	if code := run(t.Context(), []string{"fleet", "--addr", addr}, strings.NewReader(""), &fleet, &problems); code != exit.Fine || !strings.Contains(fleet.String(), "5 of 5 held") {
+	if code := Run(t.Context(), []string{"fleet", "--addr", addr}, strings.NewReader(""), &fleet, &problems); code != exit.Fine || !strings.Contains(fleet.String(), "5 of 5 held") {
 		t.Errorf("tenure fleet: exit code %d\n%s%s", code, &fleet, &problems)
 	}
 	interrupt()
@@ -69,7 +69,7 @@ func TestReplayOfAPipe(t *testing.T) {
 	written := make(chan error, 1)
 	go func() { written <- os.WriteFile(pipe, history, 0o600) }()
 	var out, said bytes.Buffer
-	code := run(t.Context(), []string{"seat", "who", "writer", "--at", "60", "--file", pipe}, strings.NewReader(""), &out, &said)
+	code := Run(t.Context(), []string{"seat", "who", "writer", "--at", "60", "--file", pipe}, strings.NewReader(""), &out, &said)
 	if code != exit.Fine || !strings.Contains(out.String(), "node-3") {
 		t.Errorf("exit code %d: %s%s", code, &out, &said)
 	}

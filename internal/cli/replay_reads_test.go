@@ -62,7 +62,7 @@ func replayOf(t *testing.T, file string) func(line string) (code int, stdout, st
 	out, printed := io.Pipe()
 	ended := make(chan int, 1)
 	go func() {
-		ended <- run(ctx, []string{"replay", file}, strings.NewReader(""), printed, io.Discard)
+		ended <- Run(ctx, []string{"replay", file}, strings.NewReader(""), printed, io.Discard)
 		_ = printed.Close()
 	}()
 	t.Cleanup(func() { interrupt(); <-ended })
@@ -73,7 +73,7 @@ func replayOf(t *testing.T, file string) func(line string) (code int, stdout, st
 	addr, _, _ := strings.Cut(address, "/#")
 	return func(line string) (int, string, string) {
 		var stdout, stderr bytes.Buffer
-		code := run(t.Context(), append(strings.Fields(line), "--addr", addr), strings.NewReader(""), &stdout, &stderr)
+		code := Run(t.Context(), append(strings.Fields(line), "--addr", addr), strings.NewReader(""), &stdout, &stderr)
 		return code, stdout.String(), stderr.String()
 	}
 }

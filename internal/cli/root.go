@@ -41,8 +41,8 @@ type cli struct {
 	terminal func() bool
 }
 
-// run is the whole program: it returns the exit code.
-func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+// Run is the whole program: it returns the exit code.
+func Run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	c := &cli{now: time.Now, newID: uuid.NewString}
 	return c.run(ctx, args, stdin, stdout, stderr)
 }

@@ -58,7 +58,7 @@ func TestExplanationShowsTextsAsText(t *testing.T) {
 func TestTurnExplainFromAFile(t *testing.T) {
 	tenure := func(args ...string) (int, string) {
 		var out bytes.Buffer
-		code := run(t.Context(), append([]string{"turn", "explain", "--file", "../../testdata/histories/killed-node.jsonl"}, args...), strings.NewReader(""), &out, &out)
+		code := Run(t.Context(), append([]string{"turn", "explain", "--file", "../../testdata/histories/killed-node.jsonl"}, args...), strings.NewReader(""), &out, &out)
 		return code, out.String()
 	}
 	code, out := tenure("lead", "56bf9904-b387-4165-826b-6047fe50350b")

@@ -34,7 +34,7 @@ var shell = []string{
 	"openai", "internal/model/modelproxy", "internal/budget/meter", "internal/support/retry",
 	"clock", "lines", "watchdog", "commands", "broker", "badgerstore", "handoff", "seat", "child", "gateway", "secret", "tool", "servers", "turn", "transcript", "memory", "duty",
 	"graph", "web", "roster", "operate", "process", "replay", "cmd", "internal/cli", "bench", "sim", "internal/check/robust",
-	"internal/check/launcher", "internal/check/poll", "internal/check/retest", "internal/check/trialsite",
+	"internal/check/e2e", "internal/check/launcher", "internal/check/poll", "internal/check/retest", "internal/check/trialsite",
 	"internal/work/live", "internal/work/intake",
 	"internal/api/chatapi", "internal/api/mcpapi",
 	"internal/agent/mcpclient", "internal/support/oauth", "internal/support/tracing", "internal/model/provider",

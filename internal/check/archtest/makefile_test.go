@@ -36,9 +36,10 @@ func TestMakeSelectsEveryTest(t *testing.T) {
 		"test":      {[]string{"./...", "-short"}, []string{"-run", "-skip", "-race"}},
 		"test-race": {[]string{"./sim", "./watchdog", "-race"}, []string{"-run", "-skip", "-short"}},
 		"cases":     {[]string{"./...", "TENURE_CASES=full"}, []string{"-run", "-skip", "-short"}},
+		"e2e":       {[]string{"./internal/check/e2e"}, []string{"-run", "-skip", "-short"}},
 		"race-core": {[]string{"./process", "./turn", "./internal/job/jobhost", "-race"}, []string{"-run", "-skip"}},
 		"ci":        {[]string{"ci-lint", "test", "sim-budget", "compat-newest", "shop", "race-core"}, nil},
-		"ci-full":   {[]string{"test", "race-core", "race-rest", "test-slow", "sim-new", "compat", "web-test"}, nil},
+		"ci-full":   {[]string{"test", "race-core", "race-rest", "e2e", "test-slow", "sim-fixed", "sim-new", "compat", "web-test"}, nil},
 	} {
 		words := recipe(t, target)
 		for _, word := range c.has {

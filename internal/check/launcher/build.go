@@ -16,6 +16,7 @@ func Source(ctx context.Context) (string, error) {
 }
 
 // Build builds the program into dir, with further flags of go build, and returns its path.
+// It leaves out the information for debuggers, which takes long to link. Stacks and profiles do not need it.
 func Build(ctx context.Context, dir string, flags ...string) (program string, err error) {
 	source, err := Source(ctx)
 	if err != nil {
@@ -25,7 +26,7 @@ func Build(ctx context.Context, dir string, flags ...string) (program string, er
 	if err != nil {
 		return "", err
 	}
-	cmd := exec.CommandContext(ctx, "go", slices.Concat([]string{"build", "-buildvcs=false", "-o", program}, flags, []string{"./cmd/tenure"})...)
+	cmd := exec.CommandContext(ctx, "go", slices.Concat([]string{"build", "-buildvcs=false", "-ldflags=-w", "-o", program}, flags, []string{"./cmd/tenure"})...)
 	cmd.Dir = source
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off") // shares what `make build` compiled
 	_, err = Output(cmd)

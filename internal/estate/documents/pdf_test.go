@@ -5,6 +5,7 @@ import (
 	"compress/zlib"
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -326,11 +327,27 @@ func pdfFolder(tb testing.TB) func(testing.TB, []byte) documents.Document {
 	}
 }
 
+// quickPDFCases are the short form of pdfCases: one or two for each kind of thing that the reader looks at.
+var quickPDFCases = []string{
+	"raised cents", "divided word", "turned left", "Hebrew", "columns", "prices", "empty cell", "table by columns",
+	"filled field", "screenshot", "struck out", "invisible", "black box", "white minus", "white on blue", "layer",
+}
+
 func TestAPDFIsReadAsItIsSeenOrReported(t *testing.T) {
 	documents.InterpretFor(t, time.Hour)
 	read := pdfFolder(t)
 
-	for name, c := range pdfCases {
+	names := slices.Sorted(maps.Keys(pdfCases))
+	if testing.Short() {
+		names = quickPDFCases
+	}
+
+	for _, name := range names {
+		c, ok := pdfCases[name]
+		if !ok {
+			t.Fatalf("there is no case %q", name)
+		}
+
 		got := read(t, c.bytes())
 		if len(got.Pages) != 1 || c.text != "" && got.Pages[0].Text != c.text+"\n" {
 			t.Errorf("%s: got %+v and %v, want %q", name, got.Pages, got.Err, c.text)
