@@ -94,9 +94,10 @@ func rentalModel(r modeltest.Request) modeltest.Answer {
 	return modeltest.Answer{Calls: []modeltest.Call{call}}
 }
 
+// inRental runs a test in a bubble, and must not run beside other tests. Closing any httptest server cancels the dials of
+// http.DefaultTransport, and the process dies if one of them belongs to another test's bubble.
 func inRental(t *testing.T, test func(*rental)) {
 	t.Helper()
-	t.Parallel()
 
 	r := &rental{secrets: t.TempDir()}
 	services := map[string]http.Handler{"model": modeltest.New(openai.API("openai-chat"), rentalModel), "mcp": mcptest.New(t, nil)}

@@ -25,8 +25,6 @@ func answering(service string, status int) func(*rental, bool) {
 }
 
 func TestEachBrokenDependencyRaisesAnAlarm(t *testing.T) {
-	t.Parallel()
-
 	for name, c := range map[string]struct {
 		set            func(r *rental, broken bool)
 		tool, id, text string
@@ -85,8 +83,6 @@ func TestEachBrokenDependencyRaisesAnAlarm(t *testing.T) {
 }
 
 func TestRepliesThatFailOverSMTPRaiseAnAlarm(t *testing.T) {
-	t.Parallel()
-
 	for name, c := range map[string]struct {
 		port      string
 		faults    emailtest.Faults
@@ -170,8 +166,6 @@ func TestAnAlarmOutlastsItsNode(t *testing.T) {
 }
 
 func TestAnApproverHearsOfHerFailedCall(t *testing.T) {
-	t.Parallel()
-
 	for status, text := range map[int]string{409: "maren approved has failed", 500: "not known whether the call of velo__waive"} {
 		t.Run(http.StatusText(status), func(t *testing.T) {
 			inRental(t, func(r *rental) {
