@@ -1,15 +1,16 @@
 # In a checkout, with docker or podman; docs/howto/containers.md says how to run the image:
 #
 #   docker build -f Containerfile -t tenure .
-FROM docker.io/library/golang:1.26-bookworm AS build
-# An image with an older patch release fetches the one that go.mod names.
-ENV CGO_ENABLED=0 GOTOOLCHAIN=auto
+
+# `make dist` builds with this Go too: tools/toolchain reads its version from the next line.
+FROM docker.io/library/golang:1.26.12-bookworm AS build
+ENV CGO_ENABLED=0 GOTOOLCHAIN=local
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
 ARG VERSION=unversioned
-RUN go build -buildvcs=false -trimpath -ldflags "-X main.version=$VERSION" -o /tenure ./cmd/tenure
+RUN go build -buildvcs=false -trimpath -ldflags "-s -w -X main.version=$VERSION" -o /tenure ./cmd/tenure
 
 FROM docker.io/library/debian:bookworm-slim
 RUN apt-get update \
