@@ -8,6 +8,9 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/vektah/gqlparser/v2"
+	"github.com/vektah/gqlparser/v2/ast"
+
 	"github.com/seat-tenure/tenure/events"
 )
 
@@ -116,6 +119,39 @@ func TestMovedInternalTypeIsNoBreak(t *testing.T) {
 func TestSchemaCopy(t *testing.T) {
 	eachRelease(t, func(t *testing.T, release build) {
 		must(t, root, "cmp", "testdata/schema/"+string(release)+".graphql", release.dir()+"/schema.graphql")
+	})
+}
+
+// schemaNames lists the types of a GraphQL schema, with their fields, arguments and values.
+func schemaNames(t *testing.T, file string) (names []string) {
+	t.Helper()
+	schema, err := gqlparser.LoadSchema(&ast.Source{Name: file, Input: readFile(t, file)})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for _, definition := range schema.Types {
+		names = append(names, definition.Name)
+		for _, value := range definition.EnumValues {
+			names = append(names, definition.Name+"."+value.Name)
+		}
+		for _, field := range definition.Fields {
+			names = append(names, definition.Name+"."+field.Name)
+			for _, argument := range field.Arguments {
+				names = append(names, definition.Name+"."+field.Name+"("+argument.Name+":)")
+			}
+		}
+	}
+
+	return names
+}
+
+// TestGoAPI misses a field that only a resolver answers. TestSchemaOnlyGrows in package graph also checks types and defaults.
+func TestSchemaKeepsItsNames(t *testing.T) {
+	eachRelease(t, func(t *testing.T, release build) {
+		for _, gone := range missing(schemaNames(t, release.dir()+"/schema.graphql"), schemaNames(t, root+"/schema.graphql")) {
+			t.Errorf("gone from the GraphQL schema: %s", gone)
+		}
 	})
 }
 

@@ -39,20 +39,22 @@ func TestBackupOfTheSecondRelease(t *testing.T) {
 
 // backUpAndRestore has the node's release back up its running fleet. This build restores that on an empty disk, starts,
 // and writes a backup that the release can read.
-func (n *node) backUpAndRestore() {
+func (n *node) backUpAndRestore(restoreFlags ...string) {
 	release := n.build
 	n.do("backup create --file backup")
 	n.stop(syscall.SIGTERM)
 	if err := os.RemoveAll(filepath.Join(n.dir, "n.data")); err != nil {
 		n.t.Fatal(err)
 	}
-	must(n.t, n.dir, current.program(), "backup", "restore", "--data-dir", "n.data", "--file", "backup", "--reason", "test")
+
+	restore := []string{current.program(), "backup", "restore", "--data-dir", "n.data", "--file", "backup", "--reason", "test"}
+	must(n.t, n.dir, append(restore, restoreFlags...)...)
 	n.start(current).ready().do("backup create --file restored")
 	must(n.t, n.dir, release.program(), "backup", "verify", "--file", "restored")
 }
 
 func TestBackupOfLaterReleases(t *testing.T) {
-	eachOf(t, []build{third, fourth, fifth}, func(t *testing.T, release build) {
+	eachUpgrade(t, []build{third, fourth, fifth, sixth}, func(t *testing.T, release build) {
 		n := newSite(t, companies[release]).node("n").start(release).ready()
 		n.storeOffice("saved")
 		n.storeMail()

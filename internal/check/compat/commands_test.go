@@ -101,7 +101,6 @@ func missing(before, after []string) []string {
 	return slices.Compact(gone)
 }
 
-// The flags of `run` are the keys of the node file, so this guards those, too.
 func TestCommandsAndFlags(t *testing.T) {
 	eachRelease(t, func(t *testing.T, release build) {
 		released := surface(helps(t, release))
@@ -110,6 +109,23 @@ func TestCommandsAndFlags(t *testing.T) {
 		}
 		for _, gone := range missing(released, surface(helps(t, current))) {
 			t.Errorf("gone or changed: tenure %s", gone)
+		}
+	})
+}
+
+// The flags of `run` do not guard these, because archive.key_file and archive.key.file would have the same flag.
+func TestNodeFileKeys(t *testing.T) {
+	eachRelease(t, func(t *testing.T, release build) {
+		keysOf := func(b build) []string {
+			return jsonKeys(must(t, t.TempDir(), b.program(), "config", "print", "-o", "json"))
+		}
+
+		released := keysOf(release)
+		if !slices.Contains(released, ".api.listen") {
+			t.Fatalf("the configuration was not understood: %q", released)
+		}
+		for _, gone := range missing(released, keysOf(current)) {
+			t.Errorf("gone from the node file: %s", gone)
 		}
 	})
 }
@@ -252,17 +268,21 @@ sender ls
 sender show chat:spam
 sender unblock chat:spam`
 
+// sixthCalls has the command that the sixth release added.
+const sixthCalls = `fleet seen none -> alarm`
+
 var releasedCalls = map[build]string{
 	second: secondCalls,
 	third:  secondCalls + "\n" + thirdCalls,
 	fourth: secondCalls + "\n" + thirdCalls + "\n" + fourthCalls,
 	fifth:  secondCalls + "\n" + thirdCalls + "\n" + fourthCalls + "\n" + fifthCalls,
+	sixth:  secondCalls + "\n" + thirdCalls + "\n" + fourthCalls + "\n" + fifthCalls + "\n" + sixthCalls,
 }
 
 // uncalled are the released commands that send no GraphQL.
 var uncalled = []string{
 	"backup restore", "company schema", "config check", "config print", "dev", "event export", "event tail", "init", "mcp", "open",
-	"company import-openapi", "provider check", "ready", "replay", "run", "slack manifest", "version",
+	"archive keygen", "company import-openapi", "provider check", "ready", "replay", "run", "slack manifest", "version",
 }
 
 // startForCalls starts a node of the release. From level 4 on, it stores what fifthCalls ask about, and returns its ids.
@@ -288,7 +308,7 @@ providers: {local: {api: openai-chat, url: "%s/v1/chat/completions"}}
 
 // Released commands work with the program and the node of either build, and keep their JSON keys.
 func TestReleasedCommandsAcrossBuilds(t *testing.T) {
-	eachRelease(t, func(t *testing.T, release build) {
+	eachUpgrade(t, promised, func(t *testing.T, release build) {
 		for command, help := range helps(t, release) {
 			if !subcommands.MatchString(help) && !slices.Contains(uncalled, command) && !strings.Contains("\n"+releasedCalls[release], "\n"+command) {
 				t.Errorf("releasedCalls lacks %s", command)

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 )
 
 // documents returns company files that give many keys, of each level, many kinds of value.
@@ -121,4 +122,56 @@ func TestDocumentsOfEachLevel(t *testing.T) {
 			}
 		}
 	})
+}
+
+// levelFiveKeys has every key that level 5 declares, also those that no example or page of its release uses.
+const levelFiveKeys = `company: {name: Acme}
+archive: {keep: {shop__order: [id]}}
+providers: {p: {api: anthropic, url: "https://model.example/v1", key: model-key}}
+servers:
+  shop:
+    url: https://shop.example/api
+    oauth: {token_url: "https://shop.example/token", client_id: a, client_secret: "${secret:shop}", params: {audience: shop}}
+    operations:
+      order:
+        method: POST
+        path: /orders
+        description: Orders a poster.
+        args: {type: object, properties: {id: {type: string}}}
+        names: {id: "order[id]"}
+roles:
+  - {handle: desk, servers: [shop], secrets: {shop: shop}, runner: {service: {url: "wss://desk.example", headers: {A: b}}}}
+  - handle: writer
+    price: &price {input: 1, output: 2, long: {above: 200000, input: 2, cached: 1, cache_write: 3, output: 4}}
+    runner: {model: {prompt: p, provider: p, name: a, price: *price, fallback: [{provider: p, name: b, price: *price}]}}
+  - handle: dev
+    runner: {sandbox: {}}
+    confine: bwrap
+    network: none
+    sandbox: {command: [x], placement: {node: n}, retries: 1, model_provider: p, models: [a]}
+    repository: {url: "https://git.example/a/b", api: gitea, token: forge, label: agent, poll: 1m, check_rounds: 1, protect: [ci]}
+  - handle: fixer
+    runner: {sandbox: {}}
+    confine: bwrap
+    network: none
+    sandbox: {command: [x], placement: {labels: {pool: build}}}
+    repository: {url: "https://github.com/a/b", app: {id: "7", key: app}, label: agent}
+`
+
+func TestCompanyKeysOfTheSixthRelease(t *testing.T) {
+	needBuilds(t)
+	t.Parallel()
+
+	for _, key := range level.Names(level.Key, level.Five) {
+		if name := key[strings.LastIndex(key, ".")+1:]; !strings.Contains(levelFiveKeys, name+":") {
+			t.Errorf("levelFiveKeys lacks %s", key)
+		}
+	}
+
+	s := site{t, t.TempDir()}
+	for _, b := range []build{sixth, current} {
+		if problem := s.validate(b, levelFiveKeys); problem != valid {
+			t.Errorf("%s refuses the keys of level 5: %s", b, problem)
+		}
+	}
 }

@@ -27,8 +27,9 @@ const (
 )
 
 // companies has a company for each release that uses what the release brought. What the fourth brought needs mail
-// servers, and is in customers_test.go. What the fifth brought is in support_test.go.
-var companies = map[build]string{second: secondCompany, third: thirdCompany, fourth: thirdCompany, fifth: thirdCompany}
+// servers, and is in customers_test.go. What the fifth brought is in support_test.go, and what the sixth
+// brought in workshop_test.go.
+var companies = map[build]string{second: secondCompany, third: thirdCompany, fourth: thirdCompany, fifth: thirdCompany, sixth: thirdCompany}
 
 // storeMail leaves the seat idle paused, with completed, parked and waiting mail.
 func (n *node) storeMail() {
@@ -98,7 +99,7 @@ func TestDataOfTheFirstRelease(t *testing.T) {
 
 // A node is killed in the middle of a turn. This build goes on, hands the data back, and takes it for good.
 func TestDataOfLaterReleases(t *testing.T) {
-	eachRelease(t, func(t *testing.T, release build) {
+	eachUpgrade(t, promised, func(t *testing.T, release build) {
 		n := newSite(t, companies[release]).node("n").start(release).ready()
 		office := levels[release] >= level.Two
 		if office {

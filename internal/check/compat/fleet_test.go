@@ -165,11 +165,9 @@ func TestRollingUpgradeUnderMail(t *testing.T) {
 }
 
 // An old node keeps no seat, whether it sleeps through the upgrade, starts during it, or starts after it.
-func TestOldNodesKeepNoSeat(t *testing.T) { eachRelease(t, oldNodesKeepNoSeat) }
+func TestOldNodesKeepNoSeat(t *testing.T) { eachUpgrade(t, promised, oldNodesKeepNoSeat) }
 
 func oldNodesKeepNoSeat(t *testing.T, release build) {
-	skipOlderIfShort(t, release)
-
 	s := relaySite(t, "")
 	flags := []string{"--stream-type", "external", "--stream-urls", natstest.R1(t).Server(0).NodeURL(),
 		"--coordination-type", "embedded-kv", "--coordination-lease-ttl-seconds", "6"}

@@ -32,9 +32,10 @@ const (
 	third   build = "630c4d3c"
 	fourth  build = "bbfdbda0"
 	fifth   build = "552f964a"
+	sixth   build = "1d0bff9f"
 	current build = "current"
 
-	newestRelease = fifth
+	newestRelease = sixth
 
 	module = "github.com/seat-tenure/tenure"
 	root   = "../../.."
@@ -44,15 +45,26 @@ const (
 )
 
 // levels has the highest feature level of each build.
-var levels = map[build]int{first: level.Base, second: level.Base, third: level.Two, fourth: level.Three, fifth: level.Four, current: level.Max}
+var levels = map[build]int{
+	first: level.Base, second: level.Base, third: level.Two, fourth: level.Three, fifth: level.Four, sixth: level.Five, current: level.Max,
+}
 
 // promised lists the releases whose interfaces are promised to stay.
-var promised = []build{second, third, fourth, fifth}
+var promised = []build{second, third, fourth, fifth, sixth}
 
 // eachRelease runs a parallel subtest for each promised release.
 func eachRelease(t *testing.T, test func(t *testing.T, release build)) {
 	t.Helper()
 	eachOf(t, promised, test)
+}
+
+// eachUpgrade is eachOf for a test that starts nodes. Under -short it runs only for the newest release.
+func eachUpgrade(t *testing.T, releases []build, test func(t *testing.T, release build)) {
+	t.Helper()
+	eachOf(t, releases, func(t *testing.T, release build) {
+		skipOlderIfShort(t, release)
+		test(t, release)
+	})
 }
 
 func eachOf(t *testing.T, releases []build, test func(t *testing.T, release build)) {
@@ -86,11 +98,11 @@ func needBuilds(t *testing.T) {
 	}
 }
 
-// skipOlderIfShort skips a test of a mixed fleet under -short, unless its old nodes run the newest release.
+// skipOlderIfShort skips a test under -short, unless its old nodes run the newest release.
 func skipOlderIfShort(t *testing.T, release build) {
 	t.Helper()
 	if testing.Short() && release != newestRelease {
-		t.Skip("-short mixes this build only with the newest release")
+		t.Skip("-short upgrades only from the newest release")
 	}
 }
 

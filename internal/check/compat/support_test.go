@@ -150,19 +150,20 @@ func (s *support) wantTotalUsedUp() {
 }
 
 // The release and this build take turns on one data directory, and then the level rises.
-func TestSupportOfTheFifthRelease(t *testing.T) {
-	needBuilds(t)
-	t.Parallel()
+func TestSupportOfLaterReleases(t *testing.T) {
+	eachUpgrade(t, []build{fifth, sixth}, takeTurnsWithSupport)
+}
 
+func takeTurnsWithSupport(t *testing.T, release build) {
 	s := newSupport(newSite(t, supportCompany+supportRoles(3)).node("n"))
-	s.start(fifth).ready()
+	s.start(release).ready()
 	s.store("alpha")
 
 	s.stop(syscall.SIGKILL).start(current).ready() // so that this build finds a short lease that was not released
 	s.finish("alpha")
 	s.store("bravo")
 
-	s.stop(syscall.SIGTERM).start(fifth).ready()
+	s.stop(syscall.SIGTERM).start(release).ready()
 	s.finish("bravo")
 	s.store("charlie")
 
@@ -174,12 +175,13 @@ func TestSupportOfTheFifthRelease(t *testing.T) {
 	s.do("audit")
 }
 
-func TestSupportInABackupOfTheFifthRelease(t *testing.T) {
-	needBuilds(t)
-	t.Parallel()
+func TestSupportInABackupOfLaterReleases(t *testing.T) {
+	eachUpgrade(t, []build{fifth, sixth}, restoreSupport)
+}
 
+func restoreSupport(t *testing.T, release build) {
 	s := newSupport(newSite(t, supportCompany+supportRoles(1)).node("n"))
-	s.start(fifth).ready()
+	s.start(release).ready()
 	s.store("saved")
 
 	s.backUpAndRestore()
