@@ -333,7 +333,7 @@ var thirdParty = []thirdPartyRule{
 	{"github.com/segmentio/encoding", []string{"badgerstore"}, nil, "it decodes disposable rows; events and input from outside go through the standard library"},
 	{jsonMirror, []string{"internal/support/plainjson", "openai"}, nil, "it stands in for package json only where a fuzz target compares the two"},
 	{"github.com/99designs/gqlgen", []string{"graph"}, nil, "GraphQL ends at graph/"},
-	{"github.com/vektah/gqlparser", []string{"internal/check", "graph"}, []string{"process", "internal/cli", "internal/check/e2e"}, "GraphQL ends at graph/"},
+	{"github.com/vektah/gqlparser", []string{"internal/check", "graph"}, []string{"process", "internal/cli", "internal/check/e2e", "internal/check/compat"}, "GraphQL ends at graph/"},
 	{"github.com/coder/websocket", []string{"graph", "internal/channel/slack", "internal/agent/service"}, []string{"process"}, "only the API, Slack's Socket Mode and services speak WebSocket"},
 	{"cel.dev/cel-go", []string{"internal/support/expr"}, nil, "the expressions of rules are CEL"},
 	{"github.com/hashicorp/golang-lru/v2", []string{"internal/job/forge", "graph", "internal/channel/webchat", "internal/support/expr", "turn", "openai"}, nil, "recent events, addresses, expressions and schemas are kept in memory"},
