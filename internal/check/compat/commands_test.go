@@ -269,7 +269,7 @@ sender show chat:spam
 sender unblock chat:spam`
 
 // sixthCalls has the command that the sixth release added.
-const sixthCalls = `fleet seen none -> alarm`
+const sixthCalls = `fleet seen none`
 
 var releasedCalls = map[build]string{
 	second: secondCalls,
