@@ -3,6 +3,7 @@ package broker
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"log/slog"
 	"strconv"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill"
 	"github.com/ThreeDotsLabs/watermill/message"
+	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 	"golang.org/x/time/rate"
 
@@ -63,6 +65,30 @@ func (s *Server) Redirect(subject, to string) (restore func(), err error) {
 	}
 	return func() { account.RemoveMapping(subject) }, account.AddMapping(subject, to)
 }
+
+// CopyOf describes this server's own copy of a stream.
+func (s *Server) CopyOf(name string) string {
+	info, err := s.ns.Jsz(&server.JSzOptions{Accounts: true, Streams: true})
+	if err != nil {
+		return err.Error()
+	}
+	for _, account := range info.AccountDetails {
+		for _, stream := range account.Streams {
+			if stream.Name == name {
+				return fmt.Sprintf("%d messages up to %d", stream.State.Msgs, stream.State.LastSeq)
+			}
+		}
+	}
+
+	return "no copy"
+}
+
+// JournalLine is how a journal notes a purge that is made now.
+func JournalLine(filter string, below uint64) string {
+	return "\n" + pastPurge{filter, below, time.Now().UnixNano()}.line()
+}
+
+const JournalSize = journalSize
 
 // MaxSent is how many writes of a stream are on their way at a time, to a single server.
 const MaxSent = maxSent

@@ -46,7 +46,9 @@ type jsObjects struct {
 	stream *jsStream
 }
 
-func (j *JetStream) objects() Objects {
+func (j *JetStream) objects() Objects { return j.bucket() }
+
+func (j *JetStream) bucket() jsObjects {
 	bucket := j.subjects.StreamName("FILES")
 	return jsObjects{bucket, &jsStream{js: j, settings: settings{name: "OBJ_" + bucket, prefix: "$O", token: bucket}}}
 }

@@ -61,6 +61,7 @@ func Open(ctx context.Context, conn *Conn, cfg Config) (*JetStream, error) {
 		conn.Close()
 		return nil, err
 	}
+	j.repeatPurges(ctx)
 	return j, nil
 }
 

@@ -228,7 +228,7 @@ func (s *jsStream) SubjectsAt(ctx context.Context, filter string) (counts map[st
 	}
 }
 
-// Purge implements Stream. It is the only place where a purge is built.
+// Purge implements Stream.
 func (s *jsStream) Purge(ctx context.Context, filter string, below uint64) error {
 	if err := checkPurge(s.settings, filter, below); err != nil {
 		return err
@@ -246,11 +246,7 @@ func (s *jsStream) Purge(ctx context.Context, filter string, below uint64) error
 		}
 	}
 
-	req := struct {
-		Filter string `json:"filter"`
-		Seq    uint64 `json:"seq"`
-	}{filter, below}
-	return s.js.ask(ctx, "STREAM.PURGE."+s.name, req, &struct{}{})
+	return s.askPurge(ctx, purgedJournal, filter, below)
 }
 
 // maxBlockRecords is more than a block of NATS holds of TURNS: a block has at most 8 MiB, and a record over 256 bytes.
@@ -285,21 +281,3 @@ func (s *jsStream) Delete(ctx context.Context, seq uint64) error { return s.remo
 
 // Erase implements Stream.
 func (s *jsStream) Erase(ctx context.Context, seq uint64) error { return s.remove(ctx, seq, false) }
-
-func (s *jsStream) remove(ctx context.Context, seq uint64, leaveBytes bool) error {
-	if seq == 0 {
-		return events.ErrNotFound
-	}
-	req := struct {
-		Seq     uint64 `json:"seq"`
-		NoErase bool   `json:"no_erase"`
-	}{seq, leaveBytes}
-	err := s.js.ask(ctx, "STREAM.MSG.DELETE."+s.name, req, &struct{}{})
-	if refused := (*RefusedError)(nil); errors.As(err, &refused) && refused.Code == codeDeleteFailed {
-		// One code for "not permitted" and "not there".
-		if _, gone := s.Get(ctx, seq); errors.Is(gone, events.ErrNotFound) && !s.noDel {
-			return events.ErrNotFound
-		}
-	}
-	return err
-}
