@@ -92,6 +92,11 @@ type SettleMail struct {
 	Interrupted, Cut bool
 	// Undelivered makes Why the newest failure even if no attempt runs. Nak is empty if the reply's mail is settled.
 	Undelivered bool
+
+	// Counted replaces the cursor's Unread and Gone with these. It makes an event even if they are the same.
+	Counted bool
+	Unread  []uint64
+	Gone    uint64
 }
 
 // HoldMail keeps messages for later, without an attempt, behind a run of the seat
@@ -268,8 +273,12 @@ func settled(s events.CursorSnapshot, seqs []uint64, done bool) events.CursorSna
 // decideSettle settles what the command names. ahead: the log does not know yet all that is settled.
 func decideSettle(body events.CursorBody, cmd SettleMail, ahead bool, limit int) ([]events.Event, error) {
 	read, open, before := body.Read, len(body.Open), body.Open
+	if cmd.Counted {
+		body.Unread, body.Gone = cmd.Unread, cmd.Gone
+	}
+
 	body = see(body, cmd.Seen, cmd.Ack)
-	changed := ahead || body.Read != read || cmd.Undelivered
+	changed := ahead || body.Read != read || cmd.Undelivered || cmd.Counted
 	body.CursorSnapshot = settled(body.CursorSnapshot, cmd.Ack, cmd.Done)
 	var failed []uint64
 	for _, seq := range slices.Compact(slices.Sorted(slices.Values(cmd.Nak))) {
@@ -345,6 +354,13 @@ func see(body events.CursorBody, seen, chosen []uint64) events.CursorBody {
 			body.Open = append(body.Open, events.OpenMail{Seq: seq})
 		}
 	}
+
+	passed, _ := slices.BinarySearch(body.Unread, body.Read+1)
+	body.Unread = body.Unread[passed:]
+	if len(body.Unread) == 0 {
+		body.Unread = nil
+	}
+
 	return body
 }
 

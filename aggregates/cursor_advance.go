@@ -117,6 +117,8 @@ func (a *advance) apply(step CursorCommand) error {
 		}
 	}
 	a.Tried, a.Failed, a.changed = after.Tried, after.Failed, true
+	a.Unread, a.Gone = after.Unread, after.Gone
+
 	return nil
 }
 

@@ -27,6 +27,8 @@ func decideRetire(body events.CursorBody, cmd RetireMail) ([]events.Event, error
 	if body.Epoch > cmd.Epoch || body.Epoch == cmd.Epoch && body.Owner != cmd.Owner {
 		return nil, &FencedError{body.Handle, cmd.Epoch, body.Epoch, body.Owner}
 	}
+
+	body.Unread, body.Gone = nil, 0 // a mark cannot cover mail that the log has lost, and a returning seat must not wait for it
 	if cmd.Anew {
 		body.Epoch, body.Owner, body.Mail, body.Read = cmd.Epoch, cmd.Owner, cmd.Mail, cmd.Mark
 		body.Open, body.Tried, body.Failed = nil, nil, events.FailedAttempt{}

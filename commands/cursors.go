@@ -91,6 +91,11 @@ type Settlement struct {
 	Seen []uint64 // read on the way to those, and still open
 
 	Interrupted, Cut, Undelivered bool // see aggregates.SettleMail
+
+	// These store the holder's count; see aggregates.SettleMail.
+	Counted bool
+	Unread  []uint64
+	Gone    uint64
 }
 
 // Settle records how messages ended, and those that the cursor settled ahead of the log.
@@ -100,6 +105,7 @@ func (c *Cursors) Settle(ctx context.Context, m *Mailbox, e Settlement) (err err
 		Epoch: m.Tenure.Epoch, Owner: m.Tenure.Owner,
 		Ack: e.Ack, Done: e.Done, Nak: e.Nak, Free: e.Free, Seen: e.Seen, Why: e.Why, At: time.Now().UTC(),
 		Interrupted: e.Interrupted, Cut: e.Cut, Undelivered: e.Undelivered,
+		Counted: e.Counted, Unread: e.Unread, Gone: e.Gone,
 	}
 	if m.isShared() {
 		return c.share(ctx, m, &change{step: cmd}, e.Ack, e.Seen)

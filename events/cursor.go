@@ -39,6 +39,12 @@ type CursorSnapshot struct {
 	// Foreign lists where foreign messages in CURSOR had replaced this cursor, the
 	// newest last: nothing else shows them once the cursor is written again.
 	Foreign []uint64 `json:"foreign,omitempty"`
+
+	// Unread has positions behind Read at which a holder knew of mail, ascending. There may be more mail. It is stored as
+	// CursorBody.UnreadGaps. It needs feature level 6, and so does Gone (ADR 0137).
+	Unread []uint64 `json:"-"`
+	// Gone is the first position of unsettled mail that the log has lost; 0 for none.
+	Gone uint64 `json:"gone,omitempty"`
 }
 
 // OpenMail is a message that was seen and is not settled.
@@ -128,6 +134,8 @@ type CursorBody struct {
 	// Grouped has Open stored as Groups, which needs feature level 3. Groups is nil outside the codec.
 	Grouped bool        `json:"-"`
 	Groups  []OpenGroup `json:"open_groups,omitempty"`
+	// UnreadGaps has the distance of each position in Unread from the one before, or from Read. It is nil outside the codec.
+	UnreadGaps []uint64 `json:"unread_gaps,omitempty"`
 	Kept
 }
 
@@ -151,5 +159,14 @@ func (b CursorBody) ordered() error {
 		}
 		last = o.Seq
 	}
+
+	last = b.Read
+	for _, seq := range b.Unread {
+		if seq <= last {
+			return fmt.Errorf("unread_gaps: sequence %d is out of order or not beyond read %d", seq, b.Read)
+		}
+		last = seq
+	}
+
 	return nil
 }

@@ -27,6 +27,14 @@ func stored(e CursorEvent) Event {
 	if b.Groups = nil; b.Grouped || len(b.Open) > maxListed {
 		b.Open, b.Groups = nil, group(b.Open)
 	}
+
+	b.UnreadGaps = nil
+	last := b.Read
+	for _, seq := range b.Unread {
+		b.UnreadGaps = append(b.UnreadGaps, seq-last)
+		last = seq
+	}
+
 	return copied.Elem().Interface().(Event)
 }
 
@@ -45,7 +53,7 @@ func group(open []OpenMail) (groups []OpenGroup) {
 	return groups
 }
 
-// ungroup lists the open mail of a body that was just decoded. Its order is validated afterwards.
+// ungroup lists the open and the unread mail of a body that was just decoded. Its order is validated afterwards.
 func (b *CursorBody) ungroup() error {
 	if len(b.Groups) > 0 && len(b.Open) > 0 {
 		return errors.New("it has both open and open_groups")
@@ -64,5 +72,13 @@ func (b *CursorBody) ungroup() error {
 		slices.SortFunc(b.Open, func(x, y OpenMail) int { return cmp.Compare(x.Seq, y.Seq) })
 	}
 	b.Groups = nil
+
+	last := b.Read
+	for _, gap := range b.UnreadGaps {
+		last += gap
+		b.Unread = append(b.Unread, last)
+	}
+	b.UnreadGaps = nil
+
 	return nil
 }
