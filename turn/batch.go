@@ -91,6 +91,10 @@ func (b *mailbox) unread(ctx context.Context) (events.Message, error) {
 	if err == nil {
 		b.head = &msg
 	}
+	if errors.Is(err, errSkipped) { // the count searches for that mail, and makes the loop read again
+		b.caught = true
+		return events.Message{}, errNothing
+	}
 	if errors.Is(err, events.ErrNotFound) {
 		b.caught, b.follows = true, true
 		if b.level.at.IsZero() {
@@ -103,10 +107,12 @@ func (b *mailbox) unread(ctx context.Context) (events.Message, error) {
 
 // after returns the first message behind seq.
 func (b *mailbox) after(ctx context.Context, seq uint64) (events.Message, error) {
-	if msg, told := b.news.after(seq); told {
-		return msg, nil
-	}
-	return b.mail.Next(ctx, b.seat(), b.m.Box, seq+1)
+	return b.readCounted(seq, func() (events.Message, error) {
+		if msg, told := b.news.after(seq); told {
+			return msg, nil
+		}
+		return b.mail.Next(ctx, b.seat(), b.m.Box, seq+1)
+	})
 }
 
 // gather adds to a message what waits with it in its conversation: the open mail that may join it, then unread mail.
@@ -184,7 +190,7 @@ func (b *mailbox) ahead(ctx context.Context, g *gathering, from uint64, most int
 			return nil
 		}
 		msg, err := b.after(ctx, from)
-		if errors.Is(err, events.ErrNotFound) {
+		if errors.Is(err, events.ErrNotFound) || errors.Is(err, errSkipped) {
 			return nil
 		}
 		if err != nil {

@@ -84,7 +84,12 @@ func (b *mailbox) drop(w drop) (mail []events.MailParked, err error) {
 	}
 	msgs := make([]events.Message, len(w.seqs))
 	for i, seq := range w.seqs {
-		if msgs[i], err = b.waiting(w.ctx, seq); err != nil {
+		msgs[i], err = b.waiting(w.ctx, seq)
+		if refusal.Is(err, refusal.UnknownMail) && b.isLost(seq) { // its record in DEAD has no content
+			msgs[i] = events.Message{Stream: events.StreamMail, Seq: seq}
+			continue
+		}
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -122,6 +127,9 @@ func (b *mailbox) unreadBefore(ctx context.Context, seq uint64) ([]uint64, error
 	p := b.progress()
 	for from := p.read + 1; from < seq; {
 		before, err := b.mail.Next(ctx, b.seat(), b.m.Box, from)
+		if errors.Is(err, events.ErrNotFound) && b.isLost(seq) {
+			break
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -133,7 +141,12 @@ func (b *mailbox) unreadBefore(ctx context.Context, seq uint64) ([]uint64, error
 		}
 		from = before.Seq + 1
 	}
-	return seen, nil
+
+	// Counted mail stays open even if the log lacks it now, so that the cursor does not pass over it.
+	b.updateCount()
+	counted := slices.DeleteFunc(slices.Clone(b.count.Between(p.read, seq)), b.notAwaited)
+
+	return append(seen, counted...), nil
 }
 
 // setAside parks one message and settles it. What was not read yet and lies before it stays open.
@@ -159,6 +172,9 @@ func (b *mailbox) setAside(ctx context.Context, msg events.Message, reason strin
 		return p, fmt.Errorf("%w: the mail may now be both set aside and in the inbox: the log did not answer, or another node has the seat now", events.ErrUnknown)
 	}
 	b.noteSettled(1)
+	if b.count.Misses(msg.Seq) {
+		b.found(msg.Seq)
+	}
 	if mail.ID != "" {
 		b.worker.report(ctx, b.m, mail.ID, events.SkipParked, p.Reason)
 	}

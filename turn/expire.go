@@ -18,6 +18,7 @@ func (x *Inboxes) Expire(ctx context.Context, handle string, epoch uint64, seqs 
 // Expire is Inboxes.Expire for a seat that no node runs. The caller has claimed its lease and taken over its inbox.
 func (w *Worker) Expire(ctx context.Context, mail Mail, inbox *commands.Mailbox, seqs []uint64, reason string) error {
 	b := &mailbox{worker: w, mail: mail, m: inbox, node: w.Log}
+	b.inheritCount()
 	if err := b.expire(ctx, seqs, reason); err != nil {
 		return err
 	}

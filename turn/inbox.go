@@ -75,6 +75,7 @@ func (b *inbox) run(ctx context.Context, established <-chan struct{}) {
 		switch a := next(b.state, time.Now()); a.Verb {
 		case doStop:
 			m.drain(ctx)
+			b.main.leaveCount(ctx)
 			return
 		case doWait:
 			b.wait(ctx, a.Until, change)
@@ -99,6 +100,8 @@ func (b *inbox) observe(ctx context.Context, m mode) (change <-chan struct{}) {
 		s.WaitUntil = wait.Until
 	}
 	m.observe(s, now)
+	s.Boxes[slices.Index(b.boxes, b.main)].Count = b.main.countDue(now)
+
 	switch last := len(b.boxes) - 1; {
 	case s.Reflecting: // the mailbox belongs to the reflection's goroutine
 		s.Boxes[last] = boxState{Background: true}
@@ -138,6 +141,8 @@ func (b *inbox) do(ctx context.Context, a action, m mode) {
 		v = box.deliver(ctx)
 	case doTidy:
 		v = box.tidy(ctx)
+	case doCount:
+		v = box.recount(ctx)
 	default:
 		v = m.do(ctx, a.Verb, box)
 	}

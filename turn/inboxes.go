@@ -146,6 +146,7 @@ func (x *Inboxes) heard(b *inbox, w events.Wake) {
 		poke(x.looked)
 		return
 	default:
+		b.main.countWake(w)
 		b.main.hear(w)
 	}
 	poke(b.wake)

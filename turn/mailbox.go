@@ -37,8 +37,8 @@ const (
 	purgeEvery = 32
 	// readAgain is the pause before a log that did not answer is asked again.
 	readAgain = 250 * time.Millisecond
-	// missingFor is how long the log must lack a message that is open before it counts as gone. The broker
-	// says that it has none also if its disk fails, and a leader that was cut off lacks what came since.
+	// missingFor is how long the log must lack a message that is open before a mailbox without a count gives it up.
+	// The broker says that it has none also if its disk fails, and a leader that was cut off lacks what came since.
 	missingFor = time.Hour
 	// swappedFor is how long another stream than MAIL must be there before that is an alarm, for the same reason.
 	swappedFor = 5 * time.Second
@@ -58,6 +58,7 @@ type mailbox struct {
 	news
 	outbox
 	tidiness
+	counting
 	due      map[uint64]time.Time // open messages and when they are tried (again)
 	missing  map[uint64]time.Time // those of them that the log lacks, and since when
 	yielding map[uint64]string    // those that let other conversations go first, with their own
@@ -105,6 +106,8 @@ func (b *mailbox) log() *slog.Logger {
 // only seen, are tried at once; the backoff after a Nak begins anew.
 func (b *mailbox) restart() {
 	b.due, b.missing = map[uint64]time.Time{}, map[uint64]time.Time{}
+	b.inheritCount()
+
 	now := time.Now()
 	for _, o := range b.cursor().Open {
 		b.due[o.Seq] = now
@@ -185,8 +188,7 @@ func (b *mailbox) afterRead(ctx context.Context, err error) disposition {
 // errNothing: no message is due.
 var errNothing = errors.New("nothing to do")
 
-// open reads a message that is due. One that stays missing is settled: then an operator
-// has removed it, or the retirement of the mailbox.
+// open reads a message that is due. One that is missing is settled if it was erased, or if mayTurnUp gives it up.
 func (b *mailbox) open(ctx context.Context, seq uint64) (events.Message, error) {
 	msg, found, err := b.reread(ctx, seq)
 	if err != nil || found {
@@ -204,13 +206,17 @@ func (b *mailbox) open(ctx context.Context, seq uint64) (events.Message, error) 
 	return msg, errNothing
 }
 
-// mayTurnUp notes that the log lacks a message, and reports whether to look for it again.
+// mayTurnUp notes that the log lacks a message, and reports whether to look for it again. A mailbox that
+// counts its mail does so until an operator drops the message.
 func (b *mailbox) mayTurnUp(seq uint64) bool {
 	if _, known := b.missing[seq]; !known {
 		b.missing[seq] = time.Now()
 		b.log().Warn(logMailUnread, "mail_seq", seq, keyErr, events.ErrNotFound)
 	}
-	if lacked := time.Since(b.missing[seq]); lacked < missingFor {
+	if b.counts() {
+		b.count.Miss(seq, time.Now())
+	}
+	if lacked := time.Since(b.missing[seq]); lacked < missingFor || b.counts() {
 		b.due[seq] = time.Now().Add(min(lacked+readAgain, time.Minute)) // other mail goes on
 		return true
 	}

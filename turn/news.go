@@ -21,6 +21,7 @@ type news struct {
 	follows bool            // it has found nothing newer in the log, and heard of all mail since
 	caught  bool            // the last read found nothing newer
 	woken   bool            // by a wake-up, since caught
+	listed  bool            // its count has read to the end of the log, and it has heard of all mail since
 }
 
 // hear takes in that a message was stored. One that is not behind the one before is of
@@ -94,7 +95,10 @@ type level struct {
 func (l level) came(seq uint64) bool { return !l.at.IsZero() && seq > l.read }
 
 // look makes the inbox read the log even if nothing was announced.
-func (n *news) look() { n.follows, n.caught, n.woken = false, false, true }
+func (n *news) look() {
+	n.follows, n.caught, n.woken = false, false, true
+	n.listed = false
+}
 
 // refresh takes in what was announced to a mailbox that has read up to read.
 func (n *news) refresh(read uint64) {

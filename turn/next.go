@@ -41,6 +41,7 @@ type boxState struct {
 	Due     time.Time // of the earliest open mail
 	Post    time.Time // of the earliest reply to deliver
 	Tidy    time.Time // when settled mail is to be purged
+	Count   time.Time // when its mail is to be counted
 	Backoff time.Time // the broker failed, so nothing is tried before
 }
 
@@ -62,6 +63,7 @@ const (
 	doPromote verb = "promote" // put reflection ahead of mail
 	doReflect verb = "reflect"
 	doTidy    verb = "tidy"
+	doCount   verb = "count"
 )
 
 // action is the next thing for a seat's loop to do.
@@ -125,6 +127,8 @@ func (s *scheduler) choose() action {
 	for i, b := range s.Boxes {
 		switch {
 		case s.Shut || s.before(b.Backoff):
+		case s.reached(b.Count): // ahead of turns, because a busy seat has the most to lose
+			return action{Verb: doCount, Box: i}
 		case !b.Background && s.Lanes:
 			if v := s.laned(b); v != doWait {
 				return action{Verb: v, Box: i}

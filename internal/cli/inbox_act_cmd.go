@@ -47,7 +47,8 @@ func (c *cli) inboxDropCommand() *cobra.Command {
 		Long: `Drops parked mail: it is no longer listed or counted as parked, and cannot be replayed.
 With --waiting, drops mail that waits in the inbox, so that no turn runs on it: name the
 positions that "tenure inbox ls" lists, or --all. Mail that a turn works on now is not
-dropped; "tenure seat stop" ends such a turn.
+dropped; "tenure seat stop" ends such a turn. Mail that the event log has lost is given up
+in the same way, by the positions that its alarm names.
 
 The record of dropped mail stays readable until it is 90 days old, with who dropped it
 and why. If one of the positions cannot be dropped, none is.`,

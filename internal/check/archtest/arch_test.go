@@ -15,7 +15,7 @@ const module = "github.com/seat-tenure/tenure"
 // pure are the packages that decide and fold: values in, values out. Whatever
 // they are fed must give the same answer on every machine and for ever, since
 // who holds a seat is recomputed from the log by every reader.
-var pure = []string{"internal/erasure", "internal/work/requester", "internal/support/plainjson", "internal/support/shorten", "internal/support/timing", "internal/work/outcome", "internal/budget/allowance", "internal/work/explain", "internal/support/identity", "internal/work/lane", "internal/estate/records", "internal/budget", "internal/job", "internal/fleet/level", "internal/fleet/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
+var pure = []string{"internal/work/mailcount", "internal/erasure", "internal/work/requester", "internal/support/plainjson", "internal/support/shorten", "internal/support/timing", "internal/work/outcome", "internal/budget/allowance", "internal/work/explain", "internal/support/identity", "internal/work/lane", "internal/estate/records", "internal/budget", "internal/job", "internal/fleet/level", "internal/fleet/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
 
 // shell are the folders that may start goroutines and ask the clock.
 var shell = []string{
@@ -141,7 +141,9 @@ var folders = map[string]folderRule{
 	"internal/work/turnhooks": {nil, "turn imports it, so a hook can name only types from below turn"},
 	"internal/api/apihooks":   {[]string{"internal/api/tokenfiles", "internal/fleet/alarm", "internal/fleet/review", "events"}, "graph imports it, so a hook can name only types from below graph"},
 	"internal/work/lane":      {[]string{"events"}, "which conversation runs next follows from the mail that waits"},
-	"turn": {[]string{"internal/agent/service", "internal/work/turnhooks", "internal/model/chatstyle", "internal/model/toolresult", "internal/support/egress", "internal/job/rules", "internal/agent/session", "internal/agent/acp", "internal/work/attach", "internal/model/provider", "internal/work/lane", "internal/support/tracing", "internal/job", "internal/budget", "internal/budget/meter", "child", "gateway", "openai", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "tool", "broker", "badgerstore"},
+
+	"internal/work/mailcount": {nil, "whether mail is lost follows from positions and times"},
+	"turn": {[]string{"internal/work/mailcount", "internal/agent/service", "internal/work/turnhooks", "internal/model/chatstyle", "internal/model/toolresult", "internal/support/egress", "internal/job/rules", "internal/agent/session", "internal/agent/acp", "internal/work/attach", "internal/model/provider", "internal/work/lane", "internal/support/tracing", "internal/job", "internal/budget", "internal/budget/meter", "child", "gateway", "openai", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "tool", "broker", "badgerstore"},
 		"a turn asks for admission through an interface; it may not reach into the host"},
 	"internal/support/identity": {nil, "who may do what is decided in one place, whichever way they came in"},
 	"internal/work/live":        {[]string{"events", "secret", "internal/fleet/peer"}, "previews pass between nodes, and nothing that is true depends on them"},

@@ -14,7 +14,7 @@ import (
 const ApprovedCall health.Kind = "approved_call"
 
 // Kinds lists the kinds of alarms.
-var Kinds = []health.Kind{health.Provider, health.Server, health.Service, health.Mailbox, health.Channel, health.Secret, health.Disk, health.Repository, ApprovedCall}
+var Kinds = []health.Kind{health.Provider, health.Server, health.Service, health.Mailbox, health.Channel, health.Secret, health.Disk, health.Repository, health.Mail, ApprovedCall}
 
 // An Alarm is what people are shown.
 type Alarm struct {
@@ -80,6 +80,8 @@ func (a Alarm) Text() string {
 		return "connections to its service fail: " + a.Status
 	case health.Mailbox:
 		return "its e-mail cannot be read"
+	case health.Mail:
+		return "the event log has lost its mail at " + a.Status
 	case health.Repository:
 		return strings.TrimSuffix("its repository cannot be used: "+a.Status, ": "+health.Failed)
 	case health.Channel:

@@ -23,6 +23,7 @@ const (
 	Disk     Kind = "disk"
 
 	Repository Kind = "repository" // on whose issues a seat works
+	Mail       Kind = "mail"       // that waits for a seat in the event log; the status lists the positions of lost mail
 )
 
 // Statuses of failures without a status of HTTP.

@@ -8,7 +8,7 @@ import "github.com/seat-tenure/tenure/internal/support/health"
 // Hooks are what the modules of a node add to its turns. They are set before the worker starts, and only read after
 // that. A worker must run without any of them, because a program outside this module leaves them all out.
 type Hooks struct {
-	// Health is told how the calls of servers' tools went.
+	// Health is told how the calls of servers' tools went, and of mail that the event log has lost.
 	Health health.Reporter
 	// ServiceOutage returns why a seat's service cannot be reached, or nil. It does not block.
 	ServiceOutage func(handle string) error
@@ -17,6 +17,8 @@ type Hooks struct {
 	RecordsTraces func() bool
 	// RecordsVersions reports whether it lets a node store what programs report about themselves.
 	RecordsVersions func() bool
+	// CountsMail reports whether it lets a cursor keep the count of unread mail.
+	CountsMail func() bool
 	// Hider returns what removes the node's secrets from such a report, or nil.
 	Hider func() func(string) string
 }
