@@ -256,6 +256,8 @@ func (e *ears) Handle(ctx context.Context, r slog.Record) error {
 		e.heard.mu.Unlock()
 	case "mail_stream_swapped":
 		e.p.w.fault("%s took MAIL for swapped", e.p.Self)
+	case "mail_gone":
+		e.p.calledGone(r)
 	case "completion_ledger_unread":
 		e.p.w.judge.Excuse(sim.Unread, e.with["seat"].String(), e.with["event"].String())
 	case "completion_unwritten", "turn_not_remembered":

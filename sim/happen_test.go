@@ -23,6 +23,8 @@ func (w *world) happen(s sim.Step) {
 		w.stepIn(s)
 	case sim.Archive:
 		w.disturbArchive(s)
+	case sim.Hide:
+		w.hide(s)
 	case sim.Build:
 		w.builds.old[s.Node] = s.How == "old"
 	case sim.Upgrade:

@@ -82,6 +82,10 @@ const (
 	Interrupt   Verb = "interrupt"   // an operator stops one conversation of seat
 	Runs        Verb = "runs"        // nothing happens: seat has to run times turns now; for stories
 
+	// Hide makes MAIL's leader skip a mail of seat for that long: the last but times that its cursor counts as unread. The
+	// seat has to raise mail_gone meanwhile.
+	Hide Verb = "hide"
+
 	Lease Verb = "lease" // a revision gives seat a lease_ttl of for, or without for the fleet's
 
 	Write Verb = "write" // a customer writes times mails to seat, in a conversation; how=guest: its second customer does
@@ -97,7 +101,7 @@ const (
 )
 
 var verbs = []Verb{
-	Unreadable, Concurrency, Cap, Burst, Interrupt, Runs, Lease, Write, Take, Reply, Outage, Erase, Archive,
+	Unreadable, Concurrency, Cap, Burst, Interrupt, Runs, Lease, Write, Take, Reply, Outage, Erase, Archive, Hide,
 	Crash, Stop, Cut, Slow, Lose, Late, Busy, Stale, Behind, Foreign, Wall, Join, Leave, Build, Upgrade, Move,
 	Release, Fence, Pause, Drop, Lull, Cordon, Drain, Remove, Place, Up, Down, Holds, Turns,
 }

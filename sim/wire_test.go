@@ -224,7 +224,14 @@ func (l *lane) Last(ctx context.Context, filter string) (events.Message, error) 
 }
 
 func (l *lane) Next(ctx context.Context, filter string, from uint64) (events.Message, error) {
-	return read(ctx, l, func() (events.Message, error) { return l.to.Next(ctx, filter, from) })
+	return read(ctx, l, func() (events.Message, error) {
+		msg, err := l.to.Next(ctx, filter, from)
+		for err == nil && l.st == events.StreamMail && l.w.p.w.hides(msg.Seq) {
+			msg, err = l.to.Next(ctx, filter, msg.Seq+1)
+		}
+
+		return msg, err
+	})
 }
 
 func (l *lane) LastPerSubject(ctx context.Context, filter string) ([]events.Message, error) {

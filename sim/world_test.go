@@ -65,6 +65,7 @@ type world struct {
 	people        people
 	archiving     archiving
 	erased        sync.Map // has the positions that nodes have erased
+	hidden        sync.Map // has the positions that MAIL's leader skips, and whether a node has called each gone
 	flushes       []func() // each tells the judges what has landed in one stream; set before the first node starts
 
 	mu      sync.Mutex
