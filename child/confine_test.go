@@ -1,6 +1,7 @@
 package child_test
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,7 +18,7 @@ func TestCIKeepsProgramsApart(t *testing.T) {
 		return
 	}
 	const or = "or leave out what needs it, and say why: make ci NO_CONFINE='reason'"
-	if err := child.CanConfine(); err != nil {
+	if err := errors.Join(child.CanConfine(), child.CanIsolateNetwork()); err != nil {
 		t.Errorf("%v; %s", err, or)
 	}
 	if os.Geteuid() != 0 {
