@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/internal/support/durable"
 	"github.com/seat-tenure/tenure/internal/support/platform"
 	"github.com/seat-tenure/tenure/plain"
 )
@@ -114,19 +115,5 @@ func dataDirID(path string) (string, error) {
 	return id, WriteWhole(path, []byte(id+"\n"))
 }
 
-// WriteWhole writes a file aside and renames it, so that a crash leaves all or none. After a power cut a file that was
-// renamed before its content was on the disk would be empty.
-func WriteWhole(path string, content []byte) error {
-	file, err := os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = file.Write(content)
-	if err == nil {
-		err = file.Sync()
-	}
-	if err := errors.Join(err, file.Close()); err != nil {
-		return err
-	}
-	return os.Rename(path+".new", path)
-}
+// WriteWhole writes a file so that a crash or a power cut leaves all of it or none.
+func WriteWhole(path string, content []byte) error { return durable.WriteFile(path, content) }

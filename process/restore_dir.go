@@ -11,6 +11,7 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/internal/backup"
+	"github.com/seat-tenure/tenure/internal/support/durable"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/refusal"
@@ -74,7 +75,7 @@ func (m *machine) beginRestore(ctx context.Context) error {
 	if err := os.WriteFile(m.inDataDir(restoringFile), nil, 0o600); err != nil {
 		return err
 	}
-	return syncPath(m.Config.DataDir)
+	return durable.Sync(m.Config.DataDir)
 }
 
 // finishRestore flushes the stopped broker's files, and only then lets a node use them.
@@ -84,7 +85,7 @@ func (m *machine) finishRestore() error {
 	}
 	if err := filepath.WalkDir(m.serverConfig().StoreDir, func(path string, _ fs.DirEntry, err error) error {
 		if err == nil {
-			err = syncPath(path)
+			err = durable.Sync(path)
 		}
 		if errors.Is(err, fs.ErrNotExist) { // the broker removes deleted streams in the background
 			return nil
@@ -100,15 +101,7 @@ func (m *machine) clearRestoring() error {
 	if err := os.Remove(m.inDataDir(restoringFile)); err != nil {
 		return err
 	}
-	return syncPath(m.Config.DataDir)
-}
-
-func syncPath(path string) error {
-	f, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.Sync(), f.Close())
+	return durable.Sync(m.Config.DataDir)
 }
 
 // refuseUnfinished stops a single node whose restore was interrupted. A server of a cluster asks the others
