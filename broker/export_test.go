@@ -11,7 +11,6 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill"
 	"github.com/ThreeDotsLabs/watermill/message"
-	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 	"golang.org/x/time/rate"
 
@@ -251,4 +250,12 @@ const MaxBlockRecords = maxBlockRecords
 // StepDown asks a stream's leader to hand over to another server.
 func (j *JetStream) StepDown(ctx context.Context, st events.Stream, successor string) error {
 	return j.stepDown(ctx, j.Subjects().StreamName(st), successor)
+}
+
+func (v survey) MayMend(streams []string, servers int) error { return v.mayMend(nil, streams, servers) }
+
+// StartUnchecked starts a server as a build would that knows nothing of seals.
+func (c ServerConfig) StartUnchecked(ctx context.Context) (*Server, error) {
+	c.Log = slog.New(slog.DiscardHandler)
+	return c.start(ctx, false)
 }

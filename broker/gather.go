@@ -32,13 +32,11 @@ func (s *Server) GatherLeaders(ctx context.Context, j *JetStream) error {
 
 	var before []string
 	for retry.Sleep(ctx, gatherEvery) {
-		leaders := s.leaders()
-		delete(leaders, j.objects().(jsObjects).stream.name) // an upload does not outlast a step-down, and few turns wait for one
-		groups := ledElsewhere(leaders, fleet, s.Name())
+		groups := ledElsewhere(s.gatheredLeaders(j), fleet, s.Name())
 		settled := len(groups) > 0 && slices.Equal(groups, before)
 		before = groups
 
-		if !settled || !s.mayLead(ctx, j, fleet) {
+		if !settled || s.unfit(s.Name()) != "" || !s.mayLead(ctx, j, fleet) {
 			continue
 		}
 
@@ -98,27 +96,41 @@ func (s *Server) leaders() map[string]string {
 	return leaders
 }
 
+// gatheredLeaders leaves out the estate's files: an upload does not outlast a step-down, and few turns wait for one.
+func (s *Server) gatheredLeaders(j *JetStream) map[string]string {
+	leaders := s.leaders()
+	delete(leaders, j.objects().(jsObjects).stream.name)
+
+	return leaders
+}
+
 // mayLead reports whether all replicas of a stream keep up, and this server has one. A cluster that is recovering is left alone.
 func (s *Server) mayLead(ctx context.Context, j *JetStream, stream string) bool {
 	current, err := j.currentReplicas(ctx, stream)
 	return err == nil && len(current) >= j.replicas && slices.Contains(current, ServerID(s.Name()))
 }
 
-// gather asks the leaders of the groups to step down for this server. The cluster's goes last: without it, no stream's can.
+// gather asks the leaders of the groups to step down for this server.
 func (s *Server) gather(ctx context.Context, j *JetStream, groups []string) error {
-	streams := slices.DeleteFunc(slices.Clone(groups), func(group string) bool { return group == metaGroup })
-	for _, stream := range streams {
-		if !s.mayLead(ctx, j, stream) {
-			return fmt.Errorf("a replica of %s lags", stream)
+	for _, group := range groups {
+		if group != metaGroup && !s.mayLead(ctx, j, group) {
+			return fmt.Errorf("a replica of %s lags", group)
 		}
 	}
 
+	return s.handOver(ctx, j, groups, s.Name())
+}
+
+// handOver asks the leaders of the groups to step down for a server. The cluster's goes last: without it, no stream's can.
+func (s *Server) handOver(ctx context.Context, j *JetStream, groups []string, successor string) error {
 	var errs []error
-	for _, stream := range streams {
-		errs = append(errs, j.stepDown(ctx, stream, s.Name()))
+	for _, group := range groups {
+		if group != metaGroup {
+			errs = append(errs, j.stepDown(ctx, group, successor))
+		}
 	}
-	if len(streams) < len(groups) {
-		errs = append(errs, s.askAsSystem(ctx, server.JSApiLeaderStepDown, inFavourOf(s.Name())))
+	if slices.Contains(groups, metaGroup) {
+		errs = append(errs, s.askAsSystem(ctx, server.JSApiLeaderStepDown, inFavourOf(successor)))
 	}
 
 	return errors.Join(errs...)

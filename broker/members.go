@@ -115,6 +115,10 @@ func findMember(members []Member, nameOrID string) int {
 	return slices.IndexFunc(members, func(m Member) bool { return m.ID == nameOrID || m.ID == ServerID(nameOrID) })
 }
 
+func unknownServer(name string) error {
+	return refusal.New(refusal.UnknownServer, "the event log has no server %q; `tenure server ls` lists them", name)
+}
+
 // Removable returns the member with that name or ID, or the refusal to remove it from a log with so many replicas.
 func Removable(members []Member, name string, replicas int) (Member, error) {
 	online := 0
@@ -125,7 +129,7 @@ func Removable(members []Member, name string, replicas int) (Member, error) {
 	}
 	switch i := findMember(members, name); {
 	case i < 0:
-		return Member{}, refusal.New(refusal.UnknownServer, "the event log has no server %q; `tenure server ls` lists them", name)
+		return Member{}, unknownServer(name)
 	case members[i].Online:
 		return Member{}, refusal.New(refusal.ServerOnline, "server %s is online; stop it first", name)
 	case online <= len(members)/2:

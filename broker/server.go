@@ -17,6 +17,9 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 	"golang.org/x/time/rate"
+
+	"github.com/seat-tenure/tenure/internal/fleet/damage"
+	"github.com/seat-tenure/tenure/internal/fleet/vitals"
 )
 
 // Limits of the embedded server.
@@ -68,6 +71,8 @@ type ServerConfig struct {
 	NoSync bool
 	// RequireSecret closes Listen to anonymous senders of mail.
 	RequireSecret bool
+	// AcceptDamage lets a single server give up the damaged records that StartServer has reported under this id.
+	AcceptDamage string
 
 	maxStore int64 // bytes that the log may take; 0 for three quarters of what is free at the start
 }
@@ -91,11 +96,22 @@ type Server struct {
 	scheme string // of clients' URLs
 
 	systemSecret string // "" for a single server
+	servers      int    // of its cluster; 1 for a single server
+
+	store   damage.Store
+	sealing func() // at the first Shutdown; nil unless the server has started with a store that it flushes
+
+	panel     panel
+	condemned sync.Once
+	retired   chan struct{} // see AwaitDamage
+
+	inspecting     sync.Mutex // guards inspectedUntil
+	inspectedUntil time.Time  // up to then, the last scan of inspectSelf serves audits
 }
 
 // StartServer starts a server and waits until it takes connections. It does not
 // wait for a cluster to elect leaders: Open does. With an empty store it may first wait for
-// other servers, see JoinPolicy.
+// other servers, see JoinPolicy. A damaged store is emptied once they have all of it; see ErrDamaged.
 func StartServer(ctx context.Context, cfg ServerConfig) (*Server, error) {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
@@ -111,11 +127,24 @@ func StartServer(ctx context.Context, cfg ServerConfig) (*Server, error) {
 		return nil, err
 	}
 
+	crashed, err := cfg.checkStore(ctx)
+	if err != nil {
+		return nil, err
+	}
 	if err := removeTemporaryBlocks(cfg.StoreDir); err != nil {
 		return nil, err
 	}
 
-	return cfg.start(ctx, false)
+	s, err := cfg.start(ctx, false)
+	if err != nil {
+		return nil, err
+	}
+	s.panel.own.Crashed = crashed
+	if !cfg.NoSync {
+		s.sealing = sync.OnceFunc(func() { s.seal(context.WithoutCancel(ctx)) })
+	}
+
+	return s, nil
 }
 
 // start starts the server. A scout has routes to the others, but neither a store nor a vote.
@@ -142,7 +171,14 @@ func (c ServerConfig) start(ctx context.Context, scout bool) (*Server, error) {
 	opts.JetStream = !scout
 	log := &serverLog{log: c.Log, failed: make(chan struct{}), conns: rate.NewLimiter(connLines, connLinesAtOnce)}
 	ns.SetLoggerV2(log, false, false, false)
-	s := &Server{ns: ns, log: log, secret: opts.Users[0].Password, scheme: "nats://", systemSecret: systemSecret}
+	s := &Server{ns: ns, log: log, secret: opts.Users[0].Password, scheme: "nats://", systemSecret: systemSecret, servers: 1}
+	if c.Cluster != nil {
+		s.servers = max(2, len(c.Cluster.Routes))
+	}
+	s.store = damage.Store(c.StoreDir)
+	s.retired = make(chan struct{})
+	s.panel = panel{own: vitals.Status{Server: c.Name, Run: ns.ID()}, heard: vitals.Heard{}}
+
 	if opts.TLSConfig != nil {
 		s.scheme = "tls://"
 	}
@@ -325,6 +361,9 @@ func (s *Server) NodeURL() string {
 func (s *Server) Shutdown() {
 	s.ns.Shutdown()
 	s.ns.WaitForShutdown()
+	if s.sealing != nil {
+		s.sealing()
+	}
 }
 
 // serverLog hands the server's log to slog and notices that it gave up.
@@ -351,6 +390,7 @@ func (l *serverLog) failure() error {
 var routine = []string{
 	"Error trying to connect to route", "Plaintext passwords detected", "Waiting for routing to be established",
 	"JetStream has not established contact with a meta leader",
+	"meta leader transfer", // of a damaged server that leaves
 	// What a server finds after a kill -9, and mends by itself.
 	"Stream state outdated", "Recovering stream state from index errored", "Metalayer blocking snapshot",
 }

@@ -46,8 +46,7 @@ func costs() generated.ComplexityRoot {
 	c.Fleet.Nodes = func(child int) int { return times(child, costNodes) }
 	c.Fleet.Unplaceable = func(int) int { return costMail }
 	c.Query.Duties = func(child int) int { return child + costDocument }
-	c.Query.LogServers = func(child int) int { return child + costDocument }
-	c.Fleet.LogReplicas = c.Query.LogServers
+	logServerCosts(&c)
 	c.Query.Integrations = func(child int) int { return child + costDocument }
 	c.Mutation.RunIntegration = func(child int, _ string) int { return child + costMail }
 	c.Seat.ExpiresAt = func(int) int { return costLogRead }
@@ -99,6 +98,12 @@ func costs() generated.ComplexityRoot {
 		add(&c)
 	}
 	return c
+}
+
+func logServerCosts(c *generated.ComplexityRoot) {
+	c.Query.LogServers = func(child int) int { return child + costDocument }
+	c.Query.DamagedLogServers = c.Query.LogServers
+	c.Fleet.LogReplicas = c.Query.LogServers
 }
 
 // memoryCosts: each question goes to another node, which may read older versions from the log.

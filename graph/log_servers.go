@@ -1,14 +1,21 @@
 package graph
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/fleet/vitals"
+	"github.com/seat-tenure/tenure/refusal"
 )
 
 type logServers interface {
 	List(ctx context.Context) ([]*model.LogServer, error)
 	Replicas(ctx context.Context) *model.LogReplicas
+}
+
+func noRunningNode() error {
+	return model.Unavailablef("only a running node can tell about the servers of the event log")
 }
 
 // RemoveLogServer removes a dead server from the embedded cluster.
@@ -24,10 +31,48 @@ func (m mutationResolver) RemoveLogServer(ctx context.Context, id string, dryRun
 	return m.operate(ctx, asked(reason, dryRun), RemoveLogServer{ID: id})
 }
 
+// LeadLogServer makes a server the leader of the embedded cluster.
+type LeadLogServer struct{ ID string }
+
+func (LeadLogServer) operation() {}
+
+// LeadLogServer moves the lead.
+func (m mutationResolver) LeadLogServer(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error) {
+	if err := line("id", id, maxReason); err != nil {
+		return nil, err
+	}
+
+	return m.operate(ctx, asked(reason, dryRun), LeadLogServer{ID: id})
+}
+
+// DamagedLogServers has the embedded servers check their files.
+func (q queryResolver) DamagedLogServers(ctx context.Context) ([]*model.DamagedLogServer, error) {
+	if q.deps.LogServers == nil {
+		return nil, noRunningNode()
+	}
+	if q.deps.Hooks.InspectServers == nil {
+		return nil, refusal.New(refusal.NotEmbedded, "this node hosts no server of the event log; ask one that does (%s)", refusal.NotEmbedded)
+	}
+
+	statuses, err := q.deps.Hooks.InspectServers(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	damaged := []*model.DamagedLogServer{}
+	for _, s := range statuses {
+		if problem := cmp.Or(s.Problems[vitals.Damaged], s.Problems[vitals.Mended], s.Problems[vitals.Differs]); problem != "" {
+			damaged = append(damaged, &model.DamagedLogServer{ID: s.Server, Problem: problem})
+		}
+	}
+
+	return damaged, nil
+}
+
 // LogServers lists the embedded servers.
 func (q queryResolver) LogServers(ctx context.Context) ([]*model.LogServer, error) {
 	if q.deps.LogServers == nil {
-		return nil, model.Unavailablef("only a running node can tell about the servers of the event log")
+		return nil, noRunningNode()
 	}
 	return q.deps.LogServers.List(ctx)
 }

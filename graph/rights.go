@@ -41,7 +41,7 @@ var rootRules = map[string][]rule{
 		{ofSeat, 0, `seat holderAt tenures events turns attempts turnRecord mailbox sagas waitingMail parkedMail parkedContent
 			pausedTurn memory memoryRow recall conversations recurringWork usageByDay calls
 			holding turnsBetween attemptsBetween callsBetween failedCalls`},
-		{ofCompany, 0, `fleet node nextSchedules schedules mailboxes company integrations duties logServers companyRevisions
+		{ofCompany, 0, `fleet node nextSchedules schedules mailboxes company integrations duties logServers damagedLogServers companyRevisions
 			explainPlacement explainTurn topUsage memoryOverview sharedSkills task tasks page file paths search estate retention erasure erasures
 			checkCall senderBlock senderBlocks week`},
 	},
@@ -58,7 +58,7 @@ var rootRules = map[string][]rule{
 		{filtered, 0, "cancelJob retryJob"},
 		{ofSeat, 0, `runSchedule moveSeat releaseSeat fenceSeat pauseSeat resumeSeat stopConversation replayParked dropParked
 			dropWaiting forgetMemory pinSkill teachSkill restoreSkill takeConversation returnConversation flagReply unflagReply`},
-		{ofCompany, 0, `drainNode cordonNode uncordonNode evictNode readmitNode removeLogServer upgradeFleet reanchor applyCompany
+		{ofCompany, 0, `drainNode cordonNode uncordonNode evictNode readmitNode removeLogServer leadLogServer upgradeFleet reanchor applyCompany
 			runIntegration retireMailbox draftSkill addTask updateTask claimTask writePage syncPage deleteSyncedPage
 			deleteRecord erase blockSender unblockSender`},
 	},

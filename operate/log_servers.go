@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
+	"github.com/seat-tenure/tenure/internal/fleet/vitals"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/refusal"
 )
@@ -26,7 +27,8 @@ const (
 // LogServers reports on the servers of the event log.
 type LogServers struct {
 	Server  *broker.Server // nil unless this node hosts one
-	Wanted  int            // replicas of each stream
+	Store   *broker.JetStream
+	Wanted  int // replicas of each stream
 	Current func(context.Context, events.Stream) (serverIDs []string, err error)
 	Level   func() int      // the fleet's feature level
 	Nodes   func() []string // the ids of the fleet's nodes
@@ -34,10 +36,19 @@ type LogServers struct {
 	polled atomic.Pointer[int]
 }
 
-func (l *LogServers) members(ctx context.Context) ([]broker.Member, error) {
+func (l *LogServers) embedded() error {
 	if l == nil || l.Server == nil {
-		return nil, refusal.New(refusal.NotEmbedded, "this node hosts no server of the event log; ask one that does, or manage an external NATS cluster with its own tools (%s)", refusal.NotEmbedded)
+		return refusal.New(refusal.NotEmbedded, "this node hosts no server of the event log; ask one that does, or manage an external NATS cluster with its own tools (%s)", refusal.NotEmbedded)
 	}
+
+	return nil
+}
+
+func (l *LogServers) members(ctx context.Context) ([]broker.Member, error) {
+	if err := l.embedded(); err != nil {
+		return nil, err
+	}
+
 	return l.Server.Members(ctx)
 }
 
@@ -65,7 +76,7 @@ func (l *LogServers) List(ctx context.Context) ([]*model.LogServer, error) {
 		return nil, err
 	}
 	if len(members) == 1 {
-		return []*model.LogServer{{ID: members[0].Name, Online: true, Current: new(true)}}, nil
+		return l.withHealth([]*model.LogServer{{ID: members[0].Name, Online: true, Current: new(true)}}), nil
 	}
 	names := map[string]string{}
 	for _, id := range l.Nodes() {
@@ -86,7 +97,33 @@ func (l *LogServers) List(ctx context.Context) ([]*model.LogServer, error) {
 		}
 	}
 	slices.SortFunc(list, func(a, b *model.LogServer) int { return cmp.Compare(a.ID, b.ID) })
-	return list, nil
+	return l.withHealth(list), nil
+}
+
+// withHealth adds who leads, and what each server says of itself.
+func (l *LogServers) withHealth(list []*model.LogServer) []*model.LogServer {
+	var leader string
+	if l.Store != nil {
+		leader = l.Server.FleetLeader(l.Store.Subjects())
+	}
+	statuses := map[string]vitals.Status{}
+	for _, status := range l.Server.Vitals() {
+		statuses[status.Server] = status
+	}
+
+	for _, s := range list {
+		if leader != "" {
+			s.Leads = new(s.ID == leader)
+		}
+		if problem := statuses[s.ID].Summary(); problem != "" {
+			s.Problem = &problem
+		}
+		if statuses[s.ID].Has(vitals.Damaged) {
+			s.Current = new(false)
+		}
+	}
+
+	return list
 }
 
 // Replicas counts the current replicas of the stream that has the fewest. It returns nil if the log is not replicated.
@@ -130,13 +167,35 @@ func (o *Operator) removeLogServer(ctx context.Context, by graph.Act, id string)
 	if err != nil || commands.DryRuns(ctx) {
 		return err
 	}
+
+	return o.onServer(ctx, by, "server-remove", id, func() error { return o.LogServers.Server.RemoveMember(ctx, member) })
+}
+
+func (o *Operator) leadLogServer(ctx context.Context, by graph.Act, id string) error {
+	l := o.LogServers
+	if err := l.embedded(); err != nil {
+		return err
+	}
+	name, err := l.Server.Successor(ctx, l.Store, id)
+	if err != nil || commands.DryRuns(ctx) {
+		return err
+	}
+
+	return o.onServer(ctx, by, "server-lead", id, func() error { return l.Server.MoveLead(ctx, l.Store, name) })
+}
+
+// onServer carries out a command about a server, and logs it.
+func (o *Operator) onServer(ctx context.Context, by graph.Act, command, id string, do func() error) error {
 	if err := inTime(ctx); err != nil {
 		return err
 	}
-	args := []any{"command", "server-remove", "actor", by.Actor, "reason", by.Reason, "server", id}
-	if err = o.LogServers.Server.RemoveMember(ctx, member); err != nil {
+
+	args := []any{"command", command, "actor", by.Actor, "reason", by.Reason, "server", id}
+	err := do()
+	if err != nil {
 		args = append(args, "err", err)
 	}
 	o.Log.Info("operator_command", args...)
+
 	return err
 }

@@ -266,6 +266,8 @@ func (o *Operator) act(ctx context.Context, by graph.Act, op graph.Operation) (g
 		return o.retireMailbox(ctx, op, by)
 	case graph.RemoveLogServer:
 		return graph.Done{Position: o.Copy(events.StreamFleet).Position}, o.removeLogServer(ctx, by, op.ID)
+	case graph.LeadLogServer:
+		return graph.Done{Position: o.Copy(events.StreamFleet).Position}, o.leadLogServer(ctx, by, op.ID)
 	case graph.UpgradeFleet:
 		return o.here(ctx, "fleet-upgrade", o.upgradeFleet, by, busArgs{})
 	case graph.DrainNode:

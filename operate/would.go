@@ -18,6 +18,8 @@ func (o *Operator) would(ctx context.Context, op graph.Operation) (string, error
 		return o.wouldNode(op.Node, "cordon %s and give up %s")
 	case graph.RemoveLogServer:
 		return "remove server " + op.ID + " from the cluster, and move its replicas to another", nil
+	case graph.LeadLogServer:
+		return "make server " + op.ID + " the leader of the event log", nil
 	case graph.UpgradeFleet:
 		return o.wouldUpgrade(), nil
 	case graph.CordonNode:

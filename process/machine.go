@@ -165,7 +165,7 @@ func (m *machine) openLog(ctx context.Context) error {
 			}
 		}
 		server, err := broker.StartServer(ctx, m.serverConfig())
-		if errors.Is(err, broker.ErrOtherLog) {
+		if errors.Is(err, broker.ErrOtherLog) || errors.Is(err, broker.ErrDamaged) {
 			return &exit.Error{Code: exit.BadConfig, Err: err}
 		}
 		if err != nil {
@@ -224,6 +224,7 @@ func (m *machine) serverConfig() broker.ServerConfig {
 		Name: m.Config.Node.ID, StoreDir: filepath.Join(m.Config.DataDir, "jetstream"),
 		Prefix: m.Config.Stream.Prefix, Listen: m.Config.Stream.Listen, Log: m.Log,
 		Certificates: broker.Certificates(m.Config.Stream.TLS), RequireSecret: m.Config.Stream.RequireSecret,
+		AcceptDamage: m.Config.Stream.AcceptDamage,
 	}
 	if m.Config.Clustered() {
 		s.Cluster = clusterServer(m.Config.Stream.Cluster)

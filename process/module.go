@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"slices"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
@@ -26,6 +28,9 @@ import (
 type module struct {
 	// loops run as long as the node does, also while it releases its seats. One that fails stops the node.
 	loops []task
+	// awaitStop returns an error once the node should stop as at a signal, with all loops serving, and end with that error.
+	// It returns nil when its context ends.
+	awaitStop task
 	// parts come up with each seat, before its inbox, and go down in reverse.
 	parts []part.Part
 	// preflight returns what this node lacks to run a seat, which it then refuses or releases (H8). It is also asked
@@ -92,6 +97,23 @@ func (ms modules) loops() (all []task) {
 		all = append(all, m.loops...)
 	}
 	return all
+}
+
+// awaitStop calls stop once a module asks for that. wait returns its reason, or nil, after ctx has ended.
+func (ms modules) awaitStop(ctx context.Context, stop func()) (wait func() error) {
+	var g errgroup.Group
+	for _, m := range ms {
+		if m.awaitStop == nil {
+			continue
+		}
+
+		g.Go(func() error {
+			defer stop()
+			return m.awaitStop(ctx)
+		})
+	}
+
+	return g.Wait
 }
 
 func (ms modules) parts() (all []part.Part) {

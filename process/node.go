@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -145,6 +146,7 @@ func (n *Node) Run(ctx context.Context) error {
 	for _, loop := range n.loops() {
 		g.Go(func() error { return loop(serving) })
 	}
+	stopped := n.modules.awaitStop(hosting, func() { leave(nil) })
 	g.Go(func() error {
 		n.modules.awaitStart(hosting)
 		err := n.host.Run(hosting)
@@ -160,10 +162,12 @@ func (n *Node) Run(ctx context.Context) error {
 	})
 	err := g.Wait()
 	n.modules.close(context.WithoutCancel(ctx))
+	leave(nil)
 	if errors.Is(err, context.Canceled) {
-		return nil
+		err = nil
 	}
-	return err
+
+	return cmp.Or(err, stopped())
 }
 
 // Host runs the node's seats.

@@ -18,7 +18,7 @@ func (n *Node) wireLogServers() module {
 	js, ok := n.Store.(*broker.JetStream)
 	if ok {
 		servers = &operate.LogServers{
-			Server: n.server, Wanted: n.Config.Stream.Replicas, Current: js.CurrentReplicas, Level: n.shell.Level, Nodes: n.nodeIDs,
+			Server: n.server, Store: js, Wanted: n.Config.Stream.Replicas, Current: js.CurrentReplicas, Level: n.shell.Level, Nodes: n.nodeIDs,
 		}
 	}
 	m := module{

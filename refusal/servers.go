@@ -6,5 +6,6 @@ const (
 	ServerOnline  Code = "SERVER_ONLINE"   // only a dead server can be removed
 	TooFewServers Code = "TOO_FEW_SERVERS" // fewer servers are online than the log has replicas
 	NoQuorum      Code = "NO_QUORUM"       // no majority of the servers is online
+	ServerUnfit   Code = "SERVER_UNFIT"    // it cannot lead: it is offline, behind, damaged or slow
 	NotEmbedded   Code = "NOT_EMBEDDED"    // this node hosts no server
 )

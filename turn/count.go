@@ -251,7 +251,7 @@ func (b *mailbox) alarmGone(gone []uint64) {
 	if !slices.Equal(gone, b.gone) {
 		giveUp := fmt.Sprintf("tenure inbox drop %s --waiting %s", b.seat(), positions(gone, maxInLog))
 		b.log().Error(logMailGone, "mail_seq", gone[0], "mails", len(gone),
-			"do", "let another server lead, since it may have the mail; if none has, give the mail up with `"+giveUp+"`")
+			"do", "move the lead with `tenure server lead`, since another server may have the mail; if none has, give the mail up with `"+giveUp+"`")
 	}
 	b.gone = gone
 }

@@ -32,6 +32,12 @@ groups:
         annotations:
           summary: 'The event log lacks a replica, and may not survive the next loss. See `tenure server ls`.'
 
+      - alert: TenureLogServerSick
+        expr: max by (job, server, problem) (tenure_log_server_problem) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'Server {{ $labels.server }} of the event log has the problem {{ $labels.problem }}. See `tenure server ls`.'
+
       - alert: TenureBrokerStoreStopped
         expr: tenure_broker_store_stopped == 1
         labels: {severity: critical}

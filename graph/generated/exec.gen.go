@@ -345,6 +345,11 @@ type ComplexityRoot struct {
 		Node   func(childComplexity int) int
 	}
 
+	DamagedLogServer struct {
+		ID      func(childComplexity int) int
+		Problem func(childComplexity int) int
+	}
+
 	Day struct {
 		BadMarks      func(childComplexity int) int
 		Conversations func(childComplexity int) int
@@ -784,7 +789,9 @@ type ComplexityRoot struct {
 	LogServer struct {
 		Current func(childComplexity int) int
 		ID      func(childComplexity int) int
+		Leads   func(childComplexity int) int
 		Online  func(childComplexity int) int
+		Problem func(childComplexity int) int
 	}
 
 	Mailbox struct {
@@ -911,6 +918,7 @@ type ComplexityRoot struct {
 		FenceSeat           func(childComplexity int, handle string, dryRun *bool, reason string) int
 		FlagReply           func(childComplexity int, handle string, eventID string, note string) int
 		ForgetMemory        func(childComplexity int, handle string, id string, dryRun *bool, reason string) int
+		LeadLogServer       func(childComplexity int, id string, dryRun *bool, reason string) int
 		MarkAlarmSeen       func(childComplexity int, id string) int
 		MoveSeat            func(childComplexity int, handle string, to string, dryRun *bool, reason string) int
 		PauseSeat           func(childComplexity int, handle string, stopTurn *bool, dryRun *bool, reason string) int
@@ -1126,6 +1134,7 @@ type ComplexityRoot struct {
 		Conversation                 func(childComplexity int, handle string, conversation *string, eventID *string) int
 		Conversations                func(childComplexity int, handle string, first *int, after *string) int
 		ConversationsWithFailedCalls func(childComplexity int, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) int
+		DamagedLogServers            func(childComplexity int) int
 		Duties                       func(childComplexity int) int
 		EditablePrompts              func(childComplexity int) int
 		Erasure                      func(childComplexity int, id string) int
@@ -1765,6 +1774,7 @@ type MutationResolver interface {
 	ReturnConversation(ctx context.Context, handle string, conversation string, dryRun *bool) (model.OperationResult, error)
 	ReplyToConversation(ctx context.Context, handle string, conversation string, text string, keepAgent *bool, id *string, dryRun *bool) (model.OperationResult, error)
 	RemoveLogServer(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error)
+	LeadLogServer(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error)
 	UpgradeFleet(ctx context.Context, dryRun *bool, reason *string) (model.OperationResult, error)
 	ApplyCompany(ctx context.Context, document string, expectedRevision *int, dryRun *bool, reason string) (*model.ApplyResult, error)
 	ApplyPrompt(ctx context.Context, handle string, prompt string, expectedPrompt *string, dryRun *bool, reason string) (*model.ApplyResult, error)
@@ -1856,6 +1866,7 @@ type QueryResolver interface {
 	SenderBlocks(ctx context.Context) ([]*model.SenderBlock, error)
 	Duties(ctx context.Context) ([]*model.Duty, error)
 	LogServers(ctx context.Context) ([]*model.LogServer, error)
+	DamagedLogServers(ctx context.Context) ([]*model.DamagedLogServer, error)
 	CompanyRevisions(ctx context.Context, first *int, after *string) (*model.CompanyRevisionConnection, error)
 	ExplainPlacement(ctx context.Context, handle string, without []string) (*model.PlacementExplanation, error)
 	Memory(ctx context.Context, handle string, kinds []model.MemoryKind, conversation *string, at *model.PointInTime, first *int, after *string) (*model.MemoryConnection, error)
@@ -3178,6 +3189,19 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ConversationStatusEdge.Node(childComplexity), true
+
+	case "DamagedLogServer.id":
+		if e.ComplexityRoot.DamagedLogServer.ID == nil {
+			break
+		}
+
+		return e.ComplexityRoot.DamagedLogServer.ID(childComplexity), true
+	case "DamagedLogServer.problem":
+		if e.ComplexityRoot.DamagedLogServer.Problem == nil {
+			break
+		}
+
+		return e.ComplexityRoot.DamagedLogServer.Problem(childComplexity), true
 
 	case "Day.badMarks":
 		if e.ComplexityRoot.Day.BadMarks == nil {
@@ -4991,12 +5015,24 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.LogServer.ID(childComplexity), true
+	case "LogServer.leads":
+		if e.ComplexityRoot.LogServer.Leads == nil {
+			break
+		}
+
+		return e.ComplexityRoot.LogServer.Leads(childComplexity), true
 	case "LogServer.online":
 		if e.ComplexityRoot.LogServer.Online == nil {
 			break
 		}
 
 		return e.ComplexityRoot.LogServer.Online(childComplexity), true
+	case "LogServer.problem":
+		if e.ComplexityRoot.LogServer.Problem == nil {
+			break
+		}
+
+		return e.ComplexityRoot.LogServer.Problem(childComplexity), true
 
 	case "Mailbox.absentSince":
 		if e.ComplexityRoot.Mailbox.AbsentSince == nil {
@@ -5642,6 +5678,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Mutation.ForgetMemory(childComplexity, args["handle"].(string), args["id"].(string), args["dryRun"].(*bool), args["reason"].(string)), true
+	case "Mutation.leadLogServer":
+		if e.ComplexityRoot.Mutation.LeadLogServer == nil {
+			break
+		}
+
+		args, err := ec.field_Mutation_leadLogServer_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Mutation.LeadLogServer(childComplexity, args["id"].(string), args["dryRun"].(*bool), args["reason"].(string)), true
 	case "Mutation.markAlarmSeen":
 		if e.ComplexityRoot.Mutation.MarkAlarmSeen == nil {
 			break
@@ -6807,6 +6854,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.ConversationsWithFailedCalls(childComplexity, args["handle"].(*string), args["state"].(*model.ConversationState), args["channel"].(*string), args["search"].(*string), args["first"].(*int), args["after"].(*string)), true
+	case "Query.damagedLogServers":
+		if e.ComplexityRoot.Query.DamagedLogServers == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Query.DamagedLogServers(childComplexity), true
 	case "Query.duties":
 		if e.ComplexityRoot.Query.Duties == nil {
 			break
@@ -9987,6 +10040,8 @@ type Query {
   duties: [Duty!]
   "The embedded servers of the event log, by id. It needs no quorum. Refused with NOT_EMBEDDED by a node that hosts none."
   logServers: [LogServer!]
+  "Has the embedded servers check all their files now, which takes about two seconds for each GB. Lists those whose copy is damaged, differs from the others, or was mended in the last ten minutes. Refused with NOT_EMBEDDED by a node that hosts none."
+  damagedLogServers: [DamagedLogServer!]
   "Revisions of the company, newest first."
   companyRevisions(
     "How many at most, 1 to 500."
@@ -10673,6 +10728,15 @@ type Mutation {
   ): OperationResult!
   "Removes a dead server from the embedded cluster, and moves its replicas to the replacement. Refused with UNKNOWN_SERVER, SERVER_ONLINE, TOO_FEW_SERVERS, NO_QUORUM or NOT_EMBEDDED."
   removeLogServer(
+    "Id of the server."
+    id: ID!
+    "Say what it would do, and change nothing."
+    dryRun: Boolean = false
+    "The reason, which the node logs: 1 to 500 bytes without line breaks."
+    reason: String!
+  ): OperationResult!
+  "Makes an embedded server the leader of the event log, and returns once it is. Refused with UNKNOWN_SERVER, SERVER_UNFIT or NOT_EMBEDDED."
+  leadLogServer(
     "Id of the server."
     id: ID!
     "Say what it would do, and change nothing."
@@ -11509,6 +11573,18 @@ type LogServer {
   online: Boolean!
   "Whether it keeps up with every stream; null while a stream has no leader."
   current: Boolean
+  "Whether it leads the stream FLEET; null for a single server, and while this node knows no leader."
+  leads: Boolean
+  "What it says is wrong with it, such as a damaged copy or a slow disk; null if it says nothing."
+  problem: String
+}
+
+"An embedded server whose copy of the event log may lack records."
+type DamagedLogServer {
+  "The id of its node."
+  id: ID!
+  "What is wrong, for people."
+  problem: String!
 }
 
 "The replicas of the event log."
@@ -13248,7 +13324,7 @@ type RecordedCall {
 type Alarm {
   "Its name. For an approved call, this is the id of the job."
   id: ID!
-  "provider, server, service, mailbox, repository, channel, secret, disk or approved_call. More may be added."
+  "provider, server, service, mailbox, repository, channel, secret, disk, log_server, mail or approved_call. More may be added."
   kind: String!
   "The seat; null for the alarm of a node."
   handle: ID
@@ -14681,6 +14757,16 @@ func (ec *executionContext) childFields_ConversationStatusEdge(ctx context.Conte
 	return nil, fmt.Errorf("no field named %q was found under type ConversationStatusEdge", field.Name)
 }
 
+func (ec *executionContext) childFields_DamagedLogServer(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "id":
+		return ec.fieldContext_DamagedLogServer_id(ctx, field)
+	case "problem":
+		return ec.fieldContext_DamagedLogServer_problem(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type DamagedLogServer", field.Name)
+}
+
 func (ec *executionContext) childFields_Day(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 	switch field.Name {
 	case "usage":
@@ -15499,6 +15585,10 @@ func (ec *executionContext) childFields_LogServer(ctx context.Context, field gra
 		return ec.fieldContext_LogServer_online(ctx, field)
 	case "current":
 		return ec.fieldContext_LogServer_current(ctx, field)
+	case "leads":
+		return ec.fieldContext_LogServer_leads(ctx, field)
+	case "problem":
+		return ec.fieldContext_LogServer_problem(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type LogServer", field.Name)
 }
@@ -17976,6 +18066,36 @@ func (ec *executionContext) field_Mutation_forgetMemory_args(ctx context.Context
 		return nil, err
 	}
 	args["reason"] = arg3
+	return args, nil
+}
+
+func (ec *executionContext) field_Mutation_leadLogServer_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "id",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["id"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "dryRun",
+		func(ctx context.Context, v any) (*bool, error) {
+			return ec.unmarshalOBoolean2ᚖbool(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["dryRun"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "reason",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["reason"] = arg2
 	return args, nil
 }
 
@@ -26304,6 +26424,52 @@ func (ec *executionContext) fieldContext_ConversationStatusEdge_node(_ context.C
 	return fc, nil
 }
 
+func (ec *executionContext) _DamagedLogServer_id(ctx context.Context, field graphql.CollectedField, obj *model.DamagedLogServer) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_DamagedLogServer_id(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.ID, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNID2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_DamagedLogServer_id(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("DamagedLogServer", field, false, false, "ID")
+}
+
+func (ec *executionContext) _DamagedLogServer_problem(ctx context.Context, field graphql.CollectedField, obj *model.DamagedLogServer) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_DamagedLogServer_problem(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Problem, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_DamagedLogServer_problem(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("DamagedLogServer", field, false, false, "String")
+}
+
 func (ec *executionContext) _Day_usage(ctx context.Context, field graphql.CollectedField, obj *model.Day) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -33494,6 +33660,52 @@ func (ec *executionContext) fieldContext_LogServer_current(_ context.Context, fi
 	return graphql.NewScalarFieldContext("LogServer", field, false, false, "Boolean")
 }
 
+func (ec *executionContext) _LogServer_leads(ctx context.Context, field graphql.CollectedField, obj *model.LogServer) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_LogServer_leads(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Leads, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *bool) graphql.Marshaler {
+			return ec.marshalOBoolean2ᚖbool(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_LogServer_leads(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("LogServer", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _LogServer_problem(ctx context.Context, field graphql.CollectedField, obj *model.LogServer) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_LogServer_problem(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Problem, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_LogServer_problem(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("LogServer", field, false, false, "String")
+}
+
 func (ec *executionContext) _Mailbox_handle(ctx context.Context, field graphql.CollectedField, obj *model.Mailbox) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -35778,6 +35990,50 @@ func (ec *executionContext) fieldContext_Mutation_removeLogServer(ctx context.Co
 	}()
 	ctx = graphql.WithFieldContext(ctx, fc)
 	if fc.Args, err = ec.field_Mutation_removeLogServer_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Mutation_leadLogServer(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Mutation_leadLogServer(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Mutation().LeadLogServer(ctx, fc.Args["id"].(string), fc.Args["dryRun"].(*bool), fc.Args["reason"].(string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.OperationResult) graphql.Marshaler {
+			return ec.marshalNOperationResult2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐOperationResult(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Mutation_leadLogServer(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Mutation",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return nil, errors.New("field of type OperationResult does not have child fields")
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Mutation_leadLogServer_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
 		ec.Error(ctx, err)
 		return fc, err
 	}
@@ -41965,6 +42221,38 @@ func (ec *executionContext) fieldContext_Query_logServers(_ context.Context, fie
 		IsResolver: true,
 		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 			return ec.childFields_LogServer(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Query_damagedLogServers(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_damagedLogServers(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.Query().DamagedLogServers(ctx)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.DamagedLogServer) graphql.Marshaler {
+			return ec.marshalODamagedLogServer2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDamagedLogServerᚄ(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Query_damagedLogServers(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_DamagedLogServer(ctx, field)
 		},
 	}
 	return fc, nil
@@ -55233,6 +55521,44 @@ func (ec *executionContext) _ConversationStatusEdge(ctx context.Context, sel ast
 	return out
 }
 
+var damagedLogServerImplementors = []string{"DamagedLogServer"}
+
+func (ec *executionContext) _DamagedLogServer(ctx context.Context, sel ast.SelectionSet, obj *model.DamagedLogServer) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, damagedLogServerImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("DamagedLogServer")
+		case "id":
+			out.Values[i] = ec._DamagedLogServer_id(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "problem":
+			out.Values[i] = ec._DamagedLogServer_problem(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
 var dayImplementors = []string{"Day"}
 
 func (ec *executionContext) _Day(ctx context.Context, sel ast.SelectionSet, obj *model.Day) graphql.Marshaler {
@@ -58074,6 +58400,16 @@ func (ec *executionContext) _LogServer(ctx context.Context, sel ast.SelectionSet
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
+		case "leads":
+			out.Values[i] = ec._LogServer_leads(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "problem":
+			out.Values[i] = ec._LogServer_problem(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -58872,6 +59208,13 @@ func (ec *executionContext) _Mutation(ctx context.Context, sel ast.SelectionSet)
 		case "removeLogServer":
 			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
 				return ec._Mutation_removeLogServer(ctx, field)
+			})
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "leadLogServer":
+			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
+				return ec._Mutation_leadLogServer(ctx, field)
 			})
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
@@ -60526,6 +60869,12 @@ func (ec *executionContext) _Query(ctx context.Context, sel ast.SelectionSet) gr
 				true, false,
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_logServers(ctx, field)
+				})
+		case "damagedLogServers":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_damagedLogServers(ctx, field)
 				})
 		case "companyRevisions":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
@@ -65078,6 +65427,14 @@ func (ec *executionContext) marshalNCount2int64(ctx context.Context, sel ast.Sel
 	return res
 }
 
+func (ec *executionContext) marshalNDamagedLogServer2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDamagedLogServer(ctx context.Context, sel ast.SelectionSet, v *model.DamagedLogServer) graphql.Marshaler {
+	if v == nil {
+		graphql.AddInvalidNullError(ctx, "DamagedLogServer!")
+		return graphql.Null
+	}
+	return ec._DamagedLogServer(ctx, sel, v)
+}
+
 func (ec *executionContext) marshalNDay2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDayᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.Day) graphql.Marshaler {
 	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
 		fc := graphql.GetFieldContext(ctx)
@@ -67453,6 +67810,25 @@ func (ec *executionContext) marshalOCount2ᚖint64(ctx context.Context, sel ast.
 	_ = ctx
 	res := graphql.MarshalInt64(*v)
 	return res
+}
+
+func (ec *executionContext) marshalODamagedLogServer2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDamagedLogServerᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.DamagedLogServer) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
+		fc := graphql.GetFieldContext(ctx)
+		fc.Result = &v[i]
+		return ec.marshalNDamagedLogServer2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDamagedLogServer(ctx, sel, v[i])
+	})
+
+	for _, e := range ret {
+		if e == graphql.Null {
+			return graphql.Null
+		}
+	}
+
+	return ret
 }
 
 func (ec *executionContext) unmarshalODelivery2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐDelivery(ctx context.Context, v any) (*model.Delivery, error) {

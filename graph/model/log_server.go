@@ -5,6 +5,15 @@ type LogServer struct {
 	ID      string `json:"id"`
 	Online  bool   `json:"online"`
 	Current *bool  `json:"current"` // nil if unknown
+
+	Leads   *bool   `json:"leads,omitempty"`   // nil if unknown, and for a single server
+	Problem *string `json:"problem,omitempty"` // nil if it has told of none
+}
+
+// DamagedLogServer is an embedded server whose copy may lack records.
+type DamagedLogServer struct {
+	ID      string `json:"id"`
+	Problem string `json:"problem"`
 }
 
 // LogReplicas says whether the event log has all its replicas.

@@ -90,7 +90,7 @@ Start a node on this machine with "tenure dev". Commands ask the node at --addr.
 go to stdout, and messages to stderr.
 
 Exit codes: 0 success, 1 failure, 2 wrong usage, 3 stopped by force (its
-seats lapse after one lease TTL), 4 timed out, 75 the node stalled (restart it),
+seats lapse after one lease TTL), 4 timed out, 75 the node stalled or found damage (restart it),
 78 bad configuration (a restart does not help).`
 
 const rootExample = `  tenure dev

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -36,17 +37,39 @@ NO_QUORUM (restore a backup instead), NOT_EMBEDDED (ask a node that hosts a serv
 		Use:   "ls",
 		Short: "list the servers, and whether each is online and current",
 		Long: `A server is online if it answers the node that you ask within two seconds, and current if it
-keeps up with every stream. That is unknown while a stream has no leader.`,
+keeps up with every stream. That is unknown while a stream has no leader. Lines below the table
+name the leader, and each server with a damaged copy, a slow disk or a flapping link.`,
 		Example: "  tenure server ls\n  tenure server ls -o json",
 		Args:    noArgs,
 		RunE:    c.listServers,
-	}, remove)
+	}, c.leadServerCommand(), remove)
+}
+
+func (c *cli) leadServerCommand() *cobra.Command {
+	var a act
+	lead := &cobra.Command{
+		Use:   "lead ID",
+		Short: "make a server the leader of the event log",
+		Long: `Moves the lead to that server, as before the maintenance of the present leader. Seats keep
+their holders. The server leads until the next election, or until its disk becomes slow.
+
+Refusals: UNKNOWN_SERVER, SERVER_UNFIT (it is offline, behind, damaged or much slower than
+the others), NOT_EMBEDDED (ask a node that hosts a server).`,
+		Example: "  tenure server lead node-2 --reason 'node-1 gets a new disk'",
+		Args:    oneArg("node id"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return c.operate(cmd, &a, "make server "+plain.Text(args[0])+" the leader", "leadLogServer", map[string]any{"id": args[0]})
+		},
+	}
+	a.add(lead)
+
+	return unasked(lead, "moved by hand")
 }
 
 func (c *cli) listServers(cmd *cobra.Command, _ []string) error {
 	got, err := askNode[struct {
 		Servers []model.LogServer `json:"servers"`
-	}](c, cmd, `query { servers: logServers { id online current } }`, nil)
+	}](c, cmd, `query { servers: logServers { id online current leads problem } }`, nil)
 	if err != nil {
 		return err
 	}
@@ -63,7 +86,30 @@ func (c *cli) listServers(cmd *cobra.Command, _ []string) error {
 		}
 		rows = append(rows, []string{plain.Text(s.ID), words[s.Online], current})
 	}
-	return out.table([]string{"SERVER", "ONLINE", "CURRENT"}, rows)
+
+	notes := serverNotes(got.Servers)
+	if err := out.table([]string{"SERVER", "ONLINE", "CURRENT"}, rows); err != nil || len(notes) == 0 {
+		return err
+	}
+	if _, err := fmt.Fprintln(out.w); err != nil {
+		return err
+	}
+
+	return out.table(nil, notes)
+}
+
+// serverNotes names the leader, and then each server that has a problem.
+func serverNotes(servers []model.LogServer) (rows [][]string) {
+	for _, s := range servers {
+		if s.Leads != nil && *s.Leads {
+			rows = slices.Insert(rows, 0, []string{"leader", plain.Text(s.ID)})
+		}
+		if s.Problem != nil {
+			rows = append(rows, []string{"problem", plain.Text(s.ID + " " + *s.Problem)})
+		}
+	}
+
+	return rows
 }
 
 // replicaRows returns the row of `tenure fleet` about a replicated event log.

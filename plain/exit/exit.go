@@ -15,7 +15,7 @@ const (
 	Usage     = 2
 	Forced    = 3  // stopped by force, with nothing given back
 	TimedOut  = 4  // the time ran out, or an answer was lost
-	Wedged    = 75 // a duty stalled for longer than the lease (X1): restart me
+	Wedged    = 75 // a duty stalled for longer than the lease (X1), or the store is damaged: restart me
 	BadConfig = 78 // a restart changes nothing: correct the configuration
 )
 

@@ -69,6 +69,8 @@ type StreamSection struct {
 	TLS         StreamTLSSection
 
 	RequireSecret bool // Listen admits no anonymous senders of mail
+	// AcceptDamage is the id of the damage that a single server may give up.
+	AcceptDamage string
 }
 
 // ClusterSection joins three or five embedded servers into one.

@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/api/tokenfiles"
 	"github.com/seat-tenure/tenure/internal/fleet/alarm"
 	"github.com/seat-tenure/tenure/internal/fleet/review"
+	"github.com/seat-tenure/tenure/internal/fleet/vitals"
 )
 
 // Hooks are what the modules of a node add to its API. They are set before the API is served, and only read after
@@ -31,6 +32,8 @@ type Hooks struct {
 	Alarms *alarm.Board
 	// SandboxHosts asks the nodes for their slots, unless no role has placed sandboxes.
 	SandboxHosts func(context.Context) (hosts []SandboxHost, placed bool, err error)
+	// InspectServers has the embedded servers check their files now. It is nil if this node hosts none.
+	InspectServers func(context.Context) ([]vitals.Status, error)
 	// ViewsChanged returns a channel that is closed at the next change of the views.
 	ViewsChanged func() <-chan struct{}
 }

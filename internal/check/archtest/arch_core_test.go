@@ -23,9 +23,9 @@ var coreHelpers = []string{
 	"company", "company/strictyaml", "lines", "plain", "plain/exit", "reload",
 	"internal/erasure", "internal/work/requester",
 	"internal/fleet/follow", "internal/fleet/level", "internal/fleet/prune", "internal/fleet/settings",
-	"internal/fleet/streams", "internal/fleet/upgrade",
+	"internal/fleet/streams", "internal/fleet/upgrade", "internal/fleet/damage", "internal/fleet/vitals",
 	"internal/support/coalesce", "internal/support/plainjson", "internal/support/retry", "internal/support/shorten",
-	"internal/support/timing", "internal/support/units",
+	"internal/support/timing", "internal/support/units", "internal/support/durable", "internal/support/spool",
 }
 
 // companyHelpers check the sections of the company file. The core may reach them only through package company.
@@ -39,7 +39,7 @@ var companyHelpers = []string{
 var coreLibraries = []string{
 	jsonMirror, "github.com/nats-io/", "github.com/ThreeDotsLabs/watermill", "github.com/dgraph-io/",
 	"github.com/segmentio/encoding", "github.com/klauspost/compress", "github.com/google/uuid", "github.com/mattn/go-isatty",
-	"golang.org/x/sync", "golang.org/x/sys", "golang.org/x/time",
+	"golang.org/x/sync", "golang.org/x/sys", "golang.org/x/time", "github.com/minio/highwayhash",
 
 	// for the company file
 	"github.com/goccy/go-yaml", "github.com/agnivade/levenshtein", "cel.dev/cel-go", "github.com/hashicorp/golang-lru/v2",

@@ -60,7 +60,7 @@ func TestCrashRestart(t *testing.T) {
 func TestServerCommandsNeedAnEmbeddedServer(t *testing.T) {
 	t.Parallel()
 	n := startNode(t, fleetNode(t, "a", externalBroker(t), "../../../examples/fleet/company.yaml")...)
-	for _, command := range []string{"server ls", "server remove b --dry-run"} {
+	for _, command := range []string{"server ls", "server lead b", "server remove b --dry-run"} {
 		if _, said, code := n.tenure(strings.Fields(command)...); code != 1 || !strings.Contains(said, "NOT_EMBEDDED") {
 			t.Errorf("%s: exit %d, %s", command, code, said)
 		}

@@ -10,6 +10,7 @@ var Refused = map[string]string{
 	"Query.senderBlock": "an export does not have the key that names senders",
 
 	"Query.flaggedConversations": "an export does not have the flags of replies",
+	"Query.damagedLogServers":    "the broker's servers are no events",
 	"Query.rehearsalPlan":        "only running nodes can rehearse",
 }
 

@@ -14,7 +14,10 @@ import (
 const ApprovedCall health.Kind = "approved_call"
 
 // Kinds lists the kinds of alarms.
-var Kinds = []health.Kind{health.Provider, health.Server, health.Service, health.Mailbox, health.Channel, health.Secret, health.Disk, health.Repository, health.Mail, ApprovedCall}
+var Kinds = []health.Kind{
+	health.Provider, health.Server, health.Service, health.Mailbox, health.Channel, health.Secret, health.Disk, health.Repository,
+	health.LogServer, health.Mail, ApprovedCall,
+}
 
 // An Alarm is what people are shown.
 type Alarm struct {
@@ -90,6 +93,8 @@ func (a Alarm) Text() string {
 		return fmt.Sprintf("the secret %s cannot be read", a.Name)
 	case health.Disk:
 		return "its disk " + a.Status
+	case health.LogServer:
+		return "its server of the event log " + a.Status
 	case ApprovedCall:
 		if a.Call.Unknown {
 			return fmt.Sprintf("it is not known whether the call of %s that %s approved was made", a.Name, a.Call.Approver)

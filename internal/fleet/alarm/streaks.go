@@ -48,7 +48,7 @@ type streaks struct {
 func (t *streaks) add(u health.Use, node string, now time.Time) {
 	k := Key{Kind: u.Kind, Seat: u.Seat, Name: u.Name}
 	if u.Seat == "" {
-		k.Node = node
+		k.Node = cmp.Or(u.Node, node)
 	}
 
 	t.uses++

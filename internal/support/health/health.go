@@ -23,6 +23,7 @@ const (
 	Disk     Kind = "disk"
 
 	Repository Kind = "repository" // on whose issues a seat works
+	LogServer  Kind = "log_server" // an embedded server of the event log
 	Mail       Kind = "mail"       // that waits for a seat in the event log; the status lists the positions of lost mail
 )
 
@@ -38,6 +39,7 @@ const (
 type Use struct {
 	Kind Kind
 	Seat string // "" if all seats of the node share the dependency
+	Node string // whose dependency it is, if Seat is ""; "" for the node that reports
 	Name string
 	Tool string // of a server; "" for the server as a whole
 

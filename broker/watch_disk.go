@@ -1,0 +1,73 @@
+package broker
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/seat-tenure/tenure/internal/fleet/vitals"
+	"github.com/seat-tenure/tenure/internal/support/retry"
+)
+
+const (
+	// flushFile is written only to time it. NATS does not tell how long its own flushes take.
+	flushFile = "FLUSH"
+	// The pauses between two measurements. A single server has no lead to move, and may run on a laptop.
+	flushEvery      = 500 * time.Millisecond
+	flushAloneEvery = 5 * time.Second
+)
+
+func (s *Server) measureFlushes(ctx context.Context) error {
+	pause := flushEvery
+	if s.servers == 1 {
+		pause = flushAloneEvery
+	}
+
+	for {
+		s.panel.change(func() { s.panel.flushes.Begin(time.Now()) })
+		err := flushOnce(filepath.Join(string(s.store), flushFile))
+		s.panel.change(func() { s.panel.flushes.End(time.Now(), err == nil) })
+
+		if !retry.Sleep(ctx, pause) {
+			return context.Cause(ctx)
+		}
+	}
+}
+
+func flushOnce(path string) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+
+	if _, err := f.Write([]byte{'\n'}); err != nil {
+		return err
+	}
+
+	return f.Sync()
+}
+
+// watchDisk reports a slow disk, and gives up the lead while the others are much faster.
+func (s *Server) watchDisk(ctx context.Context) error {
+	var disk vitals.Disk
+	var next time.Time
+	pauses := pacing{least: gatherPauseMin, most: gatherPauseMax}
+
+	for retry.Sleep(ctx, statusEvery) {
+		own, others := s.panel.read()
+		problem, yield := disk.Observe(own, others, s.servers, time.Now())
+		s.report(vitals.SlowDisk, problem)
+		if !yield || time.Now().Before(next) {
+			continue
+		}
+
+		if moved := s.yield(ctx); moved > 0 {
+			s.log.log.Warn("broker_lead_given_up", "server", s.Name(), "flush", own.Flush, "moved", moved, "do", "find out why this machine's disk is slow")
+			next = time.Now().Add(pauses.next(time.Now()))
+		}
+	}
+
+	return context.Cause(ctx)
+}
