@@ -43,7 +43,11 @@ that the newest segments were removed, or that the key's holder has rewritten th
 
 The exit code is 0 if no rule was broken. Otherwise it is 1, and each violation is
 printed with its place. Notes are worth knowing and break no rule. They name each foreign
-message: one in the fleet's streams that is not an event.`,
+message: one in the fleet's streams that is not an event.
+
+If a live history has violations, the embedded servers check their files, since a missing
+record looks like a broken rule. If a copy is damaged, the audit names that server instead
+of giving a verdict.`,
 		Example: `  tenure audit
   tenure audit --file history.jsonl
   tenure event export | tenure audit --file -
@@ -61,6 +65,10 @@ message: one in the fleet's streams that is not an event.`,
 			if err != nil {
 				return err
 			}
+			if file == "" && report.ViolationCount > 0 {
+				return c.writeLiveViolations(cmd, report)
+			}
+
 			return c.writeReport(cmd, report, report.ViolationCount)
 		},
 	}
