@@ -123,8 +123,7 @@ test: ## every package, with long tests in their short forms and a dozen of the 
 E2E_PROOF := TestDocsAreTrue TestTutorial TestCase7ShortOfProcessors TestBackupOntoOneServerAndThree TestSandboxesSpreadAndSurviveKills
 
 .PHONY: e2e
-e2e: ## every end-to-end test, without -short: real nodes, their commands and the manual; NO_CONFINE as for test
-	$(if $(NO_CONFINE),@echo 'e2e: programs are not kept apart because: $(NO_CONFINE)')
+e2e: ## every end-to-end test, without -short: real nodes, their commands and the manual
 	@$(GO_TEST) -v -shuffle=on -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) ./internal/check/e2e \
 		| $(QUIET) | tools/expect $(foreach test,$(E2E_PROOF),'^--- PASS: $(test) ')
 
@@ -170,7 +169,7 @@ test-race: ## every package that has concurrency, at its default depth, with the
 	@$(RACE_TEST) $(if $(SHORT),$(ALL_SHORT)) $(CONCURRENT) 2>&1 | tools/progress
 
 .PHONY: race-core race-rest
-race-core: ## the short tests of the core packages, with the race detector (gcc)
+race-core: ## the short tests of the packages in RACE_CORE, with the race detector (gcc)
 	@$(RACE_TEST) -short $(RACE_CORE) 2>&1 | tools/progress
 
 race-rest:
@@ -276,7 +275,7 @@ trial-archive: build ## 1,000 approved calls through kills, a freeze and an outa
 	@$(ARCHIVE_TRIAL) -run '^TestInAFolder$$' $(ARGS) | $(QUIET) | tools/expect '^--- PASS'
 
 # Each part is a target interop-NAME. They take too long for `make ci`.
-INTEROP := adapters agents model-key frameworks service acp archive forges webhooks openapi prometheus proxies containers howto portable web install race
+INTEROP := adapters agents model-key frameworks service acp archive damage forges webhooks openapi prometheus proxies containers howto portable web install race
 
 .PHONY: interop
 interop: ## slow trials against outside programs, outside CI; ONLY=part,part chooses
@@ -304,6 +303,11 @@ interop-acp:
 .PHONY: interop-archive
 interop-archive: build
 	@tools/seaweedfs $(CACHE) $(ARCHIVE_TRIAL) -run Bucket $(ARGS) | $(QUIET) | tools/expect '^--- PASS: TestInABucket'
+
+.PHONY: interop-damage
+interop-damage: build releases
+	@go test -count=1 -v -timeout $(TEST_TIMEOUT) ./internal/check/damagetrial -tenure $(CURDIR)/bin/tenure \
+		-release $(CURDIR)/.cache/compat/1d0bff9f/tenure $(ARGS) | $(QUIET) | tools/expect '^--- PASS'
 
 .PHONY: interop-forges
 interop-forges:
@@ -354,7 +358,7 @@ sdk-check: ## the model client against the makers' Go SDKs
 # Outside CI, since a new advisory would fail a commit that changed nothing.
 .PHONY: govulncheck
 govulncheck: $(VULNCHECK) ## known vulnerabilities in the code that the program calls; asks vuln.go.dev, or VULNDB=url
-	$(VULNCHECK) $(if $(VULNDB),-db '$(VULNDB)') ./...
+	GOTOOLCHAIN=$$(tools/toolchain) $(VULNCHECK) $(if $(VULNDB),-db '$(VULNDB)') ./...
 
 # The program comes from the released import path; TestInstallFromGit builds cmd/tenure. Several of the tests wait for
 # nodes, so more run at once than there are processors.

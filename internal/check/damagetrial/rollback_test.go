@@ -1,0 +1,57 @@
+package damagetrial_test
+
+import (
+	"flag"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+var release = flag.String("release", "", "absolute path of the program of release 0.5.0")
+
+// Release 0.5.0 changes the files of a store, and knows nothing of the seal that a later build has left there.
+func TestGoingBackRaisesNoAlarm(t *testing.T) {
+	needProgram(t)
+	if *release == "" {
+		t.Skip("this needs -release")
+	}
+
+	t.Run("one server", func(t *testing.T) { goBackAndForward(t, 1) })
+	t.Run("three servers", func(t *testing.T) { goBackAndForward(t, 3) })
+}
+
+func goBackAndForward(t *testing.T, servers int) {
+	t.Helper()
+	installed := filepath.Join(t.TempDir(), "tenure")
+	if err := os.Symlink(*release, installed); err != nil {
+		t.Fatal(err)
+	}
+
+	// The release founds the fleet, which so stays at its feature level.
+	a := &auditor{fleet: startFleet(t, installed, servers)}
+	a.keepApproving()
+
+	for _, next := range []string{*program, *release, *program} {
+		a.Check(os.Remove(installed))
+		a.Check(os.Symlink(next, installed))
+		for _, s := range a.servers {
+			a.stop(s)
+			if _, err := os.Stat(a.store(s, "jetstream/.snap-staging/SEALED")); (err == nil) != (next == *release) {
+				t.Errorf("only this build may leave a seal, and it must; before %s starts, the seal of %s gives: %v", next, s.ID, err)
+			}
+
+			a.start(s)
+			a.awaitCurrent()
+		}
+
+		a.orderOfEachKind("kim", "Please hurry.")
+		a.awaitBooks(a.servers[0], nothing)
+	}
+
+	a.finish()
+	a.inspect()
+	for _, s := range a.servers {
+		a.checkAsLeader(s)
+		a.expectNoAlarm(s)
+	}
+}
