@@ -18,7 +18,7 @@ const (
 
 	// How long a disk must be slow before its server gives up the lead, and before people are told.
 	yieldAfter = 3 * time.Second
-	alarmAfter = 30 * time.Second
+	alarmAfter = 20 * time.Second
 )
 
 // Flushes has the times of a server's latest flushes.
