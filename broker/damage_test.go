@@ -24,7 +24,7 @@ import (
 
 const (
 	adasInbox = "crewlet.agent.ada.inbox"
-	mailBlock = "$G/streams/CREWLET_MAIL/msgs/1.blk"
+	mailBlock = "$G/streams/CREWLET_MAIL/msgs/*.blk"
 	mailCount = 9
 )
 
