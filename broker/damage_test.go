@@ -179,6 +179,13 @@ func TestScanReadsWhatNATSWrites(t *testing.T) {
 			t.Errorf("%s: found %q, %v; want %q", name, found, err, c.want)
 		}
 	}
+
+	succeed(t, damage.Store(dir).Unseal())
+	succeed(t, os.Remove(filepath.Join(dir, "jetstream", strings.Replace(mailBlock, "*", "1", 1))))
+	found, _, err = damage.Store(dir).Check(t.Context())
+	if err != nil || !strings.Contains(found.String(), "vanished") {
+		t.Errorf("without its only block: found %q, %v", found, err)
+	}
 }
 
 func TestAnyStartVoidsTheSeal(t *testing.T) {
@@ -323,6 +330,31 @@ func TestNoCopyIsTakenFromADamagedServer(t *testing.T) {
 	cancel()
 	if err := <-started; err == nil || damage.Store(cfg.StoreDir).HasAside() {
 		t.Fatalf("the server gave up its copy: %v", err)
+	}
+}
+
+// With the third server away, nobody is outvoted. But the one with fewer messages neither leads nor is copied.
+func TestAServerThatLacksMessagesDoesNotLead(t *testing.T) {
+	t.Parallel()
+	b := natstest.R3(t)
+	store := b.Store(0)
+	storeMail(t, b, store)
+	b.Stop(1)
+
+	dir := b.ServerConfig(1).StoreDir
+	succeed(t, damage.Store(dir).Unseal())
+	succeed(t, os.Remove(filepath.Join(dir, "jetstream/$G/streams/CREWLET_MAIL/msgs/index.db")))
+	rewrite(t, dir, mailBlock, func(b []byte) []byte { return append(cutAfter("mail-4")(b), b[len(cutAfter("mail-5")(b)):]...) })
+	b.Start(1)
+	awaitCurrent(t, b)
+	poll.UntilNil(t, enough, time.Second, "n2 leads", func() error { return b.Server(0).MoveLead(t.Context(), store, "n2") })
+
+	b.Stop(2)
+	watch(t, b.Server(0))
+	watch(t, b.Server(1))
+	poll.Until(t, enough, 100*time.Millisecond, "n1 leads MAIL", func() bool { return b.Server(0).Leaders()["CREWLET_MAIL"] == "n1" })
+	if err := b.Server(0).RequireWhole(t.Context(), "n2"); err == nil || b.Server(1).Vitals()[0].Has(vitals.Damaged) {
+		t.Errorf("n2 would be copied (%v), or has given up its copy", err)
 	}
 }
 

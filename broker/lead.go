@@ -51,6 +51,8 @@ func (s *Server) unfit(name string) string {
 	switch others := slices.Delete(all, i, i+1); {
 	case status.Has(vitals.Damaged):
 		return status.Problems[vitals.Damaged]
+	case status.Lacks != "":
+		return "has fewer messages in " + status.Lacks + " than another"
 	case status.MuchSlower(others, s.servers):
 		return fmt.Sprintf("has a much slower disk than the others: a flush takes %v", status.Flush.Round(time.Millisecond))
 	}

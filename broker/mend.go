@@ -157,8 +157,12 @@ func (s *Server) awaitCopies(ctx context.Context, streams []string) error {
 func (s *Server) requireWhole(ctx context.Context, name string) error {
 	status, err := s.inspect(ctx, name, forCopy)
 	switch {
-	case err != nil:
+	case errors.Is(err, errNoStatus):
 		return fmt.Errorf("server %s has not checked its own copy: %w. If it runs release 0.5.0 or an earlier one, replace this server as if it were dead", name, err)
+	case err != nil:
+		return fmt.Errorf("server %s: %w", name, err)
+	case status.Lacks != "":
+		return fmt.Errorf("server %s has fewer messages in %s than another, so it may be damaged too; %s", name, status.Lacks, majorityLostDo)
 	case status.Has(vitals.Damaged):
 		return fmt.Errorf("server %s is damaged too; %s", name, majorityLostDo)
 	}

@@ -188,7 +188,7 @@ func (s *Server) serveInspections(ctx context.Context) error {
 			reply, err = json.Marshal(status)
 		}
 		if err != nil {
-			reply = []byte("its check failed: " + err.Error())
+			reply = []byte(err.Error())
 		}
 		_ = msg.Respond(reply) // the asker gives up by itself
 	}

@@ -49,7 +49,8 @@ func flushOnce(path string) error {
 	return f.Sync()
 }
 
-// watchDisk reports a slow disk, and gives up the lead while the others are much faster.
+// watchDisk reports a slow disk. It gives up the lead while the others are much faster, or one has messages that this
+// server lacks.
 func (s *Server) watchDisk(ctx context.Context) error {
 	var disk vitals.Disk
 	var next time.Time
@@ -57,14 +58,14 @@ func (s *Server) watchDisk(ctx context.Context) error {
 
 	for retry.Sleep(ctx, statusEvery) {
 		own, others := s.panel.read()
-		problem, yield := disk.Observe(own, others, s.servers, time.Now())
+		problem, tooSlow := disk.Observe(own, others, s.servers, time.Now())
 		s.report(vitals.SlowDisk, problem)
-		if !yield || time.Now().Before(next) {
+		if fit := !tooSlow && own.Lacks == ""; fit || time.Now().Before(next) {
 			continue
 		}
 
 		if moved := s.yield(ctx); moved > 0 {
-			s.log.log.Warn("broker_lead_given_up", "server", s.Name(), "flush", own.Flush, "moved", moved, "do", "find out why this machine's disk is slow")
+			s.log.log.Warn("broker_lead_given_up", "server", s.Name(), "why", "it "+s.unfit(s.Name()), "moved", moved, "do", "check this machine's disk")
 			next = time.Now().Add(pauses.next(time.Now()))
 		}
 	}

@@ -115,6 +115,10 @@ func (s *Server) inspectSelf(ctx context.Context, why inspection) (vitals.Status
 		return vitals.Status{}, errors.New("its disk has refused a write; " + storeStoppedDo)
 	}
 
+	if own, _ := s.panel.read(); why == forCopy && own.Crashed && time.Since(s.started) < 2*vitals.FirstVerdict*statusEvery {
+		return vitals.Status{}, errors.New("it has just started after a crash, and still compares its copy; wait for it")
+	}
+
 	if began := time.Now(); why == forCopy || began.After(s.inspectedUntil) {
 		if err := s.scan(ctx, damage.All, 0); err != nil {
 			return vitals.Status{}, err
@@ -165,21 +169,24 @@ func (s *Server) compare(ctx context.Context) error {
 	var removing sync.WaitGroup
 	defer removing.Wait()
 
-	started := time.Now()
-	mend, _ := s.store.Mended()
 	copying := s.store.HasAside()
+	var mend damage.Record // zero unless this process completes it
+	if copying {
+		mend, _ = s.store.Mended()
+	}
 
 	for retry.Sleep(ctx, statusEvery) {
 		marks := s.marks()
 		s.panel.change(func() {
 			s.panel.own.Marks = marks
-			s.panel.own.Crashed = s.panel.own.Crashed && time.Since(started) < crashedFor
+			s.panel.own.Crashed = s.panel.own.Crashed && time.Since(s.started) < crashedFor
 		})
 		s.panel.set(vitals.Mended, mendedText(mend, copying))
 		s.forgetRemoved()
 
 		own, others := s.panel.read()
 		comparison.Observe(own, others, time.Now())
+		s.panel.change(func() { s.panel.own.Lacks = comparison.Lacks() })
 		s.report(vitals.Differs, comparison.Problem(time.Now()))
 		if stream, n := comparison.Lost(s.servers); stream != "" {
 			s.condemn(ctx, damage.Findings{{File: stream, What: fmt.Sprintf("it lacks %d messages that the other servers have", n)}})

@@ -9,22 +9,21 @@ import (
 )
 
 // WatchServers reports what the servers of the event log say of their health, until ctx ends. Each server's node
-// reports for all, because a sick one may be unable to store its own alarm.
+// reports for all, because a sick one may be unable to store its own alarm. The first status is this node's.
 func WatchServers(ctx context.Context, statuses func() []vitals.Status, report health.Reporter) error {
-	told := map[string]string{} // the last mend of each server
+	mendTold := false
 	for retry.Sleep(ctx, Interval) {
-		for _, s := range statuses() {
+		for i, s := range statuses() {
 			for _, kind := range vitals.Kinds {
-				text := s.Problems[kind]
-				// A mend takes seconds. It is reported once and never ended, so that its alarm waits for a person.
+				// A mend takes seconds. Its own node reports it once and never ends it, so that its alarm waits for a person.
 				if kind == vitals.Mended {
-					if text == "" || text == told[s.Server] {
+					if i > 0 || mendTold || !s.Has(kind) {
 						continue
 					}
-					told[s.Server] = text
+					mendTold = true
 				}
 
-				report(health.Use{Kind: health.LogServer, Node: s.Server, Name: string(kind), Status: text, Certain: true})
+				report(health.Use{Kind: health.LogServer, Node: s.Server, Name: string(kind), Status: s.Problems[kind], Certain: true})
 			}
 		}
 	}

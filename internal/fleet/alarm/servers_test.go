@@ -14,7 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/vitals"
 )
 
-func TestAlarmsOfAnotherServer(t *testing.T) {
+func TestAlarmsOfServers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		board := &alarm.Board{
 			Node: "a", Log: slog.New(slog.DiscardHandler),
@@ -22,8 +22,8 @@ func TestAlarmsOfAnotherServer(t *testing.T) {
 			Removed: func(alarm.Key) bool { return false },
 			Calls:   func() []alarm.Call { return nil },
 		}
-		var other atomic.Pointer[vitals.Status]
-		statuses := func() []vitals.Status { return []vitals.Status{{Server: "a"}, *other.Load()} }
+		var now atomic.Pointer[[]vitals.Status]
+		statuses := func() []vitals.Status { return *now.Load() }
 
 		ctx, cancel := context.WithCancel(t.Context())
 		var running sync.WaitGroup
@@ -32,9 +32,9 @@ func TestAlarmsOfAnotherServer(t *testing.T) {
 		running.Go(func() { _ = board.Run(ctx) })
 		running.Go(func() { _ = alarm.WatchServers(ctx, statuses, board.Report) })
 
-		anHourOf := func(status vitals.Status, want ...string) {
+		anHourOf := func(own, other vitals.Status, want ...string) {
 			t.Helper()
-			other.Store(&status)
+			now.Store(&[]vitals.Status{own, other})
 			<-time.After(time.Hour)
 
 			alarms, _ := board.Recent()
@@ -47,15 +47,16 @@ func TestAlarmsOfAnotherServer(t *testing.T) {
 			}
 		}
 
-		well := vitals.Status{Server: "c"}
-		mended := well.With(vitals.Mended, "was mended")
-		anHourOf(well.With(vitals.Damaged, "is damaged"), "log_server/c/damaged")
-		anHourOf(mended, "log_server/c/mended")
-		anHourOf(well, "log_server/c/mended")
+		a := vitals.Status{Server: "a"}
+		c := vitals.Status{Server: "c"}
+		mended := a.With(vitals.Mended, "was mended")
+		anHourOf(a, c.With(vitals.Damaged, "is damaged"), "log_server/c/damaged")
+		anHourOf(mended, c, "log_server/a/mended")
+		anHourOf(a, c, "log_server/a/mended")
 
-		if err := board.MarkSeen(ctx, "log_server/c/mended", "ada"); err != nil {
+		if err := board.MarkSeen(ctx, "log_server/a/mended", "ada"); err != nil {
 			t.Fatal(err)
 		}
-		anHourOf(mended)
+		anHourOf(mended, c.With(vitals.Mended, "was mended too"))
 	})
 }

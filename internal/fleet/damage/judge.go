@@ -94,6 +94,10 @@ func (s standard) flushed(k block, p place) bool {
 	return beforeFlushedMessage || inFlushedBlock
 }
 
+// needsBlock reports whether the log must have a block. NATS makes a new one before it removes the last, except when it
+// replays a stream that has no snapshot yet.
+func (s standard) needsBlock() bool { return s.indexed > 0 && (s.snapshot > 0 || !s.replicated) }
+
 // end returns the sequence that the log must reach. A server that is catching up has the snapshot before the messages,
 // and NATS fetches the rest by itself. It does not if the index says that they are there.
 func (s standard) end() uint64 {

@@ -259,8 +259,13 @@ func blockNames(dir string, n int) (file, key string) {
 
 // blocks checks those of one log.
 func (c *scan) blocks(ctx context.Context, dir string, s standard) error {
+	numbers := c.store.blockNumbers(dir)
+	if len(numbers) == 0 && s.needsBlock() {
+		return c.report(Finding{File: dir + "/msgs/index.db", What: "all blocks that it names have vanished"})
+	}
+
 	var lowestLater uint64
-	for i, n := range c.store.blockNumbers(dir) {
+	for i, n := range numbers {
 		file, key := blockNames(dir, n)
 		if c.skips(file) {
 			continue

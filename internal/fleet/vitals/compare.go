@@ -31,8 +31,10 @@ const (
 	history = 5
 	// certainAfter is how many times in a row a difference must be the same.
 	certainAfter = 4
+	// FirstVerdict is how many rounds a comparison needs for a stream that rests.
+	FirstVerdict = history + certainAfter
 	// differsAfter is how long a difference that proves no damage lasts before people are told.
-	differsAfter = 15 * time.Minute
+	differsAfter = time.Minute
 )
 
 // A gap is how many more messages this server's copy of a stream has than another's.
@@ -129,6 +131,19 @@ func (c *Comparison) Lost(servers int) (stream string, messages int64) {
 	}
 
 	return "", 0
+}
+
+// Lacks returns a stream of which any other server has more messages, or "". That proves no damage, but it is reason
+// enough not to lead, and not to be copied.
+func (c *Comparison) Lacks() string {
+	fewer := func(g gap) bool { return g.messages < 0 && g.times >= certainAfter }
+	for _, stream := range c.streams() {
+		if slices.ContainsFunc(c.gaps(stream), fewer) {
+			return stream
+		}
+	}
+
+	return ""
 }
 
 // gaps returns one for each witness, in the order of their names.

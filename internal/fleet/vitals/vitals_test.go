@@ -63,8 +63,11 @@ func TestComparison(t *testing.T) {
 		if lost != c.lost || (differs == "") != (c.differs == "") || !strings.Contains(differs, c.differs) {
 			t.Errorf("%s: lost %d and %q, want %d and %q", name, lost, differs, c.lost, c.differs)
 		}
-		if comparison.Complete(3) != c.complete || comparison.Problem(second(60)) != "" {
-			t.Errorf("%s: complete is %v, and the early problem %q", name, comparison.Complete(3), comparison.Problem(second(60)))
+		if lacks := comparison.Lacks() != ""; lacks != (strings.Contains(c.differs, "fewer") || name == "like one other") {
+			t.Errorf("%s: it lacks messages: %v", name, lacks)
+		}
+		if comparison.Complete(3) != c.complete || comparison.Problem(second(30)) != "" {
+			t.Errorf("%s: complete is %v, and the early problem %q", name, comparison.Complete(3), comparison.Problem(second(30)))
 		}
 	}
 }
