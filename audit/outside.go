@@ -52,7 +52,7 @@ func (a *Auditor) completed(rec events.Recorded, e events.TurnCompleted) {
 
 func (a *Auditor) parked(rec events.Recorded, e events.MailParked) {
 	a.rests(RuleDead, claimOf{e.Handle, e.Epoch, e.Owner, rec.Meta})
-	if e.EventID == "" {
+	if lost := e.Clipped && e.Bytes == 0; e.EventID == "" && !lost {
 		a.named(a.at, "mail %d to the %s of %s had no event id, and was parked", e.MailSeq, e.Mailbox, e.Handle)
 	}
 }

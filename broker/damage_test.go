@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -246,6 +247,42 @@ func TestSingleServerGivesUpOnlyWhatIsAccepted(t *testing.T) {
 				t.Errorf("afterwards: %+v, %v; want only the accepted loss", statuses, err)
 			}
 		})
+	}
+}
+
+// A reader that rests on a lost marker would otherwise never read the mail that was kept.
+func TestReadersGoOnAfterTheirMarkerWasGivenUp(t *testing.T) {
+	t.Parallel()
+	b := natstest.R1(t)
+	store := b.Store(0)
+	known, err := broker.Marker{Store: store, Source: "n1:0000000a"}.MarkStream(t.Context(), events.StreamMail)
+	succeed(t, err)
+	storeMail(t, b, store)
+	succeed(t, store.Close())
+	b.Stop(0)
+
+	dir := b.ServerConfig(0).StoreDir
+	rewrite(t, dir, mailBlock, flipIn(known.MarkerID))
+	found, _, err := damage.Store(dir).Check(t.Context())
+	succeed(t, err)
+	b.Change(0, func(c *broker.ServerConfig) { c.AcceptDamage = damage.Store(dir).LossID(found) })
+
+	conn, err := broker.Connect(t.Context(), broker.ConnectConfig{Name: "n1", Server: b.Server(0), Log: slog.New(slog.DiscardHandler)})
+	succeed(t, err)
+	store, err = broker.Open(t.Context(), conn, b.Config())
+	succeed(t, err)
+	defer store.Close()
+
+	mail := broker.NewMailboxes(store)
+	succeed(t, mail.Check(t.Context(), known, 3))
+	anew, err := mail.Advance(t.Context(), known, 3)
+	succeed(t, err)
+
+	// Without the note, as after a restore, only the new identity holds.
+	succeed(t, os.Remove(filepath.Join(dir, "ACCEPTED")))
+	succeed(t, mail.Check(t.Context(), anew, 3))
+	if err := mail.Check(t.Context(), known, 3); !errors.Is(err, events.ErrSwapped) {
+		t.Errorf("a lost marker that nobody has given up: %v", err)
 	}
 }
 

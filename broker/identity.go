@@ -208,6 +208,8 @@ func CheckIdentity(ctx context.Context, store Store, st events.Stream, want even
 	if want.MarkerSeq > 0 {
 		m, err := s.Get(ctx, want.MarkerSeq)
 		switch {
+		case errors.Is(err, events.ErrNotFound) && lossAccepted(store):
+			return nil
 		case errors.Is(err, events.ErrNotFound) && want.MarkerSeq < info.First:
 			return wrong(MarkerAged)
 		case errors.Is(err, events.ErrNotFound):

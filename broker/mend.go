@@ -56,6 +56,18 @@ func (c ServerConfig) checkStore(ctx context.Context) (crashed bool, _ error) {
 	return false, c.mend(ctx, found, sealed)
 }
 
+// lossAccepted reports whether the store is that of a single server in this process whose operator has given up damaged
+// records. A marker that is missing there was one of them, and does not show that the stream was swapped.
+func lossAccepted(store Store) bool {
+	o, ok := store.objects().(jsObjects)
+	if !ok || o.stream.js.conn.server == nil {
+		return false
+	}
+	_, ever := o.stream.js.conn.server.store.Accepted()
+
+	return ever
+}
+
 const damagedDo = "check this machine's disk. A server of a cluster copies the event log anew if the others have all of it"
 
 // mend leaves the store empty, so that the server copies it from the others. Until that is safe, the server is a scout:
@@ -83,7 +95,7 @@ func (c ServerConfig) mend(ctx context.Context, found damage.Findings, sealed bo
 		return fmt.Errorf("%w (%s), and stays untouched: %w", ErrDamaged, found, err)
 	}
 	if err := scout.awaitCopies(ctx, store.Streams()); err != nil {
-		return fmt.Errorf("%v (%s), and stays untouched: %w", ErrDamaged, found, err) //nolint:errorlint // a restart may help
+		return fmt.Errorf("%s (%s), and stays untouched: %w", ErrDamaged.Error(), found, err) // not ErrDamaged, since a restart may help
 	}
 
 	if err := store.SetAside(damage.Record{At: time.Now().UTC(), What: found.String()}); err != nil {

@@ -156,7 +156,7 @@ func (s *Server) Inspect(ctx context.Context) ([]vitals.Status, error) {
 	}
 
 	if loss, ever := s.store.Accepted(); ever {
-		text := fmt.Sprintf("lost records, which its operator accepted at %s (%s; delete jetstream/ACCEPTED to disregard that)", loss.At.Format(time.RFC3339), loss.What)
+		text := fmt.Sprintf("lost records, which its operator accepted at %s (%s)", loss.At.Format(time.RFC3339), loss.What)
 		all[0] = all[0].With(vitals.Damaged, text)
 	}
 

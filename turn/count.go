@@ -249,9 +249,9 @@ func (b *mailbox) alarmGone(gone []uint64) {
 	b.worker.Hooks.Health.Report(health.Use{Kind: health.Mail, Seat: b.seat(), Status: status, Certain: true})
 
 	if !slices.Equal(gone, b.gone) {
-		giveUp := fmt.Sprintf("tenure inbox drop %s --waiting %s", b.seat(), positions(gone, maxInLog))
+		giveUp := fmt.Sprintf("tenure inbox drop %s --waiting %s --reason lost", b.seat(), positions(gone, maxInLog))
 		b.log().Error(logMailGone, "mail_seq", gone[0], "mails", len(gone),
-			"do", "move the lead with `tenure server lead`, since another server may have the mail; if none has, give the mail up with `"+giveUp+"`")
+			"do", "if there are other servers, one may have the mail, so move the lead with `tenure server lead`; if none has it, give the mail up with `"+giveUp+"`")
 	}
 	b.gone = gone
 }

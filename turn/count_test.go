@@ -241,6 +241,9 @@ func TestDroppingLostMailLetsTheSeatGoOn(t *testing.T) {
 		if err != nil || len(parked) != 1 || parked[0].MailSeq != seqs[2] {
 			t.Fatalf("the drop returned %+v, %v", parked, err)
 		}
+		if !parked[0].Clipped {
+			t.Error("the audit would take the record for that of foreign mail")
+		}
 		s.f.Advance(time.Minute)
 		s.expect("a", seqs[1])
 

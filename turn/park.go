@@ -94,6 +94,7 @@ func (w *Worker) setAside(ctx context.Context, m *commands.Mailbox, msg events.M
 		Handle: m.Tenure.Lease.ID, Mailbox: m.Box, EventID: mail.ID, MailSeq: msg.Seq, Mail: m.Cursor().Mail,
 		Epoch: m.Tenure.Epoch, Owner: m.Tenure.Owner, Attempts: before.Attempts, Reason: clip(reason, maxWhy),
 		Header: msg.Header, Data: msg.Data, Bytes: len(msg.Data), History: history(m.Cursor().CursorSnapshot, before),
+		Clipped: msg.Subject == "", // the event log has lost it
 	}
 	fit(&p)
 	if err := w.Ledger.Park(ctx, m.Tenure, p); err != nil {

@@ -33,6 +33,7 @@ import (
 type options struct {
 	nodes                                    int
 	dataDir, listen, natsListen, companyFile string
+	acceptDamage                             string
 	ephemeral                                bool
 	ttlSeconds                               int // 0 for the default
 	triggers                                 triggerOptions
@@ -134,6 +135,7 @@ func (f *options) add(cmd *cobra.Command) {
 	flags.BoolVar(&f.ephemeral, "ephemeral", false, "keep nothing: use a temporary directory and remove it at the end")
 	flags.StringVar(&f.listen, "listen", config.Default().API.Listen, "address of the API, of node 1's in a fleet; port 0 takes a free one")
 	flags.StringVar(&f.natsListen, "nats-listen", "", "also let NATS clients on this machine send mail, at host:port; one node only")
+	flags.StringVar(&f.acceptDamage, config.FlagName("stream.accept_damage"), "", "give up the damaged records that a single node has reported under this id")
 	f.triggers.add(cmd)
 	flags.StringVar(&f.companyFile, "company", "", "company file to use instead of Acme; it is applied in the same way as by tenure run")
 	flags.IntVar(&f.ttlSeconds, "lease-ttl-seconds", 0, fmt.Sprintf("lease TTL of a fleet that starts here (default %d, with --nodes %d)",
@@ -185,6 +187,7 @@ func (f *options) config() (config.Config, error) {
 	flags := map[string]string{
 		config.FlagName("data_dir"): f.dataDir, config.FlagName("api.listen"): f.listen, config.FlagName("stream.listen"): f.natsListen,
 		config.FlagName("coordination.lease_ttl_seconds"): fmt.Sprint(ttl), config.FlagName("node.id"): "dev",
+		config.FlagName("stream.accept_damage"): f.acceptDamage,
 	}
 	triggers, err := f.triggers.settings(1)
 	if err != nil {
