@@ -390,8 +390,9 @@ func TestAServerThatLacksMessagesDoesNotLead(t *testing.T) {
 	watch(t, b.Server(0))
 	watch(t, b.Server(1))
 	poll.Until(t, enough, 100*time.Millisecond, "n1 leads MAIL", func() bool { return b.Server(0).Leaders()["CREWLET_MAIL"] == "n1" })
-	if err := b.Server(0).RequireWhole(t.Context(), "n2"); err == nil || b.Server(1).Vitals()[0].Has(vitals.Damaged) {
-		t.Errorf("n2 would be copied (%v), or has given up its copy", err)
+	poll.Until(t, enough, 100*time.Millisecond, "n2 would not be copied", func() bool { return b.Server(0).RequireAlike() != nil })
+	if b.Server(1).Vitals()[0].Has(vitals.Damaged) {
+		t.Error("n2 has given up its copy on the word of one server")
 	}
 }
 

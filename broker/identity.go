@@ -209,16 +209,18 @@ func CheckIdentity(ctx context.Context, store Store, st events.Stream, want even
 		m, err := s.Get(ctx, want.MarkerSeq)
 		switch {
 		case errors.Is(err, events.ErrNotFound) && lossAccepted(store):
-			return nil
+			have = want // the markers after it must still be known ones
 		case errors.Is(err, events.ErrNotFound) && want.MarkerSeq < info.First:
 			return wrong(MarkerAged)
 		case errors.Is(err, events.ErrNotFound):
 			return wrong(MarkerGone)
 		case err != nil:
 			return err
+		default:
+			have.MarkerSeq = m.Seq
+			have.MarkerID, _ = markerOf(m)
 		}
-		have.MarkerSeq = m.Seq
-		if have.MarkerID, _ = markerOf(m); have.MarkerID != want.MarkerID {
+		if have.MarkerID != want.MarkerID {
 			return wrong(MarkerGone)
 		}
 	}

@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -146,7 +147,7 @@ func (s *Server) awaitCopies(ctx context.Context, streams []string) error {
 			return errors.Join(why, err)
 		}
 
-		why = now.mayMend(earlier, streams, s.servers)
+		why = cmp.Or(now.mayMend(earlier, streams, s.servers), s.requireAlike())
 		earlier = now
 		unscanned := slices.DeleteFunc(now.members(), func(name string) bool { return whole[name] })
 		if why == nil && len(unscanned) == 0 {
@@ -166,15 +167,25 @@ func (s *Server) awaitCopies(ctx context.Context, streams []string) error {
 	return errors.Join(why, context.Cause(ctx))
 }
 
+// requireAlike fails if one of the other servers has fewer messages than another.
+func (s *Server) requireAlike() error {
+	_, others := s.panel.read()
+	for _, o := range others {
+		if o.Lacks != "" {
+			return fmt.Errorf("server %s has fewer messages in %s than another, so it may be damaged too; %s", o.Server, o.Lacks, majorityLostDo)
+		}
+	}
+
+	return nil
+}
+
 func (s *Server) requireWhole(ctx context.Context, name string) error {
 	status, err := s.inspect(ctx, name, forCopy)
 	switch {
 	case errors.Is(err, errNoStatus):
-		return fmt.Errorf("server %s has not checked its own copy: %w. If it runs release 0.5.0 or an earlier one, replace this server as if it were dead", name, err)
+		return fmt.Errorf("server %s has not checked its own copy: %w; %s", name, err, olderReleaseDo)
 	case err != nil:
 		return fmt.Errorf("server %s: %w", name, err)
-	case status.Lacks != "":
-		return fmt.Errorf("server %s has fewer messages in %s than another, so it may be damaged too; %s", name, status.Lacks, majorityLostDo)
 	case status.Has(vitals.Damaged):
 		return fmt.Errorf("server %s is damaged too; %s", name, majorityLostDo)
 	}
@@ -199,7 +210,10 @@ func (s *Server) compactRaftLogs(ctx context.Context) {
 	}
 }
 
-const majorityLostDo = `see "Two servers are lost" in the manual's page on restoring a fleet`
+const (
+	majorityLostDo = `see "Two servers are lost" in the manual's page on restoring a fleet`
+	olderReleaseDo = "if that lasts because a server runs release 0.5.0 or an earlier one, replace this server as if it were dead"
+)
 
 // members returns the names of the servers that take part with a store.
 func (v survey) members() []string {

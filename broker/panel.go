@@ -28,6 +28,7 @@ type panel struct {
 	own     vitals.Status
 	flushes vitals.Flushes
 	heard   vitals.Heard
+	settled bool // own.Lacks has had time to tell
 }
 
 func (p *panel) change(do func()) {

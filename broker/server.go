@@ -98,7 +98,6 @@ type Server struct {
 	systemSecret string // "" for a single server
 	servers      int    // of its cluster; 1 for a single server
 
-	started time.Time
 	store   damage.Store
 	sealing func() // at the first Shutdown; nil unless the server has started with a store that it flushes
 
@@ -176,7 +175,6 @@ func (c ServerConfig) start(ctx context.Context, scout bool) (*Server, error) {
 	if c.Cluster != nil {
 		s.servers = max(2, len(c.Cluster.Routes))
 	}
-	s.started = time.Now()
 	s.store = damage.Store(c.StoreDir)
 	s.retired = make(chan struct{})
 	s.panel = panel{own: vitals.Status{Server: c.Name, Run: ns.ID()}, heard: vitals.Heard{}}

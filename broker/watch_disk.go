@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/fleet/vitals"
@@ -50,7 +51,7 @@ func flushOnce(path string) error {
 }
 
 // watchDisk reports a slow disk. It gives up the lead while the others are much faster, or one has messages that this
-// server lacks.
+// server lacks. If no other is fit either, nothing moves.
 func (s *Server) watchDisk(ctx context.Context) error {
 	var disk vitals.Disk
 	var next time.Time
@@ -60,7 +61,10 @@ func (s *Server) watchDisk(ctx context.Context) error {
 		own, others := s.panel.read()
 		problem, tooSlow := disk.Observe(own, others, s.servers, time.Now())
 		s.report(vitals.SlowDisk, problem)
-		if fit := !tooSlow && own.Lacks == ""; fit || time.Now().Before(next) {
+
+		isFit := func(other vitals.Status) bool { return s.unfit(other.Server) == "" }
+		unfit := tooSlow || own.Lacks != ""
+		if !unfit || !slices.ContainsFunc(others, isFit) || time.Now().Before(next) {
 			continue
 		}
 

@@ -115,8 +115,10 @@ func (s *Server) inspectSelf(ctx context.Context, why inspection) (vitals.Status
 		return vitals.Status{}, errors.New("its disk has refused a write; " + storeStoppedDo)
 	}
 
-	if own, _ := s.panel.read(); why == forCopy && own.Crashed && time.Since(s.started) < 2*vitals.FirstVerdict*statusEvery {
-		return vitals.Status{}, errors.New("it has just started after a crash, and still compares its copy; wait for it")
+	var settled bool
+	s.panel.change(func() { settled = s.panel.settled })
+	if why == forCopy && !settled {
+		return vitals.Status{}, errors.New("it has not compared its copy with another's yet; " + olderReleaseDo)
 	}
 
 	if began := time.Now(); why == forCopy || began.After(s.inspectedUntil) {
@@ -169,6 +171,7 @@ func (s *Server) compare(ctx context.Context) error {
 	var removing sync.WaitGroup
 	defer removing.Wait()
 
+	started := time.Now()
 	copying := s.store.HasAside()
 	var mend damage.Record // zero unless this process completes it
 	if copying {
@@ -179,14 +182,17 @@ func (s *Server) compare(ctx context.Context) error {
 		marks := s.marks()
 		s.panel.change(func() {
 			s.panel.own.Marks = marks
-			s.panel.own.Crashed = s.panel.own.Crashed && time.Since(s.started) < crashedFor
+			s.panel.own.Crashed = s.panel.own.Crashed && time.Since(started) < crashedFor
 		})
 		s.panel.set(vitals.Mended, mendedText(mend, copying))
 		s.forgetRemoved()
 
 		own, others := s.panel.read()
 		comparison.Observe(own, others, time.Now())
-		s.panel.change(func() { s.panel.own.Lacks = comparison.Lacks() })
+		s.panel.change(func() {
+			s.panel.own.Lacks = comparison.Lacks()
+			s.panel.settled = comparison.Settled()
+		})
 		s.report(vitals.Differs, comparison.Problem(time.Now()))
 		if stream, n := comparison.Lost(s.servers); stream != "" {
 			s.condemn(ctx, damage.Findings{{File: stream, What: fmt.Sprintf("it lacks %d messages that the other servers have", n)}})

@@ -10,7 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/plain/exit"
 )
 
-// wireServerHealth looks after the server that this node hosts, and raises the alarms of all servers that it hears.
+// wireServerHealth looks after the server that this node hosts, and raises the alarms of the servers that it hears.
 func (n *Node) wireServerHealth(board *alarm.Board) module {
 	if n.server == nil {
 		return module{}

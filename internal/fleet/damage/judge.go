@@ -95,7 +95,7 @@ func (s standard) flushed(k block, p place) bool {
 }
 
 // needsBlock reports whether the log must have a block. NATS makes a new one before it removes the last, except when it
-// replays a stream that has no snapshot yet.
+// replays a stream that has no snapshot yet, and for an instant at a start that finds all messages expired.
 func (s standard) needsBlock() bool { return s.indexed > 0 && (s.snapshot > 0 || !s.replicated) }
 
 // end returns the sequence that the log must reach. A server that is catching up has the snapshot before the messages,

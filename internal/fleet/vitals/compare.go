@@ -31,8 +31,8 @@ const (
 	history = 5
 	// certainAfter is how many times in a row a difference must be the same.
 	certainAfter = 4
-	// FirstVerdict is how many rounds a comparison needs for a stream that rests.
-	FirstVerdict = history + certainAfter
+	// firstVerdict is how many rounds it takes until both servers know how their copies of a resting stream compare.
+	firstVerdict = history + certainAfter + 2
 	// differsAfter is how long a difference that proves no damage lasts before people are told.
 	differsAfter = time.Minute
 )
@@ -46,6 +46,7 @@ type gap struct {
 
 // A witness is another server, since its last start.
 type witness struct {
+	rounds int
 	recent []Status       // the newest last; never empty
 	gaps   map[string]gap // by stream; none while the copies were never at the same moment
 }
@@ -71,6 +72,7 @@ func (c *Comparison) Observe(own Status, others []Status, now time.Time) {
 			w = &witness{gaps: map[string]gap{}}
 		}
 		w.recent = keepRecent(w.recent, o)
+		w.rounds++
 		c.witnesses[o.Server] = w
 
 		if len(c.own) == history { // so each own status is compared once, with earlier and with later ones
@@ -144,6 +146,21 @@ func (c *Comparison) Lacks() string {
 	}
 
 	return ""
+}
+
+// Settled reports whether the comparison has had time for each server that has streams, and there is one.
+func (c *Comparison) Settled() (settled bool) {
+	for _, w := range c.witnesses {
+		if len(w.newest().Marks) == 0 {
+			continue
+		}
+		if w.rounds < firstVerdict {
+			return false
+		}
+		settled = true
+	}
+
+	return settled
 }
 
 // gaps returns one for each witness, in the order of their names.

@@ -55,6 +55,9 @@ func TestComparison(t *testing.T) {
 			if stream, _ := comparison.Lost(3); stream != "" {
 				t.Errorf("%s: a verdict after only %d rounds", name, round)
 			}
+			if comparison.Settled() {
+				t.Errorf("%s: settled after only %d rounds", name, round)
+			}
 			comparison.Observe(having("a", c.own), others, second(round))
 		}
 
