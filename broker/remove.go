@@ -77,5 +77,6 @@ func (s *jsStream) askDelete(ctx context.Context, seq uint64, leaveBytes bool) e
 			return events.ErrNotFound
 		}
 	}
+
 	return err
 }

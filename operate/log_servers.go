@@ -97,6 +97,7 @@ func (l *LogServers) List(ctx context.Context) ([]*model.LogServer, error) {
 		}
 	}
 	slices.SortFunc(list, func(a, b *model.LogServer) int { return cmp.Compare(a.ID, b.ID) })
+
 	return l.withHealth(list), nil
 }
 

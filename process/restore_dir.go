@@ -75,6 +75,7 @@ func (m *machine) beginRestore(ctx context.Context) error {
 	if err := os.WriteFile(m.inDataDir(restoringFile), nil, 0o600); err != nil {
 		return err
 	}
+
 	return durable.Sync(m.Config.DataDir)
 }
 
