@@ -30,9 +30,11 @@ var seats = []string{"north", "south", "west", pausedSeat}
 // An order is one mail, in a conversation of its own. Its turn stores a note, and then makes one call.
 type order int
 
-func (o order) id() string          { return fmt.Sprint("order-", int(o)) }
-func (o order) seat() string        { return seats[int(o)%len(seats)] }
-func (o order) needsApproval() bool { return o%3 == 0 && o.seat() != pausedSeat }
+func (o order) id() string   { return fmt.Sprint("order-", int(o)) }
+func (o order) seat() string { return seats[int(o)%len(seats)] }
+
+// needsApproval is rare enough that no seat gets more than the 100 ended jobs that it keeps, up to 3,600 orders.
+func (o order) needsApproval() bool { return o%9 == 0 && o.seat() != pausedSeat }
 
 // request is the data of a mail, and the arguments of its call.
 type request struct {
@@ -241,7 +243,7 @@ func (f *fleet) keepOrdering() (stop func()) {
 func (f *fleet) orderOfEachKind(sender, text string) {
 	f.T.Helper()
 	var unsent []order
-	for range 2 * len(seats) {
+	for range 3 * len(seats) {
 		unsent = append(unsent, f.shop.newOrder())
 	}
 
