@@ -88,7 +88,7 @@ type ClusterConfig struct {
 }
 
 // Server is a NATS server in this process. It flushes every acknowledged write
-// (SyncAlways): by default two minutes of them are lost with the power.
+// (SyncAlways): by default two minutes of them are lost with the power. The type is released as comparable, so it has no map or function.
 type Server struct {
 	ns     *server.Server
 	log    *serverLog
@@ -99,9 +99,9 @@ type Server struct {
 	servers      int    // of its cluster; 1 for a single server
 
 	store   damage.Store
-	sealing func() // at the first Shutdown; nil unless the server has started with a store that it flushes
+	sealing *func() // at the first Shutdown; nil unless the server has started with a store that it flushes
 
-	panel     panel
+	panel     *panel
 	condemned sync.Once
 	retired   chan struct{} // see AwaitDamage
 
@@ -141,7 +141,7 @@ func StartServer(ctx context.Context, cfg ServerConfig) (*Server, error) {
 	}
 	s.panel.own.Crashed = crashed
 	if !cfg.NoSync {
-		s.sealing = sync.OnceFunc(func() { s.seal(context.WithoutCancel(ctx)) })
+		s.sealing = new(sync.OnceFunc(func() { s.seal(context.WithoutCancel(ctx)) }))
 	}
 
 	return s, nil
@@ -177,7 +177,7 @@ func (c ServerConfig) start(ctx context.Context, scout bool) (*Server, error) {
 	}
 	s.store = damage.Store(c.StoreDir)
 	s.retired = make(chan struct{})
-	s.panel = panel{own: vitals.Status{Server: c.Name, Run: ns.ID()}, heard: vitals.Heard{}}
+	s.panel = &panel{own: vitals.Status{Server: c.Name, Run: ns.ID()}, heard: vitals.Heard{}}
 
 	if opts.TLSConfig != nil {
 		s.scheme = "tls://"
@@ -362,7 +362,7 @@ func (s *Server) Shutdown() {
 	s.ns.Shutdown()
 	s.ns.WaitForShutdown()
 	if s.sealing != nil {
-		s.sealing()
+		(*s.sealing)()
 	}
 }
 
