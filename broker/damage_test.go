@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -186,6 +187,71 @@ func TestScanReadsWhatNATSWrites(t *testing.T) {
 	found, _, err = damage.Store(dir).Check(t.Context())
 	if err != nil || !strings.Contains(found.String(), "vanished") {
 		t.Errorf("without its only block: found %q, %v", found, err)
+	}
+}
+
+// NATS's checksum leaves out the lengths of a record's subject and headers.
+func TestScanFindsEachFlipOfALength(t *testing.T) {
+	t.Parallel()
+	b := natstest.R3(t)
+	store := b.Store(0)
+	const subject = "crewlet.fleet.test"
+	for range 2 {
+		_, err := store.Stream(events.StreamFleet).Append(t.Context(), write(subject, strings.Repeat("x", 200), nil))
+		succeed(t, err)
+	}
+	awaitCurrent(t, b)
+	succeed(t, store.Close())
+	b.Stop(0)
+
+	dir := b.ServerConfig(0).StoreDir
+	const subjectLength, subjectAt = 20, 22 // in a record
+	const fleetBlock = "$G/streams/CREWLET_FLEET/msgs/*.blk"
+	for name, c := range map[string]struct {
+		file string
+		at   func([]byte) int
+	}{
+		"subject":  {fleetBlock, func(b []byte) int { return bytes.Index(b, []byte(subject)) - subjectAt + subjectLength }},
+		"headers":  {fleetBlock, func(b []byte) int { return bytes.Index(b, []byte(subject)) + len(subject) }},
+		"Raft log": {"$SYS/_js_/_meta_/msgs/*.blk", func([]byte) int { return subjectLength }},
+	} {
+		for bit := range 8 {
+			flip := func(b []byte) []byte {
+				b[c.at(b)] ^= 1 << bit
+				return b
+			}
+			rewrite(t, dir, c.file, flip)
+			found, _, err := damage.Store(dir).Check(t.Context())
+			if err != nil || !strings.Contains(found.String(), "no valid record") {
+				t.Errorf("%s, bit %d: found %q, %v", name, bit, found, err)
+			}
+			rewrite(t, dir, c.file, flip)
+		}
+	}
+}
+
+// Else one mail would keep all servers from starting.
+func TestNoSendersHeadersLookLikeDamage(t *testing.T) {
+	t.Parallel()
+	const mails = 300
+	b := natstest.R1(t)
+	store := b.Store(0)
+	parts := []string{"NATS/1.0", "\r\n", "\r\n", "\r", "\n", "x", ": ", "Nats-Request-Info:", "Nats-Trace-Dest: x", "ce-id: 1"}
+	random := rand.New(rand.NewPCG(1, 0))
+	for range mails {
+		var header strings.Builder
+		for range 1 + random.IntN(10) {
+			header.WriteString(parts[random.IntN(len(parts))])
+		}
+		publishRaw(t, b.Server(0).ClientURL(), adasInbox, header.String())
+	}
+	poll.Until(t, enough, 100*time.Millisecond, "most of the mail is stored", func() bool { return len(readMail(t, store)) > mails/2 })
+	succeed(t, store.Close())
+	b.Stop(0)
+
+	found, _, err := damage.Store(b.ServerConfig(0).StoreDir).Check(t.Context())
+	if err != nil || len(found) > 0 {
+		t.Fatalf("found %v, %v", found, err)
 	}
 }
 

@@ -91,9 +91,6 @@ func (h *harm) apply(random *rand.Rand) error {
 	if h.cut {
 		return file.Truncate(int64(h.at))
 	}
-	for h.inLength() {
-		h.at++
-	}
 	_, err = file.WriteAt([]byte{h.before[h.at] ^ (1 << random.IntN(8))}, int64(h.at))
 
 	return err
@@ -127,23 +124,6 @@ func (h harm) spans() (spans []span) {
 	}
 
 	return spans
-}
-
-// inLength reports whether the harm lies in the length of a record's subject or headers. NATS's checksum leaves those out,
-// and the manual says that only the seal protects them.
-func (h harm) inLength() bool {
-	const subjectLength, subject = 20, 22
-
-	spans := h.spans()
-	if h.target == snapshot || len(spans) == 0 {
-		return false
-	}
-
-	record, at := h.before[spans[0].start:], h.at-spans[0].start
-	headerLength := subject + int(binary.LittleEndian.Uint16(record[subjectLength:]))
-	inHeaderLength := record[3]&0x80 != 0 && at >= headerLength && at < headerLength+4
-
-	return inHeaderLength || (at >= subjectLength && at < subject)
 }
 
 // visible reports whether the file still has the broken record. A running server may have removed or rewritten it, and a

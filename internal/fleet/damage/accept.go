@@ -51,14 +51,14 @@ func (s Store) Accept(found Findings, now time.Time) error {
 func (s Store) salvage(dir string) error {
 	var highest uint64
 	for _, n := range s.blockNumbers(dir) {
-		file, key := blockNames(dir, n)
+		file, f := blockOf(dir, n)
 		b, err := os.ReadFile(s.file(file))
 		if err != nil {
 			return fmt.Errorf("%w; remove the file to give up its messages", err)
 		}
 
 		var kept []byte
-		ended := walk(b, newChecksum(key), func(at int, r record) {
+		ended := walk(b, f, func(at int, r record) {
 			kept = append(kept, b[at:at+r.size]...)
 			highest = max(highest, r.seq)
 		})

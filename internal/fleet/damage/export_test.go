@@ -12,14 +12,17 @@ type (
 	}
 )
 
-// Judge returns what is wrong with the block of that name.
-func (s Standard) Judge(b []byte, name string, p Place) string {
-	return standard{s.Strict, s.Replicated, s.Snapshot, s.Indexed}.judge(readBlock(b, name), place{p.Newest, p.LowestLater})
+// Judge returns what is wrong with the first block of the log in dir.
+func (s Standard) Judge(b []byte, dir string, p Place) string {
+	_, f := blockOf(dir, 1)
+
+	return standard{s.Strict, s.Replicated, s.Snapshot, s.Indexed}.judge(readBlock(b, f), place{p.Newest, p.LowestLater})
 }
 
 // Walk calls visit with the place and the size of each record.
-func Walk(b []byte, name string, visit func(at, size int)) {
-	walk(b, newChecksum(name), func(at int, r record) { visit(at, r.size) })
+func Walk(b []byte, dir string, visit func(at, size int)) {
+	_, f := blockOf(dir, 1)
+	walk(b, f, func(at int, r record) { visit(at, r.size) })
 }
 
 const (

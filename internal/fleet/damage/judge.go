@@ -14,9 +14,9 @@ type block struct {
 	lowestAfter uint64 // of the messages that follow it; 0 if none does
 }
 
-func readBlock(b []byte, name string) block {
+func readBlock(b []byte, f format) block {
 	k := block{size: len(b)}
-	walk(b, newChecksum(name), func(at int, r record) {
+	walk(b, f, func(at int, r record) {
 		if at == k.good {
 			k.good += r.size
 			k.highest = max(k.highest, r.seq)

@@ -11,6 +11,7 @@ import (
 )
 
 const (
+	testDir   = "$G/streams/S"
 	testKey   = "S-1"
 	tombstone = 1 << 62
 )
@@ -27,14 +28,15 @@ func encode(seqs ...uint64) (b []byte) {
 }
 
 func withData(seq uint64, data string) []byte {
-	const subject = "s"
-	r := little.AppendUint32(nil, uint32(damage.MinRecord+len(subject)+len(data)))
+	const subject, headers = "s", "NATS/1.0\r\na: b\r\n\r\n"
+	r := little.AppendUint32(nil, uint32(damage.MinRecord+len(subject)+4+len(headers)+len(data))|1<<31)
 	r = little.AppendUint64(little.AppendUint64(r, seq), 0)
-	r = append(little.AppendUint16(r, uint16(len(subject))), subject+data...)
+	r = append(little.AppendUint16(r, uint16(len(subject))), subject...)
+	r = append(little.AppendUint32(r, uint32(len(headers))), headers+data...)
 
 	h := damage.NewChecksum(testKey)
 	_, _ = h.Write(r[4:20])
-	_, _ = h.Write(r[22:])
+	_, _ = h.Write([]byte(subject + headers + data))
 
 	return little.AppendUint64(r, h.Sum64())
 }
@@ -43,7 +45,7 @@ var recordSize = len(encode(1))
 
 func broken(seq uint64) []byte {
 	b := encode(seq)
-	b[25] ^= 1
+	b[30] ^= 1
 
 	return b
 }
@@ -85,7 +87,7 @@ func TestWhatACrashExplains(t *testing.T) {
 		"a kill while catching up":          {catchingUp, newest, join(encode(1, 2), encode(3)[:20]), ""},
 		"a single server's cut, stopped":    {damage.Standard{Strict: true, Indexed: 5}, newest, encode(3, 4), "ends with message 4"},
 	} {
-		got := c.standard.Judge(c.block, testKey, c.place)
+		got := c.standard.Judge(c.block, testDir, c.place)
 		if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
@@ -105,15 +107,14 @@ func TestOnlyFlushedBytesCount(t *testing.T) {
 			from := random.IntN(len(unflushed))
 			clear(unflushed[from : from+random.IntN(len(unflushed)-from)])
 		}
-		if got := s.Judge(b, testKey, damage.Place{Newest: true}); got != "" {
+		if got := s.Judge(b, testDir, damage.Place{Newest: true}); got != "" {
 			t.Fatalf("seed %d: a false alarm: %s", seed, got)
 		}
 
 		at := random.IntN(flushed * recordSize)
 		b[at] ^= 1 << random.IntN(8)
-		onlyRecord := flushed == 1      // nothing then shows that the block was ever flushed
-		inLength := at%recordSize == 20 // of the subject, which has no checksum
-		if got := s.Judge(b, testKey, damage.Place{Newest: true}); got == "" && !onlyRecord && !inLength {
+		onlyRecord := flushed == 1 // nothing then shows that the block was ever flushed
+		if got := s.Judge(b, testDir, damage.Place{Newest: true}); got == "" && !onlyRecord {
 			t.Fatalf("seed %d: the flip at byte %d was not found", seed, at)
 		}
 	}
@@ -124,7 +125,7 @@ func FuzzFiles(f *testing.F) {
 	f.Add(append(broken(1), encode(2)...))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		end := 0
-		damage.Walk(b, testKey, func(at, size int) {
+		damage.Walk(b, testDir, func(at, size int) {
 			if at < end || at+size > len(b) {
 				t.Fatalf("a record of %d bytes at %d, after %d of %d", size, at, end, len(b))
 			}
@@ -142,9 +143,9 @@ func FuzzFiles(f *testing.F) {
 }
 
 func BenchmarkScan(b *testing.B) {
-	block := bytes.Repeat(withData(1, strings.Repeat("x", 481)), 16<<10) // records of 512 bytes
+	block := bytes.Repeat(withData(1, strings.Repeat("x", 459)), 16<<10) // records of 512 bytes
 	b.SetBytes(int64(len(block)))
 	for b.Loop() {
-		damage.Standard{}.Judge(block, testKey, damage.Place{})
+		damage.Standard{}.Judge(block, testDir, damage.Place{})
 	}
 }

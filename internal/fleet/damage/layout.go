@@ -1,10 +1,16 @@
 package damage
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
+	"fmt"
+	"path"
+	"strings"
 
 	"github.com/minio/highwayhash"
+
+	"github.com/seat-tenure/tenure/events"
 )
 
 // This file has all that the package knows of the bytes in NATS's files. Their layout is no contract of NATS, so
@@ -42,6 +48,31 @@ func newChecksum(name string) *highwayhash.Digest64 {
 	return h
 }
 
+// A format is what the records of one block look like. No checksum covers their lengths, so those are judged by the shape
+// that they give a record. It must be a shape that no sender of mail can avoid, or one mail would condemn all servers.
+type format struct {
+	sum       *highwayhash.Digest64
+	noSubject bool
+	headerEnd []byte
+}
+
+// blockOf returns the file and the format of a block of the log in dir.
+func blockOf(dir string, n int) (file string, f format) {
+	f = format{sum: newChecksum(fmt.Sprintf("%s-%d", path.Base(dir), n)), headerEnd: []byte("\r\n\r\n")}
+	f.noSubject, _ = path.Match(groupDirs, dir) // it fails only for a bad pattern
+	if strings.HasSuffix(dir, "_"+string(events.StreamMail)) {
+		// A sender chooses its headers. But NATS writes their last line anew when they pass to the nodes' account.
+		f.headerEnd = []byte("\r\n")
+	}
+
+	return fmt.Sprintf("%s/msgs/%d.blk", dir, n), f
+}
+
+// beginsWithHeaders reports whether b begins with headers of that length.
+func (f format) beginsWithHeaders(b []byte, length uint32) bool {
+	return uint64(length) <= uint64(len(b)) && bytes.HasSuffix(b[:length], f.headerEnd)
+}
+
 // A record is one whole entry of a block, with the right checksum.
 type record struct {
 	size    int
@@ -53,7 +84,7 @@ type record struct {
 func sizeOf(b []byte) int { return int(little.Uint32(b) &^ hasHeaders) }
 
 // readRecord returns the record with which b begins, if that has so many bytes.
-func readRecord(b []byte, size int, h *highwayhash.Digest64) (_ record, ok bool) {
+func readRecord(b []byte, size int, f format) (_ record, ok bool) {
 	word := little.Uint32(b)
 	subjectEnd := recordHead + int(little.Uint16(b[recordHead-2:]))
 	body, end := subjectEnd, size-checksumSize
@@ -63,10 +94,14 @@ func readRecord(b []byte, size int, h *highwayhash.Digest64) (_ record, ok bool)
 	if size > len(b) || body > end {
 		return record{}, false
 	}
-	if body > subjectEnd && uint64(little.Uint32(b[subjectEnd:])) > uint64(end-body) {
+	if f.noSubject && subjectEnd > recordHead {
+		return record{}, false
+	}
+	if body > subjectEnd && !f.beginsWithHeaders(b[body:end], little.Uint32(b[subjectEnd:])) {
 		return record{}, false
 	}
 
+	h := f.sum
 	h.Reset()
 	_, _ = h.Write(b[4 : recordHead-2]) // a hash never fails
 	_, _ = h.Write(b[recordHead:subjectEnd])
@@ -81,7 +116,7 @@ const maxTries = 1000
 
 // walk calls visit for each record of a block, in order. After bytes that are no record, it looks for the next. It
 // reports whether it has reached the end.
-func walk(b []byte, h *highwayhash.Digest64, visit func(at int, r record)) (ended bool) {
+func walk(b []byte, f format, visit func(at int, r record)) (ended bool) {
 	flaw := -1 // where the bytes that are no record begin
 	for at, tries := 0, 0; at+minRecord <= len(b); {
 		if tries == maxTries {
@@ -92,8 +127,8 @@ func walk(b []byte, h *highwayhash.Digest64, visit func(at int, r record)) (ende
 			continue
 		}
 
-		r, ok := readRecord(b[at:], sizeOf(b[at:]), h)
-		if ok && (flaw < 0 || !contains(b[flaw:], at-flaw, h)) {
+		r, ok := readRecord(b[at:], sizeOf(b[at:]), f)
+		if ok && (flaw < 0 || !contains(b[flaw:], at-flaw, f)) {
 			visit(at, r)
 			at += r.size
 			flaw = -1
@@ -122,11 +157,11 @@ func mayBeRecord(b []byte) bool {
 
 // contains reports whether an offset lies within the flawed record with which b begins. What looks like a record there is
 // the data of a message, which a stranger may have chosen. But the record ends there if only its size is damaged.
-func contains(b []byte, offset int, h *highwayhash.Digest64) bool {
+func contains(b []byte, offset int, f format) bool {
 	if !mayBeRecord(b) || offset >= sizeOf(b) {
 		return false
 	}
-	_, endsThere := readRecord(b, offset, h)
+	_, endsThere := readRecord(b, offset, f)
 
 	return !endsThere
 }

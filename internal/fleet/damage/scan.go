@@ -252,11 +252,6 @@ func (s Store) blockNumbers(dir string) (numbers []int) {
 	return numbers
 }
 
-// blockNames returns the file of a block, and the name that keys its checksums.
-func blockNames(dir string, n int) (file, key string) {
-	return fmt.Sprintf("%s/msgs/%d.blk", dir, n), fmt.Sprintf("%s-%d", path.Base(dir), n)
-}
-
 // blocks checks those of one log.
 func (c *scan) blocks(ctx context.Context, dir string, s standard) error {
 	numbers := c.store.blockNumbers(dir)
@@ -266,7 +261,7 @@ func (c *scan) blocks(ctx context.Context, dir string, s standard) error {
 
 	var lowestLater uint64
 	for i, n := range numbers {
-		file, key := blockNames(dir, n)
+		file, f := blockOf(dir, n)
 		if c.skips(file) {
 			continue
 		}
@@ -279,7 +274,7 @@ func (c *scan) blocks(ctx context.Context, dir string, s standard) error {
 			continue
 		}
 
-		k := readBlock(b, key)
+		k := readBlock(b, f)
 		p := place{newest: i == 0, lowestLater: lowestLater}
 		lowestLater = lower(lowestLater, k.lowest)
 		if what := s.judge(k, p); what != "" {
