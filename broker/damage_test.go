@@ -233,17 +233,27 @@ func TestScanFindsEachFlipOfALength(t *testing.T) {
 // Else one mail would keep all servers from starting.
 func TestNoSendersHeadersLookLikeDamage(t *testing.T) {
 	t.Parallel()
+	for name, start := range map[string]func(testing.TB) *natstest.Brokers{"R1": natstest.R1, "R3": natstest.R3} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			scanOddHeaders(t, start(t))
+		})
+	}
+}
+
+func scanOddHeaders(t *testing.T, b *natstest.Brokers) {
+	t.Helper()
 	const mails = 300
-	b := natstest.R1(t)
 	store := b.Store(0)
-	parts := []string{"NATS/1.0", "\r\n", "\r\n", "\r", "\n", "x", ": ", "Nats-Request-Info:", "Nats-Trace-Dest: x", "ce-id: 1"}
+	parts := []string{"NATS/1.0", "\r\n", "\r\n", "\r", "\n", "x", " 503", "Nats-Request-Info:", "Nats-Trace-Dest:", "traceparent:", "ce-id: 1"}
 	random := rand.New(rand.NewPCG(1, 0))
-	for range mails {
+	for i := range mails {
 		var header strings.Builder
+		header.WriteString(parts[0][:random.IntN(2)*len(parts[0])]) // half of them begin as they should
 		for range 1 + random.IntN(10) {
 			header.WriteString(parts[random.IntN(len(parts))])
 		}
-		publishRaw(t, b.Server(0).ClientURL(), adasInbox, header.String())
+		publishRaw(t, b.Server(i%b.Len()).ClientURL(), adasInbox, header.String())
 	}
 	poll.Until(t, enough, 100*time.Millisecond, "most of the mail is stored", func() bool { return len(readMail(t, store)) > mails/2 })
 	succeed(t, store.Close())

@@ -95,7 +95,7 @@ var folders = map[string]folderRule{
 		"it reaches what a node runs through interfaces, so it knows no store but the streams"},
 	"internal/erasure":         {[]string{"events"}, "the views fold erasures and apply their masks, so it belongs to the core"},
 	"internal/erasure/finder":  {[]string{"internal/work/requester", "events", "internal/support/identity", "internal/job"}, "what belongs to a customer follows from the stored messages alone"},
-	"internal/fleet/damage":    {[]string{"events", "internal/support/durable"}, "it reads a server's files, and knows no running server"},
+	"internal/fleet/damage":    {[]string{"internal/support/durable"}, "it reads a server's files, and knows no running server"},
 	"internal/fleet/vitals":    {nil, "whether a server is sick follows from what the servers say"},
 	"internal/support/durable": {nil, "a file is made to outlast a loss of power in one way"},
 	"internal/fleet/follow":    {[]string{"events"}, "every reader catches up with a stream in one way"},

@@ -6,11 +6,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"path"
-	"strings"
 
 	"github.com/minio/highwayhash"
-
-	"github.com/seat-tenure/tenure/events"
 )
 
 // This file has all that the package knows of the bytes in NATS's files. Their layout is no contract of NATS, so
@@ -49,28 +46,24 @@ func newChecksum(name string) *highwayhash.Digest64 {
 }
 
 // A format is what the records of one block look like. No checksum covers their lengths, so those are judged by the shape
-// that they give a record. It must be a shape that no sender of mail can avoid, or one mail would condemn all servers.
+// that they give a record.
 type format struct {
 	sum       *highwayhash.Digest64
 	noSubject bool
-	headerEnd []byte
 }
 
 // blockOf returns the file and the format of a block of the log in dir.
-func blockOf(dir string, n int) (file string, f format) {
-	f = format{sum: newChecksum(fmt.Sprintf("%s-%d", path.Base(dir), n)), headerEnd: []byte("\r\n\r\n")}
-	f.noSubject, _ = path.Match(groupDirs, dir) // it fails only for a bad pattern
-	if strings.HasSuffix(dir, "_"+string(events.StreamMail)) {
-		// A sender chooses its headers. But NATS writes their last line anew when they pass to the nodes' account.
-		f.headerEnd = []byte("\r\n")
-	}
+func blockOf(dir string, n int) (file string, _ format) {
+	raft, _ := path.Match(groupDirs, dir) // it fails only for a bad pattern
+	sum := newChecksum(fmt.Sprintf("%s-%d", path.Base(dir), n))
 
-	return fmt.Sprintf("%s/msgs/%d.blk", dir, n), f
+	return fmt.Sprintf("%s/msgs/%d.blk", dir, n), format{sum: sum, noSubject: raft}
 }
 
-// beginsWithHeaders reports whether b begins with headers of that length.
-func (f format) beginsWithHeaders(b []byte, length uint32) bool {
-	return uint64(length) <= uint64(len(b)) && bytes.HasSuffix(b[:length], f.headerEnd)
+// beginsWithHeaders reports whether b begins with headers of that length. No sender of mail can avoid their empty last
+// line, and so condemn all servers: NATS writes it anew when the mail passes to the nodes' account.
+func beginsWithHeaders(b []byte, length uint32) bool {
+	return uint64(length) <= uint64(len(b)) && bytes.HasSuffix(b[:length], []byte("\r\n\r\n"))
 }
 
 // A record is one whole entry of a block, with the right checksum.
@@ -97,7 +90,7 @@ func readRecord(b []byte, size int, f format) (_ record, ok bool) {
 	if f.noSubject && subjectEnd > recordHead {
 		return record{}, false
 	}
-	if body > subjectEnd && !f.beginsWithHeaders(b[body:end], little.Uint32(b[subjectEnd:])) {
+	if body > subjectEnd && !beginsWithHeaders(b[body:end], little.Uint32(b[subjectEnd:])) {
 		return record{}, false
 	}
 
