@@ -88,7 +88,7 @@ type ClusterConfig struct {
 }
 
 // Server is a NATS server in this process. It flushes every acknowledged write
-// (SyncAlways): by default two minutes of them are lost with the power. The type is released as comparable, so it has no map or function.
+// (SyncAlways): by default two minutes of them are lost with the power.
 type Server struct {
 	ns     *server.Server
 	log    *serverLog
@@ -98,6 +98,7 @@ type Server struct {
 	systemSecret string // "" for a single server
 	servers      int    // of its cluster; 1 for a single server
 
+	// The type is released as comparable, so sealing and panel are pointers.
 	store   damage.Store
 	sealing *func() // at the first Shutdown; nil unless the server has started with a store that it flushes
 
