@@ -22,7 +22,7 @@ const (
 	AlreadyDecided Code = "ALREADY_DECIDED" // the mail was replayed, and now is to be dropped, or the reverse
 	TurnRunning    Code = "TURN_RUNNING"    // the seat is running a turn, and the command would have to wait for its end
 	TooLarge       Code = "TOO_LARGE"       // the NATS server takes no message of that size
-	Clipped        Code = "CLIPPED"         // the mail was too large to be kept whole
+	Clipped        Code = "CLIPPED"         // the mail was lost, or too large to be kept whole
 
 	UnknownIntegration Code = "UNKNOWN_INTEGRATION" // the company has none of that kind
 

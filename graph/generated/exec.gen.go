@@ -12753,7 +12753,7 @@ type ParkedMail {
   history: [AttemptsEnded!]!
   "Length of what it says, in bytes."
   bytes: Int!
-  "It was too large to be kept whole, so it cannot be replayed."
+  "It was lost, or too large to be kept whole, so it cannot be replayed."
   clipped: Boolean!
   "What an operator did with it; null until then."
   decided: ParkedDecision

@@ -1324,7 +1324,7 @@ type ParkedMail struct {
 	History []*AttemptsEnded `json:"history"`
 	// Length of what it says, in bytes.
 	Bytes int `json:"bytes"`
-	// It was too large to be kept whole, so it cannot be replayed.
+	// It was lost, or too large to be kept whole, so it cannot be replayed.
 	Clipped bool `json:"clipped"`
 	// What an operator did with it; null until then.
 	Decided *ParkedDecision `json:"decided,omitempty"`

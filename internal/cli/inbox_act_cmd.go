@@ -230,7 +230,7 @@ func whole(cmd *cobra.Command, cl *client.Client, handle string) (positions []st
 		variables["after"] = *more
 	}
 	if clipped > 0 && len(positions) > 0 {
-		cl.Warn(fmt.Sprintf("left out %s, too large to be kept whole: ask the sender for less, and drop this mail", plain.Count(clipped, "mail")))
+		cl.Warn(fmt.Sprintf("left out %s, lost or too large to be kept whole: ask the sender for it or for less, and drop this mail", plain.Count(clipped, "mail")))
 	}
 	slices.Reverse(positions)
 	return positions, nil
