@@ -362,11 +362,29 @@ func TestReadersGoOnAfterTheirMarkerWasGivenUp(t *testing.T) {
 	}
 }
 
+func requireInNoFile(t *testing.T, dir, text string) {
+	t.Helper()
+	files := os.DirFS(dir)
+	_ = fs.WalkDir(files, ".", func(name string, _ fs.DirEntry, _ error) error {
+		content, _ := fs.ReadFile(files, name) // a folder has none, and NATS may have removed a file
+		if bytes.Contains(content, []byte(text)) {
+			t.Errorf("%s has %q", name, text)
+		}
+
+		return nil
+	})
+}
+
 func TestDamagedServerCopiesAnew(t *testing.T) {
 	t.Parallel()
+	const erasedText = "an erased text"
 	b := natstest.R3(t)
 	store := b.Store(0)
 	storeMail(t, b, store)
+	erased, err := store.Stream(events.StreamMail).Append(t.Context(), write(adasInbox, erasedText, nil))
+	succeed(t, err)
+	succeed(t, store.Stream(events.StreamMail).Erase(t.Context(), erased))
+	awaitCurrent(t, b)
 	watch(t, b.Server(0))
 	watch(t, b.Server(1))
 
@@ -399,6 +417,7 @@ func TestDamagedServerCopiesAnew(t *testing.T) {
 	poll.Until(t, enough, 100*time.Millisecond, "the old store is deleted", func() bool {
 		return b.Server(2).Vitals()[0].Has(vitals.Mended) && !damage.Store(cfg.StoreDir).HasAside()
 	})
+	requireInNoFile(t, cfg.StoreDir, erasedText)
 
 	poll.UntilNil(t, enough, time.Second, "it leads", func() error { return b.Server(0).MoveLead(t.Context(), store, "n3") })
 	if got := readMail(t, store); len(got) != mailCount {
@@ -409,7 +428,7 @@ func TestDamagedServerCopiesAnew(t *testing.T) {
 	stop()
 	b.Stop(2)
 	rewrite(t, cfg.StoreDir, mailBlock, flipIn("mail-5"))
-	_, err := broker.StartServer(t.Context(), cfg)
+	_, err = broker.StartServer(t.Context(), cfg)
 	if !errors.Is(err, broker.ErrDamaged) || !strings.Contains(err.Error(), "Replace the disk") || len(damage.Store(cfg.StoreDir).Streams()) == 0 {
 		t.Errorf("a second damage: %v", err)
 	}
@@ -463,13 +482,43 @@ func TestAServerThatLacksMessagesDoesNotLead(t *testing.T) {
 	poll.UntilNil(t, enough, time.Second, "n2 leads", func() error { return b.Server(0).MoveLead(t.Context(), store, "n2") })
 
 	b.Stop(2)
+	third := b.ServerConfig(2)
+	third.Cluster.Join = broker.JoinWhenSafe
+	rewrite(t, third.StoreDir, mailBlock, flipIn("mail-7"))
 	watch(t, b.Server(0))
 	watch(t, b.Server(1))
+	poll.Until(t, enough, 0, "n3 refuses to copy", func() bool { return strings.Contains(whyMendWaits(t, third), "n2 has fewer messages") })
 	poll.Until(t, enough, 100*time.Millisecond, "n1 leads MAIL", func() bool { return b.Server(0).Leaders()["CREWLET_MAIL"] == "n1" })
-	poll.Until(t, enough, 100*time.Millisecond, "n2 would not be copied", func() bool { return b.Server(0).RequireAlike() != nil })
 	if b.Server(1).Vitals()[0].Has(vitals.Damaged) {
 		t.Error("n2 has given up its copy on the word of one server")
 	}
+}
+
+// whyMendWaits starts a damaged server, and stops it once it logs that it waits. It must have kept its copy.
+func whyMendWaits(t *testing.T, cfg broker.ServerConfig) string {
+	t.Helper()
+	logged := newNames()
+	cfg.Log = slog.New(logged)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+
+	var why error
+	var starting sync.WaitGroup
+	starting.Go(func() {
+		var s *broker.Server
+		if s, why = broker.StartServer(ctx, cfg); why == nil {
+			s.Shutdown()
+		}
+	})
+	store := damage.Store(cfg.StoreDir)
+	poll.Until(t, enough, 100*time.Millisecond, "the mend waits", func() bool { return logged.count("broker_mend_waits") > 0 || store.HasAside() })
+	cancel()
+	starting.Wait()
+	if store.HasAside() {
+		t.Fatalf("%s gave up its copy", cfg.Name)
+	}
+
+	return fmt.Sprint(why)
 }
 
 func TestMayMend(t *testing.T) {

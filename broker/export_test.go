@@ -255,8 +255,6 @@ func (j *JetStream) StepDown(ctx context.Context, st events.Stream, successor st
 
 func (v survey) MayMend(streams []string, servers int) error { return v.mayMend(nil, streams, servers) }
 
-func (s *Server) RequireAlike() error { return s.requireAlike() }
-
 // StartUnchecked starts a server as a build would that knows nothing of seals.
 func (c ServerConfig) StartUnchecked(ctx context.Context) (*Server, error) {
 	c.Log = slog.New(slog.DiscardHandler)
