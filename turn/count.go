@@ -51,6 +51,18 @@ func (b *mailbox) counts() bool {
 // inheritCount takes over what the cursor keeps of an earlier holder's count.
 func (b *mailbox) inheritCount() { b.count = mailcount.Inherit(storedCount(b.cursor()), time.Now()) }
 
+// endStaleAlarm ends an alarm whose end an earlier holder has not lived to store.
+func (b *mailbox) endStaleAlarm() {
+	if b.counts() && b.cursor().Gone == 0 {
+		b.endAlarm()
+	}
+}
+
+func (b *mailbox) endAlarm() {
+	b.gone = nil
+	b.worker.Hooks.Health.Report(health.Use{Kind: health.Mail, Seat: b.seat()})
+}
+
 // countWake keeps a wake-up for the loop. Any goroutine may call it.
 func (b *mailbox) countWake(w events.Wake) {
 	b.wakesMu.Lock()
@@ -139,9 +151,8 @@ func (b *mailbox) recount(ctx context.Context) disposition {
 
 	c := b.cursor()
 	alarmed := c.Gone > 0 || b.gone != nil
-	if alarmed && len(b.count.Missing()) == 0 { // before the write, after which no successor would know of the alarm
-		b.gone = nil
-		b.worker.Hooks.Health.Report(health.Use{Kind: health.Mail, Seat: b.seat()})
+	if alarmed && len(b.count.Missing()) == 0 {
+		b.endAlarm()
 	}
 
 	now := time.Now()

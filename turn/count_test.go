@@ -182,6 +182,26 @@ func TestSkippedMailStopsTheInboxUntilItIsBack(t *testing.T) {
 	}
 }
 
+// A node stores the end of an alarm seconds later, and may stop before that.
+func TestASuccessorEndsOnlyAnAlarmThatIsOver(t *testing.T) {
+	withSickLog(t, func(t *testing.T, s *sickLog) {
+		seq := s.counted()[0]
+		s.hidden.Store(seq, true)
+		d := s.holder()
+		s.f.Advance(time.Minute)
+		d.kill()
+		d = s.holder()
+		s.expect("", seq)
+
+		s.hidden.Clear()
+		s.f.Advance(time.Minute)
+		d.kill()
+		s.report(health.Use{Status: fmt.Sprint(seq)})
+		s.holder()
+		s.expect("abc")
+	})
+}
+
 func TestMailFromBeforeTheTenureIsCounted(t *testing.T) {
 	withSickLog(t, func(t *testing.T, s *sickLog) {
 		seqs := s.send("a", "b", "c")

@@ -107,6 +107,7 @@ func (b *mailbox) log() *slog.Logger {
 func (b *mailbox) restart() {
 	b.due, b.missing = map[uint64]time.Time{}, map[uint64]time.Time{}
 	b.inheritCount()
+	b.endStaleAlarm()
 
 	now := time.Now()
 	for _, o := range b.cursor().Open {
