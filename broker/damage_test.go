@@ -193,39 +193,30 @@ func TestScanReadsWhatNATSWrites(t *testing.T) {
 // NATS's checksum leaves out the lengths of a record's subject and headers.
 func TestScanFindsEachFlipOfALength(t *testing.T) {
 	t.Parallel()
-	b := natstest.R3(t)
+	b := natstest.R1(t)
 	store := b.Store(0)
 	const subject = "crewlet.fleet.test"
 	for range 2 {
 		_, err := store.Stream(events.StreamFleet).Append(t.Context(), write(subject, strings.Repeat("x", 200), nil))
 		succeed(t, err)
 	}
-	awaitCurrent(t, b)
 	succeed(t, store.Close())
 	b.Stop(0)
 
 	dir := b.ServerConfig(0).StoreDir
-	const subjectLength, subjectAt = 20, 22 // in a record
 	const fleetBlock = "$G/streams/CREWLET_FLEET/msgs/*.blk"
-	for name, c := range map[string]struct {
-		file string
-		at   func([]byte) int
-	}{
-		"subject":  {fleetBlock, func(b []byte) int { return bytes.Index(b, []byte(subject)) - subjectAt + subjectLength }},
-		"headers":  {fleetBlock, func(b []byte) int { return bytes.Index(b, []byte(subject)) + len(subject) }},
-		"Raft log": {"$SYS/_js_/_meta_/msgs/*.blk", func([]byte) int { return subjectLength }},
-	} {
+	for name, fromSubject := range map[string]int{"subject": -2, "headers": len(subject)} {
 		for bit := range 8 {
 			flip := func(b []byte) []byte {
-				b[c.at(b)] ^= 1 << bit
+				b[bytes.Index(b, []byte(subject))+fromSubject] ^= 1 << bit
 				return b
 			}
-			rewrite(t, dir, c.file, flip)
+			rewrite(t, dir, fleetBlock, flip)
 			found, _, err := damage.Store(dir).Check(t.Context())
 			if err != nil || !strings.Contains(found.String(), "no valid record") {
 				t.Errorf("%s, bit %d: found %q, %v", name, bit, found, err)
 			}
-			rewrite(t, dir, c.file, flip)
+			rewrite(t, dir, fleetBlock, flip)
 		}
 	}
 }

@@ -18,7 +18,8 @@ func (s Store) LossID(all Findings) string {
 	last, _ := s.Accepted()
 	fmt.Fprintln(h, last.At.UnixNano())
 	for _, f := range all {
-		fmt.Fprintln(h, f.File, f.What)
+		sum, _ := s.sum(f.File) // it is zero for a file that has vanished or cannot be read
+		fmt.Fprintln(h, f.File, f.What, sum)
 	}
 
 	return fmt.Sprintf("loss-%x", h.Sum(nil)[:4])

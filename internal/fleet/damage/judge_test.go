@@ -3,7 +3,10 @@ package damage_test
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -117,6 +120,32 @@ func TestOnlyFlushedBytesCount(t *testing.T) {
 		if got := s.Judge(b, testDir, damage.Place{Newest: true}); got == "" && !onlyRecord {
 			t.Fatalf("seed %d: the flip at byte %d was not found", seed, at)
 		}
+	}
+}
+
+// Its checksum is right, since that leaves out the length of the subject.
+func TestARaftRecordHasNoSubject(t *testing.T) {
+	const group = "$SYS/_js_/S"
+	whole := damage.Standard{Strict: true}
+	if got := whole.Judge(encode(1), group, damage.Place{}); got == "" {
+		t.Error("a record with a subject passes")
+	}
+}
+
+func TestOtherDamageHasAnotherID(t *testing.T) {
+	store := damage.Store(t.TempDir())
+	dir := filepath.Join(string(store), "jetstream")
+	found := damage.Findings{{File: "1.blk", What: "no valid record at byte 0"}}
+
+	ids := map[string]bool{}
+	for _, content := range []string{"a flip", "a cut", "a flip"} {
+		if err := errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(filepath.Join(dir, "1.blk"), []byte(content), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		ids[store.LossID(found)] = true
+	}
+	if len(ids) != 2 {
+		t.Errorf("two kinds of damage have the ids %v", ids)
 	}
 }
 
