@@ -375,6 +375,8 @@ func TestDamagedServerCopiesAnew(t *testing.T) {
 	erased, err := store.Stream(events.StreamMail).Append(t.Context(), write(adasInbox, erasedText, nil))
 	succeed(t, err)
 	succeed(t, store.Stream(events.StreamMail).Erase(t.Context(), erased))
+	_, err = store.Stream(events.StreamMail).Append(t.Context(), write("crewlet.agent.bob.inbox", "later", nil))
+	succeed(t, err) // a server that has this has applied the erasure, which would undo a flip
 	awaitCurrent(t, b)
 	watch(t, b.Server(0))
 	watch(t, b.Server(1))
@@ -478,7 +480,13 @@ func TestAServerThatLacksMessagesDoesNotLead(t *testing.T) {
 	rewrite(t, third.StoreDir, mailBlock, flipIn("mail-7"))
 	watch(t, b.Server(0))
 	watch(t, b.Server(1))
-	poll.Until(t, enough, 0, "n3 refuses to copy", func() bool { return strings.Contains(whyMendWaits(t, third), "n2 has fewer messages") })
+	poll.UntilNil(t, enough, time.Second, "n3 refuses to copy n2", func() error {
+		if why := whyMendWaits(t, third); !strings.Contains(why, "n2 has fewer messages") {
+			return errors.New(why)
+		}
+
+		return nil
+	})
 	poll.Until(t, enough, 100*time.Millisecond, "n1 leads MAIL", func() bool { return b.Server(0).Leaders()["CREWLET_MAIL"] == "n1" })
 	if b.Server(1).Vitals()[0].Has(vitals.Damaged) {
 		t.Error("n2 has given up its copy on the word of one server")
@@ -496,13 +504,16 @@ func whyMendWaits(t *testing.T, cfg broker.ServerConfig) string {
 	var why error
 	var starting sync.WaitGroup
 	starting.Go(func() {
+		defer cancel()
 		var s *broker.Server
 		if s, why = broker.StartServer(ctx, cfg); why == nil {
 			s.Shutdown()
 		}
 	})
 	store := damage.Store(cfg.StoreDir)
-	poll.Until(t, enough, 100*time.Millisecond, "the mend waits", func() bool { return logged.count("broker_mend_waits") > 0 || store.HasAside() })
+	poll.Until(t, enough, 100*time.Millisecond, "the mend waits, or the start has ended", func() bool {
+		return logged.count("broker_mend_waits") > 0 || ctx.Err() != nil || store.HasAside()
+	})
 	cancel()
 	starting.Wait()
 	if store.HasAside() {
