@@ -372,12 +372,14 @@ func TestDamagedServerCopiesAnew(t *testing.T) {
 	b := natstest.R3(t)
 	store := b.Store(0)
 	storeMail(t, b, store)
+
 	erased, err := store.Stream(events.StreamMail).Append(t.Context(), write(adasInbox, erasedText, nil))
 	succeed(t, err)
 	succeed(t, store.Stream(events.StreamMail).Erase(t.Context(), erased))
 	_, err = store.Stream(events.StreamMail).Append(t.Context(), write("crewlet.agent.bob.inbox", "later", nil))
 	succeed(t, err) // a server that has this has applied the erasure, which would undo a flip
 	awaitCurrent(t, b)
+
 	watch(t, b.Server(0))
 	watch(t, b.Server(1))
 
