@@ -182,6 +182,7 @@ func (s *Server) compare(ctx context.Context) error {
 		marks := s.marks()
 		s.panel.change(func() {
 			s.panel.own.Marks = marks
+			s.panel.own.Round++
 			s.panel.own.Crashed = s.panel.own.Crashed && time.Since(started) < crashedFor
 		})
 		s.panel.set(vitals.Mended, mendedText(mend, copying))

@@ -29,8 +29,10 @@ func (m Mark) sameMoment(other Mark) bool {
 const (
 	// history is how many statuses of each server are kept. A busy stream's copies pass a moment at different times.
 	history = 5
-	// certainAfter is how many times in a row a difference must be the same.
-	certainAfter = 4
+	// certainAfter is how many times in a row a difference must be the same. It exceeds history, so that the other
+	// server has been at that moment since this copy got there. A catch-up skips what its source has already replaced,
+	// so the new copy has too few messages until it has applied the entries that follow its snapshot.
+	certainAfter = history + 1
 	// firstVerdict is how many rounds it takes until both servers know how their copies of a resting stream compare.
 	firstVerdict = history + certainAfter + 2
 	// differsAfter is how long a difference that proves no damage lasts before people are told.
@@ -71,10 +73,13 @@ func (c *Comparison) Observe(own Status, others []Status, now time.Time) {
 		if w == nil || w.newest().Run != o.Run {
 			w = &witness{gaps: map[string]gap{}}
 		}
+		c.witnesses[o.Server] = w
+		if w.rounds > 0 && w.newest().Round == o.Round { // it may have died, or its disk hangs
+			continue
+		}
+
 		w.recent = keepRecent(w.recent, o)
 		w.rounds++
-		c.witnesses[o.Server] = w
-
 		if len(c.own) == history { // so each own status is compared once, with earlier and with later ones
 			w.compare(c.own[history/2], now)
 		}
@@ -120,7 +125,7 @@ func (c *Comparison) Lost(servers int) (stream string, messages int64) {
 	for _, w := range c.witnesses {
 		reliable = reliable || !w.newest().Crashed
 	}
-	if !reliable || len(c.witnesses) <= servers/2 {
+	if !reliable || len(c.witnesses) < servers-1 { // an absent one may be the source of a catch-up
 		return "", 0
 	}
 

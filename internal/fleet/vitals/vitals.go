@@ -33,6 +33,7 @@ type Status struct {
 	Crashed bool            `json:"crashed,omitempty"`
 	Flush   time.Duration   `json:"flush,omitempty"` // how long its disk takes; 0 if that is not known
 	Marks   map[string]Mark `json:"marks,omitempty"` // by stream
+	Round   uint64          `json:"round,omitempty"` // grows each time that Marks are taken
 	// Lacks names a stream of which some other server has more messages. It may be the other that is wrong.
 	Lacks string `json:"lacks,omitempty"`
 	// Problems have a sentence each, whose subject is the server. They have nothing that a customer wrote.

@@ -11,8 +11,8 @@ import (
 
 func second(n int) time.Time { return time.Unix(int64(1_000_000+n), 0) }
 
-func having(server string, mark vitals.Mark) vitals.Status {
-	return vitals.Status{Server: server, Run: "1", Marks: map[string]vitals.Mark{"S": mark}}
+func having(server string, round int, mark vitals.Mark) vitals.Status {
+	return vitals.Status{Server: server, Run: "1", Round: uint64(round), Marks: map[string]vitals.Mark{"S": mark}}
 }
 
 func TestComparison(t *testing.T) {
@@ -43,22 +43,22 @@ func TestComparison(t *testing.T) {
 		"its clock is ahead":    {own: changed(with(7), func(m *vitals.Mark) { m.First = 3 }), others: []vitals.Mark{with(9), with(9)}, complete: true},
 		"it catches up":         {own: vitals.Mark{Group: "g", Last: 5, Messages: 5}, others: []vitals.Mark{with(9), with(9)}},
 	} {
-		var others []vitals.Status
-		for i, mark := range c.others {
-			s := having(string(rune('b'+i)), mark)
-			s.Crashed = c.crashed
-			others = append(others, s)
-		}
-
 		var comparison vitals.Comparison
-		for round := range 8 {
+		for round := range 10 {
+			var others []vitals.Status
+			for i, mark := range c.others {
+				s := having(string(rune('b'+i)), round, mark)
+				s.Crashed = c.crashed
+				others = append(others, s)
+			}
+
 			if stream, _ := comparison.Lost(3); stream != "" {
 				t.Errorf("%s: a verdict after only %d rounds", name, round)
 			}
 			if comparison.Settled() {
 				t.Errorf("%s: settled after only %d rounds", name, round)
 			}
-			comparison.Observe(having("a", c.own), others, second(round))
+			comparison.Observe(having("a", round, c.own), others, second(round))
 		}
 
 		_, lost := comparison.Lost(3)
@@ -97,7 +97,7 @@ func TestOnlyTheDamagedCopyIsOutvoted(t *testing.T) {
 				if damaged && i == 1 {
 					mark.Messages--
 				}
-				statuses = append(statuses, having(string(rune('a'+i)), mark))
+				statuses = append(statuses, having(string(rune('a'+i)), round, mark))
 			}
 
 			for i := range comparisons {
@@ -109,6 +109,43 @@ func TestOnlyTheDamagedCopyIsOutvoted(t *testing.T) {
 
 		if outvoted != [3]bool{false, damaged, false} {
 			t.Fatalf("seed %d: outvoted are %v", seed, outvoted)
+		}
+	}
+}
+
+// A catch-up skips the messages that its source has replaced since the snapshot. If that source dies or lives on with
+// later entries, the new copy can stay for seconds at the snapshot's position, with fewer messages than belong there.
+func TestACopyThatHasJustCaughtUpIsNotOutvoted(t *testing.T) {
+	const caughtUp = 10 // the round
+	snapshot := vitals.Mark{Group: "g", Index: 20, Last: 12, Messages: 9}
+	skipped := vitals.Mark{Group: "g", Index: 20, Last: 12, Messages: 7}
+	later := vitals.Mark{Group: "g", Index: 22, Last: 14, Messages: 9}
+
+	for _, servers := range []int{3, 5} {
+		for fate, source := range map[string]func(round int) []vitals.Status{
+			"repeats its last status": func(int) []vitals.Status { return []vitals.Status{having("z", caughtUp+2, snapshot)} },
+			"is silent":               func(int) []vitals.Status { return nil },
+			"goes on":                 func(round int) []vitals.Status { return []vitals.Status{having("z", round, later)} },
+		} {
+			var comparison vitals.Comparison
+			for round := range 40 {
+				own, others := skipped, source(round)
+				if round < caughtUp {
+					own = vitals.Mark{}
+				}
+				if round <= caughtUp+2 { // its statuses are late
+					others = []vitals.Status{having("z", round, snapshot)}
+				}
+				for i := range servers - 2 {
+					others = append(others, having(string(rune('b'+i)), round, snapshot))
+				}
+
+				comparison.Observe(having("a", round, own), others, second(round))
+				if stream, _ := comparison.Lost(servers); stream != "" {
+					t.Errorf("%d servers, the source %s: outvoted in round %d", servers, fate, round)
+					break
+				}
+			}
 		}
 	}
 }
