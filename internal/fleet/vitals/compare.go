@@ -30,7 +30,7 @@ const (
 	// history is how many statuses of each server are kept. A busy stream's copies pass a moment at different times.
 	history = 5
 	// certainAfter is how many times in a row a difference must be the same. It exceeds history, so that the other
-	// server has been at that moment since this copy got there. A catch-up skips what its source has already replaced,
+	// server was still at that moment after this copy got there. A catch-up skips what its source has already replaced,
 	// so the new copy has too few messages until it has applied the entries that follow its snapshot.
 	certainAfter = history + 1
 	// firstVerdict is how many rounds it takes until both servers know how their copies of a resting stream compare.
@@ -80,7 +80,7 @@ func (c *Comparison) Observe(own Status, others []Status, now time.Time) {
 
 		w.recent = keepRecent(w.recent, o)
 		w.rounds++
-		if len(c.own) == history { // so each own status is compared once, with earlier and with later ones
+		if len(c.own) == history { // so each own status is compared at most once, with earlier and with later ones
 			w.compare(c.own[history/2], now)
 		}
 	}
@@ -125,7 +125,7 @@ func (c *Comparison) Lost(servers int) (stream string, messages int64) {
 	for _, w := range c.witnesses {
 		reliable = reliable || !w.newest().Crashed
 	}
-	if !reliable || len(c.witnesses) < servers-1 { // an absent one may be the source of a catch-up
+	if !reliable || len(c.witnesses) < max(2, servers-1) { // an absent one may be the source of a catch-up
 		return "", 0
 	}
 

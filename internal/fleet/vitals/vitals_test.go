@@ -61,7 +61,7 @@ func TestComparison(t *testing.T) {
 			comparison.Observe(having("a", round, c.own), others, second(round))
 		}
 
-		_, lost := comparison.Lost(3)
+		_, lost := comparison.Lost(len(c.others) + 1)
 		differs := comparison.Problem(second(3600))
 		if lost != c.lost || (differs == "") != (c.differs == "") || !strings.Contains(differs, c.differs) {
 			t.Errorf("%s: lost %d and %q, want %d and %q", name, lost, differs, c.lost, c.differs)
