@@ -11,6 +11,8 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"regexp"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -138,6 +140,7 @@ func TestLoadMovesNoSeat(t *testing.T) {
 	if after := epochs(t, f); !maps.Equal(before, after) {
 		t.Errorf("seats moved: the epochs were %v, and are %v", before, after)
 	}
+	requireNoServerSick(t, f)
 
 	var total int64
 	for i := range turns {
@@ -148,6 +151,17 @@ func TestLoadMovesNoSeat(t *testing.T) {
 	}
 	t.Logf("%d turns in %v with lease_ttl %v, each with a call in the archive", total, *loadFor, *ttl)
 	t.Log(must(archive.Read(t.Context(), "audit"))(t))
+}
+
+// requireNoServerSick fails if load alone has been taken for damage, a slow disk, a bad link or lost mail.
+func requireNoServerSick(t *testing.T, f fleet) {
+	alarms := regexp.MustCompile(`(?m)^.*msg=(broker_store_damaged|broker_server_sick|broker_lead_given_up|mail_gone) .*$`)
+	for _, m := range f.machines {
+		log := must(os.ReadFile(filepath.Join(m.dir, m.id+".log")))(t)
+		if line := alarms.Find(log); line != nil {
+			t.Errorf("%s: %s", m.id, line)
+		}
+	}
 }
 
 // payOnce is a provider that answers at once, with one call in each conversation.
