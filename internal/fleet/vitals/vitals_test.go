@@ -129,7 +129,8 @@ func TestACopyThatHasJustCaughtUpIsNotOutvoted(t *testing.T) {
 		} {
 			var comparison vitals.Comparison
 			for round := range 40 {
-				own, others := skipped, source(round)
+				own := skipped
+				others := source(round)
 				if round < caughtUp {
 					own = vitals.Mark{}
 				}
