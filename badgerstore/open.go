@@ -28,8 +28,8 @@ const (
 
 // formatVersion numbers the rows and how this package keeps them. Stores of version 1 may lack events that
 // their reader skipped; those of version 2 lack the fields of feature level 2, those of
-// version 3 the counts of turns by hour, and those of version 4 a seat's lease_ttl.
-const formatVersion = 5
+// version 3 the counts of turns by hour, those of version 4 a seat's lease_ttl, and those of version 5 the ids of parked mail.
+const formatVersion = 6
 
 // openingFile exists while a store is opened and checked, and counts the
 // starts that have not come through.

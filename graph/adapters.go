@@ -161,6 +161,8 @@ func (d adapted) Explain(ctx context.Context, err error) *adapter.Problem {
 	switch {
 	case p.Code == refusedUnknownSeat || p.Code == refusedHumanSeat:
 		p.Status, p.Code = http.StatusNotFound, refusedUnknownSeat
+	case p.Code == refusedIDInUse:
+		p.Status = http.StatusConflict
 	case e.Code == model.Unauthenticated:
 		p.Status = http.StatusUnauthorized
 	case e.Code == model.Forbidden:

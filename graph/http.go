@@ -157,6 +157,9 @@ func (a *api) fail(w http.ResponseWriter, r *http.Request, err error) {
 	switch e.Code {
 	case model.BadRequest, model.TooComplex, model.Refused:
 		status = http.StatusBadRequest
+		if e.More["refusal"] == refusedIDInUse {
+			status = http.StatusConflict
+		}
 	case model.Unauthenticated:
 		w.Header().Set("WWW-Authenticate", `Bearer realm="tenure"`)
 		status = http.StatusUnauthorized

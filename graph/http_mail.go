@@ -60,10 +60,6 @@ type mailQuery struct {
 	stream bool
 }
 
-func (q mailQuery) ref(handle, id string) intake.Ref {
-	return intake.Ref{Handle: handle, ID: id, Follow: q.follow}
-}
-
 // sender returns who wrote the mail, or nil. A name alone is a sender that speakFor refuses.
 func (q mailQuery) sender() *model.MessageSender {
 	if !q.Has("from") && !q.Has("from_name") {
@@ -136,17 +132,25 @@ func (a *api) postMail(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	out, status := mailResponse{ID: mail.ID}, http.StatusAccepted
+	var waited error
 	if err == nil {
+		ref := intake.RefOf(principalOf(ctx), mail)
+		ref.Follow = q.follow
 		out.MailSequence, err = mutationResolver{a.resolver}.submit(ctx, mail, q.wait != nil, func(seq uint64) {
 			if q.stream {
-				a.streamWork(w, r, q.ref(mail.Handle, mail.ID), *q.wait, seq)
+				a.streamWork(w, r, ref, *q.wait, seq)
 				return
 			}
 			// The mail is stored, so a wait that fails is a 202: an error would make the caller send it again.
-			if c, found, _ := a.resolver.waitFor(ctx, q.ref(mail.Handle, mail.ID), *q.wait, nil); found {
+			c, found, err := a.resolver.waitFor(ctx, ref, *q.wait, nil)
+			if err == nil && found {
 				out.Completion, status = plainCompletionOf(c), http.StatusOK
 			}
+			waited = err
 		})
+	}
+	if errors.Is(waited, intake.ErrIDInUse) {
+		err = waited
 	}
 	if err != nil {
 		a.fail(w, r, err)
@@ -194,13 +198,24 @@ func (a *api) readMail(r *http.Request, body io.Reader) (mail events.Mail, q mai
 
 func (a *api) getCompletion(w http.ResponseWriter, r *http.Request) {
 	ctx := r.Context()
-	q, err := parseMailQuery(r, "wait", "follow", "stream")
-	ref := q.ref(r.PathValue("handle"), r.PathValue("id"))
-	if err = errors.Join(err, token("handle", ref.Handle), line("id", ref.ID, events.MaxMailID)); err != nil {
+	q, err := parseMailQuery(r, "wait", "follow", "stream", "conversation", "from")
+	if err != nil {
 		a.fail(w, r, err)
 		return
 	}
-	ref.ID = principalOf(ctx).Qualify(ref.ID)
+
+	mail := events.Mail{Handle: r.PathValue("handle"), ID: r.PathValue("id"), Conversation: q.Get("conversation")}
+	if err = errors.Join(token("handle", mail.Handle), line("id", mail.ID, events.MaxMailID), speakFor(&mail, q.sender())); err != nil {
+		a.fail(w, r, err)
+		return
+	}
+
+	ref := intake.Ref{Handle: mail.Handle, ID: principalOf(ctx).Qualify(mail.ID)}
+	if q.Has("conversation") || q.Has("from") {
+		ref = intake.RefOf(principalOf(ctx), mail)
+	}
+	ref.Follow = q.follow
+
 	c, found, leave, err := a.resolver.readOrEnter(ctx, ref, q.wait != nil)
 	if leave != nil {
 		defer leave()

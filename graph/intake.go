@@ -28,6 +28,10 @@ func Intake(d Deps) *intake.Intake {
 	if d.Blocks != nil {
 		in.Blocked = d.Blocks.Has
 	}
+	if d.Hooks.NextMail != nil {
+		in.IDs = intake.NewIDs(d.Subjects, d.Hooks.NextMail)
+	}
+
 	return in
 }
 
@@ -46,6 +50,9 @@ func intakeError(err error) error {
 	}
 	if e, ok := errors.AsType[*intake.TooLongError](err); ok {
 		return &model.Error{Code: model.TooComplex, Message: e.Error()}
+	}
+	if errors.Is(err, intake.ErrIDInUse) {
+		return refused(refusedIDInUse, err.Error(), nil)
 	}
 	if errors.Is(err, intake.ErrBlocked) {
 		return refused(refusedBlocked, err.Error(), nil)

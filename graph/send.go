@@ -24,6 +24,7 @@ const (
 	refusedUnknownSeat = "unknown_seat"
 	refusedHumanSeat   = "human_seat"
 	refusedBlocked     = "sender_blocked"
+	refusedIDInUse     = "id_in_use"
 )
 
 // SendMessage stores the mail and, when asked to, waits for the work. Once
@@ -52,7 +53,7 @@ func (m mutationResolver) SendMessage(ctx context.Context, handle, mailType stri
 	}
 	mail = intake.Own(principalOf(ctx), mail)
 	out := &model.SendResult{ID: mail.ID}
-	seq, err := m.submit(ctx, mail, wait != nil, func(uint64) { out.Completion = m.await(ctx, handle, mail.ID, *wait) })
+	seq, err := m.submit(ctx, mail, wait != nil, func(uint64) { out.Completion = m.await(ctx, intake.RefOf(principalOf(ctx), mail), *wait) })
 	if err != nil {
 		return nil, err
 	}
@@ -155,12 +156,12 @@ func refused(why, message string, nearest []string) *model.Error {
 
 // await is nil when the wait ran out. Anything else that ends it is told beside
 // the result.
-func (m mutationResolver) await(ctx context.Context, handle, eventID string, wait time.Duration) *model.Completion {
+func (m mutationResolver) await(ctx context.Context, ref intake.Ref, wait time.Duration) *model.Completion {
 	waiting, done := context.WithTimeoutCause(ctx, wait, errWaitedOut)
 	defer done()
 	waiting, cancel := untilStopping(waiting)
 	defer cancel()
-	c, err := m.intake.Await(waiting, principalOf(ctx), intake.Ref{Handle: handle, ID: eventID})
+	c, err := m.intake.Await(waiting, principalOf(ctx), ref)
 	switch {
 	case !stillAdmitted(ctx):
 		err = errWithdrawn

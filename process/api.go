@@ -59,6 +59,9 @@ func (n *Node) apiDeps() graph.Deps {
 	}
 	deps.Hooks.LastOfFleet = broker.FactsOf(n.Store, events.StreamFleet).Last
 	deps.Hooks.NextOfFleet = broker.FactsOf(n.Store, events.StreamFleet).Next
+	deps.Hooks.NextMail = func(ctx context.Context, handle string, from uint64) (events.Message, error) {
+		return n.mail.Next(ctx, handle, events.Inbox, from)
+	}
 	deps.Hooks.ViewsChanged = n.Views.Changed
 	n.modules.api(&deps)
 

@@ -140,13 +140,13 @@ func (e ending) throughTheAPI(shop *shopDesk) {
 	const all, outcome = "(?s:.*)", `"outcome":`
 	d := shop.frontDesk
 	query := func(q string) string { return d.graphql(q, all)[0] }
-	d.api("POST /seats/support/mail?reply_to=callback:shop&conversation=web:c&from=web:c", e.data(), "202", "Idempotency-Key", "m")
-	e.reach(d, "web:c")
+	d.api("POST /seats/support/mail?reply_to=callback:shop&conversation=chat:c&from=chat:c", e.data(), "202", "Idempotency-Key", "m")
+	e.reach(d, "chat:c")
 
 	e.expect(d, "HTTP", d.api("GET /seats/support/completions/m?follow=true", "", all)[0], "^200 .*"+outcome, e.want.completion, "^404")
 	e.expect(d, "GraphQL", query(`{lastCompletion(handle: "support", eventId: "m") {outcome reply erased}}`), outcome, e.want.completion, `"lastCompletion":null}}`)
 	e.expect(d, "the explanation", query(`{explainTurn(handle: "support", eventId: "m") {answer {outcome text} gaps}}`), outcome, e.want.explain, `"explainTurn":null}}`)
-	e.expect(d, "the list", query(`{findConversations(search: "web:c") {edges {node {state summary unanswered {parked}}}}}`), `"state":`, e.want.conversation, `"edges":\[\]`)
+	e.expect(d, "the list", query(`{findConversations(search: "chat:c") {edges {node {state summary unanswered {parked}}}}}`), `"state":`, e.want.conversation, `"edges":\[\]`)
 	shop.guard.Lock()
 	e.expect(d, "the callback", strings.Join(shop.posts, "\n"), `^{"seat":"support","id":"m",.*`+outcome, e.want.callback, "^$")
 	if len(shop.posts) > 1 {
@@ -155,7 +155,8 @@ func (e ending) throughTheAPI(shop *shopDesk) {
 	shop.guard.Unlock()
 	e.expect(d, "MCP", d.api("POST /mcp", toolCall("get_result", `{"seat":"support","id":"m","wait_seconds":5}`), all,
 		"Content-Type", "application/json", "Accept", "application/json, text/event-stream")[0], `"structuredContent":.*"status":`, e.want.mcp, "^$")
-	d.api(postChat, chatBody("support", e.text, ""), e.want.chat+e.reply, "Idempotency-Key", "m", "Content-Type", "application/json")
+	d.api(postChat, chatBody("support", e.text, `,"user":"c"`), e.want.chat+e.reply,
+		"Idempotency-Key", "m", "Tenure-Conversation", "chat:c", "Content-Type", "application/json")
 }
 
 func (e ending) throughTheWebChat(d *frontDesk) {

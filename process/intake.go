@@ -1,8 +1,13 @@
 package process
 
 import (
+	"context"
+	"errors"
+
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/work/intake"
 	"github.com/seat-tenure/tenure/internal/work/live"
+	"github.com/seat-tenure/tenure/projections"
 )
 
 // newIntake returns a way in for mail that somebody waits for, as a channel needs it.
@@ -11,5 +16,21 @@ func (n *Node) newIntake(previews *live.Hub, jobs jobReader) *intake.Intake {
 	return &intake.Intake{
 		Self: n.self, Subjects: n.Store.Subjects(), Company: a, Mail: n.shell, Completions: a, Events: a, View: a.View,
 		Jobs: jobs, Previews: previews, Resent: intake.MaybeResent(n.shell, newInboxReader(n).mailAfter),
+	}
+}
+
+// parkedForOther returns the worker's hook of that name. A seat does not wait for a view that is being rebuilt: if the
+// parked mail is replayed later, it is parked again, and gets no reply of another.
+func (n *Node) parkedForOther() func(context.Context, events.Mail) (bool, error) {
+	a := answers{n}
+	in := &intake.Intake{Subjects: n.Store.Subjects(), Events: a, View: a.View}
+
+	return func(ctx context.Context, m events.Mail) (bool, error) {
+		other, err := in.ParkedForOther(ctx, m)
+		if errors.Is(err, projections.ErrNotServed) {
+			return false, nil
+		}
+
+		return other, err
 	}
 }

@@ -1,6 +1,7 @@
 package projections
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -82,19 +83,23 @@ func park(rows Rows, r events.Recorded, e events.MailParked) error {
 	if e.Header.Get(events.HeaderReplayOf) == "" {
 		chain = clip(e.Header.Get(events.HeaderChain))
 	}
-	err := put(rows, keyParked+id, Parked{
+	p := Parked{
 		Handle: e.Handle, Key: e.Key(), Mailbox: e.Mailbox, EventID: e.EventID, MailSeq: e.MailSeq,
 		Type: clip(e.Header.Get(events.HeaderType)), Conversation: clip(e.Header.Get(events.HeaderConversation)),
 		Attempts: e.Attempts, Reason: clip(e.Reason), History: e.History, Clipped: e.Clipped, Bytes: bytes,
 		Chain: chain, Position: r.Seq, At: stamp(r),
-	})
-	if err != nil {
+	}
+	if err := cmp.Or(put(rows, keyParked+id, p), put(rows, parkedIDKey(p), id)); err != nil {
 		return err
 	}
 	if err := put(rows, keyParkedSeq+ascending(r.Seq), id); err != nil {
 		return err
 	}
 	return addParked(rows, e.Handle, 1)
+}
+
+func parkedIDKey(p Parked) string {
+	return keyParkedID + doneID(p.Handle, p.EventID) + "/" + ascending(p.Position)
 }
 
 // addParked keeps the count, and no row for nothing: rows rebuilt from a log
@@ -145,4 +150,26 @@ func (v View) Parked(handle string, decided bool, before uint64, limit int) (Pag
 		}
 		return p, decided || !found, err
 	})
+}
+
+// ParkedUnder lists a seat's parked mail with that id that is not decided yet, oldest first, limit at most.
+func (v View) ParkedUnder(handle, eventID string, limit int) ([]Parked, error) {
+	if _, some, err := get[parkedCount](v.rows, keyParkedSeat+handle); err != nil || !some { // this costs less than a scan
+		return nil, err
+	}
+	page, err := collect(v.rows, keyParkedID+doneID(handle, eventID)+"/", "", "", limit, func(kr KeyRow) (Parked, bool, error) {
+		id, err := decode[string](v.rows, kr)
+		if err != nil {
+			return Parked{}, false, err
+		}
+		p, _, err := get[Parked](v.rows, keyParked+id)
+		if err != nil {
+			return p, false, err
+		}
+		_, decided, err := get[Decided](v.rows, keyDecided+handle+"/"+p.Key)
+
+		return p, !decided, err
+	})
+
+	return page.Items, err
 }

@@ -86,6 +86,7 @@ const (
 	keyDeadHead   = "d/head"
 	keyParked     = "d/mail/"  // handle/newest first
 	keyParkedSeq  = "d/seq/"   // position
+	keyParkedID   = "d/id/"    // handle/digest of the mail's id/position
 	keyParkedSeat = "d/count/" // handle
 )
 

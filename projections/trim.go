@@ -1,6 +1,7 @@
 package projections
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
@@ -65,7 +66,11 @@ func dropCompletion(rows Rows, id string) error {
 
 func dropParked(rows Rows, id string) error {
 	handle, _, _ := strings.Cut(id, "/")
-	if err := rows.Delete(keyParked + id); err != nil {
+	p, _, err := get[Parked](rows, keyParked+id)
+	if err != nil {
+		return err
+	}
+	if err := cmp.Or(rows.Delete(keyParked+id), rows.Delete(parkedIDKey(p))); err != nil {
 		return err
 	}
 	return addParked(rows, handle, -1)

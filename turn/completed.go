@@ -11,11 +11,15 @@ import (
 
 // skipCompleted settles the triggers that need no turn: their work is done (K1, K2), they are parked, or a job has
 // taken them. It returns the rest with proceed, if there are any.
-func (w *Worker) skipCompleted(ctx context.Context, in *mailbox, all []trigger, seen []uint64) (todo []trigger, v disposition) {
+func (w *Worker) skipCompleted(ctx context.Context, in *mailbox, b batch, all []trigger) (todo []trigger, v disposition) {
 	m := in.m
+	seen := b.seen
 	done, fresh, known := w.ask(ctx, in, all)
 	if !known {
 		return nil, unasked
+	}
+	if done, v = w.parkCompletedForOthers(ctx, in, b, done, len(all)); v != proceed {
+		return nil, v
 	}
 	if fresh, v = in.skipParked(ctx, fresh, slices.Concat(seen, seqsOf(all))); v != proceed {
 		return nil, v
@@ -68,6 +72,22 @@ func (w *Worker) skipCompleted(ctx context.Context, in *mailbox, all []trigger, 
 	}
 
 	return todo, proceed
+}
+
+// parkCompletedForOthers parks the triggers whose record is that of another's mail, and returns the rest of done. It
+// returns proceed if anything is left of the batch's total.
+func (w *Worker) parkCompletedForOthers(ctx context.Context, in *mailbox, b batch, done []completed, total int) (own []completed, v disposition) {
+	var foreign []trigger
+	for _, d := range done {
+		if completedForOther(d.mail, d.by) {
+			warnOfSource(w.log(in.m, []trigger{d.trigger}), d.mail, d.by)
+			foreign = append(foreign, d.trigger)
+		} else {
+			own = append(own, d)
+		}
+	}
+
+	return own, w.parkForeign(ctx, in, b, foreign, total)
 }
 
 // takenByJob reports whether a job has consumed the trigger, or does so now. The job then owes its completion.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/work/lane"
+	"github.com/seat-tenure/tenure/internal/work/mailid"
 )
 
 // maxCached bounds the bytes of the messages that a seat's lanes keep. The others are read again for their turns.
@@ -159,6 +160,7 @@ func (l *lanes) sort(ctx context.Context, b *mailbox, msg events.Message) dispos
 		mail = events.Mail{}
 	}
 	m.ID, m.Chain, m.Answer = mail.ID, mail.Baggage.Chain, mail.Type == events.A2AMessage
+	m.Contested = !l.claims.Add(mail.ID, mailid.Of(mail))
 	if size := sizeOf(&msg); l.cached+size <= maxCached {
 		m.Message, l.cached = &msg, l.cached+size
 	}
@@ -213,6 +215,9 @@ func (l *lanes) refresh(m *lane.Mail) bool {
 }
 
 func (l *lanes) forget(m *lane.Mail) {
+	if !m.Contested {
+		l.claims.Remove(m.ID)
+	}
 	l.cached -= sizeOf(m.Message)
 	l.boxOf(m).reader.sorted--
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/internal/support/timing"
 	"github.com/seat-tenure/tenure/internal/work/lane"
+	"github.com/seat-tenure/tenure/internal/work/mailid"
 )
 
 // ConversationRuns is what Runs also implements if a seat is to run several turns at once. Then a run holds its
@@ -42,8 +43,9 @@ type lanes struct {
 	holdsAt  time.Time
 	heldBy   map[heldMail]bool // behind which the cursors hold mail
 	recent   recentWork
-	cached   int  // bytes of the messages in the table
-	leftover bool // a run has left processes behind, so nothing starts beside them (H6)
+	claims   mailid.Claims // of the mail in the table
+	cached   int           // bytes of the messages in the table
+	leftover bool          // a run has left processes behind, so nothing starts beside them (H6)
 }
 
 // laneState is what a lane keeps between its runs.

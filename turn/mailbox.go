@@ -62,6 +62,7 @@ type mailbox struct {
 	due      map[uint64]time.Time // open messages and when they are tried (again)
 	missing  map[uint64]time.Time // those of them that the log lacks, and since when
 	yielding map[uint64]string    // those that let other conversations go first, with their own
+	owners   map[uint64]ownedID   // without lanes: those of them that were read to learn their ids
 	full     bool                 // the cursor is full, and that was logged
 	leftover bool                 // processes of its last turn were alive when that ended
 	heldBy   string               // the job behind which it holds mail; "" for none

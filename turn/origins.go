@@ -28,16 +28,20 @@ func outsideSource(m events.Mail) string {
 	return m.Origin().Source
 }
 
-// skipDetail describes the completion that mail was skipped for. It warns if
-// the id was another source's: to CloudEvents, that makes it another event.
+// skipDetail describes the completion that mail was skipped for.
 func skipDetail(log *slog.Logger, m events.Mail, by events.TurnCompleted) string {
-	detail := fmt.Sprintf("recorded at epoch %d by %s", by.Epoch, by.Owner)
+	return fmt.Sprintf("recorded at epoch %d by %s", by.Epoch, by.Owner) + warnOfSource(log, m, by)
+}
+
+// warnOfSource warns if a mail's id was another source's: to CloudEvents, that makes it another event. It returns the
+// words for that, or "".
+func warnOfSource(log *slog.Logger, m events.Mail, by events.TurnCompleted) string {
 	first, known := by.Origins[m.ID]
 	source := m.Origin().Source
 	if !known || first.Source == source {
-		return detail
+		return ""
 	}
 	log.Warn("mail_id_reused", "source", source, "first_source", first.Source,
 		"do", "if these are different events, send this one again with an id that is unique across sources")
-	return fmt.Sprintf("%s for source %q, but this mail has source %q", detail, first.Source, source)
+	return fmt.Sprintf(" for source %q, but this mail has source %q", first.Source, source)
 }

@@ -4,10 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
+	"strconv"
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/work/mailid"
 )
 
 // maxParkedHeader is how many bytes the headers of parked mail may take, as they
@@ -40,6 +42,9 @@ func (w *Worker) parkUnreadable(ctx context.Context, b *mailbox, msg events.Mess
 func (b *mailbox) apologize(ctx context.Context, t trigger, outcome events.TurnOutcome, why string, seen []uint64) disposition {
 	w := b.worker
 	c := events.TurnCompleted{Handle: b.seat(), EventIDs: []string{t.mail.ID}, Outcome: outcome, Why: why}
+	if why == mailid.InUse { // a post is sent once for each id, and that of the mail is for its owner's reply
+		c.EventIDs = []string{events.DigestAll(t.mail.ID, strconv.FormatUint(t.seq, 10))}
+	}
 	if !w.posts(t.mail, c) {
 		return w.record(ctx, b.m, commands.Settlement{Ack: []uint64{t.seq}, Seen: seen}, acked)
 	}

@@ -209,10 +209,13 @@ func (w *Worker) handle(ctx context.Context, in *mailbox, b batch) disposition {
 	}
 	todo, v := w.skipErased(ctx, in, all, slices.Concat(b.seen, b.seqs()))
 	if v == proceed {
+		todo, v = w.parkContested(ctx, in, b, todo)
+	}
+	if v == proceed {
 		todo, v = w.skipBlocked(ctx, in, todo, b.seen)
 	}
 	if v == proceed {
-		todo, v = w.skipCompleted(ctx, in, todo, b.seen)
+		todo, v = w.skipCompleted(ctx, in, b, todo)
 	}
 	if v == proceed {
 		todo, v = w.skipKept(ctx, in, b, todo)

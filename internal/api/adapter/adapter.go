@@ -61,7 +61,14 @@ type Progress struct {
 
 // Follow waits for the work on a mail, through its questions and jobs. show may be nil.
 func Follow(ctx context.Context, api API, handle, id string, wait time.Duration, show func(preview.Event) error) (Progress, error) {
-	c, found, waitsFor, err := await(ctx, api, intake.Ref{Handle: handle, ID: id, Follow: true, UntilPerson: true}, wait, show)
+	return FollowRef(ctx, api, intake.Ref{Handle: handle, ID: id}, wait, show)
+}
+
+// FollowRef is Follow for a caller who may have sent the mail; see intake.RefOf.
+func FollowRef(ctx context.Context, api API, ref intake.Ref, wait time.Duration, show func(preview.Event) error) (Progress, error) {
+	ref.Follow = true
+	ref.UntilPerson = true
+	c, found, waitsFor, err := await(ctx, api, ref, wait, show)
 	switch {
 	case errors.Is(err, intake.ErrPersonDecides):
 		return Progress{State: outcome.Waiting, Text: "This work waits for a person to decide or to answer, and goes on afterwards. There is no need to send it again."}, nil

@@ -21,6 +21,8 @@ type Hooks struct {
 	LastOfFleet func(ctx context.Context, subject string) (events.Message, error)
 	// NextOfFleet is the same for the oldest event from a position on.
 	NextOfFleet func(ctx context.Context, subject string, from uint64) (events.Message, error)
+	// NextMail reads the first mail of a seat's inbox from a position on, or returns events.ErrNotFound.
+	NextMail func(ctx context.Context, handle string, from uint64) (events.Message, error)
 	// CompareTokens compares this node's file of tokens with those of the live nodes. It is nil if this node has none.
 	CompareTokens func(context.Context) (tokenfiles.Comparison, error)
 	// LastWrote returns the stamp of the newest event of FLEET that a process wrote, or zero. Only a replay knows it.

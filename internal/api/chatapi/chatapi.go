@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -165,7 +166,7 @@ func (h Handler) send(w http.ResponseWriter, r *http.Request) (c completion, lea
 		q.Mail.Baggage.TraceParent = r.Header.Get(events.HeaderTraceParent)
 		err = h.Node.Send(ctx, q.Mail, q.Files)
 	}
-	return completion{intake.Ref{Handle: q.Mail.Handle, ID: id}, time.Now().Unix(), q.Stream, q.StreamUsage}, leave, err
+	return completion{intake.RefOf(who, q.Mail), time.Now().Unix(), q.Stream, q.StreamUsage}, leave, err
 }
 
 // mailID returns the id of a request's mail, and whether an earlier attempt has sent that. Without a key, an id is a
@@ -190,7 +191,9 @@ func (h Handler) mailID(r *http.Request, who identity.Principal, mail events.Mai
 // interrupted explains an error that has ended the wait, but not the work.
 func (h Handler) interrupted(ctx context.Context, c completion, err error) *adapter.Problem {
 	p := *h.Node.Explain(ctx, err)
-	p.Message += ". The seat has the message. " + c.where()
+	if !errors.Is(err, intake.ErrIDInUse) {
+		p.Message += ". The seat has the message. " + c.where()
+	}
 	return &p
 }
 

@@ -52,7 +52,7 @@ func (h Handler) obstacle(ctx context.Context, handle, waitsFor string) string {
 func (h Handler) await(ctx context.Context, ref intake.Ref) (p adapter.Progress, err error) {
 	var d delay
 	for range maxWait / lookEvery {
-		p, err = adapter.Follow(ctx, h.Node, ref.Handle, ref.ID, lookEvery, nil)
+		p, err = adapter.FollowRef(ctx, h.Node, ref, lookEvery, nil)
 		if err != nil || p.State != outcome.Working {
 			break
 		}
@@ -75,7 +75,7 @@ func (h Handler) watch(ctx context.Context, ref intake.Ref, show func(preview.Ev
 	previews := make(chan preview.Event) // read until it is closed
 	go func() {
 		defer close(previews)
-		progress, failed = adapter.Follow(ctx, h.Node, ref.Handle, ref.ID, maxWait, func(e preview.Event) error {
+		progress, failed = adapter.FollowRef(ctx, h.Node, ref, maxWait, func(e preview.Event) error {
 			previews <- e
 			return nil
 		})

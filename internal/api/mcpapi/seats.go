@@ -3,6 +3,7 @@ package mcpapi
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -108,7 +109,11 @@ func (s server) send(ctx context.Context, a sendArgs) (any, error) {
 	if err := s.node.Send(ctx, mail, nil); err != nil {
 		return nil, err
 	}
-	w, err := s.follow(ctx, a.waitArgs, mail.ID)
+
+	w, err := s.follow(ctx, a.waitArgs, intake.RefOf(s.node.Caller(ctx), mail))
+	if errors.Is(err, intake.ErrIDInUse) {
+		return nil, err
+	}
 	if err != nil { // an error would make the caller send it again
 		w.Status, w.Note = statusRunning, fmt.Sprintf("The seat has the message, but the wait has ended: %v. Call get_result with this id.", s.node.Explain(ctx, err))
 	}
@@ -124,16 +129,22 @@ func (s server) result(ctx context.Context, a resultArgs) (any, error) {
 		return nil, err
 	}
 	defer leave()
-	w, err := s.follow(ctx, a.waitArgs, a.ID)
+	w, err := s.follow(ctx, a.waitArgs, intake.Ref{Handle: a.Seat, ID: a.ID})
 	if w.Status == statusRunning {
 		w.Note += " An id that the seat never got from you looks the same."
 	}
 	return w, err
 }
 
-func (s server) follow(ctx context.Context, a waitArgs, id string) (work, error) {
-	p, err := adapter.Follow(ctx, s.node, a.Seat, id, a.wait(), nil)
-	w := work{Seat: a.Seat, ID: s.node.Caller(ctx).Qualify(id), Status: string(p.State), Note: p.Text}
+func (s server) follow(ctx context.Context, a waitArgs, ref intake.Ref) (work, error) {
+	p, err := adapter.FollowRef(ctx, s.node, ref, a.wait(), nil)
+	w := work{Seat: a.Seat, ID: s.node.Caller(ctx).Qualify(ref.ID)}
+	if err != nil {
+		return w, err
+	}
+
+	w.Status = string(p.State)
+	w.Note = p.Text
 	const askAgain = " Call get_result with this id for the reply."
 	switch p.State {
 	case outcome.Done:
@@ -144,5 +155,6 @@ func (s server) follow(ctx context.Context, a waitArgs, id string) (work, error)
 		w.Status, w.Note = statusPerson, p.Text+askAgain
 	default:
 	}
-	return w, err
+
+	return w, nil
 }

@@ -15,7 +15,7 @@ const module = "github.com/seat-tenure/tenure"
 // pure are the packages that decide and fold: values in, values out. Whatever
 // they are fed must give the same answer on every machine and for ever, since
 // who holds a seat is recomputed from the log by every reader.
-var pure = []string{"internal/fleet/vitals", "internal/work/mailcount", "internal/erasure", "internal/work/requester", "internal/support/plainjson", "internal/support/shorten", "internal/support/timing", "internal/work/outcome", "internal/budget/allowance", "internal/work/explain", "internal/support/identity", "internal/work/lane", "internal/estate/records", "internal/budget", "internal/job", "internal/fleet/level", "internal/fleet/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
+var pure = []string{"internal/work/mailid", "internal/fleet/vitals", "internal/work/mailcount", "internal/erasure", "internal/work/requester", "internal/support/plainjson", "internal/support/shorten", "internal/support/timing", "internal/work/outcome", "internal/budget/allowance", "internal/work/explain", "internal/support/identity", "internal/work/lane", "internal/estate/records", "internal/budget", "internal/job", "internal/fleet/level", "internal/fleet/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
 
 // shell are the folders that may start goroutines and ask the clock.
 var shell = []string{
@@ -94,7 +94,7 @@ var folders = map[string]folderRule{
 	"internal/erasure/eraser": {[]string{"internal/erasure/finder", "events", "refusal", "projections", "commands", "broker", "internal/job/approval", "internal/erasure", "internal/fleet/fleetstate", "internal/job", "internal/fleet/peer"},
 		"it reaches what a node runs through interfaces, so it knows no store but the streams"},
 	"internal/erasure":         {[]string{"events"}, "the views fold erasures and apply their masks, so it belongs to the core"},
-	"internal/erasure/finder":  {[]string{"internal/work/requester", "events", "internal/support/identity", "internal/job"}, "what belongs to a customer follows from the stored messages alone"},
+	"internal/erasure/finder":  {[]string{"internal/work/mailid", "internal/work/requester", "events", "internal/support/identity", "internal/job"}, "what belongs to a customer follows from the stored messages alone"},
 	"internal/fleet/damage":    {[]string{"internal/support/durable"}, "it reads a server's files, and knows no running server"},
 	"internal/fleet/vitals":    {nil, "whether a server is sick follows from what the servers say"},
 	"internal/support/durable": {nil, "a file is made to outlast a loss of power in one way"},
@@ -142,16 +142,16 @@ var folders = map[string]folderRule{
 	"secret":                  {[]string{"company"}, "whatever needs a secret, it is read in one way, and no error tells it"},
 	"child":                   {nil, "whatever a seat needs programs for, they are started, ended and looked for in one way"},
 	"internal/work/requester": {[]string{"events"}, "who asked for a mail follows from the mail and the fleet's key"},
-	"internal/work/turnhooks": {nil, "turn imports it, so a hook can name only types from below turn"},
+	"internal/work/turnhooks": {[]string{"events"}, "turn imports it, so a hook can name only types from below turn"},
 	"internal/api/apihooks":   {[]string{"internal/fleet/vitals", "internal/api/tokenfiles", "internal/fleet/alarm", "internal/fleet/review", "events"}, "graph imports it, so a hook can name only types from below graph"},
 	"internal/work/lane":      {[]string{"events"}, "which conversation runs next follows from the mail that waits"},
 
 	"internal/work/mailcount": {nil, "whether mail is lost follows from positions and times"},
-	"turn": {[]string{"internal/work/mailcount", "internal/agent/service", "internal/work/turnhooks", "internal/model/chatstyle", "internal/model/toolresult", "internal/support/egress", "internal/job/rules", "internal/agent/session", "internal/agent/acp", "internal/work/attach", "internal/model/provider", "internal/work/lane", "internal/support/tracing", "internal/job", "internal/budget", "internal/budget/meter", "child", "gateway", "openai", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "tool", "broker", "badgerstore"},
+	"turn": {[]string{"internal/work/mailid", "internal/work/mailcount", "internal/agent/service", "internal/work/turnhooks", "internal/model/chatstyle", "internal/model/toolresult", "internal/support/egress", "internal/job/rules", "internal/agent/session", "internal/agent/acp", "internal/work/attach", "internal/model/provider", "internal/work/lane", "internal/support/tracing", "internal/job", "internal/budget", "internal/budget/meter", "child", "gateway", "openai", "events", "refusal", "placement", "aggregates", "sagas", "projections", "audit", "company", "clock", "watchdog", "commands", "part", "tool", "broker", "badgerstore"},
 		"a turn asks for admission through an interface; it may not reach into the host"},
 	"internal/support/identity": {nil, "who may do what is decided in one place, whichever way they came in"},
 	"internal/work/live":        {[]string{"events", "secret", "internal/fleet/peer"}, "previews pass between nodes, and nothing that is true depends on them"},
-	"internal/work/intake":      {[]string{"internal/work/requester", "internal/work/outcome", "events", "company", "projections", "internal/support/identity", "internal/job", "internal/work/live"}, "every API and chat is an adapter over it, so it may know none of them"},
+	"internal/work/intake":      {[]string{"internal/work/mailid", "internal/work/requester", "internal/work/outcome", "events", "company", "projections", "internal/support/identity", "internal/job", "internal/work/live"}, "every API and chat is an adapter over it, so it may know none of them"},
 	"internal/api/adapter":      {[]string{"internal/work/outcome", "events", "company", "projections", "internal/support/identity", "internal/work/intake"}, "adapters reach a seat only through the API's rights and limits"},
 	"internal/api/chatapi":      {[]string{"internal/work/outcome", "events", "internal/api/adapter", "internal/work/attach", "internal/support/identity", "internal/work/intake"}, "it translates a protocol, and keeps no state"},
 	"internal/api/mcpapi":       {[]string{"internal/work/outcome", "events", "internal/api/adapter", "internal/support/identity", "internal/work/intake", "internal/estate/records"}, "it translates a protocol, and can neither decide jobs nor operate"},
@@ -237,7 +237,8 @@ var folders = map[string]folderRule{
 	"internal/fleet/replicas":  {[]string{"broker"}, "a missing replica is found from the streams alone"},
 	"internal/channel/integration": {[]string{"events", "refusal", "aggregates", "company", "commands", "duty", "child", "plain", "internal/fleet/peer"},
 		"a pass holds a worker lease and runs a program; it runs no seats"},
-	"internal/work/outcome": {[]string{"events", "projections", "internal/job"}, "every interface asks it what became of a mail, so it may know none of them"},
+	"internal/work/mailid":  {[]string{"events"}, "the holder and the API must agree on whose an id is, so it knows neither"},
+	"internal/work/outcome": {[]string{"internal/work/mailid", "events", "projections", "internal/job"}, "every interface asks it what became of a mail, so it may know none of them"},
 	"internal/work/jobinfo": {[]string{"knowledge", "internal/job/rules", "events", "refusal", "company", "projections", "internal/job", "internal/job/approval", "internal/support/identity", "internal/work/outcome"},
 		"the API and the notices both ask it, so it takes what it reads as interfaces"},
 	"internal/channel/dialogue": {[]string{"internal/work/outcome", "internal/channel", "internal/job", "company", "events", "projections"},

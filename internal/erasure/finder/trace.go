@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/erasure"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/work/mailid"
 	"github.com/seat-tenure/tenure/internal/work/requester"
 )
 
@@ -258,6 +259,9 @@ func (t *Trace) event(e events.Event) {
 	case events.MailParked:
 		t.Place = streams.Parked
 		t.mail(events.Message{Seq: e.MailSeq, Header: e.Header, Data: e.Data})
+		if e.Reason == mailid.InUse { // the id leads to another customer's work
+			t.Mail = nil
+		}
 	case events.TurnCompleted:
 		t.Place, t.Mail = streams.Completions, []string{e.EventID}
 		t.answer = answerOfTurn(e)

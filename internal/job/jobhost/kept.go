@@ -105,6 +105,20 @@ func (h *Host) Keep(ctx context.Context, a job.Arrival) (kept bool, _ error) {
 	return kept && err == nil, err
 }
 
+// KeptFrom returns the sender and the conversation of the mail with that id, if a taking has kept it.
+func (h *Host) KeptFrom(handle, id string) (sender, conversation string, kept bool) {
+	for _, j := range h.Records.Jobs(handle) {
+		if j.Taking == nil || j.Conversation == "" { // it has expired, or was erased
+			continue
+		}
+		if m := job.KeptBefore([]*job.Record{j}, id); m.ID != "" {
+			return m.Sender, j.Conversation, true
+		}
+	}
+
+	return "", "", false
+}
+
 // rewind returns the takings of a mail's conversation, once those that would claim it by its position are known to mean this MAIL.
 func (s *seat) rewind(ctx context.Context, all []*job.Record, a job.Arrival) ([]*job.Record, error) {
 	if !slices.ContainsFunc(all, func(j *job.Record) bool { return a.Seq <= job.Reach(*j) }) {

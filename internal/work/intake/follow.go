@@ -7,6 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/support/identity"
+	"github.com/seat-tenure/tenure/internal/work/mailid"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -26,6 +27,8 @@ type Ref struct {
 	Follow bool
 	// UntilPerson ends a wait that follows work with ErrPersonDecides, once that work waits for a person.
 	UntilPerson bool
+
+	sent *mailid.Owner // of the mail, if the caller has sent it; see RefOf
 }
 
 // ErrPersonDecides means that work waits until a person approves a call, answers a question or replies herself.
@@ -129,18 +132,18 @@ func (in *Intake) Read(ctx context.Context, who identity.Principal, ref Ref) (c 
 	if ref, err = Readable(who, ref); err != nil {
 		return c, false, err
 	}
-	if !ref.Follow {
-		err = in.View(ctx, func(r projections.Reader) (err error) {
-			c, found, err = r.Completion(ref.Handle, ref.ID)
-			return err
-		})
-		return shownTo(who, in.WithReply(ctx, c)), found, err
-	}
+
 	w := ref.work()
-	if err = in.View(ctx, w.advance); err == nil {
+	if !ref.Follow {
+		c, found, err = in.completion(ctx, ref.Handle, ref.ID)
+	} else if err = in.View(ctx, w.advance); err == nil {
 		c, found = in.result(ctx, &w)
 	}
-	return shownTo(who, in.WithReply(ctx, c)), found, err
+	if c, err = in.checked(ctx, who, ref, c, err); err != nil {
+		return c, false, err
+	}
+
+	return shownTo(who, in.WithReply(ctx, c)), found, nil
 }
 
 // Await is Read, but waits until there is a result or ctx ends.
@@ -155,6 +158,8 @@ func (in *Intake) Await(ctx context.Context, who identity.Principal, ref Ref) (p
 	} else { // nothing but the completion ends this wait, so it need not look in between
 		c, err = in.Completions.Await(ctx, ref.Handle, ref.ID)
 	}
+	c, err = in.checked(ctx, who, ref, c, err)
+
 	return shownTo(who, in.WithReply(ctx, c)), err
 }
 

@@ -1,5 +1,5 @@
 // Package intake is the one way in for callers who send mail to a seat and wait for what comes of it. GraphQL, the HTTP
-// routes and web chat are adapters over it. It keeps no state, so any node serves any caller.
+// routes and web chat are adapters over it. It keeps no state that a caller depends on, so any node serves any caller.
 package intake
 
 import (
@@ -61,6 +61,8 @@ type Intake struct {
 	Resent func(context.Context, projections.Parked) bool
 	// Blocked, if not nil, reports whether a sender's mail is to be dropped.
 	Blocked func(ctx context.Context, sender string) (bool, error)
+	// IDs may be nil. Then mail with another's id is accepted, and parked by its seat.
+	IDs *IDs
 	// Previews may be nil.
 	Previews interface {
 		Open(key live.Key, shown bool) *live.Reader
@@ -101,10 +103,15 @@ func (e *MaybeStoredError) Error() string {
 // Submit stores mail in its seat's inbox, as Own returns it, and returns its position. It sets the mailbox, time, source,
 // actor and requester, and a visitor as the sender. Errors: those of Check, *MaybeStoredError, and the broker's.
 func (in *Intake) Submit(ctx context.Context, who identity.Principal, mail events.Mail) (uint64, error) {
-	if err := in.Check(ctx, who, mail); err != nil {
+	if err := in.admit(ctx, who, mail); err != nil {
 		return 0, err
 	}
 	mail = Own(who, mail)
+	settled, err := in.refuseOthersID(ctx, who, mail, 0)
+	if err != nil {
+		return 0, err
+	}
+
 	mail.Mailbox, mail.Time, mail.Source, mail.Actor = events.Inbox, time.Now(), string(in.Self), who.ID
 	mail.Baggage.Party, mail.Baggage.Requester = in.Party(who, mail), verified(who, mail)
 	if who.Kind == identity.Visitor {
@@ -117,6 +124,12 @@ func (in *Intake) Submit(ctx context.Context, who identity.Principal, mail event
 	if errors.Is(err, events.ErrUnknown) || err != nil && ctx.Err() != nil && !nothingSent {
 		return 0, &MaybeStoredError{mail.ID}
 	}
+
+	// Only its position says which of two senders on different nodes was first. The holder parks the mail of the second.
+	if err == nil && !settled && in.waitsForOther(ctx, mail, seq) {
+		return 0, ErrIDInUse
+	}
+
 	return seq, err
 }
 
@@ -131,8 +144,19 @@ func (in *Intake) Party(who identity.Principal, mail events.Mail) string {
 	return mail.Baggage.Party
 }
 
-// Check returns why Submit would refuse the mail: ErrForbidden, ErrBlocked, *InvalidError or *NoSeatError.
+// Check returns why Submit would refuse the mail: ErrForbidden, ErrBlocked, ErrIDInUse, *InvalidError or *NoSeatError.
+// Call it before files are stored under the mail's id.
 func (in *Intake) Check(ctx context.Context, who identity.Principal, mail events.Mail) error {
+	if err := in.admit(ctx, who, mail); err != nil {
+		return err
+	}
+	_, err := in.refuseOthersID(ctx, who, Own(who, mail), endOfInbox)
+
+	return err
+}
+
+// admit is Check, but for the mail's id.
+func (in *Intake) admit(ctx context.Context, who identity.Principal, mail events.Mail) error {
 	if err := permit(who, mail); err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package intake
 import (
 	"cmp"
 	"context"
+	"errors"
 	"sync"
 
 	"github.com/seat-tenure/tenure/events"
@@ -17,12 +18,13 @@ import (
 // discarded text is skipped; nobody else waits. Visitors and send tokens are shown no steps.
 func (in *Intake) Watch(ctx context.Context, who identity.Principal, ref Ref, show func(preview.Event) error) (projections.Completion, error) {
 	ref, refused := Readable(who, ref)
-	if in.Previews == nil || refused != nil {
+	if in.Previews == nil || refused != nil || in.mayBeOthers(ctx, ref) {
 		return in.Await(ctx, who, ref)
 	}
-	if c, found, _ := in.Read(ctx, who, ref); found && c.Erased { // its holder keeps a turn's previews for some seconds
-		return c, nil
+	if c, _, err := in.Read(ctx, who, ref); errors.Is(err, ErrIDInUse) || c.Erased { // its holder keeps a turn's previews for some seconds
+		return c, err
 	}
+
 	var (
 		awaiting sync.WaitGroup
 		result   projections.Completion
@@ -40,6 +42,7 @@ func (in *Intake) Watch(ctx context.Context, who identity.Principal, ref Ref, sh
 			case <-ctx.Done():
 			}
 		})
+		result, failed = in.checked(ctx, who, ref, result, failed)
 	})
 	v := &viewing{in: in, steps: who.Has(identity.Read), show: show, work: ref.work()}
 	v.reader = in.Previews.Open(live.Key{Handle: ref.Handle, ID: ref.ID}, false)

@@ -51,6 +51,9 @@ type Mail struct {
 	Passed  bool            // a seat without lanes has read past it, so it goes before unread mail
 	Yields  bool            // a provider has interrupted it, and other mail is to go first
 
+	// Contested says that another's unsettled mail had its id when it was read.
+	Contested bool
+
 	resting bool // see Table.rest
 }
 

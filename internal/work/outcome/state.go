@@ -11,6 +11,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/work/mailid"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -95,10 +96,14 @@ func Settlement(r projections.Reader, handle, id string, limit int) (*projection
 		return &c, nil, nil
 	}
 	page, err := r.Parked(handle, true, 0, limit)
-	if i := slices.IndexFunc(page.Items, func(p projections.Parked) bool { return p.EventID == id }); i >= 0 {
+	if err != nil {
+		return nil, nil, err
+	}
+	if i := slices.IndexFunc(page.Items, func(p projections.Parked) bool { return p.EventID == id && p.Reason != mailid.InUse }); i >= 0 {
 		if p := page.Items[i]; p.Decided == nil || p.Decided.How == projections.DecidedDropped {
-			return nil, &p, err
+			return nil, &p, nil
 		}
 	}
-	return nil, nil, err
+
+	return nil, nil, nil
 }

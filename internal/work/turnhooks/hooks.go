@@ -3,7 +3,12 @@
 // An exported field of turn.Worker must be kept for good, so a new hook is a field of [Hooks] instead.
 package turnhooks
 
-import "github.com/seat-tenure/tenure/internal/support/health"
+import (
+	"context"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/health"
+)
 
 // Hooks are what the modules of a node add to its turns. They are set before the worker starts, and only read after
 // that. A worker must run without any of them, because a program outside this module leaves them all out.
@@ -12,6 +17,8 @@ type Hooks struct {
 	Health health.Reporter
 	// ServiceOutage returns why a seat's service cannot be reached, or nil. It does not block.
 	ServiceOutage func(handle string) error
+	// ParkedForOther reports whether another's mail with the same id is parked.
+	ParkedForOther func(context.Context, events.Mail) (bool, error)
 
 	// RecordsTraces reports whether the fleet's level lets a turn's record name its trace.
 	RecordsTraces func() bool

@@ -1,0 +1,40 @@
+package mailid
+
+// Claims knows the owners of the ids of a seat's unsettled mail. The zero value is empty.
+//
+// Mail must be added in the order of the inbox. Only mail whose Add has returned true is removed, and only once.
+type Claims struct{ byID map[string]claim }
+
+type claim struct {
+	owner Owner
+	mails int // at least 1
+}
+
+// Add takes in a mail, and reports false if its id belongs to another owner.
+func (c *Claims) Add(id string, o Owner) bool {
+	first, claimed := c.byID[id]
+	switch {
+	case !claimed:
+		first.owner = o
+	case first.owner.Differs(o):
+		return false
+	}
+
+	if c.byID == nil {
+		c.byID = map[string]claim{}
+	}
+	first.mails++
+	c.byID[id] = first
+
+	return true
+}
+
+// Remove takes out a mail that is settled. From then on its record says whose the id is.
+func (c *Claims) Remove(id string) {
+	first := c.byID[id]
+	if first.mails--; first.mails > 0 {
+		c.byID[id] = first
+		return
+	}
+	delete(c.byID, id)
+}

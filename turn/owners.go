@@ -1,0 +1,174 @@
+package turn
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/work/lane"
+	"github.com/seat-tenure/tenure/internal/work/mailid"
+)
+
+// ownedID is the id of a message, and its owner. It is zero for one that cannot be read.
+type ownedID struct {
+	id    string
+	owner mailid.Owner
+}
+
+// keptOwners is a Jobs that knows whose the mail is that waits for a person.
+type keptOwners interface {
+	// KeptFrom returns the sender and the conversation of the mail with that id, if a taking has it. It must not block.
+	KeptFrom(handle, id string) (sender, conversation string, kept bool)
+}
+
+// parkContested parks the triggers whose id belongs to another's unfinished mail, and returns the rest with proceed.
+// It comes before all that completes mail without a turn, since that would end the other mail too.
+func (w *Worker) parkContested(ctx context.Context, in *mailbox, b batch, all []trigger) (rest []trigger, v disposition) {
+	var foreign []trigger
+	for _, t := range all {
+		contested, err := in.contested(ctx, b, t)
+		if err != nil {
+			in.log().Warn(logMailUnread, "mail_seq", t.seq, keyErr, fmt.Errorf("find out whose its id is: %w", err))
+			return nil, unasked
+		}
+
+		if contested {
+			foreign = append(foreign, t)
+		} else {
+			rest = append(rest, t)
+		}
+	}
+
+	return rest, w.parkForeign(ctx, in, b, foreign, len(all))
+}
+
+// parkForeign parks triggers that have another's id. It returns proceed if they are not all of the batch's total.
+func (w *Worker) parkForeign(ctx context.Context, in *mailbox, b batch, foreign []trigger, total int) disposition {
+	if len(foreign) == 0 {
+		return proceed
+	}
+
+	othersLeft := len(foreign) < total
+	read := slices.Concat(b.seen, b.seqs())
+	foreign, v := in.skipParked(ctx, foreign, read)
+	if v == proceed {
+		v = w.record(ctx, in.m, commands.Settlement{Seen: read}, proceed)
+	}
+	if v != proceed {
+		return v
+	}
+
+	v = acked
+	for _, t := range foreign {
+		if v = w.park(ctx, in, b.message(t.seq), t.mail, mailid.InUse); v != acked && v != held {
+			return v
+		}
+	}
+	if othersLeft {
+		return proceed
+	}
+
+	return v
+}
+
+// contested reports whether a trigger's id belongs to another's mail that has no completion: it waits, runs, is kept
+// for a person, or is parked.
+func (b *mailbox) contested(ctx context.Context, found batch, t trigger) (bool, error) {
+	if !mailid.Chosen(t.mail) {
+		return false, nil
+	}
+
+	taken, err := b.usedByOther(ctx, found, t)
+	if err != nil || !taken {
+		return false, err
+	}
+
+	// The other mail may be the one that is wrong. The ledger's leader is asked, since this node's copy may lag.
+	c, done, err := b.worker.Ledger.Completed(ctx, t.mail.Handle, t.mail.ID)
+	if err != nil {
+		return false, err
+	}
+
+	return !done || completedForOther(t.mail, c), nil
+}
+
+// completedForOther reports whether c is the record of another's mail with the id of m.
+func completedForOther(m events.Mail, c events.TurnCompleted) bool {
+	return mailid.Chosen(m) && c.EventID == m.ID && mailid.Of(m).DiffersFrom(c)
+}
+
+// usedByOther is contested, without the ledger.
+func (b *mailbox) usedByOther(ctx context.Context, found batch, t trigger) (bool, error) {
+	w := b.worker
+	if jobs, ok := w.Jobs.(keptOwners); ok { // kept mail was first, although it returns to the inbox behind all other
+		if sender, conversation, kept := jobs.KeptFrom(t.mail.Handle, t.mail.ID); kept {
+			return mailid.Of(t.mail).Differs(mailid.Owner{Sender: sender, Conversation: conversation}), nil
+		}
+	}
+
+	if behind, err := b.behindOther(ctx, found, t); err != nil || behind {
+		return behind, err
+	}
+
+	replayed := found.message(t.seq).Header.Get(events.HeaderReplayOf) != "" // an operator has chosen among the parked
+	if replayed || w.Hooks.ParkedForOther == nil {
+		return false, nil
+	}
+
+	return w.Hooks.ParkedForOther(ctx, t.mail)
+}
+
+// behindOther reports whether the first unsettled mail with a trigger's id is another's. Lanes have found that out when
+// they read the mail. Without them, each open message is read once in a tenure.
+func (b *mailbox) behindOther(ctx context.Context, found batch, t trigger) (bool, error) {
+	if b.run != nil {
+		return slices.ContainsFunc(b.run.Mail, func(m *lane.Mail) bool { return m.Seq == t.seq && m.Contested }), nil
+	}
+
+	unsettled := slices.Clone(found.seen)
+	for _, o := range b.cursor().Open {
+		unsettled = append(unsettled, o.Seq)
+	}
+	slices.Sort(unsettled)
+	maps.DeleteFunc(b.owners, func(seq uint64, _ ownedID) bool {
+		_, open := slices.BinarySearch(unsettled, seq)
+		return !open
+	})
+
+	for _, seq := range upTo(t.seq-1, unsettled) {
+		earlier, err := b.ownerAt(ctx, seq)
+		if err != nil {
+			return false, err
+		}
+		if earlier.id == t.mail.ID {
+			return earlier.owner.Differs(mailid.Of(t.mail)), nil
+		}
+	}
+
+	return false, nil
+}
+
+func (b *mailbox) ownerAt(ctx context.Context, seq uint64) (ownedID, error) {
+	o, known := b.owners[seq]
+	if known {
+		return o, nil
+	}
+
+	msg, there, err := b.reread(ctx, seq)
+	if err != nil || !there {
+		return o, err
+	}
+	if m, err := events.DecodeMail(b.worker.Subjects, msg); err == nil {
+		o = ownedID{m.ID, mailid.Of(m)}
+	}
+
+	if b.owners == nil {
+		b.owners = map[uint64]ownedID{}
+	}
+	b.owners[seq] = o
+
+	return o, nil
+}
