@@ -40,6 +40,7 @@ type Reader struct {
 	chain  chain
 	header ExportHeader
 	broken bool // the header's own chain does not hold
+	inLine bool // the line read last was too long, and its rest is still unread
 }
 
 // NewReader reads the header. A *LineError means that r is no export that this
@@ -63,7 +64,8 @@ func NewReader(r io.Reader) (*Reader, error) {
 // Header returns the header.
 func (r *Reader) Header() ExportHeader { return r.header }
 
-// End returns how many bytes there are up to the end of the line read last.
+// End returns how many bytes there are up to the end of the line read last, or up to
+// the place at which a line was found too long.
 func (r *Reader) End() int64 { return r.end }
 
 // Chain returns the chain value of the line read last.
@@ -121,32 +123,38 @@ func (r *Reader) next() (line []byte, broken bool, err error) {
 }
 
 // readLine returns the next line without white space around it; it is good until the
-// next call.
+// next call. It refuses a long line without looking for its end, since most callers stop there.
 func (r *Reader) readLine() ([]byte, error) {
 	r.buf = r.buf[:0]
-	tooLong := false
 	for {
 		part, err := r.in.ReadSlice('\n')
 		r.end += int64(len(part))
-		if !tooLong {
-			r.buf = append(r.buf, part...)
-			tooLong = len(r.buf) > MaxLine+1
-		}
-		switch {
-		case errors.Is(err, bufio.ErrBufferFull):
-			continue
-		case errors.Is(err, io.EOF) && len(r.buf) == 0:
-			return nil, io.EOF
-		case err != nil && !errors.Is(err, io.EOF):
+		more := errors.Is(err, bufio.ErrBufferFull)
+		if err != nil && !more && !errors.Is(err, io.EOF) {
 			return nil, err
 		}
-		r.line++
-		if tooLong {
-			return nil, &LineError{r.line, fmt.Errorf("longer than the %d bytes that a line may have", MaxLine)}
+		if r.inLine {
+			r.inLine = more
+			continue
 		}
+
+		r.buf = append(r.buf, part...)
+		switch {
+		case len(r.buf) > MaxLine+1:
+			r.line++
+			r.inLine = more
+			return nil, &LineError{r.line, fmt.Errorf("longer than the %d bytes that a line may have", MaxLine)}
+		case more:
+			continue
+		case len(r.buf) == 0:
+			return nil, io.EOF
+		}
+
+		r.line++
 		if r.line == 1 {
 			r.buf = bytes.TrimPrefix(r.buf, []byte("\ufeff"))
 		}
+
 		return bytes.TrimSpace(r.buf), nil
 	}
 }
