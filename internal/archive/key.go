@@ -89,8 +89,8 @@ func loadKeyFile[T any](file string, parse func([]byte) (T, error)) (keys T, err
 		return keys, err
 	case len(text) > maxKeyFile:
 		return keys, fmt.Errorf("%s is too large to be a file of keys", file)
-	case bytes.HasPrefix(text, []byte("\xff\xfe")), bytes.HasPrefix(text, []byte("\xfe\xff")):
-		return keys, fmt.Errorf("%s is UTF-16; convert it to UTF-8", file)
+	case bytes.Contains(text, []byte{0}):
+		return keys, fmt.Errorf("%s has zero bytes, as UTF-16 does; save it as UTF-8", file)
 	}
 	if keys, err = parse(text); err != nil {
 		return keys, fmt.Errorf("%s: %w", file, err)

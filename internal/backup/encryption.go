@@ -14,14 +14,22 @@ import (
 	"filippo.io/age/armor"
 )
 
-// ageMagic begins a file that age has encrypted without --armor.
-const ageMagic = "age-encryption.org/"
+const (
+	// ageMagic begins a file that age has encrypted without --armor.
+	ageMagic = "age-encryption.org/"
+	// maxBeforeArmor is how much white space may come before the armour, as in age itself.
+	maxBeforeArmor = 1024
+)
 
 // Identities are private keys of age.
 type Identities []age.Identity
 
 // ParseIdentities reads a file that age-keygen wrote, or several joined. Its error quotes nothing of the text.
 func ParseIdentities(text []byte) (Identities, error) {
+	if bytes.Contains(text, []byte{0}) {
+		return nil, errors.New("it has zero bytes, as UTF-16 does; save it as UTF-8")
+	}
+
 	var trimmed strings.Builder
 	for line := range strings.Lines(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(text))) {
 		trimmed.WriteString(strings.Trim(line, "\ufeff \t\r\n") + "\n")
@@ -37,13 +45,17 @@ func ParseIdentities(text []byte) (Identities, error) {
 // decrypt returns the content of a file, which need not be encrypted. Damage is refused with BAD_BACKUP.
 func (ids Identities) decrypt(file io.Reader) (io.Reader, error) {
 	buffered := bufio.NewReader(file)
-	start, err := buffered.Peek(len(armor.Header))
-	switch {
-	case err != nil && !errors.Is(err, io.EOF):
+	start, err := buffered.Peek(maxBeforeArmor + len(armor.Header))
+	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, damage(err)
+	}
+
+	text := bytes.TrimLeft(start, "\ufeff \t\r\n")
+	switch {
 	case bytes.HasPrefix(start, []byte(ageMagic)):
 		file = buffered
-	case string(start) == armor.Header:
+	case bytes.HasPrefix(text, []byte(armor.Header)):
+		_, _ = buffered.Discard(len(start) - len(text)) // those bytes are in the buffer
 		file = armor.NewReader(buffered)
 	default:
 		return buffered, nil

@@ -41,12 +41,25 @@ func TestEncryptedBackups(t *testing.T) {
 			"altered":     {altered, keys, "damaged"},
 			"truncated":   {file[:len(file)-1], keys, "truncated"},
 			"only a head": {file[:50], keys, "truncated"},
+
+			"armored, after a byte order mark": {append([]byte("\ufeff"), armored.Bytes()...), keys, "<nil>"},
+			"armored, after blank lines":       {append([]byte("\r\n \n\t"), armored.Bytes()...), keys, "<nil>"},
+			"armored, after both, and no key":  {append([]byte("\ufeff\n"), armored.Bytes()...), nil, "the file is encrypted"},
 		} {
 			if _, err := c.keys.Verify(bytes.NewReader(c.file)); !strings.Contains(fmt.Sprint(err), c.want) {
 				f.t.Errorf("%s: got %v, want %s", name, err, c.want)
 			}
 		}
 	})
+}
+
+func TestIdentitiesInUTF16(t *testing.T) {
+	wide := strings.Join(strings.Split(identity.String(), ""), "\x00")
+	for _, text := range []string{"\xff\xfe" + wide + "\x00", "\xfe\xff\x00" + wide, wide + "\x00"} {
+		if _, err := backup.ParseIdentities([]byte(text)); !strings.Contains(fmt.Sprint(err), "UTF-16") {
+			t.Errorf("%.4q: got %v", text, err)
+		}
+	}
 }
 
 func FuzzParseIdentities(f *testing.F) {

@@ -125,6 +125,9 @@ var credentialFiles = map[string]string{
 	"[a]\naws_access_key_id = id\naws_secret_access_key = s\n[b]\naws_access_key_id = other\n":                   "keep one profile",
 	"AWS_ACCESS_KEY_ID=id\nAWS_SECRET_ACCESS_KEY=\n":                                                             "write the two lines",
 	"id:secret": "write the two lines",
+
+	"\xff\xfeA\x00W\x00S\x00": "UTF-16",
+	"\x00A\x00W\x00S":         "UTF-16",
 }
 
 func TestCredentials(t *testing.T) {

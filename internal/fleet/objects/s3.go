@@ -84,6 +84,10 @@ func (f credentialsFile) Retrieve() (credentials.Value, error) {
 // parseCredentials reads an environment file, or an AWS credentials file with one profile. Its errors quote no value.
 // minio-go's own reader is not used, because it runs the programs that a file names.
 func parseCredentials(text string) (credentials.Value, error) {
+	if strings.Contains(text, "\x00") {
+		return credentials.Value{}, errors.New("the file has zero bytes, as UTF-16 does; save it as UTF-8")
+	}
+
 	keys := credentials.Value{SignerType: credentials.SignatureV4}
 	fields := map[string]*string{
 		"AWS_ACCESS_KEY_ID":     &keys.AccessKeyID,
