@@ -14,28 +14,52 @@ import (
 // ErrEmpty says that a store has no segment.
 var ErrEmpty = errors.New("the archive has no segments; name the folder or prefix that has the chapters, as archive.store in the node's file does")
 
+// EmptyError is ErrEmpty, with what the store has instead.
+type EmptyError struct{ Unread []Unread }
+
+func (e *EmptyError) Error() string {
+	if len(e.Unread) == 0 {
+		return ErrEmpty.Error()
+	}
+	return fmt.Sprintf("%v; %v", ErrEmpty, e.Unread[0])
+}
+
+func (e *EmptyError) Unwrap() error { return ErrEmpty }
+
 // A Reader reads the segments that an archive had when it was opened. It is safe for concurrent use.
 type Reader struct {
 	store      objects.Store
 	trusted    Trusted
 	listed     map[string][]Listed // by chapter
+	unread     []Unread
 	pastDamage bool
+	strict     bool
 }
 
-// Open lists an archive, and verifies nothing yet. It returns ErrEmpty if there is no segment.
+// Open lists an archive, and verifies nothing yet. It returns an *EmptyError if there is no segment.
 func Open(ctx context.Context, store objects.Store, trusted Trusted) (*Reader, error) {
-	listed, err := List(ctx, store)
+	listed, unread, err := List(ctx, store)
 	if err != nil {
 		return nil, err
 	}
 	if len(listed) == 0 {
-		return nil, ErrEmpty
+		return nil, &EmptyError{unread}
 	}
-	return &Reader{store: store, trusted: trusted, listed: listed}, nil
+	return &Reader{store: store, trusted: trusted, listed: listed, unread: unread}, nil
 }
 
 // Chapters returns the names of the chapters, oldest first.
 func (r *Reader) Chapters() []string { return slices.Sorted(maps.Keys(r.listed)) }
+
+// Unread returns what the reader passes over. Whoever reads the archive must warn of it, or use Strict.
+func (r *Reader) Unread() []Unread { return r.unread }
+
+// Strict returns a reader whose Verify also reports each Unread as damage.
+func (r *Reader) Strict() *Reader {
+	strict := *r
+	strict.strict = true
+	return &strict
+}
 
 // PastDamage returns a reader that also hands on the genuine segments after a chapter's first damage, so that one lost
 // file does not hide the years after it. Those cannot be judged or replayed as a whole history.
@@ -99,6 +123,12 @@ func (r *Reader) Verify(ctx context.Context, heads []string, each func(*Segment)
 	if err != nil {
 		return nil, nil, err
 	}
+	if r.strict {
+		for _, unread := range r.unread {
+			damages = append(damages, &Damage{Why: unread.String()})
+		}
+	}
+
 	for _, name := range r.Chapters() {
 		w, err := r.PastDamage().walk(ctx, name, func(s *Segment) error {
 			delete(missing, s.Head)

@@ -39,24 +39,29 @@ type Listed struct {
 	Size   int64
 }
 
-// List returns the segments of each chapter, in order. It ignores files that are not named as segments are.
-func List(ctx context.Context, store objects.Store) (map[string][]Listed, error) {
+// List returns the segments of each chapter, in order, and what looks like a part of an archive but is none of those.
+func List(ctx context.Context, store objects.Store) (chapters map[string][]Listed, unread []Unread, err error) {
 	all, err := store.List(ctx, "")
 	if err != nil {
-		return nil, fmt.Errorf("list the archive: %w", err)
+		return nil, nil, fmt.Errorf("list the archive: %w", err)
 	}
 
-	chapters := map[string][]Listed{}
+	chapters = map[string][]Listed{}
+	var others []objects.Object
 	for _, object := range all {
-		if parts := segmentName.FindStringSubmatch(object.Name); parts != nil {
-			number, _ := strconv.ParseUint(parts[2], 10, 64) // ten digits always fit
-			if number > 0 {
-				chapters[parts[1]] = append(chapters[parts[1]], Listed{number, object.Size})
-			}
+		var number uint64
+		parts := segmentName.FindStringSubmatch(object.Name)
+		if parts != nil {
+			number, _ = strconv.ParseUint(parts[2], 10, 64) // ten digits always fit
 		}
+		if number == 0 {
+			others = append(others, object)
+			continue
+		}
+		chapters[parts[1]] = append(chapters[parts[1]], Listed{number, object.Size})
 	}
 
-	return chapters, nil
+	return chapters, findUnread(others, chapters), nil
 }
 
 // Load returns one segment, verified by itself. The error is a *Damage, objects.ErrNotFound, or another of the store.

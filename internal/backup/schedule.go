@@ -28,6 +28,8 @@ const (
 	// maxRetryWait bounds the wait after failed backups, each of which has copied the whole log.
 	maxRetryWait = 15 * time.Minute
 	watchEvery   = 30 * time.Second
+
+	maxUnreadLogged = 20
 )
 
 // Schedule keeps encrypted backups in a store. Its invariants:
@@ -129,6 +131,10 @@ func (s *Schedule) add(ctx context.Context, id string) (inventory, error) {
 	if stored.others > 0 && len(stored.names) >= s.Keep {
 		s.Log.Warn("backups_left_over", "backups", stored.others, "series", id,
 			"do", "delete the backups of other series if no fleet needs them: they are from before a restore or from another fleet, and may have erased customers")
+	}
+	if len(stored.unread) > 0 {
+		s.Log.Warn("backups_unread", "count", len(stored.unread), "names", stored.unread[:min(len(stored.unread), maxUnreadLogged)],
+			"do", "delete them, or move them into a folder of the store: no node deletes them, and they may have erased customers")
 	}
 
 	return stored, err

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"regexp"
 	"strings"
 	"time"
 
@@ -24,20 +25,32 @@ type inventory struct {
 	names  []string  // of the series, oldest first
 	newest time.Time // when the last of them began; zero if there is none
 	others int       // scheduled backups of other series
+	unread []string  // what looks like a scheduled backup, but is never counted or deleted
 }
+
+// storedStamp finds what is left of a backup's name after it was copied, packed or renamed.
+var storedStamp = regexp.MustCompile(`\d{8}T\d{6}\.\d{3}Z-`)
 
 // takeInventory reads a sorted listing. It passes over backups from the future, which a wrong clock has named: they
 // would put off the next backup, and displace newer ones.
 func takeInventory(listing []objects.Object, series string, now time.Time) (inv inventory) {
 	for _, object := range listing {
 		stamp, _, _ := strings.Cut(object.Name, "-")
-		switch began, err := time.Parse(storedTime, stamp); {
-		case err != nil || !strings.HasSuffix(object.Name, storedSuffix):
+		began, err := time.Parse(storedTime, stamp)
+		isBackup := err == nil && object.Kind == objects.File && strings.HasSuffix(object.Name, storedSuffix)
+		switch {
+		case strings.Contains(object.Name, "/"): // operators keep backups for longer by moving them into a folder
+		case !isBackup:
+			if storedStamp.MatchString(object.Name) {
+				inv.unread = append(inv.unread, object.Name)
+			}
 		case object.Name != storedName(series, began):
 			inv.others++
 		case began.Sub(now) <= maxSkew:
 			inv.names = append(inv.names, object.Name)
 			inv.newest = began
+		default:
+			inv.unread = append(inv.unread, object.Name)
 		}
 	}
 	return inv

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"sync"
@@ -12,6 +13,9 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/objects"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
+
+// maxUnreadShown bounds the warnings, since every file of a chapter may have been renamed.
+const maxUnreadShown = 50
 
 // archiveFlags let a command read an archive, for which it needs no node.
 type archiveFlags struct {
@@ -64,8 +68,17 @@ func (f *archiveFlags) check(cmd *cobra.Command) error {
 	return nil
 }
 
-// openCounting opens the archive, and reports the progress of reading it.
+// openCounting is open for a restore. That cannot be undone, so what the reader passes over counts as damage.
 func (f *archiveFlags) openCounting(cmd *cobra.Command, report func(int64)) (*archive.Reader, error) {
+	r, err := f.open(cmd, report)
+	if err != nil {
+		return nil, err
+	}
+	return r.Strict(), nil
+}
+
+// open opens the archive, and reports the progress of reading it.
+func (f *archiveFlags) open(cmd *cobra.Command, report func(int64)) (*archive.Reader, error) {
 	if err := f.check(cmd); err != nil {
 		return nil, err
 	}
@@ -80,15 +93,28 @@ func (f *archiveFlags) openCounting(cmd *cobra.Command, report func(int64)) (*ar
 	return archive.Open(cmd.Context(), &countedStore{Store: store, report: report}, trusted)
 }
 
-// readArchive opens the archive for read, and shows its progress.
+// readArchive opens the archive for read, shows its progress, and warns of what was not read.
 func readArchive[T any](cmd *cobra.Command, f *archiveFlags, read func(*archive.Reader) (T, error)) (result T, err error) {
 	report, done := progress(cmd.ErrOrStderr(), "archive", "listing its segments")
-	defer done()
-	r, err := f.openCounting(cmd, report)
-	if err != nil {
-		return result, err
+	var unread []archive.Unread
+	r, err := f.open(cmd, report)
+	if err == nil {
+		unread = r.Unread()
+		result, err = read(r)
+	} else if empty, ok := errors.AsType[*archive.EmptyError](err); ok {
+		unread = empty.Unread
+		err = archive.ErrEmpty
 	}
-	return read(r)
+	done()
+
+	for _, u := range unread[:min(len(unread), maxUnreadShown)] {
+		warn(cmd, u.String())
+	}
+	if len(unread) > maxUnreadShown {
+		warn(cmd, fmt.Sprintf("and %d more that were not read", len(unread)-maxUnreadShown))
+	}
+
+	return result, err
 }
 
 // countedStore reports the sum of all bytes read, whenever an object is closed.

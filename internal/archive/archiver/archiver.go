@@ -223,7 +223,7 @@ func (a *Archiver) otherHeads(ctx context.Context, opening events.ArchiveSealed,
 
 	listing, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
-	listed, err := archive.List(listing, a.Store)
+	listed, unread, err := archive.List(listing, a.Store)
 	if err != nil && listing.Err() != nil && ctx.Err() == nil {
 		// The next attempt would be no faster, and the chapter would never begin.
 		a.Log.Warn("archive_not_listed", "chapter", opening.Chapter, "err", err, "do", "run `tenure audit --archive`, and keep the heads of the earlier chapters elsewhere")
@@ -231,6 +231,12 @@ func (a *Archiver) otherHeads(ctx context.Context, opening events.ArchiveSealed,
 	}
 	if err != nil {
 		return nil, err
+	}
+
+	// An attempt that failed may have left the chapter's own folder empty.
+	unread = slices.DeleteFunc(unread, func(u archive.Unread) bool { return u.Name == opening.Chapter })
+	if len(unread) > 0 {
+		a.Log.Warn("archive_unread", "chapter", opening.Chapter, "count", len(unread), "first", unread[0].String(), "do", "run `tenure audit --archive`, which names them")
 	}
 
 	delete(listed, opening.Chapter)

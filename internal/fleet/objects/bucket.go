@@ -138,8 +138,8 @@ func (b *bucket) List(ctx context.Context, prefix string) ([]Object, error) {
 	found := map[string]Object{}
 	err := b.walk(ctx, prefix, func(version minio.ObjectInfo) {
 		name := strings.TrimPrefix(version.Key, b.prefix)
-		// Consoles make folders as keys that end in a slash, which are not valid names.
-		if !version.IsDeleteMarker && !Hidden(name) && checkName(name) == nil {
+		isFolder := name == "" || strings.HasSuffix(name, "/") // as consoles make them
+		if !version.IsDeleteMarker && !isFolder && name != probeName {
 			found[name] = Object{Name: name, Size: version.Size}
 		}
 	})

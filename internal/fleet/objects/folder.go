@@ -11,6 +11,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -117,12 +118,26 @@ func removeAbandoned(root *os.Root) {
 }
 
 func (f folder) Open(ctx context.Context, name string) (content io.ReadCloser, err error) {
-	err = f.within(ctx, "read", name, func(root *os.Root) (err error) {
-		content, err = root.FS().Open(name)
+	err = f.within(ctx, "read", name, func(root *os.Root) error {
+		// Without O_NONBLOCK, opening a pipe would wait for a writer.
+		file, err := root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 		if errors.Is(err, fs.ErrNotExist) {
 			return ErrNotFound
 		}
-		return err
+		if err != nil {
+			return err
+		}
+
+		info, err := file.Stat()
+		if err == nil && !info.Mode().IsRegular() {
+			err = errors.New("it is not a regular file; put the file itself in its place")
+		}
+		if err != nil {
+			return errors.Join(err, file.Close())
+		}
+		content = file
+
+		return nil
 	})
 	return content, err
 }
@@ -138,25 +153,30 @@ func (f folder) Delete(ctx context.Context, name string) error {
 
 func (f folder) List(ctx context.Context, prefix string) ([]Object, error) {
 	var found []Object
-	err := fs.WalkDir(os.DirFS(string(f)), ".", func(name string, entry fs.DirEntry, err error) error {
-		switch {
-		case err != nil || ctx.Err() != nil:
+	files := os.DirFS(string(f))
+	err := fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || ctx.Err() != nil {
 			return errors.Join(err, ctx.Err())
-		case entry.IsDir() && !mayHold(name, prefix):
+		}
+		// A folder's first entry comes right after it, and takes its place.
+		if last := len(found) - 1; last >= 0 && found[last].Name == path.Dir(name) {
+			found = found[:last]
+		}
+
+		own := name == "." || name == partialDir || name == probeName
+		if !own && strings.HasPrefix(name, prefix) {
+			info, err := entry.Info()
+			if err == nil {
+				found = append(found, entryOf(files, name, info))
+			} else if !errors.Is(err, fs.ErrNotExist) { // or it was deleted meanwhile
+				return err
+			}
+		}
+		if entry.IsDir() && !mayHold(name, prefix) {
 			return fs.SkipDir
-		case entry.IsDir() || Hidden(name) || !strings.HasPrefix(name, prefix):
-			return nil
 		}
 
-		info, err := entry.Info()
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil // deleted meanwhile
-		}
-		if err == nil {
-			found = append(found, Object{Name: name, Size: info.Size()})
-		}
-
-		return err
+		return nil
 	})
 	if err != nil {
 		return nil, fmt.Errorf("list %s: %w", f, err)
@@ -164,6 +184,22 @@ func (f folder) List(ctx context.Context, prefix string) ([]Object, error) {
 	slices.SortFunc(found, byName)
 
 	return found, nil
+}
+
+func entryOf(files fs.FS, name string, info fs.FileInfo) Object {
+	switch {
+	case info.Mode().IsRegular():
+		return Object{Name: name, Size: info.Size()}
+	case info.IsDir():
+		return Object{Name: name, Kind: Folder}
+	}
+
+	target, err := fs.Stat(files, name)
+	if err != nil || target.IsDir() {
+		return Object{Name: name, Kind: Link}
+	}
+
+	return Object{Name: name, Size: target.Size(), Kind: Special}
 }
 
 // mayHold reports whether a listing of prefix must look into dir.

@@ -27,7 +27,19 @@ var (
 type Object struct {
 	Name string
 	Size int64
+	Kind Kind
 }
+
+// Kind says what an entry is. Stores make only files, but people put other things into their folders.
+type Kind int
+
+// The kinds of entries.
+const (
+	File    Kind = iota
+	Special      // a link to a file, a pipe or a device
+	Folder       // an empty or [Hidden] one; other folders are listed by what they have
+	Link         // one that leads to a folder or nowhere; listings do not follow it
+)
 
 // Store keeps objects. Their names are paths that satisfy [fs.ValidPath].
 type Store interface {
@@ -38,7 +50,8 @@ type Store interface {
 	// Open reads an object as it was first created, or returns ErrNotFound. The reader needs ctx until it is closed.
 	Open(ctx context.Context, name string) (io.ReadCloser, error)
 
-	// List returns the objects whose names begin with prefix, in order of name. It leaves out [Hidden] ones.
+	// List returns the entries whose names begin with prefix, in order of name. It leaves out the store's own files.
+	// What others have put there is listed even if Open cannot read it, so that a reader can say what it passes over.
 	List(ctx context.Context, prefix string) ([]Object, error)
 
 	// Delete removes an object with all its versions. An absent object is no error.

@@ -1,0 +1,43 @@
+package backup_test
+
+import (
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/seat-tenure/tenure/internal/fleet/objects"
+	"github.com/seat-tenure/tenure/internal/fleet/objects/objectstest"
+)
+
+func TestScheduleWarnsOfWhatLooksLikeABackup(t *testing.T) {
+	dir := t.TempDir()
+	stoppedFleet(t, func(f *fleet, _ *objectstest.Memory) {
+		var log strings.Builder
+		store := must(objects.New(dir, objects.S3{}))
+		schedule := f.schedule(store)
+		schedule.Log = slog.New(slog.NewTextHandler(&log, nil))
+		f.tickHourly(schedule, 1)
+
+		first := f.names(store)[0]
+		link := first[:9] + "015959.000" + first[19:]
+		f.check(os.Symlink("nowhere", filepath.Join(dir, link)))
+		strays := []string{strings.Replace(first, ".age", " (1).age", 1), first + ".gz", "Copy of " + first, "2999" + first[4:]}
+		for _, name := range append([]string{"notes.txt", "kept/" + first}, strays...) {
+			f.check(store.Create(f.t.Context(), name, strings.NewReader("")))
+		}
+
+		f.tickHourly(schedule, 1)
+		_, warning, _ := strings.Cut(log.String(), "backups_unread count=5 ")
+		for _, name := range append(strays, link) {
+			if !strings.Contains(warning, name) {
+				f.t.Errorf("no warning of %s:\n%s", name, &log)
+			}
+		}
+		if !slices.Contains(f.names(store), first) {
+			f.t.Error("a link has displaced a backup")
+		}
+	})
+}
