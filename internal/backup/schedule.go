@@ -162,7 +162,7 @@ func (s *Schedule) upload(ctx context.Context, name string) error {
 	})
 	stages.Go(func() error {
 		defer encryptedOut.Close()
-		err := s.Store.Create(ctx, name, encryptedOut)
+		err := objects.CreateUnique(ctx, s.Store, name, encryptedOut)
 		if err != nil {
 			fail(err)
 		}

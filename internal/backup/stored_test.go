@@ -1,11 +1,15 @@
 package backup_test
 
 import (
+	"io"
 	"log/slog"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/seat-tenure/tenure/internal/fleet/objects"
@@ -40,4 +44,30 @@ func TestScheduleWarnsOfWhatLooksLikeABackup(t *testing.T) {
 			f.t.Error("a link has displaced a backup")
 		}
 	})
+}
+
+func TestScheduleSetsNoCondition(t *testing.T) {
+	var stored atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Connection", "close") // an idle connection would outlive the bubble
+		switch {
+		case r.Header.Get("If-None-Match") != "":
+			w.WriteHeader(http.StatusNotImplemented)
+		case r.Method == http.MethodPut:
+			io.Copy(io.Discard, r.Body)
+			stored.Add(1)
+		default:
+			io.WriteString(w, "<ListVersionsResult/>")
+		}
+	}))
+	defer server.Close()
+	keys := filepath.Join(t.TempDir(), "s3.keys")
+	os.WriteFile(keys, []byte("AWS_ACCESS_KEY_ID=id\nAWS_SECRET_ACCESS_KEY=secret\n"), 0o600)
+
+	stoppedFleet(t, func(f *fleet, _ *objectstest.Memory) {
+		f.tickHourly(f.schedule(must(objects.New("s3://backups", objects.S3{URL: server.URL, CredentialsFile: keys}))), 1)
+	})
+	if stored.Load() != 1 {
+		t.Errorf("%d backups were stored, want 1", stored.Load())
+	}
 }

@@ -1,7 +1,6 @@
 package objects
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -9,6 +8,7 @@ import (
 	"io"
 	"maps"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -32,7 +32,7 @@ type bucket struct {
 }
 
 func newBucket(at Location, s3 S3) (Store, error) {
-	client, err := s3.client()
+	client, err := s3.client(nil)
 	if err != nil {
 		return nil, err
 	}
@@ -48,6 +48,21 @@ func (b *bucket) describe(verb, name string, err error) error {
 }
 
 func (b *bucket) Create(ctx context.Context, name string, content io.Reader) error {
+	var ifAbsent minio.PutObjectOptions
+	ifAbsent.SetMatchETagExcept("*")
+	err := b.create(ctx, name, content, ifAbsent)
+	if statusOf(err) == http.StatusNotImplemented {
+		return fmt.Errorf("%w: %w", err, errNoCondition)
+	}
+	return err
+}
+
+func statusOf(err error) int {
+	response, _ := errors.AsType[minio.ErrorResponse](err)
+	return response.StatusCode
+}
+
+func (b *bucket) create(ctx context.Context, name string, content io.Reader, condition minio.PutObjectOptions) error {
 	// The server's condition overlooks an object under a delete marker. The probe is to test that condition alone.
 	if name != probeName {
 		_, err := b.oldest(ctx, name)
@@ -59,46 +74,12 @@ func (b *bucket) Create(ctx context.Context, name string, content io.Reader) err
 		}
 	}
 
-	err := b.put(ctx, b.prefix+name, strictReader{content})
-	if minio.ToErrorResponse(err).StatusCode == http.StatusPreconditionFailed {
+	err := b.put(ctx, b.prefix+name, content, condition)
+	if statusOf(err) == http.StatusPreconditionFailed {
 		err = ErrExists
 	}
 
 	return b.describe("create", name, err)
-}
-
-func (b *bucket) put(ctx context.Context, key string, content io.Reader) error {
-	head, err := io.ReadAll(io.LimitReader(content, AtomicSize+1))
-	if err != nil {
-		return err
-	}
-
-	// Buckets with object lock require the checksum.
-	options := minio.PutObjectOptions{SendContentMd5: true}
-	if len(head) > AtomicSize {
-		// One part is in memory at a time. S3 allows 10,000 of them, which is 312 GiB.
-		options.PartSize = AtomicSize
-		_, err = b.client.PutObject(ctx, b.name, key, io.MultiReader(bytes.NewReader(head), content), -1, options)
-		return err
-	}
-
-	// minio-go drops the condition from an upload in parts.
-	options.DisableMultipart = true
-	options.SetMatchETagExcept("*")
-	_, err = b.client.PutObject(ctx, b.name, key, bytes.NewReader(head), int64(len(head)), options)
-
-	return err
-}
-
-// strictReader wraps errors, because minio-go takes a bare io.ErrUnexpectedEOF for a short part and goes on.
-type strictReader struct{ io.Reader }
-
-func (r strictReader) Read(p []byte) (int, error) {
-	n, err := r.Reader.Read(p)
-	if errors.Is(err, io.ErrUnexpectedEOF) {
-		err = fmt.Errorf("read the content: %w", err)
-	}
-	return n, err
 }
 
 func (b *bucket) Open(ctx context.Context, name string) (io.ReadCloser, error) {
@@ -136,7 +117,7 @@ func (d download) Close() error {
 
 func (b *bucket) List(ctx context.Context, prefix string) ([]Object, error) {
 	found := map[string]Object{}
-	err := b.walk(ctx, prefix, func(version minio.ObjectInfo) {
+	_, err := b.walk(ctx, prefix, func(version minio.ObjectInfo) {
 		name := strings.TrimPrefix(version.Key, b.prefix)
 		isFolder := name == "" || strings.HasSuffix(name, "/") // as consoles make them
 		if !version.IsDeleteMarker && !isFolder && name != probeName {
@@ -150,7 +131,10 @@ func (b *bucket) List(ctx context.Context, prefix string) ([]Object, error) {
 }
 
 func (b *bucket) Delete(ctx context.Context, name string) error {
-	versions, err := b.versions(ctx, name)
+	versions, support, err := b.versions(ctx, name)
+	if err == nil && len(versions) > 0 && support != listsVersions {
+		err = b.checkUnversioned(ctx, support)
+	}
 	for _, version := range versions {
 		if err == nil {
 			err = b.client.RemoveObject(ctx, b.name, version.Key, minio.RemoveObjectOptions{VersionID: version.VersionID})
@@ -159,9 +143,25 @@ func (b *bucket) Delete(ctx context.Context, name string) error {
 	return b.describe("delete", name, err)
 }
 
+// checkUnversioned returns an error if a deletion that names no version may leave one behind. Nothing would list that
+// version again, and it may have the data of a customer who is erased later.
+func (b *bucket) checkUnversioned(ctx context.Context, support versionSupport) error {
+	versioning, err := b.client.GetBucketVersioning(ctx, b.name)
+	switch {
+	case err == nil && versioning.Enabled():
+		return errors.New("the bucket would keep the object as an old version, which this server does not let Tenure list; turn off the bucket's versioning")
+	case err == nil, statusOf(err) == http.StatusNotImplemented:
+		return nil
+	case support == lacksVersions && statusOf(err) == http.StatusForbidden:
+		return nil // the server has said that it has none, and keys for objects alone may not read a bucket's settings
+	}
+	return fmt.Errorf("cannot tell whether the bucket would keep the object as an old version; "+
+		"the credentials need the right to read its versioning, which is storage.buckets.get at Google: %w", err)
+}
+
 // oldest returns an object's first version, or ErrNotFound.
 func (b *bucket) oldest(ctx context.Context, name string) (minio.ObjectInfo, error) {
-	versions, err := b.versions(ctx, name)
+	versions, _, err := b.versions(ctx, name)
 	if err != nil {
 		return minio.ObjectInfo{}, err
 	}
@@ -174,28 +174,45 @@ func (b *bucket) oldest(ctx context.Context, name string) (minio.ObjectInfo, err
 }
 
 // versions returns an object's versions and delete markers, newest first.
-func (b *bucket) versions(ctx context.Context, name string) ([]minio.ObjectInfo, error) {
+func (b *bucket) versions(ctx context.Context, name string) ([]minio.ObjectInfo, versionSupport, error) {
 	if err := checkName(name); err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	var found []minio.ObjectInfo
-	err := b.walk(ctx, name, func(version minio.ObjectInfo) {
+	support, err := b.walk(ctx, name, func(version minio.ObjectInfo) {
 		if version.Key == b.prefix+name {
 			found = append(found, version)
 		}
 	})
-	return found, err
+	return found, support, err
 }
 
-// walk visits the versions under prefix, each key's newest first. Servers that know no versions have one for each key.
-func (b *bucket) walk(ctx context.Context, prefix string, visit func(minio.ObjectInfo)) error {
+// versionSupport is how a server answers the request for a listing of versions.
+type versionSupport int
+
+const (
+	listsVersions versionSupport = iota
+	lacksVersions                // it says that it does not implement them
+	hidesVersions                // it answers in the format of a plain listing, as Google does, and may have versions
+)
+
+// plainFormat matches the error of minio-go, which has no type, at the first element that only a plain listing has.
+var plainFormat = regexp.MustCompile(`^unrecognized option:((Next)?(Generation)?Marker|KeyCount|Contents)$`)
+
+// walk visits the versions under prefix, each key's newest first. Servers that list no versions show one for each key.
+func (b *bucket) walk(ctx context.Context, prefix string, visit func(minio.ObjectInfo)) (versionSupport, error) {
 	options := minio.ListObjectsOptions{Prefix: b.prefix + prefix, Recursive: true, WithVersions: true}
 	err := b.listing(ctx, options, visit)
-	if minio.ToErrorResponse(err).StatusCode == http.StatusNotImplemented {
-		options.WithVersions = false
-		return b.listing(ctx, options, visit)
+
+	options.WithVersions = false
+	switch {
+	case statusOf(err) == http.StatusNotImplemented:
+		return lacksVersions, b.listing(ctx, options, visit)
+	case err != nil && plainFormat.MatchString(err.Error()):
+		return hidesVersions, b.listing(ctx, options, visit)
 	}
-	return err
+
+	return listsVersions, err
 }
 
 func (b *bucket) listing(ctx context.Context, options minio.ListObjectsOptions, visit func(minio.ObjectInfo)) error {

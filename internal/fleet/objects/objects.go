@@ -11,6 +11,8 @@ import (
 	"io"
 	"io/fs"
 	"strings"
+
+	"github.com/minio/minio-go/v7"
 )
 
 // AtomicSize is the size up to which at most one of several concurrent creations of a name succeeds.
@@ -55,6 +57,7 @@ type Store interface {
 	List(ctx context.Context, prefix string) ([]Object, error)
 
 	// Delete removes an object with all its versions. An absent object is no error.
+	// If a server keeps versions that it does not list, Delete fails and removes nothing.
 	Delete(ctx context.Context, name string) error
 }
 
@@ -70,11 +73,23 @@ func New(location string, s3 S3) (Store, error) {
 	return newBucket(at, s3)
 }
 
+// CreateUnique is Create for a name that no other writer chooses. It also works on servers that cannot hold an archive.
+func CreateUnique(ctx context.Context, store Store, name string, content io.Reader) error {
+	if b, ok := store.(*bucket); ok {
+		return b.create(ctx, name, content, minio.PutObjectOptions{})
+	}
+	return store.Create(ctx, name, content)
+}
+
 // Hidden reports whether a part of name begins with a dot.
 func Hidden(name string) bool { return strings.Contains("/"+name, "/.") }
 
 // probeName is the object that CheckCreateOnly leaves behind.
 const probeName = ".create-only"
+
+// errNoCondition says that a server ignores or refuses the condition under which objects are created.
+var errNoCondition = errors.New("the server does not honour If-None-Match, so two nodes could overwrite each other's files; " +
+	"use a folder or another server: Google Cloud Storage and Backblaze B2 can hold backups, but no archive")
 
 // CheckCreateOnly returns an error unless the store refuses a second creation. Some S3 servers ignore the condition.
 func CheckCreateOnly(ctx context.Context, store Store) error {
@@ -87,7 +102,7 @@ func CheckCreateOnly(ctx context.Context, store Store) error {
 			return err
 		}
 	}
-	return errors.New("the store let an object be created twice; use a server that honours If-None-Match, or a folder")
+	return fmt.Errorf("the store let an object be created twice: %w", errNoCondition)
 }
 
 func checkName(name string) error {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/url"
 	"os"
 	"strings"
@@ -23,7 +24,8 @@ type S3 struct {
 	CredentialsFile string // has lines that set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY
 }
 
-func (s S3) client() (*minio.Client, error) {
+// client returns a client that uses transport, or the network if that is nil.
+func (s S3) client(transport http.RoundTripper) (*minio.Client, error) {
 	if s.URL == "" || s.CredentialsFile == "" {
 		return nil, errors.New("a bucket needs --s3-url and --s3-credentials-file (s3.url and s3.credentials_file in a node file)")
 	}
@@ -36,12 +38,20 @@ func (s S3) client() (*minio.Client, error) {
 		return nil, err
 	}
 
-	return minio.New(server.Host, &minio.Options{
+	client, err := minio.New(server.Host, &minio.Options{
 		Creds:      credentials.New(keys),
 		Secure:     server.Scheme == "https",
 		Region:     cmp.Or(s.Region, s3utils.GetRegionFromURL(*server), "us-east-1"),
 		MaxRetries: attempts,
+		Transport:  transport,
 	})
+	if err != nil {
+		return nil, err
+	}
+	// minio-go would ask AWS at its dual-stack name, which private endpoints and proxies may not know.
+	client.SetS3EnableDualstack(strings.Contains(server.Host, "dualstack."))
+
+	return client, nil
 }
 
 // ParseServer reads the URL of an S3 server.
