@@ -56,7 +56,7 @@ func (ids Identities) decrypt(file io.Reader) (io.Reader, error) {
 		file = buffered
 	case bytes.HasPrefix(text, []byte(armor.Header)):
 		_, _ = buffered.Discard(len(start) - len(text)) // those bytes are in the buffer
-		file = armor.NewReader(buffered)
+		file = armor.NewReader(newTrimmedLines(buffered))
 	default:
 		return buffered, nil
 	}
@@ -73,6 +73,36 @@ func (ids Identities) decrypt(file io.Reader) (io.Reader, error) {
 	}
 
 	return decrypted{content}, nil
+}
+
+// trimmedLines reads a text without the blank lines and the white space that mail and editors add, and ends each line in LF.
+type trimmedLines struct {
+	lines *bufio.Scanner
+	next  bytes.Buffer
+}
+
+func newTrimmedLines(text io.Reader) *trimmedLines {
+	lines := bufio.NewScanner(text)
+	lines.Split(func(data []byte, atEOF bool) (int, []byte, error) {
+		if end := bytes.IndexAny(data, "\r\n"); end >= 0 {
+			return end + 1, data[:end], nil
+		}
+		return bufio.ScanLines(data, atEOF)
+	})
+	return &trimmedLines{lines: lines}
+}
+
+func (t *trimmedLines) Read(p []byte) (int, error) {
+	for t.next.Len() < len(p) && t.lines.Scan() {
+		if line := bytes.TrimSpace(t.lines.Bytes()); len(line) > 0 {
+			t.next.Write(line)
+			t.next.WriteByte('\n')
+		}
+	}
+	if err := t.lines.Err(); err != nil {
+		return 0, err
+	}
+	return t.next.Read(p)
 }
 
 type decrypted struct{ io.Reader }

@@ -45,6 +45,9 @@ func TestEncryptedBackups(t *testing.T) {
 			"armored, after a byte order mark": {append([]byte("\ufeff"), armored.Bytes()...), keys, "<nil>"},
 			"armored, after blank lines":       {append([]byte("\r\n \n\t"), armored.Bytes()...), keys, "<nil>"},
 			"armored, after both, and no key":  {append([]byte("\ufeff\n"), armored.Bytes()...), nil, "the file is encrypted"},
+			"armored, indented and padded":     {bytes.ReplaceAll(armored.Bytes(), []byte("\n"), []byte(" \r\n\n\t")), keys, "<nil>"},
+			"armored, with CR alone":           {bytes.ReplaceAll(armored.Bytes(), []byte("\n"), []byte("\r")), keys, "<nil>"},
+			"armored and truncated":            {armored.Bytes()[:armored.Len()-100], keys, "truncated"},
 		} {
 			if _, err := c.keys.Verify(bytes.NewReader(c.file)); !strings.Contains(fmt.Sprint(err), c.want) {
 				f.t.Errorf("%s: got %v, want %s", name, err, c.want)
@@ -70,6 +73,15 @@ func FuzzParseIdentities(f *testing.F) {
 		keys, err := backup.ParseIdentities([]byte(text))
 		if (len(keys) == 0) == (err == nil) || strings.Contains(fmt.Sprint(err), "KEY-1") {
 			t.Errorf("got %d keys and %v", len(keys), err)
+		}
+	})
+}
+
+func FuzzArmor(f *testing.F) {
+	f.Add("\ufeff\r\n", " \r\tYWdl\n\n"+armor.Footer)
+	f.Fuzz(func(t *testing.T, before, after string) {
+		if _, err := (backup.Identities{identity}).Verify(strings.NewReader(before + armor.Header + after)); err == nil {
+			t.Error("a file that nobody encrypted to the key was accepted")
 		}
 	})
 }
