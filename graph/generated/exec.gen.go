@@ -84,6 +84,7 @@ type ComplexityRoot struct {
 	}
 
 	ApplyReview struct {
+		AskAgain    func(childComplexity int) int
 		ChangeCount func(childComplexity int) int
 		Changes     func(childComplexity int) int
 		Stops       func(childComplexity int) int
@@ -2101,6 +2102,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.ApplyResult.Warnings(childComplexity), true
 
+	case "ApplyReview.askAgain":
+		if e.ComplexityRoot.ApplyReview.AskAgain == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ApplyReview.AskAgain(childComplexity), true
 	case "ApplyReview.changeCount":
 		if e.ComplexityRoot.ApplyReview.ChangeCount == nil {
 			break
@@ -11198,12 +11205,14 @@ type ApplyReview {
   changeCount: Int!
   "Edits that the document undoes, newest first. At most the last 50 revisions are searched."
   undoes: [UndoneEdit!]!
-  "Why seats that run now would stop, or fail at their next start. Also the new secrets of hooks, callbacks, web chats and Slack apps that no node can read."
+  "Why seats that run now would stop, or fail at their next start, and the changes that could stop one and could not be checked. Also the new secrets of hooks, callbacks, web chats and Slack apps that no node can read."
   stops: [Problem!]!
   "Data that would be deleted, running seats that are removed, edits of other people that change, and why seats that do not run now could not start."
   warnings: [Problem!]!
   "What could not be checked, and so may or may not work."
   unchecked: [Problem!]!
+  "Whether a later dry run may check a seat that this one could not, as during a failover. It is false if stops has something that waiting cannot change."
+  askAgain: Boolean!
 }
 
 "One setting that a document changes. A value that may hold a credential reads (hidden)."
@@ -13324,13 +13333,13 @@ type RecordedCall {
 type Alarm {
   "Its name. For an approved call, this is the id of the job."
   id: ID!
-  "provider, server, service, mailbox, repository, channel, secret, disk, log_server, mail or approved_call. More may be added."
+  "provider, server, service, mailbox, repository, channel, secret, disk, log_server, mail, duty or approved_call. More may be added."
   kind: String!
   "The seat; null for the alarm of a node."
   handle: ID
-  "The node; null for the alarm of a seat."
+  "The node; null for the alarm of a seat, and fleet for that of a duty, which any node may hold."
   node: ID
-  "The model, server, channel, secret or tool; null for a mailbox or a disk."
+  "The model, server, channel, secret, duty or tool; null for a mailbox or a disk."
   name: String
   "How it failed last, such as 401 Unauthorized. For an approved call, failed or unknown."
   status: String!
@@ -14247,6 +14256,8 @@ func (ec *executionContext) childFields_ApplyReview(ctx context.Context, field g
 		return ec.fieldContext_ApplyReview_warnings(ctx, field)
 	case "unchecked":
 		return ec.fieldContext_ApplyReview_unchecked(ctx, field)
+	case "askAgain":
+		return ec.fieldContext_ApplyReview_askAgain(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type ApplyReview", field.Name)
 }
@@ -22250,6 +22261,29 @@ func (ec *executionContext) fieldContext_ApplyReview_unchecked(_ context.Context
 		},
 	}
 	return fc, nil
+}
+
+func (ec *executionContext) _ApplyReview_askAgain(ctx context.Context, field graphql.CollectedField, obj *model.ApplyReview) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ApplyReview_askAgain(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.AskAgain, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ApplyReview_askAgain(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ApplyReview", field, false, false, "Boolean")
 }
 
 func (ec *executionContext) _Approval_job(ctx context.Context, field graphql.CollectedField, obj *explain.Approval) (ret graphql.Marshaler) {
@@ -53867,6 +53901,11 @@ func (ec *executionContext) _ApplyReview(ctx context.Context, sel ast.SelectionS
 			}
 		case "unchecked":
 			out.Values[i] = ec._ApplyReview_unchecked(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "askAgain":
+			out.Values[i] = ec._ApplyReview_askAgain(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}

@@ -45,13 +45,13 @@ func (Accepted) IsOperationResult() {}
 type Alarm struct {
 	// Its name. For an approved call, this is the id of the job.
 	ID string `json:"id"`
-	// provider, server, service, mailbox, repository, channel, secret, disk, log_server, mail or approved_call. More may be added.
+	// provider, server, service, mailbox, repository, channel, secret, disk, log_server, mail, duty or approved_call. More may be added.
 	Kind string `json:"kind"`
 	// The seat; null for the alarm of a node.
 	Handle *string `json:"handle,omitempty"`
-	// The node; null for the alarm of a seat.
+	// The node; null for the alarm of a seat, and fleet for that of a duty, which any node may hold.
 	Node *string `json:"node,omitempty"`
-	// The model, server, channel, secret or tool; null for a mailbox or a disk.
+	// The model, server, channel, secret, duty or tool; null for a mailbox or a disk.
 	Name *string `json:"name,omitempty"`
 	// How it failed last, such as 401 Unauthorized. For an approved call, failed or unknown.
 	Status string `json:"status"`
@@ -97,12 +97,14 @@ type ApplyReview struct {
 	ChangeCount int `json:"changeCount"`
 	// Edits that the document undoes, newest first. At most the last 50 revisions are searched.
 	Undoes []*UndoneEdit `json:"undoes"`
-	// Why seats that run now would stop, or fail at their next start. Also the new secrets of hooks, callbacks, web chats and Slack apps that no node can read.
+	// Why seats that run now would stop, or fail at their next start, and the changes that could stop one and could not be checked. Also the new secrets of hooks, callbacks, web chats and Slack apps that no node can read.
 	Stops []*Problem `json:"stops"`
 	// Data that would be deleted, running seats that are removed, edits of other people that change, and why seats that do not run now could not start.
 	Warnings []*Problem `json:"warnings"`
 	// What could not be checked, and so may or may not work.
 	Unchecked []*Problem `json:"unchecked"`
+	// Whether a later dry run may check a seat that this one could not, as during a failover. It is false if stops has something that waiting cannot change.
+	AskAgain bool `json:"askAgain"`
 }
 
 // How far the archive has been written. All fields are null before its first segment.
