@@ -26,7 +26,8 @@ func TestParseIsBounded(t *testing.T) {
 		return b.String()
 	}
 	for _, test := range []struct{ name, doc, want string }{
-		{"size", strings.Repeat("#", company.MaxDocument+1), "is 4194305 bytes, and at most 4194304 are read"},
+		{"size", strings.Repeat("#", company.MaxDocument+1), "is larger than the limit of 4194304 bytes"},
+		{"size with a byte order mark", "\ufeff" + strings.Repeat("#", company.MaxDocument-2), "is larger than the limit of 4194304 bytes"},
 		{"tokens", "[" + strings.Repeat("1,", 600_000) + "1]", "has 600002 signs that YAML knows, and at most 524288 are read"},
 		{"flow nesting", strings.Repeat("[", 100_000), "nested deeper than 64 levels"},
 		{"map nesting", strings.Repeat("{a: ", 100_000), "nested deeper than 64 levels"},

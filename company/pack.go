@@ -24,6 +24,10 @@ type TooLargeError struct {
 }
 
 func (e *TooLargeError) Error() string {
+	if e.What == whatDocument { // Have may be where reading stopped
+		return fmt.Sprintf("the company's document is larger than the limit of %d bytes; %s", e.Limit, e.fix())
+	}
+
 	return fmt.Sprintf("the company's %s is %d bytes, and at most %d fit; %s", e.What, e.Have, e.Limit, e.fix())
 }
 

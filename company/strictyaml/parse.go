@@ -40,11 +40,12 @@ func read(source string, doc []byte, maxBytes int, check tokenCheck) (root Place
 			root, ok = Place{}, false
 		}
 	}()
-	doc = bytes.TrimPrefix(doc, []byte("\ufeff"))
-	if len(doc) > maxBytes {
-		report.Add(Problem{Message: fmt.Sprintf("is %d bytes, and at most %d are read", len(doc), maxBytes), Fix: "make it shorter"})
+	if len(doc) > maxBytes { // callers read only one byte more, so the size is not known, and a byte order mark must count
+		report.Add(Problem{Message: fmt.Sprintf("is larger than the limit of %d bytes", maxBytes), Fix: "make it shorter"})
 		return Place{}, report, false
 	}
+
+	doc = bytes.TrimPrefix(doc, []byte("\ufeff"))
 	if line, column, bad := invalidUTF8(doc); bad {
 		report.Add(Problem{Line: line, Column: column, Message: "is not UTF-8 text", Fix: "save the file as UTF-8"})
 		return Place{}, report, false

@@ -288,7 +288,7 @@ func TestPrintHidesSecrets(t *testing.T) {
 func TestNodeFileIsBounded(t *testing.T) {
 	t.Chdir(t.TempDir())
 	place(t, "node.yaml", strings.Repeat("#", config.MaxFile+10))
-	if _, _, err := config.Load("node.yaml", nil, nil); err == nil || !strings.Contains(err.Error(), "at most 1048576 are read") {
+	if _, _, err := config.Load("node.yaml", nil, nil); err == nil || !strings.Contains(err.Error(), "is larger than the limit of 1048576 bytes") {
 		t.Errorf("got %v, want its limit", err)
 	}
 }
