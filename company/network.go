@@ -1,8 +1,11 @@
 package company
 
 import (
+	"maps"
+	"net/netip"
 	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/events"
@@ -55,36 +58,91 @@ func (r Role) networkRisks() []Risk {
 		"limit the network at the provider, or remove provider to use a local sandbox"}}
 }
 
+// A guardedServer is one with a URL, some calls of which are checked.
+type guardedServer struct {
+	name   string
+	guard  string // the first role that checks calls
+	place  int    // among all of them
+	target hostlist.Target
+}
+
+// guardedServers lists them under each of their addresses, their host's name, and each domain above that.
+func (c Company) guardedServers() map[string][]guardedServer {
+	byHost := map[string][]guardedServer{}
+	seen := map[string]bool{}
+	for _, r := range c.Roles {
+		entries := slices.Concat(r.Approve, r.ruledTools())
+		for _, s := range r.Servers {
+			if seen[s.Name] || !slices.ContainsFunc(entries, s.mayMatch) {
+				continue
+			}
+			seen[s.Name] = true
+
+			target, ok := s.target()
+			if !ok {
+				continue
+			}
+
+			hosts := addrTexts(target.Addrs())
+			for name := target.Name; name != ""; _, name, _ = strings.Cut(name, ".") {
+				hosts = append(hosts, name)
+			}
+			for _, host := range hosts {
+				byHost[host] = append(byHost[host], guardedServer{s.Name, r.Handle, len(seen), target})
+			}
+		}
+	}
+
+	return byHost
+}
+
+func addrTexts(addrs []netip.Addr) (texts []string) {
+	for _, a := range addrs {
+		texts = append(texts, a.String())
+	}
+	return texts
+}
+
 // bypassRisks returns the servers that r's programs may reach directly, although some role's calls of them are checked.
-func (c Company) bypassRisks(r Role) (risks []Risk) {
+// Of one host it names only maxServers, or each of many roles could be warned of every other role's server.
+func (r Role) bypassRisks(guarded map[string][]guardedServer) (risks []Risk) {
 	if r.Network == nil {
 		return nil
 	}
 	allowed, _ := hostlist.Parse(r.Network.Hosts) // readNetwork has checked them
-	seen := map[string]bool{}
-	for _, guarded := range c.Roles {
-		entries := slices.Concat(guarded.Approve, guarded.ruledTools())
-		for _, s := range guarded.Servers {
-			if !seen[s.Name] && slices.ContainsFunc(entries, s.mayMatch) && s.within(allowed) {
-				seen[s.Name] = true
-				risks = append(risks, Risk{r.Handle, "network", "the programs of " + r.Handle + " can reach the server " + s.Name + " directly, past the rules and approvals of " + guarded.Handle,
-					"remove its host from network; a seat's tools work without it"})
+
+	reached := map[int]guardedServer{}
+	for _, entry := range allowed {
+		for _, host := range append(addrTexts(entry.Addrs()), entry.Name) {
+			named := 0
+			for i := 0; i < len(guarded[host]) && named < maxServers; i++ {
+				if s := guarded[host][i]; allowed.Allows(s.target) {
+					reached[s.place] = s
+					named++
+				}
 			}
 		}
 	}
+
+	for _, place := range slices.Sorted(maps.Keys(reached)) {
+		s := reached[place]
+		risks = append(risks, Risk{r.Handle, "network", "the programs of " + r.Handle + " can reach the server " + s.name + " directly, past the rules and approvals of " + s.guard,
+			"remove its host from network; a seat's tools work without it"})
+	}
+
 	return risks
 }
 
-// within reports whether the list allows the server's URL.
-func (s ToolServer) within(allowed hostlist.List) bool {
+// target returns the host and port of the server's URL.
+func (s ToolServer) target() (_ hostlist.Target, ok bool) {
 	at, err := url.Parse(s.URL)
 	if err != nil {
-		return false
+		return hostlist.Target{}, false
 	}
 	port := uint16(443)
 	if at.Scheme == "http" {
 		port = 80
 	}
 	target, err := hostlist.ParseTarget(at.Host, port)
-	return err == nil && allowed.Allows(target)
+	return target, err == nil
 }

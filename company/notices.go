@@ -67,6 +67,7 @@ func (c *Company) readNotices(root strictyaml.Place) {
 	}
 	c.readSender(maps.Collect(settings.Children()))
 	seats := map[*Role]keys{}
+	readers := c.mailboxReaders()
 	i := 0
 	for _, n := range roles.Children() {
 		if i == len(c.Roles) {
@@ -75,7 +76,7 @@ func (c *Company) readNotices(root strictyaml.Place) {
 		role, fields := &c.Roles[i], keys(maps.Collect(n.Children()))
 		if i++; role.Kind == Human {
 			fields.refuse("a human has no jobs", "deputies", "remind_after", "decide_within")
-			c.readNotify(role, fields)
+			c.readNotify(role, fields, readers)
 		} else {
 			fields.refuse("is only for humans", "notify")
 			c.readDeputies(role, fields)
@@ -156,7 +157,7 @@ func oneOrMore(n strictyaml.Place, limit int) []strictyaml.Place {
 	return list
 }
 
-func (c Company) readNotify(person *Role, fields keys) {
+func (c Company) readNotify(person *Role, fields keys, readers map[string][]*Role) {
 	if n, ok := fields["notify"]; ok {
 		person.Notify = []string{}
 		for _, one := range oneOrMore(n, MaxArgs) {
@@ -172,13 +173,28 @@ func (c Company) readNotify(person *Role, fields keys) {
 	if !ok || c.NoticesFrom == "" || person.Email == "" {
 		return
 	}
-	for _, seat := range c.Roles { // readEmail has refused the very same address
-		a := seat.EmailAccount
-		reads := a != nil && a.IMAP.Addr != ""
-		if reads && a.Address != person.Email && slices.Contains([]string{mailboxOf(a.Address), mailboxOf(a.User)}, mailboxOf(person.Email)) {
+	for _, seat := range readers[mailboxOf(person.Email)] {
+		if seat.EmailAccount.Address != person.Email { // readEmail has refused the very same address
 			n.Refuse(seat.Handle+" reads this mailbox, so its agent would get the person's notices", "give the person a mailbox that no seat logs in to")
 		}
 	}
+}
+
+// mailboxReaders returns the seats that read e-mail, by mailboxOf their address and their user.
+func (c Company) mailboxReaders() map[string][]*Role {
+	readers := map[string][]*Role{}
+	for i := range c.Roles {
+		a := c.Roles[i].EmailAccount
+		if a == nil || a.IMAP.Addr == "" {
+			continue
+		}
+
+		for _, mailbox := range slices.Compact([]string{mailboxOf(a.Address), mailboxOf(a.User)}) {
+			readers[mailbox] = append(readers[mailbox], &c.Roles[i])
+		}
+	}
+
+	return readers
 }
 
 // mailboxOf drops the +tag of an address, and the dots that Gmail ignores.

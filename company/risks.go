@@ -20,9 +20,14 @@ type Risk struct {
 
 // Risks returns those that follow from the company alone. Warnings has them with their places in the document.
 func (c Company) Risks() []Risk {
+	// Each role is looked up in these, since a company may have thousands.
+	agents := c.unconfinedAgents()
+	programs := c.programsByDir()
+	guarded := c.guardedServers()
+
 	risks := c.tokenRisks()
 	for _, r := range c.Roles {
-		risks = append(risks, slices.Concat(c.serverRisks(r), c.dirRisks(r), r.networkRisks(), c.bypassRisks(r))...)
+		risks = append(risks, slices.Concat(r.serverRisks(agents), r.dirRisks(programs), r.networkRisks(), r.bypassRisks(guarded))...)
 	}
 	return slices.Concat(risks, c.colleagueRisks(), c.ruleRisks())
 }
@@ -75,8 +80,19 @@ func (c Company) tokenRisks() (risks []Risk) {
 	return risks
 }
 
+// unconfinedAgents returns, by user, the first role whose agent runs as that user and is not confined.
+func (c Company) unconfinedAgents() map[string]string {
+	handles := map[string]string{}
+	for _, r := range slices.Backward(c.Roles) {
+		if r.User != "" && !r.Confine && r.runsAgent() {
+			handles[r.User] = r.Handle
+		}
+	}
+	return handles
+}
+
 // serverRisks returns how the role's stdio servers could expose the node, or their own secrets.
-func (c Company) serverRisks(r Role) (risks []Risk) {
+func (r Role) serverRisks(agents map[string]string) (risks []Risk) {
 	add := func(why, fix string) { risks = append(risks, Risk{r.Handle, "servers", why, fix}) }
 	for _, s := range r.Servers {
 		if s.URL == "" && !r.isolated() && len(r.Runner.Models()) > 0 {
@@ -89,27 +105,24 @@ func (c Company) serverRisks(r Role) (risks []Risk) {
 			add("the server "+s.Name+" has a secret and shares "+SeatDir+" with the agent, which can leave code or links there",
 				"give the secret and the folder to different servers")
 		}
-		if i := slices.IndexFunc(c.Roles, func(o Role) bool { return r.User != "" && o.User == r.User && !o.Confine && o.runsAgent() }); i >= 0 {
-			add("the server "+s.Name+" has a secret and the same user as the agent of "+c.Roles[i].Handle+", which can signal it, for example to open a debugger",
-				"set confine on "+c.Roles[i].Handle+" too, or reach the server by url")
+		if agent, found := agents[r.User]; found {
+			add("the server "+s.Name+" has a secret and the same user as the agent of "+agent+", which can signal it, for example to open a debugger",
+				"set confine on "+agent+" too, or reach the server by url")
 		}
 	}
 	return risks
 }
 
 // dirRisks returns the first program that an isolated role could replace, to run it with rights that the role lacks.
-func (c Company) dirRisks(r Role) []Risk {
+func (r Role) dirRisks(programs map[string][]ownedProgram) []Risk {
 	if r.Dir == "" || !r.isolated() {
 		return nil
 	}
 	dir := strings.TrimSuffix(filepath.Clean(r.Dir), "/") + "/"
-	for _, p := range c.programsBeside(r) {
-		// An argument may as well be data to work on, so only a script counts.
-		for i, word := range p.command {
-			if strings.HasPrefix(filepath.Clean(word), dir) && (i == 0 || script.MatchString(word)) {
-				return []Risk{{r.Handle, "dir", "dir holds " + strictyaml.Quote(word) + ", so the agent of " + r.Handle + " can change what " + p.owner + " runs",
-					"move that program out of dir"}}
-			}
+	for _, p := range programs[dir] {
+		if p.agent == "" || p.agent != r.Handle {
+			return []Risk{{r.Handle, "dir", "dir holds " + strictyaml.Quote(p.file) + ", so the agent of " + r.Handle + " can change what " + p.owner + " runs",
+				"move that program out of dir"}}
 		}
 	}
 	return nil
@@ -118,72 +131,65 @@ func (c Company) dirRisks(r Role) []Risk {
 var script = regexp.MustCompile(`\.(sh|bash|py|[cm]?[jt]s|rb|pl|php|jar)$`)
 
 type ownedProgram struct {
-	owner   string
-	command []string
+	owner string
+	file  string
+	agent string // the role whose agent has the same rights; "" for none
 }
 
-// programsBeside lists the company's programs, except those that run with no more rights than r's agent.
-func (c Company) programsBeside(r Role) (all []ownedProgram) {
-	for _, o := range c.Roles {
-		if o.Handle != r.Handle {
-			all = append(all, ownedProgram{o.Handle, o.program()})
-		}
-		for _, s := range o.Servers {
-			all = append(all, ownedProgram{"the server " + s.Name, s.Command})
-		}
-		if box := o.Sandbox; box != nil {
-			all = append(all, ownedProgram{"the sandbox of " + o.Handle, box.Provider})
-			if o.Handle != r.Handle && box.Local() {
-				all = append(all, ownedProgram{"the sandbox of " + o.Handle, box.Command})
+// programsByDir lists the company's programs under each folder above them. The folders end with a slash.
+func (c Company) programsByDir() map[string][]ownedProgram {
+	programs := map[string][]ownedProgram{}
+	add := func(owner, agent string, command []string) {
+		for i, word := range command {
+			if i > 0 && !script.MatchString(word) { // an argument may as well be data to work on
+				continue
 			}
-		}
-	}
-	for _, in := range c.Integrations {
-		all = append(all, ownedProgram{"the integration " + in.Kind, in.Exec})
-	}
-	return all
-}
 
-// colleagueRisks returns the roles that can call without approval what a colleague needs approval for.
-func (c Company) colleagueRisks() (risks []Risk) {
-	approvers := slices.DeleteFunc(slices.Clone(c.Roles), func(r Role) bool { return len(r.Approve) == 0 })
-	for _, r := range c.Roles {
-		for _, s := range r.Servers {
-			for _, a := range approvers {
-				if tool := r.unapproved(s, a); tool != "" {
-					risks = append(risks, Risk{r.Handle, "servers", r.Handle + " can call " + tool + " without the approval that " + a.Handle + " needs, also when " + a.Handle + " asks it to",
-						"add it to this role's approve, or leave it out with tools"})
-					break
+			path := filepath.Clean(word)
+			for end := range len(path) {
+				if dir := path[:end+1]; strings.HasSuffix(dir, "/") {
+					programs[dir] = append(programs[dir], ownedProgram{owner, word, agent})
 				}
 			}
 		}
 	}
+
+	for _, r := range c.Roles {
+		add(r.Handle, r.Handle, r.program())
+		for _, s := range r.Servers {
+			add("the server "+s.Name, "", s.Command)
+		}
+		if box := r.Sandbox; box != nil {
+			add("the sandbox of "+r.Handle, "", box.Provider)
+			if box.Local() {
+				add("the sandbox of "+r.Handle, r.Handle, box.Command)
+			}
+		}
+	}
+	for _, in := range c.Integrations {
+		add("the integration "+in.Kind, "", in.Exec)
+	}
+
+	return programs
+}
+
+// colleagueRisks returns the roles that can call without approval what a colleague needs approval for.
+func (c Company) colleagueRisks() (risks []Risk) {
+	lacks := func(r, colleague Role, tool string) bool {
+		return colleague.NeedsApproval(tool) && !r.NeedsApproval(tool)
+	}
+	for _, u := range findUnguarded(c.Roles, Role.approvalGuards, lacks) {
+		risks = append(risks, Risk{u.handle, "servers", u.handle + " can call " + u.tool + " without the approval that " + u.colleague + " needs, also when " + u.colleague + " asks it to",
+			"add it to this role's approve, or leave it out with tools"})
+	}
 	return risks
 }
 
-// unapproved returns a tool of r's server for which only the colleague needs approval, "" if there is none.
-func (r Role) unapproved(s ToolServer, colleague Role) string {
-	return s.shared(colleague, colleague.Approve, func(tool string) bool { return colleague.NeedsApproval(tool) && !r.NeedsApproval(tool) })
-}
-
-// shared returns a tool of the server that matches, if the colleague has that server too; else "". Only a running server
-// knows its tools, so the patterns in the document, and in entries, stand for the names that they match.
-func (s ToolServer) shared(colleague Role, entries []string, matches func(tool string) bool) string {
-	if !slices.ContainsFunc(colleague.Servers, func(o ToolServer) bool { return o.Name == s.Name }) {
-		return ""
+func (r Role) approvalGuards() (guards []guard) {
+	for _, tool := range r.Approve {
+		guards = append(guards, guard{tool: tool})
 	}
-	prefix, names := s.Name+"__", slices.Concat(s.Tools, []string{"*"})
-	for _, entry := range entries {
-		if name, ok := strings.CutPrefix(entry, prefix); ok {
-			names = append(names, name)
-		}
-	}
-	for _, name := range names {
-		if matches(prefix+name) && s.offers(name) {
-			return prefix + name
-		}
-	}
-	return ""
+	return guards
 }
 
 // offers reports whether the role has chosen the server's tool.

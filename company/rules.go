@@ -180,22 +180,23 @@ func readTotalLimit(n strictyaml.Place) float64 {
 
 // ruleRisks returns the roles that have a colleague's tool without its rules or bindings.
 func (c Company) ruleRisks() (risks []Risk) {
-	ruled := slices.DeleteFunc(slices.Clone(c.Roles), func(r Role) bool { return !r.hasRules() })
-	for _, r := range c.Roles {
-		for _, s := range r.Servers {
-			for _, colleague := range ruled {
-				tool := s.shared(colleague, colleague.ruledTools(), func(tool string) bool { return r.lacksRulesOf(colleague, tool) })
-				if tool != "" {
-					risks = append(risks, Risk{
-						r.Handle, "servers", r.Handle + " can call " + tool + " without a rule or binding that " + colleague.Handle + " has, also when " + colleague.Handle + " asks it to",
-						"give this role rules and bind for it too, or leave it out with tools",
-					})
-					break
-				}
-			}
-		}
+	for _, u := range findUnguarded(c.Roles, Role.ruleGuards, Role.lacksRulesOf) {
+		risks = append(risks, Risk{
+			u.handle, "servers", u.handle + " can call " + u.tool + " without a rule or binding that " + u.colleague + " has, also when " + u.colleague + " asks it to",
+			"give this role rules and bind for it too, or leave it out with tools",
+		})
 	}
 	return risks
+}
+
+func (r Role) ruleGuards() (guards []guard) {
+	for _, rule := range r.Rules {
+		guards = append(guards, guard{tool: rule.Tool})
+	}
+	for _, b := range r.Bind {
+		guards = append(guards, guard{b.Tool, b.Argument})
+	}
+	return guards
 }
 
 // lacksRulesOf reports whether only the colleague's calls of the tool are limited by rules, or have some argument bound.
