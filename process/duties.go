@@ -35,7 +35,7 @@ func (n *Node) assembleDuties() {
 	n.duties = duty.NewRunner(n.dutyConfig(), duty.Deps{
 		Leases: n.shell, Unseen: n.logClock.UnseenFor, Now: n.Now, Log: n.Log,
 		Watch: n.Watchdog.Watch, Renewed: n.Started.Renewed,
-	}, append(shared, n.modules.duties()...)...)
+	}, n.modules.duties(shared)...)
 	n.lastPass().Serve()
 }
 

@@ -50,6 +50,8 @@ type module struct {
 	// retiring is called, at least once, under the borrowed lease of a removed seat: after its jobs have ended, and before
 	// its mail is deleted.
 	retiring func(ctx context.Context, handle string)
+	// aroundTick wraps the tick of every duty.
+	aroundTick func(duty string, tick func(context.Context) error) func(context.Context) error
 	// aroundDuties calls run, which ticks the duties and renews their leases, on a node that has the role workers.
 	aroundDuties func(ctx context.Context, run task) error
 
@@ -148,10 +150,21 @@ func (ms modules) tools(ctx context.Context, handle string) []tool.Tool {
 	return append(common, own...)
 }
 
-func (ms modules) duties() (all []duty.Duty) {
+// duties returns the shared duties and those of the modules, with their ticks wrapped.
+func (ms modules) duties(shared []duty.Duty) []duty.Duty {
+	all := slices.Clone(shared)
 	for _, m := range ms {
 		all = append(all, m.duties...)
 	}
+
+	for _, m := range ms {
+		for i, d := range all {
+			if m.aroundTick != nil {
+				all[i].Tick = m.aroundTick(d.Name, d.Tick)
+			}
+		}
+	}
+
 	return all
 }
 

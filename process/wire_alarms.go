@@ -1,6 +1,10 @@
 package process
 
 import (
+	"cmp"
+	"context"
+
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/fleet/alarm"
 	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
@@ -8,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/notify"
 	"github.com/seat-tenure/tenure/internal/support/spool"
+	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -40,9 +45,30 @@ func (n *Node) wireAlarms(board *alarm.Board, jobs *jobhost.Host, notices *notif
 	}
 
 	return module{
-		loops:  []task{board.Run, probes.WatchDisk, probes.WatchSecrets},
-		worker: workerHooks{health: board.Report},
-		api:    func(d *graph.Deps) { d.Hooks.Alarms = board },
+		loops:      []task{board.Run, probes.WatchDisk, probes.WatchSecrets, n.archiveVacancy(board).Watch},
+		aroundTick: board.WatchDuty,
+		worker:     workerHooks{health: board.Report},
+		api:        func(d *graph.Deps) { d.Hooks.Alarms = board },
+	}
+}
+
+// archiveVacancy notices a company with an archive that no node writes.
+func (n *Node) archiveVacancy(board *alarm.Board) alarm.Vacancy {
+	return alarm.Vacancy{
+		Duty: dutyArchive, Every: cmp.Or(n.Config.Archive.Tick, config.Default().Archive.Tick), Report: board.Report,
+		Fix: "set archive.store and archive.key_file on a node with the role workers",
+		Vacant: func(ctx context.Context) (vacant, wasHeld bool, err error) {
+			if n.company().Archive == nil {
+				return false, false, nil
+			}
+
+			lease, held, err := n.liveLease(ctx, events.Lease{Kind: events.KindWorker, ID: dutyArchive})
+			if err != nil {
+				return false, false, err
+			}
+
+			return !held, lease.Epoch > 0, nil
+		},
 	}
 }
 

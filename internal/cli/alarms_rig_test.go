@@ -74,6 +74,8 @@ type rental struct {
 	imapDown, diskIsBad atomic.Bool
 	tokens              atomic.Int64 // that were issued for the mailbox
 
+	backupStore string // of the nodes that start from now on
+
 	node *nodetest.Node
 	api  *pipeListener
 }
@@ -158,6 +160,7 @@ func (r *rental) start(id string) {
 		g.SeatsDir = r.t.TempDir()
 		g.StoreStopped = r.diskIsBad.Load
 		g.EmailDial = r.dialMail
+		g.Config.Backup.Store = r.backupStore
 	})
 
 	node := r.node

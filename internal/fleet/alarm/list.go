@@ -16,7 +16,7 @@ const ApprovedCall health.Kind = "approved_call"
 // Kinds lists the kinds of alarms.
 var Kinds = []health.Kind{
 	health.Provider, health.Server, health.Service, health.Mailbox, health.Channel, health.Secret, health.Disk, health.Repository,
-	health.LogServer, health.Mail, ApprovedCall,
+	health.LogServer, health.Mail, health.Duty, ApprovedCall,
 }
 
 // An Alarm is what people are shown.
@@ -95,6 +95,9 @@ func (a Alarm) Text() string {
 		return "its disk " + a.Status
 	case health.LogServer:
 		return "its server of the event log " + a.Status
+	case health.Duty:
+		name, _, _ := strings.Cut(a.Name, "/")
+		return "the duty " + name + " " + a.Status
 	case ApprovedCall:
 		if a.Call.Unknown {
 			return fmt.Sprintf("it is not known whether the call of %s that %s approved was made", a.Name, a.Call.Approver)

@@ -25,6 +25,7 @@ const (
 	Repository Kind = "repository" // on whose issues a seat works
 	LogServer  Kind = "log_server" // an embedded server of the event log
 	Mail       Kind = "mail"       // that waits for a seat in the event log; the status lists the positions of lost mail
+	Duty       Kind = "duty"       // that one node does for the fleet, such as backups
 )
 
 // Statuses of failures without a status of HTTP.
