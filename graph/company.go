@@ -93,6 +93,7 @@ func (m mutationResolver) review(ctx context.Context, document string, over uint
 		Stops:       shownProblems(report.Stops),
 		Warnings:    shownProblems(report.Warnings),
 		Unchecked:   shownProblems(report.Unchecked),
+		AskAgain:    report.AskAgain(),
 	}
 	for _, c := range report.Changes[:min(len(report.Changes), maxChanges)] {
 		out.Changes = append(out.Changes, &model.SettingChange{Path: c.Path, Before: c.Before, After: c.After})

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -218,7 +219,7 @@ REMOVED.
 
 The settings that change follow, with their old and new values. Values that may hold a
 credential are hidden. The command makes the same checks as "tenure company apply", but only
-warns of a seat that would stop.`,
+warns of a seat that would or could stop, and does not wait for a holder.`,
 		Example: "  tenure company diff company.yaml\n  tenure company diff company.yaml -o json | jq .removed",
 		Args:    oneArg("company file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -247,6 +248,10 @@ run the changed seats, and says what it could not check. If a running seat would
 changes nothing and ends with exit code 78, unless you give --force. --dry-run ends with
 the same code.
 
+A change that could stop a running seat also needs --force if it cannot be checked. During
+a failover, the command first waits up to 55 seconds for the seat's next holder. A new or
+changed MCP server is never tried, so a running seat gets one only with --force.
+
 If two people apply at once, one wins; the other is refused and told which revision is
 in force. --expected-revision names the revision that you edited ("tenure company
 revisions" lists them). If another revision is in force by now, the file is refused.
@@ -265,7 +270,7 @@ period. A running turn ends with the old runner.`,
 	}
 
 	a.add(cmd)
-	cmd.Flags().BoolVar(&a.force, "force", false, "apply the file even if it would stop a running seat")
+	cmd.Flags().BoolVar(&a.force, "force", false, "apply the file even if it would or could stop a running seat")
 	cmd.Flags().Var(&expected, "expected-revision", "refuse unless this revision is in force; 0: no revision yet (default the one in force now)")
 	return cmd
 }
@@ -289,7 +294,14 @@ func (c *cli) applyFile(cmd *cobra.Command, path string, expected int, a *applyF
 		return err
 	}
 
-	would, err := applyCompany(cmd.Context(), cl, doc, expected, true, lookOnly)
+	until := time.Now().Add(reviewWait)
+	dryRun := func(ctx context.Context) (applyResult, error) {
+		return applyCompany(ctx, cl, doc, expected, true, lookOnly)
+	}
+	would, err := dryRun(cmd.Context())
+	if err == nil && !a.force {
+		would, err = awaitReview(cmd.Context(), cmd.ErrOrStderr(), until, would, dryRun)
+	}
 	if err != nil {
 		return err
 	}

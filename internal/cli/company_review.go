@@ -1,21 +1,24 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
 
 const reviewFields = `changes { path before after } changeCount undoes { revision actor paths }
-  stops { ` + problemFields + ` } warnings { ` + problemFields + ` } unchecked { ` + problemFields + ` }`
+  stops { ` + problemFields + ` } warnings { ` + problemFields + ` } unchecked { ` + problemFields + ` } askAgain`
 
 // maxUndoneNamed is how many settings a warning names of one undone edit.
 const maxUndoneNamed = 5
@@ -63,6 +66,42 @@ func (d draft) show(cmd *cobra.Command, out output, r applyResult, force bool) e
 
 	return nil
 }
+
+const (
+	// reviewWait outlasts a failover with the default lease of 45 seconds.
+	reviewWait  = 55 * time.Second
+	reviewPause = 2 * time.Second
+)
+
+// awaitReview repeats a dry run while only missing answers hold the file up, as during a failover. If the time is up at
+// until, it returns the last result with stops. So a seat that fails during the wait, and then no longer counts as running,
+// does not let the file pass unchecked.
+func awaitReview(ctx context.Context, stderr io.Writer, until time.Time, held applyResult, dryRun func(context.Context) (applyResult, error)) (applyResult, error) {
+	if !held.askAgain() || held.refusal(false) == nil {
+		return held, nil
+	}
+	fmt.Fprintf(stderr, "the change could stop a running seat, and cannot be checked yet; waiting up to %v for its holder\n", time.Until(until).Round(time.Second))
+
+	waiting, cancel := context.WithDeadline(ctx, until)
+	defer cancel()
+
+	for retry.Sleep(waiting, reviewPause) {
+		next, err := dryRun(waiting)
+		switch {
+		case err != nil && (waiting.Err() != nil || holderMissing(err)):
+		case err != nil:
+			return held, err
+		case !next.askAgain():
+			return next, nil
+		case next.refusal(false) != nil:
+			held = next
+		}
+	}
+
+	return held, ctx.Err()
+}
+
+func (r applyResult) askAgain() bool { return r.Review != nil && r.Review.AskAgain }
 
 // refusal returns the error for a file that would stop a running seat, or nil.
 func (r applyResult) refusal(force bool) error {

@@ -1,7 +1,8 @@
 // Package review says what a company file would do to a running fleet, before anybody applies it.
 //
 // A review is advice for the person who applies. It stores nothing, and nodes never consult it when they load a revision.
-// It starts no program of the file and calls only MCP servers that are in use. What it cannot find out, it reports as unchecked.
+// It starts no program of the file and calls only MCP servers that are in use. What it cannot find out, it reports as unchecked,
+// and also as a stop if it could stop a running seat.
 package review
 
 import (
@@ -15,9 +16,12 @@ import (
 type Report struct {
 	Changes   []Change
 	Undoes    []Edit
-	Stops     company.Problems // why seats that run now would stop, or fail at their next start, and channels' new secrets that no node has
+	Stops     company.Problems // why seats that run now would or could stop, or fail at their next start, and channels' new secrets that no node has
 	Warnings  company.Problems // data that would be deleted, removed seats, others' edits that change, and why other seats could not start
 	Unchecked company.Problems // what may or may not work
+
+	passing int  // how many of Stops a later review may take back
+	pending bool // a later review may check a seat of the revision in force, whether it runs now or not
 }
 
 // Deletions warns of each limit that the file lowers, and beyond which the fleet deletes data.

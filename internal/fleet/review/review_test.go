@@ -76,9 +76,9 @@ func TestEntriesMustMatchATool(t *testing.T) {
 		"no such server":     {keys: "approve: [other__order]", stops: "other__order"},
 		"renamed operation":  {keys: "approve: [api__refund]", from: "{refund:", to: "{repay:", stops: "api__refund"},
 		"another timeout":    {keys: "approve: [mcp__new]", from: "[serve]", to: "[serve], timeout: 9s", stops: "mcp__new"},
-		"another program":    {keys: "approve: [mcp__new]", from: "[serve]", to: "[serve2]", unchecked: `"mcp__new" matches a tool`},
-		"tool may be gone":   {keys: "approve: [mcp__order]", from: "[serve]", to: "[serve2]", unchecked: `"mcp__order" matches a tool`},
-		"server may fail":    {from: "[serve]", to: "[serve2]", unchecked: "mcp works"},
+		"another program":    {keys: "approve: [mcp__new]", from: "[serve]", to: "[serve2]", stops: "cannot be checked", unchecked: `"mcp__new" matches a tool`},
+		"tool may be gone":   {keys: "approve: [mcp__order]", from: "[serve]", to: "[serve2]", stops: "cannot be checked", unchecked: `"mcp__order" matches a tool`},
+		"server may fail":    {from: "[serve]", to: "[serve2]", stops: "cannot be checked", unchecked: "mcp works"},
 		"older holder, MCP":  {keys: "approve: [mcp__ordr]", olderHolder: true, unchecked: "the holder, node a, runs an older release"},
 		"older holder, REST": {keys: "approve: [api__refnd]", olderHolder: true, stops: "api__refnd", unchecked: "older release"},
 	} {
@@ -213,7 +213,7 @@ func TestShorterRetention(t *testing.T) {
 func TestUnreadableHistoryIsUnchecked(t *testing.T) {
 	reviewer := review.Reviewer{CatchUp: func(context.Context) error { return errors.New("no broker") }}
 	r := reviewer.Review(t.Context(), "me", []byte(shop("")), 3, func() {})
-	want(t, "stops", r.Stops, "")
+	want(t, "stops", r.Stops, "could not be checked just now")
 	want(t, "unchecked", r.Unchecked, "no broker")
 }
 

@@ -38,12 +38,14 @@ type Reviewer struct {
 }
 
 // Review says what would follow if actor applied a valid document over a revision, which is 0 for none. It returns no
-// error, because a fleet in trouble must still take the file that repairs it. It calls beforeWait when the costly work
-// is done, and it begins to wait for the nodes.
+// error, because a fleet in trouble must still take the file that repairs it, if by force. It
+// calls beforeWait when the costly work is done, and it begins to wait for the nodes.
 func (v Reviewer) Review(ctx context.Context, actor string, document []byte, over uint64, beforeWait func()) (r Report) {
 	history, err := v.history(ctx, over)
 	if err != nil && len(history) == 0 {
 		r.failed("what the file changes, and whether a seat would stop", err)
+		r.addDoubt("", passingDoubt)
+
 		return r
 	}
 
@@ -54,6 +56,7 @@ func (v Reviewer) Review(ctx context.Context, actor string, document []byte, ove
 
 	if err := v.addEffects(ctx, &r, document, history, beforeWait); err != nil {
 		r.failed("whether a seat would stop", err)
+		r.addDoubt("", passingDoubt)
 	}
 
 	return r
@@ -124,7 +127,7 @@ func (v Reviewer) addEffects(ctx context.Context, r *Report, document []byte, hi
 		}
 		live = slices.DeleteFunc(slices.Clone(fleet.Nodes), func(n projections.Node) bool { return n.Holder == nil || v.Lapsed(n.Holder.Owner) })
 
-		seats, err = v.affected(views, live, before, after)
+		seats, err = v.affected(views, fleet.Nodes, live, before, after)
 		if err != nil {
 			return err
 		}
@@ -172,7 +175,7 @@ func (r *Report) addRemoved(views projections.Reader, handles []string) error {
 }
 
 // affected returns the seats that nodes would check after the change. They leave the others alone.
-func (v Reviewer) affected(views projections.Reader, live []projections.Node, before, after company.Company) (seats []Seat, _ error) {
+func (v Reviewer) affected(views projections.Reader, all, live []projections.Node, before, after company.Company) (seats []Seat, _ error) {
 	diff := company.Diff(before, after)
 	handles := slices.Concat(diff.Added, diff.Moved, diff.Changed)
 	slices.Sort(handles)
@@ -191,6 +194,7 @@ func (v Reviewer) affected(views projections.Reader, live []projections.Node, be
 		}
 
 		s.Runs = s.runs(now, live)
+		s.Away = !s.Runs && s.runs(now, all)
 		s.Nodes = s.candidates(s.After.Placement, live)
 		seats = append(seats, s)
 	}

@@ -19,13 +19,22 @@ type Seat struct {
 	Before, After company.Role
 	Holder        string   // the node that holds it now; "" for none
 	Runs          bool     // it is served, or is only between two holders
+	Away          bool     // it does not run, but would if its nodes came back
 	Nodes         []string // the live nodes that could hold it afterwards
 }
 
 // AddSeat adds to the report whether a seat could run. answers has those of its nodes and its holder, by node.
 func (r *Report) AddSeat(s Seat, answers map[string]Answer) {
-	r.checkNodes(s, answers)
-	r.checkTools(s, answers[s.Holder])
+	certain := len(r.Stops)
+	d := max(r.checkNodes(s, answers), r.checkTools(s, answers[s.Holder]))
+	if (s.Runs || s.Away) && len(r.Stops) == certain {
+		r.addDoubt(s.path(), d)
+	}
+	if d == passingDoubt && s.Before.Handle != "" {
+		r.pending = true
+	}
+
+	// A node keeps a seat whose service or forge fails, and raises an alarm.
 	r.checkService(s)
 	r.checkRepository(s)
 }
@@ -56,18 +65,25 @@ func (r *Report) checkService(s Seat) {
 }
 
 // checkNodes reports a seat that no node can run. That is certain only if all of its nodes say so.
-func (r *Report) checkNodes(s Seat, answers map[string]Answer) {
+func (r *Report) checkNodes(s Seat, answers map[string]Answer) doubt {
 	found := tally(s.Nodes, answers, func(a Answer) map[string]Checked { return a.Seats }, s.After.Handle)
 
 	switch {
 	case found.able:
 	case len(s.Nodes) == 0:
 		r.cannotRun(s, "no node that takes seats matches its placement", "correct the placement, or start such a node first")
+		found.doubt = passingDoubt
 	case found.unsure:
 		r.unknown(s, "whether a node can run the seat: "+found.why)
 	default:
 		r.cannotRun(s, "no node can run it; "+found.why, "")
 	}
+
+	if !s.needsMore() {
+		return noDoubt
+	}
+
+	return found.doubt
 }
 
 // A verdict sums up what some nodes have answered about one seat or secret.
@@ -75,16 +91,21 @@ type verdict struct {
 	able   bool   // one of them lacks nothing
 	unsure bool   // otherwise: one of them has not said
 	why    string // otherwise: their reasons
+	doubt  doubt  // otherwise: what follows from their silence
 }
 
 // tally looks a name up in one part of each node's answer.
 func tally(nodes []string, answers map[string]Answer, part func(Answer) map[string]Checked, name string) verdict {
-	var lacking, silent []string
+	var (
+		lacking, silent []string
+		d               doubt
+	)
 	for _, node := range nodes {
 		found, answered := part(answers[node])[name]
 		switch {
 		case !answered:
 			silent = append(silent, "node "+node+" "+answers[node].whySilent())
+			d = max(d, answers[node].doubt())
 		case found.Lacks != "":
 			lacking = append(lacking, "on node "+node+": "+found.Lacks)
 		default:
@@ -94,23 +115,29 @@ func tally(nodes []string, answers map[string]Answer, part func(Answer) map[stri
 
 	reasons := slices.Concat(silent[:min(len(silent), maxNodesNamed)], lacking[:min(len(lacking), maxNodesNamed)])
 
-	return verdict{unsure: len(silent) > 0, why: strings.Join(reasons, "; ")}
+	return verdict{unsure: len(silent) > 0, why: strings.Join(reasons, "; "), doubt: d}
 }
 
 // checkTools reports the entries of approve, rules and bind that match no tool, since a node refuses such a seat.
-func (r *Report) checkTools(s Seat, holder Answer) {
+func (r *Report) checkTools(s Seat, holder Answer) (d doubt) {
 	role := s.After
 	tools, unlisted := knownTools(role, holder.Tools[role.Handle])
 	for _, server := range unlisted {
-		if s.Runs && !keepsServer(s.Before, role, server) {
+		if (s.Runs || s.Away) && !keepsServer(s.Before, role, server) {
 			r.unknown(s, "whether the MCP server "+server.Name+" works: it is new or changed, and is not tried before the file is applied")
+			d = lastingDoubt
 		}
 	}
 
+	inForce := unmatched(s.Before, nil) // with these entries, the seat has run
 	for _, entry := range unmatched(role, tools) {
 		mayHave := slices.IndexFunc(unlisted, func(server company.ToolServer) bool { return mayOffer(server, entry) })
 		if mayHave >= 0 {
 			r.unknown(s, fmt.Sprintf("whether %q matches a tool: %s", entry, whyUnlisted(s, unlisted[mayHave], holder)))
+			if !slices.Contains(inForce, entry) {
+				d = max(d, holder.doubt())
+			}
+
 			continue
 		}
 
@@ -120,6 +147,12 @@ func (r *Report) checkTools(s Seat, holder Answer) {
 		}
 		r.cannotRun(s, fmt.Sprintf("%q in its rules, bind or approve matches no tool", entry), fix)
 	}
+
+	if holder.doubt() == noDoubt {
+		return noDoubt
+	}
+
+	return d
 }
 
 func unmatched(role company.Role, tools []string) []string {
@@ -158,9 +191,18 @@ func keepsServer(before, after company.Role, server company.ToolServer) bool {
 		return []any{s.Name, s.Command, s.Env, s.URL, s.Headers, s.OAuth, s.Tools, len(s.Operations)}
 	}
 	same := func(s company.ToolServer) bool { return reflect.DeepEqual(identity(s), identity(server)) }
-	mayUseSecrets := len(server.Env)+len(server.Headers) > 0 || server.OAuth != nil
+	for name, secret := range after.Secrets {
+		if before.Secrets[name] != secret && usesSecret(server, name+"}") {
+			return false
+		}
+	}
 
-	return slices.ContainsFunc(before.Servers, same) && (!mayUseSecrets || maps.Equal(before.Secrets, after.Secrets))
+	return slices.ContainsFunc(before.Servers, same)
+}
+
+// usesSecret reports whether the server gets a secret whose placeholder goes on with this text.
+func usesSecret(s company.ToolServer, text string) bool {
+	return strings.Contains(fmt.Sprint(s.Env, s.Headers, s.OAuth), "${secret:"+text)
 }
 
 func whyUnlisted(s Seat, server company.ToolServer, holder Answer) string {
@@ -188,5 +230,7 @@ func (r *Report) cannotRun(s Seat, why, fix string) {
 func (r *Report) unknown(s Seat, what string) { r.Unchecked = append(r.Unchecked, s.problem(what, "")) }
 
 func (s Seat) problem(message, fix string) company.Problem {
-	return company.Problem{Path: "roles[" + s.After.Handle + "]", Message: message, Fix: fix}
+	return company.Problem{Path: s.path(), Message: message, Fix: fix}
 }
+
+func (s Seat) path() string { return "roles[" + s.After.Handle + "]" }
