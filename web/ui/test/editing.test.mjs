@@ -257,6 +257,22 @@ test('the editor is loaded on demand, and marks in place what validate reports',
   await page.locator('.plus', { hasText: 'handle: editor' }).waitFor()
 })
 
+test('a change that stops a running seat is applied only on purpose', async () => {
+  apply(company)
+  as('ada', 'send', 'stock', '--wait')
+  const page = await open('ada', 'company')
+  await button(page, 'Edit').click()
+  await append(page, '    placement: {node: nowhere}\n')
+  await button(page, 'Show what it would do').click()
+  await see(page, 'the seat would stop')
+  await page.getByLabel('Reason').fill('on purpose')
+  assert.equal(await button(page, 'Apply').isDisabled(), true)
+  await page.getByLabel('even if a running seat stops').check()
+  await button(page, 'Apply').click()
+  await button(page, 'Edit').waitFor()
+  assert.match(as('ada', 'company', 'show'), /nowhere/)
+})
+
 test('unsaved text outlives another screen, a reload and a revision of somebody else', async () => {
   apply(company.replaceAll('\n', '\r\n'))
   const page = await open('ada', 'company')
