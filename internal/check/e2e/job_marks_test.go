@@ -62,7 +62,7 @@ func TestJobMarks(t *testing.T) {
 	p.must(nil, "seat", "resume", "clerk", "--reason", "test")
 
 	writeFile(t, file, strings.NewReplacer("shop: {", "shop: {env: {DB: other}, ", "ada", "bob").Replace(doc))
-	p.must(nil, "company", "apply", file, "--reason", "test", "--force") // its MCP server changes
+	p.must(nil, "company", "apply", file, "--reason", "test")
 	fleettest.Eventually(t, time.Minute, "the new supervisor has the job", func() bool { return *show(unread).To == "bob" })
 	// Repeating the send waits until the view has this mail's completion.
 	p.must(nil, "send", "clerk", "--id", "wait", "--conversation", "e", "--wait")

@@ -46,7 +46,7 @@ func (r *Report) addDoubt(path string, d doubt) {
 		stop.Fix = "try again when the seat's nodes and MCP servers answer"
 	case lastingDoubt:
 		stop.Message += "cannot be checked before it is applied"
-		stop.Fix = "try it on a new seat first"
+		stop.Fix = "check the names of its tools, or try it on a new seat first"
 	}
 
 	r.Stops = append(r.Stops, stop)

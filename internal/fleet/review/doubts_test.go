@@ -38,8 +38,7 @@ func TestUncheckedChangesThatCouldStopASeat(t *testing.T) {
 		"new entry, slow server": {"title: Desk", typo, slowServer, "wait"},
 		"new program":            {"[sh]", "[bash]", frozen, "wait"},
 		"new secret":             {"{k: k}", "{k: k, l: l}", frozen, "wait"},
-		"changed server":         {"[serve]", "[serve2]", slowServer, "refuse"},
-		"server's secret":        {"{k: k}", "{k: other}", slowServer, "refuse"},
+		"new entry, new secret":  {"order], secrets: {k: k}", "ordr], secrets: {k: other}", slowServer, "refuse"},
 		"certain mistake too":    {"[mcp__order]", "[mcp__new, api__refnd]", frozen, "refuse"},
 
 		"title":            {"Desk", "Till", frozen, "apply"},
@@ -48,6 +47,8 @@ func TestUncheckedChangesThatCouldStopASeat(t *testing.T) {
 		"REST entry":       {"title: Desk", "rules: [{tool: api__refund, then: deny}]", frozen, "apply"},
 		"one server less":  {"[mcp, api]", "[mcp]", frozen, "apply"},
 		"unrelated secret": {"{k: k}", "{k: k, l: l}", slowServer, "apply"},
+		"changed server":   {"[serve]", "[serve2]", slowServer, "apply"},
+		"server's secret":  {"{k: k}", "{k: other}", slowServer, "apply"},
 		"older, entry":     {"title: Desk", typo, older, "apply"},
 		"older, server":    {"[serve]", "[serve2]", older, "apply"},
 	} {

@@ -125,7 +125,6 @@ func (r *Report) checkTools(s Seat, holder Answer) (d doubt) {
 	for _, server := range unlisted {
 		if (s.Runs || s.Away) && !keepsServer(s.Before, role, server) {
 			r.unknown(s, "whether the MCP server "+server.Name+" works: it is new or changed, and is not tried before the file is applied")
-			d = lastingDoubt
 		}
 	}
 
@@ -134,8 +133,12 @@ func (r *Report) checkTools(s Seat, holder Answer) (d doubt) {
 		mayHave := slices.IndexFunc(unlisted, func(server company.ToolServer) bool { return mayOffer(server, entry) })
 		if mayHave >= 0 {
 			r.unknown(s, fmt.Sprintf("whether %q matches a tool: %s", entry, whyUnlisted(s, unlisted[mayHave], holder)))
-			if !slices.Contains(inForce, entry) {
+			switch {
+			case slices.Contains(inForce, entry):
+			case keepsServer(s.Before, role, unlisted[mayHave]):
 				d = max(d, holder.doubt())
+			default:
+				d = lastingDoubt
 			}
 
 			continue
