@@ -123,6 +123,35 @@ func TestPublishingRevivesNoCancelledJob(t *testing.T) {
 	})
 }
 
+func TestPublishingIsNotRepeatedUnderANewHandle(t *testing.T) {
+	for name, c := range map[string]struct {
+		end      func(*publishingDesk)
+		launches int
+	}{
+		"answered":  {(*publishingDesk).fix, 1},
+		"cancelled": {unwanting["cancelled"], 1},
+		"erased":    {unwanting["erased"], 1},
+		"running":   {func(*publishingDesk) {}, 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			atPublishingDesk(t, func(t *testing.T, d *publishingDesk) {
+				c.end(d)
+				d.Advance(time.Minute)
+				d.retire()
+				d.Advance(time.Minute)
+
+				launches := 0
+				for _, machine := range d.machines {
+					launches += len(machine.Launches())
+				}
+				if launches != c.launches {
+					t.Errorf("there were %d launches, want %d", launches, c.launches)
+				}
+			})
+		})
+	}
+}
+
 func TestPublishingEndsWithItsSeat(t *testing.T) {
 	atPublishingDesk(t, func(t *testing.T, d *publishingDesk) {
 		d.failAt(mirrortest.Push, errForgeDown)

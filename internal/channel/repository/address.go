@@ -2,11 +2,13 @@
 // and replies become comments.
 //
 // Only people who may write to the repository are heard. Nothing is stored but mail and posts: a mail's id comes from its
-// event, and each of the bot's comments ends with a hidden marker. thread.go and text.go decide; the other files do the I/O.
+// event, and each of the bot's comments ends with a hidden marker, which names the events that it answers. thread.go, answers.go,
+// seating.go and text.go decide; the other files do the I/O.
 package repository
 
 import (
 	"fmt"
+	"path"
 	"regexp"
 	"strconv"
 	"strings"
@@ -53,6 +55,14 @@ func (a address) conversation() string { return fmt.Sprintf("%s#%d", a.repositor
 
 func (a address) branch(seat string) string { return fmt.Sprintf("tenure/%s/%d", seat, a.issue) }
 
+// seatOf is the inverse of branch. It returns "" for a branch that is not the issue's.
+func (a address) seatOf(branch string) string {
+	if seat := path.Base(path.Dir(branch)); a.branch(seat) == branch {
+		return seat
+	}
+	return ""
+}
+
 func (a address) isIn(repo events.RepositorySpec) bool {
 	return strings.EqualFold(a.repository, forge.Name(repo))
 }
@@ -73,6 +83,17 @@ func (a address) id(kind string, event any) string {
 	return fmt.Sprintf("%s%s/%s/%v", prefix, strings.ToLower(a.conversation()), kind, event)
 }
 
+// eventOf returns how a marker names the event of a mail, such as comment/34. It returns "" for other mail.
+func (a address) eventOf(id string) string {
+	event, ok := strings.CutPrefix(id, prefix+strings.ToLower(a.conversation())+"/")
+	if !ok || !eventPattern.MatchString(event) {
+		return ""
+	}
+	return strings.Replace(event, ofBareLabel+"/", ofLabel+"/", 1)
+}
+
+var eventPattern = regexp.MustCompile(`^[a-z-]{1,10}/\w{1,64}$`)
+
 // repositoryOf returns nil for a role without one.
 func repositoryOf(role company.Role) *events.RepositorySpec {
 	if role.Sandbox == nil {
@@ -81,30 +102,52 @@ func repositoryOf(role company.Role) *events.RepositorySpec {
 	return role.Sandbox.Repository
 }
 
-// A marker is the last line of each comment that a seat writes.
+// A marker is the last two lines of each comment that a seat writes. Release 0.5.0 writes and reads only the last, and lets no
+// text of a post begin as either does.
 type marker struct {
 	seat  string
 	post  string // its Key
 	round int    // not 0 if the comment ends a round of failed checks
+
+	answers []string // see eventOf
+	old     bool     // it does not say what the comment answers
 }
 
 const markerStart = "<!-- tenure:"
 
-var markerPattern = regexp.MustCompile(`^<!-- tenure:([^\s:]+):([0-9a-f]+):(\d{1,9}) -->$`)
+var (
+	markerPattern  = regexp.MustCompile(`^<!-- tenure:([^\s:]+):([0-9a-f]+):(\d{1,9}) -->$`)
+	answersPattern = regexp.MustCompile(`^<!-- tenure:answers ([\w/ -]*)-->$`)
+)
 
 func (m marker) String() string {
-	return fmt.Sprintf("%s%s:%s:%d -->", markerStart, m.seat, m.post, m.round)
+	return fmt.Sprintf("%[1]sanswers %[2]s -->\n%[1]s%[3]s:%[4]s:%[5]d -->", markerStart, strings.Join(m.answers, " "), m.seat, m.post, m.round)
 }
 
 // cutMarker returns a comment without its marker, which is zero if there is none.
 func cutMarker(body string) (string, marker) {
-	body = strings.TrimSpace(body)
-	lastLine := strings.LastIndexByte(body, '\n') + 1
-	m := markerPattern.FindStringSubmatch(body[lastLine:])
-	if m == nil {
+	body, last := cutLastLine(strings.TrimSpace(body), markerPattern)
+	if last == nil {
 		return body, marker{}
 	}
-	round, _ := strconv.Atoi(m[3])
+	m := marker{seat: last[1], post: last[2], old: true}
+	m.round, _ = strconv.Atoi(last[3])
 
-	return strings.TrimSpace(body[:lastLine]), marker{seat: m[1], post: m[2], round: round}
+	body, answers := cutLastLine(body, answersPattern)
+	if answers != nil {
+		m.answers = strings.Fields(answers[1])
+		m.old = false
+	}
+
+	return body, m
+}
+
+// cutLastLine removes the last line of a text if it matches.
+func cutLastLine(text string, pattern *regexp.Regexp) (rest string, match []string) {
+	start := strings.LastIndexByte(text, '\n') + 1
+	if match = pattern.FindStringSubmatch(text[start:]); match == nil {
+		return text, nil
+	}
+
+	return strings.TrimSpace(text[:start]), match
 }

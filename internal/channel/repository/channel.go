@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/forge"
 	"github.com/seat-tenure/tenure/internal/support/health"
 )
@@ -31,6 +32,7 @@ const (
 type Channel struct {
 	Forges  *forge.Clients
 	Company func() company.Company
+	Jobs    func(handle string) []*job.Record
 }
 
 var _ interface {
@@ -101,8 +103,20 @@ func (ch *Channel) targetOf(ctx context.Context, p channel.Post) (to target, err
 		return to, err
 	}
 	to.pull, to.unread = to.client.PullOf(ctx, to.issue, to.branch(p.Seat))
+	if to.unread != nil || to.pull.Number != 0 {
+		return to, nil
+	}
+
+	_, to.pull, to.unread = readOtherPull(ctx, to.client, ch.seating(p), to.address)
+	if errors.Is(to.unread, forge.ErrTooLong) { // the issue gets the reply
+		to.unread = nil
+	}
 
 	return to, nil
+}
+
+func (ch *Channel) seating(p channel.Post) seating {
+	return seatingOf(ch.Company(), p.Seat, *ch.settings(p)).begun()
 }
 
 // Send implements channel.Channel.
@@ -115,6 +129,11 @@ func (ch *Channel) Send(ctx context.Context, p channel.Post) (string, error) {
 		return ch.openPull(ctx, p)
 	}
 
+	ended := endedBy(p, ch.Jobs(p.Seat))
+	if ended != nil && isRepeat(*ended) {
+		return p.To, nil
+	}
+
 	to, err := ch.targetOf(ctx, p)
 	useIssue := forge.MayBeFlood(to.unread) && time.Since(p.Since) >= seekPullFor
 	if !useIssue {
@@ -123,7 +142,12 @@ func (ch *Channel) Send(ctx context.Context, p channel.Post) (string, error) {
 	if err = cmp.Or(err, mayStillSend(ctx, p)); err != nil {
 		return "", channel.NotSent(classify(err))
 	}
-	comment, err := to.client.AddComment(ctx, cmp.Or(to.pull.Number, to.issue), commentText(p, to.address, ch.settings(p).CheckRounds))
+
+	var answers []string
+	if ended != nil {
+		answers = answersOf(*ended, to.address)
+	}
+	comment, err := to.client.AddComment(ctx, cmp.Or(to.pull.Number, to.issue), commentText(p, to.address, ch.settings(p).CheckRounds, answers))
 
 	return comment.URL, classify(err)
 }
@@ -140,7 +164,7 @@ func (ch *Channel) openPull(ctx context.Context, p channel.Post) (string, error)
 		return "", channel.NotSent(classify(err))
 	}
 
-	t, err := readStanding(ctx, c, p.Seat, repo.Label, at)
+	t, err := readStanding(ctx, c, ch.seating(p), at, at.branch(p.Seat))
 	if err != nil {
 		return "", channel.NotSent(classify(err))
 	}

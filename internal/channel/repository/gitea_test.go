@@ -16,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/check/poll"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/forge"
 	"github.com/seat-tenure/tenure/internal/job/forge/forgetest"
 )
@@ -40,7 +41,7 @@ func TestGitea(t *testing.T) {
 	r.review(mail[0])
 	r.checks()
 	r.ends(mail)
-	r.stop()
+	r.anotherHandle(mail[0]) // which stops the poller
 	r.secondReview()
 	r.readersPull()
 	r.blockedAndFlooded()
@@ -198,6 +199,27 @@ func (r giteaRig) ends(mail []events.Mail) {
 
 	r.Must("team", "DELETE", "issues/3", nil, nil)
 	r.unassignable(jobOf(mail[2]), "deleted")
+}
+
+// anotherHandle finds an open pull request, and a merged one whose branch is deleted.
+func (r giteaRig) anotherHandle(label events.Mail) {
+	r.answer(label)
+	r.stop()
+	label.Handle = "coder"
+
+	of := func(issue string) job.Record {
+		to := "repository:team/shop#" + issue
+		return jobOf(events.Mail{Handle: "coder", ID: to + "/comment/999", Baggage: events.Baggage{ReplyTo: to}})
+	}
+
+	r.seat = "coder"
+	defer func() { r.seat = "dev" }()
+	a, err := r.issues.Assign(r.t.Context(), r.repo, of("1"))
+	r.must(err)
+	r.has(a.Ref, "tenure/dev/1")
+	r.unassignable(of("2"), "#6 is closed")
+
+	r.unassignable(jobOf(label), "already answered")
 }
 
 func (r giteaRig) client() *forge.Client {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/job"
@@ -23,6 +24,7 @@ type Issues struct {
 	Forges  *forge.Clients
 	Router  *channel.Router
 	Records Records
+	Company func() company.Company
 }
 
 // Assign implements jobhost.Issues.
@@ -34,20 +36,24 @@ func (is *Issues) Assign(ctx context.Context, repo events.RepositorySpec, j job.
 	if err != nil {
 		return job.Assignment{}, err
 	}
-	t, err := is.Records.readThread(ctx, c, j.Handle, repo.Label, at)
+	t, err := is.Records.readThread(ctx, c, seatingOf(is.Company(), j.Handle, repo).begun(), at)
 	if err != nil {
 		return job.Assignment{}, declineIfFinal(err)
 	}
 
-	var mail []string
-	for _, m := range j.Mail {
-		mail = append(mail, m.EventIDs...)
-	}
-	if err := decline(t.unassignable(mail)); err != nil {
+	mail := mailOf(j)
+	if err := decline(cmp.Or(t.done(j), t.unassignable(mail))); err != nil {
 		return job.Assignment{}, err
 	}
 
-	return job.Assignment{Ref: "refs/heads/" + at.branch(j.Handle), Background: t.background(mail)}, nil
+	return job.Assignment{Ref: refPrefix + t.branch, Background: t.background(mail)}, nil
+}
+
+const refPrefix = "refs/heads/"
+
+// branchOf returns the branch that the launch of j has worked on.
+func branchOf(j job.Record, at address) string {
+	return cmp.Or(strings.TrimPrefix(j.Push.Ref, refPrefix), at.branch(j.Handle))
 }
 
 // Wanted implements jobhost.Issues.
@@ -56,12 +62,22 @@ func (is *Issues) Wanted(ctx context.Context, repo events.RepositorySpec, j job.
 	if err != nil {
 		return err
 	}
-	t, err := readStanding(forge.Hurry(ctx, floodedAfter), c, j.Handle, repo.Label, at)
+
+	ctx = forge.Hurry(ctx, floodedAfter)
+	t, err := readStanding(ctx, c, seatingOf(is.Company(), j.Handle, repo).begun(), at, branchOf(j, at))
+	if err == nil && !t.unwantedIssue() {
+		err = readReplies(ctx, c, t)
+	}
 	if err != nil {
 		return declineIfFinal(err)
 	}
 
-	return decline(t.unwanted())
+	why := cmp.Or(t.done(j), t.unwanted())
+	if why == "" && t.branch != branchOf(j, at) {
+		why = fmt.Sprintf("the issue has got the pull request #%d meanwhile; ask again in a comment there", t.pull.Number)
+	}
+
+	return decline(why)
 }
 
 // Propose implements jobhost.Issues.
@@ -77,7 +93,7 @@ func (is *Issues) Propose(ctx context.Context, repo events.RepositorySpec, j job
 	post := channel.Post{Seat: j.Handle, Kind: KindPullRequest, To: at.String(), Text: fmt.Sprintf("Closes #%d", at.issue), Fence: fence}
 
 	for generation := 1; generation <= maxGenerations; generation++ {
-		pull, unread := c.PullOf(forge.Hurry(ctx, floodedAfter), at.issue, at.branch(j.Handle))
+		pull, unread := c.PullOf(forge.Hurry(ctx, floodedAfter), at.issue, branchOf(j, at))
 		if pull.Number != 0 {
 			return pull.URL, nil
 		}
@@ -94,7 +110,7 @@ func (is *Issues) Propose(ctx context.Context, repo events.RepositorySpec, j job
 		}
 	}
 
-	return "", decline("too many attempts to open a pull request have failed; open one for the branch " + at.branch(j.Handle))
+	return "", decline("too many attempts to open a pull request have failed; open one for the branch " + branchOf(j, at))
 }
 
 // open waits for the end of a post. It returns nothing if the post was begun before, because its outcome may then be outdated.

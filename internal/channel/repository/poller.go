@@ -33,6 +33,7 @@ type poller struct {
 	// Only run uses these.
 	had       history
 	repo      *events.RepositorySpec
+	seating   seating
 	client    *forge.Client
 	unchecked int // polls until the next forge.Clients.Check
 	watches   map[int]*watch
@@ -67,18 +68,24 @@ func (p *poller) interval() time.Duration {
 }
 
 func (p *poller) use(repo *events.RepositorySpec) {
-	if reflect.DeepEqual(repo, p.repo) {
+	var s seating
+	if repo != nil {
+		s = seatingOf(p.Company(), p.seat, *repo)
+	}
+	if reflect.DeepEqual(repo, p.repo) && reflect.DeepEqual(s, p.seating) {
 		return
 	}
+
 	if repo == nil || p.repo == nil || repo.URL != p.repo.URL {
 		p.watches = map[int]*watch{}
 	}
 	p.repo = repo
+	p.seating = s
 	p.client = nil
 }
 
-// connect has everything read again after a change of the settings or the secret. It fails while the seat could not
-// publish its work, which would be paid for in vain.
+// connect has everything read again after a change of the settings, the secret or the repository's seats. It fails while the seat
+// could not publish its work, which would be paid for in vain.
 func (p *poller) connect(ctx context.Context) error {
 	client, err := p.Forges.Of(ctx, *p.repo)
 	if err != nil {
@@ -133,7 +140,8 @@ func (p *poller) poll(ctx context.Context) error {
 	p.watches = make(map[int]*watch, len(issues))
 	for _, issue := range issues {
 		w := cmp.Or(before[issue.Number], new(watch))
-		w.see(stamp{issue.Updated.Unix(), pulls[p.addressOf(issue.Number).branch(p.seat)].Unix()}, time.Now())
+		branch := cmp.Or(w.branch, p.addressOf(issue.Number).branch(p.seat))
+		w.see(stamp{issue.Updated.Unix(), pulls[branch].Unix()}, time.Now())
 		p.watches[issue.Number] = w
 	}
 	p.refreshQuiet(time.Now())
@@ -214,7 +222,7 @@ func (p *poller) visit(ctx context.Context, at address, w *watch) (err error) {
 func (p *poller) readMail(ctx context.Context, at address, w *watch) (_ *thread, sent bool, _ error) {
 	began := time.Now()
 	w.read = time.Time{}
-	t, err := p.Records.readThread(ctx, p.client, p.seat, p.repo.Label, at)
+	t, err := p.Records.readThread(ctx, p.client, p.seating, at)
 	if err != nil {
 		return nil, false, err
 	}
@@ -235,8 +243,11 @@ func (p *poller) readMail(ctx context.Context, at address, w *watch) (_ *thread,
 	}
 	w.rest = began.Add(min(time.Duration(t.size/commentsToRest)*time.Minute, maxRest))
 	p.noteIgnored(t, w)
+
+	w.branch = t.branch
 	w.head = ""
-	if t.unwanted() == "" && t.nextRound(w.round).number <= p.repo.CheckRounds {
+	answered := t.answered(at.id(ofChecks, t.pull.Head.SHA))
+	if t.unwanted() == "" && !t.ofTwin() && !answered && t.nextRound(w.round).number <= p.repo.CheckRounds {
 		w.head = t.pull.Head.SHA
 	}
 

@@ -10,19 +10,20 @@ import (
 	"github.com/seat-tenure/tenure/internal/job/forge"
 )
 
-// readStanding reads what decides whether a seat may work on an issue. The thread has no remarks.
-func readStanding(ctx context.Context, c *forge.Client, seat, label string, at address) (t *thread, err error) {
-	t = &thread{address: at, seat: seat, label: label}
+// readStanding reads what decides whether a seat may work on an issue. The thread has no remarks. If the branch has no
+// pull request, it has that of another handle, if there is one.
+func readStanding(ctx context.Context, c *forge.Client, s seating, at address, branch string) (t *thread, err error) {
+	t = &thread{address: at, seating: s, branch: branch}
 	if t.bot, err = c.Self(ctx); err != nil {
 		return nil, err
 	}
 
 	// The labelling is read first. Otherwise it could vouch for an earlier text than the one that its writer saw.
-	labelling, unread := c.Labelling(ctx, at.issue, label)
+	labelling, unread := c.Labelling(ctx, at.issue, s.label)
 	if t.Issue, err = c.Issue(ctx, at.issue); err != nil {
 		return nil, err
 	}
-	if t.State != forge.Open || !t.Has(label) {
+	if t.State != forge.Open || !t.Has(s.label) {
 		return t, nil
 	}
 	t.flooded = errors.Is(unread, forge.ErrTooLong)
@@ -34,13 +35,50 @@ func readStanding(ctx context.Context, c *forge.Client, seat, label string, at a
 	if t.writers, err = c.Writers(ctx, []forge.User{t.User, labelling.By}); err != nil || t.unwanted() != "" {
 		return t, err
 	}
-	t.pull, err = c.PullOf(ctx, at.issue, at.branch(seat))
+	t.pull, err = c.PullOf(ctx, at.issue, branch)
+	if err == nil && t.pull.Number == 0 && !t.flooded {
+		t.branch, t.pull, err = readOtherPull(ctx, c, s, at)
+	}
+	if t.pull.Number == 0 {
+		t.branch = branch
+	}
 	if errors.Is(err, forge.ErrTooLong) { // a reader can open pull requests from the branch
 		t.flooded = true
 		return t, nil
 	}
 
 	return t, err
+}
+
+// readOtherPull returns the pull request that the bot has opened for an issue under another handle, or zero values.
+func readOtherPull(ctx context.Context, c *forge.Client, s seating, at address) (branch string, _ forge.Pull, _ error) {
+	branches, err := c.BranchesFor(ctx, at.issue)
+	if err != nil {
+		return "", forge.Pull{}, err
+	}
+	if branch = s.choose(at, branches); branch == "" {
+		return "", forge.Pull{}, nil
+	}
+	pull, err := c.PullOf(ctx, at.issue, branch)
+
+	return branch, pull, err
+}
+
+// readReplies adds the bot's replies to a thread from readStanding. A flood must discard no work, so it passes over one.
+func readReplies(ctx context.Context, c *forge.Client, t *thread) error {
+	for _, number := range []int{t.issue, t.pull.Number} {
+		if number == 0 {
+			continue
+		}
+
+		comments, err := c.Comments(ctx, number)
+		if err != nil && !errors.Is(err, forge.ErrTooLong) {
+			return err
+		}
+		t.addReplies(comments)
+	}
+
+	return nil
 }
 
 // readTitle returns the title for a pull request: the issue's, unless an outsider may have changed it after the labelling.
@@ -69,16 +107,16 @@ func readTitle(ctx context.Context, c *forge.Client, t *thread) (string, error) 
 	return t.Title, err
 }
 
-// readThread is readStanding, with the remarks if the work is wanted.
-func (rs Records) readThread(ctx context.Context, c *forge.Client, seat, label string, at address) (*thread, error) {
-	t, err := readStanding(ctx, c, seat, label, at)
+// readThread is readStanding, with the remarks if the work is wanted. With a closed pull request it has only the replies.
+func (rs Records) readThread(ctx context.Context, c *forge.Client, s seating, at address) (*thread, error) {
+	t, err := readStanding(ctx, c, s, at, at.branch(s.seat))
 	if err == nil && t.flooded {
 		return nil, fmt.Errorf("the issue's history or its pull requests: %w", forge.ErrTooLong)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if t.unwanted() != "" {
+	if t.unwantedIssue() || t.ofTwin() {
 		t.muted = true
 		return t, nil
 	}
@@ -103,6 +141,12 @@ func (rs Records) readThread(ctx context.Context, c *forge.Client, seat, label s
 		maps.Copy(t.writers, writers)
 	}
 	t.setRemarks(comments, reviews)
+	if t.unwanted() != "" {
+		t.remarks = nil
+		t.muted = true
+		return t, nil
+	}
+
 	if err := rs.mute(ctx, t); err != nil {
 		return nil, fmt.Errorf("%w: %w", errFleet, err)
 	}
@@ -113,7 +157,7 @@ func (rs Records) readThread(ctx context.Context, c *forge.Client, seat, label s
 // mute marks the texts that were erased, or whose authors are blocked.
 func (rs Records) mute(ctx context.Context, t *thread) (err error) {
 	muted := func(id, by string) (bool, error) {
-		if erased, err := rs.Erased(t.seat, id); erased || err != nil {
+		if erased, err := rs.Erased(id); err != nil || erased {
 			return erased, err
 		}
 		return rs.Blocked(ctx, prefix+by)

@@ -26,7 +26,7 @@ import (
 	"github.com/seat-tenure/tenure/part"
 )
 
-// A rig is the seat dev on one node after another.
+// A rig is a seat, dev at first, on one node after another.
 type rig struct {
 	*forgetest.GitHub
 	t         *testing.T
@@ -43,6 +43,8 @@ type rig struct {
 	taken   int // how much of sent the test has seen
 
 	mu                sync.Mutex // guards what follows
+	seat              string
+	others            []company.Role
 	secret            string
 	sent              []events.Mail
 	log               []events.Message // MAIL and DEAD
@@ -54,7 +56,7 @@ type rig struct {
 }
 
 func newRig(t *testing.T) *rig {
-	r := &rig{t: t, GitHub: forgetest.NewGitHub(t), secret: forgetest.Token, stop: func() {}}
+	r := &rig{t: t, seat: "dev", GitHub: forgetest.NewGitHub(t), secret: forgetest.Token, stop: func() {}}
 	r.transport = r.GitHub
 	r.repo = events.RepositorySpec{URL: forgetest.GitHubRepository, API: forge.GitHub, Token: "forge", Label: forgetest.Label, Poll: 30_000, CheckRounds: 3}
 	r.subjects, _ = events.NewSubjects("test")
@@ -79,7 +81,7 @@ func (r *rig) with(f func()) {
 }
 
 func (r *rig) role() (role company.Role) {
-	r.with(func() { role = company.Role{Handle: "dev", Sandbox: &events.SandboxSpec{Repository: new(r.repo)}} })
+	r.with(func() { role = company.Role{Handle: r.seat, Sandbox: &events.SandboxSpec{Repository: new(r.repo)}} })
 	return role
 }
 
@@ -123,11 +125,11 @@ func (r *rig) restart() {
 	r.stop()
 	log := slog.New(slog.DiscardHandler)
 	forges := &forge.Clients{Transport: r.transport, Secret: func(context.Context, string) (string, error) { return locked(r, &r.secret), nil }}
-	parsed, err := company.Parse("company.yaml", []byte(`{company: {name: Acme}, roles: [{handle: dev, runner: {echo: {}}}]}`))
+	parsed, err := company.Parse("company.yaml", []byte(`{company: {name: Acme}, roles: [{handle: `+r.seat+`, runner: {echo: {}}}]}`))
 	r.must(err)
 	inForce := func() company.Company {
 		c := parsed
-		c.Roles = []company.Role{r.role()}
+		c.Roles = append([]company.Role{r.role()}, locked(r, &r.others)...)
 		return c
 	}
 	router := &channel.Router{
@@ -135,17 +137,18 @@ func (r *rig) restart() {
 		Role:   func(context.Context, string) (company.Role, bool) { return r.role(), true },
 	}
 
-	r.channel = &repository.Channel{Forges: forges, Company: inForce}
+	jobs := func(string) []*job.Record { return locked(r, &r.jobs) }
+	r.channel = &repository.Channel{Forges: forges, Company: inForce, Jobs: jobs}
 	router.Add(r.channel)
-	r.issues = &repository.Issues{Forges: forges, Router: router}
+	r.issues = &repository.Issues{Forges: forges, Router: router, Company: inForce}
 	r.pollers = &repository.Pollers{
 		Forges: forges, Company: inForce, Send: r.send, Source: "n:1", Log: log,
 		Fence:  func(string, uint64) error { return locked(r, &r.fenced) },
 		Health: func(u health.Use) { r.with(func() { r.use = u }) },
 		Records: repository.Records{
 			Subjects: r.subjects, Mail: r, Dead: r,
-			Jobs:    func(string) []*job.Record { return locked(r, &r.jobs) },
-			Erased:  func(_, id string) (bool, error) { return id == locked(r, &r.erased), nil },
+			Jobs:    jobs,
+			Erased:  func(id string) (bool, error) { return id == locked(r, &r.erased), nil },
 			Blocked: func(_ context.Context, sender string) (bool, error) { return sender == locked(r, &r.blocked), nil },
 			Completed: func(_ context.Context, _, id string) (events.TurnCompleted, bool, error) {
 				return events.TurnCompleted{}, id == locked(r, &r.completed), locked(r, &r.ledgerErr)
@@ -156,14 +159,15 @@ func (r *rig) restart() {
 
 	established := make(chan struct{})
 	close(established)
+	seat := r.seat
 	held := part.Held{Established: established}
-	held.Tenure.Lease.ID = "dev"
+	held.Tenure.Lease.ID = seat
 	r.must(r.pollers.Up(r.t.Context(), held))
 
 	r.stop = func() {
 		var mode part.Mode
 		ctx, cancel := context.WithCancel(context.Background())
-		r.must(r.pollers.Down(ctx, "dev", mode))
+		r.must(r.pollers.Down(ctx, seat, mode))
 		cancel()
 		r.must(router.Outbox.Run(ctx))
 	}
@@ -224,7 +228,7 @@ func (r *rig) inReview() (issue, pull *forgetest.Issue, _ job.Record) {
 }
 
 func jobOf(mail ...events.Mail) job.Record {
-	j := job.Record{Handle: "dev", Kind: events.JobSandbox, State: events.JobRunning, Conversation: mail[0].Conversation, Baggage: mail[0].Baggage}
+	j := job.Record{Handle: mail[0].Handle, Kind: events.JobSandbox, State: events.JobRunning, Conversation: mail[0].Conversation, Baggage: mail[0].Baggage}
 	for _, m := range mail {
 		j.Mail = append(j.Mail, events.JobMail{EventIDs: []string{m.ID}})
 	}
@@ -233,7 +237,17 @@ func jobOf(mail ...events.Mail) job.Record {
 
 func (r *rig) reply(m events.Mail, text string) channel.Post {
 	r.t.Helper()
-	p := channel.Post{Seat: "dev", ID: m.ID, To: m.Baggage.ReplyTo, Text: text, Role: r.role(), Since: time.Now()}
+	p := channel.Post{ID: m.ID, To: m.Baggage.ReplyTo, Text: text}
+
+	return r.post(p)
+}
+
+func (r *rig) post(p channel.Post) channel.Post {
+	r.t.Helper()
+	p.Role = r.role()
+	p.Seat = p.Role.Handle
+	p.Since = time.Now()
+
 	for {
 		again, failed := r.issues.Router.Post(r.t.Context(), p)
 		r.must(failed)

@@ -81,9 +81,14 @@ func (t *thread) background(mail []string) string {
 
 	var parts []string
 	for _, r := range slices.Backward(t.remarks) {
-		if r.muted || slices.Contains(mail, r.id) {
+		own := slices.Contains(mail, r.id)
+		if r.muted || (own && !t.named(r.id)) {
 			continue
 		}
+		if own { // a restore has brought it back, and it shares a job with new mail
+			r.text = "This is repeated below, but has been dealt with. Do not work on it again.\n\n" + r.text
+		}
+
 		if room -= len(between) + len(r.text); room < 0 {
 			parts = append(parts, "Older comments are left out.")
 			break
@@ -132,9 +137,9 @@ func checksText(commit string, failures []forge.Failure, logs map[int]string) st
 }
 
 // commentText returns the comment that a post becomes. rounds is the role's limit.
-func commentText(p channel.Post, to address, rounds int) string {
+func commentText(p channel.Post, to address, rounds int, answers []string) string {
 	text := fit(strings.ReplaceAll(p.Text, markerStart, "<!-- quoted:"), maxComment)
-	m := marker{seat: p.Seat, post: p.Key()}
+	m := marker{seat: p.Seat, post: p.Key(), answers: answers}
 
 	if to.round > 0 && (p.Kind == channel.KindReply || p.Kind == channel.KindApology) {
 		m.round = to.round

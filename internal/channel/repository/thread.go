@@ -16,11 +16,12 @@ const maxAge = 6 * 24 * time.Hour
 // A thread is what a seat has read of one issue and its pull request.
 type thread struct {
 	address
-	seat, label string
-	bot         string // its login
+	seating
+	bot string // its login
 
 	forge.Issue
 	labelling forge.Labelling
+	branch    string // the branch of the issue, which another handle may have begun
 	pull      forge.Pull
 	writers   map[string]bool // by login
 	flooded   bool            // the history or the pull requests are too long to read; work that was launched can still be published
@@ -28,6 +29,9 @@ type thread struct {
 
 	remarks []remark // only those of writers and the bot, oldest first
 	size    int      // how many comments and reviews there are, whoever wrote them
+
+	replies  []reply  // oldest first
+	inferred []string // the events that old replies seem to answer
 }
 
 // A remark is a comment, or a review with its line comments.
@@ -35,7 +39,7 @@ type remark struct {
 	id, by, text string
 	at           time.Time
 	instructs    bool // a person asks the seat for something
-	endsRound    bool // it is this seat's reply to failed checks
+	endsRound    bool // it is the bot's reply to failed checks
 	// muted says that it was erased, or that its author is blocked. A blocked person's remark still becomes mail, which
 	// the seat drops, so that lifting the block does not start it.
 	muted bool
@@ -73,6 +77,17 @@ func (t *thread) unwanted() string {
 	return ""
 }
 
+// unwantedIssue reports whether the issue is unwanted for another reason than a closed pull request.
+func (t *thread) unwantedIssue() bool {
+	butForPull := *t
+	butForPull.pull = forge.Pull{}
+
+	return butForPull.unwanted() != ""
+}
+
+// ofTwin reports whether another seat with this label has the issue's pull request, and so hears what people ask for.
+func (t *thread) ofTwin() bool { return slices.Contains(t.twins, t.seatOf(t.branch)) }
+
 // showsText reports whether the issue's title and body may be used. An outsider can edit them after a writer has read them.
 func (t *thread) showsText() bool {
 	return !t.muted && (t.trusts(t.User) || t.TextPrecedes(t.labelling.At))
@@ -103,6 +118,8 @@ func (t *thread) setRemarks(comments []forge.Comment, reviews []forge.Review) {
 	}
 
 	slices.SortStableFunc(t.remarks, func(a, b remark) int { return a.at.Compare(b.at) })
+	t.addReplies(comments)
+	t.infer()
 }
 
 func (t *thread) addRemark(kind string, c forge.Comment, asks bool) {
@@ -115,16 +132,14 @@ func (t *thread) addRemark(kind string, c forge.Comment, asks bool) {
 	ofPerson := !own && m.seat == "" // or two seats would answer each other for ever
 	t.remarks = append(t.remarks, remark{
 		id: t.id(kind, c.ID), by: c.User.Login, at: c.At, text: said(kind, c.User.Login, text),
-		instructs: asks && ofPerson, endsRound: own && m.seat == t.seat && m.round > 0,
+		instructs: asks && ofPerson, endsRound: own && t.heeds(m.seat) && m.round > 0,
 	})
 }
 
-// letters lists what people have asked for from the labelling on.
+// letters lists what people have asked for from the labelling on, and the bot has not answered.
 func (t *thread) letters(now time.Time) (all []letter) {
 	// A label that is set again after the pull request was closed gets a job, whose reply says why it is declined.
-	butForPull := *t
-	butForPull.pull = forge.Pull{}
-	if butForPull.unwanted() != "" {
+	if t.unwantedIssue() || t.ofTwin() {
 		return nil
 	}
 
@@ -143,7 +158,7 @@ func (t *thread) letters(now time.Time) (all []letter) {
 		}
 	}
 
-	return all
+	return slices.DeleteFunc(all, func(l letter) bool { return t.answered(l.ids[0]) })
 }
 
 // labelSender returns the sender of the label's mail. That is the issue's author if it has her words, so that her erasure finds them.

@@ -33,8 +33,9 @@ type watch struct {
 	rest    time.Time // nothing is read before
 	checked time.Time
 
-	head  string // the commit whose checks may start a round; "" for none
-	round round
+	branch string // of the issue, if its thread was read
+	head   string // the commit whose checks may start a round; "" for none
+	round  round
 
 	logged   int64 // the last labelling that the node log calls ignored
 	ignores  int   // reads in a row that found no labelling that counts

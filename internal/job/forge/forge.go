@@ -114,6 +114,14 @@ func Name(repo events.RepositorySpec) string {
 	return at.name
 }
 
+// Same reports whether two settings name one repository.
+func Same(a, b events.RepositorySpec) bool {
+	first, _ := locate(a)
+	second, _ := locate(b)
+
+	return first.api == second.api && strings.EqualFold(first.name, second.name)
+}
+
 func locate(repo events.RepositorySpec) (location, error) {
 	web := strings.TrimSuffix(strings.TrimRight(repo.URL, "/"), ".git")
 	u, err := url.Parse(web)

@@ -73,6 +73,8 @@ type Labelling struct {
 	ID int64
 	By User
 	At time.Time
+
+	Earlier []time.Time // when the issue got the label before
 }
 
 type issueEvent struct {
@@ -81,8 +83,9 @@ type issueEvent struct {
 	Label Label
 
 	// GitHub's fields.
-	Event string
-	Actor User
+	Event  string
+	Actor  User
+	Source struct{ Issue Issue } // which mentions this issue; only the timeline has it
 
 	// Gitea's fields.
 	Type string
@@ -102,13 +105,21 @@ func (c *Client) history(ctx context.Context, issue int) ([]issueEvent, error) {
 // Labelling returns the newest labelling of an issue with a label, or the zero value.
 func (c *Client) Labelling(ctx context.Context, issue int, label string) (newest Labelling, _ error) {
 	history, err := c.history(ctx, issue)
+	if err != nil {
+		return newest, err
+	}
+	slices.SortFunc(history, func(a, b issueEvent) int { return cmp.Compare(a.ID, b.ID) })
+
+	var times []time.Time
 	for _, e := range history {
-		added := e.Event == "labeled" || e.Type == "label" && e.Body == "1"
+		added := e.Event == "labeled" || (e.Type == "label" && e.Body == "1")
 		if added && strings.EqualFold(e.Label.Name, label) && e.ID > newest.ID {
-			newest = Labelling{ID: e.ID, By: cmp.Or(e.Actor, e.User), At: e.At}
+			newest = Labelling{ID: e.ID, By: cmp.Or(e.Actor, e.User), At: e.At, Earlier: times}
+			times = append(times, e.At)
 		}
 	}
-	return newest, err
+
+	return newest, nil
 }
 
 // RenamedBy lists those who have changed an issue's title after a labelling.
@@ -136,7 +147,7 @@ type Comment struct {
 
 // Comments lists those of an issue or a pull request.
 func (c *Client) Comments(ctx context.Context, number int) ([]Comment, error) {
-	return list[Comment](ctx, c, c.at("/issues/%d/comments", number), unpaged)
+	return floodable[Comment](ctx, c, c.at("/issues/%d/comments", number), unpaged)
 }
 
 // FindComment returns a comment that matches, of those written or edited since a time. It returns nil if there is none.

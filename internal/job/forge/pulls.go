@@ -195,6 +195,45 @@ func (c *Client) giteaPulls(ctx context.Context, issue int, branch, self string)
 	return pulls, err
 }
 
+// BranchesFor lists the branches of the bot's pull requests that mention an issue. Those of open ones come first, and the
+// newest first among equals. Neither forge can search for a branch by a pattern, and that of a closed one may be deleted.
+func (c *Client) BranchesFor(ctx context.Context, issue int) ([]string, error) {
+	self, err := c.Self(ctx)
+	if err != nil {
+		return nil, err
+	}
+	timeline, err := floodable[issueEvent](ctx, c, c.at("/issues/%d/timeline", issue), untilEmpty)
+	if err != nil {
+		return nil, err
+	}
+
+	var numbers []int
+	for _, e := range timeline {
+		for _, from := range []Issue{e.From, e.Source.Issue} {
+			if from.Pull != nil && from.User.Login == self {
+				numbers = append(numbers, from.Number)
+			}
+		}
+	}
+	slices.Sort(numbers)
+
+	var open, closed []string
+	for _, number := range slices.Backward(slices.Compact(numbers)) {
+		switch p, err := get[Pull](ctx, c, c.at("/pulls/%d", number)); {
+		case Status(err) == http.StatusNotFound: // the mention came from another repository
+		case err != nil:
+			return nil, err
+		case p.User.Login != self: // likewise
+		case p.State == Open:
+			open = append(open, c.branchOf(p))
+		default:
+			closed = append(closed, c.branchOf(p))
+		}
+	}
+
+	return append(open, closed...), nil
+}
+
 // DefaultBranch reads the name of the repository's default branch.
 func (c *Client) DefaultBranch(ctx context.Context) (string, error) {
 	s, err := c.readSettings(ctx)

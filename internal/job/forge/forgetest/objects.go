@@ -122,6 +122,11 @@ func showEvent(e Entry) object {
 	return o.with(showUser(e.By), "actor").with(stamp(e.At), "created_at").node(e.ID, "").with(nil, "commit_id commit_url performed_via_github_app")
 }
 
+func showMention(from *Issue) object {
+	return object{"event": "cross-referenced", "actor": showUser(from.By), "source": object{"type": "issue", "issue": showIssue(from)}}.
+		with(anyTime, "created_at updated_at")
+}
+
 func showComment(e Entry) object { return written(e.ID, e.By, e.Text, e.At).with(anyURL, "issue_url") }
 
 func showReview(e Entry) object {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 	"slices"
 	"time"
 )
@@ -64,6 +65,10 @@ func (g *GitHub) routeIssues() {
 	})
 	g.get(inIssue, func(c call) any { return showIssue(c.issue) })
 	g.get(inIssue+"/events", func(c call) any { return page(g, c, c.issue.Events, showEvent) })
+	g.get(inIssue+"/timeline", func(c call) any { // of its events, only the mentions
+		mention := regexp.MustCompile(fmt.Sprintf(`#%d\b`, c.issue.Number))
+		return page(g, c, where(g.Issues, func(i *Issue) bool { return !i.Deleted && mention.MatchString(i.Body) }), showMention)
+	})
 
 	g.get(inIssue+"/comments", func(c call) any {
 		return page(g, c, where(c.issue.Comments, func(e Entry) bool { return stamp(e.At) >= c.FormValue("since") }), showComment)
@@ -90,6 +95,7 @@ func (g *GitHub) routePulls() {
 		return showPull(i)
 	})
 
+	g.get(inRepository+"/pulls/{pull_number}", func(c call) any { return showPull(c.issue) })
 	g.get(inRepository+"/pulls/{pull_number}/reviews", func(c call) any { return page(g, c, c.issue.Reviews, showReview) })
 	g.get(inRepository+"/pulls/{pull_number}/comments", func(c call) any { return page(g, c, c.issue.Lines, showLine) })
 }
