@@ -164,7 +164,10 @@ func (g *gathering) turn(ctx context.Context, m explain.MailRef) (t explain.Turn
 			return t, err
 		}
 	}
-	if t.OnRecord() && !t.Whole() {
+	if !t.OnRecord() {
+		t.Begun = g.begun(ctx, m)
+	}
+	if !t.Whole() {
 		t.Remembered, t.Forgotten = g.remembered(ctx, t)
 	}
 	if t.Completion == nil && g.deps.Jobs != nil {
@@ -181,6 +184,23 @@ func (g *gathering) turn(ctx context.Context, m explain.MailRef) (t explain.Turn
 		}
 	}
 	return t, nil
+}
+
+// begun returns mail in the inbox on which the cursor counts an attempt, or nil.
+func (g *gathering) begun(ctx context.Context, m explain.MailRef) *explain.InboxMail {
+	if !g.deps.Ended.IsZero() || outcome.JobResumedBy(m.ID) != "" {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+	defer cancel()
+	f := explain.WaitFacts{ID: m.ID}
+	_ = g.addInbox(ctx, m.Handle, &f) // the other records are shown without it
+	if own, found := f.Own(); found && own.Open.RanAt > 0 {
+		return &own
+	}
+
+	return nil
 }
 
 // kept returns mail that waits for a person, with the job that keeps it. Both are nil for other mail.

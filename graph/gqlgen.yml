@@ -56,6 +56,8 @@ models:
     model: github.com/seat-tenure/tenure/internal/estate/records.SearchHit
   SearchResult:
     model: github.com/seat-tenure/tenure/internal/estate/records.Result
+  MailWait:
+    model: github.com/seat-tenure/tenure/internal/work/outcome.Wait
   TurnExplanation:
     model: github.com/seat-tenure/tenure/internal/work/explain.TurnExplanation
   ExplainedMail:

@@ -59,7 +59,7 @@ func newAPI(deps Deps) *api {
 	a.resolver = &resolver{
 		deps: a.deps, intake: Intake(deps), code: code, documents: &documents{busy: newGate(1)}, shown: newShownEvents(),
 		waiters: newQuota("callers that wait for a completion", maxWaiters), operators: newQuota("operations under way", maxOperations),
-		subscribers: a.subscribers, costly: a.costly, unread: a.unread, readers: newGate(maxReaders),
+		subscribers: a.subscribers, costly: a.costly, unread: a.unread, readers: newGate(maxReaders), lookers: newGate(maxLooks),
 	}
 	a.exec = executor.New(generated.NewExecutableSchema(generated.Config{
 		Schema:     schema(),

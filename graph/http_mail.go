@@ -27,6 +27,7 @@ type mailResponse struct {
 	ID           string           `json:"id"`
 	MailSequence uint64           `json:"mailSequence,string,omitempty"`
 	Completion   *plainCompletion `json:"completion"`
+	Waiting      *outcome.Wait    `json:"waiting,omitempty"`
 }
 
 type plainCompletion struct {
@@ -145,6 +146,8 @@ func (a *api) postMail(w http.ResponseWriter, r *http.Request) {
 			c, found, err := a.resolver.waitFor(ctx, ref, *q.wait, nil)
 			if err == nil && found {
 				out.Completion, status = plainCompletionOf(c), http.StatusOK
+			} else if err == nil {
+				out.Waiting = a.resolver.waitOf(ctx, ref)
 			}
 			waited = err
 		})
@@ -230,7 +233,7 @@ func (a *api) getCompletion(w http.ResponseWriter, r *http.Request) {
 	case err != nil:
 		a.fail(w, r, err)
 	case !found:
-		a.refuse(w, http.StatusNotFound, &model.Error{Code: model.NotFound, Message: "the seat has not completed this mail in the last 7 days; ask again with ?wait=30s"})
+		a.refuse(w, http.StatusNotFound, notCompleted(a.resolver.waitOf(ctx, ref)))
 	case q.stream:
 		a.sendLarge(w, r, http.StatusOK, mediaStream, []byte(serverEvent(eventCompletion, answer)))
 	default:

@@ -12,6 +12,7 @@ type resolver struct {
 	code      coder
 	costly    *gate // the same as the queries'
 	readers   *gate // subscribers that read the log
+	lookers   *gate // at what mail waits for
 	documents *documents
 	shown     shownEvents
 

@@ -33,7 +33,7 @@ type rule struct {
 var rootRules = map[string][]rule{
 	"Query": {
 		{ofNobody, 0, "asOf caller __schema __type"},
-		{filtered, RoleSend, "completion lastCompletion"},
+		{filtered, RoleSend, "completion lastCompletion mailWait"},
 		{filtered, RoleDecide, "jobs jobsBetween jobsForPeople job jobLog findConversations editablePrompts alarms"},
 		{ofSeat, RoleDecide, "rehearsalPlan"}, // its resolver refuses her unless she may edit the seat's prompt
 		{ofSeat, RoleDecide, "conversation"},  // its resolver shows her only those that are with her

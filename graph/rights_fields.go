@@ -83,6 +83,7 @@ var openFields = map[string]string{
 		oldestWaitSeat waitsFor channelError`,
 	"Mailbox": `handle agentId state pending oldestAge parked absentSince retiresAt refused retirementId
 		retirementStep`,
+	"MailWait":         "for until text detail", // its resolver leaves out the detail
 	"MemoryAsOf":       "holder epoch position",
 	"MemoryConnection": "asOf edges pageInfo totalCount",
 	"MemoryEdge":       "cursor node",
@@ -111,7 +112,7 @@ var openFields = map[string]string{
 		silence working load lastError startError unprovenWhy unknownCalls budgetWait handoff tenures turnsByHour prompt withheldTools`,
 	"SeatConnection":   "asOf edges pageInfo totalCount",
 	"SeatEdge":         "cursor node",
-	"SendResult":       "id mailSequence completion",
+	"SendResult":       "id mailSequence completion waiting",
 	"Silence":          "since seatsMoveAt",
 	"Skill":            "name summary body tools state pinned why",
 	"StepUsage":        "inputTokens cachedTokens outputTokens usd",

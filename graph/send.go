@@ -17,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/internal/support/tracing"
 	"github.com/seat-tenure/tenure/internal/work/intake"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 )
 
 // Why a message is refused, in extensions.refusal.
@@ -53,7 +54,8 @@ func (m mutationResolver) SendMessage(ctx context.Context, handle, mailType stri
 	}
 	mail = intake.Own(principalOf(ctx), mail)
 	out := &model.SendResult{ID: mail.ID}
-	seq, err := m.submit(ctx, mail, wait != nil, func(uint64) { out.Completion = m.await(ctx, intake.RefOf(principalOf(ctx), mail), *wait) })
+	ref := intake.RefOf(principalOf(ctx), mail)
+	seq, err := m.submit(ctx, mail, wait != nil, func(uint64) { out.Completion, out.Waiting = m.await(ctx, ref, *wait) })
 	if err != nil {
 		return nil, err
 	}
@@ -154,9 +156,9 @@ func refused(why, message string, nearest []string) *model.Error {
 	return e
 }
 
-// await is nil when the wait ran out. Anything else that ends it is told beside
-// the result.
-func (m mutationResolver) await(ctx context.Context, ref intake.Ref, wait time.Duration) *model.Completion {
+// await returns the completion, or what the mail waits for when the wait ran out. Anything else that ends it is told
+// beside the result.
+func (m mutationResolver) await(ctx context.Context, ref intake.Ref, wait time.Duration) (*model.Completion, *outcome.Wait) {
 	waiting, done := context.WithTimeoutCause(ctx, wait, errWaitedOut)
 	defer done()
 	waiting, cancel := untilStopping(waiting)
@@ -166,9 +168,9 @@ func (m mutationResolver) await(ctx context.Context, ref intake.Ref, wait time.D
 	case !stillAdmitted(ctx):
 		err = errWithdrawn
 	case err == nil:
-		return completionOf(c)
+		return completionOf(c), nil
 	case errors.Is(err, errWaitedOut), errors.Is(context.Cause(waiting), errWaitedOut):
-		return nil
+		return nil, m.waitOf(ctx, ref)
 	}
 	shown := m.code.code(ctx, err, "await completion")
 	if errors.Is(context.Cause(waiting), errStopping) {
@@ -177,7 +179,8 @@ func (m mutationResolver) await(ctx context.Context, ref intake.Ref, wait time.D
 	graphql.AddError(ctx, &gqlerror.Error{
 		Err: shown, Message: shown.Message, Path: append(graphql.GetPath(ctx), ast.PathName("completion")),
 	})
-	return nil
+
+	return nil, nil
 }
 
 var errWaitedOut = errors.New("the wait ran out")

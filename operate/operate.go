@@ -135,6 +135,7 @@ func New(d Deps) *Operator {
 	}
 	o.pausedMethod().Serve()
 	o.loadMethod().Serve()
+	o.delayMethod().Serve()
 	return o
 }
 

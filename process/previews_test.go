@@ -183,7 +183,7 @@ func TestPreviewsReachCallersOnAnyNode(t *testing.T) {
 		sender.expect(acceptedEvent, `text {"text":"Hello,"}`, `step {"tool":"recall"}`, `text {"text":"Ada<>."}`)
 		w.front.openStream(t, streamCompletion, "", "") // it never reads
 		late := w.holder.stream(t, streamCompletion, "", "").expect(`text {"text":"Hello,"}`, `step .*`, `text {"text":"Ada<>."}`)
-		w.front.stream(t, streamCompletion+"&wait=1s", "", "").expect("text .*", "step .*", "text .*", `completion {"id":"m","completion":null}`, "")
+		w.front.stream(t, streamCompletion+"&wait=1s", "", "").expect("text .*", "step .*", "text .*", `completion {"id":"m","completion":null,"waiting":{"for":"turn".*`, "")
 		const query = `{"query":"subscription {previews(handle: \"support\", eventId: \"m\") {kind text tool completion {reply}}}"}`
 		subscriber := w.front.stream(t, "POST /graphql", "", query).expect(`next .*"TEXT","text":"Hello,".*`, `next .*"STEP".*"tool":"recall".*`, `next .*Ada.*`)
 

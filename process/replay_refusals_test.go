@@ -92,6 +92,9 @@ func checkReplayedQueries(t *testing.T, ask replaytest.Asker) {
 		if f.Arguments.ForName("tool") != nil {
 			args = `(handle: "support", tool: "send")`
 		}
+		if f.Arguments.ForName("eventId") != nil {
+			args = `(handle: "support", eventId: "m")`
+		}
 		if f.Arguments.ForName("id") != nil {
 			args = `(id: "kim@c.example")`
 		}

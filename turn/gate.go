@@ -16,12 +16,12 @@ import (
 type gate struct {
 	mu       sync.Mutex
 	holds    sagas.Holds
-	busy     int                    // how many have entered
-	change   chan struct{}          // closed and replaced at every change
-	flights  []*flight              // the turns under way, from their first step, the oldest first
-	paused   paused                 // the newest pause that was told here
-	awaiting map[lane.Key]time.Time // the conversations that wait for a former holder's call, and until when that is known
-	stalled  map[uint64]stall       // by the position of the mail
+	busy     int                      // how many have entered
+	change   chan struct{}            // closed and replaced at every change
+	flights  []*flight                // the turns under way, from their first step, the oldest first
+	paused   paused                   // the newest pause that was told here
+	awaiting map[lane.Key]awaitedCall // by conversation
+	stalled  map[uint64]stall         // by the position of the mail
 
 	opened time.Time  // when the tenure came up
 	late   *lateCalls // the node's

@@ -21,6 +21,7 @@ type WaitError struct {
 	Reason string
 
 	expected time.Time // when the wait is likely to end, if Until is only when to ask again
+	capped   bool      // a budget has no room
 	yields   bool      // when it is over, other conversations go first
 	alone    bool      // only the mail's conversation waits; with a zero Until, for the backoff of its cuts
 }

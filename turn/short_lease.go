@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/internal/work/lane"
+	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 )
 
@@ -40,11 +41,11 @@ func (a *attempt) repeatable() bool {
 // mail or in its conversation.
 func (w *Worker) takeUp(ctx context.Context, a *attempt) disposition {
 	// Check for a call even without lease_ttl: the tenure that made it may have had the key.
-	pause := w.awaitCall(ctx, a)
+	pause, call := w.awaitCall(ctx, a)
 	if pause == 0 && a.box.gate.hasAwaited(a.lane()) {
 		a.box.gate.endStall(a.todo[0].seq)
 	}
-	a.box.gate.awaits(a.lane(), pause)
+	a.box.gate.awaits(a.lane(), pause, call)
 
 	if pause > 0 {
 		a.box.yield(a.todo, time.Now().Add(pause))
@@ -63,18 +64,18 @@ func (w *Worker) takeUp(ctx context.Context, a *attempt) disposition {
 func (a *attempt) lane() lane.Key { return lane.KeyOf(a.todo[0].mail.Conversation, a.todo[0].seq) }
 
 // awaitCall returns 0 unless a former holder's call in this conversation, or for a copy of this mail, may still be under
-// way. Then it returns when to look again: that holder records the result if it lives.
-func (w *Worker) awaitCall(ctx context.Context, a *attempt) (pause time.Duration) {
+// way. Then it returns when to look again, since that holder records the result if it lives, and the whole delay.
+func (w *Worker) awaitCall(ctx context.Context, a *attempt) (pause time.Duration, _ preview.Delay) {
 	memory, ok := w.Memory.(lateMemory)
 	if !ok {
-		return 0
+		return 0, preview.Delay{}
 	}
 	g, tenure := a.box.gate, a.box.m.Tenure
 	reading, cancel := context.WithTimeout(ctx, readFor)
 	call, epoch, unknown := memory.Unreturned(reading, tenure, threadOf(a.todo[0].mail.Conversation), idsOf(a.todo))
 	cancel()
 	if !unknown {
-		return 0
+		return 0, preview.Delay{}
 	}
 	// The call began before its tenure ended, and so before this one began. The log clock may know an earlier time, but
 	// it tells no ages above a few TTLs.
@@ -84,19 +85,27 @@ func (w *Worker) awaitCall(ctx context.Context, a *attempt) (pause time.Duration
 	}
 	left := call.Wait.Duration() - age
 	if left <= 0 {
-		return 0
+		return 0, preview.Delay{}
 	}
 
-	a.stalls(time.Now().Add(left))
+	delay := preview.Delay{For: preview.ForCall, Until: time.Now().Add(left), Why: call.Tool}
+	a.stalls(delay.Until)
 	if !g.hasAwaited(a.lane()) {
 		a.log.Warn(logAwaitsCall, "tool", call.Tool, "called_at_epoch", epoch, "at_most", left.Round(time.Second),
 			"do", "nothing: the conversation goes on when the result is recorded or the time is over, and the others go on now")
 	}
-	return min(max(age/8, readAgain), maxLookAgain, left)
+
+	return min(max(age/8, readAgain), maxLookAgain, left), delay
+}
+
+// awaitedCall is the wait of a conversation for a former holder's call.
+type awaitedCall struct {
+	call  preview.Delay
+	known time.Time // until when it counts without another look
 }
 
 // awaits notes that a conversation waits for a call, and is looked at again after pause. With 0 it waits no longer.
-func (g *gate) awaits(key lane.Key, pause time.Duration) {
+func (g *gate) awaits(key lane.Key, pause time.Duration, call preview.Delay) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if pause == 0 {
@@ -104,9 +113,9 @@ func (g *gate) awaits(key lane.Key, pause time.Duration) {
 		return
 	}
 	if g.awaiting == nil {
-		g.awaiting = map[lane.Key]time.Time{}
+		g.awaiting = map[lane.Key]awaitedCall{}
 	}
-	g.awaiting[key] = time.Now().Add(pause + readFor) // the look itself may take that long
+	g.awaiting[key] = awaitedCall{call, time.Now().Add(pause + readFor)} // the look itself may take that long
 }
 
 func (g *gate) hasAwaited(key lane.Key) bool {
@@ -120,8 +129,8 @@ func (g *gate) hasAwaited(key lane.Key) bool {
 func (g *gate) awaited() (n int) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	for _, until := range g.awaiting {
-		if time.Now().Before(until) {
+	for _, a := range g.awaiting {
+		if time.Now().Before(a.known) {
 			n++
 		}
 	}

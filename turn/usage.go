@@ -81,7 +81,7 @@ func waitForRoom(err error, ran, crowded bool) error {
 		// sender must not be told that the mail was kept.
 		return &WaitError{Until: time.Now(), Why: "the turn cannot go on: " + noRoom.Why, Reason: noRoom.Why, Harmless: !ran, Limit: 1, alone: true}
 	}
-	wait := &WaitError{Until: time.Now().Add(noRoom.Retry), Why: noRoom.Why, Harmless: !ran, expected: noRoom.Until}
+	wait := &WaitError{Until: time.Now().Add(noRoom.Retry), Why: noRoom.Why, Harmless: !ran, expected: noRoom.Until, capped: true}
 	if ran && noRoom.Exhausted && !crowded {
 		wait.Limit, wait.Reason = maxCuts, "over_budget: a cap cut its turn short three times; raise the cap, and replay the mail"
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/estate/records"
 	"github.com/seat-tenure/tenure/internal/work/explain"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	gqlparser "github.com/vektah/gqlparser/v2"
 	"github.com/vektah/gqlparser/v2/ast"
 )
@@ -795,6 +796,13 @@ type ComplexityRoot struct {
 		Problem func(childComplexity int) int
 	}
 
+	MailWait struct {
+		Detail func(childComplexity int) int
+		For    func(childComplexity int) int
+		Text   func(childComplexity int) int
+		Until  func(childComplexity int) int
+	}
+
 	Mailbox struct {
 		AbsentSince    func(childComplexity int) int
 		AgentID        func(childComplexity int) int
@@ -1159,6 +1167,7 @@ type ComplexityRoot struct {
 		JobsForPeople                func(childComplexity int, handle *string, first *int, after *string) int
 		LastCompletion               func(childComplexity int, handle string, eventID string) int
 		LogServers                   func(childComplexity int) int
+		MailWait                     func(childComplexity int, handle string, eventID string, follow *bool) int
 		Mailbox                      func(childComplexity int, handle string) int
 		Mailboxes                    func(childComplexity int, filter *model.MailboxFilter, first *int, after *string) int
 		Memory                       func(childComplexity int, handle string, kinds []model.MemoryKind, conversation *string, at *model.PointInTime, first *int, after *string) int
@@ -1438,6 +1447,7 @@ type ComplexityRoot struct {
 		Completion   func(childComplexity int) int
 		ID           func(childComplexity int) int
 		MailSequence func(childComplexity int) int
+		Waiting      func(childComplexity int) int
 	}
 
 	SenderBlock struct {
@@ -1835,6 +1845,7 @@ type QueryResolver interface {
 	Events(ctx context.Context, filter *model.EventFilter, first *int, after *string, last *int, before *string) (*model.EventConnection, error)
 	Completion(ctx context.Context, handle string, eventID string) (*model.Completion, error)
 	LastCompletion(ctx context.Context, handle string, eventID string) (*model.Completion, error)
+	MailWait(ctx context.Context, handle string, eventID string, follow *bool) (*outcome.Wait, error)
 	Turns(ctx context.Context, handle *string, conversation *string, chain *string, first *int, after *string) (*model.TurnConnection, error)
 	TurnsBetween(ctx context.Context, since *time.Time, until *time.Time, handle *string, conversation *string, chain *string, first *int, after *string) (*model.TurnConnection, error)
 	FindConversations(ctx context.Context, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) (*model.ConversationStatusConnection, error)
@@ -5041,6 +5052,31 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.LogServer.Problem(childComplexity), true
 
+	case "MailWait.detail":
+		if e.ComplexityRoot.MailWait.Detail == nil {
+			break
+		}
+
+		return e.ComplexityRoot.MailWait.Detail(childComplexity), true
+	case "MailWait.for":
+		if e.ComplexityRoot.MailWait.For == nil {
+			break
+		}
+
+		return e.ComplexityRoot.MailWait.For(childComplexity), true
+	case "MailWait.text":
+		if e.ComplexityRoot.MailWait.Text == nil {
+			break
+		}
+
+		return e.ComplexityRoot.MailWait.Text(childComplexity), true
+	case "MailWait.until":
+		if e.ComplexityRoot.MailWait.Until == nil {
+			break
+		}
+
+		return e.ComplexityRoot.MailWait.Until(childComplexity), true
+
 	case "Mailbox.absentSince":
 		if e.ComplexityRoot.Mailbox.AbsentSince == nil {
 			break
@@ -7096,6 +7132,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.LogServers(childComplexity), true
+	case "Query.mailWait":
+		if e.ComplexityRoot.Query.MailWait == nil {
+			break
+		}
+
+		args, err := ec.field_Query_mailWait_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.MailWait(childComplexity, args["handle"].(string), args["eventId"].(string), args["follow"].(*bool)), true
 	case "Query.mailbox":
 		if e.ComplexityRoot.Query.Mailbox == nil {
 			break
@@ -8408,6 +8455,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.SendResult.MailSequence(childComplexity), true
+	case "SendResult.waiting":
+		if e.ComplexityRoot.SendResult.Waiting == nil {
+			break
+		}
+
+		return e.ComplexityRoot.SendResult.Waiting(childComplexity), true
 
 	case "SenderBlock.at":
 		if e.ComplexityRoot.SenderBlock.At == nil {
@@ -9786,6 +9839,15 @@ type Query {
     "Event id of the mail."
     eventId: ID!
   ): Completion
+  "What a mail waits for, and until when; null if it has its result, or the seat does not have it. It reads the inbox and asks the seat's holder, so do not ask more often than every few seconds. UNAVAILABLE in a replay."
+  mailWait(
+    "Handle of the seat."
+    handle: ID!
+    "Event id of the mail."
+    eventId: ID!
+    "Ask about the whole work, through jobs and questions to other seats, as lastCompletion does."
+    follow: Boolean = false
+  ): MailWait
   "Completed turns, newest first. They are kept for seven days. Mail that is running or will be retried is in waitingMail."
   turns(
     "Only the turns of this seat."
@@ -12838,6 +12900,20 @@ type SendResult {
   mailSequence: Position!
   "The record of the work; null without wait, and when the wait ran out."
   completion: Completion
+  "What the mail waits for; null unless the wait ran out."
+  waiting: MailWait
+}
+
+"Why a mail has no result yet."
+type MailWait {
+  "One of turn, queue, conversation, retry, call, provider, cap, service, fault, pause, node, person, job, seat, operator and unknown. More may be added."
+  for: String!
+  "When that is expected to end; null if it is not known. The mail may then wait for something else."
+  until: Time
+  "The same, for people. It names nobody, and quotes no error."
+  text: String!
+  "The error, cap, tool or job behind it; null if there is none, and for a caller without the role read."
+  detail: String
 }
 
 "Who asks."
@@ -15604,6 +15680,20 @@ func (ec *executionContext) childFields_LogServer(ctx context.Context, field gra
 	return nil, fmt.Errorf("no field named %q was found under type LogServer", field.Name)
 }
 
+func (ec *executionContext) childFields_MailWait(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "for":
+		return ec.fieldContext_MailWait_for(ctx, field)
+	case "until":
+		return ec.fieldContext_MailWait_until(ctx, field)
+	case "text":
+		return ec.fieldContext_MailWait_text(ctx, field)
+	case "detail":
+		return ec.fieldContext_MailWait_detail(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type MailWait", field.Name)
+}
+
 func (ec *executionContext) childFields_Mailbox(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 	switch field.Name {
 	case "handle":
@@ -16602,6 +16692,8 @@ func (ec *executionContext) childFields_SendResult(ctx context.Context, field gr
 		return ec.fieldContext_SendResult_mailSequence(ctx, field)
 	case "completion":
 		return ec.fieldContext_SendResult_completion(ctx, field)
+	case "waiting":
+		return ec.fieldContext_SendResult_waiting(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type SendResult", field.Name)
 }
@@ -20303,6 +20395,36 @@ func (ec *executionContext) field_Query_lastCompletion_args(ctx context.Context,
 		return nil, err
 	}
 	args["eventId"] = arg1
+	return args, nil
+}
+
+func (ec *executionContext) field_Query_mailWait_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "handle",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["handle"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "eventId",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["eventId"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "follow",
+		func(ctx context.Context, v any) (*bool, error) {
+			return ec.unmarshalOBoolean2ᚖbool(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["follow"] = arg2
 	return args, nil
 }
 
@@ -33740,6 +33862,98 @@ func (ec *executionContext) fieldContext_LogServer_problem(_ context.Context, fi
 	return graphql.NewScalarFieldContext("LogServer", field, false, false, "String")
 }
 
+func (ec *executionContext) _MailWait_for(ctx context.Context, field graphql.CollectedField, obj *outcome.Wait) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_MailWait_for(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.For, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_MailWait_for(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("MailWait", field, false, false, "String")
+}
+
+func (ec *executionContext) _MailWait_until(ctx context.Context, field graphql.CollectedField, obj *outcome.Wait) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_MailWait_until(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Until, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Time) graphql.Marshaler {
+			return ec.marshalOTime2ᚖtimeᚐTime(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_MailWait_until(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("MailWait", field, false, false, "Time")
+}
+
+func (ec *executionContext) _MailWait_text(ctx context.Context, field graphql.CollectedField, obj *outcome.Wait) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_MailWait_text(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Text, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_MailWait_text(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("MailWait", field, false, false, "String")
+}
+
+func (ec *executionContext) _MailWait_detail(ctx context.Context, field graphql.CollectedField, obj *outcome.Wait) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_MailWait_detail(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Detail, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_MailWait_detail(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("MailWait", field, false, false, "String")
+}
+
 func (ec *executionContext) _Mailbox_handle(ctx context.Context, field graphql.CollectedField, obj *model.Mailbox) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -40936,6 +41150,50 @@ func (ec *executionContext) fieldContext_Query_lastCompletion(ctx context.Contex
 	return fc, nil
 }
 
+func (ec *executionContext) _Query_mailWait(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_mailWait(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().MailWait(ctx, fc.Args["handle"].(string), fc.Args["eventId"].(string), fc.Args["follow"].(*bool))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *outcome.Wait) graphql.Marshaler {
+			return ec.marshalOMailWait2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋoutcomeᚐWait(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Query_mailWait(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_MailWait(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_mailWait_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Query_turns(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -47425,6 +47683,38 @@ func (ec *executionContext) fieldContext_SendResult_completion(_ context.Context
 		IsResolver: false,
 		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 			return ec.childFields_Completion(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _SendResult_waiting(ctx context.Context, field graphql.CollectedField, obj *model.SendResult) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_SendResult_waiting(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Waiting, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *outcome.Wait) graphql.Marshaler {
+			return ec.marshalOMailWait2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋoutcomeᚐWait(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_SendResult_waiting(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "SendResult",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_MailWait(ctx, field)
 		},
 	}
 	return fc, nil
@@ -58466,6 +58756,54 @@ func (ec *executionContext) _LogServer(ctx context.Context, sel ast.SelectionSet
 	return out
 }
 
+var mailWaitImplementors = []string{"MailWait"}
+
+func (ec *executionContext) _MailWait(ctx context.Context, sel ast.SelectionSet, obj *outcome.Wait) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, mailWaitImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("MailWait")
+		case "for":
+			out.Values[i] = ec._MailWait_for(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "until":
+			out.Values[i] = ec._MailWait_until(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "text":
+			out.Values[i] = ec._MailWait_text(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "detail":
+			out.Values[i] = ec._MailWait_detail(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
 var mailboxImplementors = []string{"Mailbox"}
 
 func (ec *executionContext) _Mailbox(ctx context.Context, sel ast.SelectionSet, obj *model.Mailbox) graphql.Marshaler {
@@ -60717,6 +61055,12 @@ func (ec *executionContext) _Query(ctx context.Context, sel ast.SelectionSet) gr
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_lastCompletion(ctx, field)
 				})
+		case "mailWait":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_mailWait(ctx, field)
+				})
 		case "turns":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
 				true, true,
@@ -62728,6 +63072,11 @@ func (ec *executionContext) _SendResult(ctx context.Context, sel ast.SelectionSe
 			}
 		case "completion":
 			out.Values[i] = ec._SendResult_completion(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "waiting":
+			out.Values[i] = ec._SendResult_waiting(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
@@ -68415,6 +68764,13 @@ func (ec *executionContext) marshalOLogServer2ᚕᚖgithubᚗcomᚋseatᚑtenure
 	}
 
 	return ret
+}
+
+func (ec *executionContext) marshalOMailWait2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋoutcomeᚐWait(ctx context.Context, sel ast.SelectionSet, v *outcome.Wait) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._MailWait(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalOMailbox2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐMailbox(ctx context.Context, sel ast.SelectionSet, v *model.Mailbox) graphql.Marshaler {

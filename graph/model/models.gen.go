@@ -11,6 +11,7 @@ import (
 
 	"github.com/seat-tenure/tenure/internal/estate/records"
 	"github.com/seat-tenure/tenure/internal/work/explain"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 )
 
 // What a row of memory says, by its kind.
@@ -1838,6 +1839,8 @@ type SendResult struct {
 	MailSequence Position `json:"mailSequence"`
 	// The record of the work; null without wait, and when the wait ran out.
 	Completion *Completion `json:"completion,omitempty"`
+	// What the mail waits for; null unless the wait ran out.
+	Waiting *outcome.Wait `json:"waiting,omitempty"`
 }
 
 // Whether a sender's mail is dropped. It names the sender only by a keyed digest.

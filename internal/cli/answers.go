@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -161,6 +162,8 @@ type sendResult struct {
 	Completion   *completion `json:"completion"`
 	// Failures are the attempts that failed while the command waited.
 	Failures []client.LastError `json:"failures,omitempty"`
+	// Waiting is what the mail waited for when the time ran out.
+	Waiting *outcome.Wait `json:"waiting,omitempty"`
 
 	person    string // who has its conversation
 	gone      bool   // the mail waits no more

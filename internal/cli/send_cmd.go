@@ -13,6 +13,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
@@ -37,6 +38,7 @@ var withReplyTo = strings.NewReplacer("$id: ID!", "$id: ID!, $replyTo: String", 
 type sendFlags struct {
 	mailType     string
 	data         string
+	text         string
 	id           string
 	conversation string
 	from         string
@@ -57,19 +59,20 @@ func (c *cli) sendCommand() *cobra.Command {
 send it again with the same --id, only one of the two is completed, and the other is
 skipped. A turn that a crash interrupts still runs again.
 
---data is the content of the mail: JSON, @FILE, or - for stdin. --attach adds a file; a
-mail can have 10, of 20 MiB each.
+--data is the content of the mail: JSON, @FILE, or - for stdin. --text TEXT is short for
+--data '{"text":"TEXT"}', and needs no JSON quoting. --attach adds a file; a mail can have
+10, of 20 MiB each.
 
 With --wait, the command waits until the turn has ended, and prints the reply. The exit
 code is 0 if the turn is done, 1 if it failed or the mail was not sent, and 4 if the command
 timed out or an answer was lost. After a 4, the seat may still work on the mail: to go on
 waiting, repeat the command with the --id from the error. While the command waits, it says on
-stderr why an attempt failed, when the next one is due, and what keeps the seat from
-starting a turn. On a terminal, it also shows there what the agent writes and calls.
+stderr why an attempt failed, when the next one is due, and what else the mail waits for,
+and until when. On a terminal, it also shows there what the agent writes and calls.
 
 Only mail of the types task_assigned, external_notification, a2a_request and a2a_message
 runs a turn.`,
-		Example: `  tenure send writer --data '{"text":"write the release notes"}'
+		Example: `  tenure send writer --text 'write the release notes'
   tenure send writer --data @task.json --wait
   echo '{"text":"hello"}' | tenure send writer --data - --wait=5m -o json
   tenure send writer --data @task.json --id order-4711 --conversation acme-launch
@@ -81,6 +84,7 @@ runs a turn.`,
 	flags := cmd.Flags()
 	flags.StringVar(&f.mailType, "type", events.TaskAssigned, "type of the mail")
 	flags.StringVar(&f.data, "data", "{}", "content of the mail: JSON, @FILE, or - for stdin")
+	flags.StringVar(&f.text, "text", "", "text of the mail, instead of --data; - reads it from stdin")
 	flags.StringVar(&f.conversation, "conversation", "", "conversation that the mail belongs to")
 	flags.StringVar(&f.from, "from", "", "who wrote the mail: a handle of the company, or PLATFORM:ID")
 	flags.StringVar(&f.fromName, "from-name", "", "name of the writer")
@@ -176,7 +180,7 @@ func (c *cli) mail(cmd *cobra.Command, handle string, f sendFlags) (map[string]a
 	case f.from == "" && f.fromName != "":
 		return nil, exit.Usagef("--from-name: add --from, which says who that is")
 	}
-	data, err := readData(cmd, f.data)
+	data, err := f.content(cmd)
 	if err != nil {
 		return nil, err
 	}
@@ -205,6 +209,40 @@ func sender(from, name string) map[string]any {
 		s["name"] = name
 	}
 	return s
+}
+
+// content returns the mail's data, from --text or --data.
+func (f sendFlags) content(cmd *cobra.Command) (json.RawMessage, error) {
+	if !cmd.Flags().Changed("text") {
+		return readData(cmd, f.data)
+	}
+	if cmd.Flags().Changed("data") {
+		return nil, exit.Usagef("--text and --data both give the content of the mail; keep one")
+	}
+
+	text := f.text
+	if text == "-" {
+		_, read, err := readWhole(cmd, "--text", text, maxData)
+		if err != nil {
+			return nil, err
+		}
+		text = string(read)
+		if len(read) <= maxData { // what was cut must stay too long
+			text = strings.TrimRight(strings.TrimPrefix(text, "\ufeff"), "\r\n")
+		}
+	}
+
+	data, _ := plainjson.Marshal(map[string]string{"text": text}) // a string always encodes
+	switch {
+	case len(data) > maxData:
+		return nil, exit.Usagef("--text is over %d bytes as JSON, the limit for mail; send it with --attach", maxData)
+	case !utf8.ValidString(text):
+		return nil, exit.Usagef("--text is not UTF-8; write it in that encoding")
+	case strings.TrimSpace(text) == "":
+		return nil, exit.Usagef("--text is empty: write what the seat is to read")
+	}
+
+	return data, nil
 }
 
 // readData reads what --data names and holds it to be one JSON value.
@@ -246,20 +284,30 @@ func (c *cli) sent(cmd *cobra.Command, r sendResult, unseen error, handle string
 		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the mail is sent and kept, but its result cannot be read: %w; the same command with --id %s goes on waiting", unseen, plain.Text(r.ID))}
 	case wait == 0:
 		return nil
-	case r.Completion == nil && r.person != "":
-		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("after %s the mail still waits for %s, who has its conversation, unless it was parked (`tenure inbox parked %s` lists that); the same command with --id %s goes on waiting", human(wait), plain.Text(r.person), handle, plain.Text(r.ID))}
-	case r.Completion == nil && r.suspended:
-		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("after %s the work still waits for a job or another seat; `tenure job ls --seat %s` lists its jobs, and the same command with --id %s goes on waiting", human(wait), handle, plain.Text(r.ID))}
-	case r.Completion == nil && r.gone:
-		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the mail no longer waits, and this node knows of no turn that completed on it: the mail was dropped or parked (`tenure inbox parked %s` lists that), or this node has not read yet that its turn ended", handle)}
+	case r.Completion == nil && r.Waiting != nil:
+		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("%w. %s", r.unfinished(handle, wait), waitLine(*r.Waiting))}
 	case r.Completion == nil:
-		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the turn has not completed within %s; the mail is kept, and the same command with --id %s goes on waiting. `tenure inbox ls %[3]s` shows the mail, `tenure seat logs %[3]s` what the agent writes, and `tenure seat show %[3]s` who holds the seat and whether it is paused", human(wait), plain.Text(r.ID), handle)}
+		return &exit.Error{Code: exit.TimedOut, Err: r.unfinished(handle, wait)}
 	case r.Completion.Outcome != string(events.OutcomeDone) && r.Completion.Erased:
 		return fmt.Errorf("the turn on %s has %s and is not run again: its work was erased, and a call may already have been made, so check before you send the mail again", plain.Text(r.ID), plain.Text(r.Completion.Outcome))
 	case r.Completion.Outcome != string(events.OutcomeDone):
 		return fmt.Errorf("the turn on %s has %s and is not run again", plain.Text(r.ID), plain.Text(r.Completion.Outcome))
 	}
 	return nil
+}
+
+// unfinished says where mail is whose wait has run out, and how to go on.
+func (r sendResult) unfinished(handle string, wait time.Duration) error {
+	switch {
+	case r.person != "":
+		return fmt.Errorf("after %s the mail still waits for %s, who has its conversation, unless it was parked (`tenure inbox parked %s` lists that); the same command with --id %s goes on waiting", human(wait), plain.Text(r.person), handle, plain.Text(r.ID))
+	case r.suspended:
+		return fmt.Errorf("after %s the work still waits for a job or another seat; `tenure job ls --seat %s` lists its jobs, and the same command with --id %s goes on waiting", human(wait), handle, plain.Text(r.ID))
+	case r.gone:
+		return fmt.Errorf("the mail no longer waits, and this node knows of no turn that completed on it: the mail was dropped or parked (`tenure inbox parked %s` lists that), or this node has not read yet that its turn ended", handle)
+	default:
+		return fmt.Errorf("the turn has not completed within %s; the mail is kept, and the same command with --id %s goes on waiting. `tenure inbox ls %[3]s` shows the mail, `tenure seat logs %[3]s` what the agent writes, and `tenure seat show %[3]s` who holds the seat and whether it is paused", human(wait), plain.Text(r.ID), handle)
+	}
 }
 
 func (o output) sent(r sendResult, handle string) error {

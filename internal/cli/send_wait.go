@@ -11,6 +11,7 @@ import (
 
 	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -21,6 +22,8 @@ const (
 	askLate = time.Second
 	// claimedSoon is how long a seat without a node is no news: after a start or a crash, a node soon claims it.
 	claimedSoon = 10 * time.Second
+	// lookEvery is the pause before each question about what the mail waits for, which costs the node more.
+	lookEvery = 5 * time.Second
 )
 
 const progressQuery = `query($handle: ID!, $id: ID!, $after: String) {
@@ -74,13 +77,16 @@ type turnWait struct {
 	conversation string // of the mail, if it has one
 
 	began    time.Time
-	hindered string // what was last said to keep the seat from starting a turn
+	looked   time.Time // when the node was last asked what the mail waits for
+	told     string    // the kind of wait that the node named then
+	hindered string    // what was last said to keep the seat from starting a turn
 }
 
 // run waits until the turn has completed or the time is up. It returns an error if it cannot tell. If
 // the node does not answer, run asks it again.
 func (w *turnWait) run(ctx context.Context) error {
 	w.began = w.now()
+	w.looked = w.began
 	view := &turnView{w: w.stderr, idle: "for the turn, " + human(w.limit) + " at most"}
 	ended, stop := w.showPreviews(ctx, view)
 	defer func() { stop(w.sent.Completion != nil) }()
@@ -108,10 +114,13 @@ func (w *turnWait) run(ctx context.Context) error {
 				view.say("the mail waits for " + plain.Text(person) + ", who has its conversation")
 			}
 		}
+		if last && err == nil {
+			w.sent.Waiting = askWait(ctx, w.client, w.handle, w.sent.ID, w.follow)
+		}
 		if last || err != nil && !client.Passing(err) {
 			return err
 		}
-		for _, line := range w.news(now) {
+		for _, line := range append(w.news(now), w.look(ctx, now)...) {
 			view.say(line)
 		}
 		select {
@@ -124,6 +133,26 @@ func (w *turnWait) run(ctx context.Context) error {
 		case <-time.After(pause):
 		}
 	}
+}
+
+// look says what the mail waits for, if it is time to ask, and that is news.
+func (w *turnWait) look(ctx context.Context, now turnProgress) []string {
+	if w.now().Sub(w.looked) < lookEvery {
+		return nil
+	}
+	wait := askWait(ctx, w.client, w.handle, w.sent.ID, w.follow)
+	w.looked = w.now()
+	if wait == nil || wait.For == outcome.ForUnknown || wait.For == w.told {
+		return nil
+	}
+
+	w.told = wait.For
+	saidAlready := w.hindered != "" || w.sent.person != "" || (wait.For == outcome.ForRetry && w.waits(now))
+	if saidAlready || wait.For == outcome.ForTurn {
+		return nil
+	}
+
+	return []string{"the mail has no result yet. " + waitLine(*wait)}
 }
 
 const takingQuery = `query($handle: ID!, $conversation: String) { conversation(handle: $handle, conversation: $conversation) { taking { person } } }`

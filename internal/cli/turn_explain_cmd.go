@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/internal/work/explain"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
@@ -39,7 +40,8 @@ func (c *cli) turnExplainCommand() *cobra.Command {
 		Use:   "explain HANDLE MAIL_ID",
 		Short: "who asked, what ran, who approved, what it cost, and where the answer went",
 		Long: `Follows the work that a mail belongs to across seats, jobs and moves, and says what is no
-longer on record. With --file, the answer comes from an export and needs no node.`,
+longer on record. Of work that has not ended, it says what it waits for, and until when.
+With --file, the answer comes from an export and needs no node.`,
 		Example: "  tenure turn explain writer order-4711\n  tenure turn explain writer order-4711 --file history.jsonl -o json",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 {
@@ -66,14 +68,30 @@ func (c *cli) explainTurn(ctx context.Context, cmd *cobra.Command, cl *client.Cl
 		return err
 	}
 	x := got.ExplainTurn
-	if x == nil {
+	var wait *outcome.Wait
+	if x == nil || x.Answer.Outcome == nil {
+		wait = askWait(ctx, cl, handle, id, true)
+	}
+	switch {
+	case x == nil && wait != nil:
+		return fmt.Errorf("%s has no record of a turn on the mail %s. %s", handle, plain.Text(id), waitLine(*wait))
+	case x == nil:
 		return fmt.Errorf("%s has no record of the mail %s: no turn has begun on it, or its records have expired or were erased; `tenure turn ls %[1]s` lists the records", handle, plain.Text(id))
 	}
+
 	out := c.output(cmd)
 	if out.format != formatText {
-		return out.json(x)
+		return out.json(struct {
+			*explain.TurnExplanation
+			Waiting *outcome.Wait `json:"waiting,omitempty"`
+		}{x, wait})
 	}
-	return out.table(nil, explanationRows(*x))
+	rows := explanationRows(*x)
+	if wait != nil {
+		rows = append(rows, []string{"waiting", waitLine(*wait)})
+	}
+
+	return out.table(nil, rows)
 }
 
 func explanationRows(x explain.TurnExplanation) [][]string {

@@ -31,6 +31,8 @@ type API interface {
 	// Wait follows work until it ends, until it waits for a person (intake.ErrPersonDecides), or for as long as wait, after
 	// which it finds nothing. show may be nil.
 	Wait(ctx context.Context, ref intake.Ref, wait time.Duration, show func(preview.Event) error) (_ projections.Completion, found bool, _ error)
+	// WaitOf returns what work waits for, or nil if it has ended or the seat does not have it.
+	WaitOf(ctx context.Context, ref intake.Ref) *outcome.Wait
 	// Explain returns what the caller is shown of an error.
 	Explain(ctx context.Context, err error) *Problem
 }
@@ -47,6 +49,7 @@ type Problem struct {
 	Code    string // for programs
 	Field   string // that is wrong, or ""
 	Message string
+	Wait    *outcome.Wait // of work that goes on, or nil
 }
 
 func (p *Problem) Error() string { return p.Message }
@@ -57,6 +60,7 @@ type Progress struct {
 	Text  string        // the reply if it is Done, else a sentence that says what has happened
 	// WaitsFor is what unfinished work waited for last, such as preview.ForCap; "" if a turn runs, or it is not known.
 	WaitsFor string
+	Wait     *outcome.Wait // set by Explained
 }
 
 // Follow waits for the work on a mail, through its questions and jobs. show may be nil.

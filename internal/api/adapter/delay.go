@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/work/intake"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -37,4 +38,23 @@ func await(ctx context.Context, api API, ref intake.Ref, wait time.Duration, sho
 		return show(e)
 	})
 	return c, found, waitsFor, err
+}
+
+// Explained adds to the progress of unfinished work what it waits for. That costs reads, so call it only for what a caller
+// is about to be told.
+func Explained(ctx context.Context, api API, handle, id string, p Progress) Progress {
+	if p.State != outcome.Working && p.State != outcome.Waiting {
+		return p
+	}
+
+	p.Wait = api.WaitOf(ctx, intake.Ref{Handle: handle, ID: id, Follow: true})
+	switch {
+	case p.Wait == nil, p.Wait.For == outcome.ForUnknown, p.Wait.For == outcome.ForTurn:
+	case p.State == outcome.Working:
+		p.Text = "The work has not ended yet. " + p.Wait.Text + " There is no need to send it again."
+	case p.Wait.Until != nil:
+		p.Text += " The wait ends by " + p.Wait.Until.Format(time.RFC3339) + "."
+	}
+
+	return p
 }

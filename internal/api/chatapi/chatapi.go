@@ -91,6 +91,10 @@ func errorOf(p *adapter.Problem) object {
 	if p.Status == http.StatusNotFound && p.Code == "unknown_seat" {
 		e["param"], e["code"] = "model", "model_not_found"
 	}
+	if p.Wait != nil {
+		e["waiting"] = p.Wait
+	}
+
 	return object{"error": e}
 }
 
@@ -132,12 +136,16 @@ func (h Handler) complete(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return h.interrupted(r.Context(), c, err)
 	}
+	progress = adapter.Explained(r.Context(), h.Node, c.ref.Handle, c.ref.ID, progress)
 	text, problem := c.reply(progress)
 	if problem != nil {
 		return problem
 	}
 	body := c.frame("chat.completion", object{"message": object{"role": "assistant", "content": text, "refusal": nil}, "finish_reason": "stop"})
 	body["usage"] = h.usage(r.Context(), c)
+	if progress.Wait != nil {
+		body["waiting"] = progress.Wait
+	}
 	h.Node.Answer(w, r, http.StatusOK, adapter.JSON(body))
 	return nil
 }
@@ -234,7 +242,7 @@ func (c completion) reply(p adapter.Progress) (string, *adapter.Problem) {
 	case outcome.Waiting:
 		return p.Text + " " + c.where(), nil
 	case outcome.Working:
-		return "", &adapter.Problem{Status: http.StatusGatewayTimeout, Code: "still_running", Message: p.Text + " " + c.where()}
+		return "", &adapter.Problem{Status: http.StatusGatewayTimeout, Code: "still_running", Message: p.Text + " " + c.where(), Wait: p.Wait}
 	default:
 		return "", &adapter.Problem{Status: http.StatusBadGateway, Code: string(p.State), Message: p.Text}
 	}

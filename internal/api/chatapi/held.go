@@ -2,6 +2,7 @@ package chatapi
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/api/adapter"
@@ -19,7 +20,12 @@ const (
 
 // A delay counts the looks in a row at which the seat could begin no turn. Mail that waits behind other mail, or for its
 // next attempt, is not delayed in this sense: it gets its turn without anybody's help.
-type delay struct{ looks int }
+type delay struct {
+	looks int
+
+	queued int  // looks at which a stream's mail waited although the seat could begin turns
+	told   bool // the stream has had a note since its last text or step
+}
 
 // look takes the result of Handler.obstacle, and returns a note for the client once in each delay.
 func (d *delay) look(obstacle string) (note string) {
@@ -64,6 +70,31 @@ func (h Handler) await(ctx context.Context, ref intake.Ref) (p adapter.Progress,
 	return p, err
 }
 
+// streamNote takes a look for a stream, and returns its note or "". A note does not end a stream, so it is also told of a
+// long wait of its conversation alone.
+func (h Handler) streamNote(ctx context.Context, ref intake.Ref, d *delay, waitsFor string) string {
+	obstacle := h.obstacle(ctx, ref.Handle, waitsFor)
+	note := d.look(obstacle)
+	if waitsFor == preview.ForQueue && obstacle == "" && !d.told {
+		d.queued++
+	}
+	if note == "" && d.queued < looksToTell {
+		return ""
+	}
+
+	d.queued = 0
+	p := adapter.Explained(ctx, h.Node, ref.Handle, ref.ID, adapter.Progress{State: outcome.Working, Text: note})
+	if note == "" && (p.Wait == nil || !slices.Contains(longWaits, p.Wait.For)) {
+		return ""
+	}
+	d.told = true
+
+	return p.Text
+}
+
+// longWaits can keep one conversation waiting for minutes, while its seat serves others.
+var longWaits = []string{outcome.ForCall, outcome.ForProvider, outcome.ForRetry, outcome.ForJob}
+
 // watch follows work for a stream. It shows the note of a delay as text that the seat then discards, and waits on.
 func (h Handler) watch(ctx context.Context, ref intake.Ref, show func(preview.Event) error) (adapter.Progress, error) {
 	ctx, cancel := context.WithCancel(ctx)
@@ -104,7 +135,7 @@ func (h Handler) watch(ctx context.Context, ref intake.Ref, show func(preview.Ev
 			}
 			showAll(e)
 		case <-looks.C:
-			if note := d.look(h.obstacle(ctx, ref.Handle, waitsFor)); note != "" {
+			if note := h.streamNote(ctx, ref, &d, waitsFor); note != "" {
 				reset := preview.Event{Kind: preview.Reset}
 				showAll(reset, preview.Event{Kind: preview.Text, Text: note}, reset)
 			}

@@ -18,6 +18,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/internal/work/intake"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -33,6 +34,7 @@ type delayed struct {
 func (delayed) Caller(context.Context) identity.Principal {
 	return identity.OfToken("ann", identity.Send)
 }
+func (delayed) WaitOf(context.Context, intake.Ref) *outcome.Wait          { return nil }
 func (delayed) Enter(context.Context, string) (func(), error)             { return func() {}, nil }
 func (delayed) Send(context.Context, events.Mail, []adapter.Upload) error { return nil }
 func (delayed) Tokens(context.Context, intake.Ref) (events.Usage, bool)   { return events.Usage{}, false }
@@ -164,4 +166,25 @@ func TestDelaysThatPassAreNotToldOf(t *testing.T) {
 			t.Errorf("got %s", got)
 		}
 	})
+}
+
+// behindCall is a node whose work waits for a former holder's call.
+type behindCall struct{ delayed }
+
+func (b behindCall) WaitOf(context.Context, intake.Ref) *outcome.Wait {
+	return outcome.Cause{For: outcome.ForCall, Until: b.ends}.Wait(false)
+}
+
+func TestOnlyAStreamIsToldEarlyOfAWaitOfItsConversation(t *testing.T) {
+	for more, notes := range map[string]int{"": 0, `,"stream":true`: 1} {
+		synctest.Test(t, func(t *testing.T) {
+			w := httptest.NewRecorder()
+			node := behindCall{delayed{waitsFor: preview.ForQueue, ends: time.Now().Add(5 * time.Minute)}}
+			chatapi.Handler{Node: node}.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/v1/chat/completions", strings.NewReader(request(hi, more))))
+
+			if got := w.Body.String(); strings.Count(got, "an outside call") != notes || !strings.Contains(got, "Hello") {
+				t.Errorf("got %d %s, want %d notes and the reply", w.Code, got, notes)
+			}
+		})
+	}
 }

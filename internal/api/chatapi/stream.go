@@ -90,6 +90,9 @@ func (h Handler) stream(w http.ResponseWriter, r *http.Request, c completion) {
 	if gone != nil {
 		return
 	}
+	if err == nil {
+		progress = adapter.Explained(r.Context(), h.Node, c.ref.Handle, c.ref.ID, progress)
+	}
 	text, problem := c.reply(progress)
 	if err != nil {
 		problem = h.interrupted(r.Context(), c, err)
@@ -100,6 +103,9 @@ func (h Handler) stream(w http.ResponseWriter, r *http.Request, c completion) {
 	}
 	say(t.End(text))
 	last := chunk(object{}, "stop")
+	if progress.Wait != nil {
+		last["waiting"] = progress.Wait
+	}
 	send(adapter.JSON(last))
 	if c.streamUsage {
 		last["choices"], last["usage"] = []object{}, h.usage(r.Context(), c)

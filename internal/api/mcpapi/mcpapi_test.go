@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/api/mcpapi"
 	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/internal/work/intake"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -24,6 +25,7 @@ type silent struct{ mcpapi.Node }
 func (silent) Caller(context.Context) identity.Principal {
 	return identity.OfToken("ann", identity.Send)
 }
+func (silent) WaitOf(context.Context, intake.Ref) *outcome.Wait  { return nil }
 func (silent) HasRecords() bool                                  { return false }
 func (silent) Guard(_ context.Context, serve func() error) error { return serve() }
 func (silent) Enter(context.Context, string) (func(), error)     { return func() {}, nil }

@@ -52,6 +52,8 @@ type work struct {
 	Status string  `json:"status"`
 	Reply  *string `json:"reply,omitempty"`
 	Note   string  `json:"note,omitempty"`
+
+	Waiting *outcome.Wait `json:"waiting,omitempty"`
 }
 
 // The statuses of work that goes on. Work that has ended has its outcome.State.
@@ -130,21 +132,21 @@ func (s server) result(ctx context.Context, a resultArgs) (any, error) {
 	}
 	defer leave()
 	w, err := s.follow(ctx, a.waitArgs, intake.Ref{Handle: a.Seat, ID: a.ID})
-	if w.Status == statusRunning {
+	if err == nil && w.Status == statusRunning && (w.Waiting == nil || w.Waiting.For == outcome.ForUnknown) {
 		w.Note += " An id that the seat never got from you looks the same."
 	}
 	return w, err
 }
 
 func (s server) follow(ctx context.Context, a waitArgs, ref intake.Ref) (work, error) {
+	id := s.node.Caller(ctx).Qualify(ref.ID)
 	p, err := adapter.FollowRef(ctx, s.node, ref, a.wait(), nil)
-	w := work{Seat: a.Seat, ID: s.node.Caller(ctx).Qualify(ref.ID)}
 	if err != nil {
-		return w, err
+		return work{Seat: a.Seat, ID: id}, err
 	}
 
-	w.Status = string(p.State)
-	w.Note = p.Text
+	p = adapter.Explained(ctx, s.node, a.Seat, ref.ID, p)
+	w := work{Seat: a.Seat, ID: id, Status: string(p.State), Note: p.Text, Waiting: p.Wait}
 	const askAgain = " Call get_result with this id for the reply."
 	switch p.State {
 	case outcome.Done:

@@ -2,6 +2,7 @@ package replaytest
 
 // Refused lists the reads that a replay refuses, each with its reason. Fields are named Type.field.
 var Refused = map[string]string{
+	"Query.mailWait":    "an export does not have the mail that waited",
 	"Query.waitingMail": "an export does not have the mail that waited",
 	"Query.checkCall":   "only running nodes know a seat's tools and totals",
 	"Query.alarms":      "only running nodes know the alarms",

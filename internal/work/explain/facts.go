@@ -34,6 +34,7 @@ type TurnFacts struct {
 	Attempts   []steps.Attempt
 	Job        *job.Record  // that JobID names, or that keeps the mail
 	Kept       *events.Mail // the mail, while Job keeps it for a person
+	Begun      *InboxMail   // the mail, if only its inbox shows that a turn has begun on it
 
 	// These count only unless Whole.
 	Remembered []RememberedCall // the outside calls that the seat remembers, oldest first
@@ -49,8 +50,11 @@ type RememberedCall struct {
 
 // OnRecord reports whether anything is known of the turn.
 func (t TurnFacts) OnRecord() bool {
-	return t.Completion != nil || t.Parked != nil || t.Kept != nil || len(t.Attempts) > 0
+	return t.Completion != nil || t.Parked != nil || t.Kept != nil || len(t.Attempts) > 0 || t.traced()
 }
+
+// traced reports whether the inbox or the seat's memory shows that a turn has begun. A crash can lose all its steps.
+func (t TurnFacts) traced() bool { return t.Begun != nil || len(t.Remembered) > 0 }
 
 // Erased reports whether an erasure has masked the turn's completion.
 func (t TurnFacts) Erased() bool { return t.Completion != nil && t.Completion.Erased }
@@ -104,7 +108,7 @@ func (t TurnFacts) attempted() int {
 
 // neverRan reports whether the mail was settled without an agent, as when a job is cancelled.
 func (t TurnFacts) neverRan() bool {
-	return len(t.Attempts) == 0 && t.attempted() == 0 && t.OnRecord()
+	return len(t.Attempts) == 0 && t.attempted() == 0 && t.OnRecord() && !t.traced()
 }
 
 // end returns the last step of the newest attempt, or the zero step.
@@ -165,6 +169,9 @@ func (t TurnFacts) Sent() (sent []MailRef) {
 func (t TurnFacts) mail() (_ events.Mail, found bool) {
 	if t.Kept != nil {
 		return *t.Kept, true
+	}
+	if t.Begun != nil {
+		return t.Begun.Mail, true
 	}
 	for _, a := range slices.Backward(t.Attempts) {
 		mail, _ := outcome.MailOf(a)
