@@ -50,6 +50,7 @@ func Explained(ctx context.Context, api API, handle, id string, p Progress) Prog
 	p.Wait = api.WaitOf(ctx, intake.Ref{Handle: handle, ID: id, Follow: true})
 	switch {
 	case p.Wait == nil, p.Wait.For == outcome.ForUnknown, p.Wait.For == outcome.ForTurn:
+	case p.Wait.For == outcome.ForQueue: // p.Text may know more: a holder of an older release tells of a cap only in previews
 	case p.State == outcome.Working:
 		p.Text = "The work has not ended yet. " + p.Wait.Text + " There is no need to send it again."
 	case p.Wait.Until != nil:
