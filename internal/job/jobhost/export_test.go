@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -60,4 +61,18 @@ func PlaceOnce(ctx context.Context, handle string, d *Deps) {
 
 	(&placer{seat: s}).round(ctx, s.jobs())
 	s.effects.Wait()
+}
+
+// Reserver returns what asks a seat for room for the job with that key, as a turn does that resumes the job resumed.
+func Reserver(d *Deps) func(key, resumed string, b events.Baggage) (full string, release func()) {
+	s := &seat{Deps: d}
+
+	return func(key, resumed string, b events.Baggage) (string, func()) {
+		a := &attempt{seat: s, turn: &turn.Turn{Request: turn.Request{Baggage: b}}}
+		if resumed != "" {
+			a.due = &dueJob{j: job.Record{Key: resumed}}
+		}
+
+		return a.reserve(key), func() { a.Close(false, nil) }
+	}
 }

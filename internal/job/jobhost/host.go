@@ -120,9 +120,9 @@ type seat struct {
 
 	mu      sync.Mutex // guards what follows
 	tracked map[string]*tracked
-	holds   map[string]string           // of which the seat's loop was told
-	asking  map[*attempt]events.Baggage // attempts that have asked for a new job, and are not over
-	slots   chan struct{}               // bounds the stops under way
+	holds   map[string]string      // of which the seat's loop was told
+	asking  map[string]reservation // by the key of the job
+	slots   chan struct{}          // bounds the stops under way
 }
 
 // tracked is what a tenure knows of a job beyond its record.

@@ -94,7 +94,7 @@ func (s *seat) intervene(ctx context.Context, in job.Intervention) (position uin
 	if in.Verb == job.AskForPerson { // it counts as the jobs do that her turns ask for
 		room := &attempt{seat: s, turn: &turn.Turn{Request: turn.Request{Baggage: fresh.Baggage}}}
 		defer room.Close(false, nil)
-		if full := room.reserve(s.openJobs(fresh.Baggage, "")); full != "" {
+		if full := room.reserve(fresh.Key); full != "" {
 			return 0, refusal.New(refusal.WrongState, "%s", full)
 		}
 	}

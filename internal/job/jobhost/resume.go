@@ -35,7 +35,7 @@ type attempt struct {
 	approved  []tool.Past     // the call, if this attempt made it
 	later     joiners         // turns that joined due
 	requested *job.Record
-	reserved  bool     // see reserve
+	reserved  string   // the key of the job for which it has room
 	joins     bool     // requested is a job that was open already
 	text      string   // its brief, question or arguments
 	releases  []func() // see occupy

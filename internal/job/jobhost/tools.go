@@ -151,24 +151,19 @@ func (a *attempt) request(ctx context.Context, name, field, text string, j job.R
 		a.requested, a.joins = same, true
 		return map[string]string{"id": same.ID(), "next": stopNow}, nil
 	}
-	resumed := ""
-	if a.due != nil {
-		resumed = a.due.j.Key
-	}
-	open := a.openJobs(a.turn.Baggage, resumed)
 	switch {
 	case strings.TrimSpace(text) == "":
 		return nil, tool.Refuse(name, "%s: it is empty", field)
 	case len(text) > job.MaxText:
 		return nil, tool.Refuse(name, "%s: %d bytes, and the limit is %d", field, len(text), job.MaxText)
 	}
-	if full := a.reserve(open); full != "" {
+	j.Key = cmp.Or(a.reserved, events.RowKey(rand.Text()))
+	if full := a.reserve(j.Key); full != "" {
 		return nil, fullError{tool.Refuse(name, "%s: finish with what you know", full)}
 	}
 	if err := a.requireJobs(ctx, name); err != nil {
 		return nil, err
 	}
-	j.Key = events.RowKey(rand.Text())
 	a.requested, a.text = &j, text
 	return map[string]string{"id": j.ID(), "next": stopNow}, nil
 }
@@ -188,46 +183,4 @@ func (a *attempt) requireJobs(ctx context.Context, name string) error {
 		return fmt.Errorf("%s refused (%s): %w", name, refusal.NeedsUpgrade, err)
 	}
 	return err
-}
-
-// openJobs counts the open jobs but the one with the key except, for work with that baggage.
-func (s *seat) openJobs(b events.Baggage, except string) job.Load {
-	open := job.LoadFor(b)
-	for _, j := range s.jobs() {
-		if job.Counts(*j) && j.Key != except {
-			open.Add(j.Baggage)
-		}
-	}
-	return open
-}
-
-// reserve takes room for another job beside those that are open, and those that other turns are about to create, or
-// returns why there is none. The attempt keeps that room until it is over.
-func (a *attempt) reserve(open job.Load) (full string) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.reserved {
-		return ""
-	}
-	for _, baggage := range a.asking {
-		open.Add(baggage)
-	}
-	if who, limit := open.Full(); who != "" {
-		return fmt.Sprintf("%s has %d open jobs, which is the limit", who, limit)
-	}
-	if a.Allowance != nil {
-		if refused := a.Allowance(open.Request()); refused != nil {
-			return refused.Error() + "; tell the customer that this has to wait until earlier requests are decided"
-		}
-	}
-	if a.reserved = true; a.asking == nil {
-		a.asking = map[*attempt]events.Baggage{}
-	}
-	a.asking[a] = a.turn.Baggage
-	a.releases = append(a.releases, func() {
-		a.mu.Lock()
-		defer a.mu.Unlock()
-		delete(a.asking, a)
-	})
-	return ""
 }
