@@ -85,6 +85,9 @@ type Program struct {
 	Wrote func(line string, cut bool) // is told each line of stderr; nil: nothing is
 	Hide  Hide                        // is applied to all that the program writes
 	Skims bool                        // lines of stdout that are too long come as Cut, and end nothing
+	// Edges makes Cut go on with the first and the last bytes of its line, which tell what kind of line it was. They are not
+	// to be shown, because Hide misses a secret that is cut in two.
+	Edges bool
 	// Expected is Child.Expect from the start, for a program beside which others of its owner begin and end.
 	Expected bool
 	// MaxLine is the longest line of stdout that is read, in bytes and without its newline; 0 is MaxLine.
@@ -149,7 +152,8 @@ type Child struct {
 	hushed  chan struct{} // closed by Hush
 	quiet   bool          // it is closed
 	lines   chan []byte   // closed by the reader at the end of stdout
-	skims   bool          // see Program, as is longest
+	skims   bool          // see Program, as are edges and longest
+	edges   bool
 	longest int
 	hide    Hide
 	quit    chan struct{} // closed by End: lines are not read any more
@@ -310,7 +314,7 @@ func (p Program) Start() (*Child, error) {
 	}
 	c := &Child{
 		run: &run{mark: mark}, group: t.Group, limits: p.Limits, memory: p.Mark.Started, log: log, stderr: &stderrLog{log: log, wrote: p.Wrote, hide: p.Hide},
-		out: make(chan []byte), hushed: make(chan struct{}), lines: make(chan []byte), skims: p.Skims, longest: cmp.Or(p.MaxLine, MaxLine), hide: p.Hide, quit: make(chan struct{}),
+		out: make(chan []byte), hushed: make(chan struct{}), lines: make(chan []byte), skims: p.Skims, edges: p.Edges, longest: cmp.Or(p.MaxLine, MaxLine), hide: p.Hide, quit: make(chan struct{}),
 		started: make(chan error, 1), exited: make(chan ExitStatus, 1), resists: make(chan struct{}), gone: make(chan struct{}),
 		writing: make(chan struct{}), reading: make(chan struct{}), logging: make(chan struct{}),
 	}

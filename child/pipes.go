@@ -83,7 +83,7 @@ func (c *Child) split() {
 				c.tooLong = true
 				return
 			}
-			line = []byte(Cut)
+			line = c.cut(line)
 		}
 		if slices.ContainsFunc(c.hide, func(hide func(string) string) bool { return hide != nil }) {
 			line = []byte(c.hide.Replace(string(line)))
@@ -96,16 +96,30 @@ func (c *Child) split() {
 	}
 }
 
-// readLine reads a line, without its end. Of one that is too long it returns the beginning, and reads the
-// rest only if the next line matters. At the end of the stream, the line is nil if there is none.
+// edgeSize is how many bytes Program.Edges keeps at each end of a line.
+const edgeSize = 16 << 10
+
+// cut returns what comes in place of a line that is too long.
+func (c *Child) cut(line []byte) []byte {
+	if !c.edges {
+		return []byte(Cut)
+	}
+	n := min(edgeSize, len(line)/2)
+
+	return slices.Concat([]byte(Cut), line[:n], line[len(line)-n:])
+}
+
+// readLine reads a line, without its end. Of one that is too long it returns the beginning. Only if the next line
+// matters does it read the rest, and add the last edgeSize bytes. At the end of the stream, the line is nil if there is none.
 func readLine(in *bufio.Reader, longest int, next bool) ([]byte, error) {
 	var line []byte
 	for {
 		chunk, err := in.ReadSlice('\n')
-		if len(line) <= longest+len("\r\n") {
-			line = append(line, chunk...)
-		} else if !next {
+		if !next && len(line) > longest+len("\r\n") {
 			return line, nil
+		}
+		if line = append(line, chunk...); len(line) > longest+2*edgeSize {
+			line = append(line[:longest], line[len(line)-edgeSize:]...)
 		}
 		if !errors.Is(err, bufio.ErrBufferFull) {
 			if err == nil {

@@ -36,7 +36,6 @@ func TestAFaultyServiceFailsOnlyItsTurn(t *testing.T) {
 		"line 1 .*not a JSON object":       sends("<html>"),
 		"unknown type":                     sends(`{"type":"hello"}`),
 		"of the current turn":              sends(`{"type":"done","run":"another"}`),
-		"more than 1048576 bytes":          sends(strings.Repeat(" ", 2*turn.MaxLine)),
 		`failed: its token is \W+\w+\W; t`: sends(`{"type":"failed","why":"its token is ` + serviceToken + `"}`),
 		"over 1024 calls":                  floods(refundCall),
 		"code 4401": func(t *servicetest.Turn) {
@@ -46,7 +45,6 @@ func TestAFaultyServiceFailsOnlyItsTurn(t *testing.T) {
 		"binary message":                   func(t *servicetest.Turn) { t.Socket.Write(t.Context, websocket.MessageBinary, []byte("{}")) },
 		"the connection broke":             func(t *servicetest.Turn) { t.Socket.CloseNow() },
 		"code 1012 and the reason .*later": func(t *servicetest.Turn) { t.Socket.Close(websocket.StatusServiceRestart, "later") },
-		"more than 64 MiB":                 floods(`"type":"reset","x":"` + strings.Repeat("x", 50_000) + `"`),
 	}
 	for want, fault := range faults {
 		agent := func(t *servicetest.Turn) {
@@ -68,6 +66,30 @@ func TestAFaultyServiceFailsOnlyItsTurn(t *testing.T) {
 				d.explain("bad", `"error":"the service .*`+want)
 				if d.paid.Load() > 1 || d.node.logs.Count(serviceToken) > 0 {
 					t.Errorf("%d calls of a flood were made, or the log has the token", d.paid.Load())
+				}
+			}, "concurrency:", "when_broken: again\n    concurrency:")
+		})
+	}
+}
+
+func TestWhatIsTooLongFailsItsMailOnce(t *testing.T) {
+	for want, agent := range map[string]func(*servicetest.Turn){
+		"more than 1048576 bytes": func(t *servicetest.Turn) { t.Done(strings.Repeat("x", 2*turn.MaxLine)) },
+		"the SDK says so":         func(t *servicetest.Turn) { t.Write(`"type":"failed","why":"the SDK says so","too_long":true`) },
+		"more than 64 MiB": func(t *servicetest.Turn) {
+			for n := 0; n < 2000 && t.Write(`"type":"reset","x":"`+strings.Repeat("x", 50_000)+`"`); {
+				n++
+			}
+		},
+	} {
+		t.Run(want, func(t *testing.T) {
+			atServiceDesk(t, agent, func(t *testing.T, d *serviceDesk) {
+				d.write("m")
+				d.Advance(10 * time.Second)
+
+				c, _, _ := d.Op.Completed(t.Context(), "support", "m")
+				if c.Outcome != events.OutcomeFailed || !strings.Contains(c.Why, want) || d.service.Turns.Load() != 1 {
+					t.Errorf("%q after %d turns: %s", c.Outcome, d.service.Turns.Load(), c.Why)
 				}
 			}, "concurrency:", "when_broken: again\n    concurrency:")
 		})

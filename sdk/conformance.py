@@ -63,6 +63,22 @@ class Conformance(unittest.TestCase):
             self.assertEqual(line["reply"], ["\ud83d"])
             p.end()
 
+    def test_a_failure_says_whether_something_was_too_long(self) -> None:
+        big = "🙂\x01" * (MAX_LINE // 8)
+        with self.peer() as p:
+            p.turn("A", ["reply", big])
+            self.assertIs(p.read().get("too_long"), True)
+            p.turn("B", ["call", "send", {"data": big}])
+            self.assertIs(p.read().get("too_long"), True)
+            p.turn("C", ["circular"])
+            self.assertNotIn("too_long", p.read())
+
+            p.turn("D", ["call", "chat", {}])
+            result = {"type": "result", "id": p.read()["id"], "ok": False, "error": "no", "too_long": True}
+            p.write(json.dumps(result))
+            self.assertIs(p.read().get("too_long"), True)
+            p.end()
+
     def test_nothing_is_written_for_a_turn_that_is_over(self) -> None:
         with self.peer() as p:
             p.turn("A", ["keep"])

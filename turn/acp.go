@@ -162,8 +162,9 @@ func (a ACP) attempt(ctx context.Context, req Request, r *acpRun) (Reply, error)
 	if r.usage.stopped() != nil { // what it says after its tools were refused is no finished answer
 		failure = errors.New("it was interrupted")
 	}
+	result.Cut = result.Cut || (r.cut && result.Text != "")
 	end := acpEnd{
-		cause: cause, failure: failure, submitted: r.reply, listed: open.Listed(), said: a.finalText(result),
+		cause: cause, failure: failure, submitted: r.reply, listed: open.Listed(), said: a.finalText(result), cut: r.cut,
 		exit: proc.Exit(), limit: a.limit(), trace: Trace{Program: a.String(), Stderr: proc.LastWords()},
 	}
 	for line := range strings.Lines(end.said) {
@@ -230,6 +231,7 @@ type acpEnd struct {
 	submitted json.RawMessage
 	listed    bool
 	said      string
+	cut       bool // a piece of what it said was too long to be read
 	exit      child.ExitStatus
 	limit     time.Duration
 	trace     Trace
@@ -254,6 +256,8 @@ func (e acpEnd) outcome() (Reply, error) {
 		return Reply{}, &FailedError{Why: clip(e.failure.Error(), maxWhy), Trace: e.trace}
 	case !e.listed:
 		return Reply{}, &FailedError{Why: "it did not ask for the seat's tools, so it did not start properly", Trace: e.trace}
+	case e.said == "" && e.cut:
+		return Reply{}, answerTooLong(e.trace)
 	case e.said == "":
 		return Reply{}, &FailedError{Why: "it ended without an answer", Trace: e.trace}
 	}

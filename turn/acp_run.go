@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
@@ -123,10 +124,22 @@ func (r *acpRun) Used(use acp.Use) {
 
 // Stray implements acp.Observer.
 func (r *acpRun) Stray(line []byte) {
-	if string(line) == child.Cut {
-		r.wrote(fmt.Sprintf("a message of over %d bytes was skipped", acp.MaxLine), false)
+	if edges, cut := edgesOf(line); cut {
+		r.skipped(edges)
 	} else if len(line) > 0 {
 		r.wrote(excerptOf(line), false)
+	}
+}
+
+// skipped notes a message that was too long to be read.
+func (r *acpRun) skipped(edges string) {
+	r.wrote(fmt.Sprintf("a message of over %d bytes was skipped", acp.MaxLine), false)
+
+	switch {
+	case strings.Contains(edges, `"sessionUpdate"`):
+		r.cut = r.cut || strings.Contains(edges, `"agent_message_chunk"`)
+	case strings.Contains(edges, `"jsonrpc"`): // a request or a response, for which one side would wait until the timeout
+		r.end(errTooLong)
 	}
 }
 

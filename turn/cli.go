@@ -55,6 +55,7 @@ type CLIKind struct {
 	Plain bool
 
 	event         func(line []byte) agentEvent                        // nil: it reports no usage
+	answerMark    string                                              // is in the lines from which Says takes a text, unless Plain is set
 	interruptible bool                                                // on SIGINT it stops and reports its totals
 	dollarFlag    string                                              // limits what one run spends
 	dirFlag       string                                              // lets it read a folder beside the one that it works in
@@ -311,8 +312,12 @@ func (c CLI) listen(ctx context.Context, proc *child.Child, work []byte, r *cliR
 			if !more {
 				return said, failed
 			}
-			if string(line) == child.Cut {
-				r.cut = c.Kind.Plain // other kinds write more than their answer
+			if edges, cut := edgesOf(line); cut {
+				if c.Kind.answerMark != "" && strings.Contains(edges, c.Kind.answerMark) {
+					said, failed = "", "" // an earlier message must not pass for the answer
+					r.cut = true
+				}
+				r.cut = r.cut || c.Kind.Plain // other kinds write more than their answer
 				continue
 			}
 			if r.usage.read(ctx, line) {
@@ -332,6 +337,7 @@ func (c CLI) listen(ctx context.Context, proc *child.Child, work []byte, r *cliR
 				r.cut = r.cut || len(text) > maxPlain
 				text = strings.ToValidUTF8(shorten.LastBytes(text, maxPlain), "")
 			}
+			r.cut = r.cut && c.Kind.Plain // for other kinds, each message replaces the last
 			said, failed = text, why
 		case <-ctx.Done():
 			return said, failed
@@ -376,7 +382,7 @@ func (c CLI) outcome(ctx context.Context, r *cliRun, listed bool, said, failed s
 	case exit.Lost || exit.Own && !exit.Good(): // what it said last was not meant to be the answer
 		return Reply{}, &ExitError{ExitStatus: exit, Trace: t}
 	case said == "" && r.cut:
-		return Reply{}, &FailedError{Why: "its answer is a line that is too long to be read; have it call the tool submit", Trace: t}
+		return Reply{}, answerTooLong(t)
 	case said == "":
 		return Reply{}, &FailedError{Why: "it ended without an answer", Trace: t}
 	case r.cut:

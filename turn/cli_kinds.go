@@ -19,7 +19,8 @@ var CLIKinds = map[string]CLIKind{
 			"--output-format", "stream-json", "--include-partial-messages", "--verbose",
 		},
 		Env:    []string{"ENABLE_TOOL_SEARCH=false", "CLAUDE_CODE_DISABLE_NONESSENTIAL_TRAFFIC=1"}, // the model is shown all tools
-		Config: claudeConfig, Says: claudeSays, event: claudeEvent, interruptible: true, dollarFlag: "--max-budget-usd", dirFlag: "--add-dir",
+		Config: claudeConfig, Says: claudeSays, answerMark: `"type":"result"`,
+		event: claudeEvent, interruptible: true, dollarFlag: "--max-budget-usd", dirFlag: "--add-dir",
 		defaults: []string{
 			"CLAUDE_CODE_DISABLE_FILE_MENTIONS=1", noAutoMemory,
 			"CLAUDE_CODE_MAX_MCP_DESCRIPTION_LENGTH=65536", // the instructions of all servers are one text, which it would cut at 4,096
@@ -38,7 +39,7 @@ var CLIKinds = map[string]CLIKind{
 			"-c", "features.unbounded_connection_retries=false", // unlike --disable, this yields to the role's --enable
 		},
 		Env:  []string{"SEAT_MCP_TOKEN={token}", "RUST_BACKTRACE=0"}, // its errors come first, and matter
-		Says: codexSays, event: codexEvent, forSeat: codexForSeat, layout: session.Codex, inSession: codexInSession,
+		Says: codexSays, answerMark: `"type":"agent_message"`, event: codexEvent, forSeat: codexForSeat, layout: session.Codex, inSession: codexInSession,
 	},
 }
 

@@ -76,7 +76,7 @@ type Exec struct {
 	loadFor  time.Duration // tests shorten loadLimit with it
 	owned    bool          // the program has folders of its own
 	maxLine  int           // of its stdout, in bytes; 0 is MaxLine
-	skims    bool          // lines that are too long are passed over, and end nothing
+	skims    bool          // lines that are too long come as child.Cut with their edges, and end nothing
 }
 
 // Env is what a program's environment gets from its role.
@@ -233,7 +233,7 @@ func (e Exec) startWith(ctx context.Context, req Request, stderr func(line strin
 		log = log.With(keySeat, req.Seat, keyEpoch, req.Epoch)
 	}
 	program := child.Program{
-		Command: e.Program, Dir: e.Dir, Env: e.env.Vars, User: e.env.User, Limits: e.Limits, Confined: e.confined, Hide: child.Hide{e.env.Hide, e.token}, Mark: e.Mark, Of: req.Seat, Epoch: req.Epoch, Log: log, Wrote: stderr, Skims: e.skims, MaxLine: e.maxLine, Expected: true,
+		Command: e.Program, Dir: e.Dir, Env: e.env.Vars, User: e.env.User, Limits: e.Limits, Confined: e.confined, Hide: child.Hide{e.env.Hide, e.token}, Mark: e.Mark, Of: req.Seat, Epoch: req.Epoch, Log: log, Wrote: stderr, Skims: e.skims, Edges: true, MaxLine: e.maxLine, Expected: true,
 	}
 	if err := e.connect(ctx, &program, req, refused); err != nil {
 		return nil, &StartError{e.String(), err}
@@ -378,9 +378,7 @@ func (t *talk) line(ctx context.Context, text []byte) (v verdict, over bool) {
 		}
 		return v, true
 	case LineFailed:
-		return verdict{did: l.Did, farewell: farewellPolite, err: func(t Trace) error {
-			return &FailedError{Why: l.Why, Trace: t}
-		}}, true
+		return verdict{did: l.Did, farewell: farewellPolite, err: l.failure}, true
 	case LineText, LineReset:
 		l.show(preview.From(ctx))
 		return verdict{}, false

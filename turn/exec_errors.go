@@ -35,6 +35,8 @@ func (t Trace) String() string {
 type FailedError struct {
 	Why string
 	Trace
+
+	tooLong bool // see Line.TooLong
 }
 
 func (e *FailedError) Error() string {

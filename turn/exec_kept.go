@@ -103,6 +103,7 @@ func (k KeptExec) launch(ctx context.Context, e Exec, req Request, key programKe
 	if err := e.noLeftovers(ctx, req.Seat); err != nil {
 		return nil, err
 	}
+	e.skims = k.Multiplex // to learn whose line it was
 	e.Folder.Slot, e.Folder.OneWork = at.index, k.Multiplex
 	if e, err = e.withFolders(); err != nil {
 		return nil, err
@@ -202,7 +203,7 @@ func (f keptFailure) blame(err error) error {
 		return errMissedTurn
 	case first && exited && exit.Good() && !f.Acts: // it was leaving, but its runtime reads ahead
 		return errMissedTurn
-	case !broke:
+	case !broke, errors.Is(err, errTooLong):
 		return err
 	case first || protocol.What == otherRun && f.Turns > 0: // the retry gets a new program
 		return &WaitError{Why: err.Error()}

@@ -79,7 +79,7 @@ func (t *sharedTurn) run(ctx context.Context, first []byte) (Reply, error) {
 		case l.Type == LineDone:
 			return Reply{JSON: l.Reply, Did: l.Did}, nil
 		case l.Type == LineFailed:
-			return Reply{Did: l.Did}, &FailedError{Why: l.Why, Trace: t.trace}
+			return Reply{Did: l.Did}, l.failure(t.trace)
 		default:
 			var err error
 			if t.pending, err = t.calls.answer(ctx, t.req.run, l.Line); errors.Is(err, ErrFenced) {
@@ -146,6 +146,8 @@ func (t *sharedTurn) lost() error {
 		return errors.Join(&StartError{trace.Program, m.notStarted}, m.alive)
 	case m.aborted:
 		return errors.Join(&WaitError{Why: trace.Program + " was ended, because it did not end another turn that was cancelled"}, m.alive)
+	case m.culprit != "" && m.culprit != t.req.run:
+		return errors.Join(&WaitError{Why: trace.Program + " was ended, because it wrote too long a line for another turn"}, m.alive)
 	case m.fault != nil:
 		err = &ProtocolError{Line: m.fault.Line, What: m.fault.What, Excerpt: m.fault.Excerpt, Trace: trace}
 	case exit.Own || exit.Lost:
@@ -154,10 +156,11 @@ func (t *sharedTurn) lost() error {
 		err = &ProtocolError{What: closedStdout, Trace: trace}
 	}
 	t.died = true
-	if m.lost > 1 { // the cursor shows the error at one of their mails
+	if m.lost > 1 && m.culprit == "" { // the cursor shows the error at one of their mails
 		return &WaitError{Why: fmt.Sprintf("any of %d turns in one process may have caused this: %v", m.lost, err)}
 	}
-	if leaving := m.served > 0 && !t.heard && !t.route.streamed && exit.Good(); leaving {
+	silent := !t.heard && !t.route.streamed && !errors.Is(err, errTooLong)
+	if leaving := m.served > 0 && silent && exit.Good(); leaving {
 		return &WaitError{Why: err.Error()}
 	}
 	return err

@@ -63,7 +63,7 @@ func multiplexedTurn(mail string, in <-chan string, write func(string)) {
 	case how == "crash":
 		os.Exit(3)
 	case how == "write":
-		write(strings.TrimPrefix(mail, "write "))
+		write(inflate(strings.TrimPrefix(mail, "write ")))
 		<-in
 		write(`{RUN,"type":"failed"}`)
 		return

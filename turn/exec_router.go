@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"strings"
 	"sync"
 
 	"github.com/seat-tenure/tenure/internal/work/preview"
@@ -86,6 +87,24 @@ func (r *router) awaits(run string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.routes[run] != nil
+}
+
+// namedIn returns the open run whose name is in a text, or "" unless there is exactly one. Names are long and random.
+func (r *router) namedIn(text string) (named string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	for run := range r.routes {
+		if !strings.Contains(text, run) {
+			continue
+		}
+		if named != "" {
+			return ""
+		}
+		named = run
+	}
+
+	return named
 }
 
 // faultOf returns the first fault among a turn's lines, or nil.

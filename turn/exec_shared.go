@@ -34,7 +34,8 @@ type sharedProgram struct {
 	notStarted   error
 	aborted      bool
 	fault        *ProtocolError
-	lost, served int // turns, see router.seal
+	culprit      string // the run whose line is at fault; "" if that is not known
+	lost, served int    // turns, see router.seal
 	alive        error
 	over         chan struct{}
 }
@@ -169,8 +170,9 @@ func (p *keptProgram) dispatch(keepAlive time.Duration, refusals chan<- []byte) 
 	for {
 		select {
 		case text, ok := <-p.child.Lines:
-			if !ok && p.child.TooLong() {
+			if edges, cut := edgesOf(text); cut {
 				m.fault = &ProtocolError{Line: m.lines + 1, What: lineTooLong}
+				m.culprit = m.namedIn(edges)
 				return farewellTerminate
 			}
 			if !ok {

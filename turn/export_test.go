@@ -281,3 +281,6 @@ func (p PersonTurn) Past(req Request) []openai.ChatMessage {
 	said, _ := decodePast(p.exchange(&Turn{Request: req}).Messages)
 	return said
 }
+
+// ErrTooLong is errTooLong.
+var ErrTooLong = errTooLong

@@ -124,11 +124,14 @@ func (a *attempt) logEnding(o outcome) {
 	case EndWaiting:
 		a.log.Warn(logTurnWaits, keyErr, a.err, "until", a.wait.Until)
 	case EndFailed:
-		if o.Recorded != "" {
+		switch {
+		case a.tooLong():
+			a.log.Warn(logReplyDropped, keyErr, a.err)
+		case o.Recorded != "":
 			a.log.Warn(logTurnDeclined, keyErr, a.err)
-			return
+		default:
+			a.log.Warn(logTurnFailed, keyErr, a.err, "again_in", aggregates.Backoff(a.turn.Attempt))
 		}
-		a.log.Warn(logTurnFailed, keyErr, a.err, "again_in", aggregates.Backoff(a.turn.Attempt))
 	}
 }
 

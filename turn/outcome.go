@@ -17,6 +17,7 @@ type result struct {
 	Panicked  bool
 	Unsafe    bool // running it again could repeat an outside effect (B1)
 	Declined  bool // by a model or a content filter, which would do so again
+	TooLong   bool // what the agent wrote, and it would write that again
 	Reached   bool // outside, in this attempt or an earlier one
 	Preempted bool
 	Fenced    bool
@@ -84,6 +85,9 @@ func outcomeOf(r result) outcome {
 		return outcome{Ending: EndMadeWay, Steps: []step{stepRefund}}
 	case r.Fenced:
 		return outcome{Ending: EndFenced, Steps: []step{stepLeave}}
+	case r.TooLong:
+		steps := slices.DeleteFunc(giveUp, func(s step) bool { return s == stepReport })
+		return outcome{Ending: EndFailed, Recorded: events.OutcomeFailed, Steps: steps}
 	case r.Declined:
 		// A model would read the episode in each later turn of the conversation, and decline that too. It is kept only if
 		// the seat has to know what the turn did.

@@ -43,7 +43,12 @@ type Line struct {
 	Did   Did             `json:"did,omitzero"`    // done and failed
 	Text  json.RawMessage `json:"text,omitempty"`  // text: a JSON string; other lines may have anything here
 	About json.RawMessage `json:"about,omitempty"` // any line: the program's version and instructions
+
+	TooLong bool `json:"too_long,omitempty"` // failed: something was over MaxLine, so a retry is of no use
 }
+
+// failure returns the error of a failed line.
+func (l Line) failure(t Trace) error { return &FailedError{Why: l.Why, tooLong: l.TooLong, Trace: t} }
 
 // DecodeLine reads one line of a program's output. It ignores unknown fields, so that a program
 // may write more than this version reads. An unknown type is an error, because it may ask for
@@ -78,7 +83,7 @@ func (l Line) ofItsType() (Line, error) {
 		}
 		return Line{Type: LineDone, Reply: l.Reply, Did: l.Did.clipped()}, nil
 	case LineFailed:
-		return Line{Type: LineFailed, Why: clip(l.Why, maxWhy), Did: l.Did.clipped()}, nil
+		return Line{Type: LineFailed, Why: clip(l.Why, maxWhy), Did: l.Did.clipped(), TooLong: l.TooLong}, nil
 	case LineText, LineReset:
 		return decodePreview(l)
 	case "":
@@ -169,6 +174,7 @@ func encodeLine(req Request, memory json.RawMessage) ([]byte, error) {
 // encodeResult answers a call. A value that is not JSON, or that would make the
 // line too long, becomes an error the program can read: the call was done. run is "" unless the program is multiplexed.
 func encodeResult(run, id string, value json.RawMessage, callErr error, suspended bool) []byte {
+	tooLong := false
 	if callErr == nil {
 		line, err := json.Marshal(struct {
 			Type  string          `json:"type"`
@@ -182,6 +188,7 @@ func encodeResult(run, id string, value json.RawMessage, callErr error, suspende
 			return append(line, '\n')
 		}
 		if callErr = err; err == nil {
+			tooLong = true
 			callErr = fmt.Errorf("the call was done, but its result is a line of %d bytes and the limit is %d", len(line), MaxLine)
 		}
 	}
@@ -200,7 +207,8 @@ func encodeResult(run, id string, value json.RawMessage, callErr error, suspende
 		Error string `json:"error"`
 		Over  bool   `json:"suspended,omitempty"`
 		Past  bool   `json:"on_record,omitempty"`
-	}{"result", run, id, false, clip(callErr.Error(), most), suspended, onRecord})
+		Long  bool   `json:"too_long,omitempty"`
+	}{"result", run, id, false, clip(callErr.Error(), most), suspended, onRecord, tooLong})
 	if err != nil {
 		panic(fmt.Sprintf("turn: strings and a bool do not encode: %v", err))
 	}

@@ -23,6 +23,7 @@ const (
 var (
 	aliveLine    = []byte(`{"type":"alive"}` + "\n")
 	serviceTrace = Trace{Program: "the service", remote: true}
+	turnTooLong  = fmt.Sprintf("it sent more than %d MiB in one turn", maxReceived>>20)
 )
 
 // serviceTurn is one turn on a connection. It makes its calls on the goroutine of Run, as other turns do. Neither a fault
@@ -115,7 +116,7 @@ func (t *serviceTurn) converse(ctx context.Context) (Reply, error) {
 		case l.Type == LineDone:
 			return Reply{JSON: l.Reply, Did: l.Did}, nil
 		case l.Type == LineFailed:
-			return Reply{Did: l.Did}, &FailedError{Why: l.Why, Trace: serviceTrace}
+			return Reply{Did: l.Did}, l.failure(serviceTrace)
 		case ended != nil && l.Tool != nameCharge && t.router.awaits(t.name): // the turn is going to fail
 		default:
 			t.answer(ctx, l.Line)
@@ -147,7 +148,7 @@ func (t *serviceTurn) receive(line []byte) {
 		return
 	}
 	if t.received.Add(int64(len(line))) > maxReceived {
-		t.broke(ProtocolError{What: fmt.Sprintf("it sent more than %d MiB in one turn", maxReceived>>20)})
+		t.broke(ProtocolError{What: turnTooLong})
 		return
 	}
 

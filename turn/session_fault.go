@@ -73,5 +73,7 @@ func (u *agentUsage) failedIdle(err error) bool {
 	own := errors.As(err, new(*FailedError)) || errors.As(err, new(*ExitError)) || errors.Is(err, errNotLoadedInTime)
 	busy := u.worked || u.acted || u.called.Load()
 	limited := u.limited || u.unpaid || u.stopped() != nil
-	return own && !busy && !limited && !errors.Is(err, child.ErrAlive)
+	hopeless := errors.Is(err, child.ErrAlive) || errors.Is(err, errTooLong)
+
+	return own && !busy && !limited && !hopeless
 }

@@ -135,7 +135,7 @@ func (a *attempt) result(cause error) result {
 	return result{
 		Obsolete: errors.Is(a.err, ErrJobEnded), Replied: a.final != nil, Suspended: a.suspended, Resumed: a.due != nil,
 		Stopped: errors.Is(a.err, ErrStoppedByPerson), Panicked: panics, Unsafe: acted && !a.agent.Again,
-		Declined: a.declined(), Reached: a.reached || len(a.turn.Before) > 0,
+		Declined: a.declined(), TooLong: a.tooLong(), Reached: a.reached || len(a.turn.Before) > 0,
 		Preempted: errors.Is(cause, errMadeWay), Fenced: errors.Is(a.err, ErrFenced) || cause != nil,
 		Continues: a.continues(), Moved: a.moved && cause == nil,
 		Waits: a.wait != nil, Exhausted: a.wait != nil && a.wait.Limit > 0 && a.cuts+1 >= a.wait.Limit,

@@ -36,6 +36,9 @@ const (
 // ErrRefused is why a connection has ended that the service closed with statusUnauthorized.
 var ErrRefused = errors.New("it refused the token; check the role's headers and secrets")
 
+// ErrTooLong is why a connection has ended on which the service sent more than MaxMessage at once.
+var ErrTooLong = fmt.Errorf("it sent a line of more than %d bytes", MaxMessage-1)
+
 var (
 	errClosed  = errors.New("the node closed the connection")
 	errUnasked = errors.New("it sent a message without a turn")
@@ -105,7 +108,7 @@ func (c *Conn) describe(err error) error {
 	closed, isClose := errors.AsType[websocket.CloseError](err)
 	switch {
 	case errors.Is(err, websocket.ErrMessageTooBig):
-		return fmt.Errorf("it sent a line of more than %d bytes", MaxMessage-1)
+		return ErrTooLong
 	case !isClose:
 		return fmt.Errorf("the connection broke: %w", err)
 	case closed.Code == statusUnauthorized && time.Since(c.opened) < refusalWindow:

@@ -3,7 +3,7 @@
 import { inspect } from "node:util";
 import type { JsonObject } from "./data.js";
 import { withFiles } from "./files.js";
-import { type Agent, CallError, encode, type Link, type PreviewLine, type ResultLine, Turn } from "./turn.js";
+import { type Agent, CallError, encode, isTooLong, type Link, type PreviewLine, type ResultLine, Turn } from "./turn.js";
 
 const maxWhy = 4096; // characters; the node keeps no more
 
@@ -166,12 +166,13 @@ class Run implements Link {
     if (this.signal.aborted) return this.#send({ type: "failed", why: "cancelled" });
 
     let why = "the agent threw something that cannot be printed";
+    const failed = { type: "failed", too_long: isTooLong(error) || undefined };
     try {
       console.error(error);
       why = (error instanceof Error ? String(error) : inspect(error)).slice(0, maxWhy);
-      this.#send({ type: "failed", why, did: this.#turn?.did });
+      this.#send({ ...failed, why, did: this.#turn?.did });
     } catch { // the error or did is at fault
-      this.#send({ type: "failed", why });
+      this.#send({ ...failed, why });
     }
   }
 }

@@ -53,6 +53,7 @@ export interface ResultLine {
   error?: string;
   suspended?: boolean;
   on_record?: boolean;
+  too_long?: boolean;
 }
 
 export type PreviewLine = { type: "text"; text: string; about?: About } | { type: "reset" };
@@ -66,11 +67,19 @@ export interface Link {
   request(tool: string, args: unknown): Promise<ResultLine>;
 }
 
+/** A line is over maxLine. If that fails the turn, the node does not retry it. */
+class TooLong extends RangeError {}
+
+/** Returns whether the error is a TooLong, or the CallError of one. */
+export function isTooLong(error: unknown): boolean {
+  return error instanceof TooLong || (error instanceof Error && error.cause instanceof TooLong);
+}
+
 /** Returns a line without its newline, or throws if the node could not read it. */
 export function encode(line: JsonObject): string {
   const text = JSON.stringify(line);
   const size = Buffer.byteLength(text);
-  if (size > maxLine) throw new RangeError(`the ${String(line.type)} line has ${size} bytes, and the limit is ${maxLine}`);
+  if (size > maxLine) throw new TooLong(`the ${String(line.type)} line has ${size} bytes, and the limit is ${maxLine}`);
   return text;
 }
 
@@ -192,6 +201,7 @@ export class Turn {
 
     const error = new (this.suspended ? Suspended : this.overBudget ? OverBudget : CallError)(result.error);
     error.onRecord = result.on_record === true;
+    if (result.too_long) error.cause = new TooLong(result.error);
     throw error;
   }
 

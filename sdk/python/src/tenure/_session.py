@@ -7,7 +7,7 @@ from typing import Any, Protocol
 
 from ._data import Json
 from ._files import fetched
-from ._turn import Agent, CallError, Turn, encode, finish
+from ._turn import Agent, CallError, Turn, encode, finish, is_too_long
 
 MAX_WHY = 4096  # characters; the node keeps no more
 
@@ -147,7 +147,9 @@ class _Run:
         except (Exception, asyncio.CancelledError) as error:
             if not cancelled:
                 traceback.print_exception(error)
-                failed = {"type": "failed", "why": f"{type(error).__name__}: {error}"[:MAX_WHY]}
+                failed: Json = {"type": "failed", "why": f"{type(error).__name__}: {error}"[:MAX_WHY]}
+                if is_too_long(error):
+                    failed["too_long"] = True
                 try:
                     return self.send(failed | did)
                 except (TypeError, ValueError):  # did is at fault

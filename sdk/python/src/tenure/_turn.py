@@ -35,12 +35,21 @@ class OverBudget(CallError):
     """A call was refused because a budget is used up. Let it pass: the mail waits, and keeps its attempt."""
 
 
+class TooLong(ValueError):
+    """A line is over MAX_LINE. If that fails the turn, the node does not retry it."""
+
+
+def is_too_long(error: BaseException) -> bool:
+    """Return whether the error is a TooLong, or the CallError of one."""
+    return isinstance(error, TooLong) or isinstance(error.__cause__, TooLong)
+
+
 def encode(line: Json) -> bytes:
     """Return a line without its newline, or raise if the node could not read it."""
     # backslashreplace writes half a surrogate pair as JSON does.
     data = _dumps(line).encode(errors="backslashreplace")
     if len(data) > MAX_LINE:
-        raise ValueError(f"the {line['type']} line has {len(data)} bytes, and the limit is {MAX_LINE}")
+        raise TooLong(f"the {line['type']} line has {len(data)} bytes, and the limit is {MAX_LINE}")
     return data
 
 
@@ -130,6 +139,8 @@ class Turn:
         kind = Suspended if self.suspended else OverBudget if self.over_budget else CallError
         error = kind(result["error"])
         error.on_record = result.get("on_record", False)
+        if result.get("too_long"):
+            raise error from TooLong(result["error"])
         raise error
 
     async def charge(

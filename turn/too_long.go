@@ -1,0 +1,43 @@
+package turn
+
+import (
+	"bytes"
+	"errors"
+
+	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/service"
+)
+
+// errTooLong is in the error of each run that failed because something was over a limit of size.
+var errTooLong = errors.New("it wrote a message that is too long to be read")
+
+// Is makes it an errTooLong if the agent said so, or its answer could not be read.
+func (e *FailedError) Is(target error) bool { return e.tooLong && target == errTooLong }
+
+// Is makes it an errTooLong if the fault is one of size.
+func (e *ProtocolError) Is(target error) bool {
+	return target == errTooLong && (e.What == lineTooLong || e.What == turnTooLong)
+}
+
+// tooLong reports whether the attempt fails its mail for good, as one does whose reply is too large to be kept. Another
+// attempt would cost as much, and most likely write the same. A reflection is retried, because it then has fewer turns.
+func (a *attempt) tooLong() bool {
+	over := errors.Is(a.err, errTooLong) || errors.Is(a.err, service.ErrTooLong)
+	return over && a.todo[0].mail.Type != events.ReflectionDue
+}
+
+// answerTooLong is the error of an agent whose answer was skipped.
+func answerTooLong(t Trace) error {
+	return &FailedError{Why: "its answer is a line that is too long to be read; have it call the tool submit", tooLong: true, Trace: t}
+}
+
+// edgesOf returns the beginning and the end of a line that was too long, or false for any other line.
+func edgesOf(line []byte) (edges string, cut bool) {
+	rest, cut := bytes.CutPrefix(line, []byte(child.Cut))
+	if !cut {
+		return "", false
+	}
+
+	return string(rest), true
+}
