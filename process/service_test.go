@@ -38,13 +38,16 @@ func TestAFaultyServiceFailsOnlyItsTurn(t *testing.T) {
 		"of the current turn":              sends(`{"type":"done","run":"another"}`),
 		`failed: its token is \W+\w+\W; t`: sends(`{"type":"failed","why":"its token is ` + serviceToken + `"}`),
 		"over 1024 calls":                  floods(refundCall),
-		"code 4401": func(t *servicetest.Turn) {
+		"code 4401 when it was 3s old": func(t *servicetest.Turn) {
 			retry.Sleep(t.Context, 3*time.Second)
 			t.Socket.Close(servicetest.Unauthorized, "")
 		},
-		"binary message":                   func(t *servicetest.Turn) { t.Socket.Write(t.Context, websocket.MessageBinary, []byte("{}")) },
-		"the connection broke":             func(t *servicetest.Turn) { t.Socket.CloseNow() },
-		"code 1012 and the reason .*later": func(t *servicetest.Turn) { t.Socket.Close(websocket.StatusServiceRestart, "later") },
+		"binary message": func(t *servicetest.Turn) { t.Socket.Write(t.Context, websocket.MessageBinary, []byte("{}")) },
+		"the connection broke when it was 30s old": func(t *servicetest.Turn) {
+			retry.Sleep(t.Context, 30*time.Second)
+			t.Socket.CloseNow()
+		},
+		"code 1012 and the reason .*later.* when it was 0s old": func(t *servicetest.Turn) { t.Socket.Close(websocket.StatusServiceRestart, "later") },
 	}
 	for want, fault := range faults {
 		agent := func(t *servicetest.Turn) {

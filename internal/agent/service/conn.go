@@ -110,14 +110,19 @@ func (c *Conn) describe(err error) error {
 	case errors.Is(err, websocket.ErrMessageTooBig):
 		return ErrTooLong
 	case !isClose:
-		return fmt.Errorf("the connection broke: %w", err)
+		return fmt.Errorf("the connection broke %s: %w", c.age(), err)
 	case closed.Code == statusUnauthorized && time.Since(c.opened) < refusalWindow:
 		return ErrRefused
 	case closed.Reason == "":
-		return fmt.Errorf("it closed the connection with code %d", closed.Code)
+		return fmt.Errorf("it closed the connection with code %d %s", closed.Code, c.age())
 	}
 
-	return fmt.Errorf("it closed the connection with code %d and the reason %q", closed.Code, c.endpoint.Hide(closed.Reason))
+	return fmt.Errorf("it closed the connection with code %d and the reason %q %s", closed.Code, c.endpoint.Hide(closed.Reason), c.age())
+}
+
+// age says how old the connection is. The same age in each error points to a limit of the balancer.
+func (c *Conn) age() string {
+	return fmt.Sprintf("when it was %v old", time.Since(c.opened).Round(100*time.Millisecond))
 }
 
 // Receive has each further line passed to f, without the secrets of the headers. f must not block.
