@@ -241,6 +241,37 @@ func TestMailWaitsOutAnOutage(t *testing.T) {
 	}
 }
 
+func TestTheLastErrorFollowsTheCauseOfAnOutage(t *testing.T) {
+	for _, lanes := range []string{"concurrency: 1", "concurrency: 20"} {
+		t.Run(lanes, func(t *testing.T) {
+			atServiceDesk(t, echoes, func(t *testing.T, d *serviceDesk) {
+				mail := []string{"a", "b", "c"}
+				d.service.Status.Store(http.StatusBadGateway)
+				for _, id := range mail {
+					d.write(id)
+				}
+
+				for _, status := range []int64{http.StatusBadGateway, http.StatusForbidden, http.StatusServiceUnavailable} {
+					d.service.Status.Store(status)
+					d.Advance(10 * time.Second)
+					d.graphql(`{seat(handle: "support") {lastError {state attempt why}}}`, fmt.Sprint(`"WAITING","attempt":1,.*handshake with `, status))
+				}
+
+				written := len(d.History(events.StreamCursor))
+				d.Advance(time.Minute)
+				if more := len(d.History(events.StreamCursor)) - written; more > 3 {
+					t.Errorf("%d events were written while the cause stayed the same", more)
+				}
+
+				d.service.Status.Store(0)
+				for _, id := range mail {
+					d.expectEcho(id, 1)
+				}
+			}, "concurrency: 20", lanes)
+		})
+	}
+}
+
 func TestConnectionsAreReusedForABoundedTime(t *testing.T) {
 	atServiceDesk(t, echoes, func(t *testing.T, d *serviceDesk) {
 		d.say("a", "b")

@@ -44,7 +44,9 @@ func (w *Worker) perform(ctx context.Context, a *attempt, o outcome, s step) dis
 	case stepInterrupt:
 		a.interrupt()
 		e := commands.Settlement{Nak: seqs, Free: true, Interrupted: true, Cut: a.wait.Limit > 0}
-		if !e.Cut || slices.Contains(o.Steps, stepAbandon) { // waiting at a cap is no failure
+		_, failing := aggregates.Failure(a.box.cursor(), 0)
+		// Being cut short does not make a seat a failing one, but one that is must not go on showing an earlier cause.
+		if !e.Cut || failing || slices.Contains(o.Steps, stepAbandon) {
 			e.Why = a.wait.Why
 		}
 		return w.record(ctx, m, e, held)

@@ -45,6 +45,28 @@ func TestTurnOutlastsAnOutageAfterItsCall(t *testing.T) {
 	}
 }
 
+func TestAWaitForAProviderReplacesAnEarlierCause(t *testing.T) {
+	failsFirst := func() responder {
+		later := awayAfterACall(time.Hour, false)()
+		mended := time.Now().Add(10 * time.Second)
+
+		return func(ctx context.Context, request string) *http.Response {
+			if time.Now().Before(mended) {
+				return response(http.StatusUnauthorized, "")
+			}
+			return later(ctx, request)
+		}
+	}
+
+	atBothWidths(t, failsFirst, func(h *helpdesk) {
+		h.write("kim.1", "an order")
+		h.expect(2*time.Minute, "", "kim.1")
+		if why := cursor(h.t, h.f).Failed.Why; !strings.Contains(why, "503") {
+			h.t.Errorf("the last error is %q", why)
+		}
+	})
+}
+
 func TestWaitForAProviderIsBounded(t *testing.T) {
 	atBothWidths(t, awayAfterACall(24*time.Hour, false), func(h *helpdesk) {
 		h.write("kim.1", "an order")

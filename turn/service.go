@@ -8,6 +8,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates"
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/service"
 	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/internal/support/tracing"
@@ -26,6 +29,9 @@ type Service struct {
 
 // outageRecheck is how often a seat asks whether the outage of its service is over.
 const outageRecheck = 250 * time.Millisecond
+
+// maxOutageWhy keeps the cause of an outage so short that a cursor stores it whole, in bytes.
+const maxOutageWhy = 800
 
 // Longest is how long Run may take: it is bounded, unless a call is not.
 func (s Service) Longest() time.Duration { return s.Timeout + abandonFor }
@@ -67,7 +73,7 @@ func notReached(ctx context.Context, err error) error {
 }
 
 func outageWait(err error) *WaitError {
-	why := "the service cannot be reached, and mail waits for it: " + err.Error()
+	why := "the service cannot be reached, and mail waits for it: " + events.Shorten(err.Error(), maxOutageWhy)
 	return &WaitError{Until: time.Now().Add(outageRecheck), Why: why, Harmless: true}
 }
 
@@ -81,4 +87,19 @@ func (w *Worker) serviceWait(handle string) *WaitError {
 	}
 
 	return nil
+}
+
+// awaitService holds an attempt's mail during an outage. No turn runs that would record a new cause, such as a refused token
+// once the service is up again, so the mail that has met the outage gets that as its last error here.
+func (w *Worker) awaitService(ctx context.Context, a *attempt, wait WaitError) disposition {
+	a.box.gate.waitFor(wait)
+
+	cursor := a.box.cursor()
+	mail, _ := aggregates.OpenMail(cursor.Open, a.todo[0].seq)
+	last, _ := aggregates.Failure(cursor, 0)
+	if !mail.Interrupted || mail.Running || last.Why == wait.Why {
+		return held
+	}
+
+	return w.record(ctx, a.box.m, commands.Settlement{Nak: []uint64{mail.Seq}, Free: true, Undelivered: true, Why: wait.Why}, held)
 }

@@ -263,8 +263,7 @@ func (w *Worker) start(ctx context.Context, a *attempt) disposition {
 	}
 
 	if wait := w.serviceWait(a.box.seat()); wait != nil {
-		a.box.gate.waitFor(*wait)
-		return held
+		return w.awaitService(ctx, a, *wait)
 	}
 
 	if v := w.admit(ctx, a.box); v != proceed {
