@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
 // finish performs the steps of an outcome. It stops at a step that leaves the mail to another try or another node.
@@ -102,10 +103,15 @@ func (a *attempt) completion(o outcome) events.TurnCompleted {
 }
 
 func (a *attempt) logEnding(o outcome) {
+	var why string
+	if a.err != nil {
+		why = shorten.WithoutFrames(a.err.Error()) // runner_stderr has had them, one to a line
+	}
+
 	switch o.Ending {
 	case EndCompleted:
 	case EndStopped:
-		a.log.Warn(logTurnStopped, keyErr, a.err)
+		a.log.Warn(logTurnStopped, keyErr, why)
 	case EndPanicked:
 		p, _ := errors.AsType[*panicked](a.err)
 		if a.due != nil {
@@ -116,23 +122,23 @@ func (a *attempt) logEnding(o outcome) {
 		if a.ran { // in addition, because alerts match the other names
 			a.log.Error(logPhasePanicked, "panic", p.value, "stack", string(p.stack))
 		}
-		a.log.Error(logGuardBreach, "kind", "unhandled_exception", keyErr, a.err)
+		a.log.Error(logGuardBreach, "kind", "unhandled_exception", keyErr, why)
 	case EndBroke:
-		a.log.Error(logTurnBroke, keyErr, a.err)
+		a.log.Error(logTurnBroke, keyErr, why)
 	case EndMadeWay:
 		a.log.Info(logMadeWay)
 	case EndFenced:
-		a.log.Warn(logTurnFenced, keyErr, a.err)
+		a.log.Warn(logTurnFenced, keyErr, why)
 	case EndWaiting:
-		a.log.Warn(logTurnWaits, keyErr, a.err, "until", a.wait.Until)
+		a.log.Warn(logTurnWaits, keyErr, why, "until", a.wait.Until)
 	case EndFailed:
 		switch {
 		case a.tooLong():
-			a.log.Warn(logReplyDropped, keyErr, a.err)
+			a.log.Warn(logReplyDropped, keyErr, why)
 		case o.Recorded != "":
-			a.log.Warn(logTurnDeclined, keyErr, a.err)
+			a.log.Warn(logTurnDeclined, keyErr, why)
 		default:
-			a.log.Warn(logTurnFailed, keyErr, a.err, "again_in", aggregates.Backoff(a.turn.Attempt))
+			a.log.Warn(logTurnFailed, keyErr, why, "again_in", aggregates.Backoff(a.turn.Attempt))
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -44,13 +45,20 @@ func errorRows(e client.LastError, paused bool, now time.Time) [][]string {
 	default:
 		next = "when the seat can start a turn"
 	}
-	return [][]string{
-		{"last error", failedAt(e, now) + ", " + failedAttempt(e) + ": " + plain.Line(whyOf(e))},
-		{"next attempt", strings.TrimPrefix(next, "again ")},
+
+	cause, trace := shorten.SplitTrace(wholeWhyOf(e))
+	rows := [][]string{{"last error", failedAt(e, now) + ", " + failedAttempt(e) + ": " + plain.Line(cause)}}
+	for _, line := range trace {
+		rows = append(rows, []string{"", plain.Text(strings.ReplaceAll(line, "\t", "    "))})
 	}
+
+	return append(rows, []string{"next attempt", strings.TrimPrefix(next, "again ")})
 }
 
-func whyOf(e client.LastError) string {
+// whyOf returns the reason of an error for a place that has only one line.
+func whyOf(e client.LastError) string { return shorten.WithoutFrames(wholeWhyOf(e)) }
+
+func wholeWhyOf(e client.LastError) string {
 	if e.Why == nil {
 		return "it gave no reason"
 	}

@@ -74,6 +74,14 @@ class Session:
             await asyncio.wait([run.task for run in self.runs.values()])
 
 
+def _print_traceback(error: BaseException) -> None:
+    """Print it from the agent's first frame on: the SDK's frames before that are always the same."""
+    frames = error.__traceback__
+    while frames and frames.tb_frame.f_globals.get("__package__") == __package__:
+        frames = frames.tb_next
+    traceback.print_exception(type(error), error, frames or error.__traceback__)
+
+
 class _Run:
     """One turn's task, and its Link."""
 
@@ -146,7 +154,7 @@ class _Run:
                 return self.send({"type": "done", "reply": reply, **did})
         except (Exception, asyncio.CancelledError) as error:
             if not cancelled:
-                traceback.print_exception(error)
+                _print_traceback(error)
                 failed: Json = {"type": "failed", "why": f"{type(error).__name__}: {error}"[:MAX_WHY]}
                 if is_too_long(error):
                     failed["too_long"] = True
