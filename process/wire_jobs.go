@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/lost"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/operate"
@@ -28,7 +29,7 @@ func (n *Node) wireJobs(
 	repositories jobhost.Repositories,
 ) (*jobhost.Host, module) {
 	launch := func(j job.Record) string { return launchName(jobhost.Ref(j, j.Sandbox)) }
-	key := &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: n.Store, Name: "attestation-key", Gate: n.gate.Pass}}
+	key := &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: n.Store, Name: lost.KeyName, Gate: n.gate.Pass}}
 	jobs := jobhost.New(jobhost.Deps{
 		Store: n.Store, Shell: n.shell, Records: memories, Sandboxes: sandboxes, CanRun: n.canRunSandbox, Log: n.Log, Repositories: repositories,
 		Company:     n.company,

@@ -35,6 +35,9 @@ type Past struct {
 	Mail []string `json:"-"`
 	// Approved: the node made the call for a person, not the agent.
 	Approved bool `json:"-"`
+	// Resembles is set if only the archive knows of the call, after a restore. The record then lacks Args, Value and Same, and
+	// this reports whether the call may have had these arguments. See Earlier.Recognize.
+	Resembles func(args json.RawMessage) bool `json:"-"`
 }
 
 // SameCall returns a text that is the same for calls of one tool with the same arguments.
@@ -50,6 +53,8 @@ type Earlier struct {
 	mu   sync.Mutex // guards what follows
 	left []Past
 	told []string // tools whose earlier calls the agent has been told of
+	// recognized has the calls, by SameCall, for which Recognize has copied records.
+	recognized []string
 	// rewords: the agent words things differently each time, as language models do. So it is told of an
 	// earlier call of the same tool even if that had other arguments.
 	rewords   bool
@@ -103,6 +108,9 @@ func (p Past) hasResult() bool { return p.Outcome == events.CallMade && len(p.Va
 
 // withoutResult refuses the repeat of a call whose result is not known. proceed says how the agent can make it anyway.
 func withoutResult(p Past, proceed string) error {
+	if p.Outcome == events.CallMade && p.Resembles != nil {
+		return lostCall(p, proceed)
+	}
 	if p.Outcome == events.CallMade { // an agent that wants the result must not read this as advice to call again
 		return refusal.New(refusal.OnRecord, "an earlier attempt at this work made this call at %s, and its result was erased, or too long to be kept; "+
 			"treat it as done, and do not repeat a call that changes anything, because that would happen twice", when(p))
@@ -168,7 +176,9 @@ func when(p Past) string { return p.At.UTC().Format(time.RFC3339) }
 
 // tell reports whether the agent is to hear of earlier calls of the tool now. The caller holds mu.
 func (e *Earlier) tell(t Tool) bool {
-	if slices.Contains(e.told, t.Name) || !e.unanswered(t) {
+	// Recognize tells it of the calls that a restore has lost.
+	listed := func(p Past) bool { return p.Tool == t.Name && p.Outcome != events.CallFailed && p.Resembles == nil }
+	if slices.Contains(e.told, t.Name) || !slices.ContainsFunc(e.left, listed) {
 		return false
 	}
 

@@ -75,6 +75,8 @@ func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMes
 	t, found := c.tools.Find(name)
 	ctx, suspends := t.Decide(ctx, args)
 	verdict := rules.From(ctx)
+	c.earlier.Recognize(t, args)
+
 	if suspends || verdict.Then != "" {
 		if value, made := c.earlier.Made(t, tool.SameCall(name, args)); made {
 			return value, nil

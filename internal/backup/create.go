@@ -67,7 +67,7 @@ func (src Source) Deliver(ctx context.Context, w io.Writer, actor string, commit
 			return err
 		}
 	}
-	for _, step := range []func(context.Context) error{s.ensureErasureKey, s.noteStart, s.capture, s.findRenewals, s.index, s.copyFiles} {
+	for _, step := range []func(context.Context) error{s.ensureKeys, s.noteStart, s.capture, s.findRenewals, s.index, s.copyFiles} {
 		if err := step(ctx); errors.Is(err, spool.ErrFull) {
 			return refusal.New(refusal.TooLarge, "the backup needs more than the %d MiB that it may use on the disk of %s: a quarter of the free space, 8 GiB at most; free space there, or set the node's TMPDIR",
 				s.limit.Bytes>>20, cmp.Or(src.Dir, os.TempDir()))

@@ -11,21 +11,29 @@ import (
 	"github.com/seat-tenure/tenure/internal/erasure/finder"
 	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/job/lost"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
-// ensureErasureKey creates the key of erasures, unless the fleet has one. Otherwise a later erasure would name its customer
-// under a key that the backup lacks, and match nobody after a restore. The write needs no gate, since it happens once.
-func (s *snapshot) ensureErasureKey(ctx context.Context) error {
-	key := fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: s.Store, Name: finder.KeyName}}
-	_, err := patiently(ctx, func() ([]byte, error) {
-		fleet, err := broker.FleetLevel(ctx, s.Store)
-		if err != nil || fleet < level.Three || fleet > level.Max {
-			return nil, err
+// ensureKeys creates the keys of erasures and of attestations, unless the fleet has them. Otherwise a later erasure or call would
+// name its customer or its work under a key that the backup lacks, and match nothing after a restore. The writes need no gate,
+// since they happen once.
+func (s *snapshot) ensureKeys(ctx context.Context) error {
+	for _, name := range []string{finder.KeyName, lost.KeyName} {
+		key := fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: s.Store, Name: name}}
+		_, err := patiently(ctx, func() ([]byte, error) {
+			fleet, err := broker.FleetLevel(ctx, s.Store)
+			if err != nil || fleet < level.Three || fleet > level.Max {
+				return nil, err
+			}
+			return key.Get(ctx)
+		})
+		if err != nil {
+			return err
 		}
-		return key.Get(ctx)
-	})
-	return err
+	}
+
+	return nil
 }
 
 // noteStart notes how far FLEET had got before anything was copied.

@@ -70,6 +70,9 @@ func (p *Plan) FloorFromFile() bool { return p.EpochFloor == p.file.highest+1 }
 // Sequel returns what the archive has shown, or nil if none was read.
 func (p *Plan) Sequel() *Sequel { return p.file.Sequel }
 
+// Open returns the work that goes on after the restore.
+func (p *Plan) Open() []*OpenWork { return p.file.Open }
+
 // LeaseTTL returns the lease TTL of the fleet that was backed up.
 func (p *Plan) LeaseTTL() time.Duration { return p.file.Header.Backup.LeaseTTL.Duration() }
 
@@ -124,7 +127,12 @@ func (p *Plan) fill(in *reader, s audit.StreamHeader, dir string, add func(event
 		return in.section(s, func(m events.Message) error {
 			return p.file.erased.filter(m, func(m events.Message) error { return p.disarm(m, add) })
 		})
-	case events.StreamBlobs, events.StreamTurns:
+	case events.StreamBlobs:
+		if err := in.section(s, func(m events.Message) error { return p.file.erased.filter(m, add) }); err != nil {
+			return err
+		}
+		return p.addLostCalls(appendNew)
+	case events.StreamTurns:
 		return in.section(s, func(m events.Message) error { return p.file.erased.filter(m, add) })
 	case streams.Chats:
 		return in.section(s, func(m events.Message) error { return p.file.Sequel.filterChats(m, add) })

@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/archive"
 	"github.com/seat-tenure/tenure/internal/erasure"
 	"github.com/seat-tenure/tenure/internal/erasure/finder"
+	"github.com/seat-tenure/tenure/internal/job/lost"
 )
 
 // longestCall is how long before a backup a call may have begun to count as under way at it.
@@ -26,6 +27,8 @@ type Sequel struct {
 	Calls []*Call
 	// Used are the calls whose approval still waits in the backup.
 	Used []*Call
+	// Untied counts the calls whose work is not known. Each counts for all the open work of its seat.
+	Untied int
 	// Repeated are the erasures that the restore requests again.
 	Repeated []erasure.State
 	// Unrepeated are the other erasures that the backup lacks. Either it also lacks the key under which they name
@@ -36,7 +39,8 @@ type Sequel struct {
 	// Damages are what is wrong with the archive. The other fields come from the segments that verify.
 	Damages []*archive.Damage
 
-	erased finder.Set // what Repeated had found
+	erased finder.Set             // what Repeated had found
+	lost   map[string][]lost.Call // Calls, by seat
 }
 
 // Call is an outside call that the archive attests.
@@ -51,8 +55,8 @@ type jobRef struct{ seat, id string }
 
 func (c *Call) job() jobRef { return jobRef{c.Handle, c.Approval.Job} }
 
-// ReadArchive verifies an archive and sets f.Sequel, so that a restore repeats the later erasures and warns on the
-// approvals that were used. The caller decides whether Sequel.Damages stop the restore.
+// ReadArchive verifies an archive and sets f.Sequel, so that a restore repeats the later erasures and tells the
+// seats of the later calls. The caller decides whether Sequel.Damages stop the restore.
 //
 // Every chapter of the backup's fleet counts, also those of its restores: none of them can be told to be the real one.
 func (f *File) ReadArchive(ctx context.Context, from *archive.Reader) error {
@@ -71,6 +75,7 @@ func (f *File) ReadArchive(ctx context.Context, from *archive.Reader) error {
 	}
 	fold.Damages = damages
 	f.Sequel = fold.finish()
+	f.tieCalls(f.Sequel)
 
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates"
@@ -28,6 +29,8 @@ type File struct {
 	ReadsEmail bool
 	// Sequel is nil until ReadArchive has succeeded.
 	Sequel *Sequel
+	// Open is the work that goes on after a restore.
+	Open []*OpenWork
 
 	keys      Identities
 	subjects  events.Subjects
@@ -41,6 +44,10 @@ type File struct {
 	waiting    map[jobRef]bool // whether each approval waits
 	fleetEnd   time.Time       // of the last message of FLEET
 	erasureKey finder.Key      // nil if the backup has none
+
+	unfinished     unfinished
+	states         map[string]bool // the names of the values of package fleetstate
+	attestationKey []byte          // nil if the backup has none
 }
 
 // Verify reads and audits a backup. It refuses one that is damaged or too new with BAD_BACKUP.
@@ -59,7 +66,7 @@ func (ids Identities) Verify(r io.Reader) (*File, error) {
 	f := &File{
 		Header: in.Header(), keys: ids, subjects: subjects, highest: in.Header().Backup.Floor, erased: newErasures(subjects),
 		leases: map[events.Lease]aggregates.Lease{}, approvals: map[string]uint64{}, waiting: map[jobRef]bool{},
-		mail: newMailFilter(streamOf(in.Header(), events.StreamMail).Count),
+		mail: newMailFilter(streamOf(in.Header(), events.StreamMail).Count), unfinished: newUnfinished(), states: map[string]bool{},
 	}
 	auditor := audit.New(subjects)
 	if err := in.all(func(m events.Message) error {
@@ -70,6 +77,8 @@ func (ids Identities) Verify(r io.Reader) (*File, error) {
 	}
 	f.Audit = auditor.Finish()
 	f.Audit.Chain = in.Chain()
+	f.Open = f.unfinished.list()
+
 	return f, nil
 }
 
@@ -110,6 +119,7 @@ func (f *File) note(m events.Message) error {
 	if m.Stream == events.StreamMail {
 		mail, _ := events.DecodeMail(f.subjects, m) // unreadable mail never runs
 		f.mail.add(mail.Handle, mail.ID)
+		f.unfinished.noteMail(m.Seq, mail)
 		return nil
 	}
 	if m.Stream == events.StreamFleet {
@@ -118,11 +128,16 @@ func (f *File) note(m events.Message) error {
 	if m.Stream == events.StreamBlobs && m.Subject == fleetstate.Subject(f.subjects, finder.KeyName) {
 		_ = json.Unmarshal(m.Data, &f.erasureKey) // a key that cannot be read is none
 	}
+	if name, is := strings.CutPrefix(m.Subject, fleetstate.Subject(f.subjects, "")); is {
+		f.noteState(name, m.Data)
+	}
 
 	r, err := events.Decode(f.subjects, m)
 	if errors.As(err, new(*events.UnknownError)) && streams.Of(m.Stream).Projected {
 		return bad("the backup comes from a newer build: %v", err)
 	}
+
+	f.unfinished.noteEvent(r, f.fleetEnd)
 	f.highest = max(f.highest, r.Meta.Epoch)
 	if j, ok := r.Event.(events.JobRecorded); ok && j.Kind == events.JobApproval {
 		f.approvals[m.Subject] = m.Seq

@@ -49,9 +49,11 @@ fleet, so make sure that it no longer runs anywhere.
 E-mail that arrived between the backup and the restore is parked, because the old fleet may
 have answered it. With --stopped-at, what arrived after that time is answered as usual.
 
-With --archive and --key, the command lists the calls since the backup, and warns of waiting
-approvals that those have used. Customers who were erased since are erased again when the
-nodes start. A bucket is reached as s3 in the node file says, or the --s3 flags.`,
+The command lists the mail and the jobs that will run again. With --archive and --key, it also
+lists the calls since the backup. Those count as earlier attempts of their work, so an agent's
+repeat is refused, and whoever is asked to approve one is warned. Customers who were erased
+since are erased again when the nodes start. A bucket is reached as s3 in the node file says,
+or the --s3 flags.`,
 		Example: `  tenure backup restore --config node.yaml --file fleet.backup --reason 'the disks are lost'
   tenure backup restore --file fleet.age --identity backup.key --archive evidence --key keys.pub --reason fire
   tenure backup restore --config node.yaml --join`,
@@ -138,7 +140,7 @@ func (c *cli) restore(cmd *cobra.Command, r *restoreFlags) error {
 	if r.dryRun {
 		fmt.Fprintln(cmd.ErrOrStderr(), "dry run: nothing was restored")
 		noteWait(cmd.ErrOrStderr(), plan, cfg)
-		return c.printRestore(cmd, plan.TakenAt, plan.EpochFloor, reportSequel(plan))
+		return c.printRestore(cmd, plan.TakenAt, plan.EpochFloor, plan)
 	}
 	if err := c.confirmStopped(cmd, r, plan); err != nil {
 		return err
@@ -197,6 +199,8 @@ func (c *cli) planRestore(cmd *cobra.Command, r *restoreFlags, prefix string) (*
 		}
 		warnOfSequel(stderr, f)
 	}
+	warnOfRepeats(stderr, f)
+
 	if err := c.forgetFrom(cmd, r, f); err != nil {
 		return nil, err
 	}
@@ -251,7 +255,7 @@ func (c *cli) runRestore(cmd *cobra.Command, cfg config.Config, plan *backup.Pla
 		noteWait(stderr, plan, cfg)
 	}
 
-	return c.printRestore(cmd, done.TakenAt, done.EpochFloor, reportSequel(plan))
+	return c.printRestore(cmd, done.TakenAt, done.EpochFloor, plan)
 }
 
 func noteWait(w io.Writer, plan *backup.Plan, cfg config.Config) {
@@ -261,19 +265,27 @@ func noteWait(w io.Writer, plan *backup.Plan, cfg config.Config) {
 	}
 }
 
-func (c *cli) printRestore(cmd *cobra.Command, takenAt time.Time, floor uint64, sequel *sequelReport) error {
+// printRestore writes the result of a restore. plan is nil on a server that has joined.
+func (c *cli) printRestore(cmd *cobra.Command, takenAt time.Time, floor uint64, plan *backup.Plan) error {
+	sequel := reportSequel(plan)
+	open := reportOpen(plan)
+
 	out := c.output(cmd)
 	if out.format != formatText {
 		return out.json(struct {
 			EpochFloor uint64        `json:"epochFloor"`
 			TakenAt    time.Time     `json:"takenAt"`
 			Archive    *sequelReport `json:"archive,omitempty"`
-		}{floor, takenAt, sequel})
+			Open       []openWork    `json:"open,omitzero"`
+		}{floor, takenAt, sequel, open})
 	}
 	rows := [][]string{{"taken at", takenAt.Format(time.RFC3339)}, {"epoch floor", strconv.FormatUint(floor, 10)}}
 	if err := out.table(nil, rows); err != nil {
 		return err
 	}
+	if err := sequel.printCalls(out); err != nil {
+		return err
+	}
 
-	return sequel.printCalls(out)
+	return printOpen(out, open)
 }

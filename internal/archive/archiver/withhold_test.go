@@ -19,7 +19,7 @@ import (
 // have the fleet's own ids, keyed digests, the company file, programs' versions and the arguments that archive.keep asks for.
 var harmless = strings.Fields(`
 	Approval.Access Approval.By Approval.Job ArchiveSealed.Chapter ArchiveSealed.Head BackupTaken.Chain CallAttested.Arguments
-	CallAttested.Tool CallAttested.Version CallAttested.WorkKey CallRef.Handle CallRef.Run CompanyApplied.Digest CompanyApplied.Document
+	CallAttested.Origins CallAttested.Tool CallAttested.Version CallAttested.WorkKey CallRef.Handle CallRef.Run CompanyApplied.Digest CompanyApplied.Document
 	CompanyApplied.Name CompanyApplied.Roster CompanyApplied.Seats ErasureCompleted.ID ErasureFound.Counts ErasureFound.ID
 	ErasureFound.Seats ErasureFound.Work ErasureRequested.By ErasureRequested.ID ErasureRequested.Subject EstateAnchored.CreatedAt
 	EstateAnchored.From EstateAnchored.HeldBy EstateAnchored.MarkerID EstateAnchored.Node HandoffAbandoned.Ender HandoffBody.By

@@ -2,9 +2,6 @@ package jobhost
 
 import (
 	"context"
-	"crypto/hmac"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"time"
@@ -13,6 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/approval"
+	"github.com/seat-tenure/tenure/internal/job/lost"
 	"github.com/seat-tenure/tenure/internal/job/rules"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -33,12 +31,15 @@ func (a *attempt) Approval() events.Approval {
 
 // Attest stores the attestation of a call that v lets pass. Package turn asks before the call, if v has an archive.
 func (a *attempt) Attest(ctx context.Context, run string, number int, name string, v rules.Verdict) error {
-	workKey, err := a.attestedWork(ctx)
+	key, err := a.DigestKey(ctx)
 	if err != nil {
-		return err
+		return fmt.Errorf("%w: read the key of attestations: %w", events.ErrUnavailable, err)
 	}
 
-	e := events.CallAttested{CallRef: a.callRef(run, number), WorkKey: workKey, Tool: name, Revision: v.Revision, Version: a.turn.Version()}
+	e := events.CallAttested{
+		CallRef: a.callRef(run, number), WorkKey: a.attestedWork(key), Origins: a.work().Origins(key),
+		Tool: name, Revision: v.Revision, Version: a.turn.Version(),
+	}
 	if v.Approved {
 		e.Approval = a.due.j.Approval()
 		e.Version = a.due.j.Version // the node makes this call before any agent runs
@@ -52,19 +53,11 @@ func (a *attempt) Attest(ctx context.Context, run string, number int, name strin
 
 // attestedWork returns how the archive names the turn's work. A work key is a plain digest of ids that senders choose, so it
 // would confirm a guess such as "welcome-anna@example.org" for ever. Only that of a resume is safe, since a job's id is random.
-func (a *attempt) attestedWork(ctx context.Context) (string, error) {
+func (a *attempt) attestedWork(key []byte) string {
 	if a.due != nil || a.turn.WorkKey == "" {
-		return a.turn.WorkKey, nil
+		return a.turn.WorkKey
 	}
-
-	key, err := a.DigestKey(ctx)
-	if err != nil {
-		return "", fmt.Errorf("%w: read the key of attestations: %w", events.ErrUnavailable, err)
-	}
-	mac := hmac.New(sha256.New, key)
-	mac.Write([]byte(a.turn.WorkKey))
-
-	return hex.EncodeToString(mac.Sum(nil)), nil
+	return lost.Keyed(key, a.turn.WorkKey)
 }
 
 // Conclude stores the outcome of an attested call.

@@ -24,6 +24,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/approval"
+	"github.com/seat-tenure/tenure/internal/job/lost"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/part"
@@ -117,6 +118,7 @@ type seat struct {
 	pushing     *semaphore.Weighted
 
 	demand atomic.Pointer[map[string]bool] // see demandOf
+	lost   atomic.Pointer[lost.Calls]      // nil until readLost has succeeded
 
 	mu      sync.Mutex // guards what follows
 	tracked map[string]*tracked

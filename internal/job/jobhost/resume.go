@@ -70,6 +70,10 @@ func (a *attempt) Open(ctx context.Context, call caller) (err error) {
 		a.Worker.GiveBack(a.handle())
 		return &turn.WaitError{Until: time.Now().Add(maxBackoff), Why: err.Error()}
 	}
+	if err := a.readLost(ctx); err != nil {
+		return err
+	}
+
 	if a.due != nil {
 		err = a.resume(ctx, call)
 	} else {
@@ -83,7 +87,12 @@ func (a *attempt) Open(ctx context.Context, call caller) (err error) {
 	if err != nil {
 		return err
 	}
+
+	if err := a.recallLost(ctx); err != nil {
+		return err
+	}
 	a.brief(ctx, c, role)
+
 	return nil
 }
 

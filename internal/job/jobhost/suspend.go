@@ -82,7 +82,7 @@ func (a *attempt) begin(ctx context.Context, j job.Record, e turn.TurnEnd) (_ jo
 	case kind.Asks:
 		request.MailEnd, err = a.mailEnd(ctx)
 	case kind.Judged:
-		j.Why = a.madeBefore(j.Tool, e)
+		j.Why = cmp.Or(a.madeBefore(j.Tool, e), a.madeBeforeRestore(j.Tool))
 		j.Version = a.turn.Version()
 	}
 
@@ -159,7 +159,9 @@ func (a *attempt) save(e turn.TurnEnd) (s saved) {
 			}
 		}
 	}
-	s.Calls = append([]tool.Past{}, tool.Shown(slices.Concat(s.Calls, t.Before, a.approved, e.Calls))...) // never null
+
+	calls := slices.DeleteFunc(slices.Concat(s.Calls, t.Before, a.approved, e.Calls), isLost) // the resume gets those as Before again
+	s.Calls = append([]tool.Past{}, tool.Shown(calls)...)                                     // never null
 	if state := e.Reply.JSON; len(state) <= job.MaxText && events.ValidData(state) == nil {
 		s.State = state
 	}

@@ -1,0 +1,97 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+
+	"github.com/seat-tenure/tenure/internal/backup"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/plain"
+)
+
+// maxOpenRows is how much open work a restore lists as text.
+const maxOpenRows = 50
+
+// warnOfRepeats says how much work runs again, and what keeps it from repeating its calls.
+func warnOfRepeats(w io.Writer, f *backup.File) {
+	jobs := 0
+	for _, work := range f.Open {
+		if work.Job != "" {
+			jobs++
+		}
+	}
+	fmt.Fprintf(w, "note: the backup has %s and %s open, which will run again; so will mail that came since and is delivered again\n",
+		plain.Count(len(f.Open)-jobs, "mail"), plain.Count(jobs, "job"))
+
+	switch q := f.Sequel; {
+	case q == nil:
+		fmt.Fprintln(w, "warning: without an archive, the restore cannot know which calls were made since the backup, so that work may repeat them; "+
+			"if the fleet had an archive, name it with --archive")
+	case f.Header.Backup.Level < level.Three:
+		fmt.Fprintln(w, "warning: a fleet at this backup's feature level cannot be told of the archive's calls, so that work may repeat them")
+	case len(q.Calls) > 0:
+		fmt.Fprintln(w, "note: the archive's calls count as earlier attempts of their work: an agent's repeat is refused until it insists, "+
+			"and whoever is asked to approve one is warned; nodes of an earlier release do not know them")
+		if q.Untied > 0 {
+			fmt.Fprintf(w, "warning: an earlier release wrote the backup or the archive, so the work of %s is not known; each counts for all open work "+
+				"of its seat, and mail that is delivered again may repeat it\n", plain.Count(q.Untied, "call"))
+		}
+	}
+}
+
+// openWork is a mail or a job that runs again.
+type openWork struct {
+	Seat  string `json:"seat"`
+	Mail  string `json:"mail,omitempty"`
+	Job   string `json:"job,omitempty"`
+	Calls *int   `json:"calls"` // since the backup; nil if that is not known
+}
+
+// reportOpen lists the work with the most calls first. It returns nil if plan is nil.
+func reportOpen(plan *backup.Plan) []openWork {
+	if plan == nil {
+		return nil
+	}
+
+	all := slices.Clone(plan.Open())
+	slices.SortStableFunc(all, func(a, b *backup.OpenWork) int { return cmp.Compare(b.Calls, a.Calls) })
+
+	q := plan.Sequel()
+	report := []openWork{}
+	for _, w := range all {
+		work := openWork{Seat: w.Seat, Mail: w.Mail, Job: w.Job}
+		if q != nil && (w.Calls > 0 || q.Untied == 0) {
+			work.Calls = &w.Calls
+		}
+		report = append(report, work)
+	}
+
+	return report
+}
+
+// printOpen writes the open work as a table, if there is any.
+func printOpen(out output, open []openWork) error {
+	if len(open) == 0 {
+		return nil
+	}
+
+	var rows [][]string
+	for _, w := range open[:min(len(open), maxOpenRows)] {
+		calls := unknown
+		if w.Calls != nil {
+			calls = strconv.Itoa(*w.Calls)
+		}
+		rows = append(rows, []string{w.Seat, plain.Text(cmp.Or(w.Job, "mail "+w.Mail)), calls})
+	}
+
+	title := "work that will run again"
+	if len(open) > len(rows) {
+		title += fmt.Sprintf(" (%d of %d; -o json lists all)", len(rows), len(open))
+	}
+	fmt.Fprintf(out.w, "\n%s:\n", title)
+
+	return out.table([]string{"SEAT", "WORK", "CALLS SINCE"}, rows)
+}
