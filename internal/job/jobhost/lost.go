@@ -44,7 +44,8 @@ func (a *attempt) work() lost.Work {
 
 // readLost reads the seat's lost calls once in a tenure. A turn waits until that succeeds, since it could repeat one of them.
 func (a *attempt) readLost(ctx context.Context) error {
-	if a.lost.Load() != nil || a.Shell.Level() < level.Three {
+	mayHaveAny := a.DigestKey != nil && a.Shell.Level() >= level.Three
+	if !mayHaveAny || a.lost.Load() != nil {
 		return nil
 	}
 
