@@ -118,6 +118,7 @@ func (r *resolver) waitFor(ctx context.Context, ref intake.Ref, wait time.Durati
 		return projections.Completion{}, false, errWithdrawn
 	case err == nil:
 		return c, true, nil
+	case errors.Is(err, intake.ErrIDInUse):
 	case errors.Is(cause, errWaitedOut):
 		err = nil
 	case errors.Is(cause, errStopping):

@@ -169,6 +169,7 @@ func (m mutationResolver) await(ctx context.Context, ref intake.Ref, wait time.D
 		err = errWithdrawn
 	case err == nil:
 		return completionOf(c), nil
+	case errors.Is(err, intake.ErrIDInUse):
 	case errors.Is(err, errWaitedOut), errors.Is(context.Cause(waiting), errWaitedOut):
 		return nil, m.waitOf(ctx, ref)
 	}

@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 
-	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/work/intake"
 	"github.com/seat-tenure/tenure/internal/work/live"
+	"github.com/seat-tenure/tenure/internal/work/mailid"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -19,18 +19,15 @@ func (n *Node) newIntake(previews *live.Hub, jobs jobReader) *intake.Intake {
 	}
 }
 
-// parkedForOther returns the worker's hook of that name. A seat does not wait for a view that is being rebuilt: if the
-// parked mail is replayed later, it is parked again, and gets no reply of another.
-func (n *Node) parkedForOther() func(context.Context, events.Mail) (bool, error) {
+// parkedOwner is the worker's hook of that name. A seat does not wait for a view that is being rebuilt: if the parked
+// mail is replayed later, it is parked again, and gets no reply of another.
+func (n *Node) parkedOwner(ctx context.Context, handle, id string, before uint64) (mailid.Owner, bool, error) {
 	a := answers{n}
-	in := &intake.Intake{Subjects: n.Store.Subjects(), Events: a, View: a.View}
-
-	return func(ctx context.Context, m events.Mail) (bool, error) {
-		other, err := in.ParkedForOther(ctx, m)
-		if errors.Is(err, projections.ErrNotServed) {
-			return false, nil
-		}
-
-		return other, err
+	in := intake.Intake{Subjects: n.Store.Subjects(), Events: a, View: a.View}
+	owner, parked, err := in.ParkedOwner(ctx, handle, id, before)
+	if errors.Is(err, projections.ErrNotServed) {
+		return mailid.Owner{}, false, nil
 	}
+
+	return owner, parked, err
 }

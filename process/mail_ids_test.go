@@ -3,7 +3,6 @@ package process_test
 import (
 	"fmt"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -47,6 +46,8 @@ type idRoute struct {
 	parks bool
 	// anonymous says that it cannot name a sender.
 	anonymous bool
+	// onlyUnfinished says that its mail is parked for another reason once Ann's is complete.
+	onlyUnfinished bool
 }
 
 const anyAnswer = "(?s:.*)"
@@ -99,6 +100,10 @@ var idRoutes = map[string]idRoute{
 		d.publish(c, "for-ben")
 		return ""
 	}},
+	"NATS, with a type that runs no turn": {parks: true, onlyUnfinished: true, send: func(d *shopDesk, c idCustomer) string {
+		d.publishType(c, "news", "for-ben")
+		return ""
+	}},
 	"a webhook": {parks: true, anonymous: true, send: func(d *shopDesk, c idCustomer) string {
 		h := http.Header{"Authorization": {"Bearer " + shopKey}, "Idempotency-Key": {"7"}}
 		return d.node.Hooks.(*memoryListener).request("POST /hooks/orders", fmt.Sprintf(`{"thread":%q}`, c.conversation), h)
@@ -108,9 +113,14 @@ var idRoutes = map[string]idRoute{
 // publish stores mail with sharedID as a client of NATS does, so no node's API sees it.
 func (d *shopDesk) publish(c idCustomer, text string) {
 	d.t.Helper()
+	d.publishType(c, events.TaskAssigned, text)
+}
+
+func (d *shopDesk) publishType(c idCustomer, mailType, text string) {
+	d.t.Helper()
 	h := events.Header{}
 	for key, value := range map[string]string{
-		events.HeaderID: sharedID, events.HeaderType: events.TaskAssigned, events.HeaderSender: "chat:" + c.user,
+		events.HeaderID: sharedID, events.HeaderType: mailType, events.HeaderSender: "chat:" + c.user,
 		events.HeaderConversation: c.conversation, events.HeaderReplyTo: "callback:shop",
 	} {
 		h.Set(key, value)
@@ -240,7 +250,7 @@ func TestAnIDBelongsToItsSender(t *testing.T) {
 							break
 						}
 						got := route.send(d, other)
-						if route.parks {
+						if route.parks && !route.onlyUnfinished {
 							parked++
 						}
 						if strings.Contains(got, annsMark) || route.parks == strings.Contains(got, mailid.InUse) {
@@ -256,8 +266,8 @@ func TestAnIDBelongsToItsSender(t *testing.T) {
 				d.wantOnlyAnnAnswered()
 
 				// One more is parked if the API has learned of her mail only after it had stored another's.
-				if got := d.parkedForID(); got != parked && got != parked+1 {
-					t.Errorf("%d mails are parked for their id, want %d", got, parked)
+				if got := d.parkedForID(); got < parked || got > parked+len(others)+1 {
+					t.Errorf("%d mails are parked for their id, want about %d", got, parked)
 				}
 				const toldBen = `"conversation":"bens","outcome":"failed","reply":null`
 				if posts := strings.Join(d.callbacks(), "\n"); strings.Count(posts, toldBen) < 3 { // two over NATS, and the webhook's
@@ -332,11 +342,13 @@ func TestParkedMailKeepsItsID(t *testing.T) {
 func TestTheErasureOfMailWithAnothersIDSparesTheOther(t *testing.T) {
 	atIDDesks(t, func(t *testing.T, d *shopDesk) {
 		annSends("hello")(d)
+		d.setDown(true) // so his mail stays in the inbox too, for its post
 		d.publish(ben, "for-ben")
 		d.Advance(time.Minute)
 
 		d.accepted(`erase(sender: "chat:ben", reason: "a test")`)
 		d.Advance(2 * time.Minute)
+		d.setDown(false)
 		d.wantOnlyAnnAnswered()
 		if n := d.parkedForID(); n != 0 {
 			t.Errorf("Ben's mail is still parked")
@@ -367,8 +379,7 @@ func TestAWaitEndsAtAnothersResult(t *testing.T) {
 				got := idRoutes[name].send(d, ben)
 				returning.Wait()
 
-				// Some routes end a wait as soon as a person has the mail.
-				if strings.Contains(got, annsMark) || !regexp.MustCompile(mailid.InUse+"|waits for a person").MatchString(got) {
+				if strings.Contains(got, annsMark) || !strings.Contains(got, mailid.InUse) {
 					t.Errorf("Ben is told %s", got)
 				}
 				d.Advance(time.Minute)
@@ -377,6 +388,12 @@ func TestAWaitEndsAtAnothersResult(t *testing.T) {
 				const get = "GET /seats/support/completions/" + sharedID + "?"
 				d.api(get+ben.query(), "", "409 .*id_in_use")
 				d.api(get+ann.query(), "", "200 .*"+annsMark)
+
+				for c, refused := range map[idCustomer]bool{ann: false, ben: true} {
+					if err := d.node.client(t).OthersID(t.Context(), "support", sharedID, "chat:"+c.user, c.conversation); (err != nil) != refused {
+						t.Errorf("the command line of %s learns %v", c.user, err)
+					}
+				}
 			})
 		})
 	}

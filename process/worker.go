@@ -64,7 +64,7 @@ func (n *Node) newWorker(ctx context.Context) *turn.Worker {
 	worker.Hooks.Hider = n.hider
 	worker.Hooks.RecordsVersions = func() bool { return n.shell.Level() >= level.Five }
 	worker.Hooks.CountsMail = func() bool { return n.shell.Level() >= level.Six }
-	worker.Hooks.ParkedForOther = n.parkedForOther()
+	worker.Hooks.ParkedOwner = n.parkedOwner
 	for _, m := range n.modules {
 		m.worker.addTo(worker)
 	}

@@ -121,6 +121,7 @@ type Tally struct {
 	Jobs                         int
 	Questions, Reflections       int
 	AskTimeouts                  int
+	IDsInUse                     int // mail that was parked for having the id of another conversation
 	Posts                        int // to Slack
 	Edges                        int // events of FLEET but renewals
 	Reruns                       int // turns that were reported as run again
@@ -200,6 +201,7 @@ func (j *Judge) Did(d Deed) {
 	}
 	j.enter(d)
 	j.checkServerCalls(d)
+	j.checkOwnIDs(d)
 	for _, id := range d.Mails {
 		if l := (letter{d.Seat, id}); j.given[l].IsZero() {
 			j.given[l] = d.At

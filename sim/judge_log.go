@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/work/mailid"
 )
 
 // Logged takes in the next event of a stream, and when it landed. Streams are
@@ -51,6 +52,10 @@ func (j *Judge) Logged(r events.Recorded, at time.Time) {
 	case events.ReplyAttempted:
 		j.takings.attempts[r.Seq] = at
 	case events.MailParked:
+		if e.Reason == mailid.InUse { // it settles nothing of the mail whose id it has
+			j.parkedForID(e)
+			return
+		}
 		if e.Reason == "" {
 			j.fault("%s on %s was parked without a reason", e.EventID, e.Handle)
 		}

@@ -199,6 +199,7 @@ func (s *sum) add(o outcome) {
 	s.tally.Questions += o.tally.Questions
 	s.tally.Reflections += o.tally.Reflections
 	s.tally.AskTimeouts += o.tally.AskTimeouts
+	s.tally.IDsInUse += o.tally.IDsInUse
 	s.tally.Overlaps += o.tally.Overlaps
 	s.tally.Calls += o.tally.Calls
 	s.tally.Capped += o.tally.Capped

@@ -155,9 +155,9 @@ func TestLanesRunCopiesOfAMailOnce(t *testing.T) {
 			}
 			return nil
 		})
-		sayIn(w.t, w.f, "a", "same")
+		sayIn(w.t, w.f, "", "same") // without a conversation, each copy has a lane of its own
 		w.pass(50 * time.Minute)
-		sayIn(w.t, w.f, "b", "same")
+		sayIn(w.t, w.f, "", "same")
 		w.pass(20 * time.Minute)
 		if w.want("same"); !slices.Equal(skips(w.f), []string{"same " + string(events.SkipCompleted)}) {
 			w.t.Errorf("skipped %q", skips(w.f))

@@ -45,6 +45,15 @@ func (w *Worker) parkContested(ctx context.Context, in *mailbox, b batch, all []
 	return rest, w.parkForeign(ctx, in, b, foreign, len(all))
 }
 
+// parkOtherType parks mail of a type that runs no turn. If its id is another's, it must not be answered under that id.
+func (w *Worker) parkOtherType(ctx context.Context, in *mailbox, b batch, t trigger) disposition {
+	if _, v := w.parkContested(ctx, in, b, []trigger{t}); v != proceed {
+		return v
+	}
+
+	return w.park(ctx, in, b.message(t.seq), t.mail, fmt.Sprintf("mail of type %q runs no turn", clip(t.mail.Type, maxTool)))
+}
+
 // parkForeign parks triggers that have another's id. It returns proceed if they are not all of the batch's total.
 func (w *Worker) parkForeign(ctx context.Context, in *mailbox, b batch, foreign []trigger, total int) disposition {
 	if len(foreign) == 0 {
@@ -100,25 +109,25 @@ func completedForOther(m events.Mail, c events.TurnCompleted) bool {
 	return mailid.Chosen(m) && c.EventID == m.ID && mailid.Of(m).DiffersFrom(c)
 }
 
-// usedByOther is contested, without the ledger.
+// usedByOther is contested, without the ledger. Mail that is kept or parked was there first, so it decides.
 func (b *mailbox) usedByOther(ctx context.Context, found batch, t trigger) (bool, error) {
 	w := b.worker
-	if jobs, ok := w.Jobs.(keptOwners); ok { // kept mail was first, although it returns to the inbox behind all other
+	own := mailid.Of(t.mail)
+	if jobs, ok := w.Jobs.(keptOwners); ok {
 		if sender, conversation, kept := jobs.KeptFrom(t.mail.Handle, t.mail.ID); kept {
-			return mailid.Of(t.mail).Differs(mailid.Owner{Sender: sender, Conversation: conversation}), nil
+			return own.Differs(mailid.Owner{Sender: sender, Conversation: conversation}), nil
 		}
 	}
 
-	if behind, err := b.behindOther(ctx, found, t); err != nil || behind {
-		return behind, err
-	}
-
 	replayed := found.message(t.seq).Header.Get(events.HeaderReplayOf) != "" // an operator has chosen among the parked
-	if replayed || w.Hooks.ParkedForOther == nil {
-		return false, nil
+	if !replayed && w.Hooks.ParkedOwner != nil {
+		first, parked, err := w.Hooks.ParkedOwner(ctx, t.mail.Handle, t.mail.ID, t.seq)
+		if err != nil || parked {
+			return own.Differs(first), err
+		}
 	}
 
-	return w.Hooks.ParkedForOther(ctx, t.mail)
+	return b.behindOther(ctx, found, t)
 }
 
 // behindOther reports whether the first unsettled mail with a trigger's id is another's. Lanes have found that out when

@@ -74,6 +74,7 @@ func (p PersonTurn) completion(tenure commands.Tenure, t *Turn) events.TurnCompl
 		return c
 	}
 	c.Detail.From, c.Detail.Root = appendNew(nil, m.Author()), m.Baggage.Hops == 0
+	c.Origins = originsOf([]trigger{{mail: m}})
 	if t.recording != nil {
 		c.Detail.Name = m.SenderName
 	}

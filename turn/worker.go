@@ -203,7 +203,7 @@ func (w *Worker) handle(ctx context.Context, in *mailbox, b batch) disposition {
 		case mail.Type == job.ApologyDue:
 			return in.apologize(ctx, trigger{msg.Seq, mail}, events.OutcomeStopped, job.WhyMayBeDone, nil)
 		case !w.takes(mail.Type): // K4: told, settled, never recorded in the ledger
-			return w.park(ctx, in, msg, mail, fmt.Sprintf("mail of type %q runs no turn", clip(mail.Type, maxTool)))
+			return w.parkOtherType(ctx, in, b, trigger{msg.Seq, mail})
 		}
 		all[i] = trigger{msg.Seq, mail}
 	}

@@ -13,6 +13,25 @@ import (
 // maxEventLine bounds a server-sent event. The text of a preview is at most 1 MiB, before JSON escapes it.
 const maxEventLine = 8 << 20
 
+// OthersID returns the node's refusal if a mail's id belongs to another sender or conversation, and else nil. Nodes of
+// release 0.5.0 cannot tell.
+func (cl *Client) OthersID(ctx context.Context, handle, id, from, conversation string) error {
+	query := url.Values{"conversation": {conversation}}
+	if from != "" {
+		query.Set("from", from)
+	}
+
+	body, err := cl.open(ctx, "/seats/"+handle+"/completions/"+id, query)
+	if err == nil {
+		_ = body.Close() // only the status matters
+	}
+	if refused, ok := errors.AsType[*APIError](err); ok && refused.Extensions.Code == codeRefused {
+		return err
+	}
+
+	return nil
+}
+
 // Previews calls fn with the name and the JSON data of each server-sent event about a mail's turn, until the last. With
 // follow, that is the end of the work.
 func (cl *Client) Previews(ctx context.Context, handle, id string, follow bool, fn func(name string, data []byte)) error {

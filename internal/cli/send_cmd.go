@@ -156,6 +156,11 @@ func (c *cli) submit(cmd *cobra.Command, handle string, f sendFlags, mutation st
 		w := turnWait{cli: c, client: cl, handle: handle, sent: &got.SendMessage, stderr: cmd.ErrOrStderr(), limit: f.wait, follow: f.follow, conversation: f.conversation}
 		unseen = w.run(cmd.Context())
 	}
+	if f.wait > 0 && f.id != "" { // the wait went by the id alone
+		if err := cl.OthersID(cmd.Context(), handle, got.SendMessage.ID, f.from, f.conversation); err != nil {
+			return err
+		}
+	}
 	if done := got.SendMessage.Completion; done != nil && noTurn != "" {
 		done.Skipped = true // the seat may not have recorded that yet
 	}

@@ -196,12 +196,22 @@ func (s *Search) accept() (more bool) {
 		}
 		s.adopt(c)
 	}
+	s.disownCopies()
 	for _, c := range s.found {
 		for _, token := range s.mailOf(c) {
 			more, s.known[mailLink(token)] = more || !s.known[mailLink(token)], true
 		}
 	}
 	return more
+}
+
+// disownCopies takes the id from mail that is parked for having another's, and is still in its inbox too.
+func (s *Search) disownCopies() {
+	for _, c := range s.found {
+		if copied := s.candidates[Ref{events.StreamMail, c.copyAt}]; copied != nil {
+			copied.Mail = nil
+		}
+	}
 }
 
 func (s *Search) knowsAny(links []link) bool {

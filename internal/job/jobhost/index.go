@@ -28,7 +28,7 @@ type Index struct {
 	position follow.Position         // in MEMORIES, up to which jobs is current
 	listed   time.Time
 
-	takings   map[ofTaking]bool // as of takingsAt
+	takings   map[ofTaking]string // the jobs' ids, as of takingsAt
 	takingsAt time.Time
 }
 
@@ -58,33 +58,52 @@ type ofTaking struct{ handle, conversation, mail string }
 
 // Keeps reports whether some mail of a seat is kept for a person, who has not answered it.
 func (x *Index) Keeps(ctx context.Context, handle, mailID string) (bool, error) {
-	return x.hasTaking(ctx, ofTaking{handle: handle, mail: mailID})
+	id, err := x.findTaking(ctx, ofTaking{handle: handle, mail: mailID})
+	return id != "", err
+}
+
+// KeptFrom is Keeps, and also returns the mail's sender and conversation.
+func (x *Index) KeptFrom(ctx context.Context, handle, mailID string) (sender, conversation string, kept bool, _ error) {
+	id, err := x.findTaking(ctx, ofTaking{handle: handle, mail: mailID})
+	if err != nil || id == "" {
+		return "", "", false, err
+	}
+	j, err := x.reader.Get(ctx, handle, id)
+	if err != nil {
+		return "", "", false, err
+	}
+	sender, conversation, kept = keptFrom([]*job.Record{&j}, mailID)
+
+	return sender, conversation, kept, nil
 }
 
 // Taken reports whether a person has a conversation of a seat.
 func (x *Index) Taken(ctx context.Context, handle, conversation string) (bool, error) {
-	return x.hasTaking(ctx, ofTaking{handle: handle, conversation: conversation})
+	id, err := x.findTaking(ctx, ofTaking{handle: handle, conversation: conversation})
+	return id != "", err
 }
 
-func (x *Index) hasTaking(ctx context.Context, key ofTaking) (bool, error) {
+func (x *Index) findTaking(ctx context.Context, key ofTaking) (id string, _ error) {
 	if err := x.lock.Acquire(ctx, 1); err != nil {
-		return false, err
+		return "", err
 	}
 	defer x.lock.Release(1)
 	if time.Since(x.takingsAt) <= takingsFor {
 		return x.takings[key], nil
 	}
 	if err := x.refresh(ctx); err != nil {
-		return false, err
+		return "", err
 	}
-	x.takings, x.takingsAt = map[ofTaking]bool{}, time.Now()
-	for _, s := range x.jobs {
+	x.takings = map[ofTaking]string{}
+	x.takingsAt = time.Now()
+	for jobKey, s := range x.jobs {
 		if !s.Taken() {
 			continue
 		}
-		x.takings[ofTaking{handle: s.Handle, conversation: s.Thread.Conversation}] = true
+		jobID := job.Record{Key: jobKey}.ID()
+		x.takings[ofTaking{handle: s.Handle, conversation: s.Thread.Conversation}] = jobID
 		for _, id := range s.Taking.Kept {
-			x.takings[ofTaking{handle: s.Handle, mail: id}] = true
+			x.takings[ofTaking{handle: s.Handle, mail: id}] = jobID
 		}
 	}
 	return x.takings[key], nil

@@ -107,7 +107,11 @@ func (h *Host) Keep(ctx context.Context, a job.Arrival) (kept bool, _ error) {
 
 // KeptFrom returns the sender and the conversation of the mail with that id, if a taking has kept it.
 func (h *Host) KeptFrom(handle, id string) (sender, conversation string, kept bool) {
-	for _, j := range h.Records.Jobs(handle) {
+	return keptFrom(h.Records.Jobs(handle), id)
+}
+
+func keptFrom(jobs []*job.Record, id string) (sender, conversation string, kept bool) {
+	for _, j := range jobs {
 		if j.Taking == nil || j.Conversation == "" { // it has expired, or was erased
 			continue
 		}

@@ -19,7 +19,7 @@ const (
 )
 
 // IDs is a node's index of the mail in the inboxes to which it sends, because the broker cannot find mail by its id. It
-// keeps hashes only, and reads only the mail that the node has not sent itself.
+// keeps hashes only. A mail costs no read if it directly follows the last one that was noted.
 //
 // An entry is a hint that the mail may still be there. A missing one proves nothing: the index is bounded, and so is its
 // reading.
@@ -30,7 +30,7 @@ type IDs struct {
 
 	mu         sync.Mutex
 	young, old map[uint64]firstUse // by the hash of seat and id
-	inboxes    map[string]*inboxRead
+	upTo       map[string]uint64   // by seat: all its mail up to this position has been noted
 }
 
 // NextMail returns the first mail of a seat's inbox from a position on, or events.ErrNotFound.
@@ -42,14 +42,9 @@ type firstUse struct {
 	owner uint64 // a hash
 }
 
-type inboxRead struct {
-	reading chan struct{} // a lock on which a sender can give up
-	upTo    uint64        // all mail up to here has been noted; guarded by IDs.mu
-}
-
 // NewIDs returns an empty index.
 func NewIDs(subjects events.Subjects, next NextMail) *IDs {
-	return &IDs{subjects: subjects, next: next, seed: maphash.MakeSeed(), young: map[uint64]firstUse{}, inboxes: map[string]*inboxRead{}}
+	return &IDs{subjects: subjects, next: next, seed: maphash.MakeSeed(), young: map[uint64]firstUse{}, upTo: map[string]uint64{}}
 }
 
 func (x *IDs) hash(a, b string) uint64 { return maphash.Comparable(x.seed, [2]string{a, b}) }
@@ -58,7 +53,10 @@ func (x *IDs) hash(a, b string) uint64 { return maphash.Comparable(x.seed, [2]st
 // endOfInbox, it is the position of m itself.
 func (x *IDs) other(ctx context.Context, m events.Mail, before uint64) (seq uint64, found bool) {
 	if before > 0 {
-		x.readUpTo(ctx, m, before)
+		all := x.read(ctx, m.Handle, before)
+		if before != endOfInbox {
+			x.note(m.Handle, m, before, all)
+		}
 	}
 
 	x.mu.Lock()
@@ -68,13 +66,13 @@ func (x *IDs) other(ctx context.Context, m events.Mail, before uint64) (seq uint
 	return first.seq, known && first.owner != x.hash(m.Sender, m.Conversation)
 }
 
-// unsure reports whether the previews under an id may be those of another owner than o.
-func (x *IDs) unsure(handle, id string, o mailid.Owner) bool {
+// isFirst reports whether no mail of another owner than o lay before o's in the inbox.
+func (x *IDs) isFirst(handle, id string, o mailid.Owner) bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	first, known := x.get(handle, id)
 
-	return known && (first.owner != x.hash(o.Sender, o.Conversation) || first.seq > x.inboxes[handle].upTo)
+	return known && first.owner == x.hash(o.Sender, o.Conversation) && first.seq <= x.upTo[handle]
 }
 
 // forget drops the entry of the mail at seq, which has had the id of m.
@@ -87,45 +85,30 @@ func (x *IDs) forget(m events.Mail, seq uint64) {
 	}
 }
 
-// readUpTo notes the mail before a position, as far as there is time, and then m at that position.
-func (x *IDs) readUpTo(ctx context.Context, m events.Mail, before uint64) {
+// read notes the mail before a position, as far as there is time, and reports whether it has seen all of that. Senders read
+// side by side, since a lock would limit a seat to one mail for each round trip.
+func (x *IDs) read(ctx context.Context, handle string, before uint64) bool {
 	ctx, cancel := context.WithTimeout(ctx, readInboxFor)
 	defer cancel()
 
-	inbox := x.inbox(m.Handle)
-	all := false
-	select {
-	case inbox.reading <- struct{}{}:
-		defer func() { <-inbox.reading }()
-		all = x.read(ctx, inbox, m.Handle, before)
-	case <-ctx.Done():
-	}
-
-	if before != endOfInbox {
-		x.note(inbox, m, before, all)
-	}
-}
-
-// read notes the mail before a position, and reports whether it has seen all of that. The caller holds inbox.reading.
-func (x *IDs) read(ctx context.Context, inbox *inboxRead, handle string, before uint64) bool {
-	for from := x.upTo(inbox) + 1; from < before; from = x.upTo(inbox) + 1 {
+	for from := x.unread(handle); from < before; from = x.unread(handle) {
 		msg, err := x.next(ctx, handle, from)
 		if err != nil || msg.Seq >= before {
 			return err == nil || errors.Is(err, events.ErrNotFound)
 		}
 		m, _ := events.DecodeMail(x.subjects, msg) // what cannot be read has no handle, and so owns no id
-		x.note(inbox, m, msg.Seq, true)
+		x.note(handle, m, msg.Seq, true)
 	}
 
 	return true
 }
 
 // note takes in the mail at seq. inOrder says that all mail before it has been noted.
-func (x *IDs) note(inbox *inboxRead, m events.Mail, seq uint64, inOrder bool) {
+func (x *IDs) note(handle string, m events.Mail, seq uint64, inOrder bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if inOrder {
-		inbox.upTo = max(inbox.upTo, seq)
+		x.upTo[handle] = max(x.upTo[handle], seq)
 	}
 	if first, known := x.get(m.Handle, m.ID); known && first.seq <= seq {
 		return
@@ -149,19 +132,9 @@ func (x *IDs) get(handle, id string) (firstUse, bool) {
 	return first, known
 }
 
-func (x *IDs) upTo(inbox *inboxRead) uint64 {
+func (x *IDs) unread(handle string) uint64 {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 
-	return inbox.upTo
-}
-
-func (x *IDs) inbox(handle string) *inboxRead {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if x.inboxes[handle] == nil {
-		x.inboxes[handle] = &inboxRead{reading: make(chan struct{}, 1)}
-	}
-
-	return x.inboxes[handle]
+	return x.upTo[handle] + 1
 }

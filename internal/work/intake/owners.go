@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"strings"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/support/identity"
@@ -32,23 +33,35 @@ func (in *Intake) refuseOthersID(ctx context.Context, who identity.Principal, ma
 		return true, nil
 	}
 
-	var other bool
-	c, completed, _ := in.completion(ctx, mail.Handle, mail.ID)
-	if completed {
-		other, _ = in.completedForOther(ctx, who, mailid.Of(mail), c)
-	} else {
-		other, _ = in.ParkedForOther(ctx, mail)
-		other = other || in.waitsForOther(ctx, mail, before)
-	}
-	if other {
-		return completed, ErrIDInUse
+	other, settled, _ := in.settledForOther(ctx, who, RefOf(who, mail))
+	if other || (!settled && in.waitsForOther(ctx, mail, before)) {
+		return settled, ErrIDInUse
 	}
 
-	return completed, nil
+	return settled, nil
 }
 
-// endOfInbox makes refuseOthersID read all of an inbox.
+// endOfInbox stands for a position behind all mail.
 const endOfInbox = math.MaxUint64
+
+// settledForOther reports whether mail with the id of ref is completed or parked, and whether that is another's.
+func (in *Intake) settledForOther(ctx context.Context, who identity.Principal, ref Ref) (other, settled bool, _ error) {
+	c, completed, err := in.completion(ctx, ref.Handle, ref.ID)
+	if err != nil {
+		return false, false, err
+	}
+	if completed {
+		other, err = in.recordedForOther(ctx, who, *ref.sent, c)
+		return other, true, err
+	}
+
+	first, parked, err := in.ParkedOwner(ctx, ref.Handle, ref.ID, endOfInbox)
+	if err != nil || !parked {
+		return false, false, err
+	}
+
+	return first.Differs(*ref.sent), true, nil
+}
 
 // waitsForOther reports whether another's mail with the same id lies before a position, and still has the id.
 func (in *Intake) waitsForOther(ctx context.Context, mail events.Mail, before uint64) bool {
@@ -56,9 +69,12 @@ func (in *Intake) waitsForOther(ctx context.Context, mail events.Mail, before ui
 	if !found {
 		return false
 	}
+	if first, kept := in.keptOwner(ctx, mail.Handle, mail.ID); kept {
+		return first.Differs(mailid.Of(mail))
+	}
 
 	msg, err := in.IDs.next(ctx, mail.Handle, seq)
-	if (err == nil && msg.Seq == seq) || in.isKept(ctx, mail.Handle, mail.ID) {
+	if err == nil && msg.Seq == seq {
 		return true
 	}
 	if ledger, ok := in.Mail.(Ledger); ok { // mail leaves the inbox before the view has its completion
@@ -73,35 +89,47 @@ func (in *Intake) waitsForOther(ctx context.Context, mail events.Mail, before ui
 	return false
 }
 
-// ParkedForOther reports whether another's mail with the same id is parked, and can still be replayed.
-func (in *Intake) ParkedForOther(ctx context.Context, mail events.Mail) (bool, error) {
-	var parked []projections.Parked
+// keptOwner returns the owner of the mail with that id, if it is known to wait for a person. It costs too much to ask
+// for every mail.
+func (in *Intake) keptOwner(ctx context.Context, handle, id string) (o mailid.Owner, kept bool) {
+	if jobs, ok := in.Jobs.(interface {
+		KeptFrom(ctx context.Context, handle, mailID string) (sender, conversation string, kept bool, _ error)
+	}); ok {
+		o.Sender, o.Conversation, kept, _ = jobs.KeptFrom(ctx, handle, id)
+	}
+
+	return o, kept
+}
+
+// ParkedOwner returns the owner of the parked mail with that id, if that lay before a position and can still be replayed.
+func (in *Intake) ParkedOwner(ctx context.Context, handle, id string, before uint64) (_ mailid.Owner, parked bool, _ error) {
+	var all []projections.Parked
 	err := in.View(ctx, func(r projections.Reader) (err error) {
 		if v, ok := r.(projections.View); ok {
-			parked, err = v.ParkedUnder(mail.Handle, mail.ID, maxParkedRead)
+			all, err = v.ParkedUnder(handle, id, maxParkedRead)
 		}
 		return err
 	})
 	if err != nil {
-		return false, err
+		return mailid.Owner{}, false, err
 	}
 
-	for _, p := range parked {
-		if p.Reason == mailid.InUse {
+	for _, p := range all {
+		if p.Reason == mailid.InUse || p.MailSeq >= before {
 			continue
 		}
 		e, ok := in.parkedRecord(ctx, p)
 		if !ok {
-			return false, fmt.Errorf("%w: the parked mail at %d cannot be read", events.ErrUnavailable, p.Position)
+			return mailid.Owner{}, false, fmt.Errorf("%w: the parked mail at %d cannot be read", events.ErrUnavailable, p.Position)
 		}
 
 		first, err := events.DecodeMail(in.Subjects, events.Message{Subject: in.Subjects.Mail(e.Handle, e.Mailbox), Header: e.Header, Data: e.Data})
 		if err == nil && !e.Clipped {
-			return mailid.Of(first).Differs(mailid.Of(mail)), nil
+			return mailid.Of(first), true, nil
 		}
 	}
 
-	return false, nil
+	return mailid.Owner{}, false, nil
 }
 
 func (in *Intake) completion(ctx context.Context, handle, id string) (c projections.Completion, found bool, err error) {
@@ -113,8 +141,8 @@ func (in *Intake) completion(ctx context.Context, handle, id string) (c projecti
 	return c, found, err
 }
 
-// completedForOther reports whether c is the record of another owner than o, for whom who sends.
-func (in *Intake) completedForOther(ctx context.Context, who identity.Principal, o mailid.Owner, c projections.Completion) (bool, error) {
+// recordedForOther reports whether c is the record of another owner than o, for whom who sends.
+func (in *Intake) recordedForOther(ctx context.Context, who identity.Principal, o mailid.Owner, c projections.Completion) (bool, error) {
 	d := cmp.Or(c.Detail, &events.TurnDetail{})
 	plainlyOwn := d.Conversation == o.Conversation && strings.Join(d.From, "\n") == cmp.Or(o.Sender, who.ID)
 	if c.Erased || plainlyOwn {
@@ -130,36 +158,52 @@ func (in *Intake) completedForOther(ctx context.Context, who identity.Principal,
 }
 
 // mayBeOthers reports whether a turn under the id of mail that the caller has sent could be that of another's mail.
-func (in *Intake) mayBeOthers(ctx context.Context, ref Ref) bool {
+func (in *Intake) mayBeOthers(ctx context.Context, who identity.Principal, ref Ref) bool {
 	if ref.sent == nil || in.IDs == nil {
 		return false
 	}
+	if other, settled, err := in.settledForOther(ctx, who, ref); err != nil || settled {
+		return err != nil || other
+	}
+	if first, kept := in.keptOwner(ctx, ref.Handle, ref.ID); kept {
+		return first.Differs(*ref.sent)
+	}
 
-	return in.IDs.unsure(ref.Handle, ref.ID, *ref.sent) || in.isKept(ctx, ref.Handle, ref.ID)
+	return !in.IDs.isFirst(ref.Handle, ref.ID, *ref.sent)
 }
 
-// checked passes on what a wait has ended with, unless that is about another's mail.
+// checked passes on what a wait has ended with, unless the id is another's. Then even the state of the work is not the
+// caller's to know.
 func (in *Intake) checked(ctx context.Context, who identity.Principal, ref Ref, c projections.Completion, ended error) (projections.Completion, error) {
-	if ref.sent == nil || (ended != nil && !errors.Is(ended, ErrPersonDecides)) {
+	if ref.sent == nil {
 		return c, ended
 	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), checkTimeout) // the wait may have run out
+	defer cancel()
 
-	var other bool
-	var err error
-	first := c
-	found := c.EventID == ref.ID && c.Position > 0
-	if !found { // c ends the work that the mail began, or stands for parked mail
-		first, found, err = in.completion(ctx, ref.Handle, ref.ID)
-	}
-	if found {
-		other, err = in.completedForOther(ctx, who, *ref.sent, first)
-	}
-	if other {
-		err = ErrIDInUse
-	}
-	if err != nil {
+	other, err := in.isOthers(ctx, who, ref, c)
+	switch {
+	case err == nil && other:
+		return projections.Completion{}, ErrIDInUse
+	case err != nil && ended == nil:
 		return projections.Completion{}, err
 	}
 
 	return c, ended
+}
+
+// checkTimeout bounds the reads of checked.
+const checkTimeout = 2 * time.Second
+
+// isOthers reports whether the id of ref is another's. c is what a wait has found, or zero.
+func (in *Intake) isOthers(ctx context.Context, who identity.Principal, ref Ref, c projections.Completion) (bool, error) {
+	if c.EventID == ref.ID && c.Position > 0 {
+		return in.recordedForOther(ctx, who, *ref.sent, c)
+	}
+	if other, settled, err := in.settledForOther(ctx, who, ref); err != nil || settled {
+		return other, err
+	}
+	first, kept := in.keptOwner(ctx, ref.Handle, ref.ID)
+
+	return kept && first.Differs(*ref.sent), nil
 }

@@ -3,7 +3,6 @@ package intake
 import (
 	"cmp"
 	"context"
-	"errors"
 	"sync"
 
 	"github.com/seat-tenure/tenure/events"
@@ -18,11 +17,11 @@ import (
 // discarded text is skipped; nobody else waits. Visitors and send tokens are shown no steps.
 func (in *Intake) Watch(ctx context.Context, who identity.Principal, ref Ref, show func(preview.Event) error) (projections.Completion, error) {
 	ref, refused := Readable(who, ref)
-	if in.Previews == nil || refused != nil || in.mayBeOthers(ctx, ref) {
+	if in.Previews == nil || refused != nil || in.mayBeOthers(ctx, who, ref) {
 		return in.Await(ctx, who, ref)
 	}
-	if c, _, err := in.Read(ctx, who, ref); errors.Is(err, ErrIDInUse) || c.Erased { // its holder keeps a turn's previews for some seconds
-		return c, err
+	if c, found, _ := in.Read(ctx, who, ref); found && c.Erased { // its holder keeps a turn's previews for some seconds
+		return c, nil
 	}
 
 	var (

@@ -6,8 +6,8 @@ package turnhooks
 import (
 	"context"
 
-	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/support/health"
+	"github.com/seat-tenure/tenure/internal/work/mailid"
 )
 
 // Hooks are what the modules of a node add to its turns. They are set before the worker starts, and only read after
@@ -17,8 +17,8 @@ type Hooks struct {
 	Health health.Reporter
 	// ServiceOutage returns why a seat's service cannot be reached, or nil. It does not block.
 	ServiceOutage func(handle string) error
-	// ParkedForOther reports whether another's mail with the same id is parked.
-	ParkedForOther func(context.Context, events.Mail) (bool, error)
+	// ParkedOwner returns the owner of the parked mail with that id, if there is one that lay before a position.
+	ParkedOwner func(ctx context.Context, handle, id string, before uint64) (_ mailid.Owner, parked bool, _ error)
 
 	// RecordsTraces reports whether the fleet's level lets a turn's record name its trace.
 	RecordsTraces func() bool
