@@ -15,14 +15,13 @@ func (j *Judge) parkedForID(e events.MailParked) {
 // checkOwnIDs checks that a turn has no mail whose id belongs to another conversation. An id is free again once its
 // first mail is dropped or erased.
 func (j *Judge) checkOwnIDs(d Deed) {
-	for _, id := range d.Mails {
-		l := letter{d.Seat, id}
-		first, known := j.takings.first[l]
+	for _, seq := range d.Seqs {
+		l := j.mails[seq]
+		first := j.takings.first[l]
 		_, dropped := j.drops[first]
-		free := !known || dropped || j.erased.has(l)
 
-		if !free && j.takings.in[l] != d.Conversation {
-			j.fault("%v, and the id %s belongs to mail %d of conversation %q", d, id, first, j.takings.in[l])
+		if j.contested[seq] && !dropped && !j.erased.has(l) {
+			j.fault("%v, and the id %s belongs to mail %d of conversation %q", d, l.id, first, j.takings.in[l])
 		}
 	}
 }

@@ -29,6 +29,9 @@ func (j *Judge) Mailed(m events.Mail, seq uint64, at time.Time) {
 	if l := j.mails[seq]; j.takings.first[l] == 0 {
 		j.takings.first[l], j.takings.in[l] = seq, m.Conversation
 	}
+	if j.takings.in[j.mails[seq]] != m.Conversation {
+		j.contested[seq] = true
+	}
 	j.erased.chains[j.mails[seq]] = m.ChainAt(seq)
 
 	var data struct{ Question string }
