@@ -259,6 +259,8 @@ func TestAnIDBelongsToItsSender(t *testing.T) {
 					}
 				}
 
+				d.api("GET /seats/support/completions/"+sharedID+"?"+ben.query(), "", "409 .*id_in_use")
+
 				if state.finish != nil {
 					state.finish(d)
 				}
@@ -338,29 +340,48 @@ func TestParkedMailKeepsItsID(t *testing.T) {
 	})
 }
 
-// Only Ben's parked mail is his, although its id leads to her work.
+// Only Ben's mail is his, although its id leads to her work.
 func TestTheErasureOfMailWithAnothersIDSparesTheOther(t *testing.T) {
-	atIDDesks(t, func(t *testing.T, d *shopDesk) {
-		annSends("hello")(d)
-		d.setDown(true) // so his mail stays in the inbox too, for its post
-		d.publish(ben, "for-ben")
-		d.Advance(time.Minute)
+	t.Parallel()
+	pause := func(d *shopDesk) { d.accepted(pauseSupport) }
+	for name, before := range map[string][]func(*shopDesk){
+		"both wait":              {pause, annSends("hello")},
+		"hers runs":              {annSends("slow")},
+		"hers is complete":       {annSends("hello"), pause},
+		"his is parked":          {annSends("hello")},
+		"his waits for its post": {annSends("hello"), func(d *shopDesk) { d.setDown(true) }},
+	} {
+		for _, customer := range []string{`sender: "chat:ben"`, `conversation: "bens"`} {
+			t.Run(name+", by "+customer, func(t *testing.T) {
+				atIDDesks(t, func(t *testing.T, d *shopDesk) {
+					for _, step := range before {
+						step(d)
+					}
+					d.publish(ben, "for-ben")
+					d.Advance(5 * time.Second)
 
-		d.accepted(`erase(sender: "chat:ben", reason: "a test")`)
-		d.Advance(2 * time.Minute)
-		d.setDown(false)
-		d.wantOnlyAnnAnswered()
-		if n := d.parkedForID(); n != 0 {
-			t.Errorf("Ben's mail is still parked")
+					d.accepted(`erase(` + customer + `, reason: "a test")`)
+					d.Advance(2 * time.Minute)
+					d.setDown(false)
+					d.graphql("mutation {"+resumeSupport+" {__typename}}", anyAnswer)
+					d.Advance(10 * time.Minute)
+
+					d.wantOnlyAnnAnswered()
+					if n := d.parkedForID(); n != 0 {
+						t.Errorf("Ben's mail is still parked")
+					}
+				})
+			})
 		}
+	}
+}
 
-		// An erased record does not say whose it was.
+func TestAnErasedRecordDoesNotSayWhoseItWas(t *testing.T) {
+	atIDDesks(t, func(_ *testing.T, d *shopDesk) {
+		annSends("hello")(d)
 		d.accepted(`erase(sender: "chat:ann", reason: "a test")`)
 		d.Advance(2 * time.Minute)
-		got := d.api("POST /seats/support/mail?wait=5s&"+ben.query(), `{"text":"for-ben"}`, `200 .*"erased":true`+anyAnswer, "Idempotency-Key", sharedID)[0]
-		if strings.Contains(got, annsMark) {
-			t.Errorf("Ben is told %s", got)
-		}
+		d.api("POST /seats/support/mail?wait=5s&"+ben.query(), `{"text":"for-ben"}`, `200 .*"reply":null.*"erased":true`, "Idempotency-Key", sharedID)
 	})
 }
 

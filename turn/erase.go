@@ -156,17 +156,19 @@ func Discard(ctx context.Context, ledger Ledger, t commands.Tenure, ids []string
 	return nil
 }
 
-// skipErased settles the triggers of erased customers, and returns the rest with proceed. read lists all that was read
-// for their batch.
-func (w *Worker) skipErased(ctx context.Context, in *mailbox, all []trigger, read []uint64) (rest []trigger, v disposition) {
+// skipErased settles the triggers of erased customers, and returns the rest with proceed.
+func (w *Worker) skipErased(ctx context.Context, in *mailbox, b batch, all []trigger) (rest []trigger, v disposition) {
 	gone, rest := w.splitErased(all)
 	if len(gone) == 0 {
 		return all, proceed
 	}
-	if Discard(ctx, w.Ledger, in.m.Tenure, idsOf(gone)) != nil {
+
+	_, own, err := in.splitContested(ctx, b, gone) // to complete another's id would end that mail too
+	if err != nil || Discard(ctx, w.Ledger, in.m.Tenure, idsOf(own)) != nil {
 		return nil, unasked
 	}
-	return w.settleDropped(ctx, in, seqsOf(gone), read, rest)
+
+	return w.settleDropped(ctx, in, seqsOf(gone), slices.Concat(b.seen, b.seqs()), rest)
 }
 
 // settleDropped settles the mail at ack, which gets no turn, and returns rest with proceed. read lists all that was read for their batch.

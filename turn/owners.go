@@ -27,22 +27,29 @@ type keptOwners interface {
 // parkContested parks the triggers whose id belongs to another's unfinished mail, and returns the rest with proceed.
 // It comes before all that completes mail without a turn, since that would end the other mail too.
 func (w *Worker) parkContested(ctx context.Context, in *mailbox, b batch, all []trigger) (rest []trigger, v disposition) {
-	var foreign []trigger
-	for _, t := range all {
-		contested, err := in.contested(ctx, b, t)
-		if err != nil {
-			in.log().Warn(logMailUnread, "mail_seq", t.seq, keyErr, fmt.Errorf("find out whose its id is: %w", err))
-			return nil, unasked
-		}
-
-		if contested {
-			foreign = append(foreign, t)
-		} else {
-			rest = append(rest, t)
-		}
+	foreign, rest, err := in.splitContested(ctx, b, all)
+	if err != nil {
+		return nil, unasked
 	}
 
 	return rest, w.parkForeign(ctx, in, b, foreign, len(all))
+}
+
+// splitContested sorts triggers by whether they are contested. It logs its error.
+func (b *mailbox) splitContested(ctx context.Context, found batch, all []trigger) (foreign, own []trigger, _ error) {
+	for _, t := range all {
+		switch contested, err := b.contested(ctx, found, t); {
+		case err != nil:
+			b.log().Warn(logMailUnread, "mail_seq", t.seq, keyErr, fmt.Errorf("find out whose its id is: %w", err))
+			return nil, nil, err
+		case contested:
+			foreign = append(foreign, t)
+		default:
+			own = append(own, t)
+		}
+	}
+
+	return foreign, own, nil
 }
 
 // parkOtherType parks mail of a type that runs no turn. If its id is another's, it must not be answered under that id.

@@ -207,7 +207,7 @@ func (w *Worker) handle(ctx context.Context, in *mailbox, b batch) disposition {
 		}
 		all[i] = trigger{msg.Seq, mail}
 	}
-	todo, v := w.skipErased(ctx, in, all, slices.Concat(b.seen, b.seqs()))
+	todo, v := w.skipErased(ctx, in, b, all)
 	if v == proceed {
 		todo, v = w.parkContested(ctx, in, b, todo)
 	}

@@ -27,7 +27,8 @@ type Search struct {
 	known      map[link]bool // the customer's
 	index      []indexed
 	seed       maphash.Seed
-	strangers  map[uint64]bool // scopes in which somebody else has written, and the mail and chains of that
+	strangers  map[uint64]bool   // scopes in which somebody else has written, and the mail and chains of that
+	othersIDs  map[uint64]uint64 // see noteOthersID
 	candidates map[Ref]*candidate
 	found      []*candidate // since the last Take
 	units      map[[2]string]bool
@@ -65,7 +66,7 @@ type candidate struct {
 func NewSearch(recorded Set, kind events.ErasureKind, subject string) *Search {
 	return &Search{
 		key: recorded.key, kind: kind, subject: subject, seed: maphash.MakeSeed(), known: maps.Clone(recorded.known), strangers: map[uint64]bool{},
-		candidates: map[Ref]*candidate{}, units: map[[2]string]bool{}, counts: map[string]int{},
+		candidates: map[Ref]*candidate{}, units: map[[2]string]bool{}, counts: map[string]int{}, othersIDs: map[uint64]uint64{},
 	}
 }
 
@@ -135,8 +136,11 @@ func (s *Search) Add(t Trace) {
 	if t.Seat == "" || s.spares(t) {
 		return
 	}
+	c := s.classify(t)
+	s.noteOthersID(c)
+
 	var links []link
-	switch c := s.classify(t); {
+	switch {
 	case c.own || c.named:
 		s.candidates[t.Ref] = c
 	case !c.foreign:
@@ -182,6 +186,9 @@ func (s *Search) accept() (more bool) {
 			continue
 		}
 		c.taken, more, s.found = true, true, append(s.found, c)
+		if s.hasOthersID(c) {
+			c.Mail = nil
+		}
 		for _, key := range c.work {
 			s.known[workLink(s.key.work(c.Seat, key))] = true
 			if c.mixed || c.Place != streams.Jobs && slices.ContainsFunc(c.Mail, ResumesJob) { // a resume names one of its senders
@@ -196,22 +203,12 @@ func (s *Search) accept() (more bool) {
 		}
 		s.adopt(c)
 	}
-	s.disownCopies()
 	for _, c := range s.found {
 		for _, token := range s.mailOf(c) {
 			more, s.known[mailLink(token)] = more || !s.known[mailLink(token)], true
 		}
 	}
 	return more
-}
-
-// disownCopies takes the id from mail that is parked for having another's, and is still in its inbox too.
-func (s *Search) disownCopies() {
-	for _, c := range s.found {
-		if copied := s.candidates[Ref{events.StreamMail, c.copyAt}]; copied != nil {
-			copied.Mail = nil
-		}
-	}
 }
 
 func (s *Search) knowsAny(links []link) bool {

@@ -53,7 +53,6 @@ type Trace struct {
 	work    []string // keys of the rows, jobs and work that belong to whom it does
 
 	answer answerState
-	copyAt uint64 // of mail that is parked for having another's id: the position in MAIL that it had
 
 	stored   time.Time
 	written  string // the time by its writer's clock, if it says that
@@ -262,7 +261,6 @@ func (t *Trace) event(e events.Event) {
 		t.mail(events.Message{Seq: e.MailSeq, Header: e.Header, Data: e.Data})
 		if e.Reason == mailid.InUse { // the id leads to another customer's work
 			t.Mail = nil
-			t.copyAt = e.MailSeq
 		}
 	case events.TurnCompleted:
 		t.Place, t.Mail = streams.Completions, []string{e.EventID}

@@ -203,7 +203,10 @@ func (in *Intake) isOthers(ctx context.Context, who identity.Principal, ref Ref,
 	if other, settled, err := in.settledForOther(ctx, who, ref); err != nil || settled {
 		return other, err
 	}
-	first, kept := in.keptOwner(ctx, ref.Handle, ref.ID)
+	if first, kept := in.keptOwner(ctx, ref.Handle, ref.ID); kept {
+		return first.Differs(*ref.sent), nil
+	}
+	mail := events.Mail{Handle: ref.Handle, ID: ref.ID, Sender: ref.sent.Sender, Conversation: ref.sent.Conversation}
 
-	return kept && first.Differs(*ref.sent), nil
+	return in.IDs != nil && in.waitsForOther(ctx, mail, endOfInbox), nil
 }
