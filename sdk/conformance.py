@@ -72,11 +72,6 @@ class Conformance(unittest.TestCase):
             self.assertIs(p.read().get("too_long"), True)
             p.turn("C", ["circular"])
             self.assertNotIn("too_long", p.read())
-
-            p.turn("D", ["call", "chat", {}])
-            result = {"type": "result", "id": p.read()["id"], "ok": False, "error": "no", "too_long": True}
-            p.write(json.dumps(result))
-            self.assertIs(p.read().get("too_long"), True)
             p.end()
 
     def test_nothing_is_written_for_a_turn_that_is_over(self) -> None:

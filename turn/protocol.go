@@ -174,7 +174,6 @@ func encodeLine(req Request, memory json.RawMessage) ([]byte, error) {
 // encodeResult answers a call. A value that is not JSON, or that would make the
 // line too long, becomes an error the program can read: the call was done. run is "" unless the program is multiplexed.
 func encodeResult(run, id string, value json.RawMessage, callErr error, suspended bool) []byte {
-	tooLong := false
 	if callErr == nil {
 		line, err := json.Marshal(struct {
 			Type  string          `json:"type"`
@@ -188,7 +187,6 @@ func encodeResult(run, id string, value json.RawMessage, callErr error, suspende
 			return append(line, '\n')
 		}
 		if callErr = err; err == nil {
-			tooLong = true
 			callErr = fmt.Errorf("the call was done, but its result is a line of %d bytes and the limit is %d", len(line), MaxLine)
 		}
 	}
@@ -207,8 +205,7 @@ func encodeResult(run, id string, value json.RawMessage, callErr error, suspende
 		Error string `json:"error"`
 		Over  bool   `json:"suspended,omitempty"`
 		Past  bool   `json:"on_record,omitempty"`
-		Long  bool   `json:"too_long,omitempty"`
-	}{"result", run, id, false, clip(callErr.Error(), most), suspended, onRecord, tooLong})
+	}{"result", run, id, false, clip(callErr.Error(), most), suspended, onRecord})
 	if err != nil {
 		panic(fmt.Sprintf("turn: strings and a bool do not encode: %v", err))
 	}

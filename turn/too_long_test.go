@@ -141,7 +141,8 @@ func TestTooLongFromAnACPAgent(t *testing.T) {
 	}
 }
 
-func TestTooLongResultSaysSo(t *testing.T) {
+// A tool may well answer with less the next time.
+func TestTooLongResultIsAnOrdinaryError(t *testing.T) {
 	e, _ := runner(t)
 	e.Program = []string{"sh", "-c", `read -r turn; echo '{"type":"call","id":"1","tool":"chat"}'; read -r result
 		echo "{\"type\":\"done\",\"reply\":$result}"`}
@@ -149,7 +150,7 @@ func TestTooLongResultSaysSo(t *testing.T) {
 	reply, err := e.Run(t.Context(), request(), &witness{t: t, answer: func(context.Context, string, json.RawMessage) (json.RawMessage, error) {
 		return json.Marshal(inflate("HUGE"))
 	}})
-	if err != nil || !strings.Contains(string(reply.JSON), `"too_long":true`) {
+	if got := string(reply.JSON); err != nil || !strings.Contains(got, `"ok":false`) || strings.Contains(got, "too_long") {
 		t.Errorf("got %s, %v", reply.JSON, err)
 	}
 }

@@ -53,7 +53,6 @@ export interface ResultLine {
   error?: string;
   suspended?: boolean;
   on_record?: boolean;
-  too_long?: boolean;
 }
 
 export type PreviewLine = { type: "text"; text: string; about?: About } | { type: "reset" };
@@ -201,7 +200,6 @@ export class Turn {
 
     const error = new (this.suspended ? Suspended : this.overBudget ? OverBudget : CallError)(result.error);
     error.onRecord = result.on_record === true;
-    if (result.too_long) error.cause = new TooLong(result.error);
     throw error;
   }
 

@@ -139,8 +139,6 @@ class Turn:
         kind = Suspended if self.suspended else OverBudget if self.over_budget else CallError
         error = kind(result["error"])
         error.on_record = result.get("on_record", False)
-        if result.get("too_long"):
-            raise error from TooLong(result["error"])
         raise error
 
     async def charge(
