@@ -5,12 +5,12 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/internal/agent/mcpclient"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
 // probeTimeout is the least time that a server gets to show that it does not hang.
@@ -109,8 +109,5 @@ func (s *server) hangs(ctx context.Context, l *link) bool {
 // endProgram ends the program, and returns what it wrote to stderr as the end of an error message.
 func (l *link) endProgram(ctx context.Context) (stderr string, err error) {
 	err = l.proc.End(ctx, child.Farewell{Polite: true})
-	if last := l.proc.LastWords(); len(last) > 0 {
-		return "; its last words: " + strings.Join(last, " | "), err
-	}
-	return "; it wrote nothing to stderr", err
+	return shorten.LastWords(l.proc.LastWords()), err
 }

@@ -3,10 +3,10 @@ package turn
 import (
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
 // Trace is what is known of a program whose run went wrong.
@@ -25,10 +25,7 @@ func (t Trace) String() string {
 	if t.shared {
 		return "; `tenure seat logs` has its stderr, which its turns share"
 	}
-	if len(t.Stderr) == 0 {
-		return "; it wrote nothing to stderr"
-	}
-	return "; its last words: " + strings.Join(t.Stderr, " | ")
+	return shorten.LastWords(t.Stderr)
 }
 
 // FailedError: the program answered `failed`.

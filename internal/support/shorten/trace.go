@@ -11,17 +11,46 @@ const (
 	lineBreak = " | "
 )
 
-// frames matches a run of indented lines, which is how Python, Node.js and the JVM print the frames of a stack.
-var frames = regexp.MustCompile(`(?: \| (?:…|[ \t][^|\n]*[^|\n ]))+`)
+// LastWords returns a program's last lines as the end of an error's text.
+func LastWords(lines []string) string {
+	if len(lines) == 0 {
+		return "; it wrote nothing to stderr"
+	}
+
+	return lastWords + strings.Join(lines, lineBreak)
+}
+
+// frame matches a frame of a stack as Python, Node.js and the JVM print it, and the mark of lines that were left out.
+var frame = regexp.MustCompile(`^…$|^\s+(File "|at .*(:\d|\(.*\))|\.\.\. \d+ )`)
 
 // WithoutFrames returns an error's text without the frames of a stack trace in it, for a place that has only one line.
+// Indented lines after a frame quote its code, and go too. The last line may be the cause, so it goes only if it is a frame.
 func WithoutFrames(text string) string {
 	cause, words, found := strings.Cut(text, lastWords)
 	if !found {
 		return text
 	}
+	words, _, _ = strings.Cut(words, "\n") // further errors may follow
+	rest := text[len(cause)+len(lastWords)+len(words):]
 
-	return cause + lastWords + frames.ReplaceAllString(words, lineBreak+Ellipsis)
+	var kept []string
+	inStack := false
+	lines := strings.Split(words, lineBreak)
+	for i, line := range lines {
+		indented := strings.TrimLeft(line, " \t") != line
+		isCode := inStack && indented && i < len(lines)-1
+
+		switch {
+		case !isCode && !frame.MatchString(line):
+			inStack = false
+			kept = append(kept, line)
+		case !inStack:
+			inStack = true
+			kept = append(kept, Ellipsis)
+		}
+	}
+
+	return cause + LastWords(kept) + rest
 }
 
 // SplitTrace takes a program's last lines out of an error's text, if there are several.
