@@ -90,7 +90,8 @@ type SettleMail struct {
 	At    time.Time // the same, for people
 	// Interrupted, with Free, says that the seat has to wait. With Cut that is counted, and with Why it is a failure.
 	Interrupted, Cut bool
-	// Undelivered makes Why the newest failure even if no attempt runs. Nak is empty if the reply's mail is settled.
+	// Undelivered makes Why the newest failure even if no attempt runs: a reply was not posted, or the outage that mail waits
+	// for has a new cause. Nak is empty if the reply's mail is settled.
 	Undelivered bool
 
 	// Counted replaces the cursor's Unread and Gone with these. It makes an event even if they are the same.

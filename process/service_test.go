@@ -257,12 +257,17 @@ func TestTheLastErrorFollowsTheCauseOfAnOutage(t *testing.T) {
 					d.graphql(`{seat(handle: "support") {lastError {state attempt why}}}`, fmt.Sprint(`"WAITING","attempt":1,.*handshake with `, status))
 				}
 
+				d.service.Breaks.Store(true)
+				d.Advance(10 * time.Second)
+				d.graphql(`{seat(handle: "support") {lastError {why}}}`, "connection reset")
+
 				written := len(d.History(events.StreamCursor))
 				d.Advance(time.Minute)
 				if more := len(d.History(events.StreamCursor)) - written; more > 3 {
 					t.Errorf("%d events were written while the cause stayed the same", more)
 				}
 
+				d.service.Breaks.Store(false)
 				d.service.Status.Store(0)
 				for _, id := range mail {
 					d.expectEcho(id, 1)

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates"
@@ -13,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/service"
 	"github.com/seat-tenure/tenure/internal/budget/meter"
+	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/internal/support/tracing"
 )
 
@@ -72,9 +74,22 @@ func notReached(ctx context.Context, err error) error {
 	return waitingError{outageWait(err), errNotStarted}
 }
 
+const outagePrefix = "the service cannot be reached, and mail waits for it: "
+
 func outageWait(err error) *WaitError {
-	why := "the service cannot be reached, and mail waits for it: " + events.Shorten(err.Error(), maxOutageWhy)
+	why := outagePrefix
+	if e, is := errors.AsType[*health.Error](err); is && e.Status == health.NotReached { // see outageKind
+		why += "no connection: "
+	}
+	why += events.Shorten(err.Error(), maxOutageWhy)
+
 	return &WaitError{Until: time.Now().Add(outageRecheck), Why: why, Harmless: true}
+}
+
+// outageKind returns the first clause of an outage's cause. The rest can differ at each probe, as a local port or the time does.
+func outageKind(why string) string {
+	kind, _, _ := strings.Cut(strings.TrimPrefix(why, outagePrefix), ": ")
+	return kind
 }
 
 // serviceWait returns the wait of a seat whose service is known to be away, or nil.
@@ -97,7 +112,7 @@ func (w *Worker) awaitService(ctx context.Context, a *attempt, wait WaitError) d
 	cursor := a.box.cursor()
 	mail, _ := aggregates.OpenMail(cursor.Open, a.todo[0].seq)
 	last, _ := aggregates.Failure(cursor, 0)
-	if !mail.Interrupted || mail.Running || last.Why == wait.Why {
+	if !mail.Interrupted || mail.Running || outageKind(last.Why) == outageKind(wait.Why) {
 		return held
 	}
 

@@ -22,6 +22,7 @@ type Server struct {
 	Agent func(*Turn)
 
 	Status  atomic.Int64 // with which handshakes are answered; 0 accepts them
+	Breaks  atomic.Bool  // makes Dial fail, with another text each time
 	Token   atomic.Value // the Authorization of the last handshake
 	Open    atomic.Int64 // connections
 	Opened  atomic.Int64
@@ -75,6 +76,10 @@ func (t *Turn) Call(tool, args string) string {
 
 // Dial connects to the server, which serves the connection until the caller closes it.
 func (s *Server) Dial(context.Context, string, string) (net.Conn, error) {
+	if s.Breaks.Load() {
+		return nil, fmt.Errorf("read tcp 127.0.0.1:%d: connection reset by peer", time.Now().UnixMilli()%65535)
+	}
+
 	here, there := net.Pipe()
 	server := http.Server{Handler: s, ReadHeaderTimeout: time.Minute}
 	_ = server.Serve(&oneConn{there}) // it returns once it has accepted the connection
