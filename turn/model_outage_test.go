@@ -67,6 +67,32 @@ func TestAWaitForAProviderReplacesAnEarlierCause(t *testing.T) {
 	})
 }
 
+func TestAnotherMailsFailureLeavesAWaitAWait(t *testing.T) {
+	failsLee := func() responder {
+		others := awayAfterACall(time.Hour, false)()
+
+		return func(ctx context.Context, request string) *http.Response {
+			if strings.Contains(request, "broken") {
+				return response(http.StatusBadRequest, "")
+			}
+			return others(ctx, request)
+		}
+	}
+
+	atBothWidths(t, failsLee, func(h *helpdesk) {
+		h.write("lee.1", "broken")
+		h.f.Advance(time.Second)
+		h.write("kim.1", "an order")
+
+		for range 120 {
+			h.expect(time.Second, "", "kim.1")
+			if why := cursor(h.t, h.f).Failed.Why; !strings.Contains(why, "400") {
+				h.t.Fatalf("the last error is %q", why)
+			}
+		}
+	})
+}
+
 func TestWaitForAProviderIsBounded(t *testing.T) {
 	atBothWidths(t, awayAfterACall(24*time.Hour, false), func(h *helpdesk) {
 		h.write("kim.1", "an order")
