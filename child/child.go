@@ -85,8 +85,8 @@ type Program struct {
 	Wrote func(line string, cut bool) // is told each line of stderr; nil: nothing is
 	Hide  Hide                        // is applied to all that the program writes
 	Skims bool                        // lines of stdout that are too long come as Cut, and end nothing
-	// Edges makes Cut go on with the first and the last bytes of its line, which tell what kind of line it was. They are not
-	// to be shown, because Hide misses a secret that is cut in two.
+	// Edges makes Cut go on with the first and the last bytes of its line, which tell what kind of line it was. Each follows
+	// a newline, which no line can have. They are not to be shown, because Hide misses a secret that is cut in two.
 	Edges bool
 	// Expected is Child.Expect from the start, for a program beside which others of its owner begin and end.
 	Expected bool

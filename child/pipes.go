@@ -106,7 +106,7 @@ func (c *Child) cut(line []byte) []byte {
 	}
 	n := min(edgeSize, len(line)/2)
 
-	return slices.Concat([]byte(Cut), line[:n], line[len(line)-n:])
+	return slices.Concat([]byte(Cut+"\n"), line[:n], []byte("\n"), line[len(line)-n:])
 }
 
 // readLine reads a line, without its end. Of one that is too long it returns the beginning. Only if the next line

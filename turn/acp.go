@@ -162,9 +162,8 @@ func (a ACP) attempt(ctx context.Context, req Request, r *acpRun) (Reply, error)
 	if r.usage.stopped() != nil { // what it says after its tools were refused is no finished answer
 		failure = errors.New("it was interrupted")
 	}
-	result.Cut = result.Cut || (r.cut && result.Text != "")
 	end := acpEnd{
-		cause: cause, failure: failure, submitted: r.reply, listed: open.Listed(), said: a.finalText(result), cut: r.cut,
+		cause: cause, failure: failure, submitted: r.reply, listed: open.Listed(), said: a.finalText(result), cut: result.Cut,
 		exit: proc.Exit(), limit: a.limit(), trace: Trace{Program: a.String(), Stderr: proc.LastWords()},
 	}
 	for line := range strings.Lines(end.said) {
@@ -218,7 +217,7 @@ func rejectsSession(failure error) bool {
 // finalText returns the agent's last message. A secret may have come in pieces, so it is removed again.
 func (a ACP) finalText(result acp.Result) string {
 	text := child.Hide{a.env.Hide, a.token}.Replace(result.Text)
-	if result.Cut || len(text) > maxPlain {
+	if (result.Cut && text != "") || len(text) > maxPlain {
 		return notWhole + shorten.LastBytes(text, maxPlain)
 	}
 	return text

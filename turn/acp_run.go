@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"regexp"
 	"strings"
 	"time"
 
@@ -123,25 +124,25 @@ func (r *acpRun) Used(use acp.Use) {
 }
 
 // Stray implements acp.Observer.
-func (r *acpRun) Stray(line []byte) {
-	if edges, cut := edgesOf(line); cut {
-		r.skipped(edges)
-	} else if len(line) > 0 {
-		r.wrote(excerptOf(line), false)
+func (r *acpRun) Stray(line []byte) (lostText bool) {
+	edges, cut := edgesOf(line)
+	if !cut {
+		if len(line) > 0 {
+			r.wrote(excerptOf(line), false)
+		}
+		return false
 	}
-}
 
-// skipped notes a message that was too long to be read.
-func (r *acpRun) skipped(edges string) {
 	r.wrote(fmt.Sprintf("a message of over %d bytes was skipped", acp.MaxLine), false)
-
-	switch {
-	case strings.Contains(edges, `"sessionUpdate"`):
-		r.cut = r.cut || strings.Contains(edges, `"agent_message_chunk"`)
-	case strings.Contains(edges, `"jsonrpc"`): // a request or a response, for which one side would wait until the timeout
-		r.end(errTooLong)
+	if strings.Contains(edges, `"jsonrpc"`) && outerID.MatchString(edges) { // one side would wait until the timeout
+		r.end(fmt.Errorf("it wrote a request or a response of over %d bytes", acp.MaxLine))
 	}
+
+	return strings.Contains(edges, `"agent_message_chunk"`)
 }
+
+// outerID matches the edges of an object that has an id before or after all the objects in it.
+var outerID = regexp.MustCompile(`^\s*\{[^{\n]*"id"\s*:|"id"\s*:[^}\n]*\}\s*$`)
 
 // charge counts what the agent has reported, and notes what usage.explain needs. The agent must have ended.
 func (r *acpRun) charge(result acp.Result, failure error) {

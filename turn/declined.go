@@ -10,12 +10,15 @@ import (
 	"github.com/seat-tenure/tenure/openai"
 )
 
-// declined reports whether a model or a content filter has refused the attempt for good. A batch fails as after any other
+// declined reports whether a model or a content filter has refused the attempt for good.
+func (a *attempt) declined() bool { return errors.Is(a.err, openai.ErrDeclined) && a.mayFailForGood() }
+
+// mayFailForGood reports whether an error that the same input would cause again is final. A batch fails as after any other
 // error, and so comes to run singly, which shows which mail is at fault; but not if the provider forbids a repeat. A
 // reflection is retried with fewer turns.
-func (a *attempt) declined() bool {
+func (a *attempt) mayFailForGood() bool {
 	final := len(a.todo) == 1 || errors.Is(a.err, openai.ErrNoRepeat)
-	return errors.Is(a.err, openai.ErrDeclined) && final && a.todo[0].mail.Type != events.ReflectionDue
+	return final && a.todo[0].mail.Type != events.ReflectionDue
 }
 
 // remembered returns the turn as the seat is to remember it. Of a declined one that is what it did, and not its mail: a

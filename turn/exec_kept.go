@@ -43,6 +43,7 @@ type programKey struct {
 	epoch      uint64
 	scope, env string
 	shared     bool
+	unused     bool // no program has this, so whoever asks for it gets a new one
 }
 
 // Longest is how long Run may take, which may have to end an earlier program or wait for a place too.
@@ -83,12 +84,16 @@ func (k KeptExec) program(ctx context.Context, req Request) (*keptProgram, error
 		return nil, err
 	}
 	key := programKey{epoch: req.Epoch, scope: k.Scope(req), env: e.env.fingerprint()}
-	p, at := k.Programs.obtain(req.Seat, key, k.Concurrency)
+	wanted := key
+	wanted.unused = k.Programs.diedUnder(req)
+
+	p, at := k.Programs.obtain(req.Seat, wanted, k.Concurrency)
 	if p != nil {
 		return p, nil
 	}
 	if p, err = k.launch(ctx, e, req, key, at); err == nil {
 		k.Programs.add(p)
+		p.countDeath(req, false)
 	}
 	return p, err
 }
@@ -176,7 +181,13 @@ func (k KeptExec) converse(ctx context.Context, p *keptProgram, req Request, fir
 	if err == nil || ctx.Err() != nil || errors.Is(err, child.ErrAlive) {
 		return reply, err
 	}
-	return reply, keptFailure{Turns: p.turns, Lines: t.lines, Unread: p.child.Unread(), Acts: k.Acts}.blame(err)
+
+	blamed := keptFailure{Turns: p.turns, Lines: t.lines, Unread: p.child.Unread(), Acts: k.Acts}.blame(err)
+	if errors.Is(err, errTooLong) && !errors.Is(blamed, errTooLong) { // only a new program shows whose line it was
+		p.countDeath(req, true)
+	}
+
+	return reply, blamed
 }
 
 // suspended reports whether the turn has asked for a job.
@@ -203,7 +214,7 @@ func (f keptFailure) blame(err error) error {
 		return errMissedTurn
 	case first && exited && exit.Good() && !f.Acts: // it was leaving, but its runtime reads ahead
 		return errMissedTurn
-	case !broke, errors.Is(err, errTooLong):
+	case !broke:
 		return err
 	case first || protocol.What == otherRun && f.Turns > 0: // the retry gets a new program
 		return &WaitError{Why: err.Error()}

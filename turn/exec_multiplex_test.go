@@ -40,7 +40,7 @@ func multiplexed(p program, _ []string) {
 		go multiplexedTurn(l.Events[0].ID, in, func(fields string) {
 			out.Lock()
 			defer out.Unlock()
-			fmt.Fprintln(os.Stdout, strings.Replace(fields, "{RUN", `{"run":"`+l.Run+`"`, 1))
+			fmt.Fprintln(os.Stdout, strings.NewReplacer("{RUN", `{"run":"`+l.Run+`"`, ",RUN", `,"run":"`+l.Run+`"`).Replace(fields))
 		})
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -171,8 +172,11 @@ func (p *keptProgram) dispatch(keepAlive time.Duration, refusals chan<- []byte) 
 		select {
 		case text, ok := <-p.child.Lines:
 			if edges, cut := edgesOf(text); cut {
+				m.culprit = m.namedIn(ownFields(edges))
 				m.fault = &ProtocolError{Line: m.lines + 1, What: lineTooLong}
-				m.culprit = m.namedIn(edges)
+				if m.culprit == "" && !p.private {
+					m.fault.What += ", and no open turn is known to have written it" // which makes it no errTooLong
+				}
 				return farewellTerminate
 			}
 			if !ok {
@@ -219,7 +223,16 @@ func (p *keptProgram) dispatch(keepAlive time.Duration, refusals chan<- []byte) 
 	}
 }
 
-// countDeath notes that a program has ended under a turn, or with died false that the turn is done.
+// diedUnder reports whether countDeath has a note of some mail of the turn.
+func (ps *Programs) diedUnder(req Request) bool {
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	s := ps.bySeat[req.Seat]
+
+	return s != nil && slices.ContainsFunc(req.Events, func(e TriggerEvent) bool { return s.deaths[e.ID] > 0 })
+}
+
+// countDeath notes that a program has ended under a turn, or with died false that this no longer matters.
 func (p *keptProgram) countDeath(req Request, died bool) {
 	p.programs.mu.Lock()
 	defer p.programs.mu.Unlock()

@@ -30,7 +30,7 @@ func (s *seen) Reset()                         { s.add("reset") }
 func (s *seen) Admit(context.Context) error    { return s.refuse }
 func (s *seen) Began(tool string)              { s.add("began %s", tool) }
 func (s *seen) Used(u acp.Use)                 { s.add("used %s %s %s|%s", u.Tool, u.Args, u.Result, u.Error) }
-func (s *seen) Stray(line []byte)              { s.add("stray %s", line) }
+func (s *seen) Stray(line []byte) bool         { s.add("stray %s", line); return false }
 
 // dial connects a client to the agent. hangUp ends both.
 func dial(t *testing.T, a *acptest.Agent, o acp.Observer, config acp.Config) (_ *acp.Client, hangUp func()) {

@@ -43,8 +43,9 @@ type Observer interface {
 	Began(tool string)
 	// Used is told each use of such a tool, once it has ended or was denied.
 	Used(Use)
-	// Stray is told each line that is no message of the protocol.
-	Stray(line []byte)
+	// Stray is told each line that is no message of the protocol. It reports whether the line stands for a piece of
+	// an agent's message that was too long to be read.
+	Stray(line []byte) (lostText bool)
 }
 
 // Client drives one session of one agent.
@@ -153,7 +154,7 @@ func (c *Client) makeAsk(ctx context.Context, modes *sdk.SessionModeState) error
 // Result is what came of a prompt, also of one that failed.
 type Result struct {
 	Text   string // the agent's last message, or its end
-	Cut    bool   // Text lacks its beginning
+	Cut    bool   // Text lacks a part
 	Acted  bool   // it has used a tool
 	Denied []string
 	Usage  Usage
@@ -178,6 +179,7 @@ func (c *Client) Prompt(ctx context.Context, text string, done func() bool, stop
 		if err = stopError(r.StopReason); !unfinished || reminders == maxReminders || done() || isClosed(stop) {
 			break
 		}
+		c.progress.lost = c.progress.lost && c.progress.answer() != "" // else the answer starts anew
 		prompt = []sdk.ContentBlock{sdk.TextBlock(reminder)}
 	}
 	c.prompting = false
@@ -185,7 +187,7 @@ func (c *Client) Prompt(ctx context.Context, text string, done func() bool, stop
 		c.observer.Used(use)
 	}
 	p := &c.progress
-	result.Text, result.Cut, result.Acted, result.Denied, result.Usage.SessionUSD = p.answer(), p.cut, p.uses > 0, p.denied, p.usd
+	result.Text, result.Cut, result.Acted, result.Denied, result.Usage.SessionUSD = p.answer(), p.incomplete(), p.uses > 0, p.denied, p.usd
 	return result, err
 }
 

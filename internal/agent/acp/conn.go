@@ -158,7 +158,9 @@ func (c *Client) receive(ctx context.Context, line []byte) (isResponse bool, _ e
 	}
 	switch err := json.Unmarshal(line, &m); {
 	case err != nil || m.ID == nil && m.Method == "":
-		c.observer.Stray(line)
+		if c.observer.Stray(line) && c.prompting && bytes.Contains(line, []byte(c.session)) {
+			c.progress.lost = true
+		}
 	case m.ID == nil:
 		var n sdk.SessionNotification
 		if m.Method == sdk.ClientMethodSessionUpdate && json.Unmarshal(m.Params, &n) == nil { // later versions add kinds

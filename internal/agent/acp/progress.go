@@ -19,6 +19,7 @@ const (
 type progress struct {
 	text    []byte
 	cut     bool
+	lost    bool // a piece of the answer was too long to be read
 	stale   bool // a tool was used after the text
 	message sdk.MessageId
 
@@ -71,6 +72,7 @@ func (p *progress) write(chunk sdk.SessionUpdateAgentMessageChunk) (c change) {
 	}
 	var retried bool
 	_ = chunk.Meta.Get("reset", &retried) // Gemini CLI marks the first piece after it has asked its model again
+	p.lost = p.lost && !retried
 	if p.stale || retried {
 		c.reset, p.text, p.cut, p.stale = len(p.text) > 0, nil, false, false
 	}
@@ -93,11 +95,15 @@ func (p *progress) answer() string {
 	return strings.TrimSpace(strings.ToValidUTF8(string(p.text), ""))
 }
 
+// incomplete reports whether the answer lacks a part.
+func (p *progress) incomplete() bool { return p.lost || (p.cut && !p.stale) }
+
 // call returns the call with that id, which may be a new one.
 func (p *progress) call(id sdk.ToolCallId, now time.Time) *toolCall {
 	call := p.calls[id]
 	if call == nil {
 		p.uses++
+		p.lost = false
 		call, p.stale = &toolCall{number: p.uses, began: now}, true
 		if len(p.calls) < maxCalls {
 			p.calls[id] = call
