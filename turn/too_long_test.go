@@ -111,7 +111,8 @@ func TestTooLongFromAKeptProgram(t *testing.T) {
 
 		for run := 1; run <= runs; run++ {
 			pidOf(t, k, req.Seat)
-			if _, err := k.Run(t.Context(), req, &witness{t: t}); run < runs {
+			_, err := k.Run(t.Context(), req, &witness{t: t})
+			if run < runs {
 				wantRetry(t, err)
 			} else {
 				wantFinal(t, err)
@@ -245,7 +246,7 @@ func TestTooLongResultIsAnOrdinaryError(t *testing.T) {
 	reply, err := e.Run(t.Context(), request(), &witness{t: t, answer: func(context.Context, string, json.RawMessage) (json.RawMessage, error) {
 		return json.Marshal(inflate("HUGE"))
 	}})
-	if got := string(reply.JSON); err != nil || !strings.Contains(got, `"ok":false`) || strings.Contains(got, "too_long") {
+	if err != nil || !strings.Contains(string(reply.JSON), `"ok":false`) || strings.Contains(string(reply.JSON), "too_long") {
 		t.Errorf("got %s, %v", reply.JSON, err)
 	}
 }

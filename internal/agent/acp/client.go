@@ -186,8 +186,14 @@ func (c *Client) Prompt(ctx context.Context, text string, done func() bool, stop
 	for _, use := range c.progress.unfinished(time.Now()) {
 		c.observer.Used(use)
 	}
+
 	p := &c.progress
-	result.Text, result.Cut, result.Acted, result.Denied, result.Usage.SessionUSD = p.answer(), p.incomplete(), p.uses > 0, p.denied, p.usd
+	result.Text = p.answer()
+	result.Cut = p.incomplete()
+	result.Acted = p.uses > 0
+	result.Denied = p.denied
+	result.Usage.SessionUSD = p.usd
+
 	return result, err
 }
 
