@@ -235,7 +235,7 @@ func TestMailWaitsOutAnOutage(t *testing.T) {
 					d.expectEcho(id, 1)
 				}
 				d.Advance(time.Minute)
-				d.graphql(`{alarms {kind}}`, `\[\]`)
+				d.graphql(`{alarms {id}}`, `\[{"id":"duty/fleet/archive/idle"}\]`) // the rig has no store
 			}, "concurrency: 20", lanes, "timeout:", "acts_outside: true, timeout:")
 		})
 	}
