@@ -17,8 +17,7 @@ func (x *Inboxes) Delayed(handle string) (until time.Time, delayed bool) {
 	if b == nil {
 		return time.Time{}, false
 	}
-	// A wait is renewed just after it has ended.
-	if wait := b.gate.wait.Load(); wait != nil && time.Since(wait.Until) < time.Second {
+	if wait := b.gate.lasting(); wait != nil {
 		if wait.expected.After(wait.Until) {
 			return wait.expected, true
 		}
@@ -26,6 +25,14 @@ func (x *Inboxes) Delayed(handle string) (until time.Time, delayed bool) {
 	}
 
 	return time.Time{}, b.gate.isPaused() || x.worker.serviceWait(handle) != nil
+}
+
+// lasting returns the seat's wait, or nil. A wait is renewed just after it has ended, so it counts for a second more.
+func (g *gate) lasting() *WaitError {
+	if wait := g.wait.Load(); wait != nil && time.Since(wait.Until) < time.Second {
+		return wait
+	}
+	return nil
 }
 
 // DelayedSeats lists the seats that are Delayed, in order.

@@ -24,7 +24,7 @@ func (x *Inboxes) DelayOf(handle, conversation string, seq uint64) preview.Delay
 	}
 
 	// A provider's error may quote a customer. It is left to the cursor, whose texts an erasure masks.
-	switch wait := x.Waiting(handle); {
+	switch wait := b.gate.lasting(); {
 	case wait == nil:
 		return own
 	case wait.yields:
