@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
@@ -289,8 +290,8 @@ func (c *cli) sent(cmd *cobra.Command, r sendResult, unseen error, handle string
 		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the mail is sent and kept, but its result cannot be read: %w; the same command with --id %s goes on waiting", unseen, plain.Text(r.ID))}
 	case wait == 0:
 		return nil
-	case r.Completion == nil && r.Waiting != nil:
-		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("%w. %s", r.unfinished(handle, wait), waitLine(*r.Waiting))}
+	case r.Completion == nil && r.Waiting != nil && r.Waiting.For != outcome.ForUnknown:
+		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the mail has no result after %s. %s The same command with --id %s goes on waiting", human(wait), waitLine(*r.Waiting), plain.Text(r.ID))}
 	case r.Completion == nil:
 		return &exit.Error{Code: exit.TimedOut, Err: r.unfinished(handle, wait)}
 	case r.Completion.Outcome != string(events.OutcomeDone) && r.Completion.Erased:
@@ -301,7 +302,7 @@ func (c *cli) sent(cmd *cobra.Command, r sendResult, unseen error, handle string
 	return nil
 }
 
-// unfinished says where mail is whose wait has run out, and how to go on.
+// unfinished says where mail is whose wait has run out, and how to go on, if the node has not said what it waits for.
 func (r sendResult) unfinished(handle string, wait time.Duration) error {
 	switch {
 	case r.person != "":

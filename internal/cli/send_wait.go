@@ -78,7 +78,7 @@ type turnWait struct {
 
 	began    time.Time
 	looked   time.Time // when the node was last asked what the mail waits for
-	told     string    // the kind of wait that the node named then
+	told     string    // the kind of wait that was last printed
 	hindered string    // what was last said to keep the seat from starting a turn
 }
 
@@ -142,15 +142,22 @@ func (w *turnWait) look(ctx context.Context, now turnProgress) []string {
 	}
 	wait := askWait(ctx, w.client, w.handle, w.sent.ID, w.follow)
 	w.looked = w.now()
-	if wait == nil || wait.For == outcome.ForUnknown || wait.For == w.told {
+
+	return w.tell(wait, now)
+}
+
+// tell returns the line for a wait, unless it adds nothing to what was said. wait may be nil.
+func (w *turnWait) tell(wait *outcome.Wait, now turnProgress) []string {
+	if wait == nil || wait.For == outcome.ForUnknown || wait.For == outcome.ForTurn || wait.For == w.told {
 		return nil
 	}
 
-	w.told = wait.For
-	saidAlready := w.hindered != "" || w.sent.person != "" || (wait.For == outcome.ForRetry && w.waits(now))
-	if saidAlready || wait.For == outcome.ForTurn {
+	explained := wait.Until == nil && (w.hindered != "" || w.sent.person != "")
+	retryReported := wait.For == outcome.ForRetry && w.waits(now) && len(w.sent.Failures) > 0
+	if explained || retryReported {
 		return nil
 	}
+	w.told = wait.For
 
 	return []string{"the mail has no result yet. " + waitLine(*wait)}
 }
