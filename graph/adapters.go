@@ -217,19 +217,6 @@ func (d adapted) Tokens(ctx context.Context, ref intake.Ref) (events.Usage, bool
 	return d.a.resolver.intake.Tokens(ctx, principalOf(ctx), ref)
 }
 
-// Halted implements chatapi.Node.
-func (d adapted) Halted(ctx context.Context, handle string) (paused, unserved bool) {
-	_ = d.a.deps.Views.View(ctx, func(r projections.Reader) error { // without a view, neither is known
-		seat, found, err := r.Seat(handle)
-		if found {
-			paused = seat.Paused != nil
-			unserved = seat.State() != projections.SeatHeld || d.a.deps.Leases.Liveness(seat.Holder.Owner) == events.Lapsed
-		}
-		return err
-	})
-	return paused, unserved
-}
-
 // HasRecords implements mcpapi.Node.
 func (d adapted) HasRecords() bool {
 	c, _ := d.a.deps.Company.Company()

@@ -98,15 +98,3 @@ func TestRefusedForms(t *testing.T) {
 		}
 	}
 }
-
-func TestChatClientsLearnWhyASeatDoesNotWork(t *testing.T) {
-	w := acme(t)
-	w.add(t, events.StreamFleet, events.SeatPaused{Handle: "ada", By: "ann", Reason: "review"})
-	for handle, want := range map[string]struct{ paused, unserved bool }{
-		"ada": {paused: true}, "dan": {unserved: true}, "eve": {unserved: true}, "fay": {}, "nobody": {},
-	} {
-		if paused, unserved := graph.Halted(t.Context(), w.deps(t), handle); paused != want.paused || unserved != want.unserved {
-			t.Errorf("%s is paused: %t, and unserved: %t", handle, paused, unserved)
-		}
-	}
-}

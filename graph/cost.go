@@ -53,7 +53,7 @@ func costs() generated.ComplexityRoot {
 	c.Node.PresenceExpiresAt = func(int) int { return costLogRead }
 	c.Completion.Reply = func(int) int { return costReply }
 	c.Query.LastCompletion = func(child int, _, _ string) int { return child + costReply }
-	c.Query.MailWait = func(child int, _, _ string, _ *bool) int { return child + maxWaiting*costLogRead }
+	c.Query.MailWait = func(child int, _, _ string, _ *bool) int { return child + costly }
 	c.Query.Schedules = func(child int, first *int, _ *string) int { return listCost(child+costLogRead, first, 50) }
 	c.Mutation.RunSchedule = func(child int, _, _ string, _ *string) int { return child + costMail }
 	c.Query.Sagas = func(child int, _ *model.SagaKind, _ *bool, _ *string, first *int, _ *string) int {

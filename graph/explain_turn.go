@@ -58,6 +58,7 @@ type gathering struct {
 	queryResolver
 	hasSteps bool // the fleet records them
 	seen     map[explain.MailRef]bool
+	asked    explain.TurnFacts // of the mail that was asked about, once chain has read them
 	turns    int
 	bytes    int
 	facts    explain.WorkFacts
@@ -84,10 +85,15 @@ func (g *gathering) work(ctx context.Context, asked explain.MailRef) error {
 func (g *gathering) chain(ctx context.Context, asked explain.MailRef) (first explain.MailRef, chain []explain.MailRef, _ error) {
 	first = asked
 	t, err := g.turn(ctx, asked)
-	id, root := t.Chain()
-	if err != nil || id == "" {
+	if err != nil {
 		return first, nil, err
 	}
+	g.asked = t
+	id, root := t.Chain()
+	if id == "" {
+		return first, nil, nil
+	}
+
 	err = readingOf(ctx).read(ctx, func(r projections.Reader) error {
 		turns, lists := r.(turnReader)
 		if !lists {
@@ -142,6 +148,10 @@ func (g *gathering) follow(ctx context.Context, m explain.MailRef, sent bool) ([
 
 // turn reads the records of the turn on some mail.
 func (g *gathering) turn(ctx context.Context, m explain.MailRef) (t explain.TurnFacts, err error) {
+	if m == g.asked.MailRef {
+		return g.asked, nil
+	}
+
 	t.MailRef = m
 	err = readingOf(ctx).read(ctx, func(r projections.Reader) (err error) {
 		t.Completion, t.Parked, err = outcome.Settlement(r, m.Handle, m.ID, maxExplainedRows)
@@ -164,9 +174,6 @@ func (g *gathering) turn(ctx context.Context, m explain.MailRef) (t explain.Turn
 			return t, err
 		}
 	}
-	if !t.OnRecord() {
-		t.Begun = g.begun(ctx, m)
-	}
 	if !t.Whole() {
 		t.Remembered, t.Forgotten = g.remembered(ctx, t)
 	}
@@ -184,23 +191,6 @@ func (g *gathering) turn(ctx context.Context, m explain.MailRef) (t explain.Turn
 		}
 	}
 	return t, nil
-}
-
-// begun returns mail in the inbox on which the cursor counts an attempt, or nil.
-func (g *gathering) begun(ctx context.Context, m explain.MailRef) *explain.InboxMail {
-	if !g.deps.Ended.IsZero() || outcome.JobResumedBy(m.ID) != "" {
-		return nil
-	}
-
-	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
-	defer cancel()
-	f := explain.WaitFacts{ID: m.ID}
-	_ = g.addInbox(ctx, m.Handle, &f) // the other records are shown without it
-	if own, found := f.Own(); found && own.Open.RanAt > 0 {
-		return &own
-	}
-
-	return nil
 }
 
 // kept returns mail that waits for a person, with the job that keeps it. Both are nil for other mail.

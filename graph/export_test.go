@@ -7,6 +7,7 @@ import (
 	"github.com/99designs/gqlgen/graphql"
 
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/work/intake"
 )
 
 // NewKeeping is New with another bound to the bytes of requests under way, and to those of large answers that callers
@@ -79,9 +80,14 @@ func Rules() map[string]bool {
 	return open
 }
 
-// Halted is what chat clients are told of a seat.
-func Halted(ctx context.Context, deps Deps, handle string) (paused, unserved bool) {
-	return adapted{newAPI(deps)}.Halted(ctx, handle)
+// WaitAmongLookers returns what mail waits for, while others have all places for looks.
+func WaitAmongLookers(ctx context.Context, deps Deps, handle, id string) string {
+	r := newAPI(deps).resolver
+	for range maxLooks {
+		r.lookers.places <- struct{}{}
+	}
+
+	return r.waitOf(ctx, intake.Ref{Handle: handle, ID: id}).For
 }
 
 // MaxOlder is how many events a subscriber reads from the log at a time.

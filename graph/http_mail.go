@@ -137,6 +137,7 @@ func (a *api) postMail(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		ref := intake.RefOf(principalOf(ctx), mail)
 		ref.Follow = q.follow
+		ref.Stored = true
 		out.MailSequence, err = mutationResolver{a.resolver}.submit(ctx, mail, q.wait != nil, func(seq uint64) {
 			if q.stream {
 				a.streamWork(w, r, ref, *q.wait, seq)
@@ -232,6 +233,8 @@ func (a *api) getCompletion(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case err != nil:
 		a.fail(w, r, err)
+	case !found && q.wait == nil: // a poll has no place among the waiters, and must stay cheap
+		a.refuse(w, http.StatusNotFound, notCompleted(nil))
 	case !found:
 		a.refuse(w, http.StatusNotFound, notCompleted(a.resolver.waitOf(ctx, ref)))
 	case q.stream:

@@ -18,12 +18,13 @@ import (
 	"github.com/seat-tenure/tenure/refusal"
 )
 
-// This file gathers what mail waits for. Nothing here runs for mail that is answered within its caller's wait.
+// This file gathers what mail waits for. A look costs reads of the log and a question to the holder. It is taken when a
+// wait runs out, at intervals for a chat client that waits, and for the query mailWait, with which `send --wait` polls.
 
 const (
 	// lookTimeout bounds how much later a caller whose wait has run out gets the answer.
 	lookTimeout = 2 * time.Second
-	// maxLooks is how many looks run at once. Each reads up to maxWaiting mails from the log's leader, lookPage at a time.
+	// maxLooks is how many looks run at once outside queries. Each reads up to maxWaiting mails from the log's leader, lookPage at a time.
 	maxLooks = 4
 	lookPage = 20
 )
@@ -33,7 +34,7 @@ type delayReader interface {
 	MailDelay(ctx context.Context, node, handle, conversation string, seq uint64) (preview.Delay, error)
 }
 
-// MailWait says what a mail waits for.
+// MailWait says what a mail waits for. The query counts as costly, so it has queued before it got its view.
 func (q queryResolver) MailWait(ctx context.Context, handle, eventID string, follow *bool) (*outcome.Wait, error) {
 	if err := errors.Join(token("handle", handle), line("eventId", eventID, events.MaxMailID)); err != nil {
 		return nil, err
@@ -46,6 +47,9 @@ func (q queryResolver) MailWait(ctx context.Context, handle, eventID string, fol
 		return nil, model.Unavailablef("an export does not have the mail that waited; ask a running node")
 	}
 
+	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+	defer cancel()
+
 	return q.look(ctx, ref), nil
 }
 
@@ -54,6 +58,14 @@ func (r *resolver) waitOf(ctx context.Context, ref intake.Ref) *outcome.Wait {
 	if !r.deps.Ended.IsZero() {
 		return nil
 	}
+
+	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+	defer cancel()
+	leave := r.lookers.enter(ctx) // first, so that no view is held open in the queue
+	if leave == nil {
+		return unknownWait()
+	}
+	defer leave()
 
 	var wait *outcome.Wait
 	if err := r.deps.withReading(ctx, func(ctx context.Context, _ *reading) { wait = r.look(ctx, ref) }); err != nil {
@@ -68,14 +80,6 @@ func unknownWait() *outcome.Wait { return outcome.Cause{For: outcome.ForUnknown}
 // look returns what the mail waits for, as the caller may see it. It returns nil if the mail has its result, or the seat
 // does not have it. Every route gets its answer from here.
 func (r *resolver) look(ctx context.Context, ref intake.Ref) *outcome.Wait {
-	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
-	defer cancel()
-	leave := r.lookers.enter(ctx)
-	if leave == nil {
-		return unknownWait()
-	}
-	defer leave()
-
 	f, err := r.waitFacts(ctx, ref)
 	if err != nil {
 		return unknownWait()
@@ -91,7 +95,7 @@ func (r *resolver) waitFacts(ctx context.Context, ref intake.Ref) (explain.WaitF
 	if err != nil {
 		return explain.WaitFacts{}, err
 	}
-	f := explain.WaitFacts{Now: r.deps.Now(), ID: p.ID, Asked: p.Asked, Kept: p.Kept, Parked: p.Parked}
+	f := explain.WaitFacts{Now: r.deps.Now(), ID: p.ID, Stored: ref.Stored, Asked: p.Asked, Kept: p.Kept, Parked: p.Parked}
 	if p.ID == "" || p.Kept {
 		return f, nil
 	}
@@ -186,15 +190,19 @@ func (r *resolver) addSeat(ctx context.Context, handle string, f *explain.WaitFa
 	}
 	holder, asks := r.deps.Loads.(delayReader)
 	if c := f.Cause(); asks && c.For != "" && (c.For != outcome.ForTurn || f.Job != nil) {
-		// Without its answer, as from an older release, the cursor and the view tell the rest.
-		d, _ := holder.MailDelay(ctx, seat.Holder.NodeID(), handle, ahead.Conversation, ahead.Open.Seq)
-		f.Holder = outcome.Cause{For: d.For, Until: d.Until, Detail: d.Why}
+		d, err := holder.MailDelay(ctx, seat.Holder.NodeID(), handle, ahead.Conversation, ahead.Open.Seq)
+		if err != nil { // an older release never answers, so there the cursor and the view must do
+			f.Unheard = !refusal.Is(err, refusal.UnknownCommand)
+		} else {
+			f.Holder = outcome.Cause{For: d.For, Until: d.Until, Detail: d.Why}
+		}
 	}
 
 	return nil
 }
 
-// halt returns the pause or the exhausted cap of a seat.
+// halt returns what this node can see to stop a seat without asking its holder: a pause, or else an exhausted budget.
+// It returns the zero Cause for neither.
 func (r *resolver) halt(seat projections.Seat) outcome.Cause {
 	if p := seat.Paused; p != nil {
 		return outcome.Cause{For: outcome.ForPause, Detail: "paused by " + p.By + ": " + p.Reason}
@@ -217,10 +225,13 @@ func (r *resolver) halt(seat projections.Seat) outcome.Cause {
 // notCompleted is the answer about mail that has no completion. wait may be nil.
 func notCompleted(wait *outcome.Wait) *model.Error {
 	e := &model.Error{Code: model.NotFound, Message: "the seat has not completed this mail in the last 7 days; ask again with ?wait=30s"}
-	if wait != nil {
-		e.Message += ". " + wait.Text
-		e.More = map[string]any{"waiting": wait}
+	if wait == nil {
+		e.Message += ", which also says what it waits for"
+		return e
 	}
+
+	e.Message += ". " + wait.Text
+	e.More = map[string]any{"waiting": wait}
 
 	return e
 }

@@ -6,14 +6,12 @@ import (
 	"net/http"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/internal/work/intake"
-	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/internal/work/preview"
 )
 
@@ -56,13 +54,8 @@ func (a *api) streamWork(w http.ResponseWriter, r *http.Request, ref intake.Ref,
 	if gone != nil {
 		return
 	}
-	var waitsFor atomic.Pointer[string] // what the newest preview said; nil unless that was a wait
-	stop := keepAlive(r.Context(), func() error { return send(": ping\n\n" + a.stillWaiting(r.Context(), ref, &waitsFor)) })
+	stop := keepAlive(r.Context(), func() error { return send(": ping\n\n") })
 	c, found, err := a.resolver.waitFor(r.Context(), ref, wait, func(e preview.Event) error {
-		waitsFor.Store(nil)
-		if e.Kind == preview.Waiting {
-			waitsFor.Store(&e.Text)
-		}
 		data := map[string]string{}
 		if key := previewKeys[e.Kind]; key != "" {
 			data[key] = e.Text
@@ -84,24 +77,6 @@ func (a *api) streamWork(w http.ResponseWriter, r *http.Request, ref intake.Ref,
 	default:
 		_ = send(serverEvent(eventCompletion, answer)) // a caller who has left does not need it
 	}
-}
-
-// stillWaiting returns an event that repeats the newest preview with what exactly the work waits for, or "" unless that
-// preview is a wait of which more is known.
-func (a *api) stillWaiting(ctx context.Context, ref intake.Ref, waitsFor *atomic.Pointer[string]) string {
-	told := waitsFor.Load()
-	if told == nil {
-		return ""
-	}
-	wait := a.resolver.waitOf(ctx, ref)
-	if wait == nil || waitsFor.Load() != told { // the work has gone on meanwhile
-		return ""
-	}
-	if wait.For == outcome.ForUnknown || (wait.For == *told && wait.Until == nil) {
-		return ""
-	}
-
-	return serverEvent(string(preview.Waiting), map[string]any{"for": *told, "waiting": wait})
 }
 
 // keepAlive calls ping now and then, so that proxies keep a quiet connection, until stop has returned.

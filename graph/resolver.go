@@ -12,7 +12,7 @@ type resolver struct {
 	code      coder
 	costly    *gate // the same as the queries'
 	readers   *gate // subscribers that read the log
-	lookers   *gate // at what mail waits for
+	lookers   *gate // callers outside queries that find out what a mail waits for
 	documents *documents
 	shown     shownEvents
 

@@ -54,7 +54,9 @@ func (m mutationResolver) SendMessage(ctx context.Context, handle, mailType stri
 	}
 	mail = intake.Own(principalOf(ctx), mail)
 	out := &model.SendResult{ID: mail.ID}
+
 	ref := intake.RefOf(principalOf(ctx), mail)
+	ref.Stored = true
 	seq, err := m.submit(ctx, mail, wait != nil, func(uint64) { out.Completion, out.Waiting = m.await(ctx, ref, *wait) })
 	if err != nil {
 		return nil, err

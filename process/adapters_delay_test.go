@@ -8,7 +8,7 @@ import (
 func TestAdaptersSayWhatWorkWaitsFor(t *testing.T) {
 	withAdapters(t, func(_ *testing.T, r *adapterRig) {
 		r.call("ann", "send_message", `{"seat":"support","text":"HANG","id":"first"}`)(`200 .*has not ended yet\. Call`)
-		r.call("ann", "send_message", `{"seat":"support","text":"CAP","id":"second","wait_seconds":2}`)(`200 .*It waits for a turn`)
+		r.call("ann", "send_message", `{"seat":"support","text":"CAP","id":"second","wait_seconds":2}`)(`200 .*It waits for its next turn`)
 		const capped = `.*It waits because the seat has reached a budget`
 		whole := r.chat("ann", "One")
 		streamed := r.begin(r.front, "ann", postChat, chatBody("support", "Two", `,"stream":true`))

@@ -32,10 +32,10 @@ func TestEveryRouteSaysWhatMailWaitsFor(t *testing.T) {
 		const paused = `{"for":"pause","until":null,"text":"It waits because the seat is paused.","detail":null}`
 
 		r.post("ann", "m", "One", "wait=1s")(`202 .*"completion":null,"waiting":` + paused)
-		r.begin(r.front, "ann", "GET /seats/support/completions/m", "")(`404 .*"waiting":` + paused)
+		r.begin(r.front, "ann", "GET /seats/support/completions/m", "")(`404 .*which also says what it waits for`)
 		r.begin(r.front, "ann", "GET /seats/support/completions/m?wait=1s", "")(`404 .*"waiting":` + paused)
 		r.begin(r.front, "ann", "GET /seats/support/completions/m?stream=true&wait=30s", "")(
-			`200 .*event: waiting\ndata: {"for":"queue","waiting":` + paused + `.*event: completion\n.*"waiting":` + paused)
+			`200 .*event: waiting\ndata: {"for":"queue"}.*event: completion\n.*"waiting":` + paused)
 		r.call("ann", "get_result", `{"seat":"support","id":"m","wait_seconds":1}`)(`200 .*"waiting":{[^}]*"for":"pause"`)
 		r.chat("ann", "Two")(`504 .*"waiting":` + paused)
 
@@ -104,8 +104,26 @@ func TestMailWaitsForACallThatACrashHasLeftOpen(t *testing.T) {
 
 		d.graphql(mailWaitQuery("m"), `"for":"call","until":"20.*"It waits because an outside call.*"detail":"shop__refund"`)
 		d.graphql(mailWaitQuery("next"), `"for":"call","until":"20.*"It waits behind an earlier mail`)
-		d.graphql(`{explainTurn(handle: "support", eventId: "m") {mail {text} turns {attempts {node calls {tool outcome}}}}}`,
-			`"text":"m".*"node":"a","calls":\[{"tool":"shop__refund","outcome":"unknown"}\]`)
+		d.graphql(`{explainTurn(handle: "support", eventId: "m") {turns {attempts {node calls {tool outcome}}}}}`,
+			`"node":"a","calls":\[{"tool":"shop__refund","outcome":"unknown"}\]`)
 		d.graphql(`{explainTurn(handle: "support", eventId: "next") {gaps}}`, `"explainTurn":null`)
 	}, "concurrency: 20", "concurrency: 20\n    lease_ttl: 6s")
+}
+
+func TestOnlyItsSenderIsToldOfMailFarBackInTheInbox(t *testing.T) {
+	withAdapters(t, func(_ *testing.T, r *adapterRig) {
+		r.ask("", `mutation {pauseSeat(handle: "support", reason: "test") {__typename}}`)(`200 .*Accepted`)
+		for i := range 101 {
+			r.post("ann", fmt.Sprint("m", i), "One", "")(`202 `)
+		}
+
+		const paused = `.*"for":"pause"`
+		r.post("bob", "last", "One", "wait=1s")(`202 ` + paused)
+		r.chat("bob", "Two")(`504 ` + paused)
+		r.call("bob", "send_message", `{"seat":"support","text":"One","wait_seconds":1}`)(`200 ` + paused)
+		r.ask("bob", `mutation {sendMessage(handle: "support", type: "task_assigned", data: "x", wait: "PT1S") {waiting {for}}}`)(`200 ` + paused)
+
+		r.ask("bob", mailWaitQuery("never"))(`200 .*"for":"unknown"`)
+		r.begin(r.front, "bob", "GET /seats/support/completions/never?wait=1s&conversation=c", "")(`404 .*"for":"unknown"`)
+	})
 }

@@ -76,7 +76,7 @@ func (c *cli) explainTurn(ctx context.Context, cmd *cobra.Command, cl *client.Cl
 	case x == nil && wait != nil:
 		return fmt.Errorf("%s has no record of a turn on the mail %s. %s", handle, plain.Text(id), waitLine(*wait))
 	case x == nil:
-		return fmt.Errorf("%s has no record of the mail %s: no turn has begun on it, or its records have expired or were erased; `tenure turn ls %[1]s` lists the records", handle, plain.Text(id))
+		return fmt.Errorf("%s has no record of the mail %s: no turn has left one yet, or its records have expired or were erased; `tenure turn ls %[1]s` lists the records", handle, plain.Text(id))
 	}
 
 	out := c.output(cmd)

@@ -58,9 +58,7 @@ func (p *Problem) Error() string { return p.Message }
 type Progress struct {
 	State outcome.State // Working, Waiting, Done, Stopped or Failed
 	Text  string        // the reply if it is Done, else a sentence that says what has happened
-	// WaitsFor is what unfinished work waited for last, such as preview.ForCap; "" if a turn runs, or it is not known.
-	WaitsFor string
-	Wait     *outcome.Wait // set by Explained
+	Wait  *outcome.Wait // of work that goes on; nil if the seat does not have it
 }
 
 // Follow waits for the work on a mail, through its questions and jobs. show may be nil.
@@ -72,14 +70,14 @@ func Follow(ctx context.Context, api API, handle, id string, wait time.Duration,
 func FollowRef(ctx context.Context, api API, ref intake.Ref, wait time.Duration, show func(preview.Event) error) (Progress, error) {
 	ref.Follow = true
 	ref.UntilPerson = true
-	c, found, waitsFor, err := await(ctx, api, ref, wait, show)
+	c, found, err := api.Wait(ctx, ref, wait, show)
 	switch {
 	case errors.Is(err, intake.ErrPersonDecides):
-		return Progress{State: outcome.Waiting, Text: "This work waits for a person to decide or to answer, and goes on afterwards. There is no need to send it again."}, nil
+		return withPerson(api.WaitOf(ctx, ref)), nil
 	case err != nil:
 		return Progress{}, err
 	case !found:
-		return Progress{State: outcome.Working, Text: "The work has not ended yet." + delays[waitsFor], WaitsFor: waitsFor}, nil
+		return Unfinished(ctx, api, ref), nil
 	case outcome.Of(c) == outcome.Done && len(c.Reply) == 0 && c.ReplyBytes > projections.MaxReply:
 		return Progress{}, &Problem{Status: http.StatusServiceUnavailable, Code: "unavailable", Message: "the work is done, but its long reply cannot be read now; ask again"}
 	}

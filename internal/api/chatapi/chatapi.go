@@ -47,8 +47,6 @@ type Node interface {
 	Find(ctx context.Context, handle, prefix string, span time.Duration) (string, error)
 	// Tokens returns the tokens that some work has used so far.
 	Tokens(ctx context.Context, ref intake.Ref) (_ events.Usage, known bool)
-	// Halted reports whether the seat is known to be paused, and whether it is known that no node runs it.
-	Halted(ctx context.Context, handle string) (paused, unserved bool)
 }
 
 // Handler serves the paths under /v1/ to callers whom the node has authenticated.
@@ -127,16 +125,18 @@ func (h Handler) complete(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+
+	c.ref.Stored = true
 	w.Header().Set("Tenure-Mail-Id", c.ref.ID)
 	if c.stream {
 		h.stream(w, r, c)
 		return nil
 	}
+
 	progress, err := h.await(r.Context(), c.ref)
 	if err != nil {
 		return h.interrupted(r.Context(), c, err)
 	}
-	progress = adapter.Explained(r.Context(), h.Node, c.ref.Handle, c.ref.ID, progress)
 	text, problem := c.reply(progress)
 	if problem != nil {
 		return problem

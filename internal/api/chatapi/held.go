@@ -18,82 +18,47 @@ const (
 	looksToTell = 3
 )
 
-// A delay counts the looks in a row at which the seat could begin no turn. Mail that waits behind other mail, or for its
-// next attempt, is not delayed in this sense: it gets its turn without anybody's help.
-type delay struct {
-	looks int
+var (
+	// seatDelays keep a seat from beginning any turn. Other mail gets its turn without anybody's help.
+	seatDelays = []string{outcome.ForCap, outcome.ForService, outcome.ForFault, outcome.ForPause, outcome.ForNode}
+	// longDelays also has those that can keep one conversation waiting for minutes, while its seat serves others.
+	longDelays = append([]string{outcome.ForCall, outcome.ForProvider, outcome.ForRetry, outcome.ForJob}, seatDelays...)
+)
 
-	queued int  // looks at which a stream's mail waited although the seat could begin turns
-	told   bool // the stream has had a note since its last text or step
+// A delay counts the looks in a row at which work waited for one of some kinds.
+type delay struct {
+	kinds []string
+	looks int
 }
 
-// look takes the result of Handler.obstacle, and returns a note for the client once in each delay.
-func (d *delay) look(obstacle string) (note string) {
-	if obstacle == "" {
+// due takes the result of a look, and reports whether the client is to be told now, which is once in each delay.
+func (d *delay) due(wait *outcome.Wait) bool {
+	switch {
+	case wait != nil && wait.For == outcome.ForUnknown: // that does not show that the delay is over
+		return false
+	case wait == nil || !slices.Contains(d.kinds, wait.For):
 		d.looks = 0
-		return ""
+		return false
 	}
 	d.looks++
-	if d.looks != looksToTell {
-		return ""
-	}
-	return "The work has not ended yet. It waits because " + obstacle + ", and goes on afterwards. There is no need to send it again."
+
+	return d.looks == looksToTell
 }
 
-// obstacle returns why the seat can begin no turn, or "". waitsFor is what the previews said last.
-func (h Handler) obstacle(ctx context.Context, handle, waitsFor string) string {
-	if waitsFor == preview.ForCap {
-		return "the seat has reached a budget or a rate limit"
-	}
-	switch paused, unserved := h.Node.Halted(ctx, handle); {
-	case paused && waitsFor == preview.ForQueue: // a turn that runs already goes on
-		return "the seat is paused"
-	case unserved:
-		return "no node runs the seat"
-	}
-	return ""
-}
-
-// await follows work for a client that can be told only one thing, so a delay ends the wait.
+// await follows work for a client that can be told only one thing, so a delay of the seat ends the wait.
 func (h Handler) await(ctx context.Context, ref intake.Ref) (p adapter.Progress, err error) {
-	var d delay
+	d := delay{kinds: seatDelays}
+	next := time.Now() // the time that looks take must not add up beyond maxWait
 	for range maxWait / lookEvery {
-		p, err = adapter.FollowRef(ctx, h.Node, ref, lookEvery, nil)
-		if err != nil || p.State != outcome.Working {
-			break
-		}
-		if note := d.look(h.obstacle(ctx, ref.Handle, p.WaitsFor)); note != "" {
-			p.Text = note
+		next = next.Add(lookEvery)
+		p, err = adapter.FollowRef(ctx, h.Node, ref, time.Until(next), nil)
+		if err != nil || p.State != outcome.Working || d.due(p.Wait) {
 			break
 		}
 	}
+
 	return p, err
 }
-
-// streamNote takes a look for a stream, and returns its note or "". A note does not end a stream, so it is also told of a
-// long wait of its conversation alone.
-func (h Handler) streamNote(ctx context.Context, ref intake.Ref, d *delay, waitsFor string) string {
-	obstacle := h.obstacle(ctx, ref.Handle, waitsFor)
-	note := d.look(obstacle)
-	if waitsFor == preview.ForQueue && obstacle == "" && !d.told {
-		d.queued++
-	}
-	if note == "" && d.queued < looksToTell {
-		return ""
-	}
-
-	d.queued = 0
-	p := adapter.Explained(ctx, h.Node, ref.Handle, ref.ID, adapter.Progress{State: outcome.Working, Text: note})
-	if note == "" && (p.Wait == nil || !slices.Contains(longWaits, p.Wait.For)) {
-		return ""
-	}
-	d.told = true
-
-	return p.Text
-}
-
-// longWaits can keep one conversation waiting for minutes, while its seat serves others.
-var longWaits = []string{outcome.ForCall, outcome.ForProvider, outcome.ForRetry, outcome.ForJob}
 
 // watch follows work for a stream. It shows the note of a delay as text that the seat then discards, and waits on.
 func (h Handler) watch(ctx context.Context, ref intake.Ref, show func(preview.Event) error) (adapter.Progress, error) {
@@ -120,24 +85,21 @@ func (h Handler) watch(ctx context.Context, ref intake.Ref, show func(preview.Ev
 	}
 	looks := time.NewTicker(lookEvery)
 	defer looks.Stop()
-	var d delay
-	var waitsFor string
+	d := delay{kinds: longDelays}
 	for {
 		select {
 		case e, more := <-previews:
 			if !more {
 				return progress, failed
 			}
-			if e.Kind == preview.Waiting {
-				waitsFor = e.Text
-			} else {
-				d, waitsFor = delay{}, ""
+			if e.Kind != preview.Waiting {
+				d.looks = 0
 			}
 			showAll(e)
 		case <-looks.C:
-			if note := h.streamNote(ctx, ref, &d, waitsFor); note != "" {
+			if p := adapter.Unfinished(ctx, h.Node, ref); d.due(p.Wait) {
 				reset := preview.Event{Kind: preview.Reset}
-				showAll(reset, preview.Event{Kind: preview.Text, Text: note}, reset)
+				showAll(reset, preview.Event{Kind: preview.Text, Text: p.Text}, reset)
 			}
 		}
 	}

@@ -26,19 +26,20 @@ import (
 // delayed is a node whose work waits until ends, and then replies "Hello".
 type delayed struct {
 	chatapi.Node
-	waitsFor         string
-	paused, unserved bool
-	ends             time.Time
+	waitsFor string // as outcome names it
+	ends     time.Time
 }
 
 func (delayed) Caller(context.Context) identity.Principal {
 	return identity.OfToken("ann", identity.Send)
 }
-func (delayed) WaitOf(context.Context, intake.Ref) *outcome.Wait          { return nil }
 func (delayed) Enter(context.Context, string) (func(), error)             { return func() {}, nil }
 func (delayed) Send(context.Context, events.Mail, []adapter.Upload) error { return nil }
 func (delayed) Tokens(context.Context, intake.Ref) (events.Usage, bool)   { return events.Usage{}, false }
-func (d delayed) Halted(context.Context, string) (paused, unserved bool)  { return d.paused, d.unserved }
+
+func (d delayed) WaitOf(context.Context, intake.Ref) *outcome.Wait {
+	return outcome.Cause{For: d.waitsFor, Until: d.ends}.Wait(false)
+}
 
 func (delayed) Explain(_ context.Context, err error) *adapter.Problem {
 	if p, ok := errors.AsType[*adapter.Problem](err); ok {
@@ -63,7 +64,7 @@ func (delayed) Stream(w http.ResponseWriter, _ *http.Request) (func(string) erro
 
 func (d delayed) Wait(_ context.Context, _ intake.Ref, wait time.Duration, show func(preview.Event) error) (projections.Completion, bool, error) {
 	if show != nil && d.waitsFor != "" {
-		show(preview.Event{Kind: preview.Waiting, Text: d.waitsFor})
+		show(preview.Event{Kind: preview.Waiting, Text: preview.ForQueue})
 	}
 	<-time.After(min(wait, time.Until(d.ends)))
 	return projections.Completion{Outcome: events.OutcomeDone, Reply: []byte(`"Hello"`)}, !time.Now().Before(d.ends), nil
@@ -76,12 +77,15 @@ func TestClientsAreToldOfADelay(t *testing.T) {
 		lasts time.Duration
 		told  string // "" for nothing but the reply
 	}{
-		"cap":                     {delayed{waitsFor: preview.ForCap}, long, "reached a budget"},
-		"paused":                  {delayed{waitsFor: preview.ForQueue, paused: true}, long, "is paused"},
-		"unserved":                {delayed{unserved: true}, long, "no node runs"},
-		"short rate limit":        {delayed{waitsFor: preview.ForCap}, 40 * time.Second, ""},
-		"behind other mail":       {delayed{waitsFor: preview.ForQueue}, long, ""},
-		"paused while a turn ran": {delayed{paused: true}, long, ""},
+		"cap":               {delayed{waitsFor: outcome.ForCap}, long, "reached a budget"},
+		"paused":            {delayed{waitsFor: outcome.ForPause}, long, "is paused"},
+		"unserved":          {delayed{waitsFor: outcome.ForNode}, long, "no node runs"},
+		"service":           {delayed{waitsFor: outcome.ForService}, long, "cannot be reached"},
+		"fault":             {delayed{waitsFor: outcome.ForFault}, long, "cannot begin turns"},
+		"short rate limit":  {delayed{waitsFor: outcome.ForCap}, 40 * time.Second, ""},
+		"behind other mail": {delayed{waitsFor: outcome.ForQueue}, long, ""},
+		"a turn runs":       {delayed{waitsFor: outcome.ForTurn}, long, ""},
+		"not known":         {delayed{waitsFor: outcome.ForUnknown}, long, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -89,7 +93,7 @@ func TestClientsAreToldOfADelay(t *testing.T) {
 					w, began := httptest.NewRecorder(), time.Now()
 					c.node.ends = began.Add(c.lasts)
 					chatapi.Handler{Node: c.node}.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/v1/chat/completions", strings.NewReader(request(hi, more))))
-					notes := strings.Count(w.Body.String(), "It waits because")
+					notes := strings.Count(w.Body.String(), "has not ended yet")
 					if w.Code != status || !regexp.MustCompile("(?s)"+pattern).Match(w.Body.Bytes()) || notes != min(len(c.told), 1) {
 						t.Errorf("got %d %s, want %d %s", w.Code, w.Body, status, pattern)
 					}
@@ -100,7 +104,7 @@ func TestClientsAreToldOfADelay(t *testing.T) {
 					ask(`,"stream":true`, http.StatusOK, `"content":"Hello".*DONE`)
 					return
 				}
-				if took := ask("", http.StatusGatewayTimeout, `still_running.*`+c.told+`.*GET /seats/desk/completions/`); took >= time.Minute {
+				if took := ask("", http.StatusGatewayTimeout, `still_running.*`+c.told+`.*to end by 20.*GET /seats/desk/completions/`); took != 45*time.Second {
 					t.Errorf("a plain client is told after %s", took)
 				}
 				ask(`,"stream":true`, http.StatusOK, c.told+`.*"content":"\\n\\n---\\n\\nHello".*DONE`)
@@ -112,7 +116,7 @@ func TestClientsAreToldOfADelay(t *testing.T) {
 func TestAReplyIsGivenEvenIfNoNodeRunsTheSeatNow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := httptest.NewRecorder()
-		node := delayed{unserved: true, ends: time.Now().Add(time.Second)}
+		node := delayed{waitsFor: outcome.ForNode, ends: time.Now().Add(time.Second)}
 		chatapi.Handler{Node: node}.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/v1/chat/completions", strings.NewReader(request(hi, ""))))
 		if !strings.Contains(w.Body.String(), `"content":"Hello"`) {
 			t.Errorf("got %d %s", w.Code, w.Body)
@@ -146,8 +150,11 @@ func TestAStreamThatNobodyReadsEnds(t *testing.T) {
 // uneven is a node whose work waited for a cap at first, and whose seat is unserved at every other look.
 type uneven struct{ delayed }
 
-func (u uneven) Halted(context.Context, string) (paused, unserved bool) {
-	return false, time.Until(u.ends)%(30*time.Second) == 0
+func (u uneven) WaitOf(context.Context, intake.Ref) *outcome.Wait {
+	if time.Until(u.ends)%(30*time.Second) == 0 {
+		return outcome.Cause{For: outcome.ForNode}.Wait(false)
+	}
+	return outcome.Cause{For: outcome.ForTurn}.Wait(false)
 }
 
 func (u uneven) Wait(ctx context.Context, ref intake.Ref, wait time.Duration, show func(preview.Event) error) (projections.Completion, bool, error) {
@@ -168,22 +175,49 @@ func TestDelaysThatPassAreNotToldOf(t *testing.T) {
 	})
 }
 
-// behindCall is a node whose work waits for a former holder's call.
-type behindCall struct{ delayed }
-
-func (b behindCall) WaitOf(context.Context, intake.Ref) *outcome.Wait {
-	return outcome.Cause{For: outcome.ForCall, Until: b.ends}.Wait(false)
-}
-
 func TestOnlyAStreamIsToldEarlyOfAWaitOfItsConversation(t *testing.T) {
 	for more, notes := range map[string]int{"": 0, `,"stream":true`: 1} {
 		synctest.Test(t, func(t *testing.T) {
 			w := httptest.NewRecorder()
-			node := behindCall{delayed{waitsFor: preview.ForQueue, ends: time.Now().Add(5 * time.Minute)}}
+			node := delayed{waitsFor: outcome.ForCall, ends: time.Now().Add(5 * time.Minute)}
 			chatapi.Handler{Node: node}.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/v1/chat/completions", strings.NewReader(request(hi, more))))
 
 			if got := w.Body.String(); strings.Count(got, "an outside call") != notes || !strings.Contains(got, "Hello") {
 				t.Errorf("got %d %s, want %d notes and the reply", w.Code, got, notes)
+			}
+		})
+	}
+}
+
+// overloaded is a node whose looks take two seconds. The first ones find what kinds lists, and the others nothing.
+type overloaded struct {
+	delayed
+	kinds []string
+}
+
+func (o *overloaded) WaitOf(ctx context.Context, _ intake.Ref) *outcome.Wait {
+	retry.Sleep(ctx, 2*time.Second)
+	c := outcome.Cause{For: outcome.ForUnknown}
+	if len(o.kinds) > 0 {
+		c.For, o.kinds = o.kinds[0], o.kinds[1:]
+	}
+
+	return c.Wait(false)
+}
+
+func TestSlowLooksNeitherHideADelayNorStretchTheWait(t *testing.T) {
+	for want, kinds := range map[time.Duration][]string{
+		62 * time.Second:  {outcome.ForPause, outcome.ForUnknown, outcome.ForPause, outcome.ForPause},
+		572 * time.Second: nil,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w := httptest.NewRecorder()
+			began := time.Now()
+			node := &overloaded{delayed{ends: began.Add(time.Hour)}, kinds}
+			chatapi.Handler{Node: node}.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/v1/chat/completions", strings.NewReader(request(hi, ""))))
+
+			if took := time.Since(began); w.Code != http.StatusGatewayTimeout || took != want {
+				t.Errorf("got %d after %s, want 504 after %s", w.Code, took, want)
 			}
 		})
 	}

@@ -90,9 +90,6 @@ func (h Handler) stream(w http.ResponseWriter, r *http.Request, c completion) {
 	if gone != nil {
 		return
 	}
-	if err == nil {
-		progress = adapter.Explained(r.Context(), h.Node, c.ref.Handle, c.ref.ID, progress)
-	}
 	text, problem := c.reply(progress)
 	if err != nil {
 		problem = h.interrupted(r.Context(), c, err)

@@ -112,7 +112,9 @@ func (s server) send(ctx context.Context, a sendArgs) (any, error) {
 		return nil, err
 	}
 
-	w, err := s.follow(ctx, a.waitArgs, intake.RefOf(s.node.Caller(ctx), mail))
+	ref := intake.RefOf(s.node.Caller(ctx), mail)
+	ref.Stored = true
+	w, err := s.follow(ctx, a.waitArgs, ref)
 	if errors.Is(err, intake.ErrIDInUse) {
 		return nil, err
 	}
@@ -145,7 +147,6 @@ func (s server) follow(ctx context.Context, a waitArgs, ref intake.Ref) (work, e
 		return work{Seat: a.Seat, ID: id}, err
 	}
 
-	p = adapter.Explained(ctx, s.node, a.Seat, ref.ID, p)
 	w := work{Seat: a.Seat, ID: id, Status: string(p.State), Note: p.Text, Waiting: p.Wait}
 	const askAgain = " Call get_result with this id for the reply."
 	switch p.State {

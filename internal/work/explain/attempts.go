@@ -40,9 +40,6 @@ func attemptsOf(f WorkFacts, t TurnFacts) []ExplainedAttempt {
 			a.Outcome, a.Error = text(tried.End), text(tried.Why)
 		}
 	}
-	if t.Begun != nil {
-		of(t.Begun.Open.RanAt)
-	}
 	stepped := map[[2]any]int{} // calls among the steps, by epoch and tool
 	for _, a := range all {
 		for _, call := range a.Calls {

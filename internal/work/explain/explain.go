@@ -250,8 +250,7 @@ func gapsOf(f WorkFacts) []string {
 		}
 		stepless := t.OnRecord() && len(t.Attempts) == 0 && !t.neverRan()
 		state, _ := t.state()
-		add(stepless && t.Begun == nil, "the steps of a turn of %s have expired, were erased or were never kept", t.Handle)
-		add(t.Begun != nil, "a turn of %s has begun, but has no steps on record: its node died, it has only just begun, or none are kept", t.Handle)
+		add(stepless, "the steps of a turn of %s have expired, were erased or were never kept", t.Handle)
 		add(!stepless && state != "" && !t.Whole(), "an attempt of %s lacks steps: its node died, or they have expired", t.Handle)
 		add(t.OnRecord() && !t.Whole() && t.Forgotten, "the memory of %s does not list a turn's outside calls, so some may be missing", t.Handle)
 		add(t.Completion == nil && t.Parked == nil && t.Kept == nil && state != "", "a completion of %s has expired, and the record of its post with it", t.Handle)

@@ -34,7 +34,6 @@ type TurnFacts struct {
 	Attempts   []steps.Attempt
 	Job        *job.Record  // that JobID names, or that keeps the mail
 	Kept       *events.Mail // the mail, while Job keeps it for a person
-	Begun      *InboxMail   // the mail, if only its inbox shows that a turn has begun on it
 
 	// These count only unless Whole.
 	Remembered []RememberedCall // the outside calls that the seat remembers, oldest first
@@ -48,13 +47,10 @@ type RememberedCall struct {
 	Why  string
 }
 
-// OnRecord reports whether anything is known of the turn.
+// OnRecord reports whether anything is known of the turn. After a crash, that may be only the calls in the seat's memory.
 func (t TurnFacts) OnRecord() bool {
-	return t.Completion != nil || t.Parked != nil || t.Kept != nil || len(t.Attempts) > 0 || t.traced()
+	return t.Completion != nil || t.Parked != nil || t.Kept != nil || len(t.Attempts) > 0 || len(t.Remembered) > 0
 }
-
-// traced reports whether the inbox or the seat's memory shows that a turn has begun. A crash can lose all its steps.
-func (t TurnFacts) traced() bool { return t.Begun != nil || len(t.Remembered) > 0 }
 
 // Erased reports whether an erasure has masked the turn's completion.
 func (t TurnFacts) Erased() bool { return t.Completion != nil && t.Completion.Erased }
@@ -108,7 +104,7 @@ func (t TurnFacts) attempted() int {
 
 // neverRan reports whether the mail was settled without an agent, as when a job is cancelled.
 func (t TurnFacts) neverRan() bool {
-	return len(t.Attempts) == 0 && t.attempted() == 0 && t.OnRecord() && !t.traced()
+	return len(t.Attempts) == 0 && t.attempted() == 0 && t.OnRecord() && len(t.Remembered) == 0
 }
 
 // end returns the last step of the newest attempt, or the zero step.
@@ -169,9 +165,6 @@ func (t TurnFacts) Sent() (sent []MailRef) {
 func (t TurnFacts) mail() (_ events.Mail, found bool) {
 	if t.Kept != nil {
 		return *t.Kept, true
-	}
-	if t.Begun != nil {
-		return t.Begun.Mail, true
 	}
 	for _, a := range slices.Backward(t.Attempts) {
 		mail, _ := outcome.MailOf(a)

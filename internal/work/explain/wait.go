@@ -7,6 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/work/lane"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -22,7 +23,9 @@ type WaitFacts struct {
 	Now time.Time
 	ID  string // of the mail that begins or continues the work
 
-	Asked        bool // that mail is another seat's answer, which may not exist yet
+	Stored bool // the caller has stored the mail, so it exists
+	Asked  bool // the seat has asked another seat a question, and ID names the answer, which may not exist yet
+
 	Parked       *projections.Parked
 	Kept         bool        // a person has the mail's conversation, and the mail with it
 	Job          *job.Record // that the mail resumes
@@ -35,8 +38,9 @@ type WaitFacts struct {
 	Retry    outcome.Cause // the pause after the last failure of Ahead, which may be over
 	Unserved bool          // no live node holds the seat
 	MovesAt  time.Time     // when the lease of its silent holder ends
-	Seat     outcome.Cause // that keeps it from beginning turns: a pause or a cap
+	Seat     outcome.Cause // the seat's pause or exhausted budget, as the view has it; zero for neither
 	Holder   outcome.Cause // what the holder says of the seat, or of Ahead's conversation
+	Unheard  bool          // the holder was asked, and has not answered
 }
 
 // Own returns the oldest copy of the mail in the inbox.
@@ -56,8 +60,7 @@ func (f WaitFacts) Ahead() (_ InboxMail, found bool) {
 	}
 
 	for _, m := range f.Inbox {
-		failed := m.Open.Attempts > 0 && !m.Open.Running && !m.Open.Interrupted
-		if m.Conversation == own.Conversation && m.Open.Seq < own.Open.Seq && !failed {
+		if m.Conversation == own.Conversation && m.Open.Seq < own.Open.Seq && !lane.Failed(m.Open) {
 			return m, true
 		}
 	}
@@ -79,28 +82,48 @@ func (f WaitFacts) Cause() outcome.Cause {
 		return outcome.Cause{For: outcome.ForPerson, Detail: "a person has its conversation"}
 	case f.Job != nil:
 		return f.jobCause()
+	case found && ahead.Open.Seq == own.Open.Seq:
+		return f.mailCause(own)
 	case found:
-		c := f.mailCause(ahead)
-		if ahead.Open.Seq != own.Open.Seq && (c.For == outcome.ForTurn || c.For == outcome.ForQueue) {
-			c.For = outcome.ForConversation
-		}
-		c.Behind = ahead.Open.Seq != own.Open.Seq
-
-		return c
+		return f.behind(ahead)
 	case f.Parked != nil && f.Parked.Decided == nil:
 		return outcome.Cause{For: outcome.ForOperator, Detail: "the mail was parked: " + f.Parked.Reason}
 	case f.Parked != nil: // it was dropped
 		return outcome.Cause{}
+	case f.Asked && f.Unserved:
+		return f.seatCause()
 	case f.Asked:
 		return outcome.Cause{For: outcome.ForSeat}
-	case f.More:
-		c := cmp.Or(f.seatCause(), outcome.Cause{For: outcome.ForQueue})
-		c.Unseen = true
-
-		return c
+	case f.More && f.Stored:
+		return cmp.Or(f.seatCause(), outcome.Cause{For: outcome.ForUnknown})
+	case f.More: // it may never have been sent
+		return outcome.Cause{For: outcome.ForUnknown}
 	}
 
 	return outcome.Cause{}
+}
+
+// behind returns what mail waits for that comes after ahead in its conversation.
+func (f WaitFacts) behind(ahead InboxMail) outcome.Cause {
+	c := f.mailCause(ahead)
+	if seat := f.seatCause(); c.For == outcome.ForTurn && seat.For != "" { // that outlasts the running turn
+		return seat
+	}
+
+	if c.For == outcome.ForTurn || c == f.queue() {
+		c.For = outcome.ForConversation
+	}
+	c.Behind = true
+
+	return c
+}
+
+// queue is the cause of mail that nothing is known to keep from its turn. Only the holder could say that nothing does.
+func (f WaitFacts) queue() outcome.Cause {
+	if f.Unheard {
+		return outcome.Cause{For: outcome.ForUnknown}
+	}
+	return outcome.Cause{For: outcome.ForQueue}
 }
 
 // seatCause returns what keeps the seat from beginning the mail's turn.
@@ -125,7 +148,7 @@ func (f WaitFacts) mailCause(m InboxMail) outcome.Cause {
 		return f.Retry
 	}
 
-	return outcome.Cause{For: outcome.ForQueue}
+	return f.queue()
 }
 
 func (f WaitFacts) jobCause() outcome.Cause {
@@ -141,12 +164,15 @@ func (f WaitFacts) jobCause() outcome.Cause {
 	case events.JobStuck:
 		return outcome.Cause{For: outcome.ForOperator, Detail: j.ID() + " is stuck: " + j.Failure}
 	case events.JobRunning:
+		if f.Unserved {
+			return f.seatCause()
+		}
 		if j.Queued {
 			return outcome.Cause{For: outcome.ForJob, Detail: j.ID() + " is queued: " + j.Why}
 		}
 		return outcome.Cause{For: outcome.ForJob, Detail: j.ID()}
 	case events.JobReady:
-		return cmp.Or(f.seatCause(), outcome.Cause{For: outcome.ForQueue})
+		return cmp.Or(f.seatCause(), f.queue())
 	default:
 		if f.Unserved || f.Holder.For == outcome.ForCall { // else a resume has begun, and goes on
 			return f.seatCause()

@@ -56,7 +56,16 @@ func TestWhatMailWaitsFor(t *testing.T) {
 		"in a batch":               {facts{Inbox: inbox(running, running)}, cause{For: outcome.ForTurn}},
 		"passing failed mail":      {facts{Inbox: inbox(failed, unread)}, cause{For: outcome.ForQueue}},
 		"held by a sandbox":        {facts{Inbox: inbox(events.OpenMail{Run: jobID})}, cause{For: outcome.ForJob}},
-		"beyond what was read":     {facts{More: true, Seat: pause}, cause{For: outcome.ForPause, Unseen: true}},
+		"perhaps never sent":       {facts{More: true, Seat: pause}, cause{For: outcome.ForUnknown}},
+		"far back":                 {facts{More: true, Stored: true}, cause{For: outcome.ForUnknown}},
+		"far back while paused":    {facts{More: true, Stored: true, Seat: pause}, pause},
+		"paused behind a turn":     {facts{Inbox: inbox(running, unread), Seat: pause}, pause},
+		"holder unheard":           {facts{Inbox: inbox(crashed), Unheard: true}, cause{For: outcome.ForUnknown}},
+		"unheard while paused":     {facts{Inbox: inbox(unread), Unheard: true, Seat: pause}, pause},
+		"unheard behind mail":      {facts{Inbox: inbox(unread, unread), Unheard: true}, cause{For: outcome.ForConversation, Behind: true}},
+		"unheard after approval":   {facts{Job: inState(events.JobReady), Unheard: true}, cause{For: outcome.ForUnknown}},
+		"asked without a node":     {facts{Asked: true, Unserved: true}, cause{For: outcome.ForNode}},
+		"sandbox without a node":   {facts{Job: inState(events.JobRunning), Unserved: true}, cause{For: outcome.ForNode}},
 		"kept":                     {facts{Kept: true}, cause{For: outcome.ForPerson}},
 		"asked":                    {facts{Asked: true}, cause{For: outcome.ForSeat}},
 		"parked":                   {facts{Parked: &projections.Parked{}}, cause{For: outcome.ForOperator}},
@@ -90,19 +99,18 @@ func TestEachDelayOfAHolderHasWordsWithoutItsDetail(t *testing.T) {
 	}
 }
 
-func TestATurnWithoutStepsIsKnownFromTheInboxAndTheMemory(t *testing.T) {
+func TestATurnWithoutStepsIsKnownFromTheMemory(t *testing.T) {
 	turn := explain.TurnFacts{
 		MailRef:    explain.MailRef{Handle: "desk", ID: "m"},
-		Begun:      &explain.InboxMail{Mail: events.Mail{ID: "m", Sender: "shop:ines"}, Open: events.OpenMail{Attempts: 1, Running: true, RanAt: 1}},
 		Remembered: []explain.RememberedCall{{CallDone: events.CallDone{Tool: "refund", Epoch: 1, Outcome: events.CallUnknown}}},
 	}
 	x := explain.Explain(explain.WorkFacts{Turns: []explain.TurnFacts{turn}})
 
 	attempts := x.Turns[0].Attempts
-	if !turn.OnRecord() || len(attempts) != 1 || len(attempts[0].Calls) != 1 || x.Mail.Sender == nil {
+	if !turn.OnRecord() || len(attempts) != 1 || len(attempts[0].Calls) != 1 {
 		t.Errorf("got %+v", x)
 	}
-	if x.Cost.Complete || !strings.Contains(strings.Join(x.Gaps, "\n"), "has begun") {
+	if x.Cost.Complete || !strings.Contains(strings.Join(x.Gaps, "\n"), "the steps of a turn") {
 		t.Errorf("the lost steps count as none: %+v, %q", x.Cost, x.Gaps)
 	}
 }

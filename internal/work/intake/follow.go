@@ -27,6 +27,8 @@ type Ref struct {
 	Follow bool
 	// UntilPerson ends a wait that follows work with ErrPersonDecides, once that work waits for a person.
 	UntilPerson bool
+	// Stored says that this request has stored the mail, so the seat has it even where a bounded search does not find it.
+	Stored bool
 
 	sent *mailid.Owner // of the mail, if the caller has sent it; see RefOf
 }

@@ -12,7 +12,7 @@ import (
 // Pending is the mail at which unfinished work stands.
 type Pending struct {
 	ID     string // "" if the result is there
-	Asked  bool   // it is another seat's answer
+	Asked  bool   // the seat has asked another seat a question, and ID names the answer
 	Kept   bool   // by a person who has its conversation
 	Parked *projections.Parked
 }

@@ -33,14 +33,13 @@ const (
 // reasons has words that follow "because".
 var reasons = map[string]string{
 	ForTurn:         "its turn is still running",
-	ForQueue:        "the seat has yet to come to it",
 	ForConversation: "the seat has not finished with that mail",
 	ForRetry:        "an attempt has failed, and the next one is not yet due",
 	ForCall:         "an outside call of the seat's former holder has no result, and may still be under way",
 	ForProvider:     "the model's provider has interrupted its turn",
 	ForCap:          "the seat has reached a budget or a rate limit",
 	ForService:      "the seat's service cannot be reached",
-	ForFault:        "a fault keeps the seat from beginning turns",
+	ForFault:        "the seat cannot begin turns just now",
 	ForPause:        "the seat is paused",
 	ForNode:         "no node runs the seat",
 	ForPerson:       "a person has yet to decide or to answer",
@@ -56,7 +55,6 @@ type Cause struct {
 	Detail string
 
 	Behind bool // it is the cause of an earlier mail of the same conversation
-	Unseen bool // the mail was not found, because the inbox has more than was read
 }
 
 // Wait words the cause, with its detail only if that is asked for. It returns nil for the zero Cause.
@@ -68,11 +66,9 @@ func (c Cause) Wait(detailed bool) *Wait {
 	w := &Wait{For: c.For, Text: "It waits because " + reasons[c.For] + "."}
 	switch {
 	case c.For == ForUnknown:
-		w.Text = "What it waits for cannot be read now."
-	case c.For == ForQueue && !c.Unseen:
-		w.Text = "It waits for a turn: " + reasons[c.For] + "."
-	case c.Unseen:
-		w.Text = "If the seat has this mail, it probably waits because " + reasons[c.For] + "."
+		w.Text = "The node cannot tell now whether it waits, or for what."
+	case c.For == ForQueue:
+		w.Text = "It waits for its next turn."
 	case c.Behind:
 		w.Text = "It waits behind an earlier mail of its conversation, because " + reasons[c.For] + "."
 	}
