@@ -284,3 +284,11 @@ func (p PersonTurn) Past(req Request) []openai.ChatMessage {
 
 // ErrTooLong is errTooLong.
 var ErrTooLong = errTooLong
+
+// CappedUntil returns inboxes with one seat, whose wait for a budget is due for renewal at until.
+func CappedUntil(handle string, until time.Time) *Inboxes {
+	g := &gate{}
+	g.wait.Store(&WaitError{Until: until, capped: true})
+
+	return &Inboxes{worker: &Worker{}, inbox: map[string]*inbox{handle: {gate: g}}}
+}

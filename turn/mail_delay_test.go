@@ -1,4 +1,4 @@
-package turn
+package turn_test
 
 import (
 	"testing"
@@ -6,14 +6,13 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/work/preview"
+	"github.com/seat-tenure/tenure/turn"
 )
 
 func TestAMailsDelayLastsUntilTheWaitIsRenewed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := &gate{}
-		x := &Inboxes{worker: &Worker{}, inbox: map[string]*inbox{"desk": {gate: g}}}
 		for ago, want := range map[time.Duration]string{-time.Minute: preview.ForCap, time.Millisecond: preview.ForCap, time.Second: ""} {
-			g.wait.Store(&WaitError{Until: time.Now().Add(-ago), capped: true})
+			x := turn.CappedUntil("desk", time.Now().Add(-ago))
 			if got := x.DelayOf("desk", "c", 1).For; got != want {
 				t.Errorf("%s after the wait's end: got %q, want %q", ago, got, want)
 			}
