@@ -33,7 +33,7 @@ import (
 const restoredCompany = `company: {name: Acme}
 roles:
   - {handle: desk, runner: {exec: [simulated]}, approve: [shop__refund], concurrency: 2}
-  - {handle: store, runner: {exec: [simulated]}}
+  - {handle: store, runner: {exec: [simulated]}, approve: [shop__refund]}
 `
 
 // What a customer's mail asks for.
@@ -41,6 +41,9 @@ const (
 	wantsOrder  = "order"
 	wantsRefund = "refund" // which needs approval; the resumed turn then orders
 	wantsRelay  = "relay"  // the desk has the store order, in other words each time
+
+	wantsPassedOn = "pass-on" // the desk asks the store for a credit, in other words each time
+	wantsCredit   = "credit"  // a refund, after which nothing is ordered
 )
 
 // errand is the data of a mail.
@@ -89,6 +92,18 @@ func playRestores(t *testing.T, seed uint64) int {
 	}
 	w.backup() // for its audit
 
+	// Without kept arguments, only an order that shares its turn with no earlier one is sure to be made.
+	if !w.keeps() {
+		w.ordered = nil
+	}
+	w.orderAnew("last")
+	w.pass(time.Minute)
+
+	for _, item := range w.ordered {
+		if !w.judge.WasMade("shop__order", item) {
+			t.Errorf("the order of %s was never made", item)
+		}
+	}
 	for _, fault := range w.judge.Faults() {
 		t.Error(fault)
 	}
@@ -106,6 +121,7 @@ type restoring struct {
 	archive archiver.Target
 	judge   restoreJudge
 	sent    []events.Mail
+	ordered []string     // the items whose orders the newest fleet has received
 	words   atomic.Int64 // makes each relayed mail differ
 }
 
@@ -116,9 +132,12 @@ func (w *restoring) check(err error) {
 	}
 }
 
+// keeps reports whether the archive keeps the arguments that tell calls apart.
+func (w *restoring) keeps() bool { return w.seed%4 < 2 }
+
 func (w *restoring) start() {
 	kept := "archive: {keep: {shop__order: [item], shop__refund: [item]}}\n"
-	if w.seed%4 > 1 {
+	if !w.keeps() {
 		kept = "archive: {}\n"
 	}
 
@@ -177,6 +196,10 @@ func (w *restoring) Run(ctx context.Context, req turn.Request, calls turn.Calls)
 			return turn.Reply{}, err
 		}
 
+		if e.Wants == wantsCredit && req.Resume != nil {
+			continue
+		}
+
 		name, args := w.callFor(e, req.Resume != nil)
 		w.judge.Asked(name, e.Item)
 		_, _ = calls.Call(ctx, m.ID, name, json.RawMessage(args)) // the shop tells the judge what was made
@@ -189,7 +212,9 @@ func (w *restoring) callFor(e errand, resumed bool) (name, args string) {
 	switch {
 	case e.Wants == wantsRelay:
 		return tool.NameSend, fmt.Sprintf(`{"to":"store","data":{"wants":"order","item":%q,"words":%d}}`, e.Item, w.words.Add(1))
-	case e.Wants == wantsRefund && !resumed:
+	case e.Wants == wantsPassedOn:
+		return tool.NameSend, fmt.Sprintf(`{"to":"store","data":{"wants":"credit","item":%q,"words":%d}}`, e.Item, w.words.Add(1))
+	case e.Wants == wantsCredit, e.Wants == wantsRefund && !resumed:
 		return "shop__refund", fmt.Sprintf(`{"item":%q,"eur":40}`, e.Item)
 	}
 
@@ -200,7 +225,7 @@ func (w *restoring) callFor(e errand, resumed bool) (name, args string) {
 func (w *restoring) work(mails int) {
 	for range mails {
 		e := errand{Item: fmt.Sprint("item-", len(w.sent))}
-		e.Wants = []string{wantsOrder, wantsOrder, wantsRefund, wantsRelay}[w.draw.IntN(4)]
+		e.Wants = []string{wantsOrder, wantsOrder, wantsRefund, wantsRelay, wantsPassedOn}[w.draw.IntN(5)]
 		data, err := json.Marshal(e)
 		w.check(err)
 
@@ -218,6 +243,18 @@ func (w *restoring) send(m events.Mail) {
 	m.Time = time.Now()
 	_, err := w.f.Op.Send(w.t.Context(), m)
 	w.check(err)
+
+	var e errand
+	w.check(json.Unmarshal(m.Data, &e))
+	if e.Wants == wantsOrder {
+		w.ordered = append(w.ordered, e.Item)
+	}
+}
+
+// orderAnew sends an order that no fleet has had, in a conversation whose earlier orders may be delivered again.
+func (w *restoring) orderAnew(item string) {
+	data := fmt.Appendf(nil, `{"wants":"order","item":%q}`, item)
+	w.send(events.Mail{Handle: "desk", Mailbox: events.Inbox, ID: item, Conversation: "c0", Type: events.TaskAssigned, Data: data})
 }
 
 // pass lets time pass. Then a person approves each call that waits, unless it has a warning.
@@ -225,7 +262,7 @@ func (w *restoring) pass(d time.Duration) {
 	w.f.Advance(d)
 
 	newest := map[string]events.JobRecorded{}
-	for _, r := range w.f.History(events.StreamMemories, w.f.Subjects.Job("desk", "*")) {
+	for _, r := range w.f.History(events.StreamMemories, w.f.Subjects.Job("desk", "*"), w.f.Subjects.Job("store", "*")) {
 		if j, is := r.Event.(events.JobRecorded); is {
 			newest[j.ID()] = j
 		}
@@ -274,16 +311,18 @@ func (w *restoring) restore(file []byte) {
 	w.f = seattest.New(w.t, w.f.TTL)
 	w.check(plan.Load(ctx, bytes.NewReader(file), w.f.Conn, ""))
 	w.start()
+	w.ordered = nil
 
-	// Mail that is relayed in other words is known by its chain, which a second delivery begins anew.
+	// Mail that is relayed in other words is known by its chain, which a second delivery begins anew. So only an approver
+	// can stop that repeat. Each mail keeps its conversation, or it would be parked as that of another sender.
 	for _, m := range slices.Backward(w.sent) {
 		if !strings.Contains(string(m.Data), wantsRelay) && w.draw.IntN(4) > 0 {
 			w.send(m)
 		}
 	}
 
-	// The guard must not stop new work.
-	fresh := fmt.Sprint("new-", plan.ID)
-	w.send(events.Mail{Handle: "store", Mailbox: events.Inbox, ID: fresh, Type: events.TaskAssigned, Data: fmt.Appendf(nil, `{"wants":"order","item":%q}`, fresh)})
-	w.f.Until(func() bool { return w.judge.WasMade("shop__order", fresh) })
+	w.orderAnew("new-" + plan.ID)
+	for range w.draw.IntN(30) {
+		w.pass(time.Second)
+	}
 }

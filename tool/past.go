@@ -108,9 +108,6 @@ func (p Past) hasResult() bool { return p.Outcome == events.CallMade && len(p.Va
 
 // withoutResult refuses the repeat of a call whose result is not known. proceed says how the agent can make it anyway.
 func withoutResult(p Past, proceed string) error {
-	if p.Outcome == events.CallMade && p.Resembles != nil {
-		return lostCall(p, proceed)
-	}
 	if p.Outcome == events.CallMade { // an agent that wants the result must not read this as advice to call again
 		return refusal.New(refusal.OnRecord, "an earlier attempt at this work made this call at %s, and its result was erased, or too long to be kept; "+
 			"treat it as done, and do not repeat a call that changes anything, because that would happen twice", when(p))

@@ -28,6 +28,8 @@ func TestCallsThatARestoreHasLost(t *testing.T) {
 		{"program", "1:refused 1:refused 1:made", []tool.Past{made, made}},
 		{"program", "3:refused 2:refused 1:refused 3:made", []tool.Past{lost(events.CallMade, "123")}},
 		{"model", "1:refused 1:made", []tool.Past{made}},
+		{"model", "1:refused 1:made", []tool.Past{made, made, made}},
+		{"program", "!1:made", []tool.Past{made, made, made}},
 		{"model", "2:refused 3:refused 1:refused 2:made", []tool.Past{made}},
 		{"service", "1:refused 1:refused 2:refused !1:made 1:refused", []tool.Past{made}},
 	} {
@@ -42,7 +44,11 @@ func TestCallsThatARestoreHasLost(t *testing.T) {
 			call := func() {
 				refund := tool.Tool{Name: "refund"}
 				earlier.Recognize(refund, json.RawMessage(args))
-				if _, err, _ := earlier.Answer(refund, tool.SameCall("refund", json.RawMessage(args))); err != nil {
+				_, err, _ := earlier.Answer(refund, tool.SameCall("refund", json.RawMessage(args)))
+				switch {
+				case err != nil && strings.Contains(err.Error(), "as done"): // nothing shows that it is the same call
+					got = "reported as done"
+				case err != nil:
 					got = "refused"
 				}
 			}

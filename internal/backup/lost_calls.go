@@ -14,52 +14,30 @@ import (
 // toolPush is the name under which a job's push to a repository is attested. No agent calls it.
 const toolPush = "git_push"
 
-// noteState takes in a value of package fleetstate.
-func (f *File) noteState(name string, data []byte) {
-	f.states[name] = true
-	if name == lost.KeyName {
-		_ = json.Unmarshal(data, &f.attestationKey) // a key that cannot be read is none
-	}
+// stateKey returns the key of that name among the values of package fleetstate, or nil if the backup has none.
+func (f *File) stateKey(name string) (key []byte) {
+	_ = json.Unmarshal(f.states[name], &key) // a key that cannot be read is none
+	return key
 }
 
-// tieCalls works out which work the calls of q were for, and counts them in f.Open.
-//
-// A call stays untied if its origins cannot be read, because it has none or the backup lacks their key, unless its work key
-// is that of one open mail or job.
-func (f *File) tieCalls(q *Sequel) {
+// sortCalls divides the calls of q among their seats.
+func (q *Sequel) sortCalls(key []byte) {
 	q.lost = map[string][]lost.Call{}
-	named := map[string]bool{} // by the ids of calls: their origins can be read
 	for _, c := range q.Calls {
-		call := lost.CallOf(c.CallAttested, c.At, c.Outcome)
-		named[call.ID] = c.Tool == toolPush || (len(c.Origins) > 0 && len(f.attestationKey) > 0)
-		q.lost[c.Handle] = append(q.lost[c.Handle], call)
-	}
-
-	bySeat := map[string]lost.Calls{}
-	for seat, calls := range q.lost {
-		bySeat[seat] = lost.NewCalls(calls)
-	}
-
-	for _, w := range f.Open {
-		own := bySeat[w.Seat].Of(w.work, f.attestationKey)
-		w.Calls = len(own)
-		for _, c := range own {
-			named[c.ID] = true
+		if c.Tool == toolPush {
+			continue
 		}
-	}
 
-	for _, calls := range q.lost {
-		for i := range calls {
-			if !named[calls[i].ID] {
-				calls[i].Untied = true
-				q.Untied++
-			}
+		call := lost.CallOf(c.CallAttested, c.At, c.Outcome, key)
+		q.lost[c.Handle] = append(q.lost[c.Handle], call)
+		if call.Untied {
+			q.Untied++
 		}
 	}
 }
 
 // addLostCalls stores the calls since the backup for the turns of their seats. Those of earlier restores stay, because their
-// work may still be open.
+// work may still be open. A backup below feature level 3 has no BLOBS, and so never gets here.
 func (p *Plan) addLostCalls(add func(events.Message) error) error {
 	q := p.file.Sequel
 	if q == nil {
@@ -67,21 +45,18 @@ func (p *Plan) addLostCalls(add func(events.Message) error) error {
 	}
 
 	for _, seat := range slices.Sorted(maps.Keys(q.lost)) {
-		calls := slices.Clone(q.lost[seat])
-		for i := range calls {
-			calls[i].Restored = p.now
-		}
-		pages, err := lost.Pages(calls)
-		if err != nil {
-			return err
-		}
-
 		first := 0
-		for p.file.states[lost.PageName(seat, first)] {
+		for p.file.states[lost.PageName(seat, first)] != nil {
 			first++
 		}
-		for i, page := range pages {
-			m := events.Message{Subject: fleetstate.Subject(p.file.subjects, lost.PageName(seat, first+i)), Header: events.Header{}, Data: page}
+
+		for i, page := range lost.Pages(q.lost[seat], p.now) {
+			data, err := json.Marshal(page)
+			if err != nil {
+				return err
+			}
+
+			m := events.Message{Subject: fleetstate.Subject(p.file.subjects, lost.PageName(seat, first+i)), Header: events.Header{}, Data: data}
 			m.Header.Set(events.HeaderCommand, rand.Text()) // as a Cell does
 			if err := add(m); err != nil {
 				return err

@@ -16,6 +16,9 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/backup"
+	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
+	"github.com/seat-tenure/tenure/internal/job/approval"
+	"github.com/seat-tenure/tenure/internal/job/lost"
 	"github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/tool"
 )
@@ -106,19 +109,22 @@ func TestApprovalOfACallFromBeforeTheRestoreIsWarnedOf(t *testing.T) {
 		s := new(shop)
 		f.start("a", withShop, s.connect)
 		file := f.backup()
-		resume := f.work("clerk", "first", asksFor("shop__refund", "boat")).Next
-		f.operate(graph.DecideJob{ID: strings.TrimSuffix(resume, ".finished"), Verb: "approve", Admin: true})
-		f.await("clerk", resume)
+		for id, item := range map[string]string{"first": "boat", "reworded": "sail"} {
+			resume := f.work("clerk", id, asksFor("shop__refund", item)).Next
+			f.operate(graph.DecideJob{ID: strings.TrimSuffix(resume, ".finished"), Verb: "approve", Admin: true})
+			f.await("clerk", resume)
+		}
 
 		g := f.restoreWithItsArchive(file)
 		g.start("b", "", s.connect)
 		for _, c := range []struct{ id, item, want string }{
-			{"first", "the same in other words", "an earlier attempt at this work"},
-			{"second", "boat", `the same values for ["item"]`},
+			{"first", "boat", "this work has tried the same call"},
+			{"second", "boat", "the seat called this tool"},
 			{"third", "oar", ""},
+			{"reworded", "the sail, in other words", "the seat called this tool"},
 		} {
 			got := g.warningOf(g.work("clerk", c.id, asksFor("shop__refund", c.item)))
-			if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+			if !strings.Contains(got, c.want) || approval.TimeTried(got).IsZero() != (c.want == "") {
 				f.t.Errorf("%s: the warning is %q, want %q", c.id, got, c.want)
 			}
 		}
@@ -176,6 +182,50 @@ func TestTurnsWaitUntilTheLostCallsAreRead(t *testing.T) {
 	})
 }
 
+// slowBlobs takes a second for each read.
+type slowBlobs struct{ broker.Store }
+
+func (s slowBlobs) Stream(st events.Stream) broker.Stream { return slowStream{s.Store.Stream(st)} }
+
+type slowStream struct{ broker.Stream }
+
+func (s slowStream) Last(ctx context.Context, subject string) (events.Message, error) {
+	select {
+	case <-ctx.Done():
+		return events.Message{}, ctx.Err()
+	case <-time.After(time.Second):
+		return s.Stream.Last(ctx, subject)
+	}
+}
+
+func TestReadingLostCallsGoesOnWhereItWas(t *testing.T) {
+	bubble(t, func(f *fleet) {
+		const pages = 6
+		f.start("a", withShop, new(shop).connect)
+		g := f.restore(f.backup(), nil)
+		for i := range pages {
+			page := lost.Page{Restored: time.Now(), Calls: []lost.Call{{ID: fmt.Sprint(i), Tool: fmt.Sprint("tool-", i)}}}
+			if err := (fleetstate.Cell[lost.Page]{Broker: g.Conn, Name: lost.PageName("clerk", i)}).Swap(f.t.Context(), page, 0); err != nil {
+				f.t.Fatal(err)
+			}
+		}
+
+		var reader lost.Reader
+		var calls lost.Calls
+		for range pages {
+			ctx, cancel := context.WithTimeout(f.t.Context(), 2500*time.Millisecond)
+			calls, _ = reader.Read(ctx, slowBlobs{g.Conn}, "clerk") // the first tries run out of time
+			cancel()
+		}
+
+		for i := range pages {
+			if _, found := calls.Similar(fmt.Sprint("tool-", i), nil, time.Now(), nil); !found {
+				f.t.Errorf("page %d was not read", i)
+			}
+		}
+	})
+}
+
 // The second restore has no archive, so only the backup of the restored fleet knows of the call.
 func TestBackupOfARestoredFleetKeepsTheLostCalls(t *testing.T) {
 	bubble(t, func(f *fleet) {
@@ -225,7 +275,7 @@ func TestUntiedCallCountsForOpenWork(t *testing.T) {
 	})
 }
 
-func TestOpenWorkIsListedWithItsCalls(t *testing.T) {
+func TestOpenWorkIsListed(t *testing.T) {
 	bubble(t, func(f *fleet) {
 		f.start("a", withShop, new(shop).connect)
 		f.work("ping", "done", `{}`)
@@ -236,14 +286,9 @@ func TestOpenWorkIsListedWithItsCalls(t *testing.T) {
 		target := f.newArchive()
 		f.archiveTo(target)
 		read := must(f.readArchive(file, target))
-		describe := func(w *backup.OpenWork) string { return fmt.Sprint(w.Seat, " ", w.Job, w.Mail, " ", w.Calls) }
-
-		var got []string
-		for _, w := range read.Open {
-			got = append(got, describe(w))
-		}
-		if want := []string{"clerk " + waiting + " 0", "clerk open 1"}; !slices.Equal(got, want) || read.Sequel.Untied > 0 {
-			f.t.Errorf("got %q, want %q; %d calls are untied", got, want, read.Sequel.Untied)
+		want := []backup.OpenWork{{Seat: "clerk", Mail: "open"}, {Seat: "clerk", Job: waiting}}
+		if !slices.Equal(read.Open, want) || read.Sequel.Untied > 0 {
+			f.t.Errorf("got %q, want %q; %d calls are untied", read.Open, want, read.Sequel.Untied)
 		}
 	})
 }

@@ -71,7 +71,7 @@ func (p *Plan) FloorFromFile() bool { return p.EpochFloor == p.file.highest+1 }
 func (p *Plan) Sequel() *Sequel { return p.file.Sequel }
 
 // Open returns the work that goes on after the restore.
-func (p *Plan) Open() []*OpenWork { return p.file.Open }
+func (p *Plan) Open() []OpenWork { return p.file.Open }
 
 // LeaseTTL returns the lease TTL of the fleet that was backed up.
 func (p *Plan) LeaseTTL() time.Duration { return p.file.Header.Backup.LeaseTTL.Duration() }

@@ -75,7 +75,7 @@ func (f *File) ReadArchive(ctx context.Context, from *archive.Reader) error {
 	}
 	fold.Damages = damages
 	f.Sequel = fold.finish()
-	f.tieCalls(f.Sequel)
+	f.Sequel.sortCalls(f.stateKey(lost.KeyName))
 
 	return nil
 }

@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"encoding/json"
 	"errors"
 	"io"
 	"slices"
@@ -30,7 +29,7 @@ type File struct {
 	// Sequel is nil until ReadArchive has succeeded.
 	Sequel *Sequel
 	// Open is the work that goes on after a restore.
-	Open []*OpenWork
+	Open []OpenWork
 
 	keys      Identities
 	subjects  events.Subjects
@@ -45,9 +44,8 @@ type File struct {
 	fleetEnd   time.Time       // of the last message of FLEET
 	erasureKey finder.Key      // nil if the backup has none
 
-	unfinished     unfinished
-	states         map[string]bool // the names of the values of package fleetstate
-	attestationKey []byte          // nil if the backup has none
+	unfinished unfinished
+	states     map[string][]byte // the values of package fleetstate, by name
 }
 
 // Verify reads and audits a backup. It refuses one that is damaged or too new with BAD_BACKUP.
@@ -66,7 +64,7 @@ func (ids Identities) Verify(r io.Reader) (*File, error) {
 	f := &File{
 		Header: in.Header(), keys: ids, subjects: subjects, highest: in.Header().Backup.Floor, erased: newErasures(subjects),
 		leases: map[events.Lease]aggregates.Lease{}, approvals: map[string]uint64{}, waiting: map[jobRef]bool{},
-		mail: newMailFilter(streamOf(in.Header(), events.StreamMail).Count), unfinished: newUnfinished(), states: map[string]bool{},
+		mail: newMailFilter(streamOf(in.Header(), events.StreamMail).Count), unfinished: newUnfinished(), states: map[string][]byte{},
 	}
 	auditor := audit.New(subjects)
 	if err := in.all(func(m events.Message) error {
@@ -77,6 +75,7 @@ func (ids Identities) Verify(r io.Reader) (*File, error) {
 	}
 	f.Audit = auditor.Finish()
 	f.Audit.Chain = in.Chain()
+	f.erasureKey = f.stateKey(finder.KeyName)
 	f.Open = f.unfinished.list()
 
 	return f, nil
@@ -125,11 +124,8 @@ func (f *File) note(m events.Message) error {
 	if m.Stream == events.StreamFleet {
 		f.fleetEnd = m.At
 	}
-	if m.Stream == events.StreamBlobs && m.Subject == fleetstate.Subject(f.subjects, finder.KeyName) {
-		_ = json.Unmarshal(m.Data, &f.erasureKey) // a key that cannot be read is none
-	}
 	if name, is := strings.CutPrefix(m.Subject, fleetstate.Subject(f.subjects, "")); is {
-		f.noteState(name, m.Data)
+		f.states[name] = m.Data
 	}
 
 	r, err := events.Decode(f.subjects, m)

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"slices"
-	"strconv"
 
 	"github.com/seat-tenure/tenure/internal/backup"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
@@ -42,49 +40,15 @@ func warnOfRepeats(w io.Writer, f *backup.File) {
 	}
 }
 
-// openWork is a mail or a job that runs again.
-type openWork struct {
-	Seat  string `json:"seat"`
-	Mail  string `json:"mail,omitempty"`
-	Job   string `json:"job,omitempty"`
-	Calls *int   `json:"calls"` // since the backup; nil if that is not known
-}
-
-// reportOpen lists the work with the most calls first. It returns nil if plan is nil.
-func reportOpen(plan *backup.Plan) []openWork {
-	if plan == nil {
-		return nil
-	}
-
-	all := slices.Clone(plan.Open())
-	slices.SortStableFunc(all, func(a, b *backup.OpenWork) int { return cmp.Compare(b.Calls, a.Calls) })
-
-	q := plan.Sequel()
-	report := []openWork{}
-	for _, w := range all {
-		work := openWork{Seat: w.Seat, Mail: w.Mail, Job: w.Job}
-		if q != nil && (w.Calls > 0 || q.Untied == 0) {
-			work.Calls = &w.Calls
-		}
-		report = append(report, work)
-	}
-
-	return report
-}
-
 // printOpen writes the open work as a table, if there is any.
-func printOpen(out output, open []openWork) error {
+func printOpen(out output, open []backup.OpenWork) error {
 	if len(open) == 0 {
 		return nil
 	}
 
 	var rows [][]string
 	for _, w := range open[:min(len(open), maxOpenRows)] {
-		calls := unknown
-		if w.Calls != nil {
-			calls = strconv.Itoa(*w.Calls)
-		}
-		rows = append(rows, []string{w.Seat, plain.Text(cmp.Or(w.Job, "mail "+w.Mail)), calls})
+		rows = append(rows, []string{w.Seat, plain.Text(cmp.Or(w.Job, "mail "+w.Mail))})
 	}
 
 	title := "work that will run again"
@@ -93,5 +57,5 @@ func printOpen(out output, open []openWork) error {
 	}
 	fmt.Fprintf(out.w, "\n%s:\n", title)
 
-	return out.table([]string{"SEAT", "WORK", "CALLS SINCE"}, rows)
+	return out.table([]string{"SEAT", "WORK"}, rows)
 }

@@ -18,7 +18,7 @@ func TestRestoreSaysWhatRunsAgain(t *testing.T) {
 	} {
 		f := &backup.File{
 			Header: audit.ExportHeader{Backup: &audit.BackupHeader{Level: level.Max}},
-			Open:   []*backup.OpenWork{{Mail: "a"}, {Mail: "b"}, {Job: "job-c"}},
+			Open:   []backup.OpenWork{{Mail: "a"}, {Mail: "b"}, {Job: "job-c"}},
 			Sequel: sequel,
 		}
 

@@ -268,15 +268,18 @@ func noteWait(w io.Writer, plan *backup.Plan, cfg config.Config) {
 // printRestore writes the result of a restore. plan is nil on a server that has joined.
 func (c *cli) printRestore(cmd *cobra.Command, takenAt time.Time, floor uint64, plan *backup.Plan) error {
 	sequel := reportSequel(plan)
-	open := reportOpen(plan)
+	var open []backup.OpenWork
+	if plan != nil {
+		open = plan.Open()
+	}
 
 	out := c.output(cmd)
 	if out.format != formatText {
 		return out.json(struct {
-			EpochFloor uint64        `json:"epochFloor"`
-			TakenAt    time.Time     `json:"takenAt"`
-			Archive    *sequelReport `json:"archive,omitempty"`
-			Open       []openWork    `json:"open,omitzero"`
+			EpochFloor uint64            `json:"epochFloor"`
+			TakenAt    time.Time         `json:"takenAt"`
+			Archive    *sequelReport     `json:"archive,omitempty"`
+			Open       []backup.OpenWork `json:"open,omitzero"`
 		}{floor, takenAt, sequel, open})
 	}
 	rows := [][]string{{"taken at", takenAt.Format(time.RFC3339)}, {"epoch floor", strconv.FormatUint(floor, 10)}}

@@ -142,9 +142,17 @@ func TriedBefore(at time.Time, outcome events.CallOutcome) string {
 	return fmt.Sprintf("%s%s, with the outcome %s; check before you approve it", triedAt, at.UTC().Format(time.RFC3339), outcome)
 }
 
-// TimeTried returns the time in a warning of TriedBefore, and the zero time for any other text.
+// calledAt begins the warning of CalledBeforeRestore. Its words must stay too.
+const calledAt = "the seat called this tool at "
+
+// CalledBeforeRestore returns the warning that a job keeps as its Why if a call that only the archive knows may be the same.
+func CalledBeforeRestore(at time.Time) string {
+	return calledAt + at.UTC().Format(time.RFC3339) + ", before a restore, perhaps for the same request; check before you approve it"
+}
+
+// TimeTried returns the time in a warning of TriedBefore or CalledBeforeRestore, and the zero time for any other text.
 func TimeTried(why string) time.Time {
-	text, _, _ := strings.Cut(strings.TrimPrefix(why, triedAt), ",")
+	text, _, _ := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(why, triedAt), calledAt), ",")
 	at, _ := time.Parse(time.RFC3339, text)
 	return at
 }

@@ -76,6 +76,9 @@ func TestTimeTried(t *testing.T) {
 	if got := approval.TimeTried(stored); !got.Equal(at) {
 		t.Errorf("got %v, want %v", got, at)
 	}
+	if got := approval.TimeTried(approval.CalledBeforeRestore(at)); !got.Equal(at) {
+		t.Errorf("got %v before a restore, want %v", got, at)
+	}
 	if got := approval.TimeTried("nobody decided within 1h"); !got.IsZero() {
 		t.Errorf("got %v of another text", got)
 	}

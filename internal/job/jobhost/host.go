@@ -118,7 +118,7 @@ type seat struct {
 	pushing     *semaphore.Weighted
 
 	demand atomic.Pointer[map[string]bool] // see demandOf
-	lost   atomic.Pointer[lost.Calls]      // nil until readLost has succeeded
+	lost   lost.Reader
 
 	mu      sync.Mutex // guards what follows
 	tracked map[string]*tracked

@@ -189,8 +189,14 @@ func (a *attempt) madeBefore(name string, e turn.TurnEnd) string {
 		if cmp.Or(p.Same, tool.SameCall(p.Tool, p.Args)) == same {
 			return approval.TriedBefore(p.At, p.Outcome)
 		}
+
+		lostTry := isLost(p) && p.Tool == name && p.Outcome != events.CallFailed
+		if lostTry && p.Resembles(json.RawMessage(a.text)) { // which does not prove that this very call was made
+			return approval.TriedBefore(p.At, events.CallUnknown)
+		}
 	}
-	return ""
+
+	return a.calledBeforeRestore(name)
 }
 
 type withdrawArgs struct {

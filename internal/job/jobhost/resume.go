@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/approval"
+	"github.com/seat-tenure/tenure/internal/job/lost"
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/tool"
@@ -40,6 +41,9 @@ type attempt struct {
 	text      string   // its brief, question or arguments
 	releases  []func() // see occupy
 	rehearsed bool     // see Rehearsal; it has no Shell
+
+	lostCalls lost.Calls // of the seat; see readLost
+	lostKey   []byte     // of their digests
 }
 
 // saved is a job's context.
@@ -88,9 +92,7 @@ func (a *attempt) Open(ctx context.Context, call caller) (err error) {
 		return err
 	}
 
-	if err := a.recallLost(ctx); err != nil {
-		return err
-	}
+	a.recallLost()
 	a.brief(ctx, c, role)
 
 	return nil

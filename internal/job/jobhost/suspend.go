@@ -82,7 +82,7 @@ func (a *attempt) begin(ctx context.Context, j job.Record, e turn.TurnEnd) (_ jo
 	case kind.Asks:
 		request.MailEnd, err = a.mailEnd(ctx)
 	case kind.Judged:
-		j.Why = cmp.Or(a.madeBefore(j.Tool, e), a.madeBeforeRestore(j.Tool))
+		j.Why = a.madeBefore(j.Tool, e)
 		j.Version = a.turn.Version()
 	}
 

@@ -1,8 +1,8 @@
 // Package lost tells a restored fleet of the calls that were made after its backup (ADR 0139).
 //
 // A restore takes them from the archive and stores them for each seat. A turn on the same work then gets them as the calls
-// of an earlier attempt. They never change after the restore, and have neither arguments nor ids of mail, so an erasure has
-// nothing to remove from them.
+// of an earlier attempt. They never change after the restore. Of arguments and ids of mail they have only keyed digests, so an
+// erasure has nothing to remove from them.
 package lost
 
 import (
@@ -10,7 +10,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/broker"
@@ -29,67 +28,57 @@ type Call struct {
 	Origins []string `json:"origins,omitempty"`
 	// Untied: it may also have been for any other work that began before the restore.
 	Untied bool `json:"untied,omitempty"`
-	// Approved: a person may have changed its arguments, so the agent may ask for it with others.
-	Approved bool `json:"approved,omitempty"`
 	// Names are those of the arguments that the archive has kept, and Digest is that of their values.
 	Names  []string `json:"names,omitempty"`
 	Digest string   `json:"digest,omitempty"`
-	// Restored is the time of the restore.
-	Restored time.Time `json:"restored"`
+
+	restored time.Time // see Page
 }
 
-// CallOf returns what a restored fleet keeps of an attested call.
-func CallOf(e events.CallAttested, at time.Time, outcome events.CallOutcome) Call {
+// CallOf returns what a restored fleet keeps of an attested call. key is the one that KeyName names, or nil if the backup lacks it.
+func CallOf(e events.CallAttested, at time.Time, outcome events.CallOutcome, key []byte) Call {
 	c := Call{
 		ID: e.Run + "/" + strconv.Itoa(e.Number), Tool: e.Tool, At: at.UTC(), Outcome: outcome,
-		Origins: slices.Clone(e.Origins), Approved: e.Approval.Job != "",
+		Origins: slices.Clone(e.Origins), Untied: len(e.Origins) == 0 || len(key) == 0,
 	}
 	if outcome == "" {
 		c.Outcome = events.CallUnknown
 	}
-	if key := short(e.WorkKey); key != "" && !slices.Contains(c.Origins, key) {
-		c.Origins = append(c.Origins, key)
+	if work := short(e.WorkKey); work != "" && !slices.Contains(c.Origins, work) {
+		c.Origins = append(c.Origins, work)
 	}
 
-	if kept, err := approval.DecodeArgs(e.Arguments); err == nil && len(kept) > 0 {
+	// Arguments that an approver has changed do not show what the agent had asked for.
+	usable := len(key) > 0 && !e.Approval.Changed
+	if kept, err := approval.DecodeArgs(e.Arguments); err == nil && len(kept) > 0 && usable {
 		c.Names = slices.Sorted(maps.Keys(kept))
-		c.Digest = digestOf(e.Arguments, c.Names)
+		c.Digest = c.digestOf(e.Arguments, key)
 	}
 
 	return c
 }
 
-// digestOf returns a digest of the named arguments, which is the same whether they come from a call or from its attestation.
-func digestOf(args json.RawMessage, names []string) string {
-	return short(tool.SameCall("", approval.KeptArgs(args, names, nil)))
+// digestOf returns a digest of the kept arguments, which is the same whether they come from a call or from its attestation.
+func (c Call) digestOf(args json.RawMessage, key []byte) string {
+	return short(Keyed(key, tool.SameCall(c.Tool, approval.KeptArgs(args, c.Names, nil))))
 }
 
-// agreeing returns the last of the calls whose kept arguments, if it has any, are among args.
-func agreeing(calls []Call, args json.RawMessage) (Call, bool) {
-	digests := map[string]string{} // by names, of which a tool has few sets
-	for _, c := range slices.Backward(calls) {
-		names := strings.Join(c.Names, "\x00")
-		if _, known := digests[names]; !known {
-			digests[names] = digestOf(args, c.Names)
-		}
-		if c.Digest == "" || c.Digest == digests[names] {
-			return c, true
-		}
-	}
-
-	return Call{}, false
+// resembles reports whether the call may have had these arguments.
+func (c Call) resembles(args json.RawMessage, key []byte) bool {
+	return c.Digest == "" || c.Digest == c.digestOf(args, key)
 }
 
 // countsFor reports whether work that began then can be the call's. As in the ledger, an id names new work after a week.
-func (c Call) countsFor(began time.Time) bool { return began.Sub(c.Restored) < broker.CompletionsStay }
+func (c Call) countsFor(began time.Time) bool { return began.Sub(c.restored) < broker.CompletionsStay }
 
-// past returns the call as an agent is told of it.
-func (c Call) past() tool.Past {
+// past returns one record for calls of one tool, as an agent is told of it.
+func past(outcome events.CallOutcome, key []byte, calls ...Call) tool.Past {
+	last := calls[len(calls)-1]
 	resembles := func(args json.RawMessage) bool {
-		_, agrees := agreeing([]Call{c}, args)
-		return agrees || c.Approved
+		return slices.ContainsFunc(calls, func(c Call) bool { return c.resembles(args, key) })
 	}
-	return tool.Past{Tool: c.Tool, At: c.At, Outcome: c.Outcome, Resembles: resembles}
+
+	return tool.Past{Tool: last.Tool, At: last.At, Outcome: outcome, Resembles: resembles}
 }
 
 // Calls are the lost calls of one seat. They are only read, and the zero value has none.
@@ -100,11 +89,14 @@ type Calls struct {
 }
 
 // NewCalls indexes calls. Of those that several restores have stored, the last copy counts.
-func NewCalls(stored []Call) Calls {
+func NewCalls(pages ...Page) Calls {
 	newest := map[string]Call{}
-	for _, c := range stored {
-		c.Untied = c.Untied || newest[c.ID].Untied // a later backup may have a key, but not that of the call's origins
-		newest[c.ID] = c
+	for _, page := range pages {
+		for _, c := range page.Calls {
+			c.restored = page.Restored
+			c.Untied = c.Untied || newest[c.ID].Untied // a later backup may have a key, but not that of the call's origins
+			newest[c.ID] = c
+		}
 	}
 
 	calls := Calls{all: slices.Collect(maps.Values(newest)), byOrigin: map[string][]int{}}
@@ -124,9 +116,7 @@ func NewCalls(stored []Call) Calls {
 // Empty reports whether there are none.
 func (s Calls) Empty() bool { return len(s.all) == 0 }
 
-// Of returns the calls that were made for any of the work's mail, oldest first. key is the one that KeyName names.
-func (s Calls) Of(w Work, key []byte) []Call { return s.with(append(w.mailOrigins(key), short(w.Key))) }
-
+// with returns the calls that have any of the origins, oldest first.
 func (s Calls) with(origins []string) (calls []Call) {
 	var indexes []int
 	for _, origin := range origins {
@@ -141,62 +131,40 @@ func (s Calls) with(origins []string) (calls []Call) {
 	return calls
 }
 
-// Before returns the calls that count as those of earlier attempts at the work.
+// Before returns the calls that count as those of earlier attempts at the work. key is the one that KeyName names.
 func (s Calls) Before(w Work, key []byte) (before []tool.Past) {
 	own := map[string]bool{}
-	for _, c := range s.Of(w, key) {
+	for _, c := range s.with(append(w.mailOrigins(key), short(w.Key))) {
 		if c.countsFor(w.Began) {
 			own[c.ID] = true
-			before = append(before, c.past())
+			before = append(before, past(c.Outcome, key, c))
 		}
 	}
 
-	var doubtful []Call
-	for _, c := range s.untied {
-		if !own[c.ID] && !w.Began.After(c.Restored) {
-			doubtful = append(doubtful, c)
+	// These may be of other work, and there may be thousands. So those of one tool share a record.
+	doubtful := map[string][]Call{}
+	wasOpen := func(c Call) bool { return !w.Began.After(c.restored) } // no restore is dated before its backup
+	untied := slices.DeleteFunc(slices.Clone(s.untied), func(c Call) bool { return !wasOpen(c) })
+	for _, c := range slices.Concat(untied, s.with(w.chainOrigins(key))) {
+		if !own[c.ID] && c.countsFor(w.Began) && c.Outcome != events.CallFailed {
+			doubtful[c.Tool] = append(doubtful[c.Tool], c)
 		}
 	}
-	for _, c := range s.with(w.chainOrigins(key)) {
-		sentAgain := w.Began.After(c.Restored) && c.countsFor(w.Began)
-		if sentAgain && len(own) == 0 { // so perhaps in other words, and under another id
-			doubtful = append(doubtful, c)
-		}
-	}
-
-	return append(before, inDoubt(doubtful)...)
-}
-
-// inDoubt returns one call with an unknown outcome for each tool of these calls, which may all have been for other work.
-func inDoubt(calls []Call) (before []tool.Past) {
-	byTool := map[string][]Call{}
-	for _, c := range calls {
-		if c.Outcome != events.CallFailed {
-			byTool[c.Tool] = append(byTool[c.Tool], c)
-		}
-	}
-
-	for _, name := range slices.Sorted(maps.Keys(byTool)) {
-		calls := byTool[name]
-		resembles := func(args json.RawMessage) bool {
-			_, agrees := agreeing(calls, args)
-			return agrees
-		}
-		before = append(before, tool.Past{Tool: name, At: calls[len(calls)-1].At, Outcome: events.CallUnknown, Resembles: resembles})
+	for _, name := range slices.Sorted(maps.Keys(doubtful)) {
+		before = append(before, past(events.CallUnknown, key, doubtful[name]...))
 	}
 
 	return before
 }
 
-// Similar returns the last call of the tool, for whatever work, that has kept arguments and shares them all with args. A customer
-// whose answer was lost asks again in a new mail, and only the arguments can show that.
-func (s Calls) Similar(name string, args json.RawMessage, began time.Time) (Call, bool) {
-	var candidates []Call
-	for _, c := range s.all {
-		if c.Tool == name && c.Digest != "" && c.countsFor(began) {
-			candidates = append(candidates, c)
+// Similar returns the last call of the tool, for whatever work, that may have had these arguments. A request that comes again
+// under a new id, from its customer or through a colleague, has nothing else in common with the first.
+func (s Calls) Similar(name string, args json.RawMessage, began time.Time, key []byte) (Call, bool) {
+	for _, c := range slices.Backward(s.all) {
+		if c.Tool == name && c.Outcome != events.CallFailed && c.countsFor(began) && c.resembles(args, key) {
+			return c, true
 		}
 	}
 
-	return agreeing(candidates, args)
+	return Call{}, false
 }

@@ -18,13 +18,15 @@ var (
 	later    = restored.Add(time.Hour)
 )
 
-func refund(run string, work lost.Work, kept string) lost.Call {
-	e := events.CallAttested{CallRef: events.CallRef{Run: run, Number: 1}, Tool: "refund", Origins: work.Origins(key), WorkKey: work.Key, Arguments: []byte(kept)}
-	c := lost.CallOf(e, earlier, events.CallMade)
-	c.Restored = restored
-
-	return c
+func attested(run string, work lost.Work, kept string) events.CallAttested {
+	return events.CallAttested{CallRef: events.CallRef{Run: run, Number: 1}, Tool: "refund", Origins: work.Origins(key), WorkKey: work.Key, Arguments: []byte(kept)}
 }
+
+func refund(run string, work lost.Work, kept string) lost.Call {
+	return lost.CallOf(attested(run, work, kept), earlier, events.CallMade, key)
+}
+
+func stored(calls ...lost.Call) lost.Calls { return lost.NewCalls(lost.Pages(calls, restored)...) }
 
 func mail(began time.Time, ids ...string) lost.Work { return lost.Work{Mail: ids, Began: began} }
 
@@ -37,7 +39,6 @@ func TestWhichWorkACallCountsFor(t *testing.T) {
 	colleague := refund("r", relayed(earlier, "a", 1), "")
 	released := refund("r", lost.Work{Key: lost.Keyed(key, events.DigestAll("a"))}, "")
 	untied := refund("r", lost.Work{}, "")
-	untied.Untied = true
 
 	for name, c := range map[string]struct {
 		call lost.Call
@@ -51,14 +52,14 @@ func TestWhichWorkACallCountsFor(t *testing.T) {
 		"the id is used again":          {batch, mail(restored.AddDate(0, 0, 8), "a"), ""},
 		"sent again as it was":          {colleague, relayed(later, "a", 1), "made"},
 		"sent again in other words":     {colleague, relayed(later, "z", 1), "unknown"},
-		"a sibling that is in a backup": {colleague, relayed(earlier, "z", 1), ""},
+		"the restore's clock was ahead": {colleague, relayed(earlier, "z", 1), "unknown"},
 		"deeper in the chain":           {colleague, relayed(later, "z", 3), ""},
 		"attested without origins":      {released, mail(later, "a", "b"), "made"},
 		"untied, for open work":         {untied, mail(earlier, "c"), "unknown"},
 		"untied, for new work":          {untied, mail(later, "c"), ""},
 	} {
 		got := ""
-		for _, p := range lost.NewCalls([]lost.Call{c.call, c.call}).Before(c.work, key) {
+		for _, p := range stored(c.call, c.call).Before(c.work, key) {
 			got += string(p.Outcome)
 		}
 		if got != c.want {
@@ -67,22 +68,36 @@ func TestWhichWorkACallCountsFor(t *testing.T) {
 	}
 }
 
+func TestOwnCallsLeaveTheRestOfABatchGuarded(t *testing.T) {
+	calls := stored(refund("own", mail(earlier, "a"), `{"order":"x"}`), refund("relayed", relayed(earlier, "b", 1), `{"order":"y"}`))
+	batch := relayed(later, "b in other words", 1)
+	batch.Mail = append(batch.Mail, "a")
+
+	if before := calls.Before(batch, key); len(before) != 2 || !before[1].Resembles(json.RawMessage(`{"order":"y"}`)) {
+		t.Errorf("got %v", before)
+	}
+}
+
+func TestCallsOfOtherWorkShareARecord(t *testing.T) {
+	calls := stored(refund("1", lost.Work{}, `{"order":"x"}`), refund("2", lost.Work{}, `{"order":"y"}`))
+	if before := calls.Before(mail(earlier, "a"), key); len(before) != 1 || !before[0].Resembles(json.RawMessage(`{"order":"x"}`)) {
+		t.Errorf("got %v", before)
+	}
+}
+
 func TestALaterRestoreDoesNotTieAnUntiedCall(t *testing.T) {
 	again := refund("r", mail(earlier, "a"), "")
 	first := again
 	first.Untied = true
 
-	if before := lost.NewCalls([]lost.Call{first, again}).Before(mail(earlier, "a"), []byte("a newer key")); len(before) != 1 {
+	if before := stored(first, again).Before(mail(earlier, "a"), []byte("a newer key")); len(before) != 1 {
 		t.Errorf("got %v", before)
 	}
 }
 
 func TestKeptArgumentsTellCallsApart(t *testing.T) {
 	work := mail(earlier, "a")
-	call := refund("r", work, `{"eur":40,"order":"x"}`)
-	calls := lost.NewCalls([]lost.Call{call, refund("none", mail(earlier, "b"), "")})
-	call.Approved = true
-	approved := lost.NewCalls([]lost.Call{call})
+	calls := stored(refund("r", work, `{"eur":40,"order":"x"}`))
 
 	for args, want := range map[string]bool{
 		`{"order":"x","note":"sorry","eur":40}`: true,
@@ -93,12 +108,36 @@ func TestKeptArgumentsTellCallsApart(t *testing.T) {
 		if got := calls.Before(work, key)[0].Resembles(json.RawMessage(args)); got != want {
 			t.Errorf("%s resembles the call: %t", args, got)
 		}
-		if _, got := calls.Similar("refund", json.RawMessage(args), later); got != want {
+		if _, got := calls.Similar("refund", json.RawMessage(args), later, key); got != want {
 			t.Errorf("%s has a similar call: %t", args, got)
 		}
-		if !approved.Before(work, key)[0].Resembles(json.RawMessage(args)) {
-			t.Errorf("%s cannot be what an approver has changed", args)
+	}
+}
+
+func TestACallWithUnknownArgumentsResemblesAny(t *testing.T) {
+	work := mail(earlier, "a")
+	changed := attested("r", work, `{"eur":30}`)
+	changed.Approval.Changed = true
+
+	for name, call := range map[string]lost.Call{
+		"none are kept":            refund("r", work, ""),
+		"an approver changed them": lost.CallOf(changed, earlier, events.CallMade, key),
+		"the backup lacks the key": lost.CallOf(attested("r", work, `{"eur":30}`), earlier, events.CallMade, nil),
+	} {
+		args := json.RawMessage(`{"eur":40}`)
+		if _, similar := stored(call).Similar("refund", args, later, key); !similar || !stored(call).Before(work, key)[0].Resembles(args) {
+			t.Errorf("%s: the call is not found", name)
 		}
+		if _, similar := stored(call).Similar("refund", args, restored.AddDate(0, 0, 8), key); similar {
+			t.Errorf("%s: the call still counts after a week", name)
+		}
+	}
+}
+
+func TestOnlyTheKeyConfirmsAGuessAtArguments(t *testing.T) {
+	e := attested("r", mail(earlier, "a"), `{"customer":"zelda"}`)
+	if lost.CallOf(e, earlier, events.CallMade, key).Digest == lost.CallOf(e, earlier, events.CallMade, []byte("other")).Digest {
+		t.Error("the digest does not depend on the key")
 	}
 }
 
@@ -107,18 +146,18 @@ func TestPagesHaveEveryCallAndNoArgument(t *testing.T) {
 	for i := range 3000 {
 		calls = append(calls, refund(fmt.Sprint(i), mail(earlier, "zelda"), `{"order":"zelda"}`))
 	}
-	pages, err := lost.Pages(calls)
-	if err != nil || len(pages) < 2 {
-		t.Fatalf("got %d pages, %v", len(pages), err)
+	pages := lost.Pages(calls, restored)
+	if len(pages) < 2 {
+		t.Fatalf("got %d pages", len(pages))
 	}
 
 	read := 0
 	for _, page := range pages {
-		var some []lost.Call
-		if err := json.Unmarshal(page, &some); err != nil || len(page) > 512<<10 || strings.Contains(string(page), "zelda") {
-			t.Errorf("a page of %d bytes: %.200s, %v", len(page), page, err)
+		data, err := json.Marshal(page)
+		if err != nil || len(data) > 512<<10 || strings.Contains(string(data), "zelda") {
+			t.Errorf("a page of %d bytes: %.200s, %v", len(data), data, err)
 		}
-		read += len(some)
+		read += len(page.Calls)
 	}
 	if read != len(calls) {
 		t.Errorf("the pages have %d calls", read)

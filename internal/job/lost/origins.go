@@ -19,10 +19,10 @@ const originDigits = 32
 
 func short(digest string) string { return digest[:min(len(digest), originDigits)] }
 
-// Keyed returns a digest of a work key that only the fleet can compute.
-func Keyed(key []byte, workKey string) string {
+// Keyed returns a digest of text that only the fleet can compute.
+func Keyed(key []byte, text string) string {
 	mac := hmac.New(sha256.New, key)
-	mac.Write([]byte(workKey))
+	mac.Write([]byte(text))
 	return hex.EncodeToString(mac.Sum(nil))
 }
 

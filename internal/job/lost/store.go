@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"sync"
+	"time"
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
@@ -18,41 +20,58 @@ func PageName(handle string, number int) string {
 	return fmt.Sprintf("lost-calls-%d-%s", number, handle)
 }
 
-// Pages divides calls into the values of pages.
-func Pages(calls []Call) (pages [][]byte, _ error) {
-	var page []byte
-	for i, c := range calls {
-		data, err := json.Marshal(c)
-		if err != nil {
-			return nil, err
-		}
-
-		page = append(append(page, ','), data...)
-		if len(page) >= maxPage || i == len(calls)-1 {
-			page[0] = '['
-			pages = append(pages, append(page, ']'))
-			page = nil
-		}
-	}
-
-	return pages, nil
+// Page has some of the calls that one restore has stored for a seat.
+type Page struct {
+	Restored time.Time `json:"restored"`
+	Calls    []Call    `json:"calls"`
 }
 
-// Load reads the calls of a seat. It needs feature level 3, and does no I/O in a fleet that was never restored.
-func Load(ctx context.Context, store broker.Store, handle string) (Calls, error) {
-	if broker.NewLog(store).EpochFloor() == 0 {
+// Pages divides calls into pages.
+func Pages(calls []Call, restored time.Time) (pages []Page) {
+	size := maxPage
+	for _, c := range calls {
+		if size >= maxPage {
+			pages = append(pages, Page{Restored: restored})
+			size = 0
+		}
+
+		data, _ := json.Marshal(c) // all of it was decoded from JSON
+		size += len(data)
+		last := &pages[len(pages)-1]
+		last.Calls = append(last.Calls, c)
+	}
+
+	return pages
+}
+
+// Reader reads the calls of one seat. The zero value is ready, and it is safe for concurrent use.
+type Reader struct {
+	mu    sync.Mutex // guards what follows
+	pages []Page     // those read so far
+	calls *Calls     // nil until all are read
+}
+
+// Read needs feature level 3. After an error it goes on where it was, so any number of pages gets read. It does no I/O once it
+// has succeeded, or in a fleet that was never restored.
+func (r *Reader) Read(ctx context.Context, store broker.Store, handle string) (Calls, error) {
+	if broker.RestorationOf(store).EpochFloor == 0 {
 		return Calls{}, nil
 	}
 
-	var all []Call
-	for number := 0; ; number++ {
-		page, version, err := fleetstate.Cell[[]Call]{Broker: store, Name: PageName(handle, number)}.Load(ctx)
-		if err != nil {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for r.calls == nil {
+		page, version, err := fleetstate.Cell[Page]{Broker: store, Name: PageName(handle, len(r.pages))}.Load(ctx)
+		switch {
+		case err != nil:
 			return Calls{}, err
+		case version > 0:
+			r.pages = append(r.pages, page)
+		default:
+			r.calls = new(NewCalls(r.pages...))
+			r.pages = nil
 		}
-		if version == 0 {
-			return NewCalls(all), nil
-		}
-		all = append(all, page...)
 	}
+
+	return *r.calls, nil
 }
