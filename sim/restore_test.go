@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -262,13 +263,14 @@ func (w *restoring) pass(d time.Duration) {
 	w.f.Advance(d)
 
 	newest := map[string]events.JobRecorded{}
-	for _, r := range w.f.History(events.StreamMemories, w.f.Subjects.Job("desk", "*"), w.f.Subjects.Job("store", "*")) {
+	for _, r := range w.f.History(events.StreamMemories) {
 		if j, is := r.Event.(events.JobRecorded); is {
 			newest[j.ID()] = j
 		}
 	}
 
-	for id, j := range newest {
+	for _, id := range slices.Sorted(maps.Keys(newest)) {
+		j := newest[id]
 		if j.State != events.JobWaiting || w.draw.IntN(3) == 0 {
 			continue
 		}
