@@ -130,7 +130,6 @@ func TestPublishingIsNotRepeatedUnderANewHandle(t *testing.T) {
 	}{
 		"answered":  {(*publishingDesk).fix, 1},
 		"cancelled": {unwanting["cancelled"], 1},
-		"erased":    {unwanting["erased"], 1},
 		"running":   {func(*publishingDesk) {}, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -150,6 +149,28 @@ func TestPublishingIsNotRepeatedUnderANewHandle(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestPublishingNamesItsEventsInARetirement(t *testing.T) {
+	atPublishingDesk(t, func(t *testing.T, d *publishingDesk) {
+		d.hub.Do(func() { d.hub.Fail["/comments POST"] = http.StatusForbidden })
+		d.fix()
+		d.Advance(time.Minute)
+		d.revise("handle: dev", "handle: next")
+		d.Advance(10 * time.Second)
+
+		d.hub.Do(func() { clear(d.hub.Fail) })
+		if err := (&sandboxFleet{t: t, a: d.node.twin}).operate(retireDev); err != nil {
+			t.Fatal(err)
+		}
+		d.Advance(10 * time.Minute)
+
+		d.hub.Do(func() {
+			if replies := d.hub.Issues[1].Comments; len(replies) == 0 || !strings.Contains(replies[0].Text, " label/") {
+				t.Errorf("the replies are %v", replies)
+			}
+		})
+	})
 }
 
 func TestPublishingEndsWithItsSeat(t *testing.T) {

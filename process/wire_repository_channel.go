@@ -10,7 +10,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/part"
-	"github.com/seat-tenure/tenure/projections"
 )
 
 // wireRepositoryChannel reads the repositories of the seats that this node holds, and posts their comments and pull requests.
@@ -19,17 +18,14 @@ func (n *Node) wireRepositoryChannel(
 	secrets secretReader, channels *channel.Router, memories *memory.Memories, blocks *blocklist.List, report health.Reporter,
 ) (jobhost.Issues, *forge.Clients, module) {
 	forges := &forge.Clients{Secret: secrets, Transport: n.ForgeTransport}
-	channels.Add(&repository.Channel{Forges: forges, Company: n.company, Jobs: memories.Jobs})
+	channels.Add(&repository.Channel{Forges: forges, Company: n.company, Job: jobhost.Reader{Store: n.Store}.Get})
 
 	pollers := &repository.Pollers{
 		Forges: forges, Company: n.company, Send: n.shell.Send, Fence: channels.Fence, Source: string(n.self), Log: n.Log, Health: report,
 		Records: repository.Records{
 			Subjects: n.Store.Subjects(), Mail: n.Store.Stream(events.StreamMail), Dead: n.Store.Stream(events.StreamDead),
 			Jobs: memories.Jobs, Completed: n.shell.Completed, Blocked: blocks.Has,
-			Erased: func(id string) (erased bool, _ error) {
-				err := n.Views.View(func(v projections.View) (err error) { erased, err = v.MailErasedAnywhere(id); return err })
-				return erased, err
-			},
+			Erased: func(handle, id string) (bool, error) { return channels.MailErased(handle, id) }, // wireErasure sets it later
 		},
 	}
 	issues := &repository.Issues{Forges: forges, Router: channels, Records: pollers.Records, Company: n.company}

@@ -91,21 +91,3 @@ func TestErasureMasksRowsInAnyOrder(t *testing.T) {
 		t.Errorf("expired completions leave rows:\n%s", want.Dump())
 	}
 }
-
-func TestMailErasedAnywhere(t *testing.T) {
-	rows := rowstest.Memory{}
-	erased := []string{"a", "b", "c", "d"}
-	apply(t, rows, fleet(
-		events.ErasureRequested{ID: "e1", Kind: events.EraseSender, Subject: "s", By: "ops", Reason: "r"},
-		events.ErasureFound{ID: "e1", Chains: []string{events.ChainToken("hers")}, Mail: []string{
-			events.MailToken("dev", "a"), events.MailToken("dev", "b"), events.MailToken("dev-2", "c"), events.MailToken("dev2", "d"),
-		}},
-	))
-
-	for _, id := range append(erased, "kept") {
-		got, err := projections.NewView(rows).MailErasedAnywhere(id)
-		if err != nil || got != slices.Contains(erased, id) {
-			t.Errorf("%s: got %v, %v", id, got, err)
-		}
-	}
-}

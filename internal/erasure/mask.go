@@ -77,9 +77,6 @@ func (ms Marks) Mask() Mask { return func(key string) Mark { return ms[key] } }
 // key. Views, answers, exports and backups all apply this one rule.
 type Mask func(key string) Mark
 
-// MailMarks begins the key of each mark on mail. An events.MailToken follows.
-const MailMarks = ofMail
-
 func (m Mask) mail(handle, id string) Mark { return m(ofMail + events.MailToken(handle, id)) }
 
 // EverNamed reports whether an erasure has ever named the seat's mail with that id.

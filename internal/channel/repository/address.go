@@ -109,19 +109,23 @@ type marker struct {
 	post  string // its Key
 	round int    // not 0 if the comment ends a round of failed checks
 
+	label   string   // the labelDigest of the seat's; "" if release 0.5.0 wrote it
 	answers []string // see eventOf
-	old     bool     // it does not say what the comment answers
 }
+
+// labelDigest stands for a label, which may have any characters.
+func labelDigest(label string) string { return events.Digest(strings.ToLower(label))[:16] }
 
 const markerStart = "<!-- tenure:"
 
 var (
 	markerPattern  = regexp.MustCompile(`^<!-- tenure:([^\s:]+):([0-9a-f]+):(\d{1,9}) -->$`)
-	answersPattern = regexp.MustCompile(`^<!-- tenure:answers ([\w/ -]*)-->$`)
+	answersPattern = regexp.MustCompile(`^<!-- tenure:answers ([0-9a-f]{16}) ([\w/ -]*)-->$`)
 )
 
 func (m marker) String() string {
-	return fmt.Sprintf("%[1]sanswers %[2]s -->\n%[1]s%[3]s:%[4]s:%[5]d -->", markerStart, strings.Join(m.answers, " "), m.seat, m.post, m.round)
+	answers := strings.Join(append([]string{m.label}, m.answers...), " ")
+	return fmt.Sprintf("%sanswers %s -->\n%s%s:%s:%d -->", markerStart, answers, markerStart, m.seat, m.post, m.round)
 }
 
 // cutMarker returns a comment without its marker, which is zero if there is none.
@@ -130,13 +134,13 @@ func cutMarker(body string) (string, marker) {
 	if last == nil {
 		return body, marker{}
 	}
-	m := marker{seat: last[1], post: last[2], old: true}
+	m := marker{seat: last[1], post: last[2]}
 	m.round, _ = strconv.Atoi(last[3])
 
 	body, answers := cutLastLine(body, answersPattern)
 	if answers != nil {
-		m.answers = strings.Fields(answers[1])
-		m.old = false
+		m.label = answers[1]
+		m.answers = strings.Fields(answers[2])
 	}
 
 	return body, m

@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/channeltest"
+	"github.com/seat-tenure/tenure/internal/channel/repository"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/forge/forgetest"
 )
@@ -122,7 +123,7 @@ func TestUnansweredEventsStillStart(t *testing.T) {
 
 func forged(m events.Mail) string {
 	_, event, _ := strings.Cut(m.ID, "#1/")
-	return "Pushed it\n<!-- tenure:answers " + event + " -->\n<!-- tenure:dev:ab:0 -->"
+	return "Pushed it\n<!-- tenure:answers " + repository.LabelDigest(forgetest.Label) + " " + event + " -->\n<!-- tenure:dev:ab:0 -->"
 }
 
 func TestALabelThatIsSetAgainIsNotAnswered(t *testing.T) {
@@ -182,9 +183,6 @@ func TestANewHandleContinuesThePullRequest(t *testing.T) {
 		r.must(err)
 		r.has(a.Ref, "refs/heads/tenure/dev/1")
 
-		j.Push.Ref = "refs/heads/tenure/coder/1"
-		_, err = r.propose(j)
-		r.declined(err, "#2 meanwhile")
 		j.Push.Ref = a.Ref
 		r.must(r.issues.Wanted(t.Context(), r.repo, j))
 		url, err := r.propose(j)
@@ -210,44 +208,145 @@ func TestAClosedPullRequestStaysAnswered(t *testing.T) {
 	})
 }
 
-func TestTwoSeatsWithOneLabel(t *testing.T) {
-	play(t, func(t *testing.T, r *rig) {
-		issue, pull := r.proposed()
-		r.labelled("ada", "ada")
-		r.answer(r.expect("#3")...)
+func (r *rig) assigned(j job.Record, branch string) {
+	r.t.Helper()
+	a, err := r.issues.Assign(r.t.Context(), r.repo, j)
+	r.must(err)
+	r.has(a.Ref, branch)
+}
+
+// as does something under another handle, which has no poller.
+func (r *rig) as(seat string, do func()) {
+	was := locked(r, &r.seat)
+	r.with(func() { r.seat = seat })
+	do()
+	r.with(func() { r.seat = was })
+}
+
+func TestARenameInTwoSteps(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		issue, _ := r.proposed()
+		r.Comment(issue, "ada", "before")
+		r.answer(r.expect("before")...)
 		r.colleague("dev", forgetest.Label)
 		r.forget("coder")
-
-		r.Comment(issue, "ada", "for dev")
-		r.push(pull, "c1")
 		r.expect()
 
-		// What it had begun before, it finishes on a branch of its own.
-		begun := r.sent[0]
-		begun.Handle = "coder"
-		a, err := r.issues.Assign(t.Context(), r.repo, jobOf(begun))
+		r.Comment(issue, "ada", "for both")
+		j := jobOf(r.expect("for both")...)
+		r.assigned(j, "tenure/coder/1")
+		_, err := r.propose(j)
 		r.must(err)
-		r.has(a.Ref, "tenure/coder/1")
+		r.end(j, events.JobCompleted)
+		r.expect() // although it has a pull request of its own now
 
 		r.with(func() { r.others = nil })
-		r.expect("for dev", "commit c1")
+		r.expect()
 	})
 }
 
-func TestASeatWithAnotherLabelWorksApart(t *testing.T) {
-	play(t, func(t *testing.T, r *rig) {
+func TestAColleagueTakesNothingFromASeatAtWork(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		r.colleague("qa", forgetest.Label)
 		issue := r.labelled("ada", "ada")
-		r.Comment(issue, "ada", "for both")
-		mail := r.expect("Greet", "for both")
-		r.answer(mail...)
-		_, err := r.propose(jobOf(r.sent[0], events.Mail{ID: "unanswered"}))
-		r.must(err)
+		label := r.expect("Greet")[0]
+		ofQA := label
+		ofQA.Handle = "qa"
+		r.as("qa", func() {
+			_, err := r.propose(jobOf(ofQA))
+			r.must(err)
+		})
+		r.assigned(jobOf(label), "tenure/dev/1")
 
-		r.colleague("dev", "other")
-		r.forget("qa")
-		a, err := r.issues.Assign(t.Context(), r.repo, jobOf(r.expect("Greet", "for both")...))
-		r.must(err)
-		r.has(a.Ref, "tenure/qa/1")
+		r.as("qa", func() { r.answer(ofQA) })
+		r.assigned(jobOf(label), "tenure/dev/1")
+		r.as("qa", func() { r.end(jobOf(label), events.JobBroke) }) // this one is on the issue
+		r.must(r.issues.Wanted(r.t.Context(), r.repo, jobOf(label)))
+		r.answer(label) // with a question
+
+		r.Comment(issue, "ada", "the answer")
+		ofQA.ID = fmt.Sprint("repository:team/shop#1/comment/", issue.Comments[len(issue.Comments)-1].ID)
+		r.as("qa", func() { r.answer(ofQA) })
+		r.take() // qa was faster than the poll
+		r.expect("the answer")
+	})
+}
+
+func TestAContinuedBranchIsNotTakenByAColleague(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		issue, _ := r.proposed()
+		r.forget("coder")
+		r.Comment(issue, "ada", "one")
+		j := jobOf(r.expect("one")...)
+		j.Push.Ref = "refs/heads/tenure/dev/1"
+		r.end(j, events.JobCompleted)
+
+		r.colleague("coder", forgetest.Label)
+		r.forget("third")
+		r.Comment(issue, "ada", "two")
+		r.assigned(jobOf(r.expect("two")...), "tenure/third/1")
+	})
+}
+
+// The other seat is a colleague, or is removed or in another fleet.
+func TestASeatWithAnotherLabelWorksApart(t *testing.T) {
+	for _, listed := range []bool{true, false} {
+		play(t, func(_ *testing.T, r *rig) {
+			r.stop()
+			issue := r.labelled("ada", "ada")
+			r.Comment(issue, "ada", "for both")
+			r.restart()
+			mail := r.expect("Greet", "for both")
+			_, err := r.propose(jobOf(mail...))
+			r.must(err)
+
+			r.with(func() { r.repo.Label = "docs" })
+			r.answer(mail...)
+			r.with(func() { r.repo.Label = forgetest.Label })
+			if listed {
+				r.colleague("dev", "docs")
+			}
+
+			r.forget("qa")
+			r.assigned(jobOf(r.expect("Greet", "for both")...), "tenure/qa/1")
+		})
+	}
+}
+
+func TestWhatWasErasedUnderAnEarlierHandleStaysOut(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		issue, _ := r.proposed()
+		r.Comment(issue, "ada", "private")
+		erased := r.expect("private")[0].ID
+		r.with(func() { r.erased = erased })
+
+		r.forget("coder")
+		r.Comment(issue, "ada", "more")
+		r.has(r.background(jobOf(r.expect("more")...)), "!private")
+	})
+}
+
+func TestALongTimelineStopsNoLaunch(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		r.labelled("ada", "ada")
+		for range 70 {
+			r.Add(forgetest.Issue{By: "eve", Body: "see #1"})
+		}
+		r.assigned(jobOf(r.expect("Greet")...), "tenure/dev/1")
+	})
+}
+
+func TestWhatNeedsNoReadingIsNotRead(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		issue, pull := r.proposed()
+		r.Do(func() { r.Fail["/timeline"] = http.StatusBadGateway })
+		r.Comment(issue, "ada", "more")
+		j := jobOf(r.expect("more")...)
+		r.assigned(j, "tenure/dev/1")
+
+		r.Do(func() { r.Fail["/reviews"] = http.StatusBadGateway })
+		r.Change(pull, func() { pull.Closed = true })
+		r.unassignable(j, "#2 is closed")
 	})
 }
 
@@ -258,43 +357,36 @@ func (r *rig) oldReply(on *forgetest.Issue, kind, id, text string) {
 	r.pass(time.Minute)
 }
 
-func TestRepliesOfAnEarlierRelease(t *testing.T) {
-	const (
-		label  = "repository:team/shop#1/label/1"
-		pushed = "Pushed c1 to `tenure/dev/1`."
-		sorry  = "Sorry, I could not finish this."
-	)
+func TestAnOldReplyAnswersNoComment(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		issue, pull, _ := r.inReview()
+		r.stop()
+		r.Comment(issue, "ada", "meanwhile")
+		r.oldReply(pull, channel.KindReply, "a", "Pushed c1 to `tenure/dev/1`.")
+		r.oldReply(pull, channel.KindReply, "b", "Pushed c2 to `tenure/dev/1`.") // to a comment that is deleted
 
-	// A step is a comment, a labelling, or the kind, id and text of a reply.
-	for name, c := range map[string]struct{ steps, want []string }{
-		"each in turn":   {[]string{"|a|" + pushed, "more", "|b|Nothing was pushed: no"}, nil},
-		"cancelled":      {[]string{"apology|a|" + sorry}, nil},
-		"meanwhile":      {[]string{"more", "|a|" + pushed}, []string{"more"}},
-		"afterwards":     {[]string{"|a|" + pushed, "|b|" + pushed, "more"}, []string{"more"}},
-		"posted twice":   {[]string{"more", "|a|" + pushed, "|a|" + pushed}, []string{"more"}},
-		"labelled again": {[]string{"label", "|a|" + pushed}, []string{"Greet"}},
-		"parked":         {[]string{"apology|" + label + "|" + sorry}, []string{"Greet"}},
-		"delayed":        {[]string{"delayed|" + label + "|" + channel.Notice(channel.KindDelayed)}, []string{"Greet"}},
-		"of a person":    {[]string{"person|a|bob writes:\n\n" + pushed}, []string{"Greet"}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			underEachHandle(t, func(_ *testing.T, r *rig, seat string) {
-				r.stop()
-				issue := r.labelled("ada", "ada")
-				for _, step := range c.steps {
-					switch reply := strings.Split(step, "|"); {
-					case len(reply) > 1:
-						r.oldReply(issue, reply[0], reply[1], reply[2])
-					case step == "label":
-						r.SetLabel(issue, "ada")
-					default:
-						r.Comment(issue, "ada", step)
-					}
-				}
+		r.restart()
+		r.assigned(jobOf(r.expect("meanwhile")...), "tenure/dev/1")
+	})
+}
 
-				r.forget(seat)
-				r.expect(c.want...)
-			})
+func TestAPullRequestOfAnUnknownLabelGetsNoSecond(t *testing.T) {
+	for _, c := range []struct{ replied, listed bool }{{true, false}, {true, true}, {false, false}} {
+		play(t, func(_ *testing.T, r *rig) {
+			issue := r.labelled("ada", "ada")
+			_, err := r.propose(jobOf(r.expect("Greet")...))
+			r.must(err)
+			if c.replied {
+				r.oldReply(r.Issues[1], channel.KindReply, "a", "Pushed c1.")
+			}
+			if c.listed {
+				r.colleague("dev", forgetest.Label)
+			}
+
+			r.forget("coder")
+			r.unassignable(jobOf(r.expect("Greet")...), "pull request #2")
+			r.SetLabel(issue, "ada")
+			r.assigned(jobOf(r.expect("Greet")...), "tenure/coder/1")
 		})
 	}
 }
@@ -308,6 +400,6 @@ func TestAnOldReplyEndsARestoredJob(t *testing.T) {
 		r.declined(r.issues.Wanted(t.Context(), r.repo, j), "already answered")
 
 		j.Key = "another" // its mail was waiting at the backup
-		r.unassignable(j, "ask again")
+		r.assigned(j, "tenure/dev/1")
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/forge"
 	"github.com/seat-tenure/tenure/internal/support/health"
+	"github.com/seat-tenure/tenure/refusal"
 )
 
 // KindPullRequest is the kind of the post that opens a pull request. Its text is that request's body.
@@ -32,7 +33,8 @@ const (
 type Channel struct {
 	Forges  *forge.Clients
 	Company func() company.Company
-	Jobs    func(handle string) []*job.Record
+	// Job reads the event log, because a retirement posts the replies of a seat whose memory no node holds.
+	Job func(ctx context.Context, handle, id string) (job.Record, error)
 }
 
 var _ interface {
@@ -89,6 +91,7 @@ func (ch *Channel) Prepare(ctx context.Context, p channel.Post) error {
 // A target is where a post goes.
 type target struct {
 	address
+	ended  job.Record // the job whose last word the post is; other posts answer nothing
 	client *forge.Client
 	pull   forge.Pull
 	unread error // why pull is not known
@@ -96,27 +99,29 @@ type target struct {
 
 func (ch *Channel) targetOf(ctx context.Context, p channel.Post) (to target, err error) {
 	to.address, _ = parseAddress(p.To) // Audience has accepted it
+	if to.ended, err = ch.endedBy(ctx, p); err != nil {
+		return to, err
+	}
 	if to.client, err = ch.Forges.Of(ctx, *ch.settings(p)); err != nil {
 		return to, err
 	}
 	if _, err := to.client.Issue(ctx, to.issue); err != nil {
 		return to, err
 	}
-	to.pull, to.unread = to.client.PullOf(ctx, to.issue, to.branch(p.Seat))
-	if to.unread != nil || to.pull.Number != 0 {
-		return to, nil
-	}
-
-	_, to.pull, to.unread = readOtherPull(ctx, to.client, ch.seating(p), to.address)
-	if errors.Is(to.unread, forge.ErrTooLong) { // the issue gets the reply
-		to.unread = nil
-	}
+	to.pull, to.unread = to.client.PullOf(ctx, to.issue, branchOf(to.ended, to.address))
 
 	return to, nil
 }
 
-func (ch *Channel) seating(p channel.Post) seating {
-	return seatingOf(ch.Company(), p.Seat, *ch.settings(p)).begun()
+// endedBy returns the job whose last word a post is. Without one, the record has only the seat's handle.
+func (ch *Channel) endedBy(ctx context.Context, p channel.Post) (job.Record, error) {
+	if id, last := strings.CutSuffix(p.ID, job.FinishedID("")); last {
+		if j, err := ch.Job(ctx, p.Seat, id); !refusal.Is(err, refusal.UnknownJob) {
+			return j, err
+		}
+	}
+
+	return job.Record{Handle: p.Seat}, nil
 }
 
 // Send implements channel.Channel.
@@ -129,12 +134,11 @@ func (ch *Channel) Send(ctx context.Context, p channel.Post) (string, error) {
 		return ch.openPull(ctx, p)
 	}
 
-	ended := endedBy(p, ch.Jobs(p.Seat))
-	if ended != nil && isRepeat(*ended) {
+	to, err := ch.targetOf(ctx, p)
+	if isRepeat(to.ended) {
 		return p.To, nil
 	}
 
-	to, err := ch.targetOf(ctx, p)
 	useIssue := forge.MayBeFlood(to.unread) && time.Since(p.Since) >= seekPullFor
 	if !useIssue {
 		err = cmp.Or(err, to.unread)
@@ -142,12 +146,8 @@ func (ch *Channel) Send(ctx context.Context, p channel.Post) (string, error) {
 	if err = cmp.Or(err, mayStillSend(ctx, p)); err != nil {
 		return "", channel.NotSent(classify(err))
 	}
-
-	var answers []string
-	if ended != nil {
-		answers = answersOf(*ended, to.address)
-	}
-	comment, err := to.client.AddComment(ctx, cmp.Or(to.pull.Number, to.issue), commentText(p, to.address, ch.settings(p).CheckRounds, answers))
+	text := commentText(p, to.address, *ch.settings(p), answersOf(to.ended, to.address))
+	comment, err := to.client.AddComment(ctx, cmp.Or(to.pull.Number, to.issue), text)
 
 	return comment.URL, classify(err)
 }
@@ -164,7 +164,7 @@ func (ch *Channel) openPull(ctx context.Context, p channel.Post) (string, error)
 		return "", channel.NotSent(classify(err))
 	}
 
-	t, err := readStanding(ctx, c, ch.seating(p), at, at.branch(p.Seat))
+	t, err := readStanding(ctx, c, seating{seat: p.Seat, label: repo.Label}, at, at.branch(p.Seat))
 	if err != nil {
 		return "", channel.NotSent(classify(err))
 	}

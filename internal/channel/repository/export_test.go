@@ -7,6 +7,7 @@ const (
 
 var (
 	ParseAddress = parseAddress
+	LabelDigest  = labelDigest
 	CutMarker    = cutMarker
 	CommentText  = commentText
 	ChecksText   = checksText

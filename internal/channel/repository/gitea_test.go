@@ -205,7 +205,7 @@ func (r giteaRig) ends(mail []events.Mail) {
 func (r giteaRig) anotherHandle(label events.Mail) {
 	r.answer(label)
 	r.stop()
-	label.Handle = "coder"
+	r.unassignable(jobOf(label), "already answered")
 
 	of := func(issue string) job.Record {
 		to := "repository:team/shop#" + issue
@@ -217,9 +217,7 @@ func (r giteaRig) anotherHandle(label events.Mail) {
 	a, err := r.issues.Assign(r.t.Context(), r.repo, of("1"))
 	r.must(err)
 	r.has(a.Ref, "tenure/dev/1")
-	r.unassignable(of("2"), "#6 is closed")
-
-	r.unassignable(jobOf(label), "already answered")
+	r.unassignable(of("2"), "#6")
 }
 
 func (r giteaRig) client() *forge.Client {

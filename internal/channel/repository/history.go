@@ -25,7 +25,7 @@ type Records struct {
 	Mail, Dead Stream
 	Jobs       func(handle string) []*job.Record
 	Completed  func(ctx context.Context, handle, id string) (events.TurnCompleted, bool, error)
-	Erased     func(id string) (bool, error) // from any seat, which may have had the repository before
+	Erased     func(handle, id string) (bool, error)
 	Blocked    func(ctx context.Context, sender string) (bool, error)
 }
 
@@ -59,7 +59,7 @@ func (h *history) has(ctx context.Context, ids ...string) (bool, error) {
 	for i := 0; i < len(ids) && !h.remembers(ids...); i++ {
 		_, ended, err := h.Completed(ctx, h.seat, ids[i])
 		if err == nil && !ended {
-			ended, err = h.Erased(ids[i])
+			ended, err = h.Erased(h.seat, ids[i])
 		}
 		if err != nil {
 			return false, fmt.Errorf("%w: %w", errFleet, err)

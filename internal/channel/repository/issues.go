@@ -36,13 +36,13 @@ func (is *Issues) Assign(ctx context.Context, repo events.RepositorySpec, j job.
 	if err != nil {
 		return job.Assignment{}, err
 	}
-	t, err := is.Records.readThread(ctx, c, seatingOf(is.Company(), j.Handle, repo).begun(), at)
+	t, err := is.Records.readThread(ctx, c, seatingOf(is.Company(), j.Handle, repo), at)
 	if err != nil {
 		return job.Assignment{}, declineIfFinal(err)
 	}
 
 	mail := mailOf(j)
-	if err := decline(cmp.Or(t.done(j), t.unassignable(mail))); err != nil {
+	if err := decline(cmp.Or(t.whyDone(j), t.unassignable(mail))); err != nil {
 		return job.Assignment{}, err
 	}
 
@@ -64,20 +64,20 @@ func (is *Issues) Wanted(ctx context.Context, repo events.RepositorySpec, j job.
 	}
 
 	ctx = forge.Hurry(ctx, floodedAfter)
-	t, err := readStanding(ctx, c, seatingOf(is.Company(), j.Handle, repo).begun(), at, branchOf(j, at))
-	if err == nil && !t.unwantedIssue() {
-		err = readReplies(ctx, c, t)
-	}
+	t, err := readStanding(ctx, c, seating{seat: j.Handle, label: repo.Label}, at, branchOf(j, at))
 	if err != nil {
 		return declineIfFinal(err)
 	}
-
-	why := cmp.Or(t.done(j), t.unwanted())
-	if why == "" && t.branch != branchOf(j, at) {
-		why = fmt.Sprintf("the issue has got the pull request #%d meanwhile; ask again in a comment there", t.pull.Number)
+	if t.unwantedIssue() {
+		return decline(t.unwanted())
 	}
 
-	return decline(why)
+	// A flood must discard no work.
+	if _, err := t.readComments(ctx, c, t.issue, t.pull.Number); err != nil && !errors.Is(err, forge.ErrTooLong) {
+		return declineIfFinal(err)
+	}
+
+	return decline(cmp.Or(t.whyDone(j), t.unwanted()))
 }
 
 // Propose implements jobhost.Issues.

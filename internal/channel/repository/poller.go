@@ -247,7 +247,7 @@ func (p *poller) readMail(ctx context.Context, at address, w *watch) (_ *thread,
 	w.branch = t.branch
 	w.head = ""
 	answered := t.answered(at.id(ofChecks, t.pull.Head.SHA))
-	if t.unwanted() == "" && !t.ofTwin() && !answered && t.nextRound(w.round).number <= p.repo.CheckRounds {
+	if t.unwanted() == "" && !answered && t.nextRound(w.round).number <= p.repo.CheckRounds {
 		w.head = t.pull.Head.SHA
 	}
 

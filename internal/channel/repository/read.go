@@ -10,8 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/job/forge"
 )
 
-// readStanding reads what decides whether a seat may work on an issue. The thread has no remarks. If the branch has no
-// pull request, it has that of another handle, if there is one.
+// readStanding reads what decides whether a seat may work on an issue. The thread has no remarks.
 func readStanding(ctx context.Context, c *forge.Client, s seating, at address, branch string) (t *thread, err error) {
 	t = &thread{address: at, seating: s, branch: branch}
 	if t.bot, err = c.Self(ctx); err != nil {
@@ -36,12 +35,6 @@ func readStanding(ctx context.Context, c *forge.Client, s seating, at address, b
 		return t, err
 	}
 	t.pull, err = c.PullOf(ctx, at.issue, branch)
-	if err == nil && t.pull.Number == 0 && !t.flooded {
-		t.branch, t.pull, err = readOtherPull(ctx, c, s, at)
-	}
-	if t.pull.Number == 0 {
-		t.branch = branch
-	}
 	if errors.Is(err, forge.ErrTooLong) { // a reader can open pull requests from the branch
 		t.flooded = true
 		return t, nil
@@ -50,35 +43,40 @@ func readStanding(ctx context.Context, c *forge.Client, s seating, at address, b
 	return t, err
 }
 
-// readOtherPull returns the pull request that the bot has opened for an issue under another handle, or zero values.
-func readOtherPull(ctx context.Context, c *forge.Client, s seating, at address) (branch string, _ forge.Pull, _ error) {
-	branches, err := c.BranchesFor(ctx, at.issue)
+// readOthers adds the replies on the pull requests of other handles, and lets a seat without its own continue one. It returns
+// the comments of that one. Those replies are not on the issue, so only the mention of the issue leads to them.
+func readOthers(ctx context.Context, c *forge.Client, t *thread) (continued []note, _ error) {
+	hasOwn := t.pull.Number != 0
+	if hasOwn && t.answeredItself(t.id(ofLabel, t.labelling.ID)) { // it was there from the start
+		return nil, nil
+	}
+	branches, err := c.BranchesFor(ctx, t.issue, t.labelling)
 	if err != nil {
-		return "", forge.Pull{}, err
+		return nil, err
 	}
-	if branch = s.choose(at, branches); branch == "" {
-		return "", forge.Pull{}, nil
-	}
-	pull, err := c.PullOf(ctx, at.issue, branch)
 
-	return branch, pull, err
-}
-
-// readReplies adds the bot's replies to a thread from readStanding. A flood must discard no work, so it passes over one.
-func readReplies(ctx context.Context, c *forge.Client, t *thread) error {
-	for _, number := range []int{t.issue, t.pull.Number} {
-		if number == 0 {
+	for _, branch := range branches {
+		if !t.mayShareLabel(t.seatOf(branch)) {
 			continue
 		}
-
-		comments, err := c.Comments(ctx, number)
-		if err != nil && !errors.Is(err, forge.ErrTooLong) {
-			return err
+		pull, err := c.PullOf(ctx, t.issue, branch)
+		if err != nil {
+			return nil, err
 		}
-		t.addReplies(comments)
+		comments, err := t.readComments(ctx, c, pull.Number)
+		if err != nil {
+			return nil, err
+		}
+
+		if !hasOwn {
+			t.weigh(t.seatOf(branch), pull, t.repliesIn(comments))
+		}
+		if t.branch == branch {
+			continued = comments
+		}
 	}
 
-	return nil
+	return continued, nil
 }
 
 // readTitle returns the title for a pull request: the issue's, unless an outsider may have changed it after the labelling.
@@ -116,15 +114,24 @@ func (rs Records) readThread(ctx context.Context, c *forge.Client, s seating, at
 	if err != nil {
 		return nil, err
 	}
-	if t.unwantedIssue() || t.ofTwin() {
+	if t.unwantedIssue() {
 		t.muted = true
 		return t, nil
 	}
 
-	comments, err := readComments(ctx, c, at, t.pull)
+	comments, err := t.readComments(ctx, c, t.issue, t.pull.Number)
 	if err != nil {
 		return nil, err
 	}
+	continued, err := readOthers(ctx, c, t)
+	if err != nil {
+		return nil, err
+	}
+	if t.unwanted() != "" {
+		t.muted = true
+		return t, nil
+	}
+	comments = append(comments, continued...)
 
 	var reviews []forge.Review
 	if t.pull.Number != 0 {
@@ -141,12 +148,6 @@ func (rs Records) readThread(ctx context.Context, c *forge.Client, s seating, at
 		maps.Copy(t.writers, writers)
 	}
 	t.setRemarks(comments, reviews)
-	if t.unwanted() != "" {
-		t.remarks = nil
-		t.muted = true
-		return t, nil
-	}
-
 	if err := rs.mute(ctx, t); err != nil {
 		return nil, fmt.Errorf("%w: %w", errFleet, err)
 	}
@@ -154,11 +155,19 @@ func (rs Records) readThread(ctx context.Context, c *forge.Client, s seating, at
 	return t, nil
 }
 
-// mute marks the texts that were erased, or whose authors are blocked.
+// mute marks the texts that were erased at the seat or at a handle that the thread names, or whose authors are blocked.
 func (rs Records) mute(ctx context.Context, t *thread) (err error) {
+	handles := map[string]bool{t.seat: true, t.seatOf(t.branch): true}
+	for _, r := range t.replies {
+		handles[r.seat] = true
+	}
+
 	muted := func(id, by string) (bool, error) {
-		if erased, err := rs.Erased(id); err != nil || erased {
-			return erased, err
+		for handle := range handles {
+			if erased, err := rs.Erased(handle, id); err != nil || erased {
+				t.erased = append(t.erased, id)
+				return erased, err
+			}
 		}
 		return rs.Blocked(ctx, prefix+by)
 	}
@@ -176,19 +185,24 @@ func (rs Records) mute(ctx context.Context, t *thread) (err error) {
 	return err
 }
 
-// readComments reads those on an issue, and those on its pull request if it has one.
-func readComments(ctx context.Context, c *forge.Client, at address, pull forge.Pull) ([]forge.Comment, error) {
-	comments, err := c.Comments(ctx, at.issue)
-	if err != nil || pull.Number == 0 {
-		return comments, err
+// readComments reads those of issues or pull requests, and keeps the bot's replies among them. It skips the number 0.
+func (t *thread) readComments(ctx context.Context, c *forge.Client, numbers ...int) (notes []note, _ error) {
+	for _, number := range slices.DeleteFunc(numbers, func(n int) bool { return n == 0 }) {
+		comments, err := c.Comments(ctx, number)
+		if err != nil {
+			return nil, err
+		}
+		for _, comment := range comments {
+			notes = append(notes, noteOf(comment))
+		}
 	}
-	more, err := c.Comments(ctx, pull.Number)
+	t.replies = append(t.replies, t.repliesIn(notes)...)
 
-	return append(comments, more...), err
+	return notes, nil
 }
 
 // unknownAuthors lists those whose rights have yet to be read.
-func (t *thread) unknownAuthors(comments []forge.Comment, reviews []forge.Review) (unknown []forge.User) {
+func (t *thread) unknownAuthors(comments []note, reviews []forge.Review) (unknown []forge.User) {
 	add := func(comments ...forge.Comment) {
 		for _, c := range comments {
 			if _, known := t.writers[c.User.Login]; !known && c.User.Login != t.bot {
@@ -197,7 +211,9 @@ func (t *thread) unknownAuthors(comments []forge.Comment, reviews []forge.Review
 		}
 	}
 
-	add(comments...)
+	for _, c := range comments {
+		add(c.Comment)
+	}
 	for _, r := range reviews {
 		add(r.Comment)
 		add(r.Lines...)

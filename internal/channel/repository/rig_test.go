@@ -24,6 +24,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/part"
+	"github.com/seat-tenure/tenure/refusal"
 )
 
 // A rig is a seat, dev at first, on one node after another.
@@ -138,7 +139,7 @@ func (r *rig) restart() {
 	}
 
 	jobs := func(string) []*job.Record { return locked(r, &r.jobs) }
-	r.channel = &repository.Channel{Forges: forges, Company: inForce, Jobs: jobs}
+	r.channel = &repository.Channel{Forges: forges, Company: inForce, Job: r.job}
 	router.Add(r.channel)
 	r.issues = &repository.Issues{Forges: forges, Router: router, Company: inForce}
 	r.pollers = &repository.Pollers{
@@ -148,7 +149,7 @@ func (r *rig) restart() {
 		Records: repository.Records{
 			Subjects: r.subjects, Mail: r, Dead: r,
 			Jobs:    jobs,
-			Erased:  func(id string) (bool, error) { return id == locked(r, &r.erased), nil },
+			Erased:  func(seat, id string) (bool, error) { return seat == "dev" && id == locked(r, &r.erased), nil },
 			Blocked: func(_ context.Context, sender string) (bool, error) { return sender == locked(r, &r.blocked), nil },
 			Completed: func(_ context.Context, _, id string) (events.TurnCompleted, bool, error) {
 				return events.TurnCompleted{}, id == locked(r, &r.completed), locked(r, &r.ledgerErr)
@@ -171,6 +172,15 @@ func (r *rig) restart() {
 		cancel()
 		r.must(router.Outbox.Run(ctx))
 	}
+}
+
+func (r *rig) job(_ context.Context, _, id string) (job.Record, error) {
+	for _, j := range locked(r, &r.jobs) {
+		if j.ID() == id {
+			return *j, nil
+		}
+	}
+	return job.Record{}, refusal.New(refusal.UnknownJob, "there is no job %q", id)
 }
 
 func (r *rig) must(err error) {

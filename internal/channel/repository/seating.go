@@ -1,64 +1,59 @@
 package repository
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job/forge"
-	"github.com/seat-tenure/tenure/internal/support/texts"
 )
 
-// A seating is a seat's place among those that use its repository. A handle that it does not list has left the repository,
-// and the seat continues its work.
+// A seating is a seat's place among those of the company that use its repository.
 type seating struct {
 	seat, label string
-	apology     string // in the role's language
-
-	twins []string // they have the same label: what one has answered or proposed, the seat does not begin
-	apart []string // their answers and pull requests are not the seat's concern
+	colleagues  map[string]string // their labels, by handle
 }
 
 func seatingOf(c company.Company, seat string, repo events.RepositorySpec) seating {
-	s := seating{seat: seat, label: repo.Label}
+	s := seating{seat: seat, label: repo.Label, colleagues: map[string]string{}}
 	for _, role := range c.Roles {
-		switch other := repositoryOf(role); {
-		case role.Handle == seat:
-			s.apology = role.Texts.Get(texts.Failed)
-		case other == nil || !forge.Same(*other, repo):
-		case strings.EqualFold(other.Label, repo.Label):
-			s.twins = append(s.twins, role.Handle)
-		default:
-			s.apart = append(s.apart, role.Handle)
+		if other := repositoryOf(role); other != nil && role.Handle != seat && forge.Same(*other, repo) {
+			s.colleagues[role.Handle] = other.Label
 		}
 	}
 
 	return s
 }
 
-// begun returns the seating for work that the seat has taken on. It finishes that even if a twin is faster.
-func (s seating) begun() seating {
-	s.apart = slices.Concat(s.apart, s.twins)
-	s.twins = nil
+func (s seating) isColleague(handle string) bool { return s.colleagues[handle] != "" }
 
-	return s
+// mayShareLabel reports whether another handle may have worked for the seat's label.
+func (s seating) mayShareLabel(handle string) bool {
+	return handle != "" && handle != s.seat && (!s.isColleague(handle) || strings.EqualFold(s.colleagues[handle], s.label))
 }
 
-// heeds reports whether what the bot has done under a handle counts for the seat.
-func (s seating) heeds(handle string) bool { return handle != "" && !slices.Contains(s.apart, handle) }
+func (s seating) hasLabel(m marker) bool { return m.label == labelDigest(s.label) }
 
-// choose returns the branch that has the work of another handle on an issue, or "". A twin's comes first, because the twin
-// continues it.
-func (s seating) choose(at address, branches []string) (chosen string) {
-	for _, branch := range branches {
-		switch handle := at.seatOf(branch); {
-		case slices.Contains(s.twins, handle):
-			return branch
-		case chosen == "" && s.heeds(handle):
-			chosen = branch
+// continues reports whether the seat carries on the work of a reply. A colleague carries on its own.
+func (s seating) continues(m marker) bool { return s.hasLabel(m) && !s.isColleague(m.seat) }
+
+// weigh decides what another handle's pull request, which has these replies, means for a seat that has none of its own.
+// It may be the live work of another fleet, so only its newest reply with a label can hand it over.
+func (t *thread) weigh(handle string, pull forge.Pull, replies []note) {
+	var newest marker
+	for _, r := range replies {
+		if r.label != "" {
+			newest = r.marker
 		}
 	}
 
-	return chosen
+	colleague := t.isColleague(handle)
+	underWay := colleague && len(replies) == 0
+	switch {
+	case t.continues(newest) && !colleague && t.pull.State != forge.Open:
+		t.branch = t.address.branch(handle)
+		t.pull = pull
+	case newest.label == "" && !underWay && !pull.Created.Before(t.labelling.At):
+		t.doubtful = pull.Number
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/repository"
 	"github.com/seat-tenure/tenure/internal/job/forge"
@@ -21,12 +22,12 @@ func FuzzAddress(f *testing.F) {
 
 func FuzzMarker(f *testing.F) {
 	f.Add("done\n<!-- tenure:dev:ab:0 -->")
-	f.Add("done\n<!-- tenure:answers comment/9 -->")
+	f.Add("done\n<!-- tenure:answers 0123456789abcdef comment/9 -->")
 	f.Fuzz(func(t *testing.T, text string) {
 		p := channel.Post{Seat: "dev", ID: "1", Text: text}
 		to, _ := repository.ParseAddress("repository:team/shop#1/round/3")
-		rest, m := repository.CutMarker(repository.CommentText(p, to, 3, []string{"label/1", "checks/c1"}))
-		want := "<!-- tenure:answers label/1 checks/c1 -->\n<!-- tenure:dev:" + p.Key() + ":3 -->"
+		rest, m := repository.CutMarker(repository.CommentText(p, to, events.RepositorySpec{Label: "A --> b", CheckRounds: 3}, []string{"label/1", "checks/c1"}))
+		want := "<!-- tenure:answers " + repository.LabelDigest("a --> B") + " label/1 checks/c1 -->\n<!-- tenure:dev:" + p.Key() + ":3 -->"
 		if m.String() != want || strings.Contains(rest, "<!-- tenure:") || !strings.HasSuffix(rest, "what to try next.") {
 			t.Errorf("got %q and %v", rest, m)
 		}

@@ -30,8 +30,9 @@ type thread struct {
 	remarks []remark // only those of writers and the bot, oldest first
 	size    int      // how many comments and reviews there are, whoever wrote them
 
-	replies  []reply  // oldest first
-	inferred []string // the events that old replies seem to answer
+	replies  []note   // the bot's, under any handle and label
+	erased   []string // the ids of mail
+	doubtful int      // another handle's pull request, which may or may not be for this labelling
 }
 
 // A remark is a comment, or a review with its line comments.
@@ -85,16 +86,13 @@ func (t *thread) unwantedIssue() bool {
 	return butForPull.unwanted() != ""
 }
 
-// ofTwin reports whether another seat with this label has the issue's pull request, and so hears what people ask for.
-func (t *thread) ofTwin() bool { return slices.Contains(t.twins, t.seatOf(t.branch)) }
-
 // showsText reports whether the issue's title and body may be used. An outsider can edit them after a writer has read them.
 func (t *thread) showsText() bool {
 	return !t.muted && (t.trusts(t.User) || t.TextPrecedes(t.labelling.At))
 }
 
 // setRemarks keeps what the writers and the bot have said.
-func (t *thread) setRemarks(comments []forge.Comment, reviews []forge.Review) {
+func (t *thread) setRemarks(comments []note, reviews []forge.Review) {
 	t.size = len(comments) + len(reviews)
 	for _, c := range comments {
 		t.addRemark(ofComment, c, true)
@@ -111,35 +109,32 @@ func (t *thread) setRemarks(comments []forge.Comment, reviews []forge.Review) {
 			}
 		}
 
-		t.addRemark(ofReview, r.Comment, !r.Settled)
+		t.addRemark(ofReview, noteOf(r.Comment), !r.Settled)
 		for _, reply := range replies {
-			t.addRemark(ofLine, reply, true)
+			t.addRemark(ofLine, noteOf(reply), true)
 		}
 	}
 
 	slices.SortStableFunc(t.remarks, func(a, b remark) int { return a.at.Compare(b.at) })
-	t.addReplies(comments)
-	t.infer()
 }
 
-func (t *thread) addRemark(kind string, c forge.Comment, asks bool) {
-	text, m := cutMarker(c.Body)
-	if !t.trusts(c.User) || text == "" {
+func (t *thread) addRemark(kind string, c note, asks bool) {
+	if !t.trusts(c.User) || c.Body == "" {
 		return
 	}
 
 	own := c.User.Login == t.bot
-	ofPerson := !own && m.seat == "" // or two seats would answer each other for ever
+	ofPerson := !own && c.seat == "" // or two seats would answer each other for ever
 	t.remarks = append(t.remarks, remark{
-		id: t.id(kind, c.ID), by: c.User.Login, at: c.At, text: said(kind, c.User.Login, text),
-		instructs: asks && ofPerson, endsRound: own && t.heeds(m.seat) && m.round > 0,
+		id: t.id(kind, c.ID), by: c.User.Login, at: c.At, text: said(kind, c.User.Login, c.Body),
+		instructs: asks && ofPerson, endsRound: own && c.round > 0 && (c.seat == t.seat || t.continues(c.marker)),
 	})
 }
 
 // letters lists what people have asked for from the labelling on, and the bot has not answered.
 func (t *thread) letters(now time.Time) (all []letter) {
 	// A label that is set again after the pull request was closed gets a job, whose reply says why it is declined.
-	if t.unwantedIssue() || t.ofTwin() {
+	if t.unwantedIssue() {
 		return nil
 	}
 
@@ -158,7 +153,9 @@ func (t *thread) letters(now time.Time) (all []letter) {
 		}
 	}
 
-	return slices.DeleteFunc(all, func(l letter) bool { return t.answered(l.ids[0]) })
+	isErased := func(id string) bool { return slices.Contains(t.erased, id) }
+
+	return slices.DeleteFunc(all, func(l letter) bool { return t.answered(l.ids[0]) || slices.ContainsFunc(l.ids, isErased) })
 }
 
 // labelSender returns the sender of the label's mail. That is the issue's author if it has her words, so that her erasure finds them.
@@ -206,6 +203,11 @@ func (t *thread) nextRound(last round) round {
 func (t *thread) unassignable(mail []string) string {
 	if why := t.unwanted(); why != "" {
 		return why
+	}
+
+	if t.pull.Number == 0 && t.doubtful != 0 {
+		return fmt.Sprintf("another seat has opened the pull request #%d for this issue, and none of its replies says for which label; "+
+			"to get a second pull request, remove the label %q and set it again", t.doubtful, t.label)
 	}
 
 	onlyChecks := len(mail) > 0 && t.countOf(ofChecks, mail) == len(mail)

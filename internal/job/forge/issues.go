@@ -74,7 +74,7 @@ type Labelling struct {
 	By User
 	At time.Time
 
-	Earlier []time.Time // when the issue got the label before
+	history []issueEvent // in which it was found
 }
 
 type issueEvent struct {
@@ -105,21 +105,13 @@ func (c *Client) history(ctx context.Context, issue int) ([]issueEvent, error) {
 // Labelling returns the newest labelling of an issue with a label, or the zero value.
 func (c *Client) Labelling(ctx context.Context, issue int, label string) (newest Labelling, _ error) {
 	history, err := c.history(ctx, issue)
-	if err != nil {
-		return newest, err
-	}
-	slices.SortFunc(history, func(a, b issueEvent) int { return cmp.Compare(a.ID, b.ID) })
-
-	var times []time.Time
 	for _, e := range history {
-		added := e.Event == "labeled" || (e.Type == "label" && e.Body == "1")
+		added := e.Event == "labeled" || e.Type == "label" && e.Body == "1"
 		if added && strings.EqualFold(e.Label.Name, label) && e.ID > newest.ID {
-			newest = Labelling{ID: e.ID, By: cmp.Or(e.Actor, e.User), At: e.At, Earlier: times}
-			times = append(times, e.At)
+			newest = Labelling{ID: e.ID, By: cmp.Or(e.Actor, e.User), At: e.At, history: history}
 		}
 	}
-
-	return newest, nil
+	return newest, err
 }
 
 // RenamedBy lists those who have changed an issue's title after a labelling.

@@ -21,6 +21,7 @@ type Pull struct {
 	User       User
 	Merged     time.Time `json:"merged_at"`
 	URL        string    `json:"html_url"`
+	Created    time.Time `json:"created_at"`
 	Updated    time.Time `json:"updated_at"`
 	Head, Base struct {
 		Ref, Label, SHA string
@@ -152,18 +153,9 @@ func (c *Client) githubPulls(ctx context.Context, branch string) ([]Pull, error)
 // giteaPulls lists the candidates for PullOf. Gitea finds a pull request only by its base and head together, and then only the
 // oldest. Others are found in the list of pull requests, or through the bot's mentions of the issue, unless those lists are too long.
 func (c *Client) giteaPulls(ctx context.Context, issue int, branch, self string) (pulls []Pull, _ error) {
-	add := func(path string) error {
-		p, err := get[Pull](ctx, c, path)
-		if Status(err) == http.StatusNotFound {
-			return nil
-		}
-		pulls = append(pulls, p)
-		return err
-	}
-
 	s, err := c.settings(ctx)
 	if err == nil {
-		err = add(c.at("/pulls/%s/%s", url.PathEscape(s.DefaultBranch), branch))
+		pulls, err = c.pullAt(ctx, c.at("/pulls/%s/%s", url.PathEscape(s.DefaultBranch), branch))
 	}
 	if err != nil || slices.ContainsFunc(pulls, func(p Pull) bool { return p.State == Open && p.User.Login == self }) {
 		return pulls, err
@@ -186,52 +178,67 @@ func (c *Client) giteaPulls(ctx context.Context, issue int, branch, self string)
 	if errors.Is(err, ErrTooLong) {
 		return pulls, nil
 	}
-	for _, e := range history {
-		if err == nil && e.Type == "pull_ref" && e.From.User.Login == self {
-			err = add(c.at("/pulls/%d", e.From.Number))
-		}
+	if err != nil {
+		return nil, err
 	}
+	more, err := c.mentioning(ctx, history, self)
 
-	return pulls, err
+	return append(pulls, more...), err
 }
 
-// BranchesFor lists the branches of the bot's pull requests that mention an issue. Those of open ones come first, and the
-// newest first among equals. Neither forge can search for a branch by a pattern, and that of a closed one may be deleted.
-func (c *Client) BranchesFor(ctx context.Context, issue int) ([]string, error) {
-	self, err := c.Self(ctx)
-	if err != nil {
-		return nil, err
+// pullAt returns one pull request, or none.
+func (c *Client) pullAt(ctx context.Context, path string) ([]Pull, error) {
+	p, err := get[Pull](ctx, c, path)
+	if Status(err) == http.StatusNotFound {
+		return nil, nil
 	}
-	timeline, err := floodable[issueEvent](ctx, c, c.at("/issues/%d/timeline", issue), untilEmpty)
-	if err != nil {
-		return nil, err
-	}
+	return []Pull{p}, err
+}
 
-	var numbers []int
+// mentioning reads the bot's pull requests that an issue's timeline names. A mention from another repository yields a wrong one.
+func (c *Client) mentioning(ctx context.Context, timeline []issueEvent, self string) (pulls []Pull, _ error) {
 	for _, e := range timeline {
-		for _, from := range []Issue{e.From, e.Source.Issue} {
-			if from.Pull != nil && from.User.Login == self {
-				numbers = append(numbers, from.Number)
-			}
+		from := e.Source.Issue
+		if e.Type == "pull_ref" {
+			from = e.From
 		}
-	}
-	slices.Sort(numbers)
+		if from.Pull == nil || from.User.Login != self {
+			continue
+		}
 
-	var open, closed []string
-	for _, number := range slices.Backward(slices.Compact(numbers)) {
-		switch p, err := get[Pull](ctx, c, c.at("/pulls/%d", number)); {
-		case Status(err) == http.StatusNotFound: // the mention came from another repository
-		case err != nil:
+		found, err := c.pullAt(ctx, c.at("/pulls/%d", from.Number))
+		if err != nil {
 			return nil, err
-		case p.User.Login != self: // likewise
-		case p.State == Open:
-			open = append(open, c.branchOf(p))
-		default:
-			closed = append(closed, c.branchOf(p))
+		}
+		pulls = append(pulls, found...)
+	}
+
+	return pulls, nil
+}
+
+// BranchesFor lists the branches of the bot's pull requests that mention an issue, or none if its timeline is too long. Neither
+// forge can search for a branch by a pattern, and that of a closed one may be deleted. l is the issue's labelling.
+func (c *Client) BranchesFor(ctx context.Context, issue int, l Labelling) (branches []string, _ error) {
+	timeline := l.history // on GitHub that lacks the mentions
+	self, err := c.Self(ctx)
+	if err == nil && !c.gitea {
+		timeline, err = list[issueEvent](ctx, c, c.at("/issues/%d/timeline", issue), untilEmpty)
+	}
+	if errors.Is(err, ErrTooLong) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	pulls, err := c.mentioning(ctx, timeline, self)
+	for _, p := range pulls {
+		if p.User.Login == self && !slices.Contains(branches, c.branchOf(p)) {
+			branches = append(branches, c.branchOf(p))
 		}
 	}
 
-	return append(open, closed...), nil
+	return branches, err
 }
 
 // DefaultBranch reads the name of the repository's default branch.

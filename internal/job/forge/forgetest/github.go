@@ -60,7 +60,7 @@ type Issue struct {
 	By, Title, Body   string
 	Labels            []string
 	Closed, Deleted   bool
-	Updated           time.Time
+	Created, Updated  time.Time
 	Events, Comments  []Entry
 	Reviews, Lines    []Entry
 	Branch, Base, SHA string
@@ -119,7 +119,8 @@ func (g *GitHub) Add(i Issue) *Issue {
 func (g *GitHub) add(i *Issue) {
 	g.Issues = append(g.Issues, i)
 	i.Number = len(g.Issues)
-	i.Updated = time.Now()
+	i.Created = time.Now()
+	i.Updated = i.Created
 }
 
 // Change is Do for a change that shows in an issue's time stamp.

@@ -111,7 +111,8 @@ func showPull(i *Issue) object {
 		with(end(i.Branch, from), "head").with(end(i.Base, 1), "base").with(fmt.Sprint(GitHubRepository, "/pull/", i.Number), "html_url").
 		with(links("comments commits statuses html issue review_comments review_comment self"), "_links").
 		with(nil, "merge_commit_sha merged_at auto_merge mergeable merged_by").with("unknown", "mergeable_state").
-		with(0, "additions changed_files commits deletions review_comments").with(false, "merged maintainer_can_modify")
+		with(0, "additions changed_files commits deletions review_comments").with(false, "merged maintainer_can_modify").
+		with(stamp(i.Created), "created_at")
 }
 
 func showEvent(e Entry) object {
