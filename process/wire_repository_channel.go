@@ -1,6 +1,8 @@
 package process
 
 import (
+	"context"
+
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/repository"
@@ -10,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/part"
+	"github.com/seat-tenure/tenure/refusal"
 )
 
 // wireRepositoryChannel reads the repositories of the seats that this node holds, and posts their comments and pull requests.
@@ -18,7 +21,7 @@ func (n *Node) wireRepositoryChannel(
 	secrets secretReader, channels *channel.Router, memories *memory.Memories, blocks *blocklist.List, report health.Reporter,
 ) (jobhost.Issues, *forge.Clients, module) {
 	forges := &forge.Clients{Secret: secrets, Transport: n.ForgeTransport}
-	channels.Add(&repository.Channel{Forges: forges, Company: n.company, Job: jobhost.Reader{Store: n.Store}.Get})
+	channels.Add(&repository.Channel{Forges: forges, Company: n.company, Job: n.storedJob})
 
 	pollers := &repository.Pollers{
 		Forges: forges, Company: n.company, Send: n.shell.Send, Fence: channels.Fence, Source: string(n.self), Log: n.Log, Health: report,
@@ -31,4 +34,13 @@ func (n *Node) wireRepositoryChannel(
 	issues := &repository.Issues{Forges: forges, Router: channels, Records: pollers.Records, Company: n.company}
 
 	return issues, forges, module{parts: []part.Part{pollers}, channelErrors: pollers.Unread}
+}
+
+func (n *Node) storedJob(ctx context.Context, handle, id string) (events.JobRecorded, error) {
+	j, err := jobhost.Reader{Store: n.Store}.Get(ctx, handle, id)
+	if refusal.Is(err, refusal.UnknownJob) {
+		return events.JobRecorded{}, events.ErrNotFound
+	}
+
+	return j, err
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/forge"
 	"github.com/seat-tenure/tenure/internal/support/health"
-	"github.com/seat-tenure/tenure/refusal"
 )
 
 // KindPullRequest is the kind of the post that opens a pull request. Its text is that request's body.
@@ -33,7 +32,8 @@ const (
 type Channel struct {
 	Forges  *forge.Clients
 	Company func() company.Company
-	// Job reads the event log, because a retirement posts the replies of a seat whose memory no node holds.
+	// Job reads the event log, because a retirement posts the replies of a seat whose memory no node holds. It fails
+	// with events.ErrNotFound for an unknown job.
 	Job func(ctx context.Context, handle, id string) (job.Record, error)
 }
 
@@ -116,7 +116,7 @@ func (ch *Channel) targetOf(ctx context.Context, p channel.Post) (to target, err
 // endedBy returns the job whose last word a post is. Without one, the record has only the seat's handle.
 func (ch *Channel) endedBy(ctx context.Context, p channel.Post) (job.Record, error) {
 	if id, last := strings.CutSuffix(p.ID, job.FinishedID("")); last {
-		if j, err := ch.Job(ctx, p.Seat, id); !refusal.Is(err, refusal.UnknownJob) {
+		if j, err := ch.Job(ctx, p.Seat, id); !errors.Is(err, events.ErrNotFound) {
 			return j, err
 		}
 	}
@@ -135,7 +135,7 @@ func (ch *Channel) Send(ctx context.Context, p channel.Post) (string, error) {
 	}
 
 	to, err := ch.targetOf(ctx, p)
-	if isRepeat(to.ended) {
+	if err == nil && isRepeat(to.ended) {
 		return p.To, nil
 	}
 

@@ -24,7 +24,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/part"
-	"github.com/seat-tenure/tenure/refusal"
 )
 
 // A rig is a seat, dev at first, on one node after another.
@@ -180,7 +179,7 @@ func (r *rig) job(_ context.Context, _, id string) (job.Record, error) {
 			return *j, nil
 		}
 	}
-	return job.Record{}, refusal.New(refusal.UnknownJob, "there is no job %q", id)
+	return job.Record{}, events.ErrNotFound
 }
 
 func (r *rig) must(err error) {

@@ -232,13 +232,16 @@ func (c *Client) BranchesFor(ctx context.Context, issue int, l Labelling) (branc
 	}
 
 	pulls, err := c.mentioning(ctx, timeline, self)
+	if err != nil {
+		return nil, err
+	}
 	for _, p := range pulls {
 		if p.User.Login == self && !slices.Contains(branches, c.branchOf(p)) {
 			branches = append(branches, c.branchOf(p))
 		}
 	}
 
-	return branches, err
+	return branches, nil
 }
 
 // DefaultBranch reads the name of the repository's default branch.
