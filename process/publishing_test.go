@@ -155,7 +155,7 @@ func TestPublishingNamesItsEventsInARetirement(t *testing.T) {
 	atPublishingDesk(t, func(t *testing.T, d *publishingDesk) {
 		d.hub.Do(func() { d.hub.Fail["/comments POST"] = http.StatusForbidden })
 		d.fix()
-		d.Advance(time.Second)
+		d.Until(func() bool { return d.job(firstIssue).Post != "" })
 		d.revise("handle: dev", "handle: next")
 		d.Advance(10 * time.Second)
 
