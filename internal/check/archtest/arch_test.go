@@ -245,7 +245,7 @@ var folders = map[string]folderRule{
 		"the API and the notices both ask it, so it takes what it reads as interfaces"},
 	"internal/channel/dialogue": {[]string{"internal/work/outcome", "internal/channel", "internal/job", "company", "events", "projections"},
 		"what was said in a conversation follows from recorded facts alone, on a node and in a replay"},
-	"internal/work/explain": {[]string{"internal/work/outcome", "events", "projections", "internal/job"},
+	"internal/work/explain": {[]string{"internal/work/lane", "internal/work/outcome", "events", "projections", "internal/job"},
 		"an explanation follows from recorded facts alone, so a node and a replay give the same one"},
 	"replay": {[]string{"internal/erasure/erased", "internal/work/conversation", "learning", "aggregates", "broker", "commands", "internal/estate", "internal/channel/integration", "internal/job/jobhost", "internal/budget/meter", "events", "placement", "projections", "audit", "company", "badgerstore", "knowledge", "graph", "roster", "web"},
 		"an exported history is read with what nodes read theirs with; nothing of it runs a seat"},
