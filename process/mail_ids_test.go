@@ -348,6 +348,7 @@ func TestTheErasureOfMailWithAnothersIDSparesTheOther(t *testing.T) {
 		"both wait":              {pause, annSends("hello")},
 		"hers runs":              {annSends("slow")},
 		"hers is complete":       {annSends("hello"), pause},
+		"hers is with a person":  {idStates["kept for a person"].reach, pause},
 		"his is parked":          {annSends("hello")},
 		"his waits for its post": {annSends("hello"), func(d *shopDesk) { d.setDown(true) }},
 	} {
@@ -364,6 +365,7 @@ func TestTheErasureOfMailWithAnothersIDSparesTheOther(t *testing.T) {
 					d.Advance(2 * time.Minute)
 					d.setDown(false)
 					d.graphql("mutation {"+resumeSupport+" {__typename}}", anyAnswer)
+					d.graphql(`mutation {returnConversation(handle: "support", conversation: "anns") {__typename}}`, anyAnswer)
 					d.Advance(10 * time.Minute)
 
 					d.wantOnlyAnnAnswered()
@@ -433,6 +435,14 @@ func TestMailThatWasWithAPersonKeepsItsID(t *testing.T) {
 		d.accepted(resumeSupport)
 		d.Advance(time.Minute)
 		d.wantOnlyAnnAnswered()
+	})
+}
+
+func TestItsOwnerSeesThePreviewsOnAnyNode(t *testing.T) {
+	whileWatched(t, narratorDoc, nil, func(t *testing.T, w *watched) {
+		const private = `text {"text":"Private"}`
+		w.holder.stream(t, streamMail+"&"+ann.query(), "m", `"Private HANG Bye."`).expect(acceptedEvent, private)
+		w.front.stream(t, streamCompletion+"&"+ann.query(), "", "").expect(private)
 	})
 }
 

@@ -31,6 +31,8 @@ const (
 	attemptSpan = 11 * time.Minute
 	// maxAttempts bounds how far back a retry looks, in attempts.
 	maxAttempts = 6
+
+	keyHeader = "Idempotency-Key"
 )
 
 // Node is what this protocol needs of a node's API.
@@ -174,13 +176,18 @@ func (h Handler) send(w http.ResponseWriter, r *http.Request) (c completion, lea
 		q.Mail.Baggage.TraceParent = r.Header.Get(events.HeaderTraceParent)
 		err = h.Node.Send(ctx, q.Mail, q.Files)
 	}
-	return completion{intake.RefOf(who, q.Mail), time.Now().Unix(), q.Stream, q.StreamUsage}, leave, err
+
+	ref := intake.Ref{Handle: q.Mail.Handle, ID: id} // without a key, the id is that of this caller's request
+	if r.Header.Get(keyHeader) != "" {
+		ref = intake.RefOf(who, q.Mail)
+	}
+
+	return completion{ref, time.Now().Unix(), q.Stream, q.StreamUsage}, leave, err
 }
 
 // mailID returns the id of a request's mail, and whether an earlier attempt has sent that. Without a key, an id is a
 // digest of the request and a random part: equal requests are different mail, and a retry can still find its own.
 func (h Handler) mailID(r *http.Request, who identity.Principal, mail events.Mail, body []byte) (id string, sent bool, err error) {
-	const keyHeader = "Idempotency-Key"
 	if key := r.Header.Get(keyHeader); key != "" {
 		return who.Qualify(key), false, intake.Line(keyHeader, key, intake.MaxText)
 	}

@@ -5,33 +5,37 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
 )
 
-// noteOthersID keeps from which position in MAIL on somebody else has had an id. It is 0 if that mail has left the inbox.
-func (s *Search) noteOthersID(c *candidate) {
-	hasID := c.Place == streams.Waiting || c.Place == streams.Parked || c.Place == streams.Completions
-	if !hasID || len(c.Mail) != 1 || c.own || c.named {
-		return
-	}
+// An idUse says that mail in the conversation of a Trace has had an id.
+type idUse struct {
+	id, sender string
+	saysSender bool   // the completion that a job writes does not
+	from       uint64 // the mail's position; 0 if it has had its turn, or is with a person
+}
 
-	var from uint64
-	if c.Place == streams.Waiting {
-		from = c.Seq
-	}
-	if earlier, known := s.othersIDs[s.idOf(c)]; !known || from < earlier {
-		s.othersIDs[s.idOf(c)] = from
+// firstUse is the idUse that owns an id. It has hashes, since a search keeps one for each completion.
+type firstUse struct {
+	from, sender, conversation uint64
+	saysSender                 bool
+}
+
+func (s *Search) noteUses(t Trace) {
+	for _, u := range t.uses {
+		id := s.hash(mailLink(events.MailToken(t.Seat, u.id)))
+		if first, known := s.firstUses[id]; !known || u.from < first.from {
+			s.firstUses[id] = firstUse{u.from, s.hash(link(u.sender)), s.hash(link(t.Conversation)), u.saysSender}
+		}
 	}
 }
 
 // hasOthersID reports whether c is the customer's mail, and waits to be parked for having another's id. That id must not be
-// followed, or the other's work would be erased. If the work is hers after all, its own records name the id.
+// followed, or the other's work would be erased. If that work is hers too, its own records name the id.
 func (s *Search) hasOthersID(c *candidate) bool {
-	if !c.own || c.Place != streams.Waiting || len(c.Mail) != 1 {
+	if !c.own || c.Place != streams.Waiting || len(c.uses) != 1 {
 		return false
 	}
-	from, used := s.othersIDs[s.idOf(c)]
+	u := c.uses[0]
+	first, known := s.firstUses[s.hash(mailLink(events.MailToken(c.Seat, u.id)))]
+	otherSender := first.saysSender && first.sender != s.hash(link(u.sender))
 
-	return used && from < c.Seq
-}
-
-func (s *Search) idOf(c *candidate) uint64 {
-	return s.hash(mailLink(events.MailToken(c.Seat, c.Mail[0])))
+	return known && first.from < u.from && (otherSender || first.conversation != s.hash(link(c.Conversation)))
 }

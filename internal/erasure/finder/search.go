@@ -27,8 +27,8 @@ type Search struct {
 	known      map[link]bool // the customer's
 	index      []indexed
 	seed       maphash.Seed
-	strangers  map[uint64]bool   // scopes in which somebody else has written, and the mail and chains of that
-	othersIDs  map[uint64]uint64 // see noteOthersID
+	strangers  map[uint64]bool     // scopes in which somebody else has written, and the mail and chains of that
+	firstUses  map[uint64]firstUse // by the hash of a mail's id
 	candidates map[Ref]*candidate
 	found      []*candidate // since the last Take
 	units      map[[2]string]bool
@@ -66,7 +66,7 @@ type candidate struct {
 func NewSearch(recorded Set, kind events.ErasureKind, subject string) *Search {
 	return &Search{
 		key: recorded.key, kind: kind, subject: subject, seed: maphash.MakeSeed(), known: maps.Clone(recorded.known), strangers: map[uint64]bool{},
-		candidates: map[Ref]*candidate{}, units: map[[2]string]bool{}, counts: map[string]int{}, othersIDs: map[uint64]uint64{},
+		candidates: map[Ref]*candidate{}, units: map[[2]string]bool{}, counts: map[string]int{}, firstUses: map[uint64]firstUse{},
 	}
 }
 
@@ -136,11 +136,10 @@ func (s *Search) Add(t Trace) {
 	if t.Seat == "" || s.spares(t) {
 		return
 	}
-	c := s.classify(t)
-	s.noteOthersID(c)
+	s.noteUses(t)
 
 	var links []link
-	switch {
+	switch c := s.classify(t); {
 	case c.own || c.named:
 		s.candidates[t.Ref] = c
 	case !c.foreign:

@@ -23,6 +23,7 @@ func (t *Trace) taking(j events.JobRecorded) {
 	for _, m := range j.Taking.Messages {
 		own := events.Mail{Handle: t.Seat, ID: m.ID}.ChainAt(m.Seq)
 		t.kept = append(t.kept, keptMail{id: m.ID, sender: m.Sender, chain: m.Chain, root: m.Chain == own})
+		t.uses = append(t.uses, idUse{id: m.ID, sender: m.Sender, saysSender: true})
 
 		// The erasure of a shared job names the others' mail too. By its id, it would find each successor of the taking, and never end.
 		if m.Chain == "" {

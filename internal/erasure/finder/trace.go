@@ -53,6 +53,7 @@ type Trace struct {
 	work    []string // keys of the rows, jobs and work that belong to whom it does
 
 	answer answerState
+	uses   []idUse // of mail, as far as the message says whose they are
 
 	stored   time.Time
 	written  string // the time by its writer's clock, if it says that
@@ -184,6 +185,7 @@ func (t *Trace) mail(m events.Message) {
 	id, chain := h.Get(events.HeaderID), h.Get(events.HeaderChain)
 	t.Senders, t.Conversation, t.Scope = present(h.Get(events.HeaderSender)), h.Get(events.HeaderConversation), h.Get(events.HeaderScope)
 	t.Mail, t.Chains = present(id), present(chain, events.Mail{Handle: t.Seat, ID: id}.ChainAt(m.Seq))
+	t.uses = []idUse{{id: id, sender: h.Get(events.HeaderSender), saysSender: true, from: m.Seq}}
 	claimed, _ := requester.Claimed(h)
 	t.asker = claimed.Sender
 }
@@ -261,12 +263,16 @@ func (t *Trace) event(e events.Event) {
 		t.mail(events.Message{Seq: e.MailSeq, Header: e.Header, Data: e.Data})
 		if e.Reason == mailid.InUse { // the id leads to another customer's work
 			t.Mail = nil
+			t.uses = nil
 		}
 	case events.TurnCompleted:
 		t.Place, t.Mail = streams.Completions, []string{e.EventID}
 		t.answer = answerOfTurn(e)
 		if t.ofWork(e.WorkKey); e.Detail != nil {
 			t.Senders, t.Conversation, t.Chains = e.Detail.From, e.Detail.Conversation, present(e.Detail.Chains...)
+		}
+		if origin, named := e.Origins[e.EventID]; named || t.Conversation != "" {
+			t.uses = []idUse{{id: e.EventID, sender: origin.Sender, saysSender: named}}
 		}
 	case events.ReplyAttempted:
 		t.post(e.ReplyBody)

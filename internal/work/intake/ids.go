@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/work/mailid"
 )
@@ -29,8 +31,9 @@ type IDs struct {
 	seed     maphash.Seed
 
 	mu         sync.Mutex
-	young, old map[uint64]firstUse // by the hash of seat and id
-	upTo       map[string]uint64   // by seat: all its mail up to this position has been noted
+	young, old map[uint64]firstUse            // by the hash of seat and id
+	upTo       map[string]uint64              // by seat: all its mail up to this position has been noted
+	turns      map[string]*semaphore.Weighted // by seat: who reads its inbox
 }
 
 // NextMail returns the first mail of a seat's inbox from a position on, or events.ErrNotFound.
@@ -44,7 +47,10 @@ type firstUse struct {
 
 // NewIDs returns an empty index.
 func NewIDs(subjects events.Subjects, next NextMail) *IDs {
-	return &IDs{subjects: subjects, next: next, seed: maphash.MakeSeed(), young: map[uint64]firstUse{}, upTo: map[string]uint64{}}
+	return &IDs{
+		subjects: subjects, next: next, seed: maphash.MakeSeed(),
+		young: map[uint64]firstUse{}, upTo: map[string]uint64{}, turns: map[string]*semaphore.Weighted{},
+	}
 }
 
 func (x *IDs) hash(a, b string) uint64 { return maphash.Comparable(x.seed, [2]string{a, b}) }
@@ -85,11 +91,20 @@ func (x *IDs) forget(m events.Mail, seq uint64) {
 	}
 }
 
-// read notes the mail before a position, as far as there is time, and reports whether it has seen all of that. Senders read
-// side by side, since a lock would limit a seat to one mail for each round trip.
+// read notes the mail before a position, as far as there is time, and reports whether it has seen all of that. Senders take
+// turns, or each would read the same mail.
 func (x *IDs) read(ctx context.Context, handle string, before uint64) bool {
+	if x.unread(handle) >= before {
+		return true
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, readInboxFor)
 	defer cancel()
+	turn := x.turn(handle)
+	if turn.Acquire(ctx, 1) != nil {
+		return false
+	}
+	defer turn.Release(1)
 
 	for from := x.unread(handle); from < before; from = x.unread(handle) {
 		msg, err := x.next(ctx, handle, from)
@@ -101,6 +116,16 @@ func (x *IDs) read(ctx context.Context, handle string, before uint64) bool {
 	}
 
 	return true
+}
+
+func (x *IDs) turn(handle string) *semaphore.Weighted {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.turns[handle] == nil {
+		x.turns[handle] = semaphore.NewWeighted(1)
+	}
+
+	return x.turns[handle]
 }
 
 // note takes in the mail at seq. inOrder says that all mail before it has been noted.

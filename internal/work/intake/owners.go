@@ -168,6 +168,10 @@ func (in *Intake) mayBeOthers(ctx context.Context, who identity.Principal, ref R
 	if first, kept := in.keptOwner(ctx, ref.Handle, ref.ID); kept {
 		return first.Differs(*ref.sent)
 	}
+	if in.IDs.isFirst(ref.Handle, ref.ID, *ref.sent) {
+		return false
+	}
+	in.IDs.read(ctx, ref.Handle, endOfInbox) // the mail may have come by another node
 
 	return !in.IDs.isFirst(ref.Handle, ref.ID, *ref.sent)
 }
@@ -175,7 +179,7 @@ func (in *Intake) mayBeOthers(ctx context.Context, who identity.Principal, ref R
 // checked passes on what a wait has ended with, unless the id is another's. Then even the state of the work is not the
 // caller's to know.
 func (in *Intake) checked(ctx context.Context, who identity.Principal, ref Ref, c projections.Completion, ended error) (projections.Completion, error) {
-	if ref.sent == nil {
+	if callerLeft := ended != nil && errors.Is(ctx.Err(), context.Canceled); ref.sent == nil || callerLeft {
 		return c, ended
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), checkTimeout) // the wait may have run out

@@ -20,7 +20,10 @@ func (in *Intake) Watch(ctx context.Context, who identity.Principal, ref Ref, sh
 	if in.Previews == nil || refused != nil || in.mayBeOthers(ctx, who, ref) {
 		return in.Await(ctx, who, ref)
 	}
-	if c, found, _ := in.Read(ctx, who, ref); found && c.Erased { // its holder keeps a turn's previews for some seconds
+
+	own := ref
+	own.sent = nil                                                // that was just checked
+	if c, found, _ := in.Read(ctx, who, own); found && c.Erased { // its holder keeps a turn's previews for some seconds
 		return c, nil
 	}
 
