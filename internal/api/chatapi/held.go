@@ -36,7 +36,7 @@ func (d *delay) due(wait *outcome.Wait) bool {
 	switch {
 	case wait != nil && wait.For == outcome.ForUnknown: // that does not show that the delay is over
 		return false
-	case wait == nil || !slices.Contains(d.kinds, wait.For):
+	case wait == nil || !slices.Contains(d.kinds, wait.For) || awaitsTakeover(*wait):
 		d.looks = 0
 		return false
 	}
@@ -44,6 +44,9 @@ func (d *delay) due(wait *outcome.Wait) bool {
 
 	return d.looks == looksToTell
 }
+
+// awaitsTakeover reports whether a silent holder's lease has yet to end. A client is not to notice an ordinary failover.
+func awaitsTakeover(wait outcome.Wait) bool { return wait.For == outcome.ForNode && wait.Until != nil }
 
 // await follows work for a client that can be told only one thing, so a delay of the seat ends the wait.
 func (h Handler) await(ctx context.Context, ref intake.Ref) (p adapter.Progress, err error) {

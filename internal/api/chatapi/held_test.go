@@ -28,6 +28,7 @@ type delayed struct {
 	chatapi.Node
 	waitsFor string // as outcome names it
 	ends     time.Time
+	untimed  bool // it cannot say when that is
 }
 
 func (delayed) Caller(context.Context) identity.Principal {
@@ -38,6 +39,10 @@ func (delayed) Send(context.Context, events.Mail, []adapter.Upload) error { retu
 func (delayed) Tokens(context.Context, intake.Ref) (events.Usage, bool)   { return events.Usage{}, false }
 
 func (d delayed) WaitOf(context.Context, intake.Ref) *outcome.Wait {
+	if d.untimed {
+		return outcome.Cause{For: d.waitsFor}.Wait(false)
+	}
+
 	return outcome.Cause{For: d.waitsFor, Until: d.ends}.Wait(false)
 }
 
@@ -79,7 +84,8 @@ func TestClientsAreToldOfADelay(t *testing.T) {
 	}{
 		"cap":               {delayed{waitsFor: outcome.ForCap}, long, "reached a budget"},
 		"paused":            {delayed{waitsFor: outcome.ForPause}, long, "is paused"},
-		"unserved":          {delayed{waitsFor: outcome.ForNode}, long, "no node runs"},
+		"unserved":          {delayed{waitsFor: outcome.ForNode, untimed: true}, long, "no node runs"},
+		"failover":          {delayed{waitsFor: outcome.ForNode}, time.Minute, ""},
 		"service":           {delayed{waitsFor: outcome.ForService}, long, "cannot be reached"},
 		"fault":             {delayed{waitsFor: outcome.ForFault}, long, "cannot begin turns"},
 		"short rate limit":  {delayed{waitsFor: outcome.ForCap}, 40 * time.Second, ""},
@@ -104,7 +110,12 @@ func TestClientsAreToldOfADelay(t *testing.T) {
 					ask(`,"stream":true`, http.StatusOK, `"content":"Hello".*DONE`)
 					return
 				}
-				if took := ask("", http.StatusGatewayTimeout, `still_running.*`+c.told+`.*to end by 20.*GET /seats/desk/completions/`); took != 45*time.Second {
+
+				until := ".*to end by 20"
+				if c.node.untimed {
+					until = ""
+				}
+				if took := ask("", http.StatusGatewayTimeout, `still_running.*`+c.told+until+`.*GET /seats/desk/completions/`); took != 45*time.Second {
 					t.Errorf("a plain client is told after %s", took)
 				}
 				ask(`,"stream":true`, http.StatusOK, c.told+`.*"content":"\\n\\n---\\n\\nHello".*DONE`)

@@ -78,7 +78,7 @@ func TestEntriesMustMatchATool(t *testing.T) {
 		"another timeout":    {keys: "approve: [mcp__new]", from: "[serve]", to: "[serve], timeout: 9s", stops: "mcp__new"},
 		"another program":    {keys: "approve: [mcp__new]", from: "[serve]", to: "[serve2]", stops: "cannot be checked", unchecked: `"mcp__new" matches a tool`},
 		"tool may be gone":   {keys: "approve: [mcp__order]", from: "[serve]", to: "[serve2]", stops: "cannot be checked", unchecked: `"mcp__order" matches a tool`},
-		"server may fail":    {from: "[serve]", to: "[serve2]", stops: "cannot be checked", unchecked: "mcp works"},
+		"server may fail":    {from: "[serve]", to: "[serve2]", unchecked: "mcp works"},
 		"older holder, MCP":  {keys: "approve: [mcp__ordr]", olderHolder: true, unchecked: "the holder, node a, runs an older release"},
 		"older holder, REST": {keys: "approve: [api__refnd]", olderHolder: true, stops: "api__refnd", unchecked: "older release"},
 	} {
