@@ -82,7 +82,14 @@ func (t *thread) answeredItself(id string) bool {
 	return slices.ContainsFunc(t.replies, func(r note) bool { return r.seat == t.seat && slices.Contains(r.answers, event) })
 }
 
-// whyDone says why j is not needed any more, or returns "". One unanswered mail keeps it going, and no other handle can end it.
+// dealtWith reports whether the seat has answered the event of a mail, or a handle whose work it carries on. Such a handle may
+// have stood in while the seat was out of the company with a job open.
+func (t *thread) dealtWith(id string) bool {
+	event := t.eventOf(id)
+	return t.answeredItself(id) || slices.ContainsFunc(t.replies, func(r note) bool { return t.continues(r.marker) && slices.Contains(r.answers, event) })
+}
+
+// whyDone says why j is not needed any more, or returns "". One unanswered mail keeps it going, and no colleague can end it.
 func (t *thread) whyDone(j job.Record) string {
 	key := func(kind string) string {
 		return channel.Post{Seat: t.seat, Kind: kind, ID: job.FinishedID(j.ID())}.Key()
@@ -91,7 +98,7 @@ func (t *thread) whyDone(j job.Record) string {
 	endedByOld := slices.ContainsFunc(t.replies, func(r note) bool { return r.label == "" && slices.Contains(ends, r.post) })
 
 	mail := mailOf(j)
-	if endedByOld || (len(mail) > 0 && len(slices.DeleteFunc(mail, t.answeredItself)) == 0) {
+	if endedByOld || (len(mail) > 0 && len(slices.DeleteFunc(mail, t.dealtWith)) == 0) {
 		return whyAnswered
 	}
 

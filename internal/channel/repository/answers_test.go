@@ -196,6 +196,43 @@ func TestANewHandleContinuesThePullRequest(t *testing.T) {
 	})
 }
 
+// The job waits while its role is out of the company, and another handle does the work.
+func TestAJobThatReturnsWithItsRoleIsNotDoneAgain(t *testing.T) {
+	t.Run("a comment", func(t *testing.T) {
+		play(t, func(t *testing.T, r *rig) {
+			_, pull := r.proposed()
+			r.Comment(pull, "ada", "more")
+			open := jobOf(r.expect("more")...)
+
+			r.forget("coder")
+			j := jobOf(r.expect("more")...)
+			j.Push.Ref = "refs/heads/tenure/dev/1"
+			r.end(j, events.JobCompleted)
+
+			r.forget("dev")
+			r.unassignable(open, "already answered")
+			r.declined(r.issues.Wanted(t.Context(), r.repo, open), "already answered")
+		})
+	})
+
+	t.Run("the label", func(t *testing.T) {
+		play(t, func(t *testing.T, r *rig) {
+			r.labelled("ada", "ada")
+			open := jobOf(r.expect("Greet")...)
+
+			r.forget("coder")
+			mail := r.expect("Greet")
+			_, err := r.propose(jobOf(mail...))
+			r.must(err)
+			r.answer(mail...)
+
+			r.forget("dev")
+			r.unassignable(open, "already answered")
+			r.declined(r.issues.Wanted(t.Context(), r.repo, open), "already answered")
+		})
+	})
+}
+
 func TestAClosedPullRequestStaysAnswered(t *testing.T) {
 	underEachHandle(t, func(_ *testing.T, r *rig, seat string) {
 		issue, pull := r.proposed()

@@ -64,7 +64,7 @@ func (is *Issues) Wanted(ctx context.Context, repo events.RepositorySpec, j job.
 	}
 
 	ctx = forge.Hurry(ctx, floodedAfter)
-	t, err := readStanding(ctx, c, seating{seat: j.Handle, label: repo.Label}, at, branchOf(j, at))
+	t, err := readStanding(ctx, c, seatingOf(is.Company(), j.Handle, repo), at, branchOf(j, at))
 	if err != nil {
 		return declineIfFinal(err)
 	}
@@ -72,12 +72,17 @@ func (is *Issues) Wanted(ctx context.Context, repo events.RepositorySpec, j job.
 		return decline(t.unwanted())
 	}
 
-	// A flood must discard no work.
-	if _, err := t.readComments(ctx, c, t.issue, t.pull.Number); err != nil && !errors.Is(err, forge.ErrTooLong) {
+	unwanted := t.unwanted() // by the job's own pull request, before another handle's is weighed
+
+	_, err = t.readComments(ctx, c, t.issue, t.pull.Number)
+	if err == nil && t.pull.Number == 0 {
+		_, err = readOthers(ctx, c, t)
+	}
+	if err != nil && !errors.Is(err, forge.ErrTooLong) { // a flood must discard no work
 		return declineIfFinal(err)
 	}
 
-	return decline(cmp.Or(t.whyDone(j), t.unwanted()))
+	return decline(cmp.Or(t.whyDone(j), unwanted))
 }
 
 // Propose implements jobhost.Issues.

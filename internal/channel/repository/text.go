@@ -83,7 +83,7 @@ func (t *thread) background(mail []string) string {
 	var parts []string
 	for _, r := range slices.Backward(t.remarks) {
 		own := slices.Contains(mail, r.id)
-		if r.muted || (own && !t.answeredItself(r.id)) {
+		if r.muted || (own && !t.dealtWith(r.id)) {
 			continue
 		}
 		if own { // a restore has brought it back, and it shares a job with new mail
