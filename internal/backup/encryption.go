@@ -39,6 +39,7 @@ func ParseIdentities(text []byte) (Identities, error) {
 		return nil, errors.New("it must have private keys as age-keygen writes them, which begin with AGE-SECRET-KEY-; " +
 			"with another kind of key, run `age --decrypt` on the backup first")
 	}
+
 	return ids, nil
 }
 

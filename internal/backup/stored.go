@@ -53,6 +53,7 @@ func takeInventory(listing []objects.Object, series string, now time.Time) (inv 
 			inv.unread = append(inv.unread, object.Name)
 		}
 	}
+
 	return inv
 }
 

@@ -291,7 +291,7 @@ func (c *cli) sent(cmd *cobra.Command, r sendResult, unseen error, handle string
 	case wait == 0:
 		return nil
 	case r.Completion == nil && r.Waiting != nil && r.Waiting.For != outcome.ForUnknown:
-		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the mail has no result after %s. %s The same command with --id %s goes on waiting", human(wait), waitLine(*r.Waiting), plain.Text(r.ID))}
+		return &exit.Error{Code: exit.TimedOut, Err: r.delayed(wait)}
 	case r.Completion == nil:
 		return &exit.Error{Code: exit.TimedOut, Err: r.unfinished(handle, wait)}
 	case r.Completion.Outcome != string(events.OutcomeDone) && r.Completion.Erased:
@@ -314,6 +314,16 @@ func (r sendResult) unfinished(handle string, wait time.Duration) error {
 	default:
 		return fmt.Errorf("the turn has not completed within %s; the mail is kept, and the same command with --id %s goes on waiting. `tenure inbox ls %[3]s` shows the mail, `tenure seat logs %[3]s` what the agent writes, and `tenure seat show %[3]s` who holds the seat and whether it is paused", human(wait), plain.Text(r.ID), handle)
 	}
+}
+
+// delayed says what the mail waits for, which the node has told.
+func (r sendResult) delayed(wait time.Duration) error {
+	state := "the turn has not completed within " + human(wait)
+	if r.suspended {
+		state = "after " + human(wait) + " the work still waits for a job or another seat"
+	}
+
+	return fmt.Errorf("%s. %s The same command with --id %s goes on waiting", state, waitLine(*r.Waiting), plain.Text(r.ID))
 }
 
 func (o output) sent(r sendResult, handle string) error {

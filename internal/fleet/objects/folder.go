@@ -139,6 +139,7 @@ func (f folder) Open(ctx context.Context, name string) (content io.ReadCloser, e
 
 		return nil
 	})
+
 	return content, err
 }
 
