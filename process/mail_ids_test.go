@@ -378,6 +378,19 @@ func TestTheErasureOfMailWithAnothersIDSparesTheOther(t *testing.T) {
 	}
 }
 
+func TestTheErasureOfUnreadableMailSparesTheOwnerOfItsID(t *testing.T) {
+	atIDDesks(t, func(_ *testing.T, d *shopDesk) {
+		annSends("hello")(d)
+		d.publish(ben, "\a") // Go quotes that as JSON cannot
+		d.Advance(time.Minute)
+		d.graphql(`{parkedMail(handle: "support") {edges {node {reason}}}}`, "cannot be read")
+
+		d.accepted(`erase(sender: "chat:ben", reason: "a test")`)
+		d.Advance(2 * time.Minute)
+		d.wantOnlyAnnAnswered()
+	})
+}
+
 func TestAnErasedRecordDoesNotSayWhoseItWas(t *testing.T) {
 	atIDDesks(t, func(_ *testing.T, d *shopDesk) {
 		annSends("hello")(d)

@@ -8,11 +8,9 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/lost"
 )
-
-// toolPush is the name under which a job's push to a repository is attested. No agent calls it.
-const toolPush = "git_push"
 
 // stateKey returns the key of that name among the values of package fleetstate, or nil if the backup has none.
 func (f *File) stateKey(name string) (key []byte) {
@@ -24,7 +22,7 @@ func (f *File) stateKey(name string) (key []byte) {
 func (q *Sequel) sortCalls(key []byte) {
 	q.lost = map[string][]lost.Call{}
 	for _, c := range q.Calls {
-		if c.Tool == toolPush {
+		if c.Tool == job.PushTool {
 			continue
 		}
 

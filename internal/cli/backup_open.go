@@ -31,7 +31,7 @@ func warnOfRepeats(w io.Writer, f *backup.File) {
 	case f.Header.Backup.Level < level.Three:
 		fmt.Fprintln(w, "warning: a fleet at this backup's feature level cannot be told of the archive's calls, so that work may repeat them")
 	case len(q.Calls) > 0:
-		fmt.Fprintln(w, "note: the archive's calls count as earlier attempts of their work: an agent's repeat is refused until it insists, "+
+		fmt.Fprintln(w, "note: the archive's calls count as earlier attempts of their work: an agent's repeat is refused until it asks again, "+
 			"and whoever is asked to approve one is warned; nodes of an earlier release do not know them")
 		if q.Untied > 0 {
 			fmt.Fprintf(w, "warning: an earlier release wrote the backup or the archive, so the work of %s is not known; each counts for all open work "+

@@ -250,7 +250,8 @@ the same code.
 
 A change that could stop a running seat also needs --force if it cannot be checked. During
 a failover, the command first waits up to 55 seconds for the seat's next holder. A new or
-changed MCP server is never tried, so new rules and approvals for its tools need --force.
+changed MCP server is never tried, so a new rule, binding or approval for its tools needs
+--force.
 
 If two people apply at once, one wins; the other is refused and told which revision is
 in force. --expected-revision names the revision that you edited ("tenure company

@@ -290,8 +290,6 @@ func (c *cli) sent(cmd *cobra.Command, r sendResult, unseen error, handle string
 		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the mail is sent and kept, but its result cannot be read: %w; the same command with --id %s goes on waiting", unseen, plain.Text(r.ID))}
 	case wait == 0:
 		return nil
-	case r.Completion == nil && r.Waiting != nil && r.Waiting.For != outcome.ForUnknown:
-		return &exit.Error{Code: exit.TimedOut, Err: r.delayed(wait)}
 	case r.Completion == nil:
 		return &exit.Error{Code: exit.TimedOut, Err: r.unfinished(handle, wait)}
 	case r.Completion.Outcome != string(events.OutcomeDone) && r.Completion.Erased:
@@ -302,28 +300,35 @@ func (c *cli) sent(cmd *cobra.Command, r sendResult, unseen error, handle string
 	return nil
 }
 
-// unfinished says where mail is whose wait has run out, and how to go on, if the node has not said what it waits for.
+// unfinished says why a wait has ended without a completion.
 func (r sendResult) unfinished(handle string, wait time.Duration) error {
+	state := r.state(wait)
+	again := "same command with --id " + plain.Text(r.ID) + " goes on waiting"
+
 	switch {
+	case r.Waiting != nil && r.Waiting.For != outcome.ForUnknown:
+		return fmt.Errorf("%s. %s The %s", state, waitLine(*r.Waiting), again)
 	case r.person != "":
-		return fmt.Errorf("after %s the mail still waits for %s, who has its conversation, unless it was parked (`tenure inbox parked %s` lists that); the same command with --id %s goes on waiting", human(wait), plain.Text(r.person), handle, plain.Text(r.ID))
+		return fmt.Errorf("%s, unless it was parked (`tenure inbox parked %s` lists that); the %s", state, handle, again)
 	case r.suspended:
-		return fmt.Errorf("after %s the work still waits for a job or another seat; `tenure job ls --seat %s` lists its jobs, and the same command with --id %s goes on waiting", human(wait), handle, plain.Text(r.ID))
+		return fmt.Errorf("%s; `tenure job ls --seat %s` lists its jobs, and the %s", state, handle, again)
 	case r.gone:
 		return fmt.Errorf("the mail no longer waits, and this node knows of no turn that completed on it: the mail was dropped or parked (`tenure inbox parked %s` lists that), or this node has not read yet that its turn ended", handle)
 	default:
-		return fmt.Errorf("the turn has not completed within %s; the mail is kept, and the same command with --id %s goes on waiting. `tenure inbox ls %[3]s` shows the mail, `tenure seat logs %[3]s` what the agent writes, and `tenure seat show %[3]s` who holds the seat and whether it is paused", human(wait), plain.Text(r.ID), handle)
+		return fmt.Errorf("%s; the mail is kept, and the %s. `tenure inbox ls %[3]s` shows the mail, `tenure seat logs %[3]s` what the agent writes, and `tenure seat show %[3]s` who holds the seat and whether it is paused", state, again, handle)
 	}
 }
 
-// delayed says what the mail waits for, which the node has told.
-func (r sendResult) delayed(wait time.Duration) error {
-	state := "the turn has not completed within " + human(wait)
-	if r.suspended {
-		state = "after " + human(wait) + " the work still waits for a job or another seat"
+// state says how far the work is after a wait.
+func (r sendResult) state(wait time.Duration) string {
+	switch {
+	case r.person != "":
+		return fmt.Sprintf("after %s the mail still waits for %s, who has its conversation", human(wait), plain.Text(r.person))
+	case r.suspended:
+		return fmt.Sprintf("after %s the work still waits for a job or another seat", human(wait))
 	}
 
-	return fmt.Errorf("%s. %s The same command with --id %s goes on waiting", state, waitLine(*r.Waiting), plain.Text(r.ID))
+	return "the turn has not completed within " + human(wait)
 }
 
 func (o output) sent(r sendResult, handle string) error {

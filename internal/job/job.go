@@ -273,6 +273,9 @@ func Succeed(j Record, next string, now time.Time) Record {
 	return End(j, events.JobCompleted, "", now)
 }
 
+// PushTool is the name under which a job's push to a repository is attested. No agent calls it.
+const PushTool = "git_push"
+
 // Reply returns the reply with which mail completes when a job consumes it.
 func Reply(jobID string) []byte { return fmt.Appendf(nil, `{"job":%q}`, jobID) }
 

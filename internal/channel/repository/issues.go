@@ -75,7 +75,7 @@ func (is *Issues) Wanted(ctx context.Context, repo events.RepositorySpec, j job.
 	unwanted := t.unwanted() // by the job's own pull request, before another handle's is weighed
 
 	_, err = t.readComments(ctx, c, t.issue, t.pull.Number)
-	if err == nil && t.pull.Number == 0 {
+	if err == nil {
 		_, err = readOthers(ctx, c, t)
 	}
 	if err != nil && !errors.Is(err, forge.ErrTooLong) { // a flood must discard no work

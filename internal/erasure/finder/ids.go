@@ -27,10 +27,11 @@ func (s *Search) noteUses(t Trace) {
 	}
 }
 
-// hasOthersID reports whether c is the customer's mail, and waits to be parked for having another's id. That id must not be
+// hasOthersID reports whether c is the customer's mail, and has an id that another had first. That id must not be
 // followed, or the other's work would be erased. If that work is hers too, its own records name the id.
 func (s *Search) hasOthersID(c *candidate) bool {
-	if !c.own || c.Place != streams.Waiting || len(c.uses) != 1 {
+	isMail := c.Place == streams.Waiting || c.Place == streams.Parked
+	if !c.own || !isMail || len(c.uses) != 1 {
 		return false
 	}
 	u := c.uses[0]

@@ -222,7 +222,7 @@ func (c *Client) BranchesFor(ctx context.Context, issue int, l Labelling) (branc
 	timeline := l.history // on GitHub that lacks the mentions
 	self, err := c.Self(ctx)
 	if err == nil && !c.gitea {
-		timeline, err = list[issueEvent](ctx, c, c.at("/issues/%d/timeline", issue), untilEmpty)
+		timeline, err = floodable[issueEvent](ctx, c, c.at("/issues/%d/timeline", issue), untilEmpty)
 	}
 	if errors.Is(err, ErrTooLong) {
 		return nil, nil

@@ -19,8 +19,6 @@ import (
 )
 
 const (
-	// namePush is the tool in the attestation of a push.
-	namePush = "git_push"
 	// maxRejections is how often the forge may reject a push. Its reason may be temporary.
 	maxRejections = 4
 	rejectedPause = 5 * time.Second
@@ -248,7 +246,7 @@ func (p *publisher) attest(ctx context.Context) (conclude func(events.CallOutcom
 	}
 
 	push := p.j.Push
-	e := events.CallAttested{CallRef: call, WorkKey: turn.WorkKey([]string{job.FinishedID(p.j.ID())}), Tool: namePush, Revision: revision}
+	e := events.CallAttested{CallRef: call, WorkKey: turn.WorkKey([]string{job.FinishedID(p.j.ID())}), Tool: job.PushTool, Revision: revision}
 	e.Arguments, _ = plainjson.Marshal(map[string]string{"repository": p.repo.URL, "ref": push.Ref, "old": push.Old, "new": push.New}) // strings always encode
 
 	writing, cancel := context.WithTimeout(ctx, writeTimeout)
