@@ -459,6 +459,27 @@ func TestItsOwnerSeesThePreviewsOnAnyNode(t *testing.T) {
 	})
 }
 
+func TestTheCommandLineGetsOnlyItsOwnPreviews(t *testing.T) {
+	whileWatched(t, narratorDoc, nil, func(t *testing.T, w *watched) {
+		w.holder.stream(t, streamMail+"&"+ann.query(), "m", `"Private HANG Bye."`).expect(acceptedEvent, `text {"text":"Private"}`)
+
+		var watching sync.WaitGroup
+		cl := w.front.client(t)
+		for _, c := range []idCustomer{ben, ann} {
+			watching.Go(func() {
+				var shown strings.Builder
+				err := cl.OwnPreviews(t.Context(), "support", "m", "chat:"+c.user, c.conversation, false, func(_ string, data []byte) { shown.Write(data) })
+
+				hers := c == ann
+				if err != nil || strings.Contains(shown.String(), "Private") != hers || strings.Contains(shown.String(), "id_in_use") == hers {
+					t.Errorf("%s is shown %s, and told %v", c.user, &shown, err)
+				}
+			})
+		}
+		watching.Wait()
+	})
+}
+
 func TestNobodySeesThePreviewsOfAnothersMail(t *testing.T) {
 	whileWatched(t, narratorDoc, nil, func(t *testing.T, w *watched) {
 		const conversation = `(handle: "support", conversation: "anns") {__typename}}`

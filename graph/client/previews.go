@@ -16,12 +16,7 @@ const maxEventLine = 8 << 20
 // OthersID returns the node's refusal if a mail's id belongs to another sender or conversation, and else nil. Nodes of
 // release 0.5.0 cannot tell.
 func (cl *Client) OthersID(ctx context.Context, handle, id, from, conversation string) error {
-	query := url.Values{"conversation": {conversation}}
-	if from != "" {
-		query.Set("from", from)
-	}
-
-	body, err := cl.open(ctx, "/seats/"+handle+"/completions/"+id, query)
+	body, err := cl.open(ctx, "/seats/"+handle+"/completions/"+id, ownerQuery(from, conversation))
 	if err == nil {
 		_ = body.Close() // only the status matters
 	}
@@ -32,14 +27,36 @@ func (cl *Client) OthersID(ctx context.Context, handle, id, from, conversation s
 	return nil
 }
 
+func ownerQuery(from, conversation string) url.Values {
+	query := url.Values{"conversation": {conversation}}
+	if from != "" {
+		query.Set("from", from)
+	}
+
+	return query
+}
+
+// OwnPreviews is Previews, but shows none of another sender's or conversation's mail with that id. Nodes of release 0.5.0
+// cannot tell, and refuse the request.
+func (cl *Client) OwnPreviews(ctx context.Context, handle, id, from, conversation string, follow bool, fn func(name string, data []byte)) error {
+	return cl.previews(ctx, handle, id, ownerQuery(from, conversation), follow, fn)
+}
+
 // Previews calls fn with the name and the JSON data of each server-sent event about a mail's turn, until the last. With
 // follow, that is the end of the work.
 func (cl *Client) Previews(ctx context.Context, handle, id string, follow bool, fn func(name string, data []byte)) error {
+	return cl.previews(ctx, handle, id, url.Values{}, follow, fn)
+}
+
+func (cl *Client) previews(ctx context.Context, handle, id string, query url.Values, follow bool, fn func(name string, data []byte)) error {
 	route := "/seats/" + handle + "/completions/" + id
 	if path.Clean(route) != route { // the node would redirect to another mail
 		return errors.New("this id cannot be part of a path")
 	}
-	body, err := cl.open(ctx, route, url.Values{"stream": {"true"}, "follow": {strconv.FormatBool(follow)}})
+
+	query.Set("stream", "true")
+	query.Set("follow", strconv.FormatBool(follow))
+	body, err := cl.open(ctx, route, query)
 	if err != nil {
 		return err
 	}

@@ -154,7 +154,10 @@ func (c *cli) submit(cmd *cobra.Command, handle string, f sendFlags, mutation st
 	}
 	var unseen error
 	if f.wait > 0 {
-		w := turnWait{cli: c, client: cl, handle: handle, sent: &got.SendMessage, stderr: cmd.ErrOrStderr(), limit: f.wait, follow: f.follow, conversation: f.conversation}
+		w := turnWait{
+			cli: c, client: cl, handle: handle, sent: &got.SendMessage, stderr: cmd.ErrOrStderr(), limit: f.wait, follow: f.follow,
+			from: f.from, conversation: f.conversation, choseID: f.id != "",
+		}
 		unseen = w.run(cmd.Context())
 	}
 	if f.wait > 0 && f.id != "" { // the wait went by the id alone

@@ -33,7 +33,7 @@ func (w *turnWait) showPreviews(ctx context.Context, view *turnView) (ended <-ch
 	done, id := make(chan struct{}), w.sent.ID
 	go func() {
 		defer close(done)
-		_ = w.client.Previews(ctx, w.handle, id, w.follow, view.show) // the result does not depend on them
+		_ = w.previews(ctx, id, view.show) // the result does not depend on them
 	}()
 	return done, func(completed bool) {
 		if completed {
@@ -46,6 +46,15 @@ func (w *turnWait) showPreviews(ctx context.Context, view *turnView) (ended <-ch
 		<-done
 		view.endLine()
 	}
+}
+
+// previews follows the turn on the mail that was sent. An id that a person chose may be that of another's mail.
+func (w *turnWait) previews(ctx context.Context, id string, show func(name string, data []byte)) error {
+	if w.choseID {
+		return w.client.OwnPreviews(ctx, w.handle, id, w.from, w.conversation, w.follow, show)
+	}
+
+	return w.client.Previews(ctx, w.handle, id, w.follow, show)
 }
 
 // turnView writes what happens during a wait. On a terminal its last line is either the agent's text, or says what is

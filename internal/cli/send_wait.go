@@ -74,7 +74,8 @@ type turnWait struct {
 	limit  time.Duration
 	follow bool // through jobs and questions
 
-	conversation string // of the mail, if it has one
+	from, conversation string // of the mail, if it has them
+	choseID            bool   // with --id
 
 	began    time.Time
 	looked   time.Time // when the node was last asked what the mail waits for
