@@ -1,6 +1,7 @@
 package process_test
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"slices"
@@ -456,6 +457,27 @@ func TestItsOwnerSeesThePreviewsOnAnyNode(t *testing.T) {
 		const private = `text {"text":"Private"}`
 		w.holder.stream(t, streamMail+"&"+ann.query(), "m", `"Private HANG Bye."`).expect(acceptedEvent, private)
 		w.front.stream(t, streamCompletion+"&"+ann.query(), "", "").expect(private)
+	})
+}
+
+func TestTheCommandLineLearnsWhoseAnyIDIs(t *testing.T) {
+	atIDDesks(t, func(t *testing.T, d *shopDesk) {
+		cl := d.node.client(t)
+		for _, id := range []string{"https://shop/1", "a/../b", "..", "50% ?#"} {
+			d.api("POST /seats/support/mail?wait=5s&"+ann.query(), `{"text":"hello"}`, "200", "Idempotency-Key", id)
+			if err := cl.OthersID(t.Context(), "support", id, "chat:ann", ann.conversation); err != nil {
+				t.Errorf("%s: Ann is told %v", id, err)
+			}
+			if err := cl.OthersID(t.Context(), "support", id, "chat:ben", ben.conversation); !strings.Contains(fmt.Sprint(err), mailid.InUse) {
+				t.Errorf("%s: Ben is told %v", id, err)
+			}
+		}
+
+		gone, cancel := context.WithCancel(t.Context())
+		cancel()
+		if cl.OthersID(gone, "support", "..", "chat:ben", ben.conversation) == nil {
+			t.Error("a question without an answer counts as no")
+		}
 	})
 }
 

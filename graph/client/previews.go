@@ -4,8 +4,11 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"io"
+	"net/http"
 	"net/url"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -13,18 +16,31 @@ import (
 // maxEventLine bounds a server-sent event. The text of a preview is at most 1 MiB, before JSON escapes it.
 const maxEventLine = 8 << 20
 
-// OthersID returns the node's refusal if a mail's id belongs to another sender or conversation, and else nil. Nodes of
-// release 0.5.0 cannot tell.
+// OthersID returns the node's refusal if a mail's id belongs to another sender or conversation. Any other error means that
+// this is not known. Nodes of release 0.5.0 do not know the question, and give nil.
 func (cl *Client) OthersID(ctx context.Context, handle, id, from, conversation string) error {
-	body, err := cl.open(ctx, "/seats/"+handle+"/completions/"+id, ownerQuery(from, conversation))
-	if err == nil {
-		_ = body.Close() // only the status matters
-	}
-	if refused, ok := errors.AsType[*APIError](err); ok && refused.Extensions.Code == codeRefused {
+	ctx, cancel := context.WithTimeoutCause(ctx, cl.timeout, errNoAnswer)
+	defer cancel()
+
+	// The id is one escaped segment, or the node would redirect one such as a//b to another mail.
+	route := "/seats/" + handle + "/completions/"
+	address := *cl.base
+	address.RawPath = address.EscapedPath() + route + strings.ReplaceAll(url.PathEscape(id), ".", "%2E")
+	address.Path += route + id
+	exact := *cl
+	exact.base = &address
+
+	resp, err := exact.send(ctx, http.MethodGet, "", ownerQuery(from, conversation), nil)
+	if err != nil {
 		return err
 	}
+	defer resp.Body.Close()
+	if slices.Contains([]int{http.StatusOK, http.StatusNotFound, http.StatusBadRequest}, resp.StatusCode) {
+		return nil
+	}
+	body, _ := io.ReadAll(io.LimitReader(resp.Body, maxComplaint)) // what can be read of it
 
-	return nil
+	return cl.refused(resp, body)
 }
 
 func ownerQuery(from, conversation string) url.Values {
