@@ -427,7 +427,7 @@ func TestAWaitEndsAtAnothersResult(t *testing.T) {
 				d.api(get+ann.query(), "", "200 .*"+annsMark)
 
 				for c, refused := range map[idCustomer]bool{ann: false, ben: true} {
-					if err := d.node.client(t).OthersID(t.Context(), "support", sharedID, "chat:"+c.user, c.conversation); (err != nil) != refused {
+					if err := d.node.client(t).OthersID(t.Context(), "support", sharedID, "chat:"+c.user, c.conversation, false); (err != nil) != refused {
 						t.Errorf("the command line of %s learns %v", c.user, err)
 					}
 				}
@@ -465,17 +465,21 @@ func TestTheCommandLineLearnsWhoseAnyIDIs(t *testing.T) {
 		cl := d.node.client(t)
 		for _, id := range []string{"https://shop/1", "a/../b", "..", "50% ?#"} {
 			d.api("POST /seats/support/mail?wait=5s&"+ann.query(), `{"text":"hello"}`, "200", "Idempotency-Key", id)
-			if err := cl.OthersID(t.Context(), "support", id, "chat:ann", ann.conversation); err != nil {
+			if err := cl.OthersID(t.Context(), "support", id, "chat:ann", ann.conversation, false); err != nil {
 				t.Errorf("%s: Ann is told %v", id, err)
 			}
-			if err := cl.OthersID(t.Context(), "support", id, "chat:ben", ben.conversation); !strings.Contains(fmt.Sprint(err), mailid.InUse) {
+			if err := cl.OthersID(t.Context(), "support", id, "chat:ben", ben.conversation, false); !strings.Contains(fmt.Sprint(err), mailid.InUse) {
 				t.Errorf("%s: Ben is told %v", id, err)
 			}
 		}
 
+		if cl.OthersID(t.Context(), "support", "unknown", "chat:ben", ben.conversation, false) == nil {
+			t.Error("a node without the result vouches for it")
+		}
+
 		gone, cancel := context.WithCancel(t.Context())
 		cancel()
-		if cl.OthersID(gone, "support", "..", "chat:ben", ben.conversation) == nil {
+		if cl.OthersID(gone, "support", "..", "chat:ben", ben.conversation, false) == nil {
 			t.Error("a question without an answer counts as no")
 		}
 	})

@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/url"
 	"path"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -17,8 +16,8 @@ import (
 const maxEventLine = 8 << 20
 
 // OthersID returns the node's refusal if a mail's id belongs to another sender or conversation. Any other error means that
-// this is not known. Nodes of release 0.5.0 do not know the question, and give nil.
-func (cl *Client) OthersID(ctx context.Context, handle, id, from, conversation string) error {
+// this is not known, as when the node has no result under the id. Nodes of earlier releases do not know the question, and give nil.
+func (cl *Client) OthersID(ctx context.Context, handle, id, from, conversation string, follow bool) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, cl.timeout, errNoAnswer)
 	defer cancel()
 
@@ -30,15 +29,19 @@ func (cl *Client) OthersID(ctx context.Context, handle, id, from, conversation s
 	exact := *cl
 	exact.base = &address
 
-	resp, err := exact.send(ctx, http.MethodGet, "", ownerQuery(from, conversation), nil)
+	query := ownerQuery(from, conversation)
+	query.Set("follow", strconv.FormatBool(follow))
+	resp, err := exact.send(ctx, http.MethodGet, "", query, nil)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
-	if slices.Contains([]int{http.StatusOK, http.StatusNotFound, http.StatusBadRequest}, resp.StatusCode) {
+
+	body, _ := io.ReadAll(io.LimitReader(resp.Body, maxComplaint)) // what can be read of it
+	lacksRoute := resp.StatusCode == http.StatusNotFound && !strings.Contains(string(body), "has not completed")
+	if resp.StatusCode == http.StatusOK || resp.StatusCode == http.StatusBadRequest || lacksRoute {
 		return nil
 	}
-	body, _ := io.ReadAll(io.LimitReader(resp.Body, maxComplaint)) // what can be read of it
 
 	return cl.refused(resp, body)
 }

@@ -13,7 +13,6 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/client"
-	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/plain"
@@ -159,16 +158,8 @@ func (c *cli) submit(cmd *cobra.Command, handle string, f sendFlags, mutation st
 			cli: c, client: cl, handle: handle, sent: &got.SendMessage, stderr: cmd.ErrOrStderr(), limit: f.wait, follow: f.follow,
 			from: f.from, conversation: f.conversation, choseID: f.id != "",
 		}
-		unseen = w.run(cmd.Context())
-	}
-	if f.wait > 0 && f.id != "" { // the wait went by the id alone
-		err := cl.OthersID(cmd.Context(), handle, got.SendMessage.ID, f.from, f.conversation)
-		if errors.As(err, &told) && told.Extensions.Code == string(model.Refused) {
-			return err
-		}
-		if err != nil && got.SendMessage.Completion != nil { // it may be another's
-			got.SendMessage.Completion = nil
-			unseen = err
+		if unseen = w.runOwn(cmd.Context()); isRefusal(unseen) {
+			return unseen
 		}
 	}
 	if done := got.SendMessage.Completion; done != nil && noTurn != "" {
