@@ -37,6 +37,9 @@ var sendFor = strings.NewReplacer("$conversation: String", "$conversation: Strin
 var withReplyTo = strings.NewReplacer("$id: ID!", "$id: ID!, $replyTo: String", "id: $id", "id: $id, replyTo: $replyTo")
 
 type sendFlags struct {
+	// namesOwner says that from and conversation are all of the mail's owner, and that a person chose its id.
+	namesOwner bool
+
 	mailType     string
 	data         string
 	text         string
@@ -122,6 +125,8 @@ func (c *cli) send(cmd *cobra.Command, handle string, f sendFlags) error {
 	if f.uploads, err = readUploads(cmd, f); err != nil {
 		return err
 	}
+	f.namesOwner = f.id != ""
+
 	return c.submit(cmd, handle, f, mutation, variables)
 }
 
@@ -156,7 +161,7 @@ func (c *cli) submit(cmd *cobra.Command, handle string, f sendFlags, mutation st
 	if f.wait > 0 {
 		w := turnWait{
 			cli: c, client: cl, handle: handle, sent: &got.SendMessage, stderr: cmd.ErrOrStderr(), limit: f.wait, follow: f.follow,
-			from: f.from, conversation: f.conversation, choseID: f.id != "",
+			from: f.from, conversation: f.conversation, choseID: f.namesOwner,
 		}
 		if unseen = w.runOwn(cmd.Context()); isRefusal(unseen) {
 			return unseen

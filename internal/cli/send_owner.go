@@ -3,11 +3,12 @@ package cli
 import (
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/graph/client"
-	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/work/mailid"
 )
 
 // A result that is in hand is not given up for one failed check, or for a node that has yet to read it.
@@ -43,5 +44,5 @@ func (w *turnWait) runOwn(ctx context.Context) error {
 
 func isRefusal(err error) bool {
 	told, ok := errors.AsType[*client.APIError](err)
-	return ok && told.Extensions.Code == string(model.Refused)
+	return ok && strings.Contains(told.Message, mailid.InUse)
 }
