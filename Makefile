@@ -130,8 +130,9 @@ e2e: ## every end-to-end test, without -short: real nodes, their commands and th
 # Tests whose short form is skipped or misses their point, and their packages. `make ci-full` runs them without -short.
 # End-to-end tests do not belong here, since `make e2e` runs them all.
 SLOW_TESTS    := TestContract TestMailboxContract TestAMessagePastALimitIsRefusedAndBlocksNothing TestFiles \
-	TestAPDFIsReadAsItIsSeenOrReported TestAPDFThatTakesTheInterpreterLongIsReadAgain
-SLOW_PACKAGES := ./broker ./turn ./internal/channel/email ./internal/agent/acp ./internal/estate/documents
+	TestAPDFIsReadAsItIsSeenOrReported TestAPDFThatTakesTheInterpreterLongIsReadAgain \
+	TestPushedTreeIsTheCommands TestLargeFileIsNamed
+SLOW_PACKAGES := ./broker ./turn ./internal/channel/email ./internal/agent/acp ./internal/estate/documents ./internal/job/sandbox/wrapper
 
 # One package at a time, so that the clusters of three servers are not short of processors.
 .PHONY: test-slow

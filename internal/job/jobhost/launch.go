@@ -250,6 +250,9 @@ func (s *seat) exited(ctx context.Context, j job.Record, status sandbox.Status) 
 	exit := job.Exit{Outcome: events.JobDone, Code: &status.ExitCode, Result: status.Stdout, Log: status.Stderr, Question: status.Question}
 	if status.ExitCode != 0 {
 		exit.Outcome, exit.Why = events.JobFailed, cmp.Or(status.Why, fmt.Sprintf("the command exited with code %d", status.ExitCode))
+		if status.Unpushed {
+			exit.Code = new(0)
+		}
 	} else if exit.Question != "" {
 		// Nobody polls during a question. If this fails, the next launch gets a new sandbox.
 		_, _ = s.Sandboxes.Poll(ctx, Ref(j, j.Sandbox), j.Spec.Keep.Duration())

@@ -8,13 +8,15 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/job/sandbox/wrapper"
 )
 
 const (
-	// bundleFile has the commits of a launch. The command writes it into its temporary directory. The keeper copies it to
+	// bundleFile has the commits of a launch. The wrapper writes it into the temporary directory. The keeper copies it to
 	// controlDir, where it can no longer change.
-	bundleFile = "job-bundle"
-	maxBundle  = 32 << 20
+	bundleFile = wrapper.BundleFile
+	maxBundle  = wrapper.MaxBundle
 	// chunkTimeout bounds the request for one chunk of a bundle.
 	chunkTimeout = 30 * time.Second
 )

@@ -3,9 +3,10 @@ package sandbox
 import (
 	"cmp"
 	"context"
-	_ "embed"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"os/exec"
@@ -17,14 +18,19 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job/forge"
 	"github.com/seat-tenure/tenure/internal/job/mirror"
+	"github.com/seat-tenure/tenure/internal/job/sandbox/wrapper"
 	"github.com/seat-tenure/tenure/internal/support/egress"
 )
 
-//go:embed checkout.sh
-var checkoutScript string
+// maxReport is more than the wrapper writes, and leaves most of a result to the command.
+const maxReport = MaxResult / 2
 
-// unreadyFile is in the command's temporary directory while the repository is being cloned.
-const unreadyFile = "job-unready"
+// Every binary that can be a keeper can be the wrapper of its command.
+func init() {
+	if len(os.Args) > 3 && os.Args[1] == wrapper.Arg {
+		os.Exit(wrapper.Main(os.Args[2:]))
+	}
+}
 
 // checkoutPlan is what a keeper needs to run its command in a checkout.
 type checkoutPlan struct {
@@ -68,7 +74,7 @@ func telltales(secrets []string) string {
 	return strings.Join(lines, "\n")
 }
 
-// serveRepository lets the command read its repository at the proxy's own address, and wraps it in checkout.sh.
+// serveRepository lets the command read its repository at the proxy's own address, and puts the wrapper around it.
 func (k *keeper) serveRepository(proxy *egress.Proxy, program *child.Program) error {
 	repo := *k.Ref.Spec.Repository
 	forges := &forge.Clients{ReadOnly: true, Secret: func(context.Context, string) (string, error) { return k.Checkout.Secret, nil }}
@@ -78,14 +84,21 @@ func (k *keeper) serveRepository(proxy *egress.Proxy, program *child.Program) er
 	}
 
 	command, err := exec.LookPath(program.Command[0]) // on the node's PATH, as without a repository
-	push := k.Checkout.Push
-	program.Command = append([]string{
-		"sh", "-c", checkoutScript, "tenure", k.Checkout.Git, "http://" + proxy.Address().String() + gitPath,
-		push.Start, strings.TrimPrefix(push.Ref, "refs/heads/"), filepath.Join(k.Home.Tmp, bundleFile), filepath.Join(k.Home.Tmp, unreadyFile),
-		command,
-	}, program.Command[1:]...)
+	if err != nil {
+		return err
+	}
+	plan, err := json.Marshal(wrapper.Plan{
+		Git: k.Checkout.Git, URL: "http://" + proxy.Address().String() + gitPath, Seat: k.Ref.Seat, Dir: k.Home.Work, Tmp: k.Home.Tmp,
+		Start: k.Checkout.Push.Start, Branch: strings.TrimPrefix(k.Checkout.Push.Ref, "refs/heads/"),
+	})
+	if err != nil {
+		return err
+	}
 
-	return err
+	// This binary is what opens the sandbox's network, so the path names it there even if the confinement hides its file.
+	program.Command = append([]string{"/proc/self/exe", wrapper.Arg, string(plan), command}, program.Command[1:]...)
+
+	return nil
 }
 
 // collect keeps the bundle of a command that has succeeded, and returns the launch's status.
@@ -93,17 +106,56 @@ func (k *keeper) collect(dir string, s Status) Status {
 	if k.Checkout == nil || s.State != Exited {
 		return s
 	}
-
-	if _, err := os.Lstat(filepath.Join(k.Home.Tmp, unreadyFile)); err == nil && s.ExitCode != 0 { // another launch may do better
+	if _, err := os.Lstat(filepath.Join(k.Home.Tmp, wrapper.UnreadyFile)); err == nil && s.ExitCode != 0 { // another launch may do better
 		return Status{State: Missing, Stderr: s.Stderr, Why: "the repository could not be cloned, and `tenure job logs` says why"}
 	}
-	if s.ExitCode != 0 || k.Checkout.Push.Ref == "" {
+
+	report, reported := k.readReport()
+	if k.Checkout.Push.Ref == "" || (!reported && s.ExitCode != 0) { // the command itself has failed
 		return s
 	}
 
-	if err := k.keepBundle(dir); err != nil {
+	var err error
+	if !reported {
+		err = errors.New("the sandbox left no report; its disk may be full")
+	} else if report.Refusal == "" {
+		err = k.keepBundle(dir)
+	}
+	if err != nil {
+		report = wrapper.Failure(err)
+	}
+
+	return withReport(s, report)
+}
+
+func (k *keeper) readReport() (r wrapper.Report, found bool) {
+	f, err := k.openFile(wrapper.ReportFile)
+	if err != nil {
+		return r, false
+	}
+	defer f.Close()
+
+	err = json.NewDecoder(io.LimitReader(f, maxReport)).Decode(&r)
+	r.Notes = prefix(k.hide(r.Notes), maxReport)
+
+	return r, err == nil
+}
+
+// withReport returns the status of a command that has succeeded, with what the wrapper says about its work. The notes come
+// first, because an open code block or comment in the command's text would swallow them.
+func withReport(s Status, r wrapper.Report) Status {
+	question := strings.TrimSpace(s.Question)
+	switch {
+	case r.Refusal != "":
 		s.ExitCode = 1
-		s.Why = err.Error()
+		s.Unpushed = true
+		s.Why = r.Refusal
+		s.Stdout = cmp.Or(question, s.Stdout) // a failed launch has no question, and this one may be about the conflict
+	case r.Notes == "":
+	case question != "":
+		s.Question = r.Notes + "\n\n" + question
+	default:
+		s.Stdout = r.Notes + "\n\n" + suffix(s.Stdout, MaxResult-len(r.Notes)-len("\n\n"))
 	}
 
 	return s

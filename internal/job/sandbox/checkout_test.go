@@ -111,7 +111,7 @@ func TestCheckoutsWorkReachesTheBranch(t *testing.T) {
 	ref, s := r.run(`cat >>numbers; git commit -qam mine; head -c 600000 /dev/urandom >left; git branch --show-current
 		printf '#!/bin/sh\nexit 1' >.git/hooks/pre-commit; chmod +x .git/hooks/pre-commit
 		git config core.fsmonitor 'touch ` + r.dir + `/escaped; false'`)
-	if s.ExitCode != 0 || s.Stdout != "tenure/dev/7\n" {
+	if s.ExitCode != 0 || !strings.HasSuffix(s.Stdout, "own commits: `left`.\n\ntenure/dev/7\n") {
 		t.Fatalf("got %+v", s)
 	}
 
@@ -160,14 +160,18 @@ func TestCheckoutWithoutCommitsToPush(t *testing.T) {
 		code int
 		why  string
 	}{
-		`true`:                                   {},
-		`echo x >file; exit 3`:                   {code: 3},
-		`ln -s "$PWD/file" "$TMPDIR/job-bundle"`: {1, "no regular file"},
-		`head -c 33600000 /dev/urandom >large`:   {1, "32 MiB"},
+		`true`:                     {},
+		`echo x >file; exit 3`:     {code: 3},
+		`echo x >file; kill -9 $$`: {code: 137},
+		`ln -s "$PWD/file" "$TMPDIR/job-bundle"; echo {} >"$TMPDIR/job-report"; kill -9 $PPID`: {1, "no regular file"},
+		`head -c 33600000 /dev/urandom >large`:                                                 {1, "32 MiB, and their largest file is `large`"},
+		`echo x >file; rm -rf .git`:                                                            {1, "the command succeeded, but Tenure failed"},
+		`echo x >file; chmod 500 "$TMPDIR"`:                                                    {1, "the command succeeded, but Tenure failed"},
 	} {
 		ref, s := r.run("git config core.compression 0; " + script)
 		bundle, lost := r.bundle(ref)
-		if s.ExitCode != want.code || !strings.Contains(s.Why, want.why) || len(bundle) > 0 || lost != (want.code != 0) {
+		endsRight := s.ExitCode == want.code && strings.Contains(s.Why, want.why) && s.Unpushed == (want.code == 1)
+		if !endsRight || len(bundle) > 0 || lost != (want.code != 0) {
 			t.Errorf("%s: got %+v and a bundle of %d bytes", script, s, len(bundle))
 		}
 	}
@@ -229,7 +233,7 @@ func TestCheckoutThatEndsOnAnotherBranch(t *testing.T) {
 		if got := r.sh("cd first; git fetch -q ../bundle HEAD; git show FETCH_HEAD:numbers"); got != "fixed" {
 			t.Errorf("%s: the work is lost: %+v", script, s)
 		}
-		if strings.Contains(script, "-qb fix") && !strings.Contains(s.Stdout, "taken from the branch fix") {
+		if strings.Contains(script, "-qb fix") && !strings.Contains(s.Stdout, "taken from the branch `fix`") {
 			t.Errorf("%s: the reply does not name the branch: %+v", script, s)
 		}
 	}
@@ -243,13 +247,17 @@ func TestCheckoutPublishesNoSecret(t *testing.T) {
 	}
 
 	for script, leaks := range map[string]bool{
-		`echo -BEGIN $DB >file`:                                        false,
-		`printenv NPM | sed "s/^/++ /" >.npmrc`:                        true,
-		`printf '\0%s' "$NPM" >numbers; git commit -qam a; rm numbers`: true,
-		`git commit -q --allow-empty -m "$NPM"`:                        true,
+		`echo -BEGIN $DB >file`:                                                                 false,
+		`printenv NPM | sed "s/^/++ /" >.npmrc`:                                                 true,
+		`printf '\0%s' "$NPM" >numbers; git commit -qam a; rm numbers`:                          true,
+		`git commit -q --allow-empty -m "$NPM"`:                                                 true,
+		`printenv NPM | sed "s,^,++ b/," >patch`:                                                true,
+		`git mv numbers "./$(printenv NPM | tail -2)"`:                                          true,
+		`git commit -q --allow-empty -m a --author "$(printenv NPM | tail -2) <a@example.org>"`: true,
+		`printenv JOB_SECRETS >file; true`:                                                      false,
 	} {
 		ref, s := r.run(script)
-		if _, lost := r.bundle(ref); lost != leaks || strings.Contains(s.Stdout, "contain a secret") != leaks {
+		if _, lost := r.bundle(ref); lost != leaks || strings.Contains(s.Why, "contain a secret") != leaks {
 			t.Errorf("%s: got %+v", script, s)
 		}
 	}
@@ -270,6 +278,35 @@ func TestCheckoutOfAnAppAsksOnlyToRead(t *testing.T) {
 		fmt.Fprintf(w, `{"id":1,"token":%q,"permissions":{"contents":"write","issues":"write","pull_requests":"write"}}`, token)
 	})
 	if _, s := r.run("tail -1 numbers"); s.Stdout != "1000\n" {
+		t.Errorf("got %+v", s)
+	}
+}
+
+func TestCheckoutKeepsTheQuestion(t *testing.T) {
+	r := newCheckoutRig(t)
+	const ask = `; echo output; echo "Which one?" >"$JOB_QUESTION_FILE"`
+
+	if _, s := r.run(`echo 1 >>numbers; git stash -q` + ask); !strings.HasSuffix(s.Question, "was left out.\n\nWhich one?") {
+		t.Errorf("with a note: got %+v", s)
+	}
+
+	_, s := r.run(`echo 1 >numbers; git stash -q; echo 2 >numbers; git commit -qam two; git stash pop` + ask)
+	if s.Stdout != "Which one?" || !strings.Contains(s.Why, "conflict in `numbers`") {
+		t.Errorf("with a refusal: got %+v", s)
+	}
+}
+
+func TestCheckoutsNotesOutlastALongOutput(t *testing.T) {
+	_, s := newCheckoutRig(t).run(`echo 1 >>numbers; git stash -q; seq 50000`)
+	if !strings.HasPrefix(s.Stdout, "What the command had put into `git stash`") || !strings.HasSuffix(s.Stdout, "\n50000\n") {
+		t.Errorf("got %.100q", s.Stdout)
+	}
+}
+
+// A sandbox has no right to read every folder, even if the test runs as root.
+func TestCheckoutNamesAnUnreadableFolder(t *testing.T) {
+	_, s := newCheckoutRig(t).run(`mkdir data; touch data/new; chmod 300 data`)
+	if !strings.Contains(s.Stdout, "new files in them were left out: `data/`") {
 		t.Errorf("got %+v", s)
 	}
 }

@@ -1,0 +1,80 @@
+package wrapper
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// marker matches the first and the last line of a conflict. The line between its sides also underlines headings.
+const marker = `^(<{7,}|>{7,}) `
+
+var markers = regexp.MustCompile("(?m)" + marker)
+
+// findUnfinished notes an operation that git has steps of left, and the conflicts that git has left without markers.
+func (c *collector) findUnfinished(x index, files tree) {
+	switch {
+	case exists(c.path(".git", "rebase-apply", "applying")):
+		c.unfinished = "`git am`"
+	case exists(c.path(".git", "rebase-apply")) || exists(c.path(".git", "rebase-merge")):
+		c.unfinished = "a rebase"
+	case strings.Count(c.state("sequencer/todo"), "\n") > 1: // the first line is the step that has stopped
+		c.unfinished = "a series of cherry-picks or reverts"
+	}
+	if len(x.conflicts) == 0 {
+		return
+	}
+
+	// A command that has resolved a conflict without `git add` has changed the file from how git left it.
+	paths := slices.Sorted(maps.Keys(x.conflicts))
+	drivers := c.attribute("merge", paths)
+	for _, path := range paths {
+		if files[path].exists() && files[path] == x.tree[path] && !c.getsMarkers(x.conflicts[path], drivers[path]) {
+			c.conflicts = append(c.conflicts, path)
+		}
+	}
+}
+
+// getsMarkers reports whether git writes markers for a conflict, in a file with that value of the attribute merge.
+func (c *collector) getsMarkers(sides conflict, driver string) bool {
+	if !sides.ours.isFile() || !sides.theirs.isFile() || sides.ours.id == sides.theirs.id {
+		return false
+	}
+	if driver == "unset" || driver == "binary" {
+		return false
+	}
+
+	return !strings.HasPrefix(c.run("diff", "--numstat", sides.ours.id, sides.theirs.id), "-") // which stands for a binary file
+}
+
+// findMarkers notes the files that have gained conflict markers. In a file that was in conflict they are an unresolved one, even
+// after `git add`. In any other they may be an example. g has the files in its index.
+func (c *collector) findMarkers(g git, x index, files tree) {
+	resolved := map[string]bool{}
+	for _, line := range c.list("ls-files", "-z", "--resolve-undo") {
+		_, path, _ := strings.Cut(line, "\t")
+		resolved[path] = true
+	}
+
+	for _, path := range g.list("diff-index", "--cached", "-z", "--name-only", "-G"+marker, c.plan.Start, "--") {
+		now := c.countMarkers(files[path])
+		if slices.ContainsFunc(c.bases, func(t tree) bool { return c.countMarkers(t[path]) >= now }) {
+			continue
+		}
+
+		if _, unmerged := x.conflicts[path]; unmerged || resolved[path] {
+			c.conflicts = append(c.conflicts, path)
+		} else {
+			c.marked = append(c.marked, path)
+		}
+	}
+}
+
+func (c *collector) countMarkers(e entry) int {
+	if !e.isFile() {
+		return 0
+	}
+
+	return len(markers.FindAllStringIndex(c.run("cat-file", "blob", e.id), -1))
+}

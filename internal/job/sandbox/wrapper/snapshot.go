@@ -1,0 +1,189 @@
+package wrapper
+
+import (
+	"crypto/sha256"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// placeholder is an entry whose object need not exist, because it never gets into a tree.
+var placeholder = entry{"100644", strings.Repeat("1", 40)}
+
+var unreadableFolder = regexp.MustCompile(`(?m)^warning: could not open directory '(.*)': `)
+
+// snapshot returns the files of the checkout, and notes those that it leaves out.
+//
+// It adds them to an index of its own, which has the entries of the command's index and nothing else. So neither a stale lock
+// nor a flag such as assume-unchanged matters, and git reads each file.
+func (c *collector) snapshot(x index) tree {
+	worktrees := c.worktrees()
+	tracked, fixed := c.sortEntries(x, worktrees)
+
+	g := c.indexOf(tracked)
+	g.run("update-index", "-q", "--ignore-submodules", "--refresh")
+	modified := g.list("diff-files", "-z", "--name-only", "--ignore-submodules", "--diff-filter=M")
+	fixed = append(fixed, c.untouched(tracked, modified)...)
+	g.reading(join(fixed)).run("update-index", "--skip-worktree", "-z", "--stdin")
+
+	c.enterRepositories(g, worktrees)
+	for _, match := range unreadableFolder.FindAllStringSubmatch(g.pipe(io.Discard, "add", "--all"), -1) {
+		c.unreadable = append(c.unreadable, match[1])
+	}
+	c.ignored = slices.DeleteFunc(g.list("ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory"), c.isEmptyFolder)
+
+	files := parseIndex(g.list("ls-files", "-z", "-t", "--stage")).tree
+	for _, dir := range worktrees {
+		delete(files, dir) // git has added it as a submodule
+	}
+
+	return files
+}
+
+// worktrees returns and notes the repository's other checkouts. Those inside this one have relative paths.
+func (c *collector) worktrees() []string {
+	var main string
+	for line := range strings.SplitSeq(c.run("worktree", "list", "--porcelain"), "\n") {
+		dir, found := strings.CutPrefix(line, "worktree ")
+		switch {
+		case found && main == "":
+			main = dir
+		case found && exists(filepath.Join(dir, ".git")):
+			c.findings.worktrees = append(c.findings.worktrees, strings.TrimPrefix(dir, main+"/"))
+		}
+	}
+
+	return c.findings.worktrees
+}
+
+// sortEntries returns the entries of the command's index that still stand, and the paths of those that the checkout cannot change.
+func (c *collector) sortEntries(x index, worktrees []string) (tracked tree, fixed []string) {
+	tracked = maps.Clone(x.tree)
+	for path, e := range x.tree {
+		info, err := os.Lstat(c.path(path))
+		switch {
+		case err != nil && x.sparse[path]:
+			fixed = append(fixed, path)
+		case err != nil || !info.IsDir():
+		case !e.isSubmodule() || slices.Contains(worktrees, path) || c.isInnerRepository(path):
+			delete(tracked, path)
+		default:
+			tracked[path] = c.submodule(path, e)
+			fixed = append(fixed, path)
+		}
+	}
+
+	return tracked, fixed
+}
+
+// isInnerRepository reports whether git has made a submodule's entry by accident, for a new folder with a .git of its own.
+func (c *collector) isInnerRepository(path string) bool {
+	if !exists(c.path(path, ".git")) || slices.ContainsFunc(c.bases, func(t tree) bool { return t[path].isSubmodule() }) {
+		return false
+	}
+	declared, _ := c.succeeds("config", "-z", "--file", ".gitmodules", "--get-regexp", `^submodule\..*\.path$`)
+
+	return !strings.Contains(declared, "\n"+path+"\x00")
+}
+
+// submodule returns the entry to push for a submodule, and notes one that has files. A commit that the command has made there
+// exists nowhere else, so the entry must not name it.
+func (c *collector) submodule(path string, e entry) entry {
+	if c.isEmptyFolder(path) {
+		return e
+	}
+	c.submodules = append(c.submodules, path)
+
+	old := c.bases[0][path]
+	if !old.isSubmodule() || !exists(c.path(path, ".git")) || slices.ContainsFunc(c.bases, func(t tree) bool { return t[path] == e }) {
+		return e
+	}
+	if local, known := c.with("GIT_DIR="+c.path(path, ".git")).succeeds("rev-list", "-1", e.id, "--not", "--remotes"); known && local == "" {
+		return e
+	}
+
+	return old
+}
+
+// enterRepositories makes git take each new folder with a .git of its own for a plain one, as it does with a folder in which it
+// tracks a file. Only then does it see the repositories inside that folder.
+func (c *collector) enterRepositories(g git, worktrees []string) {
+	for {
+		found := tree{}
+		for _, path := range g.list("ls-files", "-z", "--others", "--exclude-standard") {
+			dir, isRepository := strings.CutSuffix(path, "/")
+			if isRepository && !slices.Contains(worktrees, dir) && !slices.Contains(c.repositories, dir) {
+				c.repositories = append(c.repositories, dir)
+				found[path+".tenure-placeholder"] = placeholder
+			}
+		}
+
+		if len(found) == 0 {
+			return
+		}
+		g.add(found)
+	}
+}
+
+// untouched returns those of the modified files that are just as git checks them out, now or at the start. git calls such a
+// file modified if its attributes would store it differently from how it is stored.
+func (c *collector) untouched(tracked tree, modified []string) (paths []string) {
+	for _, t := range []tree{tracked, c.bases[0]} {
+		files := slices.DeleteFunc(slices.Clone(modified), func(path string) bool { return !t[path].isFile() || t[path] != tracked[path] })
+		if len(files) == 0 {
+			continue
+		}
+
+		// In an empty folder, git takes the attributes from the index.
+		dir, err := os.MkdirTemp(c.scratch, "")
+		c.check(err)
+		g := c.indexOf(t).with("GIT_WORK_TREE=" + dir)
+		g.dir = dir
+		g.reading(join(files)).run("checkout-index", "-z", "--stdin")
+
+		for _, path := range files {
+			if c.err() == nil && c.fingerprint(filepath.Join(dir, path)) == c.fingerprint(c.path(path)) {
+				paths = append(paths, path)
+			}
+		}
+	}
+
+	return paths
+}
+
+// A fingerprint is equal for two files if git would see no difference between them.
+type fingerprint struct {
+	digest     string
+	executable bool
+}
+
+func (c *collector) fingerprint(path string) fingerprint {
+	f, err := os.Open(path)
+	if err != nil {
+		c.check(err)
+		return fingerprint{}
+	}
+	defer f.Close()
+
+	digest := sha256.New()
+	_, err = io.Copy(digest, f)
+	c.check(err)
+	info, err := f.Stat()
+	c.check(err)
+
+	return fingerprint{string(digest.Sum(nil)), err == nil && info.Mode()&0o100 != 0}
+}
+
+func (c *collector) isEmptyFolder(path string) bool {
+	info, err := os.Lstat(c.path(path))
+	if err != nil || !info.IsDir() {
+		return false
+	}
+	entries, err := os.ReadDir(c.path(path))
+
+	return err == nil && len(entries) == 0
+}

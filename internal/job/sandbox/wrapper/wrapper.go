@@ -1,0 +1,118 @@
+// Package wrapper runs a command in a checkout of a repository, and packs the command's work for the seat's holder.
+//
+// One rule decides what is packed: all that the command has changed, and nothing else. Where that is impossible, the Report names
+// what was left out or added, or says why nothing is to be pushed.
+//
+// The wrapper runs inside the sandbox, because git runs programs that a tree's settings name. So it guards against a command's
+// mistakes, and not against its intent. The holder trusts nothing that it writes.
+package wrapper
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"syscall"
+)
+
+// Files in the command's temporary directory.
+const (
+	UnreadyFile = "job-unready" // exists while the repository is being cloned
+	ReportFile  = "job-report"  // has the Report, once the command has succeeded
+	BundleFile  = "job-bundle"  // has the commits that are to be pushed; it is empty if there are none
+)
+
+const (
+	// Arg is the first argument of a binary that is to call Main. A Plan in JSON follows it, and then the command line.
+	Arg = "tenure-checkout"
+	// SecretsVariable has texts that no commit may add, one in each line. The command does not get it.
+	SecretsVariable = "JOB_SECRETS"
+)
+
+// A Plan says what to check out, and where the work goes.
+type Plan struct {
+	Git, URL string
+	Seat     string // the author of commits
+	Start    string // the commit that is checked out
+	Branch   string // "" if the work is not to be pushed
+	Dir, Tmp string // the checkout, and the command's temporary directory
+
+	secrets []string
+}
+
+// Main runs the wrapper with the arguments that follow Arg, and returns the command's exit code.
+func Main(args []string) int {
+	runtime.GOMAXPROCS(1) // its threads count towards the role's limit of processes
+
+	var p Plan
+	if err := json.Unmarshal([]byte(args[0]), &p); err != nil {
+		return fail(err)
+	}
+	p.secrets = strings.FieldsFunc(os.Getenv(SecretsVariable), func(r rune) bool { return r == '\n' })
+	if err := errors.Join(os.Unsetenv(SecretsVariable), p.prepare()); err != nil {
+		return fail(err)
+	}
+
+	// The shell runs a script that lacks its first line, and explains a command that cannot start.
+	cmd := exec.Command("sh", append([]string{"-c", `exec "$@"`, "tenure"}, args[1:]...)...) //nolint:noctx // the keeper ends the sandbox
+	if p.Branch == "" {
+		return fail(syscall.Exec(cmd.Path, cmd.Args, os.Environ()))
+	}
+	if code := run(cmd); code != 0 {
+		return code
+	}
+
+	// From here on no failure is the command's. The first report stands if the wrapper is killed. If the disk has no room for
+	// a report, the keeper says that it is missing.
+	p.store(Failure(errors.New("it was interrupted")))
+	p.store(p.collect())
+
+	return 0
+}
+
+// run returns the exit code of a command, as a shell would.
+func run(cmd *exec.Cmd) int {
+	cmd.Stdin = os.Stdin
+	cmd.Stdout = os.Stdout
+	cmd.Stderr = os.Stderr
+
+	err := cmd.Run()
+	if cmd.ProcessState == nil {
+		return fail(err)
+	}
+	if status, ok := cmd.ProcessState.Sys().(syscall.WaitStatus); ok && status.Signaled() {
+		return 128 + int(status.Signal())
+	}
+
+	return cmd.ProcessState.ExitCode()
+}
+
+func fail(err error) int {
+	fmt.Fprintln(os.Stderr, "tenure:", err)
+	return 1
+}
+
+func (p Plan) store(r Report) {
+	if err := p.create(ReportFile, func(w io.Writer) error { return json.NewEncoder(w).Encode(r) }); err != nil {
+		fail(err)
+	}
+}
+
+// create writes a file in the temporary directory, in place of whatever the command has left there.
+func (p Plan) create(name string, write func(io.Writer) error) error {
+	path := filepath.Join(p.Tmp, name)
+	if err := os.RemoveAll(path); err != nil {
+		return err
+	}
+	f, err := os.Create(path)
+	if err != nil {
+		return err
+	}
+
+	return errors.Join(write(f), f.Close())
+}
