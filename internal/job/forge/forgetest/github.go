@@ -72,12 +72,15 @@ type Entry struct {
 	ID, Review      int
 	By, Text, State string
 	At              time.Time
+	Fields          map[string]any // of a line comment, in place of the usual ones; nil removes one
 }
 
 // A Check is a run of GitHub Actions if it has a Log, and otherwise a status.
 type Check struct {
-	Name, State, Log string // State is pending, success or failure
+	Name, State, Log string // State is pending, success or failure, and for a run also waiting or cancelled
 	At               time.Time
+	Took             time.Duration
+	Annotations      []string
 }
 
 // Minted is a token of the app.

@@ -3,6 +3,7 @@ package forgetest
 import (
 	"fmt"
 	"hash/crc32"
+	"maps"
 	"strings"
 	"time"
 )
@@ -139,8 +140,12 @@ func showReview(e Entry) object {
 }
 
 func showLine(e Entry) object {
-	return written(e.ID, e.By, e.Text, e.At).with(e.Review, "pull_request_review_id").with("main.go", "path").with(3, "line").
+	o := written(e.ID, e.By, e.Text, e.At).with(e.Review, "pull_request_review_id").with("main.go", "path").with(3, "line").
 		with("", "diff_hunk commit_id original_commit_id").with(anyURL, "pull_request_url").with(links("self html pull_request"), "_links")
+	maps.Copy(o, e.Fields)
+	maps.DeleteFunc(o, func(_ string, value any) bool { return value == nil })
+
+	return o
 }
 
 func showStatus(k Check) object {
@@ -148,12 +153,17 @@ func showStatus(k Check) object {
 }
 
 func showRun(k Check) object {
-	output := object{"title": "about " + k.Name, "summary": nil, "text": nil, "annotations_count": 0, "annotations_url": anyURL}
+	output := object{"title": "about " + k.Name, "summary": nil, "text": nil, "annotations_count": len(k.Annotations), "annotations_url": anyURL}
 	o := object{"name": k.Name, "status": "completed", "conclusion": k.State, "completed_at": stamp(k.At), "output": output}
-	if k.State == "pending" {
-		o.with("in_progress", "status").with(nil, "conclusion completed_at")
+	if status := map[string]string{"pending": "in_progress", "waiting": "waiting"}[k.State]; status != "" {
+		o.with(status, "status").with(nil, "conclusion completed_at")
 	}
 
 	return o.node(int(crc32.ChecksumIEEE([]byte(k.Log))), "html details").with(showApp("github-actions"), "app").
-		with("", "head_sha").with([]object{}, "pull_requests").with(nil, "started_at external_id check_suite")
+		with("", "head_sha").with([]object{}, "pull_requests").with(nil, "external_id check_suite").with(stamp(k.At.Add(-k.Took)), "started_at")
+}
+
+func showAnnotation(message string) object {
+	return object{"path": ".github", "blob_href": anyURL, "annotation_level": "failure", "message": message}.
+		with(1, "start_line end_line").with(nil, "start_column end_column title raw_details")
 }

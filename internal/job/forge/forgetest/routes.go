@@ -107,18 +107,22 @@ func (g *GitHub) routeChecks() {
 		return combined.with("pending", "state").with(c.PathValue("ref"), "sha").with(anyURL, "url commit_url")
 	})
 
-	logs := map[string]string{} // by the id of the job
+	jobs := map[string]Check{} // by the id of the job
 	g.get(inRepository+"/commits/{ref}/check-runs", func(c call) any {
 		all := where(g.Checks[c.PathValue("ref")], func(k Check) bool { return k.Log != "" })
 		return object{"total_count": len(all), "check_runs": page(g, c, all, func(k Check) object {
 			run := showRun(k)
-			logs[fmt.Sprint(run["id"])] = k.Log
+			jobs[fmt.Sprint(run["id"])] = k
 			return run
 		})}
 	})
+	g.get(inRepository+"/check-runs/{check_run_id}/annotations", func(c call) any {
+		return page(g, c, jobs[c.PathValue("check_run_id")].Annotations, showAnnotation)
+	})
+
 	g.route(http.MethodGet, inRepository+"/actions/jobs/{job_id}/logs", http.StatusFound, func(c call) any {
 		c.header.Set("Location", "https://"+logHost+"/"+c.PathValue("job_id"))
 		return nil
 	})
-	g.mux.HandleFunc("GET "+logHost+"/{job}", func(w http.ResponseWriter, r *http.Request) { _, _ = io.WriteString(w, logs[r.PathValue("job")]) })
+	g.mux.HandleFunc("GET "+logHost+"/{job}", func(w http.ResponseWriter, r *http.Request) { _, _ = io.WriteString(w, jobs[r.PathValue("job")].Log) })
 }
