@@ -122,6 +122,27 @@ func (r giteaRig) review(m events.Mail) {
 
 	mail := r.await("rename\n\nOn a.txt, line 2:\nrename")
 	r.has(r.background(jobOf(mail...)), "Greet", "done", "fine", "!unheard", "!rename", "!<!--")
+	r.places()
+}
+
+// places comments on a line that an earlier commit has added, and on one that the head removes.
+func (r giteaRig) places() {
+	var readme, removed struct {
+		SHA    string
+		Commit struct{ SHA string }
+	}
+	r.Must("bot", "GET", "contents/README.md", nil, &readme)
+	r.Must("bot", "DELETE", "contents/README.md", fields{"branch": "tenure/dev/1", "sha": readme.SHA}, &removed)
+	poll.Until(r.t, time.Minute, 50*time.Millisecond, "the pull request has the commit", func() bool {
+		var refs []struct{ Object struct{ SHA string } }
+		r.Must("ada", "GET", "git/refs/pull/4", nil, &refs)
+		return refs[0].Object.SHA == removed.Commit.SHA
+	})
+
+	comments := []fields{{"path": "a.txt", "new_position": 2, "body": "why"}, {"path": "README.md", "old_position": 1, "body": "keep"}}
+	r.Must("ada", "POST", "pulls/4/reviews", fields{"event": "COMMENT", "comments": comments}, nil)
+	r.has(textOf(r.await("keep")[0]), "a.txt, line 2:\nwhy", removed.Commit.SHA, "+one\n+two\n```",
+		"README.md, old line 1 ", removed.Commit.SHA, "-# shop\n```")
 }
 
 func (r giteaRig) checks() {
@@ -149,8 +170,8 @@ func (r giteaRig) checks() {
 	}
 }
 
-// failAsRunner takes a job of Gitea Actions, and fails it with a line in its log.
-func (r giteaRig) failAsRunner(line string) {
+// failAsRunner takes a job of Gitea Actions, and fails it with these lines in its log.
+func (r giteaRig) failAsRunner(lines ...string) {
 	var state struct {
 		Token  string
 		Runner struct{ UUID, Token string }
@@ -176,7 +197,12 @@ func (r giteaRig) failAsRunner(line string) {
 		call("FetchTask", fields{})
 		return state.Task.ID != ""
 	})
-	call("UpdateLog", fields{"taskId": state.Task.ID, "rows": []fields{{"time": time.Now(), "content": line}}, "noMore": true})
+
+	var rows []fields
+	for _, line := range lines {
+		rows = append(rows, fields{"time": time.Now(), "content": line})
+	}
+	call("UpdateLog", fields{"taskId": state.Task.ID, "rows": rows, "noMore": true})
 	call("UpdateTask", fields{"state": fields{"id": state.Task.ID, "result": "RESULT_FAILURE", "stoppedAt": time.Now()}})
 }
 

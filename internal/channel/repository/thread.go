@@ -99,18 +99,19 @@ func (t *thread) setRemarks(comments []note, reviews []forge.Review) {
 	}
 
 	for _, r := range reviews {
-		var replies []forge.Comment
+		var own, replies []forge.Comment
 		for _, line := range r.Lines {
-			line.Body = onLine(line)
 			if line.User.Login == r.User.Login && !line.At.After(r.At) {
-				r.Body += "\n\n" + line.Body
+				own = append(own, line)
 			} else {
 				replies = append(replies, line)
 			}
 		}
 
+		r.Body = withLines(r.Body, own...)
 		t.addRemark(ofReview, noteOf(r.Comment), !r.Settled)
 		for _, reply := range replies {
+			reply.Body = withLines("", reply)
 			t.addRemark(ofLine, noteOf(reply), true)
 		}
 	}

@@ -10,6 +10,7 @@ const (
 var (
 	MessageOf  = messageOf
 	LimitedFor = limitedFor
+	EndOfHunk  = endOfHunk
 )
 
 func APIOf(repo events.RepositorySpec) string {

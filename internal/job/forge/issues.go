@@ -133,8 +133,8 @@ type Comment struct {
 	At   time.Time `json:"created_at"`
 	URL  string    `json:"html_url"`
 
-	Path string
-	Line int // 0 if it is not known
+	Path  string
+	Place Place `json:"-"`
 }
 
 // Comments lists those of an issue or a pull request.

@@ -8,11 +8,16 @@ import (
 	"net/http"
 	"net/url"
 	"path"
+	"regexp"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 )
 
 const maxReviews = 300 // with line comments, for each of which Gitea needs a request
+
+const quotedLines = 4 // of a diff, unless a range has more; both forges show as many
 
 // A Pull is a pull request. Its Number is 0 if there is none.
 type Pull struct {
@@ -272,7 +277,8 @@ type review struct {
 	// Gitea's fields.
 	Updated   time.Time `json:"updated_at"`
 	Dismissed bool
-	Lines     int `json:"comments_count"`
+	Commit    string `json:"commit_id"`
+	Lines     int    `json:"comments_count"`
 }
 
 // followedUp reports whether the author has requested changes again soon after, for which Gitea dismisses a review. That also
@@ -283,11 +289,91 @@ func (r review) followedUp(all []review) bool {
 	})
 }
 
+// A Line is one of a file's. Its Number is 0 if there is none.
+type Line struct {
+	Number int
+	Old    bool // it is counted in the file as that was before the pull request
+}
+
+// A Place is what a review's comment is about. That is the whole file if there is no Last line.
+type Place struct {
+	First, Last Line   // First is set only for a range
+	Commit      string // the head of the diff in which the lines are counted; "" if it is not known
+	Code        string // the part of that diff which leads up to Last; "" if the forge gives none
+}
+
 type lineComment struct {
 	Comment
-	Review       int64 `json:"pull_request_review_id"`
-	OriginalLine int   `json:"original_line"`
-	Position     int   // on Gitea, the line
+	Review int64  `json:"pull_request_review_id"`
+	Hunk   string `json:"diff_hunk"` // as it was when the comment was written
+
+	// GitHub's fields. Line is missing once the comment is outdated.
+	Line           int
+	Start          int `json:"start_line"`
+	Side           string
+	StartSide      string `json:"start_side"`
+	Commit         string `json:"commit_id"` // on Gitea, the last commit that changed the line, where it may have another number
+	OriginalLine   int    `json:"original_line"`
+	OriginalStart  int    `json:"original_start_line"`
+	OriginalCommit string `json:"original_commit_id"`
+	Subject        string `json:"subject_type"`
+
+	// Gitea sets one of these, to the number of a line.
+	Position    int
+	OldPosition int `json:"original_position"`
+}
+
+func (l lineComment) githubPlace() Place {
+	if l.Subject == "file" { // its line is 1
+		return Place{}
+	}
+
+	first := Line{l.OriginalStart, l.StartSide == "LEFT"}
+	p := Place{First: first, Last: Line{l.OriginalLine, l.Side == "LEFT"}, Commit: l.OriginalCommit, Code: endOfHunk(l.Hunk, first)}
+	if l.Line != 0 {
+		p.First.Number = l.Start
+		p.Last.Number = l.Line
+		p.Commit = l.Commit
+	}
+
+	return p
+}
+
+// giteaPlace needs the commit that was reviewed.
+func (l lineComment) giteaPlace(commit string) Place {
+	return Place{Last: Line{max(l.Position, l.OldPosition), l.OldPosition > 0}, Commit: commit, Code: endOfHunk(l.Hunk, Line{})}
+}
+
+var hunkHeader = regexp.MustCompile(`^@@ -(\d+)\S* \+(\d+)`)
+
+// endOfHunk returns the last lines of a hunk, and all from first on. GitHub's hunk for a new file begins at its first line.
+func endOfHunk(hunk string, first Line) string {
+	header, body, _ := strings.Cut(strings.TrimSuffix(hunk, "\n"), "\n")
+	starts := hunkHeader.FindStringSubmatch(header)
+	if starts == nil {
+		return ""
+	}
+
+	number, _ := strconv.Atoi(starts[2])
+	uncounted := "-"
+	if first.Old {
+		number, _ = strconv.Atoi(starts[1])
+		uncounted = "+"
+	}
+
+	lines := strings.Split(body, "\n")
+	from := max(len(lines)-quotedLines, 0)
+	for i, line := range lines {
+		if strings.HasPrefix(line, uncounted) || strings.HasPrefix(line, `\`) { // as in "\ No newline at end of file"
+			continue
+		}
+		if first.Number > 0 && number >= first.Number {
+			from = min(from, i)
+		}
+		number++
+	}
+
+	return strings.Join(lines[from:], "\n")
 }
 
 // Reviews lists those of a pull request, without drafts.
@@ -305,9 +391,8 @@ func (c *Client) Reviews(ctx context.Context, pull int) (reviews []Review, _ err
 	slices.SortFunc(lines, func(a, b lineComment) int { return cmp.Compare(a.ID, b.ID) })
 	byReview := map[int64][]Comment{}
 	for _, l := range lines {
-		l.Line = cmp.Or(l.Line, l.OriginalLine)
-		if c.gitea {
-			l.Line = l.Position
+		if !c.gitea {
+			l.Place = l.githubPlace()
 		}
 		byReview[l.Review] = append(byReview[l.Review], l.Comment)
 	}
@@ -338,7 +423,10 @@ func (c *Client) lineComments(ctx context.Context, pull int, reviews []review) (
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, lines...)
+		for _, l := range lines {
+			l.Place = l.giteaPlace(r.Commit)
+			all = append(all, l)
+		}
 	}
 
 	return all, nil
