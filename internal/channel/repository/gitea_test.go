@@ -156,11 +156,11 @@ func (r giteaRig) checks() {
 	r.has(textOf(r.await("lint: failed")[0]), "slow: failed", "!good")
 
 	commit = r.commit(".gitea/workflows/ci.yaml", "on: push\njobs: {test: {runs-on: any, steps: [{run: make}]}}", fields{"branch": "tenure/dev/1"})
-	r.failAsRunner("want hello")
+	r.failAsRunner("want hello", "  ❌  Failure - Main make", strings.Repeat("cleanup ", 100))
 	r.has(r.await("test (push)")[0].Baggage.ReplyTo, "/round/2")
 
 	// Gitea shows the ids of its jobs only to the repository's owners.
-	for user, want := range map[string]string{"team": "want hello", "bot": "403"} {
+	for user, want := range map[string]string{"team": "want hello\n  ❌", "bot": "403"} {
 		forges := forge.Clients{Secret: func(context.Context, string) (string, error) { return r.Tokens[user], nil }}
 		c, err := forges.Of(r.t.Context(), r.repo)
 		r.must(err)

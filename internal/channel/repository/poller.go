@@ -323,7 +323,7 @@ func (p *poller) readLogs(ctx context.Context, commit string, failures []forge.F
 		case err != nil:
 			logs[i] = "(it could not be read)"
 			p.Log.Warn("repository_log_unread", "seat", p.seat, "commit", commit, "err", err,
-				"do", "on GitHub, let the token read actions; Gitea lists its runs only for the repository's owners")
+				"do", "after a 403, let the token read actions, or on Gitea use an owner's; after a 404, the log has expired, or the forge gives none")
 		case end != "":
 			logs[i] = end
 		}

@@ -156,13 +156,13 @@ func withoutHidden(text string) string {
 
 var terminalColours = regexp.MustCompile(`\x1b\[[0-9;]*[A-Za-z]`)
 
-// checksText describes failed checks. logs has the ends of their logs, by their index.
+// checksText describes failed checks. logs has parts of their logs, by their index.
 func checksText(commit string, failures []forge.Failure, logs map[int]string) string {
 	var output strings.Builder
 	for i, f := range failures[:min(len(failures), maxFailures)] {
 		fmt.Fprintf(&output, "%s: %s\n", shorten.FitBytes(f.Name, maxName), shorten.FitBytes(cmp.Or(f.Description, "failed"), maxDescription))
 		if logs[i] != "" {
-			fmt.Fprintf(&output, "The end of its log:\n%s\n\n", logs[i])
+			fmt.Fprintf(&output, "From its log:\n%s\n\n", logs[i])
 		}
 	}
 	if len(failures) > maxFailures {

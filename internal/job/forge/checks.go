@@ -1,18 +1,31 @@
 package forge
 
 import (
+	"bufio"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
 
-const maxLog = 64 << 20 // bytes that are read to reach the end of a log
+const (
+	maxLog       = 64 << 20 // bytes that are read to reach the end of a log
+	maxCancelled = 10       // jobs of one commit that are asked why
+
+	// How long after the newest failure a pending check is waited for. A job of Actions ends by itself. Any other check may be
+	// a gate, which stays pending until a person approves or the failure is mended.
+	jobWait  = time.Hour
+	gateWait = 10 * time.Minute
+)
 
 // A Failure is a failed status or check run. The code under test may have written any of its texts.
 type Failure struct {
@@ -34,12 +47,15 @@ type checkRun struct {
 	ID                       int64
 	Name, Status, Conclusion string
 	At                       time.Time `json:"completed_at"`
+	Started                  time.Time `json:"started_at"`
 	Output                   struct{ Title, Summary string }
 	App                      struct{ Slug string }
 }
 
-// Failures lists the failed checks of a commit. It lists none while any check is pending. If the token can read only
-// the statuses or only the check runs, it lists those, and may return an error with them.
+func (r checkRun) isJob() bool { return r.App.Slug == "github-actions" }
+
+// Failures lists the failed checks of a commit. It lists none while a pending check is waited for. If the token can
+// read only the statuses or only the check runs, it lists those, and may return an error with them.
 func (c *Client) Failures(ctx context.Context, commit string) ([]Failure, error) {
 	type statusPage struct{ Statuses []commitStatus }
 	type runPage struct {
@@ -52,6 +68,7 @@ func (c *Client) Failures(ctx context.Context, commit string) ([]Failure, error)
 	runsErr := err // Gitea has only statuses
 	if !c.gitea {
 		runs, runsErr = listIn(ctx, c, at+"/check-runs?filter=latest", byTotal, func(p runPage) []checkRun { return p.Runs })
+		runsErr = cmp.Or(runsErr, c.markTimeouts(ctx, runs))
 	}
 
 	var warning error
@@ -68,14 +85,48 @@ func (c *Client) Failures(ctx context.Context, commit string) ([]Failure, error)
 		return nil, cmp.Or(warning, err)
 	}
 
-	return failuresOf(statuses, runs), warning
+	failed, wait := failuresOf(statuses, runs, c.gitea)
+	if wait > 0 && slices.ContainsFunc(failed, func(f Failure) bool { return time.Since(f.At) < wait }) {
+		return nil, warning
+	}
+
+	return failed, warning
 }
 
-func failuresOf(statuses []commitStatus, runs []checkRun) (failed []Failure) {
+// markTimeouts corrects the conclusion of the jobs that GitHub has cancelled for their time limit, which only an annotation tells.
+// One failure can cancel a whole matrix, so it asks about those that ran longest.
+func (c *Client) markTimeouts(ctx context.Context, runs []checkRun) error {
+	var cancelled []*checkRun
+	for i, r := range runs {
+		if r.isJob() && r.Conclusion == "cancelled" {
+			cancelled = append(cancelled, &runs[i])
+		}
+	}
+	slices.SortStableFunc(cancelled, func(a, b *checkRun) int { return cmp.Compare(b.At.Sub(b.Started), a.At.Sub(a.Started)) })
+
+	for _, r := range cancelled[:min(len(cancelled), maxCancelled)] {
+		annotations, err := get[[]struct{ Message string }](ctx, c, c.at("/check-runs/%d/annotations?per_page=%d", r.ID, pageSize))
+		if err != nil {
+			return err
+		}
+		for _, a := range annotations {
+			if strings.Contains(a.Message, "has exceeded the maximum execution time of") { // not "... while awaiting a runner"
+				r.Conclusion = "timed_out"
+				r.Output.Title = a.Message
+			}
+		}
+	}
+
+	return nil
+}
+
+// failuresOf also returns how long after the newest of them the pending checks are waited for.
+func failuresOf(statuses []commitStatus, runs []checkRun, gitea bool) (failed []Failure, wait time.Duration) {
+	waitFor := map[bool]time.Duration{true: jobWait, false: gateWait} // by whether the check is a job
 	for _, s := range statuses {
 		switch cmp.Or(s.State, s.Status) {
 		case "pending":
-			return nil
+			wait = max(wait, waitFor[gitea && strings.Contains(s.Page, "/actions/runs/")])
 		case "failure", "error":
 			failed = append(failed, Failure{Name: s.Context, Description: s.Description, At: s.At, page: s.Page})
 		}
@@ -83,10 +134,10 @@ func failuresOf(statuses []commitStatus, runs []checkRun) (failed []Failure) {
 
 	for _, r := range runs {
 		if r.Status != "completed" {
-			return nil
+			wait = max(wait, waitFor[r.isJob() && r.Status != "waiting"]) // that one needs a person's approval
 		}
 		f := Failure{Name: r.Name, Description: strings.TrimSpace(r.Output.Title + "\n" + r.Output.Summary), At: r.At}
-		if r.App.Slug == "github-actions" {
+		if r.isJob() {
 			f.job = r.ID
 		}
 		if r.Conclusion == "failure" || r.Conclusion == "timed_out" {
@@ -94,10 +145,10 @@ func failuresOf(statuses []commitStatus, runs []checkRun) (failed []Failure) {
 		}
 	}
 
-	return failed
+	return failed, wait
 }
 
-// LogEnd returns the last bytes of a failure's log, or "" if the forge did not run that check itself.
+// LogEnd returns the end of a failure's log up to its last error, or "" if the forge did not run that check itself.
 func (c *Client) LogEnd(ctx context.Context, commit string, f Failure, limit int) (_ string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -117,13 +168,13 @@ func (c *Client) LogEnd(ctx context.Context, commit string, f Failure, limit int
 		return "", fmt.Errorf("the log's host has answered %d", response.StatusCode)
 	}
 
-	end := tail{limit: limit}
-	n, err := io.Copy(&end, io.LimitReader(response.Body, maxLog+1))
-	if err != nil || n > maxLog {
+	log := &io.LimitedReader{R: response.Body, N: maxLog + 1}
+	end, err := upToLastError(log, limit)
+	if err != nil || log.N == 0 {
 		return "", cmp.Or(err, ErrTooLong)
 	}
 
-	return strings.ToValidUTF8(string(end.bytes), ""), nil
+	return end, nil
 }
 
 // openLog follows one redirect, without the token.
@@ -177,17 +228,63 @@ func (c *Client) giteaJob(ctx context.Context, commit, page string) (int64, erro
 		return 0, err
 	}
 
-	return find(c.at("/actions/runs/%d/jobs", run), page)
+	path := c.at("/actions/runs/%d/jobs", run)
+	job, err := find(path, page)
+	if !errors.As(err, new(*json.UnmarshalTypeError)) {
+		return job, err
+	}
+
+	// Forgejo answers with a bare list, whose jobs name no page. The page's last number is an index into it.
+	jobs, err := get[[]item](ctx, c, path)
+	index, malformed := strconv.ParseUint(strings.TrimPrefix(numbers, number+"/jobs/"), 10, 16)
+	if err != nil || malformed != nil || int(index) >= len(jobs) {
+		return 0, err
+	}
+
+	return jobs[index].ID, nil
 }
 
-// A tail keeps the end of what is written to it.
-type tail struct {
-	bytes []byte
-	limit int
+var (
+	logStamp = regexp.MustCompile(`^\x{FEFF}?\d{4}-\d\d-\d\dT[\d:.]+Z ?`)
+	// logError matches how GitHub's runner reports an error, and how Gitea's and Forgejo's end a step that has failed.
+	logError = regexp.MustCompile(`^(##\[error\]| *❌ +Failure - )`)
+)
+
+// upToLastError returns at most limit bytes of a log, without time stamps. They end with its last error, because the steps'
+// cleanup follows that, or else with the log. Memory does not grow with the log or its lines.
+func upToLastError(log io.Reader, limit int) (string, error) {
+	var found, rest []byte // the ends of what is up to the last error, and of what follows
+	var inError, stamped, midLine bool
+	for lines := bufio.NewReader(log); ; {
+		piece, err := lines.ReadSlice('\n')
+		if err != nil && !errors.Is(err, bufio.ErrBufferFull) && !errors.Is(err, io.EOF) {
+			return "", err
+		}
+
+		if !midLine {
+			stamp := logStamp.Find(piece)
+			piece = piece[len(stamp):]
+			continues := stamped && stamp == nil // only the first line of a message has a stamp
+			inError = logError.Match(piece) || (inError && continues)
+			stamped = stamped || stamp != nil
+		}
+		midLine = err != nil
+
+		rest = appendToEnd(rest, piece, limit)
+		if inError || (errors.Is(err, io.EOF) && len(found) == 0) {
+			found = appendToEnd(found, rest, limit)
+			rest = rest[:0]
+		}
+		if errors.Is(err, io.EOF) {
+			return strings.ToValidUTF8(string(found[max(0, len(found)-limit):]), ""), nil
+		}
+	}
 }
 
-func (t *tail) Write(p []byte) (int, error) {
-	t.bytes = append(t.bytes, p...)
-	t.bytes = append(t.bytes[:0], t.bytes[max(0, len(t.bytes)-t.limit):]...)
-	return len(p), nil
+// appendToEnd keeps at least the last limit bytes, and at most twice as many, so that it seldom moves them.
+func appendToEnd(end, more []byte, limit int) []byte {
+	if end = append(end, more...); len(end) > 2*limit {
+		return append(end[:0], end[len(end)-limit:]...)
+	}
+	return end
 }

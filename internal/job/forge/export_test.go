@@ -8,9 +8,10 @@ const (
 )
 
 var (
-	MessageOf  = messageOf
-	LimitedFor = limitedFor
-	EndOfHunk  = endOfHunk
+	MessageOf     = messageOf
+	LimitedFor    = limitedFor
+	EndOfHunk     = endOfHunk
+	UpToLastError = upToLastError
 )
 
 func APIOf(repo events.RepositorySpec) string {
