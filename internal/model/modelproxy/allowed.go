@@ -35,7 +35,9 @@ func newAllowed() *allowed {
 		"service_tier": keepIf("default flex standard_only", remove("service_tier")), "prompt_cache_options": only("mode"),
 
 		"background": notCounted, "deferred": notCounted, "inference_geo": notRouted, "provider": notRouted,
-		"previous_response_id": notInline, "conversation": notInline, "prompt": notInline,
+		"previous_response_id": notInline, "conversation": notInline, "prompt": notInline, "container": notInline,
+		"thread": thread, "resumption": refuseAt("token"),
+		"prompt_id": notInline, "preset": notInline, "cached_content": notInline, "extra_body": refuseAt("google", "cached_content"),
 	}.plus(`model stream stream_options max_tokens max_output_tokens max_completion_tokens n stop stop_sequences
 		temperature top_p top_k seed frequency_penalty presence_penalty logit_bias logprobs top_logprobs
 		thinking reasoning_effort verbosity text response_format output_format parallel_tool_calls functions function_call
@@ -63,6 +65,33 @@ func newAllowed() *allowed {
 		max_characters display_width_px display_height_px display_number mode disable_parallel_tool_use`)
 
 	return a
+}
+
+// errThread is answered with the code after which Anthropic's clients send the whole conversation.
+var errThread = errors.New("a conversation that the provider stores does not pass; send all its messages, without thread")
+
+// thread removes the start of a thread, because that request has all the messages. Later ones have only the new messages.
+func thread(f *filter, value []byte) error {
+	if o, _ := readObject(value); textOf(o["type"]) != "create" {
+		return errThread
+	}
+	return remove("thread")(f, value)
+}
+
+// refuseAt removes an object, unless it refers to something stored at that path of members.
+func refuseAt(path ...string) rule {
+	return func(f *filter, value []byte) error {
+		inner := value
+		for _, name := range path {
+			o, _ := readObject(inner) // any other value has no members
+			if !o.has(name) {
+				return remove("setting")(f, value)
+			}
+			inner = o[name]
+		}
+
+		return notInline(f, inner)
+	}
 }
 
 var (

@@ -38,7 +38,7 @@ var filtered = [][2]string{
 	{`{"tools":[{"type":"mcp","typ\u0065":"custom","Type":"mcp"}],"Tools":[{}],"toolſ":[{}]}`, `{"tools":[{"type":"custom"}]}`},
 	{`{"input":[{"tools":[{"tools":[{"type":"mcp"}],"type":"namespace"}]}]}`, `{"input":[{"tools":[{"tools":[],"type":"namespace"}]}]}`},
 	{inMessage(`{"tool":{"definition":{"type":"web_fetch_20250910"}}}`), inMessage(`{"tool":{}}`)},
-	{`{"mcp_servers":[{}],"container":"c","web_search_options":{},"plugins":[{}],"tool_choice":{"type":"file_search"},"Background":true}`, `{}`},
+	{`{"mcp_servers":[{}],"web_search_options":{},"plugins":[{}],"tool_choice":{"type":"file_search"},"Background":true}`, `{}`},
 
 	// Input
 	{inMessage(`{"id":"t","input":{"url":"http://a.invalid","file_id":1},"type":"tool_use"},{"source":{"data":"AA","type":"base64"},"type":"image"}`), ""},
@@ -62,6 +62,21 @@ var filtered = [][2]string{
 	{`{"conversation":"c"}`, refused},
 	{`{"prompt":{"id":"p"}}`, refused},
 
+	// Other things that a provider or a gateway stores
+	{`{"thread":{"type":"create"},"resumption":{"type":"enabled","token":null},"extra_body":{"google":1}}`, `{}`},
+	{`{"thread":{"type":"create","type":"continue"}}`, refused},
+	{`{"thread":{"type":"new"}}`, refused},
+	{`{"thread":"t"}`, refused},
+	{`{"resumption":{"type":"enabled","token":"t"}}`, refused},
+	{`{"container":"c"}`, refused},
+	{`{"container":{"skills":[{"skill_id":"s"}]}}`, refused},
+	{`{"prompt_id":"p"}`, refused},
+	{`{"preset":"p"}`, refused},
+	{`{"cached_content":"c"}`, refused},
+	{`{"extra_body":{"google":{"cached_content":"c"}}}`, refused},
+	// Without these, the model reads the same.
+	{`{"diagnostics":{"previous_message_id":"m"},"fallback_credit_token":"t"}`, `{}`},
+
 	// Prices and models
 	{`{"service_tier":"priority","speed":"fast","models":["a"],"fallbacks":[{}],"modalities":["audio"]}`, `{}`},
 	{`{"model":"gpt-5.5","previous_response_id":null,"service_tier":"flex"}`, ""},
@@ -76,6 +91,30 @@ func TestOnlyWhatIsListedReachesTheProvider(t *testing.T) {
 	for _, c := range filtered {
 		if got := forwarded(t, c[0]); got != cmp.Or(c[1], c[0]) {
 			t.Errorf("%s\n got %s\nwant %s", c[0], got, c[1])
+		}
+	}
+}
+
+func TestOnlyAThreadIsRefusedWithTheCodeForSendingAllAgain(t *testing.T) {
+	p := proxyTo(t, messages, uncapped, func(*http.Request) (int, io.Reader) {
+		t.Error("the provider was asked")
+		return 200, http.NoBody
+	})
+
+	for body, want := range map[string]string{
+		`{"thread":{"type":"continue","previous_message_id":"m"}}`: "invalid_request_error thread_unsupported_request",
+		`{"resumption":{"type":"enabled","token":"t"}}`:            "proxy_error ",
+	} {
+		var got struct {
+			Error struct {
+				Type    string
+				Details map[string]string
+			}
+		}
+		w := post(t.Context(), p, messages, body)
+		err := json.Unmarshal(w.Body.Bytes(), &got)
+		if err != nil || w.Code != http.StatusBadRequest || got.Error.Type+" "+got.Error.Details["error_code"] != want {
+			t.Errorf("%s: got %d %s", body, w.Code, w.Body)
 		}
 	}
 }

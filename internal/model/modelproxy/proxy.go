@@ -110,6 +110,8 @@ type refusedError struct {
 	status int
 }
 
+func (e refusedError) Unwrap() error { return e.error }
+
 // ServeHTTP implements http.Handler. It returns when the command hangs up, without waiting for the provider.
 func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	(&httputil.ReverseProxy{
@@ -131,9 +133,15 @@ func (p *Proxy) fail(w http.ResponseWriter, r *http.Request, err error) {
 		}
 	}
 
+	failure := map[string]any{"type": "proxy_error", "message": "tenure: " + why}
+	if errors.Is(err, errThread) {
+		failure["type"] = "invalid_request_error"
+		failure["details"] = map[string]string{"error_code": "thread_unsupported_request"}
+	}
+
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(map[string]any{"type": "error", "error": map[string]string{"type": "proxy_error", "message": "tenure: " + why}})
+	_ = json.NewEncoder(w).Encode(map[string]any{"type": "error", "error": failure})
 }
 
 // A reply is the start of an answer, or why there is none.
