@@ -3,6 +3,9 @@ package modelproxy
 import (
 	"bytes"
 	"errors"
+	"maps"
+
+	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
 // This file lists what passes. The three protocols share the lists, since gateways accept one's members in another.
@@ -16,10 +19,23 @@ var (
 	cacheControl = only("type") // a longer ttl costs more
 	outputConfig = only("effort format task_budget")
 	reasoning    = only("effort summary context enabled exclude max_tokens")
+
+	// The provider only shows these URLs to the model.
+	browserState = shape{
+		"tabs": listOf(only("tab_id title url active")), "cache_control": cacheControl,
+		"state_changes": listOf(only("type tab_id download_id url path size_bytes error")),
+	}.plus("type")
+	toolsetConfigs = shape{}.with(only("enabled defer_loading"), `close_tab cursor_position double_click file_upload find form_input
+		get_page_text hold_key hover javascript_exec key left_click left_click_drag left_mouse_down left_mouse_up list_tabs
+		middle_click mouse_move navigate new_tab read_console read_network read_page right_click screenshot scroll scroll_to
+		switch_tab triple_click type wait zoom`)
+
+	// Any other environment of a shell is a container at the provider.
+	localEnvironment = shape{"type": keepIf("local", notInline), "skills": listOf(only("name description path"))}
 )
 
 // allowed has the shapes of a request and of its parts, which refer to each other.
-type allowed struct{ request, partShape, toolShape shape }
+type allowed struct{ request, partShape, toolShape, choiceShape shape }
 
 var requestShape = newAllowed().request
 
@@ -48,21 +64,26 @@ func newAllowed() *allowed {
 			image image_url input_image computer_screenshot document file input_file search_result base64 content
 			thinking redacted_thinking reasoning encrypted_content (context_)?compaction compaction_(trigger|summary) configuration_update
 			tool_(use|result|reference|addition|removal|definition) additional_tools tool_search_(call|output)
-			(function|custom_tool|local_shell|apply_patch|computer)_call(_output)?`, notInline),
+			(function|custom_tool|local_shell|shell|apply_patch|computer)_call(_output)?`, notInline),
 		"content": content, "output": textOr(keep, a.partOrParts), "source": a.part, "file": a.part,
 		"tools": tools, "tool": a.part, "definition": a.tool, "tool_changes": listOf(a.part),
 		"thinking_blocks": listOf(a.part), "extra_content": shape{"google": only("thought_signature")}.apply,
 		"image_url": textOr(dataURL, shape{"url": dataURL}.plus("detail").apply), "file_data": dataURL,
 		"url": notInline, "file_url": notInline, "file_id": notInline, "audio": notInline,
 		"cache_control": cacheControl, "output_config": outputConfig, "reasoning": textOr(keep, reasoning),
+		"environment": localEnvironment.apply,
 	}.plus(`id role name namespace author recipient phase status text refusal annotations citations title context
 		data media_type detail filename thinking signature summary encrypted_content reasoning_content reasoning_details
 		input arguments encrypted_function_args action operation execution caller call_id tool_use_id tool_call_id tool_name
-		tool_calls function_call is_error reasoning_text clear_at prompt_cache_breakpoint`)
+		tool_calls function_call is_error reasoning_text clear_at prompt_cache_breakpoint toolset_name
+		stdout stderr outcome max_output_length actions pending_safety_checks acknowledged_safety_checks`)
 
-	a.toolShape = shape{"tools": tools, "cache_control": cacheControl}.plus(`type name description function custom
+	a.toolShape = shape{"tools": tools, "cache_control": cacheControl, "configs": toolsetConfigs.apply}.plus(`type name description function custom
 		parameters input_schema input_examples output_schema format strict defer_loading eager_input_streaming execution
-		max_characters display_width_px display_height_px display_number mode disable_parallel_tool_use`)
+		max_characters display_width_px display_height_px display_number mode disable_parallel_tool_use enable_zoom max_wait_seconds`)
+
+	a.choiceShape = maps.Clone(a.toolShape)
+	a.choiceShape["tools"] = listOf(a.toolChoice)
 
 	return a
 }
@@ -117,6 +138,8 @@ func (a *allowed) part(f *filter, value []byte) error {
 		return remove("stored item")(f, o["type"])
 	case kind == "search_result": // its source is only a label
 		return f.write(o, shape{"content": listOf(a.part), "source": textOr(keep, notInline), "cache_control": cacheControl}.plus("type title citations"))
+	case kind == "browser_state":
+		return f.write(o, browserState)
 	case !needsID(kind, o): // by any other id, the provider could look up an item of the account
 		delete(o, "id")
 	}
@@ -139,9 +162,34 @@ func dataURL(f *filter, value []byte) error {
 }
 
 var (
-	isClientTool = oneOf(`function custom namespace local_shell apply_patch computer (bash|text_editor|computer|memory)_\d{8}`)
-	isChoice     = oneOf("auto any none tool allowed_tools")
+	isClientTool = oneOf(`function custom namespace local_shell apply_patch computer (bash|text_editor|computer|memory)_\d{8}
+		(browser|computer)_toolset_20260801 wait_20261101`)
+	isChoice = oneOf("auto any none tool allowed_tools")
 )
+
+// isLocalShell is false for a shell without an environment, because the provider would then choose where it runs.
+func isLocalShell(tool object) bool {
+	if textOf(tool["type"]) != "shell" || !tool.has("environment") {
+		return false
+	}
+	environment, _ := readObject(tool["environment"]) // any other value has no members
+
+	return textOf(environment["type"]) == "local"
+}
+
+// offersLocalShell reports whether a request's tools have a shell that passes.
+func offersLocalShell(request object) bool {
+	if !bytes.HasPrefix(request["tools"], []byte("[")) {
+		return false
+	}
+	for _, value := range plainjson.Parts(request["tools"]) {
+		if tool, _ := readObject(value); isLocalShell(tool) {
+			return true
+		}
+	}
+
+	return false
+}
 
 // tool keeps a tool that the command runs itself.
 func (a *allowed) tool(f *filter, value []byte) error {
@@ -153,6 +201,10 @@ func (a *allowed) tool(f *filter, value []byte) error {
 	switch kind := textOf(o["type"]); {
 	case isClientTool(kind), kind == "" && o.has("input_schema"), kind == "tool_search" && textOf(o["execution"]) == "client":
 		return f.write(o, a.toolShape)
+	case isLocalShell(o):
+		return f.write(o, shape{"environment": localEnvironment.apply}.plus("type"))
+	case kind == "computer_use_preview": // its environment is the name of a system, such as linux
+		return f.write(o, shape{"environment": textOr(keep, notInline)}.plus("type display_width display_height"))
 	default:
 		f.note("removed the tool %.60q", kind)
 		return errRemoved
@@ -171,9 +223,12 @@ func (a *allowed) someTools(f *filter, value []byte) error {
 	return nil
 }
 
+// toolChoice keeps a choice among the tools that pass. A choice of the shell does not say where that runs.
 func (a *allowed) toolChoice(f *filter, value []byte) error {
-	if o, _ := readObject(value); isChoice(textOf(o["type"])) {
-		return f.write(o, a.toolShape)
+	o, _ := readObject(value)
+	if kind := textOf(o["type"]); isChoice(kind) || (kind == "shell" && f.localShell) {
+		return f.write(o, a.choiceShape)
 	}
+
 	return a.tool(f, value)
 }

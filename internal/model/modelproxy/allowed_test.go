@@ -11,7 +11,10 @@ import (
 	"github.com/seat-tenure/tenure/internal/budget"
 )
 
-const refused = "refused"
+const (
+	refused    = "refused"
+	localShell = `{"environment":{"type":"local"},"type":"shell"}`
+)
 
 // forwarded returns what the provider gets of a request.
 func forwarded(t *testing.T, body string, models ...string) string {
@@ -39,6 +42,37 @@ var filtered = [][2]string{
 	{`{"input":[{"tools":[{"tools":[{"type":"mcp"}],"type":"namespace"}]}]}`, `{"input":[{"tools":[{"tools":[],"type":"namespace"}]}]}`},
 	{inMessage(`{"tool":{"definition":{"type":"web_fetch_20250910"}}}`), inMessage(`{"tool":{}}`)},
 	{`{"mcp_servers":[{}],"web_search_options":{},"plugins":[{}],"tool_choice":{"type":"file_search"},"Background":true}`, `{}`},
+
+	// OpenAI's shell and computer
+	{`{"tools":[{"environment":{"skills":[{"description":"d","name":"n","path":"/p"}],"type":"local"},"type":"shell"}]}`, ""},
+	{`{"tools":[{"type":"shell"},{"type":"shell","environment":null},{"type":"shell","environment":"local"},{"type":"shell","environment":{}}]}`, refused},
+	{`{"tools":[{"type":"shell","environment":{"type":"local","type":"container_auto"}},{"type":"custom"}]}`, `{"tools":[{"type":"custom"}]}`},
+	{`{"tools":[{"type":"mcp","environment":{"type":"local"}}]}`, refused},
+	{`{"tools":[{"type":"shell","allowed_callers":["programmatic"],"environment":{"type":"local","Type":"container_auto","file_ids":["f"]}}]}`, `{"tools":[` + localShell + `]}`},
+	{`{"tools":[{"type":"shell","environment":{"type":"local","skills":[{"skill_id":"s"}]}}]}`, `{"tools":[{"environment":{"skills":[{}],"type":"local"},"type":"shell"}]}`},
+	{`{"tools":[` + localShell + `,{"type":"shell"}]}`, `{"tools":[` + localShell + `]}`},
+	{`{"tool_choice":{"type":"shell"},"tools":[` + localShell + `]}`, ""},
+	{`{"tool_choice":{"mode":"auto","tools":[{"type":"shell"},{"name":"f","type":"function"}],"type":"allowed_tools"},"tools":[` + localShell + `]}`, ""},
+	{`{"tool_choice":{"type":"shell","environment":{"type":"container_auto"}},"tools":[` + localShell + `]}`, `{"tool_choice":{"type":"shell"},"tools":[` + localShell + `]}`},
+	{`{"tool_choice":{"type":"shell"},"tools":[{"type":"shell"},{"type":"custom"}]}`, `{"tools":[{"type":"custom"}]}`},
+	{`{"tool_choice":{"tools":[{"type":"shell"},{"type":"mcp"}],"type":"allowed_tools"}}`, `{"tool_choice":{"tools":[],"type":"allowed_tools"}}`},
+	{`{"input":[{"action":{"commands":["ls"]},"call_id":"c","environment":{"type":"local"},"type":"shell_call"}]}`, ""},
+	{`{"input":[{"call_id":"c","max_output_length":9,"output":[{"outcome":{"exit_code":0,"type":"exit"},"stderr":"","stdout":"a"}],"type":"shell_call_output"}]}`, ""},
+	{`{"input":[{"environment":{"container_id":"c","type":"container_reference"},"type":"shell_call"}]}`, refused},
+	{`{"tools":[{"display_height":1,"display_width":1,"environment":"linux","type":"computer_use_preview"}]}`, ""},
+	{`{"tools":[{"environment":{"type":"container_auto"},"type":"computer_use_preview"}]}`, refused},
+	{`{"input":[{"actions":[{"type":"wait"}],"pending_safety_checks":[],"type":"computer_call"},{"acknowledged_safety_checks":[],"type":"computer_call_output"}]}`, ""},
+
+	// Anthropic's toolsets
+	{`{"tools":[{"configs":{"navigate":{"defer_loading":true,"enabled":true}},"type":"browser_toolset_20260801"},{"type":"computer_toolset_20260801"}]}`, ""},
+	{`{"tools":[{"max_wait_seconds":9,"name":"wait","type":"wait_20261101"},{"enable_zoom":true,"type":"computer_20251124"}]}`, ""},
+	{`{"tools":[{"configs":{"new":{},"zoom":{"url":"u"}},"type":"computer_toolset_20260801"}]}`, `{"tools":[{"configs":{"zoom":{}},"type":"computer_toolset_20260801"}]}`},
+	{`{"tools":[{"type":"mcp_toolset","configs":{}},{"type":"browser_toolset_20990101"}]}`, refused},
+	{inMessage(`{"id":"t","input":{"url":"http://a.invalid"},"name":"navigate","toolset_name":"browser","type":"tool_use"}`), ""},
+	{inMessage(`{"content":[{"state_changes":[{"download_id":"d","path":"/p","size_bytes":1,"type":"download_completed","url":"http://a.invalid"}],` +
+		`"tabs":[{"active":true,"tab_id":"1","title":"A","url":"http://a.invalid"}],"type":"browser_state"}],"toolset_name":"browser","type":"tool_result"}`), ""},
+	{inMessage(`{"source":{"type":"url"},"tabs":[{"file_id":"f"}],"type":"browser_state"}`), inMessage(`{"tabs":[{}],"type":"browser_state"}`)},
+	{inMessage(`{"tabs":[{"url":"http://a.invalid"}],"type":"image"}`), inMessage(`{"type":"image"}`)},
 
 	// Input
 	{inMessage(`{"id":"t","input":{"url":"http://a.invalid","file_id":1},"type":"tool_use"},{"source":{"data":"AA","type":"base64"},"type":"image"}`), ""},
@@ -166,13 +200,19 @@ func FuzzFilter(f *testing.F) {
 
 		var read struct {
 			Model string
-			Tools []struct{ Type string }
+			Tools []struct {
+				Type        string
+				Environment json.RawMessage
+			}
 		}
 		if err := json.Unmarshal([]byte(got), &read); err != nil || read.Model != "m" {
 			t.Fatalf("sent %s: %v", got, err)
 		}
 		for _, tool := range read.Tools {
-			if tool.Type == "mcp" || strings.HasPrefix(tool.Type, "web") {
+			var where struct{ Type string }
+			_ = json.Unmarshal(tool.Environment, &where)
+			hostedShell := tool.Type == "shell" && where.Type != "local"
+			if hostedShell || tool.Type == "mcp" || strings.HasPrefix(tool.Type, "web") {
 				t.Errorf("sent %s", got)
 			}
 		}

@@ -28,6 +28,8 @@ type filter struct {
 	out   []byte
 	notes []string // what it has changed
 	depth int
+
+	localShell bool // the request offers a shell that the command runs
 }
 
 // A rule writes what passes of a valid JSON value. Any error but errRemoved refuses the request.
@@ -123,9 +125,12 @@ func keep(f *filter, value []byte) error {
 }
 
 // plus returns s with further members, which are kept.
-func (s shape) plus(names string) shape {
+func (s shape) plus(names string) shape { return s.with(keep, names) }
+
+// with returns s with further members, which share a rule.
+func (s shape) with(r rule, names string) shape {
 	for name := range strings.FieldsSeq(names) {
-		s[name] = keep
+		s[name] = r
 	}
 	return s
 }

@@ -69,7 +69,7 @@ func readRequest(to route, models []string, body []byte) (request, error) {
 		members["stream_options"] = []byte(`{"include_usage":true}`)
 	}
 
-	f := filter{out: make([]byte, 0, len(body))}
+	f := filter{out: make([]byte, 0, len(body)), localShell: offersLocalShell(members)}
 	if err := f.chooseModel(members, models); err != nil {
 		return request{}, err
 	}
