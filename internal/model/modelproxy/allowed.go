@@ -52,8 +52,8 @@ func newAllowed() *allowed {
 
 		"background": notCounted, "deferred": notCounted, "inference_geo": notRouted, "provider": notRouted,
 		"previous_response_id": notInline, "conversation": notInline, "prompt": notInline, "container": notInline,
-		"thread": thread, "resumption": refuseAt("token"),
-		"prompt_id": notInline, "preset": notInline, "cached_content": notInline, "extra_body": refuseAt("google", "cached_content"),
+		"thread": thread, "resumption": removeOrRefuse("resumption", "token"),
+		"prompt_id": notInline, "preset": notInline, "cached_content": notInline, "extra_body": removeOrRefuse("extra_body", "google", "cached_content"),
 	}.plus(`model stream stream_options max_tokens max_output_tokens max_completion_tokens n stop stop_sequences
 		temperature top_p top_k seed frequency_penalty presence_penalty logit_bias logprobs top_logprobs
 		thinking reasoning_effort verbosity text response_format output_format parallel_tool_calls functions function_call
@@ -99,14 +99,15 @@ func thread(f *filter, value []byte) error {
 	return remove("thread")(f, value)
 }
 
-// refuseAt removes an object, unless it refers to something stored at that path of members.
-func refuseAt(path ...string) rule {
+// removeOrRefuse removes a member, unless it has a reference to something stored at that path inside it.
+func removeOrRefuse(member string, path ...string) rule {
 	return func(f *filter, value []byte) error {
 		inner := value
 		for _, name := range path {
 			o, _ := readObject(inner) // any other value has no members
 			if !o.has(name) {
-				return remove("setting")(f, value)
+				f.note("removed %q", member)
+				return errRemoved
 			}
 			inner = o[name]
 		}
