@@ -18,3 +18,6 @@ func Tail(size int, secret string, chunks []string) string {
 func KeeperEnv(secret string) []string {
 	return launchPlan{Checkout: &checkoutPlan{Secret: secret}}.keeperEnv()
 }
+
+// ModelNames returns the variables that tell a command which models to ask.
+var ModelNames = modelNames

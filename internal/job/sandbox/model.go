@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -96,6 +97,46 @@ func (k *keeper) serveModel(ctx context.Context, dir string, proxy *egress.Proxy
 		program.Env = append(program.Env, "ANTHROPIC_BASE_URL="+url, "ANTHROPIC_API_KEY="+dummyKey)
 	} else {
 		program.Env = append(program.Env, "OPENAI_BASE_URL="+url+"/v1", "OPENAI_API_KEY="+dummyKey)
+	}
+	program.Env = append(program.Env, assignments(modelNames(*k.Model, k.Ref.Spec.Env, os.Getenv))...)
+}
+
+// modelNames returns the variables that tell the command which models to ask. The proxy can replace a model's name, but
+// not the form that an agent gives its requests for that model. own is the role's sandbox.env, and inherited reads the node's
+// environment, which the command gets too.
+func modelNames(cfg modelproxy.Config, own map[string]string, inherited func(string) string) map[string]string {
+	if len(cfg.Models) == 0 {
+		return nil
+	}
+
+	isChosen := func(name string) bool {
+		_, set := own[name]
+		return set || slices.Contains(cfg.Models, inherited(name))
+	}
+	names := map[string]string{"JOB_MODEL": cfg.Models[0]}
+	if cfg.API == company.APIAnthropic {
+		if !isChosen("ANTHROPIC_DEFAULT_MODEL") { // ANTHROPIC_MODEL would override it
+			names["ANTHROPIC_MODEL"] = cfg.Models[0]
+		}
+		addClaudeAliases(names, cfg.Models)
+	}
+	maps.DeleteFunc(names, func(name, _ string) bool { return isChosen(name) })
+
+	return names
+}
+
+// addClaudeAliases says what Claude Code's aliases stand for. An alias keeps to its family if the role lists that, so small
+// requests still go to a listed Haiku. Among several of a family, Claude Code chooses, because we do not know the cheapest.
+func addClaudeAliases(names map[string]string, models []string) {
+	for _, family := range []string{"HAIKU", "SONNET", "OPUS", "FABLE"} {
+		name := "ANTHROPIC_DEFAULT_" + family + "_MODEL"
+		listed := slices.DeleteFunc(slices.Clone(models), func(model string) bool { return !strings.Contains(strings.ToUpper(model), family) })
+		switch len(listed) {
+		case 0:
+			names[name] = models[0]
+		case 1:
+			names[name] = listed[0]
+		}
 	}
 }
 

@@ -74,6 +74,14 @@ cat /proc/[0-9]*/environ /proc/[0-9]*/cmdline | grep -c 'node-471[1]'`)
 	}
 }
 
+func TestModelIsNamedToTheCommand(t *testing.T) {
+	t.Setenv("ANTHROPIC_MODEL", "unlisted")
+	n, ref := asking(t, `echo $JOB_MODEL $ANTHROPIC_MODEL $ANTHROPIC_DEFAULT_HAIKU_MODEL`)
+	if s := pollUntil(t, n, ref, ended); s.Stdout != "cheap cheap cheap\n" {
+		t.Errorf("got %+v", s)
+	}
+}
+
 func TestModelIsSealedByTheLastPoll(t *testing.T) {
 	n, ref := asking(t, `ask; echo asked >&2; until [ -e go ]; do sleep 0.05; done; ask`)
 	pollUntil(t, n, ref, answered)
