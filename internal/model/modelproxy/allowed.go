@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"maps"
-
-	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
 // This file lists what passes. The three protocols share the lists, since gateways accept one's members in another.
@@ -165,7 +163,7 @@ func dataURL(f *filter, value []byte) error {
 var (
 	isClientTool = oneOf(`function custom namespace local_shell apply_patch computer (bash|text_editor|computer|memory)_\d{8}
 		(browser|computer)_toolset_20260801 wait_20261101`)
-	isChoice = oneOf("auto any none tool allowed_tools")
+	isChoice = oneOf("auto any none tool allowed_tools shell")
 )
 
 // isLocalShell is false for a shell without an environment, because the provider would then choose where it runs.
@@ -176,20 +174,6 @@ func isLocalShell(tool object) bool {
 	environment, _ := readObject(tool["environment"]) // any other value has no members
 
 	return textOf(environment["type"]) == "local"
-}
-
-// offersLocalShell reports whether a request's tools have a shell that passes.
-func offersLocalShell(request object) bool {
-	if !bytes.HasPrefix(request["tools"], []byte("[")) {
-		return false
-	}
-	for _, value := range plainjson.Parts(request["tools"]) {
-		if tool, _ := readObject(value); isLocalShell(tool) {
-			return true
-		}
-	}
-
-	return false
 }
 
 // tool keeps a tool that the command runs itself.
@@ -203,6 +187,7 @@ func (a *allowed) tool(f *filter, value []byte) error {
 	case isClientTool(kind), kind == "" && o.has("input_schema"), kind == "tool_search" && textOf(o["execution"]) == "client":
 		return f.write(o, a.toolShape)
 	case isLocalShell(o):
+		f.offersShell = f.offersShell || f.depth == 1 // a deeper one is not among the request's own tools
 		return f.write(o, shape{"environment": localEnvironment.apply}.plus("type"))
 	case kind == "computer_use_preview": // its environment is the name of a system, such as linux
 		return f.write(o, shape{"environment": textOr(keep, notInline)}.plus("type display_width display_height"))
@@ -224,10 +209,11 @@ func (a *allowed) someTools(f *filter, value []byte) error {
 	return nil
 }
 
-// toolChoice keeps a choice among the tools that pass. A choice of the shell does not say where that runs.
+// toolChoice keeps a choice among the tools that pass.
 func (a *allowed) toolChoice(f *filter, value []byte) error {
 	o, _ := readObject(value)
-	if kind := textOf(o["type"]); isChoice(kind) || (kind == "shell" && f.localShell) {
+	if kind := textOf(o["type"]); isChoice(kind) {
+		f.choosesShell = f.choosesShell || kind == "shell"
 		return f.write(o, a.choiceShape)
 	}
 

@@ -29,7 +29,7 @@ type filter struct {
 	notes []string // what it has changed
 	depth int
 
-	localShell bool // the request offers a shell that the command runs
+	choosesShell, offersShell bool // a choice of the shell does not say where it runs, so it needs a local one among the tools
 }
 
 // A rule writes what passes of a valid JSON value. Any error but errRemoved refuses the request.

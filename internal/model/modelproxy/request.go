@@ -69,12 +69,15 @@ func readRequest(to route, models []string, body []byte) (request, error) {
 		members["stream_options"] = []byte(`{"include_usage":true}`)
 	}
 
-	f := filter{out: make([]byte, 0, len(body)), localShell: offersLocalShell(members)}
+	f := filter{out: make([]byte, 0, len(body))}
 	if err := f.chooseModel(members, models); err != nil {
 		return request{}, err
 	}
 	if err := f.write(members, requestShape); err != nil {
 		return request{}, err
+	}
+	if f.choosesShell && !f.offersShell {
+		return request{}, errors.New("tool_choice names the shell; add one to tools whose environment has the type local")
 	}
 
 	r := request{route: to, model: textOf(members["model"]), body: f.out, notes: f.notes}
