@@ -1,0 +1,46 @@
+// Package forgetext keeps text from acting on a forge, where the right words close issues, notify people, command bots and skip
+// checks. Agents repeat what strangers write, and the bot has write access.
+//
+// The package is pure. Its patterns match more than GitHub or Gitea does, so that they need no exact copy of either's grammar.
+package forgetext
+
+import (
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/shorten"
+)
+
+// maxPhrase bounds the bytes of a phrase that Acts returns.
+const maxPhrase = 100
+
+const (
+	keyword   = `(?:clos(?:e[sd]?|ing)|fix(?:e[sd]|ing)?|resolv(?:e[sd]?|ing)|reopen(?:s|ed|ing)?)`
+	reference = `(?:(?:[#!]|gh-)(?P<number>\d+)|[\w.-]+/[\w.-]+[#!]\d+|\S+/(?:issues|pulls?)/\d+)`
+	skipping  = `\[(?:(?:skip|no)[ _-]\w+|\w+[ _-]skip)\]|\*\*\*no_ci\*\*\*|skip-checks\s*:\s*true`
+)
+
+// phrasePattern also matches web and e-mail addresses, so that an @ in them is passed over. To Gitea, @1h is time spent.
+var phrasePattern = regexp.MustCompile(`(?i)(?P<phrase>\b` + keyword + `[\s:]*` + reference + `|` + skipping + `|@[\w-]+(?:[./][\w-]+)*)` +
+	`|https?://[\w./@%~+=?&-]+|[^\s(\[@]@[\w-]+\.\w|[a-z0-9]@`)
+
+// Acts returns the phrases of a commit message that a forge or its CI would act on, each once and in order. A keyword for the
+// issue own is not among them. A phrase is one short line, and still acts: pass it through Defuse.
+func Acts(message string, own int) (phrases []string) {
+	seen := map[string]bool{"": true}
+	for _, m := range phrasePattern.FindAllStringSubmatch(message, -1) {
+		number, err := strconv.Atoi(m[phrasePattern.SubexpIndex("number")])
+		if err == nil && number == own {
+			continue
+		}
+
+		words := strings.Fields(strings.ToValidUTF8(m[phrasePattern.SubexpIndex("phrase")], ""))
+		if phrase := shorten.FitBytes(strings.Join(words, " "), maxPhrase); !seen[phrase] {
+			seen[phrase] = true
+			phrases = append(phrases, phrase)
+		}
+	}
+
+	return phrases
+}
