@@ -8,6 +8,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/forge"
+	"github.com/seat-tenure/tenure/internal/job/forgetext"
 )
 
 // This file decides what the bot has answered. The forge outlasts a restore and a handle, which the event log does not.
@@ -19,7 +20,7 @@ const whyAnswered = "the bot has already answered this"
 // maxAnswers bounds the bytes of the events in a marker, which must fit into what maxComment leaves of a comment.
 const maxAnswers = 5000
 
-// A note is a comment, with the marker cut from its body.
+// A note is a comment, with the marker cut from its body, and without what defusing has put into that or into a quote of it.
 type note struct {
 	forge.Comment
 	marker
@@ -28,6 +29,7 @@ type note struct {
 func noteOf(c forge.Comment) note {
 	n := note{Comment: c}
 	n.Body, n.marker = cutMarker(c.Body)
+	n.Body = forgetext.Restore(n.Body)
 
 	return n
 }

@@ -6,11 +6,12 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/job/forgetext"
 )
 
 // commentText returns the comment that a post becomes.
 func commentText(p channel.Post, to address, repo events.RepositorySpec, answers []string) string {
-	text := fit(strings.ReplaceAll(p.Text, markerStart, "<!-- quoted:"), maxComment)
+	text := defused(strings.ReplaceAll(p.Text, markerStart, "<!-- quoted:"))
 	m := marker{seat: p.Seat, post: p.Key(), label: labelDigest(repo.Label), answers: answers}
 
 	if to.round > 0 && (p.Kind == channel.KindReply || p.Kind == channel.KindApology) {
@@ -22,4 +23,13 @@ func commentText(p channel.Post, to address, repo events.RepositorySpec, answers
 	}
 
 	return text + "\n\n" + m.String()
+}
+
+// defused returns a text that fits a comment and does not act. The cut comes first, and defusing can make a text too long again.
+func defused(text string) string {
+	for limit := maxComment; ; limit -= limit / 16 {
+		if out := forgetext.Defuse(fit(text, limit)); len(out) <= maxComment {
+			return out
+		}
+	}
 }

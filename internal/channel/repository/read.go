@@ -1,6 +1,7 @@
 package repository
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/seat-tenure/tenure/internal/job/forge"
+	"github.com/seat-tenure/tenure/internal/job/forgetext"
 )
 
 // readStanding reads what decides whether a seat may work on an issue. The thread has no remarks.
@@ -82,10 +84,11 @@ func readOthers(ctx context.Context, c *forge.Client, t *thread) (continued []no
 // readTitle returns the title for a pull request: the issue's, unless an outsider may have changed it after the labelling.
 // It reads the history again, because the issue was read after that.
 func readTitle(ctx context.Context, c *forge.Client, t *thread) (string, error) {
-	if t.showsText() {
-		return t.Title, nil
-	}
 	neutral := fmt.Sprintf("Work on issue %d", t.issue)
+	title := cmp.Or(forgetext.Title(t.Title), neutral)
+	if t.showsText() {
+		return title, nil
+	}
 	if t.flooded {
 		return neutral, nil
 	}
@@ -102,7 +105,7 @@ func readTitle(ctx context.Context, c *forge.Client, t *thread) (string, error) 
 		return neutral, err
 	}
 
-	return t.Title, err
+	return title, err
 }
 
 // readThread is readStanding, with the remarks if the work is wanted. With a closed pull request it has only the replies.
