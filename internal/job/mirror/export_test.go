@@ -1,3 +1,16 @@
 package mirror
 
 var SplitBundle = splitBundle
+
+// TreeNames returns the names in a folder, which is in git's format.
+func TreeNames(content string) (names []string, _ error) {
+	entries, err := parseTree(content)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range entries {
+		names = append(names, e.path)
+	}
+
+	return names, nil
+}

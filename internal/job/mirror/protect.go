@@ -1,50 +1,59 @@
 package mirror
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/seat-tenure/tenure/events"
 )
 
-// A listing has the mode, type and id of a commit's protected paths, and of the folders above them.
-type listing map[string]string
+// A version differs between two commits if a checkout would find something else at a path, or would get there by other links.
+type version []entry
 
-// version returns a text that differs between two commits if a checkout would find something else at the path. A link or a
-// submodule can take the place of a folder above it.
-func (l listing) version(file string) string {
-	for _, dir := range foldersAbove(file) {
-		if entry, exists := l[dir]; exists && !strings.HasPrefix(entry, "040000 ") {
-			return dir + " " + entry
-		}
-	}
+func (o *objects) version(commit, protected string) (version, error) {
+	w := walk{content: o.content}
+	w.collect(w.resolve(rootOf(commit), protected, nil))
 
-	return l[file]
+	return w.found, w.err
 }
 
-func foldersAbove(file string) (dirs []string) {
-	for strings.Contains(strings.Trim(file, "/"), "/") {
-		file = path.Dir(file)
-		dirs = append(dirs, file)
+// difference returns the first path in which two unequal versions differ. Later ones may only follow from it, as behind a new link.
+func (v version) difference(old version) string {
+	i := 0
+	for i < min(len(v), len(old)) && v[i] == old[i] {
+		i++
+	}
+	if i == len(old) || (i < len(v) && !slices.Contains(old, v[i])) {
+		return v[i].path
 	}
 
-	return dirs
+	return old[i].path
 }
 
-// commits are those that decide whether a protected path was changed.
+// commits has the versions of a protected path that decide whether it was changed.
 type commits struct {
-	start, end, base listing
+	start, end, base version
 	// forks are where the branch leaves the default branch, before and after the work. They are nil if the work has not moved them.
-	forks []listing
+	forks []version
 }
 
-// keep reports whether the work leaves a protected path alone. After a merge that has brought a newer version, the starting
-// version no longer does: the pull request would undo that change.
-func (c commits) keep(file string) bool {
-	now := c.end.version(file)
-	mergedChange := slices.ContainsFunc(c.forks, func(fork listing) bool { return fork.version(file) != c.forks[0].version(file) })
+// keep reports whether the work leaves a protected path alone, and otherwise what it changes. After a merge that has brought a
+// newer version, the starting version no longer does: the pull request would undo that change.
+func (c commits) keep() (changed string, kept bool) {
+	wanted := c.start
+	if slices.ContainsFunc(c.forks, func(fork version) bool { return !slices.Equal(fork, c.forks[0]) }) {
+		wanted = c.base
+	}
+	if slices.Equal(c.end, wanted) || slices.Equal(c.end, c.base) {
+		return "", true
+	}
 
-	return now == c.base.version(file) || now == c.start.version(file) && !mergedChange
+	return c.end.difference(wanted), false
 }
 
 func (s *stage) checkProtected(ctx context.Context, protect []string, base string) error {
@@ -56,19 +65,36 @@ func (s *stage) checkProtected(ctx context.Context, protect []string, base strin
 	if err != nil {
 		return err
 	}
-
-	var all []listing
-	for _, commit := range append([]string{s.push.Start, s.push.New, base}, forks...) {
-		l, err := s.list(ctx, commit, protect)
-		if err != nil {
-			return err
-		}
-		all = append(all, l)
+	o, stop, err := s.openObjects(ctx)
+	if err != nil {
+		return err
 	}
+	defer stop()
 
-	c := commits{start: all[0], end: all[1], base: all[2], forks: all[3:]}
-	if changed := slices.DeleteFunc(slices.Clone(protect), c.keep); len(changed) > 0 {
-		return decline("the work changes the protected path `%s`. A person has to make that change", strings.Join(changed, "` and `"))
+	var changes []string
+	for _, protected := range protect {
+		var all []version
+		for _, commit := range append([]string{s.push.Start, s.push.New, base}, forks...) {
+			v, err := o.version(commit, protected)
+			if errors.Is(err, errTooLarge) {
+				return decline("the protected path `%s` cannot be checked, because %v. Protect less, or have a person make the change", protected, err)
+			}
+			if err := cmp.Or(context.Cause(ctx), err); err != nil {
+				return err
+			}
+			all = append(all, v)
+		}
+
+		switch changed, kept := (commits{start: all[0], end: all[1], base: all[2], forks: all[3:]}).keep(); {
+		case kept:
+		case changed == protected:
+			changes = append(changes, "`"+protected+"`")
+		default: // the command has chosen that name
+			changes = append(changes, fmt.Sprintf("`%s` (at `%s`)", protected, strings.ReplaceAll(s.quotable(changed), "`", "'")))
+		}
+	}
+	if len(changes) > 0 {
+		return decline("the work changes the protected path %s. A person has to make that change", strings.Join(changes, " and "))
 	}
 
 	return nil
@@ -89,28 +115,24 @@ func (s *stage) movedForks(ctx context.Context, base string) ([]string, error) {
 	return strings.Fields(before + " " + after), nil
 }
 
-func (s *stage) list(ctx context.Context, commit string, protect []string) (listing, error) {
-	// One command for each depth, because git lists all of a folder that is named together with something in it.
-	byDepth := map[int][]string{}
-	for _, file := range protect {
-		for _, name := range append(foldersAbove(file), file) {
-			depth := strings.Count(name, "/")
-			byDepth[depth] = append(byDepth[depth], name)
-		}
+// Unmatched fetches the default branch, and returns the paths of repo.Protect at which that has nothing, in any letter case.
+func (m *Mirrors) Unmatched(ctx context.Context, repo events.RepositorySpec) ([]string, error) {
+	branch, err := m.Read(ctx, repo, events.JobPush{})
+	if err != nil {
+		return nil, err
 	}
-
-	l := listing{}
-	for _, names := range byDepth {
-		output, err := s.run(ctx, append([]string{"ls-tree", "-z", commit, "--"}, names...)...)
-		if err != nil {
-			return nil, err
-		}
-
-		for line := range strings.SplitSeq(output, "\x00") {
-			entry, name, _ := strings.Cut(line, "\t")
-			l[name] = entry
-		}
+	o, stop, err := git{dir: m.clone(events.RowKey(repo.URL)).dir}.openObjects(ctx)
+	if err != nil {
+		return nil, err
 	}
+	defer stop()
 
-	return l, nil
+	w := walk{content: o.content}
+	root := rootOf(branch.Base)
+	unmatched := slices.DeleteFunc(slices.Clone(repo.Protect), func(protected string) bool {
+		has := func(dir *place) bool { return len(w.list(dir)[fold(path.Base(protected))]) > 0 }
+		return slices.ContainsFunc(w.resolve(root, path.Dir(protected), nil), has)
+	})
+
+	return unmatched, w.err
 }
