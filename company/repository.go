@@ -34,6 +34,8 @@ var (
 	forgeToken = regexp.MustCompile(`^(gh[pousr]_[A-Za-z0-9]{20}|github_pat_\w{20}|[0-9a-f]{40}$)`)
 	// appID matches a GitHub App's number and its client id.
 	appID = regexp.MustCompile(`^([1-9]\d{0,17}|Iv[A-Za-z0-9.]{8,30})$`)
+	// notInRepository matches a home folder, a variable, an address, a drive, and git's own folder.
+	notInRepository = regexp.MustCompile(`(?i)^(~|\$|[a-z][a-z0-9+.-]*:/|[^/]+@[^/]+:|(www\.)?github\.com/)|(^|/)\.git(/|$)`)
 )
 
 // Only people with write access start work, so the channel is not open to strangers.
@@ -230,8 +232,13 @@ func readProtectedPath(n strictyaml.Place) string {
 		n.Refuse(strictyaml.Quote(text)+" is not a path below the repository's root", fix)
 	default:
 		line(n, clean, maxRepositoryText)
-		if strings.ContainsAny(text, "[{") { // as in app/[id]
+		switch {
+		case notInRepository.MatchString(text): // not quoted, since an address may have a password
+			n.Warn("does not look like a path in the repository, and so probably protects nothing", fix)
+		case strings.ContainsAny(text, "[{"): // as in app/[id]
 			n.Warn(strictyaml.Quote(text)+" protects only the path with exactly that name", "if it is meant as a pattern, list each path")
+		case strings.ContainsAny(text, " ,;"):
+			n.Warn(strictyaml.Quote(text)+" is read as one path", "if it is meant as several, write a list such as [.github, deploy]")
 		}
 	}
 
@@ -244,5 +251,13 @@ func unprotectedWorkflows(paths []string, api string) []string {
 	if api == forgeGitHub {
 		folders = folders[:1]
 	}
-	return slices.DeleteFunc(folders, func(f string) bool { return slices.Contains(paths, f) || slices.Contains(paths, f+"/workflows") })
+
+	return slices.DeleteFunc(folders, func(f string) bool {
+		return slices.ContainsFunc(paths, func(p string) bool { return strings.TrimSuffix(strings.ToLower(p), "/workflows") == f })
+	})
+}
+
+// ProtectedByDefault reports whether a path is one of those that repository.protect has unless the role sets it.
+func ProtectedByDefault(path string) bool {
+	return slices.Contains(workflowFolders, strings.ToLower(path))
 }

@@ -50,6 +50,16 @@ func TestRepositoryIsRead(t *testing.T) {
 		{coderLabel, "label: good first issue, poll: 1 min, check_rounds: 0", "first issue Poll:60000 CheckRounds:0", ""},
 		{coderLabel, "label: a, protect: .gitea", "[.gitea]", "add .github, .forgejo"},
 		{coderLabel, "label: a, protect: []", "Protect:[]", "add .github, .gitea, .forgejo"},
+		{coderForge, onGitHub + "token: t, protect: [.GitHub/Workflows, a~, 'a:b', a@2/b, .gitignore, a.git]", "[.GitHub/Workflows a~ ", ""},
+		{coderForge, onGitHub + "token: t, protect: [.github, ~/deploy]", "~/deploy]", "protects nothing"},
+		{coderForge, onGitHub + "token: t, protect: [.github, $HOME/deploy]", "$HOME/deploy]", "protects nothing"},
+		{coderForge, onGitHub + "token: t, protect: [.github, 'https://a.example/a/b/tree/main/ci']", "/main/ci]", "protects nothing"},
+		{coderForge, onGitHub + "token: t, protect: [.github, github.com/a/b/ci]", "/b/ci]", "protects nothing"},
+		{coderForge, onGitHub + "token: t, protect: [.github, 'git@a.example:a/b']", ":a/b]", "protects nothing"},
+		{coderForge, onGitHub + "token: t, protect: [.github, .git/hooks]", ".git/hooks]", "protects nothing"},
+		{coderForge, onGitHub + "token: t, protect: [.github, .gitea .forgejo]", ".gitea .forgejo]", "is read as one path"},
+		{coderForge, onGitHub + "token: t, protect: [.github, 'ci,deploy']", "ci,deploy]", "is read as one path"},
+		{coderForge, onGitHub + "token: t, protect: [.github, '{ci,deploy}']", "{ci,deploy}]", "as a pattern"},
 		{"model_provider: anthropic", "env: {T: '${secret:a}'}\n    secrets: {a: npm}", "Token:forge", ""},
 	} {
 		doc := coderWith(c.was, c.is)
