@@ -80,7 +80,7 @@ var openFields = map[string]string{
 	"KnownPerson":   "person knownAs facts timesMet lastMet",
 	"LastError":     "state why at attempt nextAttempt mailSequence",
 	"Load": `runningTurns concurrency heldConversations waitingConversations moreWaiting oldestWait
-		oldestWaitSeat waitsFor channelError`,
+		oldestWaitSeat waitsFor channelError repositoryNote`,
 	"Mailbox": `handle agentId state pending oldestAge parked absentSince retiresAt refused retirementId
 		retirementStep`,
 	"MailWait":         "for until text detail", // its resolver leaves out the detail

@@ -76,6 +76,9 @@ func (o *Operator) loads(ctx context.Context, handles []string) map[string]*mode
 			if loads[handle] = loadOf(handle, l, time.Now()); !l.Counted {
 				uncounted[handle] = l
 			}
+			if o.RepositoryNote != nil {
+				loads[handle].RepositoryNote = o.RepositoryNote(handle)
+			}
 		}
 	}
 	if len(uncounted) > 0 {

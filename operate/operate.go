@@ -38,6 +38,8 @@ type Deps struct {
 
 	// ChannelErrors says, by seat, why messages from or to outside do not arrive. It may be nil.
 	ChannelErrors func() map[string]string
+	// RepositoryNote returns the note on a seat's repository, if there is one. It may be nil.
+	RepositoryNote func(handle string) *string
 
 	Host     *seat.Host
 	Store    broker.Store

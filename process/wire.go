@@ -30,8 +30,8 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	emailAccess := n.newEmailAccess(secrets)
 	memories, asker, memoryModule := n.wireMemory(ctx, meter, providers)
 
-	issues, forges, repositoryModule := n.wireRepositoryChannel(secrets, channels, memories, blocks, alarms.Report)
-	repositories, publishingModule := n.wirePublishing(issues, forges, sandboxRouter)
+	issues, pollers, repositoryModule := n.wireRepositoryChannel(secrets, channels, memories, blocks, alarms.Report)
+	repositories, publishingModule := n.wirePublishing(issues, pollers, sandboxRouter)
 
 	steps, recordsModule := n.wireRecords(memories)
 	conversations, conversationsModule := n.wireConversations()

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 
 	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/internal/job/forge"
+	"github.com/seat-tenure/tenure/internal/channel/repository"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/job/mirror"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
@@ -15,7 +15,7 @@ import (
 const mirrorsDir = "_repositories"
 
 // wirePublishing lets the jobs of the seats that this node holds push their work, and open pull requests.
-func (n *Node) wirePublishing(issues jobhost.Issues, forges *forge.Clients, sandboxes *sandbox.Router) (jobhost.Repositories, module) {
+func (n *Node) wirePublishing(issues jobhost.Issues, pollers *repository.Pollers, sandboxes *sandbox.Router) (jobhost.Repositories, module) {
 	repositories := jobhost.Repositories{
 		Issues: issues, Git: n.Git, Bundle: sandboxes.Bundle,
 		Fence: func(handle string, epoch uint64) error { return n.host.Fence(handle, epoch) },
@@ -24,11 +24,12 @@ func (n *Node) wirePublishing(issues jobhost.Issues, forges *forge.Clients, sand
 		return repositories, module{}
 	}
 
-	mirrors := &mirror.Mirrors{Token: forges.Token}
+	mirrors := &mirror.Mirrors{Token: pollers.Forges.Token}
 	if n.SeatsDir != "" {
 		mirrors.Dir = filepath.Join(n.SeatsDir, mirrorsDir)
 	}
 	repositories.Git = mirrors
+	pollers.Unmatched = mirrors.Unmatched
 
 	return repositories, module{loops: []task{mirrors.Run}, preflight: checkGit}
 }

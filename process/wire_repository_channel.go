@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/memory"
+	"github.com/seat-tenure/tenure/operate"
 	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/refusal"
 )
@@ -19,7 +20,7 @@ import (
 // Its module must come after the memory's, so that a poller ends before its seat's jobs are unloaded.
 func (n *Node) wireRepositoryChannel(
 	secrets secretReader, channels *channel.Router, memories *memory.Memories, blocks *blocklist.List, report health.Reporter,
-) (jobhost.Issues, *forge.Clients, module) {
+) (jobhost.Issues, *repository.Pollers, module) {
 	forges := &forge.Clients{Secret: secrets, Transport: n.ForgeTransport}
 	channels.Add(&repository.Channel{Forges: forges, Company: n.company, Job: n.storedJob})
 
@@ -33,7 +34,10 @@ func (n *Node) wireRepositoryChannel(
 	}
 	issues := &repository.Issues{Forges: forges, Router: channels, Records: pollers.Records, Company: n.company}
 
-	return issues, forges, module{parts: []part.Part{pollers}, channelErrors: pollers.Unread}
+	return issues, pollers, module{
+		parts: []part.Part{pollers}, channelErrors: pollers.Unread,
+		operator: func(d *operate.Deps) { d.RepositoryNote = pollers.Note },
+	}
 }
 
 func (n *Node) storedJob(ctx context.Context, handle, id string) (events.JobRecorded, error) {

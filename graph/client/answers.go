@@ -50,6 +50,7 @@ type Load struct {
 	OldestWaitSeat       *string `json:"oldestWaitSeat"`
 	WaitsFor             *string `json:"waitsFor"`
 	ChannelError         *string `json:"channelError,omitempty"`
+	RepositoryNote       *string `json:"repositoryNote,omitempty"` // LoadFields does not ask for it
 }
 
 // LoadFields asks for a Load.

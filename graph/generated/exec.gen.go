@@ -778,6 +778,7 @@ type ComplexityRoot struct {
 		MoreWaiting          func(childComplexity int) int
 		OldestWait           func(childComplexity int) int
 		OldestWaitSeat       func(childComplexity int) int
+		RepositoryNote       func(childComplexity int) int
 		RunningTurns         func(childComplexity int) int
 		WaitingConversations func(childComplexity int) int
 		WaitsFor             func(childComplexity int) int
@@ -4989,6 +4990,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Load.OldestWaitSeat(childComplexity), true
+	case "Load.repositoryNote":
+		if e.ComplexityRoot.Load.RepositoryNote == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Load.RepositoryNote(childComplexity), true
 	case "Load.runningTurns":
 		if e.ComplexityRoot.Load.RunningTurns == nil {
 			break
@@ -11482,6 +11489,8 @@ type Load {
   waitsFor: String
   "Why the seat cannot read its e-mail, or else why its oldest post to a channel is being retried; for several seats, that of one. Null when neither is so."
   channelError: String
+  "Names the paths in repository.protect, other than the defaults, that match nothing on the default branch, or says why that is not known. The seat works all the same. Null for several seats, and until the holder has looked."
+  repositoryNote: String
 }
 
 "The turns of one hour."
@@ -15650,6 +15659,8 @@ func (ec *executionContext) childFields_Load(ctx context.Context, field graphql.
 		return ec.fieldContext_Load_waitsFor(ctx, field)
 	case "channelError":
 		return ec.fieldContext_Load_channelError(ctx, field)
+	case "repositoryNote":
+		return ec.fieldContext_Load_repositoryNote(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Load", field.Name)
 }
@@ -33698,6 +33709,29 @@ func (ec *executionContext) _Load_channelError(ctx context.Context, field graphq
 	)
 }
 func (ec *executionContext) fieldContext_Load_channelError(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Load", field, false, false, "String")
+}
+
+func (ec *executionContext) _Load_repositoryNote(ctx context.Context, field graphql.CollectedField, obj *model.Load) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Load_repositoryNote(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.RepositoryNote, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Load_repositoryNote(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("Load", field, false, false, "String")
 }
 
@@ -58645,6 +58679,11 @@ func (ec *executionContext) _Load(ctx context.Context, sel ast.SelectionSet, obj
 			}
 		case "channelError":
 			out.Values[i] = ec._Load_channelError(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "repositoryNote":
+			out.Values[i] = ec._Load_repositoryNote(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}

@@ -13,7 +13,8 @@ type Load struct {
 	OldestWait           *time.Duration `json:"oldest_ns,omitempty"`
 	OldestWaitSeat       *string        `json:"oldest_seat,omitempty"`
 	WaitsFor             *string        `json:"waits_for,omitempty"`
-	ChannelError         *string        `json:"channel_error,omitempty"` // names its seat
+	ChannelError         *string        `json:"channel_error,omitempty"`   // names its seat
+	RepositoryNote       *string        `json:"repository_note,omitempty"` // nil for several seats
 }
 
 // SumLoads adds loads up. If the waiting conversations of some are not known, the sum is a lower bound, and not known

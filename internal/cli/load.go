@@ -71,6 +71,9 @@ func loadRows(l *client.Load) [][]string {
 		turns += fmt.Sprintf("; sandbox jobs take the place of %d", l.HeldConversations)
 	}
 	rows := append([][]string{{"turns", turns}, {"waiting", waitingRow(l)}}, channelRows(l)...)
+	if l.RepositoryNote != nil {
+		rows = append(rows, []string{"repository", plain.Line(*l.RepositoryNote)})
+	}
 	if l.WaitsFor == nil {
 		return rows
 	}

@@ -19,7 +19,7 @@ const seatQuery = `query($handle: ID!, $tenures: Int) {
   ` + asOfFields + `
   seat(handle: $handle) {
     ` + client.SeatFields + ` ` + client.LoadFields + ` expiresAt preferred paused pause { ` + pauseFields + ` } unprovenSeconds unprovenWhy unknownCalls budgetWait handoff { id step to }
-    withheldTools { tool argument }
+    withheldTools { tool argument } load { runningTurns repositoryNote }
     tenures(first: $tenures) { edges { node { ` + tenureFields + ` } } pageInfo { hasNextPage endCursor } }
   }
 }`

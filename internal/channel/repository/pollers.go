@@ -23,8 +23,11 @@ type Pollers struct {
 	Source  string // of the mail
 	Log     *slog.Logger
 	Health  health.Reporter
+	// Unmatched returns the protected paths that match nothing on the default branch. It may be nil.
+	Unmatched func(context.Context, events.RepositorySpec) ([]string, error)
 
 	mu    sync.Mutex // guards seats, and their fields
+	notes sync.Map   // of *string, by handle
 	seats map[string]*heldSeat
 }
 
@@ -55,7 +58,10 @@ func (ps *Pollers) Up(ctx context.Context, held part.Held) error {
 			defer close(s.done)
 			select {
 			case <-held.Established:
+				var beside sync.WaitGroup // a first clone can take minutes, and must not hold up the polls
+				beside.Go(func() { ps.watchProtect(ctx, handle) })
 				s.poller.run(ctx)
+				beside.Wait()
 			case <-ctx.Done():
 			}
 		}()
