@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -23,6 +24,8 @@ import (
 const (
 	maxOutput = 1 << 20
 	maxError  = 1000
+
+	versionTimeout = 30 * time.Second
 )
 
 // inherited are the only variables of the node that git gets, in either case.
@@ -42,14 +45,43 @@ func Authorization(token string) string {
 	return "Basic " + base64.StdEncoding.EncodeToString([]byte("x-access-token:"+token))
 }
 
-// FindGit returns the path of git, or says that this node lacks it.
+// fitGits has the paths whose version was checked. A failure is not kept, so that an upgrade of git needs no restart.
+var fitGits sync.Map
+
+// FindGit returns the path of git, or says that this node lacks one that is new enough.
+//
+//nolint:contextcheck // the answer is kept for all callers
 func FindGit() (string, error) {
+	const need = "a role with a repository needs git 2.31 or newer"
 	path, err := exec.LookPath("git")
 	if err != nil {
-		return "", errors.New("a role with a repository needs git 2.31 or newer; install it on this node")
+		return "", errors.New(need + "; install it on this node")
+	}
+	if _, fit := fitGits.Load(path); fit {
+		return path, nil
 	}
 
+	ctx, cancel := context.WithTimeout(context.Background(), versionTimeout)
+	defer cancel()
+
+	version, err := git{}.run(ctx, "version")
+	if err != nil {
+		return "", fmt.Errorf("%s, and %s does not run: %w", need, path, err)
+	}
+	if tooOld(version) {
+		return "", fmt.Errorf("%s, and %s is %s; upgrade it on this node", need, path, version)
+	}
+	fitGits.Store(path, true)
+
 	return path, nil
+}
+
+// tooOld reports whether git's version is before 2.31, which ignores settings in the environment, and so the token.
+func tooOld(version string) bool {
+	var major, minor int
+	_, err := fmt.Sscanf(version, "git version %d.%d", &major, &minor)
+
+	return err == nil && slices.Compare([]int{major, minor}, []int{2, 31}) < 0
 }
 
 // git runs commands in one bare clone.
@@ -112,7 +144,9 @@ func (g git) run(ctx context.Context, args ...string) (string, error) {
 // quotable makes git's output fit for a reply: one short line, without the token and the node's folders.
 func (g git) quotable(output string) string {
 	output = secret.Hide(g.token, strings.TrimPrefix(Authorization(g.token), "Basic "))(output)
-	output = strings.ReplaceAll(output, filepath.Dir(g.dir), "…")
+	if g.dir != "" {
+		output = strings.ReplaceAll(output, filepath.Dir(g.dir), "…")
+	}
 
 	return events.Shorten(strings.Join(strings.Fields(strings.ToValidUTF8(output, "?")), " "), maxError)
 }

@@ -31,7 +31,7 @@ const (
 	sweepEvery   = time.Hour
 )
 
-var damage = regexp.MustCompile(`is corrupt|is empty|bad object|reference broken|bad config|not a git repository:|unexpected line in`)
+var damage = regexp.MustCompile(`is corrupt|is empty|bad object|reference broken|bad config|not a git repository:|unexpected line in|with different hash`)
 
 // damaged reports whether git has failed because of the clone. What the forge says is about its own copy.
 func damaged(err error) bool {
@@ -170,7 +170,7 @@ func (c *clone) repair(ctx context.Context, g git) error {
 		return err
 	})
 	if err == nil {
-		_, err = g.run(ctx, "init", "--quiet", "--bare", "--template=")
+		_, err = g.run(ctx, "init", "--quiet", "--bare", "--template=", "--object-format=sha1")
 	}
 
 	return err
