@@ -26,6 +26,7 @@ const (
 	clockMargin  = time.Hour        // by which the forge's clock may be behind a node's
 	floodedAfter = 25 * time.Second // then finished work stops waiting for an issue's history
 	seekPullFor  = 30 * time.Minute // then the issue gets a comment whose pull request cannot be looked up
+	pushLag      = time.Minute      // for which GitHub may refuse a pull request because it has yet to see the push
 )
 
 // Channel posts comments, and opens pull requests. The id of a message is its web address.
@@ -180,7 +181,8 @@ func (ch *Channel) openPull(ctx context.Context, p channel.Post) (string, error)
 
 	pull, err := c.AddPull(ctx, base, at.branch(p.Seat), title, p.Text)
 	hidden := isDuplicate(err) && time.Since(p.Since) >= seekPullFor // a flood can hide it from every retry
-	if isFinal(err) || hidden {
+	mayLag := forge.Status(err) == http.StatusUnprocessableEntity && time.Since(p.Since) < pushLag
+	if (isFinal(err) && !mayLag) || hidden {
 		return "", channel.Permanent(err)
 	}
 

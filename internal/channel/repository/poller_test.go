@@ -293,7 +293,7 @@ func (r *rig) useApp() {
 func TestTokensOfAnApp(t *testing.T) {
 	for readOnly, want := range map[bool]string{
 		true:  "[shop] map[contents:read]",
-		false: "[shop] map[checks:read contents:write issues:write metadata:read pull_requests:write]",
+		false: "[shop] map[checks:read contents:write issues:write metadata:read pull_requests:write workflows:write]",
 	} {
 		play(t, func(t *testing.T, r *rig) {
 			r.useApp()

@@ -66,6 +66,9 @@ func permissionsOf(granted map[string]string, readOnly bool) (map[string]string,
 			wanted[name] = "read"
 		}
 	}
+	if granted["workflows"] == "write" { // without it, GitHub also refuses some work that changes none
+		wanted["workflows"] = "write"
+	}
 
 	return wanted, nil
 }

@@ -1,6 +1,7 @@
 package forge
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -54,11 +55,11 @@ func misconfigured(problem, format string, args ...any) error {
 func messageOf(body []byte, token string) string {
 	var failure struct {
 		Message string
-		Errors  []struct{ Message string }
+		Errors  []struct{ Message, Field, Code string }
 	}
 	_ = json.Unmarshal(body, &failure) // a proxy may answer with anything
 	for _, e := range failure.Errors {
-		failure.Message += " " + e.Message
+		failure.Message += " " + cmp.Or(e.Message, e.Field+" "+e.Code)
 	}
 
 	message := strings.Join(strings.Fields(failure.Message), " ")
