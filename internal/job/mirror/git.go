@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -102,7 +103,7 @@ func (g git) environ() []string {
 		env = append(env, "GIT_SSL_CAINFO="+file)
 	}
 	if g.staged != "" { // a small bundle can unpack into a huge object
-		env = append(env, "GIT_OBJECT_DIRECTORY="+g.staged, "GIT_ALTERNATE_OBJECT_DIRECTORIES=objects", "GIT_ALLOC_LIMIT=256m")
+		env = append(env, "GIT_OBJECT_DIRECTORY="+g.staged, "GIT_ALTERNATE_OBJECT_DIRECTORIES=objects", fmt.Sprintf("GIT_ALLOC_LIMIT=%dm", maxObjectMiB))
 	}
 
 	// In the environment, because every user of the machine can read a program's arguments.
@@ -117,12 +118,27 @@ func (g git) environ() []string {
 
 // run returns the output of a command, also if that fails.
 func (g git) run(ctx context.Context, args ...string) (string, error) {
-	var stdout, stderr head
+	var stdout head
+	err := g.runInto(ctx, &stdout, args...)
+	if err == nil && len(stdout) == maxOutput {
+		err = fmt.Errorf("git %s: its output is too long", args[0])
+	}
+
+	return strings.TrimSpace(string(stdout)), err
+}
+
+// scan runs a command that prints any number of items, each of which ends with a NUL. each gets the first maxOutput bytes of one.
+func (g git) scan(ctx context.Context, each func(item []byte), args ...string) error {
+	return g.runInto(ctx, &splitter{each: each}, args...)
+}
+
+func (g git) runInto(ctx context.Context, stdout io.Writer, args ...string) error {
+	var stderr head
 	cmd := exec.CommandContext(ctx, "git", args...)
 	cmd.Dir = g.dir
 	cmd.Env = g.environ()
 	cmd.Stdin = bytes.NewReader(g.stdin)
-	cmd.Stdout = &stdout
+	cmd.Stdout = stdout
 	cmd.Stderr = &stderr
 
 	// git leaves the network to its children, which have to end with it.
@@ -130,15 +146,11 @@ func (g git) run(ctx context.Context, args ...string) (string, error) {
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = 5 * time.Second
 
-	err := cmd.Run()
-	if err == nil && len(stdout) == maxOutput {
-		err = errors.New("its output is too long")
-	}
-	if err != nil {
-		err = fmt.Errorf("git %s: %w: %s", args[0], cmp.Or(context.Cause(ctx), err), g.quotable(string(stderr)))
+	if err := cmd.Run(); err != nil {
+		return fmt.Errorf("git %s: %w: %s", args[0], cmp.Or(context.Cause(ctx), err), g.quotable(string(stderr)))
 	}
 
-	return strings.TrimSpace(string(stdout)), err
+	return nil
 }
 
 // quotable makes git's output fit for a reply: one short line, without the token and the node's folders.
@@ -187,4 +199,24 @@ type head []byte
 func (h *head) Write(p []byte) (int, error) {
 	*h = append(*h, p[:min(len(p), maxOutput-len(*h))]...)
 	return len(p), nil
+}
+
+// splitter is the writer of scan.
+type splitter struct {
+	each func([]byte)
+	item head // the one that has not ended yet
+}
+
+func (s *splitter) Write(p []byte) (int, error) {
+	for rest := p; ; {
+		part, after, ended := bytes.Cut(rest, []byte{0})
+		_, _ = s.item.Write(part) // it never fails
+		if !ended {
+			return len(p), nil
+		}
+
+		s.each(s.item)
+		s.item = s.item[:0]
+		rest = after
+	}
 }

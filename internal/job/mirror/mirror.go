@@ -51,6 +51,8 @@ type Git interface {
 // Staged is a commit that has passed the checks.
 type Staged interface {
 	Commit() string
+	// Warning names the new commits whose messages would act on the forge, or that are not by the seat. It is "" without any.
+	Warning(ctx context.Context, handle string) (string, error)
 	// Push moves the branch to the commit if it is still at Old. Any error but ErrRejected leaves the outcome unknown.
 	Push(context.Context) error
 	Close()
@@ -67,6 +69,8 @@ type Branch struct {
 var (
 	ErrStartLost = errors.New("the repository no longer has the commit from which the command started")
 	ErrRejected  = errors.New("the forge rejected the push")
+	// ErrBehind comes with ErrRejected. Work that begins at the default branch as it is now would be accepted.
+	ErrBehind = errors.New("the default branch's workflows changed while the command ran, and the bot may not push a branch with the old ones")
 )
 
 // Mirrors are the clones of one node. Its methods are safe for concurrent use.

@@ -120,7 +120,7 @@ func TestWhatMayBePushed(t *testing.T) {
 		"a missing object":         {forged + "put a 1; forge $(git rev-parse HEAD HEAD)", "malformed"},
 		"a tag":                    {forged + "put a 1; git tag -m x v1; forge $(git rev-parse v1 v1) --revs", "lacks the commit"},
 		// The pack has only the header of a blob of 300 MiB.
-		"a huge file": {`printf '# v2 git bundle\n%s HEAD\n\nPACK\0\0\0\2\0\0\0\1\260\200\200\260\11' $(git rev-parse HEAD) >../bundle`, "over limit"},
+		"a huge file": {`printf '# v2 git bundle\n%s HEAD\n\nPACK\0\0\0\2\0\0\0\1\260\200\200\260\11' $(git rev-parse HEAD) >../bundle`, "a file of 256 MiB or more"},
 		"no bundle":   {"echo hello >../bundle", "not a git bundle"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -20,15 +19,19 @@ const (
 	stagePrefix  = "staged-"
 	checkTimeout = 5 * time.Minute
 	pushTimeout  = 10 * time.Minute
+	maxObjectMiB = 256
 )
 
 var (
 	bundleHeader = regexp.MustCompile(`^# v2 git bundle\n(?:-.*\n)*([0-9a-f]{40}) HEAD$`)
 	diskFailure  = regexp.MustCompile(`(No space left on device|Out of diskspace|quota exceeded|Read-only file system|Input/output error)$`)
-	busyForge    = regexp.MustCompile(`(?i)internal (server )?error|\(failure\)|(cannot|failed to) lock|unpacker error|unable to migrate`)
+	overLimit    = regexp.MustCompile(`fatal: attempting to allocate \d+ over limit`)
+	busyForge    = regexp.MustCompile(`(?i)internal (server )?error|\(failure\)|(cannot|failed to) lock|unpacker error|unable to migrate|created or updated due to timeout`)
 	lasting      = regexp.MustCompile(`exists; cannot create|exceeds maximum|fsck error`)
 	rejectedRef  = regexp.MustCompile(`(?m)^!\t\S+\t(\[(?:remote )?rejected\].*)`)
 )
+
+var errUnchecked = decline("the commits could not be checked within %v", checkTimeout)
 
 func decline(format string, args ...any) error {
 	return &job.DeclinedError{Why: fmt.Sprintf(format, args...)}
@@ -49,6 +52,7 @@ func splitBundle(bundle []byte) (commit string, pack []byte, _ error) {
 type stage struct {
 	git
 	push events.JobPush
+	base string // the head of the default branch
 }
 
 // Stage implements Git.
@@ -64,13 +68,16 @@ func (m *Mirrors) Stage(ctx context.Context, repo events.RepositorySpec, p event
 		return nil, err
 	}
 
-	ctx, cancel := context.WithTimeoutCause(ctx, checkTimeout, decline("the commits could not be checked within %v", checkTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, checkTimeout, errUnchecked)
 	defer cancel()
 
-	s := &stage{g, p}
+	s := &stage{g, p, base}
 	err = s.unpack(ctx, bundle)
 	if err == nil {
 		err = s.checkHistory(ctx)
+	}
+	if err == nil {
+		err = s.checkSubmodules(ctx)
 	}
 	if err == nil {
 		err = s.checkProtected(ctx, repo.Protect, base)
@@ -94,6 +101,9 @@ func (s *stage) unpack(ctx context.Context, bundle []byte) (err error) {
 	}
 
 	_, err = g.run(ctx, "index-pack", "--strict", "--fix-thin", "--stdin", "--threads=1")
+	if exitCode(err) > 0 && overLimit.MatchString(err.Error()) {
+		return decline("the commits have a file of %d MiB or more, which is too large. Leave it out, or have git ignore it", maxObjectMiB)
+	}
 	if exitCode(err) > 0 && !diskFailure.MatchString(err.Error()) {
 		return decline("the commits are malformed or too large: %v", err)
 	}
@@ -121,14 +131,23 @@ func (s *stage) Push(ctx context.Context) error {
 
 	lease := "--force-with-lease=" + s.push.Ref + ":" + s.push.Old
 	output, err := s.run(ctx, "push", "--porcelain", lease, s.remote, s.push.New+":"+s.push.Ref)
-	if said := fmt.Sprint(output, err); busyForge.MatchString(said) && !lasting.MatchString(said) { // which says nothing against the commits
+	if err == nil {
+		return nil
+	}
+
+	var reason string
+	if rejected := rejectedRef.FindStringSubmatch(output); rejected != nil {
+		reason = s.quotable(rejected[1])
+		err = fmt.Errorf("%s: %w", reason, err)
+	}
+
+	switch said := fmt.Sprint(output, err); {
+	case workflowRefusal.MatchString(reason):
+		return s.explainWorkflows(ctx, reason)
+	case busyForge.MatchString(said) && !lasting.MatchString(said): // which says nothing against the commits
 		return err
-	}
-	if rejected := rejectedRef.FindStringSubmatch(output); err != nil && rejected != nil {
-		return fmt.Errorf("%w: %s: %w", ErrRejected, s.quotable(rejected[1]), err)
-	}
-	if err != nil && strings.Contains(err.Error(), "HTTP 413") { // of a proxy before the forge
-		return errors.Join(ErrRejected, err)
+	case reason != "", strings.Contains(said, "HTTP 413"): // the latter of a proxy before the forge
+		return fmt.Errorf("%w: %w", ErrRejected, err)
 	}
 
 	return err

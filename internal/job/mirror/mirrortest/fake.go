@@ -101,6 +101,15 @@ type staged struct {
 
 func (s staged) Commit() string { return s.push.New }
 
+// Warning is about a commit whose name has a "#".
+func (s staged) Warning(_ context.Context, handle string) (string, error) {
+	if !strings.Contains(strings.TrimPrefix(s.push.New, s.push.Start), "#") {
+		return "", nil
+	}
+
+	return "Warning about " + handle + ".", nil
+}
+
 func (s staged) Push(context.Context) error {
 	return s.git.Around(Push, s.push, func() error { return s.git.Remote.push(s.push) })
 }
