@@ -3,6 +3,7 @@ package job
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
 
@@ -49,16 +50,38 @@ func Published(j Record, declined string, now time.Time) Record {
 	return j
 }
 
-// Redo queues j again because its work cannot be pushed any more, or fails it if its retries are used up.
+// Redo queues j again because its work cannot be pushed any more, or fails it if its retries are used up. It keeps its result
+// for RecallRun.
 func Redo(j Record, why string, now time.Time) Record {
 	if j.Lost >= j.Spec.Retries {
 		return Published(j, why+", and sandbox.retries allows no further launch", now)
 	}
 
 	j.Lost++
-	j.Result = events.JobData{}
 
 	return Enqueue(ReleaseSandbox(stopWaiting(j)), now)
+}
+
+// notStarted is how the reason begins for which a launch is refused.
+var notStarted = regexp.MustCompile(`^[Tt]he command was not started( again)?(:|, because) `)
+
+// RecallRun returns refused, which is j after its next launch was refused. If that was a retry, it describes the whole job, and
+// keeps what the command has printed.
+func RecallRun(j, refused Record) Record {
+	if j.Lost == 0 {
+		return refused
+	}
+
+	earlier := "An earlier launch was lost, and the command cannot run again: "
+	if j.ExitCode != nil || !j.Result.IsZero() {
+		earlier = "The command has run, but its work could not be pushed, and it cannot run again: "
+	}
+
+	refused.Why = events.Shorten(earlier+notStarted.ReplaceAllString(refused.Why, ""), maxWhy)
+	refused.Result = j.Result
+	refused.ExitCode = j.ExitCode
+
+	return refused
 }
 
 func describePush(p events.JobPush, declined string) string {

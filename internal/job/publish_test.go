@@ -30,3 +30,16 @@ func TestAFailedCommandSaysThatNothingWasPushed(t *testing.T) {
 		t.Errorf("got %+v: %s", j.Push, j.Why)
 	}
 }
+
+func TestRecallRun(t *testing.T) {
+	const why = "the command was not started, because it is late"
+	for want, j := range map[string]job.Record{
+		why: {},
+		"An earlier launch was lost, and the command cannot run again: it is late":                   {Lost: 1},
+		"The command has run, but its work could not be pushed, and it cannot run again: it is late": {Lost: 1, ExitCode: new(0)},
+	} {
+		if got := job.RecallRun(j, job.Record{Why: why}); got.Why != want || got.ExitCode != j.ExitCode {
+			t.Errorf("got %q, want %q", got.Why, want)
+		}
+	}
+}

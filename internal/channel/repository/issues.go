@@ -68,11 +68,14 @@ func (is *Issues) Wanted(ctx context.Context, repo events.RepositorySpec, j job.
 	if err != nil {
 		return declineIfFinal(err)
 	}
-	if t.unwantedIssue() {
-		return decline(t.unwanted())
-	}
 
 	unwanted := t.unwanted() // by the job's own pull request, before another handle's is weighed
+	if unwanted != "" {
+		unwanted = "the work came too late, because " + unwanted // it was wanted at its launch
+	}
+	if t.unwantedIssue() {
+		return decline(unwanted)
+	}
 
 	_, err = t.readComments(ctx, c, t.issue, t.pull.Number)
 	if err == nil {

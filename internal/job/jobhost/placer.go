@@ -288,7 +288,7 @@ func (p *placer) reserve(ctx context.Context, j job.Record, spec *events.Sandbox
 }
 
 func (p *placer) fail(ctx context.Context, queued job.Record, why string) error {
-	return p.dequeue(ctx, queued, func(j job.Record) job.Record { return notStarted(j, why) })
+	return p.dequeue(ctx, queued, func(j job.Record) job.Record { return job.RecallRun(j, notStarted(j, why)) })
 }
 
 // overAllowance takes a job out of the queue because its party may spend nothing. It fails the job if its sender can be told

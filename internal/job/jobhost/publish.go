@@ -47,6 +47,11 @@ type publisher struct {
 func (s *seat) publish(ctx context.Context, j job.Record) error {
 	p := &publisher{seat: s, j: j}
 	url, err := p.try(ctx)
+	if needsRedo(err) { // a merge also moves or deletes the branch, and the work has then come too late
+		if unwanted := p.Repositories.Issues.Wanted(ctx, p.repo, j); errors.As(unwanted, new(*job.DeclinedError)) {
+			err = unwanted
+		}
+	}
 
 	declined, final := errors.AsType[*job.DeclinedError](err)
 	var why string
@@ -54,7 +59,7 @@ func (s *seat) publish(ctx context.Context, j job.Record) error {
 	case err == nil:
 	case ctx.Err() != nil:
 		return err
-	case errors.Is(err, errBranchMoved), errors.Is(err, sandbox.ErrBundleLost), errors.Is(err, mirror.ErrStartLost):
+	case needsRedo(err):
 		p.forgetSetbacks()
 		return p.record(ctx, func(j *job.Record) { *j = job.Redo(*j, err.Error(), utcNow()) })
 	case errors.Is(err, errTaken): // for as long as she likes
@@ -74,6 +79,11 @@ func (s *seat) publish(ctx context.Context, j job.Record) error {
 		j.Push.PullRequest = url
 		*j = job.Published(*j, why, utcNow())
 	})
+}
+
+// needsRedo reports whether the work of a launch can never be pushed, while that of another launch could.
+func needsRedo(err error) bool {
+	return errors.Is(err, errBranchMoved) || errors.Is(err, sandbox.ErrBundleLost) || errors.Is(err, mirror.ErrStartLost) || errors.Is(err, mirror.ErrBehind)
 }
 
 // setbacks are the failures that one tenure has had in publishing one launch.
@@ -187,16 +197,42 @@ func (p *publisher) pushBundle(ctx context.Context, branch mirror.Branch, bundle
 	if p.j.Push.New != "" && p.j.Push.New != staged.Commit() {
 		return &job.DeclinedError{Why: "the sandbox now has another commit than the recorded one"}
 	}
+
+	result, err := p.warnedResult(ctx, staged)
+	if err != nil {
+		return err
+	}
 	if err := p.Repositories.Issues.Wanted(ctx, p.repo, p.j); err != nil {
 		return err
 	}
 
 	// Also if the record has the commit already: the write proves that this tenure still has the seat's memory.
-	if err := p.record(ctx, func(j *job.Record) { j.Push.New = staged.Commit() }); err != nil {
+	err = p.record(ctx, func(j *job.Record) {
+		j.Push.New = staged.Commit()
+		j.Result = result
+	})
+	if err != nil {
 		return err
 	}
 
 	return p.push(ctx, staged)
+}
+
+// warnedResult returns the job's result with the warning about its commits. That is stored in one write with Push.New, so the
+// reply has it once, whichever holder or release writes that. It comes first, where the command's output cannot hide it.
+func (p *publisher) warnedResult(ctx context.Context, staged mirror.Staged) (events.JobData, error) {
+	if p.j.Push.New != "" {
+		return p.j.Result, nil
+	}
+
+	warning, err := staged.Warning(ctx, p.handle())
+	if err != nil || warning == "" {
+		return p.j.Result, err
+	}
+
+	output, err := Load(ctx, p.Store, p.j, p.j.Result)
+
+	return job.Text(paragraphs(warning, string(output))), err
 }
 
 // push makes one attempt at the recorded push.
@@ -221,7 +257,7 @@ func (p *publisher) push(ctx context.Context, staged mirror.Staged) error {
 	conclude(events.CallFailed)
 	p.track(p.j.Key, func(t *tracked) {
 		t.setbacks.rejections++
-		if t.setbacks.rejections >= maxRejections {
+		if t.setbacks.rejections >= maxRejections && !needsRedo(err) {
 			err = &job.DeclinedError{Why: err.Error()}
 		}
 	})
