@@ -50,8 +50,6 @@ func Authorization(token string) string {
 var fitGits sync.Map
 
 // FindGit returns the path of git, or says that this node lacks one that is new enough.
-//
-//nolint:contextcheck // the answer is kept for all callers
 func FindGit() (string, error) {
 	const need = "a role with a repository needs git 2.31 or newer"
 	path, err := exec.LookPath("git")
@@ -62,10 +60,7 @@ func FindGit() (string, error) {
 		return path, nil
 	}
 
-	ctx, cancel := context.WithTimeout(context.Background(), versionTimeout)
-	defer cancel()
-
-	version, err := git{}.run(ctx, "version")
+	version, err := versionOf(path)
 	if err != nil {
 		return "", fmt.Errorf("%s, and %s does not run: %w", need, path, err)
 	}
@@ -75,6 +70,23 @@ func FindGit() (string, error) {
 	fitGits.Store(path, true)
 
 	return path, nil
+}
+
+// versionOf returns what git prints as its version.
+func versionOf(path string) (string, error) {
+	var output head
+	cmd := exec.Command(path, "version") //nolint:noctx // a timer ends it
+	cmd.Env = git{}.environ()
+	cmd.Stdout = &output
+	cmd.WaitDelay = time.Second
+	if err := cmd.Start(); err != nil {
+		return "", err
+	}
+
+	defer time.AfterFunc(versionTimeout, func() { _ = cmd.Process.Kill() }).Stop()
+	err := cmd.Wait()
+
+	return strings.TrimSpace(string(output)), err
 }
 
 // tooOld reports whether git's version is before 2.31, which ignores settings in the environment, and so the token.
@@ -156,9 +168,7 @@ func (g git) runInto(ctx context.Context, stdout io.Writer, args ...string) erro
 // quotable makes git's output fit for a reply: one short line, without the token and the node's folders.
 func (g git) quotable(output string) string {
 	output = secret.Hide(g.token, strings.TrimPrefix(Authorization(g.token), "Basic "))(output)
-	if g.dir != "" {
-		output = strings.ReplaceAll(output, filepath.Dir(g.dir), "…")
-	}
+	output = strings.ReplaceAll(output, filepath.Dir(g.dir), "…")
 
 	return events.Shorten(strings.Join(strings.Fields(strings.ToValidUTF8(output, "?")), " "), maxError)
 }

@@ -22,7 +22,7 @@ func TestGitsVersionIsChecked(t *testing.T) {
 		"echo git version 1.99.0":                   "is git version 1.99.0; upgrade it",
 		"echo git version 2.9.5":                    "is git version 2.9.5; upgrade it",
 		"echo git version 2.30.2":                   "is git version 2.30.2; upgrade it",
-		"echo no lib.so >&2; exit 127":              "does not run: git version: exit status 127: no lib.so",
+		"exit 127":                                  "does not run: exit status 127",
 		"echo git version 2.31.0":                   "",
 		"echo 'git version 2.39.5 (Apple Git-154)'": "",
 		"echo git version 3.0.0":                    "",

@@ -23,25 +23,25 @@ func (s *stage) Warning(ctx context.Context, handle string) (string, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, checkTimeout, errUnchecked)
 	defer cancel()
 
-	r := review{seat: fmt.Sprintf("%s <%[1]s@tenure.invalid>", handle)}
-	r.issue, _ = strconv.Atoi(path.Base(s.push.Ref)) // without one, every keyword counts
+	r := Review{Seat: fmt.Sprintf("%s <%[1]s@tenure.invalid>", handle)}
+	r.Issue, _ = strconv.Atoi(path.Base(s.push.Ref)) // without one, every keyword counts
 
 	// As they are stored: a format would convert them from the encoding that they claim.
-	err := s.scan(ctx, r.add, "rev-list", "--header", "--encoding=none", s.push.New, "^"+s.push.Start, "^"+s.base, "--")
+	err := s.scan(ctx, r.Add, "rev-list", "--header", "--encoding=none", s.push.New, "^"+s.push.Start, "^"+s.base, "--")
 
-	return r.warning(), err
+	return r.Warning(), err
 }
 
-// A review collects what a person should know about commits before she merges them.
-type review struct {
-	seat  string // as an author
-	issue int
+// A Review collects what a person should know about commits before she merges them.
+type Review struct {
+	Seat  string // its name and address, as in a commit
+	Issue int
 
 	phrases, people, unread findings
 }
 
-// add reads a commit as `git rev-list --header` prints it.
-func (r *review) add(commit []byte) {
+// Add reads a commit as `git rev-list --header` prints it.
+func (r *Review) Add(commit []byte) {
 	header, message, _ := strings.Cut(string(commit), "\n\n")
 	id, _, _ := strings.Cut(header, "\n")
 	if len(commit) >= maxOutput {
@@ -51,17 +51,18 @@ func (r *review) add(commit []byte) {
 	for line := range strings.Lines(header) {
 		field, value, _ := strings.Cut(line, " ")
 		person := value[:strings.LastIndex(value, ">")+1] // the time follows
-		if (field == "author" || field == "committer") && person != r.seat {
+		if (field == "author" || field == "committer") && person != r.Seat {
 			r.people.add(person, id)
 		}
 	}
 
-	for _, phrase := range forgetext.Acts(strings.ReplaceAll("\n"+message, "\n    ", "\n"), r.issue) {
+	for _, phrase := range forgetext.Acts(strings.ReplaceAll("\n"+message, "\n    ", "\n"), r.Issue) {
 		r.phrases.add(phrase, id)
 	}
 }
 
-func (r *review) warning() string {
+// Warning returns Markdown of a bounded length, or "" if there is nothing to say.
+func (r *Review) Warning() string {
 	return strings.TrimSpace(r.phrases.paragraph("commit messages have words that the forge may act on, as by closing an issue or skipping checks") +
 		r.people.paragraph("commits name another author or committer than the seat") +
 		r.unread.paragraph("commit messages are too long to be checked"))

@@ -1,13 +1,16 @@
 package mirror_test
 
 import (
+	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/seat-tenure/tenure/internal/job/mirror"
 )
 
 func TestWarningAboutCommits(t *testing.T) {
 	const helpers = `say() { command git -c user.name=dev -c user.email=dev@tenure.invalid commit -q --allow-empty "$@"; }
-		hers() { git commit -q --allow-empty -m 'Fixes #900'; }
+		hers() { git commit -q --allow-empty -m "Fixes #900 $*"; }
 	`
 	for name, c := range map[string]struct {
 		script string
@@ -15,7 +18,7 @@ func TestWarningAboutCommits(t *testing.T) {
 	}{
 		"plain":           {"say -m 'Greet, see #2'", nil},
 		"its own issue":   {"say -m 'Closes #1'", nil},
-		"a merge of main": {"on_main hers; say -m x; command git -c user.name=dev -c user.email=dev@tenure.invalid merge -q --no-edit main", nil},
+		"a merge of main": {"on_main hers too; say -m x; command git -c user.name=dev -c user.email=dev@tenure.invalid merge -q --no-edit main", nil},
 		"phrases":         {"say -m 'Resolves #2' -m 'cc @eve [skip ci]'; say -m @eve; say -m x", []string{"`Resolves #2` in ", "`@eve`", "`[skip ci]`", "Warning"}},
 		"an author":       {"say -m x --author 'Ada `@eve <ada@example.org>'", []string{"`Ada ?@eve <ada@example.org>` in ", "Warning"}},
 		"an address":      {"say -m x --author 'dev <ada@example.org>'", []string{"`dev <ada@example.org>`"}},
@@ -40,4 +43,17 @@ func TestWarningAboutCommits(t *testing.T) {
 			}
 		})
 	}
+}
+
+func FuzzWarning(f *testing.F) {
+	wellFormed := regexp.MustCompile("^(Warning: [a-z ,]+:\n(- `[^`\n]*` in 0123456789ab\n){1,10}(- and more\n)?\n){0,3}\n?\n?$")
+	f.Add([]byte("author A `<a@b> 1 +0000\ncommitter \xff\n\n    Fixes\n    #2\n"))
+
+	f.Fuzz(func(t *testing.T, commit []byte) {
+		var r mirror.Review
+		r.Add(append([]byte("0123456789abcdef\n"), commit...))
+		if got := r.Warning(); !wellFormed.MatchString(got + "\n\n") {
+			t.Errorf("got %q", got)
+		}
+	})
 }
