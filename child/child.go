@@ -147,6 +147,7 @@ type Child struct {
 	stderr *stderrLog // read after End
 
 	disconnect func() // ends Network.Serve
+	advise     func() // writes Confinement.Advice; nil if there is none
 
 	out     chan []byte   // lines for stdin
 	hushed  chan struct{} // closed by Hush
@@ -392,6 +393,10 @@ func (c *Child) launch(p Program, t terms) error {
 		disconnect()
 		return err
 	}
+	if p.Confined != nil && p.Confined.Advice != "" && p.Stderr != nil {
+		c.advise = func() { _, _ = io.WriteString(p.Stderr, "\n"+p.Confined.Advice) } // the program may have left a line open
+	}
+
 	c.disconnect = disconnect
 	c.pipes = pipes{stdin: stdinW, stdout: stdoutR, stderr: stderrR, control: controlW, status: statusR}
 	go c.write()

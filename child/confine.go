@@ -17,6 +17,13 @@ type Confinement struct {
 	// any other folder shows once it is replaced or created. No confined program may be able to change them: it
 	// could put a link in the place of an entry while that is mounted.
 	Frozen []string
+	// Private are folders that look empty and cannot be changed, except for Own, the program and Shown below them.
+	Private []string
+	// Shown are files and folders that the program can read, with the links that lead to them, although they are below
+	// a private or temporary folder. That never reveals anything of Hidden, nor a private or temporary folder itself.
+	Shown []string
+	// Advice is added to Program.Stderr if the program exits with a code other than 0.
+	Advice string
 
 	offline bool // set by wrap: the program has a network of its own
 }

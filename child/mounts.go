@@ -21,7 +21,9 @@ type rule int
 
 const (
 	ruleTemporary rule = iota
-	ruleProgram        // the program, or a link to it, shows although it is in a temporary folder
+	rulePrivate
+	ruleShown  // a file, folder or link shows although it is in a temporary or private folder
+	rulePassed // a folder there exists, because a path that shows goes into it and out again
 	ruleOwn
 	rulePinned // a folder on the way to something protected cannot be renamed
 	ruleHidden
@@ -41,11 +43,15 @@ func (c Confinement) steps(program string, user *User) (all []step) {
 	for _, dir := range temporary {
 		all = append(all, step{dir, ruleTemporary})
 	}
-	if target, links := resolve(program); target != "" {
-		for _, path := range append(links, target) {
-			all = append(all, step{path, ruleProgram})
+	for _, dir := range c.Private {
+		if target, _ := resolve(dir); target != "/" && isDir(target) {
+			all = append(all, step{target, rulePrivate})
 		}
 	}
+	for _, path := range slices.Concat([]string{program}, c.Shown, c.Own) { // a link may lead to its own folders too
+		all = append(all, way(path)...)
+	}
+
 	for rule, paths := range map[rule][]string{ruleOwn: c.Own, ruleReadOnly: c.ReadOnly, ruleFrozen: c.Frozen, ruleHidden: c.Hidden} {
 		for _, path := range paths {
 			target, links := resolve(path)
@@ -72,6 +78,31 @@ func (c Confinement) steps(program string, user *User) (all []step) {
 	return slices.DeleteFunc(slices.Compact(all), func(s step) bool { return s.rule != ruleOwn && user.stoppedAt(s.at) != "" })
 }
 
+// way returns the steps that make a path lead where it does on the machine, none if nothing is there.
+func way(path string) (all []step) {
+	target, links := resolve(path)
+	if target == "" {
+		return nil
+	}
+
+	for _, at := range append(links, target) {
+		all = append(all, step{at, ruleShown})
+	}
+	for _, dir := range above(path + "/") {
+		if left, found := strings.CutSuffix(dir, "/.."); found { // as in ~/.local/share/../bin, which installers put on PATH
+			passed, _ := resolve(left + "/")
+			all = append(all, step{passed, rulePassed})
+		}
+	}
+
+	return all
+}
+
+func isDir(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}
+
 func pins(path string) (all []step) {
 	for _, dir := range above(path) {
 		all = append(all, step{dir, rulePinned})
@@ -85,7 +116,7 @@ type access int
 const (
 	readable access = iota
 	writable
-	emptied // a temporary folder
+	emptied // a temporary or private folder
 	masked  // nothing of the machine's
 )
 
@@ -110,8 +141,13 @@ func (c Confinement) mounts(program string, user *User) []string {
 			if resolver := "/run/systemd/resolve"; s.at == "/run" && !c.offline { // its socket would pass names on
 				t.mount(resolver, readable, "--ro-bind-try", resolver)
 			}
-		case s.rule == ruleProgram && now == emptied && !hides(steps, s.at):
+		case s.rule == rulePrivate && (now == readable || now == writable):
+			t.mount(s.at, emptied, "--tmpfs")
+			t.last = append(t.last, "--remount-ro", s.at)
+		case s.rule == ruleShown && now == emptied && mayShow(steps, s.at):
 			t.show(s.at, readable)
+		case s.rule == rulePassed && now == emptied && mayShow(steps, s.at):
+			t.args = append(t.args, "--dir", s.at)
 		case s.rule == ruleOwn, s.rule == rulePinned && now == writable:
 			t.mount(s.at, writable, "--bind", s.at)
 		case s.rule == ruleReadOnly && now == writable:
@@ -121,7 +157,7 @@ func (c Confinement) mounts(program string, user *User) []string {
 		case s.rule == ruleFrozen && now == readable && s.at != "/" && user.may(s.at, mayList|mayEnter):
 			t.freeze(s.at, steps)
 		case s.rule == ruleHidden && (now == readable || now == writable): // to hide it again would show its name
-			if info, err := os.Stat(s.at); err == nil && info.IsDir() {
+			if isDir(s.at) {
 				t.mount(s.at, masked, "--tmpfs")
 			} else {
 				t.mount(s.at, masked, "--ro-bind", "/dev/null")
@@ -131,8 +167,12 @@ func (c Confinement) mounts(program string, user *User) []string {
 	return append(t.args, t.last...)
 }
 
-func hides(steps []step, path string) bool {
-	return slices.ContainsFunc(steps, func(s step) bool { return s.rule == ruleHidden && within(path, s.at) })
+// mayShow reports whether a path can be mounted without undoing another step. Steps below it follow, and cover it again.
+func mayShow(steps []step, path string) bool {
+	return !slices.ContainsFunc(steps, func(s step) bool {
+		empties := s.rule == ruleTemporary || s.rule == rulePrivate
+		return (empties && s.at == path) || (s.rule == ruleHidden && within(path, s.at))
+	})
 }
 
 func (t *mountTable) mount(at string, a access, args ...string) {
