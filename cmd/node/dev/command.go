@@ -196,11 +196,17 @@ func (f *options) config() (config.Config, error) {
 	for path, value := range triggers {
 		flags[config.FlagName(path)] = value
 	}
-	cfg, _, err := config.Load("", nil, flags)
+	cfg, err := loadFlags(flags)
 	if err != nil {
 		return config.Config{}, &exit.Error{Code: exit.Usage, Err: ofDev(err, f.listen)}
 	}
 	return cfg, nil
+}
+
+// loadFlags returns the configuration that these flags set. Of the environment, only HOME counts: paths may begin with ~/.
+func loadFlags(flags map[string]string) (config.Config, error) {
+	cfg, _, err := config.Load("", []string{"HOME=" + os.Getenv("HOME")}, flags)
+	return cfg, err
 }
 
 // flagOf has the flags of dev that set a value of the node file under a name

@@ -1,5 +1,11 @@
 package dev
 
+import (
+	"context"
+
+	"github.com/seat-tenure/tenure/process/config"
+)
+
 // CompanyWords is a company in a few words, and ASeat one of its seats to try things on.
 var (
 	CompanyWords = companyWords
@@ -25,4 +31,26 @@ func Hears(lines ...string) (url string, returned int) {
 	default:
 	}
 	return url, len(r.quiet)
+}
+
+// Hiding returns what --confine-hide makes of a single node's configuration, and of the node files of a fleet.
+func Hiding(ctx context.Context, dir, hide string) (alone config.Config, files []string, err error) {
+	f := options{dataDir: dir, listen: "127.0.0.1:0", triggers: triggerOptions{hide: hide}}
+	if alone, err = f.config(); err != nil {
+		return alone, nil, err
+	}
+
+	plan, err := newFleetPlan(ctx, 3)
+	if err != nil {
+		return alone, nil, err
+	}
+	nodes, err := members(plan, fleetStart{dir: dir, listen: f.listen, ttlSeconds: fleetTTLSeconds, triggers: f.triggers})
+	if err != nil {
+		return alone, nil, err
+	}
+	for _, n := range nodes {
+		files = append(files, n.text)
+	}
+
+	return alone, files, nil
 }

@@ -91,10 +91,16 @@ func nodeFileText(plan *fleetPlan, n *member, set map[string]string, doc *roster
 	for path, text := range set {
 		flags[config.FlagName(path)] = text
 	}
-	cfg, _, err := config.Load("", nil, flags)
+	cfg, err := loadFlags(flags)
 	if err != nil {
 		return "", &exit.Error{Code: exit.Usage, Err: ofDev(err, set["api.listen"])}
 	}
+	for i, path := range cfg.Confine.Hide { // the nodes' files work from everywhere
+		if cfg.Confine.Hide[i], err = filepath.Abs(path); err != nil {
+			return "", err
+		}
+	}
+
 	paths := slices.Collect(maps.Keys(set))
 	if doc != nil && !doc.First { // the nodes are started with a copy, and the next start reads the user's file again
 		file, err := filepath.Abs(doc.Name)
@@ -137,7 +143,7 @@ var fleetFileNotes = map[string]string{
 func fleetEnviron(environ []string) []string {
 	ours := map[string]bool{}
 	for _, path := range config.Paths() {
-		left := path == "node.labels" || strings.HasPrefix(path, "seat.") || strings.HasPrefix(path, "tracing.") || path == "confine.hide"
+		left := path == "node.labels" || strings.HasPrefix(path, "seat.") || strings.HasPrefix(path, "tracing.")
 		ours[config.EnvName(path)] = !left
 	}
 	var kept []string
