@@ -42,8 +42,8 @@ func readProgramOf(role *Role, fields strictyaml.Map) {
 	}
 	if n, ok := fields.Get("confine"); ok {
 		role.Confine = true
-		if with, ok := n.Word("bwrap"); ok && with != "bwrap" {
-			n.Refuse(strictyaml.Quote(with)+" cannot confine a program", "write bwrap, or remove confine")
+		if with, ok := n.Word("bwrap", strict); ok && with != "bwrap" && with != strict {
+			n.Refuse(strictyaml.Quote(with)+" cannot confine a program", "write bwrap or strict, or remove confine")
 		}
 	}
 

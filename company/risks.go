@@ -27,7 +27,7 @@ func (c Company) Risks() []Risk {
 
 	risks := c.tokenRisks()
 	for _, r := range c.Roles {
-		risks = append(risks, slices.Concat(r.serverRisks(agents), r.dirRisks(programs), r.networkRisks(), r.bypassRisks(guarded))...)
+		risks = append(risks, slices.Concat(r.serverRisks(agents), r.dirRisks(programs), r.networkRisks(), r.homeRisks(), r.bypassRisks(guarded))...)
 	}
 	return slices.Concat(risks, c.colleagueRisks(), c.ruleRisks())
 }
@@ -51,6 +51,15 @@ func (s ToolServer) hasSecretEnv() bool {
 func (r Role) runsAgent() bool { return len(r.program()) > 0 || r.Sandbox != nil && r.Sandbox.Local() }
 
 func (r Role) isolated() bool { return r.User != "" || r.Confine }
+
+// RunsUnisolated reports whether the role's agent or local sandbox has all rights of the node's user. The demo's agents
+// do not count, since they only follow their script.
+func (r Role) RunsUnisolated() bool {
+	program := r.program()
+	onlyDemo := r.Sandbox == nil && len(program) > 1 && program[0] == "tenure" && program[1] == "demo-agent"
+
+	return r.runsAgent() && !r.isolated() && !onlyDemo
+}
 
 // tokenRisks returns what an agent could do with the node's token.
 func (c Company) tokenRisks() (risks []Risk) {

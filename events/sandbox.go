@@ -26,6 +26,11 @@ type SandboxSpec struct {
 	CPU       float64 `json:"cpu,omitempty"`
 	Processes int     `json:"processes,omitempty"`
 
+	// From feature level 6. Strict needs Confine, and also hides the home folder of the node's user and the node's working
+	// directory. Read are the paths in there that show; each is absolute, or begins with ~/ for that home folder.
+	Strict bool     `json:"strict,omitempty"`
+	Read   []string `json:"read,omitempty"`
+
 	Network *NetworkSpec `json:"network,omitempty"` // nil: it has the node's
 
 	// Model is nil unless the node attaches a model's key for the command, and counts its tokens. It needs Network.

@@ -1,17 +1,20 @@
 package isolation
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 
 	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/process/config"
 )
 
 // Risks returns what weakens the isolation of a company's roles on this node. company.Company.Risks has those that
 // hold on every node.
 func Risks(cfg config.Config, c company.Company) (risks []company.Risk) {
+	risks = slices.Concat(unisolatedRisks(c), strictRisks(cfg, c))
 	for _, r := range c.Roles {
 		dir := resolved(r.Dir)
 		if dir == "" || !r.Confine && r.User == "" {
@@ -46,3 +49,53 @@ func Risks(cfg config.Config, c company.Company) (risks []company.Risk) {
 	}
 	return risks
 }
+
+// unisolatedRisks returns one risk for all roles whose programs run without isolation, at the first of them.
+func unisolatedRisks(c company.Company) []company.Risk {
+	var handles []string
+	for _, r := range c.Roles {
+		if r.RunsUnisolated() {
+			handles = append(handles, r.Handle)
+		}
+	}
+	if len(handles) == 0 {
+		return nil
+	}
+
+	who := handles[0]
+	if len(handles) > 1 {
+		who += fmt.Sprintf(" and %d more", len(handles)-1)
+	}
+
+	return []company.Risk{{
+		Handle: handles[0], Key: "confine", Fix: "set user or confine on every role that runs a program",
+		Message: "the programs of " + who + " run without isolation, so they can read the node's token and secrets, and change the files of its user",
+	}}
+}
+
+// strictRisks returns what does not show under `confine: strict` although it is asked for, each at its first role.
+func strictRisks(cfg config.Config, c company.Company) (risks []company.Risk) {
+	if !slices.ContainsFunc(c.Roles, isStrict) {
+		return nil
+	}
+
+	strict := sandbox.StrictHere()
+	hidden := Hidden(cfg)
+	told := map[string]bool{}
+	for _, r := range c.Roles {
+		if !isStrict(r) {
+			continue
+		}
+
+		for _, why := range strict.NotShown(r.Sandbox.Read, hidden) {
+			if !told[why] {
+				told[why] = true
+				risks = append(risks, company.Risk{Handle: r.Handle, Key: "sandbox", Message: why, Fix: "list in sandbox.read the folders that the command needs"})
+			}
+		}
+	}
+
+	return risks
+}
+
+func isStrict(r company.Role) bool { return r.Sandbox != nil && r.Sandbox.Strict }

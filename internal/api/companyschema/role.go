@@ -98,7 +98,7 @@ func programKeys() keys {
 			"cpu":       cpu.doc("Processors, such as 1.5."),
 			"processes": integer(1, 1_000_000).doc("Processes with their threads."),
 		}).doc("Resource limits for the program and each MCP server."),
-		"confine": enum("bwrap").doc("Bubblewrap hides the node and other seats from the seat's programs."),
+		"confine": enum("bwrap", "strict").doc("Bubblewrap hides the node and other seats from the seat's programs. strict needs runner.sandbox, and also hides the home folder and the node's working directory."),
 		"network": oneOrMore(scalar).doc("The only hosts that the seat's program and local sandbox can reach, such as api.anthropic.com, *.github.com or localhost:8080; or none. Needs confine."),
 	}
 }
@@ -121,6 +121,8 @@ func jobKeys() keys {
 			"lost_after": duration.byDefault("15m").doc("How long a sandbox may be unreachable before it counts as lost."),
 			"placement":  node{"anyOf": []node{enum("any"), placement()}}.doc("The nodes in whose slots it may run; by default it runs on the seat's holder."),
 			"retries":    integer(0, 10).doc("How often a lost launch is repeated: by default 0, or 2 with repository."),
+
+			"read": oneOrMore(text.matching(`^(/|~/|\$HOME/|\$\{HOME\}/)`, "Write a path such as ~/.nvm or /home/ada/tools.")).doc("Files and folders that the command can read although confine: strict hides what is around them."),
 
 			"model_provider": scalar.doc("One of providers, or anthropic or openai. The node attaches its key to the command's requests, and counts the tokens. Needs network."),
 			"models":         oneOrMore(scalar).doc("The models that the command may ask through model_provider. A request for an unlisted model goes to the first."),

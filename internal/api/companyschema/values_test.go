@@ -47,6 +47,7 @@ var samples = []string{
 	`roles: [{handle: a, runner: {exec: [a]}, budget: {tokens: &w {day: 1, week: 1, month: 1}, usd: *w, turns: *w}, price: {input: 1, cached: 1, cache_write: 1, output: 1,
 	  long: {above: 1, input: 1, cached: 1, cache_write: 1, output: 1}}}]`,
 	`roles: [{handle: a, runner: {exec: [a]}, confine: bwrap, network: none, sandbox: {command: [a], model_provider: openai, models: [m]}}]`,
+	`roles: [{handle: a, runner: {sandbox: {}}, confine: strict, sandbox: {command: [a], read: [~/a, /a]}}]`,
 	`roles: [{handle: a, runner: {exec: [a]}, rules: [{tool: send, when: "true", total: {of: args.n, per: user, day: 1, week: 1, month: 1}, then: deny, reason: r}]}]`,
 	`roles: [{handle: a, runner: {exec: [a]}, bind: {s__t: {customer: requester.user}}, issuers: ["token:shop"]}]`,
 	`roles: [{handle: a, runner: {exec: [a]}, approve: [send], sandbox: {command: [a], provider: [a], env: {A: b}, timeout: 1h, keep: 1h, lost_after: 1h}}]`,

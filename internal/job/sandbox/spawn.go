@@ -65,10 +65,7 @@ func (l *Local) prepare(ctx context.Context, ref Ref, in Input) (launchPlan, err
 		return plan, err
 	}
 	if ref.Spec.Confine {
-		plan.Confined = &child.Confinement{Hidden: l.Hidden(), Own: plan.Home.All}
-		if l.Frozen != nil {
-			plan.Confined.Frozen = l.Frozen()
-		}
+		plan.Confined = l.confinement(ref.Spec, plan.Home)
 	}
 	env.describe(ref, in)
 	env.command["PWD"] = plan.Home.Work
@@ -93,6 +90,33 @@ func (l *Local) prepare(ctx context.Context, ref Ref, in Input) (launchPlan, err
 		plan.Home.Write(questionFile, nil), plan.Home.Write(usageFile, nil),
 		os.RemoveAll(control), os.Mkdir(control, 0o700), storeJSON(filepath.Join(control, refFile), ref),
 	)
+}
+
+// confinement returns what a confined command sees on this node.
+func (l *Local) confinement(spec events.SandboxSpec, home child.Home) *child.Confinement {
+	c := &child.Confinement{Hidden: l.Hidden(), Own: home.All}
+	if l.Frozen != nil {
+		c.Frozen = l.Frozen()
+	}
+
+	// With a repository, the program that the keeper starts is a wrapper. If the command is missing, the keeper says so.
+	if command, err := exec.LookPath(spec.Command[0]); err == nil {
+		c.Shown = []string{command}
+	}
+	if !spec.Strict {
+		return c
+	}
+
+	strict := StrictHere()
+	c.Private = strict.Private
+	c.Shown = append(c.Shown, strict.shown(spec.Read)...)
+	c.Advice = "tenure: confine: strict hides the home folder and the node's working directory. " +
+		"If the command needs an interpreter, a package or another file from there, add its folder to sandbox.read.\n"
+	for _, why := range strict.NotShown(spec.Read, c.Hidden) {
+		c.Advice += "tenure: " + why + "\n"
+	}
+
+	return c
 }
 
 // spawn starts a keeper and returns once its command runs. After an error nothing runs.
