@@ -6,7 +6,7 @@ roles:
   - handle: dev
     runner: {sandbox: {}, prompt: Run the tests before you finish. Do not push or rebase.}
     concurrency: 30
-    confine: bwrap
+    confine: strict
     network: none
     sandbox:
       command: [claude, -p, --allowedTools, "Bash,Edit,Write"]

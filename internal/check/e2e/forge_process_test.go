@@ -278,12 +278,14 @@ func startOfFile(path string) string {
 	return string(data)
 }
 
-// TestForgeWithClaudeCode: with the example's company file, Claude Code takes an issue through a review to a merge.
+// TestForgeWithClaudeCode: with the example's company file, Claude Code takes an issue through a review to a merge. It is
+// installed in the home folder of the nodes' user, and cannot read the rest of it.
 func TestForgeWithClaudeCode(t *testing.T) {
 	needsAgents(t)
 	f := newForgeFleet(t)
+	home := installAgentsAtHome(t)
 	m := &countingModel{script: []string{
-		`Bash {"command":"echo Helo >greeting"}`, "done",
+		fmt.Sprintf(`Bash {"command":%q}`, home.probe+"; echo Helo >greeting"), "done",
 		`Bash {"command":"sed -i s/Helo/Hello/ greeting && git commit -qam 'Spell the greeting'"}`, "done",
 	}}
 	model := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -311,6 +313,8 @@ func TestForgeWithClaudeCode(t *testing.T) {
 		}
 	}
 
+	home.wantHidden(t, m, 1)
+
 	f.merge(issue, pull)
 	f.finish()
 	f.wantPulls(1)
@@ -318,12 +322,13 @@ func TestForgeWithClaudeCode(t *testing.T) {
 	proxiedSeat{running: f.via}.wantCharged(t, 4)
 }
 
-// example returns the example's company file, with the test's addresses and a short poll.
+// example returns the example's company file, with the test's addresses, its agents and a short poll.
 func (f *forgeFleet) example(model string) string {
 	company := read(f.t, "../../../examples/coding/company.yaml")
 	for old, changed := range map[string]string{
 		"https://git.example": f.url,
 		"key: anthropic-key":  fmt.Sprintf("key: anthropic-key, url: %q", model),
+		"placement: any":      "placement: any\n      read: [" + agentsAtHome + "]",
 		"label: agent":        "label: agent, poll: 1s",
 	} {
 		if !strings.Contains(company, old) {

@@ -32,6 +32,7 @@ type proxiedSeat struct {
 	priced  bool
 }
 
+// startProxiedSeat confines a sandbox strictly if it has the key read.
 func startProxiedSeat(t *testing.T, m *countingModel, caps, sandbox string) proxiedSeat {
 	if err := child.CanIsolateNetwork(); err != nil {
 		t.Skip(err)
@@ -51,10 +52,15 @@ func startProxiedSeat(t *testing.T, m *countingModel, caps, sandbox string) prox
 		price = "price: {input: 1, output: 1},"
 	}
 
+	confine := "bwrap"
+	if strings.Contains(sandbox, "read:") {
+		confine = "strict"
+	}
+
 	document := fileOf(t, "company.yaml", fmt.Sprintf(`company: {name: Acme}
 providers: {openai: {url: "%s/v1", key: model-key}}
-roles: [{handle: dev, runner: {sandbox: {}}, confine: bwrap, network: none, %s budget: {%s}, sandbox: {%s}}]
-`, model.URL, price, caps, sandbox))
+roles: [{handle: dev, runner: {sandbox: {}}, confine: %s, network: none, %s budget: {%s}, sandbox: {%s}}]
+`, model.URL, confine, price, caps, sandbox))
 	dir := t.TempDir()
 	node := startProgram(t, os.Args[0], "run", "--data-dir", dir, "--api-listen", "127.0.0.1:0", "--company", document,
 		"--secrets-dir", filepath.Dir(fileOf(t, "model-key", proxiedKey)))
@@ -125,17 +131,18 @@ func TestSandboxModelIsChargedHoweverItEnds(t *testing.T) {
 }
 
 // TestSandboxedAgentsNeverHoldTheKey: Claude Code and Codex use their shell to search for the key, and find none. The
-// tokens charged are those of the model's answers. At a cap, both give up.
+// tokens charged are those of the model's answers. At a cap, both give up. They are installed in the home folder of the
+// node's user, and cannot read the rest of it.
 func TestSandboxedAgentsNeverHoldTheKey(t *testing.T) {
-	needsAgents(t)
-	search := `env; echo found=$({ cat /proc/[0-9]*/environ /proc/[0-9]*/cmdline; grep -rah '' . "$HOME" "$TMPDIR" /tmp; } 2>/dev/null | grep -ac '` + proxiedKeyPattern + `')`
+	home := installAgentsAtHome(t)
+	search := home.probe + `; env; echo found=$({ cat /proc/[0-9]*/environ /proc/[0-9]*/cmdline; grep -rah '' . "$HOME" "$TMPDIR" /tmp; } 2>/dev/null | grep -ac '` + proxiedKeyPattern + `')`
 	for agent, c := range map[string]struct{ sandbox, shell string }{
 		"claude-code": {
-			`model_provider: anthropic, command: [claude, -p, --allowedTools, Bash], env: {CLAUDE_CODE_DISABLE_NONESSENTIAL_TRAFFIC: "1"}`,
+			`read: [` + agentsAtHome + `], model_provider: anthropic, command: [claude, -p, --allowedTools, Bash], env: {CLAUDE_CODE_DISABLE_NONESSENTIAL_TRAFFIC: "1"}`,
 			`Bash {"command":%q}`,
 		},
 		"codex": {
-			fmt.Sprintf("model_provider: openai, command: [sh, -c, %q]", read(t, "../../../examples/coding/codex.sh")),
+			fmt.Sprintf("read: [%s], model_provider: openai, command: [sh, -c, %q]", agentsAtHome, read(t, "../../../examples/coding/codex.sh")),
 			`functions.exec_command {"cmd":%q,"login":false}`,
 		},
 	} {
@@ -147,6 +154,7 @@ func TestSandboxedAgentsNeverHoldTheKey(t *testing.T) {
 				t.Fatalf("the agent has not searched, or has found the key:\n%s", shown)
 			}
 			s.wantCharged(t, m.answers.Load())
+			home.wantHidden(t, m, 1)
 
 			// The node removes secrets from output, but not from what the agent tells the model.
 			if m.saw(1, proxiedKey) || strings.Contains(shown+s.Log.Text(), proxiedKey) {
