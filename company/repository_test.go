@@ -15,7 +15,7 @@ roles:
   - handle: dev
     runner: {sandbox: {}, prompt: Run the tests before you finish.}
     concurrency: 30
-    confine: bwrap
+    confine: strict
     network: none
     sandbox:
       command: [claude, -p, --allowedTools, "Bash,Edit,Write"]
