@@ -131,8 +131,8 @@ e2e: ## every end-to-end test, without -short: real nodes, their commands and th
 # End-to-end tests do not belong here, since `make e2e` runs them all.
 SLOW_TESTS    := TestContract TestMailboxContract TestAMessagePastALimitIsRefusedAndBlocksNothing TestFiles \
 	TestAPDFIsReadAsItIsSeenOrReported TestAPDFThatTakesTheInterpreterLongIsReadAgain \
-	TestPushedTreeIsTheCommands TestLargeFileIsNamed
-SLOW_PACKAGES := ./broker ./turn ./internal/channel/email ./internal/agent/acp ./internal/estate/documents ./internal/job/sandbox/wrapper
+	TestPushedTreeIsTheCommands TestLargeFileIsNamed TestProtectAgreesWithACheckout
+SLOW_PACKAGES := ./broker ./turn ./internal/channel/email ./internal/agent/acp ./internal/estate/documents ./internal/job/sandbox/wrapper ./internal/job/mirror
 
 # One package at a time, so that the clusters of three servers are not short of processors.
 .PHONY: test-slow
