@@ -286,7 +286,7 @@ func TestCheckoutKeepsTheQuestion(t *testing.T) {
 	r := newCheckoutRig(t)
 	const ask = `; echo output; echo "Which one?" >"$JOB_QUESTION_FILE"`
 
-	if _, s := r.run(`echo 1 >>numbers; git stash -q` + ask); !strings.HasSuffix(s.Question, "was left out.\n\nWhich one?") {
+	if _, s := r.run(`echo 1 >>numbers; git stash -q` + ask); !strings.HasSuffix(s.Question, "applied them too.\n\nWhich one?") {
 		t.Errorf("with a note: got %+v", s)
 	}
 
@@ -298,7 +298,7 @@ func TestCheckoutKeepsTheQuestion(t *testing.T) {
 
 func TestCheckoutsNotesOutlastALongOutput(t *testing.T) {
 	_, s := newCheckoutRig(t).run(`echo 1 >>numbers; git stash -q; seq 50000`)
-	if !strings.HasPrefix(s.Stdout, "What the command had put into `git stash`") || !strings.HasSuffix(s.Stdout, "\n50000\n") {
+	if !strings.HasPrefix(s.Stdout, "The command left changes in `git stash`") || !strings.HasSuffix(s.Stdout, "\n50000\n") {
 		t.Errorf("got %.100q", s.Stdout)
 	}
 }

@@ -38,7 +38,7 @@ func (p Plan) prepare() error {
 
 func (p Plan) clone() error {
 	g := newGit(p)
-	left, err := os.ReadDir(p.Dir) // by the try before
+	left, err := os.ReadDir(p.Dir) // a try that has failed may have left files
 	g.check(err)
 	for _, e := range left {
 		g.check(os.RemoveAll(filepath.Join(p.Dir, e.Name())))

@@ -20,6 +20,7 @@ type collector struct {
 	scratch string   // a folder of its own
 	indexes int      // how many it has made
 	known   []string // commits that the holder has
+	foreign []string // revisions with the commits that came from the forge
 	bases   []tree   // of the start, and then of the forge's other commits that the work builds on
 }
 
@@ -49,6 +50,7 @@ func (p Plan) tryCollecting() (findings, error) {
 	if base, found := c.succeeds("rev-parse", "--verify", "refs/remotes/origin/HEAD"); found {
 		c.known = append(c.known, base)
 	}
+	c.foreign = append(c.fetched(), "--remotes")
 
 	commit := c.commit()
 	if c.refusal() == "" {
@@ -60,37 +62,31 @@ func (p Plan) tryCollecting() (findings, error) {
 
 // commit returns a commit that has all of the command's work.
 func (c *collector) commit() string {
-	head := c.run("rev-parse", "--verify", "HEAD^{commit}")
-	parents := append([]string{head}, strings.Fields(c.state("MERGE_HEAD"))...)
-	c.readBases(parents)
-
+	parents := append([]string{c.run("rev-parse", "--verify", "HEAD^{commit}")}, strings.Fields(c.state("MERGE_HEAD"))...)
+	committed := c.readBases(parents)
 	x := parseIndex(c.list("ls-files", "-z", "-t", "--stage"))
-	committed := c.tree(head)
 	files := c.snapshot(x)
-	g := c.indexOf(files)
 	c.findUnfinished(x, files)
-	c.findMarkers(g, x, files)
 
 	branches := c.branches()
-	if taken, moves := c.ending(parents, branches, committed, files).source(); moves {
-		if taken.name != c.plan.Branch {
-			c.taken = taken.name
+	if source, elsewhere := c.ending(parents, branches, committed, files).source(c.plan.Start); elsewhere {
+		if source.name != c.plan.Branch {
+			c.taken = source.name
 		}
-		parents = []string{taken.commit}
-		c.readBases(parents)
-
-		onto := c.tree(taken.commit)
+		parents = []string{source.commit}
+		onto := c.readBases(parents)
 		files, c.dropped = carry(committed, files, onto)
 		committed = onto
-		g = c.indexOf(files)
-		c.findMarkers(g, x, files)
 	}
 
+	g := c.indexOf(files)
+	c.findMarkers(g, files, c.conflicted(x, parents))
 	c.findLFS(g, files)
-	if c.hasWork(parents[0], "--remotes") {
-		c.added = slices.DeleteFunc(files.changes(append([]tree{committed}, c.bases[1:]...)...), func(path string) bool {
+	if c.hasWork(parents[0], c.foreign...) {
+		c.added = slices.DeleteFunc(files.changes(committed), func(path string) bool {
 			_, resolved := x.conflicts[path]
-			return resolved || committed[path].isSubmodule()
+			merged := len(parents) > 1 && files[path] == x.tree[path]
+			return resolved || merged || committed[path].isSubmodule()
 		})
 	}
 
@@ -119,71 +115,18 @@ func (c *collector) commitTree(id string, parents []string) string {
 	return g.run(args...)
 }
 
-// readBases sets bases for a commit with these parents. What such a tree has is not the command's own change.
-func (c *collector) readBases(parents []string) {
-	commits := slices.Clone(parents)
-	for _, line := range strings.Fields(c.run(slices.Concat([]string{"rev-list", "--boundary"}, parents, []string{"--not", "--remotes", c.plan.Start, "--"})...)) {
-		if boundary, found := strings.CutPrefix(line, "-"); found {
-			commits = append(commits, boundary)
-		} else {
-			commits = slices.DeleteFunc(commits, func(commit string) bool { return commit == line })
-		}
-	}
-
-	c.bases = []tree{c.tree(c.plan.Start)}
-	for _, commit := range commits {
-		if commit != c.plan.Start {
-			c.bases = append(c.bases, c.tree(commit))
-		}
-	}
-}
-
-// hasWork reports whether a commit has history that the holder lacks, and that is not in the other revisions either.
-func (c *collector) hasWork(commit string, others ...string) bool {
-	return c.run(slices.Concat([]string{"rev-list", "-1", commit, "--not"}, c.known, others, []string{"--"})...) != ""
-}
-
-// branches returns those with work, the newest first.
-func (c *collector) branches() (all []branch) {
-	for line := range strings.Lines(c.run("for-each-ref", "--sort=-committerdate", "--format=%(objectname) %(refname:lstrip=2)", "refs/heads")) {
-		commit, name, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
-		if c.hasWork(commit, "--remotes") || (name == c.plan.Branch && c.hasWork(commit)) {
-			all = append(all, branch{name, commit})
-		}
-	}
-
-	return all
-}
-
-func (c *collector) ending(parents []string, branches []branch, committed, files tree) ending {
-	changes := files.changes(committed)
-
-	return ending{
-		issue: c.plan.Branch, current: c.run("branch", "--show-current"), branches: branches,
-		works:   len(parents) > 1 || c.hasWork(parents[0], "--remotes"),
-		changed: len(changes) > 0,
-		edited:  slices.ContainsFunc(changes, func(path string) bool { return committed[path].exists() }),
-	}
-}
-
-// findLeftBehind notes the work that the repository has beside a commit.
-func (c *collector) findLeftBehind(commit string, branches []branch) {
-	for _, b := range branches {
-		if c.hasWork(b.commit, commit) {
-			c.sideBranches = append(c.sideBranches, b.name)
-		}
-	}
-	c.stashed = c.run("for-each-ref", "refs/stash") != ""
-
-	_, continues := c.succeeds("merge-base", "--is-ancestor", c.plan.Start, commit)
-	c.rewound = !continues && !c.hasWork(commit) && c.run("branch", "--show-current") == c.plan.Branch
-}
-
-// findLFS notes the files of Git LFS that the command has written. g has the files in its index.
+// findLFS notes the files of Git LFS that the command has written. One that it has only moved points to an object that the
+// forge has. g has the files in its index.
 func (c *collector) findLFS(g git, files tree) {
-	written := slices.DeleteFunc(files.changes(c.bases...), func(path string) bool { return !files[path].isFile() })
-	filters := g.attribute("filter", written)
-	c.lfs = slices.DeleteFunc(written, func(path string) bool { return filters[path] != "lfs" })
+	changes := files.changes(c.bases...)
+	filters := g.attribute("filter", changes)
+	changes = slices.DeleteFunc(changes, func(path string) bool { return filters[path] != "lfs" })
+
+	stored := map[string]bool{}
+	for _, path := range changes {
+		stored[c.bases[0][path].id] = true
+	}
+	c.lfs = slices.DeleteFunc(changes, func(path string) bool { return !files[path].isFile() || stored[files[path].id] })
 }
 
 // indexOf returns a git with a new index that has the entries of t.

@@ -18,6 +18,7 @@ const (
 	theirs = "; git commit -qam theirs); git fetch -q; "
 	// diverge makes two versions of the file a.
 	diverge = `echo 2 >a; commit; (cd ../forge; echo 3 >a` + theirs
+	pull    = `(cd ../forge; echo 2 >a; commit; git update-ref refs/pull/5/head HEAD; git reset -q --hard HEAD~); `
 	merge   = "git merge -q origin/main || true; "
 )
 
@@ -41,11 +42,21 @@ func TestWhatIsPushed(t *testing.T) {
 			command: `echo 2 >a; commit; git checkout -q main; echo 3 | tee a b >c`, changes: "M:a A:c",
 			notes: []string{"own commits: `c`.", "has the commits: `a`, `b`."},
 		},
-		"no repository": {command: `rm -rf .git`, refusal: "the command succeeded, but Tenure failed"},
+		"caches":                      {command: `echo '*.pyc' >>.git/info/exclude; mkdir __pycache__ .c; touch __pycache__/a.pyc .c/CACHEDIR.TAG; echo '*' >.c/.gitignore`},
+		"detached":                    {command: `git checkout -q --detach; echo 2 >a; commit; git checkout -q -`, notes: []string{"on no branch"}},
+		"a colleague's branch":        {command: `(cd ../forge; git checkout -qb hers; echo 2 >a` + theirs + `git checkout -q hers`},
+		"a pull request":              {command: pull + `git fetch -q origin pull/5/head:five; git fetch -q`},
+		"a pull request, checked out": {command: pull + `git fetch -q origin pull/5/head; git checkout -q FETCH_HEAD`},
+		"another clone":               {command: `git clone -q ../forge ../copy; (cd ../copy; echo 2 >a; commit); git fetch -q ../copy main:mine`, changes: "M:a", notes: []string{"branch `mine`"}},
+		"no repository":               {command: `rm -rf .git`, refusal: "the command succeeded, but Tenure failed"},
 
 		"merge":             {command: diverge + merge, refusal: "conflict in `a`"},
 		"merge, staged":     {command: diverge + merge + `git add a`, refusal: "conflict in `a`"},
 		"merge, committed":  {command: diverge + merge + `git commit -qam done`, refusal: "conflict in `a`"},
+		"merge, forgotten":  {command: diverge + merge + `git commit -qam done; git checkout -q main; git checkout -q -`, refusal: "conflict in `a`"},
+		"merge, no diff":    {command: `echo 'a -diff' >.gitattributes; ` + diverge + merge, refusal: "conflict in `a`"},
+		"merge, driver":     {command: `echo 'a merge=x' >.gitattributes; git config merge.x.driver false; ` + diverge + merge, refusal: "conflict in `a`"},
+		"merge, autostash":  {command: diverge + `echo 2 >b; git merge --autostash origin/main || echo 2 >a`, changes: "M:a", notes: []string{"`git stash`"}},
 		"merge, resolved":   {command: diverge + merge + `echo 2 >a`, changes: "M:a"},
 		"cherry-pick":       {command: diverge + `git cherry-pick origin/main || true`, refusal: "conflict in `a`"},
 		"revert":            {command: `echo 2 >a; commit; echo 3 >a; commit; git revert HEAD~ || true`, refusal: "conflict in `a`"},
@@ -66,6 +77,7 @@ func TestWhatIsPushed(t *testing.T) {
 
 		"repository":            {command: `git init -q d; touch d/f`, changes: "A:d/f", notes: []string{"history: `d`."}},
 		"repository, committed": {command: `git init -q d; (cd d; touch f; commit); commit`, changes: "A:d/f", notes: []string{"own commits: `d/f`.", "history: `d`."}},
+		"repository, removed":   {command: `git init -q d; (cd d; touch f; commit); git add -A; rm -rf d/.git; commit`, changes: "A:d/f", notes: []string{"own commits: `d/f`."}},
 		"repositories":          {command: `git init -q a2; git init -q a2/e; touch a2/e/f`, changes: "A:a2/e/f", notes: []string{"history: `a2/e`, `a2`."}},
 		"repository for a file": {command: `rm a; git init -q a; (cd a; touch f; commit)`, changes: "D:a A:a/f", notes: []string{"history: `a`."}},
 		"worktree":              {command: `git worktree add -q d/w; touch d/w/f d/g`, changes: "A:d/g", notes: []string{"worktrees were left out: `d/w`."}},
@@ -73,7 +85,8 @@ func TestWhatIsPushed(t *testing.T) {
 		"submodule":             {forge: module, command: `touch e/f g`, changes: "A:g", notes: []string{"submodules were left out: `e`."}},
 		"submodule, no commit":  {forge: module, command: `git init -q e; touch e/f`, notes: []string{"submodules were left out: `e`."}},
 		"submodule, committed":  {forge: module, command: `git init -q e; (cd e; touch f; commit); commit`, notes: []string{"submodules were left out: `e`."}},
-		"submodule, raised":     {forge: module, command: `git clone -q ../forge e; commit`, changes: "M:e", notes: []string{"submodules were left out: `e`."}},
+		"submodule, raised":     {forge: module, command: `git clone -q ../forge e; commit`, changes: "M:e"},
+		"submodule, cloned":     {forge: module, command: `git clone -q ../forge e; commit; echo 2 >e/f`, changes: "M:e", notes: []string{"submodules were left out: `e`."}},
 
 		"line ends":             {forge: crlf, command: `touch make.bat`},
 		"line ends, commit -a":  {forge: crlf, command: `touch f; commit`, changes: "A:f"},
@@ -85,6 +98,7 @@ func TestWhatIsPushed(t *testing.T) {
 
 		"LFS":          {forge: lfs, command: `echo 1 >>old.csv; touch new.csv`, refusal: "`new.csv`, `old.csv` in Git LFS"},
 		"LFS, merged":  {forge: lfs, command: `touch f; commit; (cd ../forge; echo 2 >old.csv` + theirs + merge, changes: "A:f M:old.csv"},
+		"LFS, moved":   {forge: lfs, command: `git mv old.csv new.csv`, changes: "A:new.csv D:old.csv"},
 		"LFS, removed": {forge: lfs, command: `rm old.csv`, changes: "D:old.csv"},
 	} {
 		t.Run(name, func(t *testing.T) {

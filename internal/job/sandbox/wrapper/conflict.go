@@ -41,29 +41,38 @@ func (c *collector) getsMarkers(sides conflict, driver string) bool {
 	if !sides.ours.isFile() || !sides.theirs.isFile() || sides.ours.id == sides.theirs.id {
 		return false
 	}
-	if driver == "unset" || driver == "binary" {
+	if !slices.Contains([]string{"unspecified", "set", "text"}, driver) {
 		return false
 	}
 
-	return !strings.HasPrefix(c.run("diff", "--numstat", sides.ours.id, sides.theirs.id), "-") // which stands for a binary file
+	return !strings.HasPrefix(c.run("diff", "--numstat", sides.ours.id, sides.theirs.id), "-") // git counts no lines in a binary file
+}
+
+// conflicted returns the paths that git has, or may have had, in conflict. Its index soon forgets those that were added, so
+// every file counts that a new merge commit has taken from neither side.
+func (c *collector) conflicted(x index, parents []string) []string {
+	paths := slices.Collect(maps.Keys(x.conflicts))
+	for _, line := range c.list("ls-files", "-z", "--resolve-undo") {
+		_, path, _ := strings.Cut(line, "\t")
+		paths = append(paths, path)
+	}
+	for _, merge := range c.revisions(append([]string{"--merges"}, parents...), c.foreign...) {
+		paths = append(paths, c.list("diff-tree", "-r", "-c", "-z", "--name-only", "--no-commit-id", merge, "--")...)
+	}
+
+	return paths
 }
 
 // findMarkers notes the files that have gained conflict markers. In a file that was in conflict they are an unresolved one, even
 // after `git add`. In any other they may be an example. g has the files in its index.
-func (c *collector) findMarkers(g git, x index, files tree) {
-	resolved := map[string]bool{}
-	for _, line := range c.list("ls-files", "-z", "--resolve-undo") {
-		_, path, _ := strings.Cut(line, "\t")
-		resolved[path] = true
-	}
-
-	for _, path := range g.list("diff-index", "--cached", "-z", "--name-only", "-G"+marker, c.plan.Start, "--") {
+func (c *collector) findMarkers(g git, files tree, conflicted []string) {
+	for _, path := range g.list("diff-index", "--cached", "-z", "--name-only", "--text", "-G"+marker, c.plan.Start, "--") {
 		now := c.countMarkers(files[path])
 		if slices.ContainsFunc(c.bases, func(t tree) bool { return c.countMarkers(t[path]) >= now }) {
 			continue
 		}
 
-		if _, unmerged := x.conflicts[path]; unmerged || resolved[path] {
+		if slices.Contains(conflicted, path) {
 			c.conflicts = append(c.conflicts, path)
 		} else {
 			c.marked = append(c.marked, path)

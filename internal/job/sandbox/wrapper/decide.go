@@ -14,16 +14,19 @@ type branch struct{ name, commit string }
 type ending struct {
 	issue, current string   // names of branches; current is "" if HEAD is detached
 	branches       []branch // the newest first
-	works          bool     // HEAD has new commits, or a merge is under way
+	works          bool     // HEAD has new commits, or an operation is under way
 	changed        bool     // something is uncommitted
 	edited         bool     // a tracked file is among that
 }
 
 // source returns the branch that has the command's work, if that is not at HEAD. A command may commit its work, and then leave
 // that branch. A side branch may be an abandoned attempt, so it counts only if there is no other work.
-func (e ending) source() (_ branch, elsewhere bool) {
-	if e.works || len(e.branches) == 0 {
+func (e ending) source(start string) (_ branch, elsewhere bool) {
+	if e.works {
 		return branch{}, false
+	}
+	if len(e.branches) == 0 { // a command that has only looked at somebody's branch has made none of its commits
+		return branch{e.issue, start}, e.current != e.issue && !e.changed
 	}
 	if i := slices.IndexFunc(e.branches, func(b branch) bool { return b.name == e.issue }); i >= 0 {
 		return e.branches[i], e.current != e.issue
@@ -33,7 +36,7 @@ func (e ending) source() (_ branch, elsewhere bool) {
 	return e.branches[0], !e.changed || onlyLeftovers
 }
 
-// findings are what keeps the pushed commit from being just what the command has changed. The lists have paths in the checkout.
+// findings are the differences between the command's checkout and the commit for it. The lists have paths in the checkout.
 type findings struct {
 	// Reasons to push nothing.
 	unfinished              string // an operation of git
@@ -49,12 +52,12 @@ type findings struct {
 	// What it lacks.
 	dropped, submodules, worktrees, unreadable, ignored []string
 	sideBranches                                        []string
-	stashed, rewound                                    bool
+	stashed, abandoned, rewound                         bool
 }
 
 // A Report says what became of the work of a command that has succeeded. Its texts are Markdown.
 type Report struct {
-	Refusal string // why nothing is to be pushed, as the end of a sentence; "" if the bundle is
+	Refusal string // why nothing is to be pushed, as the end of a sentence; "" if the work is to be pushed
 	Notes   string // whole sentences
 }
 
@@ -70,13 +73,14 @@ func Failure(err error) Report {
 }
 
 func (f findings) refusal() string {
+	const finish = ". It has to finish or abort that before it exits"
 	const ignore = "; list generated files in .gitignore"
 
 	switch {
 	case f.unfinished != "" && len(f.conflicts) > 0:
-		return fmt.Sprintf("the command did not finish %s, and left a conflict in %s", f.unfinished, names(f.conflicts, maxRefused))
+		return fmt.Sprintf("the command did not finish %s, and left a conflict in %s"+finish, f.unfinished, names(f.conflicts, maxRefused))
 	case f.unfinished != "":
-		return "the command did not finish " + f.unfinished
+		return "the command did not finish " + f.unfinished + finish
 	case len(f.conflicts) > 0:
 		return fmt.Sprintf("the command left a conflict in %s unresolved. It has to resolve each conflict, and run `git add`", names(f.conflicts, maxRefused))
 	case len(f.lfs) > 0:
@@ -111,7 +115,7 @@ func (f findings) report() Report {
 		{"These folders had a `.git` of their own, and were taken as plain files without their history", f.repositories},
 		{"Uncommitted changes were left out, because they do not fit the branch that has the commits", f.dropped},
 		{"Files and commits inside these submodules were left out", f.submodules},
-		{"These worktrees were left out", f.worktrees},
+		{"Uncommitted files in these worktrees were left out", f.worktrees},
 		{"These folders could not be read, and new files in them were left out", f.unreadable},
 		{"The commits of these other branches were left out", f.sideBranches},
 		{"These files were left out, because git ignores them", f.ignored},
@@ -122,10 +126,13 @@ func (f findings) report() Report {
 	}
 
 	if f.stashed {
-		notes = append(notes, "What the command had put into `git stash` was left out.")
+		notes = append(notes, "The command left changes in `git stash`. They were left out, unless it has applied them too.")
+	}
+	if f.abandoned {
+		notes = append(notes, "The command made commits that are on no branch. They were left out.")
 	}
 	if f.rewound {
-		notes = append(notes, "The command reset the branch, which was left out: a push can only add commits. `git revert` undoes one.")
+		notes = append(notes, "The command reset the branch to an older commit. That was not pushed, because a push can only add commits; `git revert` undoes one.")
 	}
 
 	return Report{Notes: strings.Join(notes, "\n\n")}

@@ -34,7 +34,9 @@ func (c *collector) snapshot(x index) tree {
 	for _, match := range unreadableFolder.FindAllStringSubmatch(g.pipe(io.Discard, "add", "--all"), -1) {
 		c.unreadable = append(c.unreadable, match[1])
 	}
-	c.ignored = slices.DeleteFunc(g.list("ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory"), c.isEmptyFolder)
+	c.ignored = slices.DeleteFunc(g.list("ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory"), func(path string) bool {
+		return c.isEmptyFolder(path) || c.isCache(path)
+	})
 
 	files := parseIndex(g.list("ls-files", "-z", "-t", "--stage")).tree
 	for _, dir := range worktrees {
@@ -80,9 +82,9 @@ func (c *collector) sortEntries(x index, worktrees []string) (tracked tree, fixe
 	return tracked, fixed
 }
 
-// isInnerRepository reports whether git has made a submodule's entry by accident, for a new folder with a .git of its own.
+// isInnerRepository reports whether git has made a submodule's entry by accident, for a new folder that had a .git of its own.
 func (c *collector) isInnerRepository(path string) bool {
-	if !exists(c.path(path, ".git")) || slices.ContainsFunc(c.bases, func(t tree) bool { return t[path].isSubmodule() }) {
+	if c.isEmptyFolder(path) || slices.ContainsFunc(c.bases, func(t tree) bool { return t[path].isSubmodule() }) {
 		return false
 	}
 	declared, _ := c.succeeds("config", "-z", "--file", ".gitmodules", "--get-regexp", `^submodule\..*\.path$`)
@@ -90,23 +92,27 @@ func (c *collector) isInnerRepository(path string) bool {
 	return !strings.Contains(declared, "\n"+path+"\x00")
 }
 
-// submodule returns the entry to push for a submodule, and notes one that has files. A commit that the command has made there
-// exists nowhere else, so the entry must not name it.
+// submodule returns the entry to push for a submodule, and notes one in which the command has worked. A commit that the command
+// has made there exists nowhere else, so the entry must not name it.
 func (c *collector) submodule(path string, e entry) entry {
 	if c.isEmptyFolder(path) {
 		return e
 	}
-	c.submodules = append(c.submodules, path)
 
-	old := c.bases[0][path]
-	if !old.isSubmodule() || !exists(c.path(path, ".git")) || slices.ContainsFunc(c.bases, func(t tree) bool { return t[path] == e }) {
-		return e
-	}
-	if local, known := c.with("GIT_DIR="+c.path(path, ".git")).succeeds("rev-list", "-1", e.id, "--not", "--remotes"); known && local == "" {
-		return e
+	g := c.with("GIT_DIR="+c.path(path, ".git"), "GIT_WORK_TREE="+c.path(path))
+	g.dir = c.path(path)
+	local, known := g.succeeds("rev-list", "-1", e.id, "--not", "--remotes")
+	isNew := !slices.ContainsFunc(c.bases, func(t tree) bool { return t[path] == e })
+	if old := c.bases[0][path]; old.isSubmodule() && isNew && (!known || local != "") {
+		e = old
 	}
 
-	return old
+	head, _ := g.succeeds("rev-parse", "--verify", "HEAD")
+	if status, read := g.succeeds("--no-optional-locks", "status", "--porcelain"); !read || status != "" || head != e.id {
+		c.submodules = append(c.submodules, path)
+	}
+
+	return e
 }
 
 // enterRepositories makes git take each new folder with a .git of its own for a plain one, as it does with a folder in which it
@@ -176,6 +182,17 @@ func (c *collector) fingerprint(path string) fingerprint {
 	c.check(err)
 
 	return fingerprint{string(digest.Sum(nil)), err == nil && info.Mode()&0o100 != 0}
+}
+
+// isCache reports whether a path is in a folder that only tools write to. To name those would lengthen nearly every reply.
+func (c *collector) isCache(file string) bool {
+	for dir := filepath.Dir(file); dir != "."; dir = filepath.Dir(dir) {
+		if name := filepath.Base(dir); name == "__pycache__" || name == "node_modules" || exists(c.path(dir, "CACHEDIR.TAG")) {
+			return true
+		}
+	}
+
+	return false
 }
 
 func (c *collector) isEmptyFolder(path string) bool {

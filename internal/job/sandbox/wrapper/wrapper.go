@@ -58,7 +58,7 @@ func Main(args []string) int {
 		return fail(err)
 	}
 
-	// The shell runs a script that lacks its first line, and explains a command that cannot start.
+	// The shell runs a script that has no #! line, and explains a command that cannot start.
 	cmd := exec.Command("sh", append([]string{"-c", `exec "$@"`, "tenure"}, args[1:]...)...) //nolint:noctx // the keeper ends the sandbox
 	if p.Branch == "" {
 		return fail(syscall.Exec(cmd.Path, cmd.Args, os.Environ()))
