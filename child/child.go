@@ -147,7 +147,6 @@ type Child struct {
 	stderr *stderrLog // read after End
 
 	disconnect func() // ends Network.Serve
-	advise     func() // writes Confinement.Advice; nil if there is none
 
 	out     chan []byte   // lines for stdin
 	hushed  chan struct{} // closed by Hush
@@ -393,10 +392,6 @@ func (c *Child) launch(p Program, t terms) error {
 		disconnect()
 		return err
 	}
-	if p.Confined != nil && p.Confined.Advice != "" && p.Stderr != nil {
-		c.advise = func() { _, _ = io.WriteString(p.Stderr, "\n"+p.Confined.Advice) } // the program may have left a line open
-	}
-
 	c.disconnect = disconnect
 	c.pipes = pipes{stdin: stdinW, stdout: stdoutR, stderr: stderrR, control: controlW, status: statusR}
 	go c.write()

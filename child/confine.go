@@ -20,10 +20,8 @@ type Confinement struct {
 	// Private are folders that look empty and cannot be changed, except for Own, the program and Shown below them.
 	Private []string
 	// Shown are files and folders that the program can read, with the links that lead to them, although they are below
-	// a private or temporary folder. That never reveals anything of Hidden, nor a private or temporary folder itself.
+	// a private or temporary folder. Hidden paths stay hidden, and naming a private or temporary folder itself shows nothing.
 	Shown []string
-	// Advice is added to Program.Stderr if the program exits with a code other than 0.
-	Advice string
 
 	offline bool // set by wrap: the program has a network of its own
 }

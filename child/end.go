@@ -50,10 +50,6 @@ func (c *Child) endNow(ctx context.Context, how Farewell) error {
 	_ = c.pipes.stderr.SetReadDeadline(drained)
 	<-c.reading
 	<-c.logging
-	if c.advise != nil && c.exit.Code > 0 {
-		c.advise()
-	}
-
 	_ = c.pipes.status.SetReadDeadline(drained) // for a keeper that stays
 	<-c.gone
 	c.memory.removeKeeper(c.pipes.control)

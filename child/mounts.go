@@ -23,7 +23,7 @@ const (
 	ruleTemporary rule = iota
 	rulePrivate
 	ruleShown  // a file, folder or link shows although it is in a temporary or private folder
-	rulePassed // a folder there exists, because a path that shows goes into it and out again
+	rulePassed // an empty folder is created there, so that a path such as a/../b still works
 	ruleOwn
 	rulePinned // a folder on the way to something protected cannot be renamed
 	ruleHidden
@@ -48,7 +48,7 @@ func (c Confinement) steps(program string, user *User) (all []step) {
 			all = append(all, step{target, rulePrivate})
 		}
 	}
-	for _, path := range slices.Concat([]string{program}, c.Shown, c.Own) { // a link may lead to its own folders too
+	for _, path := range slices.Concat([]string{program}, c.Shown, c.Own) { // the path to one of Own may also go through a link
 		all = append(all, way(path)...)
 	}
 

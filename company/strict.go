@@ -80,7 +80,7 @@ func (r Role) homeRisks() []Risk {
 
 	return []Risk{{
 		r.Handle, "confine",
-		"the command of " + r.Handle + " is not kept from the home folder of the node's user, such as ~/.ssh, and what it prints becomes a comment on the forge",
+		"the command of " + r.Handle + " can read the home folder of the node's user, such as ~/.ssh, and what it prints becomes a comment on the forge",
 		"write confine: strict, and list in sandbox.read what the command needs from there",
 	}}
 }

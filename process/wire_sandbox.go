@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/isolation"
 	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
@@ -28,7 +29,7 @@ const (
 // wireSandboxes runs the sandboxes of jobs, and the duty that polls them.
 func (n *Node) wireSandboxes(meter *meter.Meter) (sandbox.Provider, *sandbox.Fleet, *sandbox.Router, module) {
 	reader := jobhost.Reader{Store: n.Store}
-	cfg := sandbox.LocalConfig{Secrets: n.secret, Hidden: n.hidden, Frozen: n.frozen, Send: n.shell.Send, InUse: reader.InUse, Log: n.Log}
+	cfg := sandbox.LocalConfig{Secrets: n.secret, Hidden: n.hidden, Frozen: n.frozen, Strict: isolation.Strict, Send: n.shell.Send, InUse: reader.InUse, Log: n.Log}
 	cfg.Counted = chargeLaunch(reader, meter.LaunchCorrected)
 
 	if n.SeatsDir != "" {

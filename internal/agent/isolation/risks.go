@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/process/config"
 )
 
@@ -79,7 +78,7 @@ func strictRisks(cfg config.Config, c company.Company) (risks []company.Risk) {
 		return nil
 	}
 
-	strict := sandbox.StrictHere()
+	here := strictHere()
 	hidden := Hidden(cfg)
 	told := map[string]bool{}
 	for _, r := range c.Roles {
@@ -87,10 +86,10 @@ func strictRisks(cfg config.Config, c company.Company) (risks []company.Risk) {
 			continue
 		}
 
-		for _, why := range strict.NotShown(r.Sandbox.Read, hidden) {
+		for _, why := range here.problems(r.Sandbox.Read, hidden) {
 			if !told[why] {
 				told[why] = true
-				risks = append(risks, company.Risk{Handle: r.Handle, Key: "sandbox", Message: why, Fix: "list in sandbox.read the folders that the command needs"})
+				risks = append(risks, company.Risk{Handle: r.Handle, Key: "sandbox", Message: why, Fix: "correct or remove that setting if the command needs it on this node"})
 			}
 		}
 	}

@@ -166,7 +166,7 @@ var folders = map[string]folderRule{
 	"internal/support/hostlist": {nil, "the company file and the proxy read a role's network in one way"},
 	"internal/support/egress": {[]string{"child", "internal/support/hostlist"},
 		"turns and sandboxes have the same proxy, so it may know neither"},
-	"internal/agent/isolation": {[]string{"internal/job/sandbox", "internal/fleet/objects", "child", "company", "process/config", "process/statedir"},
+	"internal/agent/isolation": {[]string{"internal/fleet/objects", "child", "company", "process/config", "process/statedir"},
 		"what a confined program may see follows from the node file and the company alone"},
 	"internal/work/flags":        {[]string{"events", "broker"}, "the web chat and the API write the same flags"},
 	"internal/work/conversation": {[]string{"internal/work/outcome", "events", "projections", "internal/job", "broker"}, "the list of conversations follows from the streams, a view and the open work, on a node and in a replay"},

@@ -34,6 +34,8 @@ type checkoutRig struct {
 	repo  events.RepositorySpec
 	push  events.JobPush
 	env   map[string]string
+
+	strict bool
 }
 
 func newCheckoutRig(t *testing.T) *checkoutRig {
@@ -86,6 +88,7 @@ func (r *checkoutRig) run(script string) (sandbox.Ref, sandbox.Status) {
 	ref.Spec.Env = r.env
 	ref.Spec.Secrets = map[string]string{"npm": "npm", "db": "db"}
 	ref.Spec.Confine = true
+	ref.Spec.Strict = r.strict
 	ref.Spec.Network = &events.NetworkSpec{}
 	ref.Spec.Repository = &r.repo
 	start(r.T, r.node, ref, sandbox.Input{Stdin: "the brief", Push: r.push})

@@ -57,6 +57,7 @@ type launchPlan struct {
 	Confined *child.Confinement
 	Model    *modelproxy.Config
 	Checkout *checkoutPlan
+	Advice   []string // lines for the log of a command that fails
 
 	PollWithin time.Duration // see Input
 }
@@ -158,6 +159,12 @@ func (k *keeper) wait(ctx context.Context, command *child.Child) Status {
 	}
 
 	exit := command.Exit()
+	if exit.Code > 0 {
+		for _, line := range k.Advice {
+			fmt.Fprintln(k.refusals, "tenure:", line)
+		}
+	}
+
 	s := Status{
 		State: Exited, ExitCode: exit.Code, Stdout: k.stdout.String(), Stderr: k.withRefusals(k.stderr.String()),
 		Question: k.readFile(questionFile), Usage: []byte(k.readFile(usageFile)),

@@ -30,6 +30,8 @@ type LocalConfig struct {
 	Secrets Secrets
 	Hidden  func() []string // from confined commands
 	Frozen  func() []string // for them, see child.Confinement; nil: no folder is
+	// Strict returns what `confine: strict` hides, what shows below that, and what does not work as the role expects.
+	Strict func(read, hidden []string) (private, shown, problems []string)
 	// Send sends the report that a launch has ended.
 	Send func(context.Context, events.Mail) (uint64, error)
 	// InUse reports whether an open job still has the sandbox.

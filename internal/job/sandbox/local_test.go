@@ -14,6 +14,7 @@ import (
 
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/isolation"
 	"github.com/seat-tenure/tenure/internal/agent/isolation/isolationtest"
 	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
@@ -32,6 +33,7 @@ func startNode(t *testing.T, dataDir string, inUse bool) node {
 	n.Local = sandbox.NewLocal(sandbox.LocalConfig{
 		Dir: filepath.Join(dataDir, strings.Repeat("longer than a socket's path ", 4)), DataDir: filepath.Dir(dataDir), Secrets: secrets,
 		Hidden:  func() []string { return []string{dataDir} },
+		Strict:  isolation.Strict,
 		Send:    func(_ context.Context, m events.Mail) (uint64, error) { n.mail <- m; return 1, nil },
 		InUse:   func(context.Context, sandbox.Ref) (bool, error) { return inUse, nil },
 		Counted: func(_ context.Context, _ sandbox.Ref, c budget.Count) error { n.counts <- c.Usage; return nil },

@@ -15,6 +15,7 @@ import (
 
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job/sandbox/wrapper"
 	"github.com/seat-tenure/tenure/internal/support/platform"
 )
 
@@ -64,9 +65,6 @@ func (l *Local) prepare(ctx context.Context, ref Ref, in Input) (launchPlan, err
 	if plan.Home, err = folder.Open(plan.User); err != nil {
 		return plan, err
 	}
-	if ref.Spec.Confine {
-		plan.Confined = l.confinement(ref.Spec, plan.Home)
-	}
 	env.describe(ref, in)
 	env.command["PWD"] = plan.Home.Work
 	env.command["JOB_QUESTION_FILE"] = filepath.Join(plan.Home.Tmp, questionFile)
@@ -81,8 +79,11 @@ func (l *Local) prepare(ctx context.Context, ref Ref, in Input) (launchPlan, err
 	if env.checkout != nil {
 		plan.Checkout = env.checkout
 		plan.Checkout.Push = in.Push
-		plan.Env = append(plan.Env, "JOB_SECRETS="+telltales(env.secrets))
+		plan.Env = append(plan.Env, wrapper.SecretsVariable+"="+telltales(env.secrets))
 		plan.Secrets = append(plan.Secrets, env.checkout.Secret)
+	}
+	if ref.Spec.Confine {
+		l.confine(&plan)
 	}
 
 	control := l.control(ref.ID)
@@ -92,31 +93,28 @@ func (l *Local) prepare(ctx context.Context, ref Ref, in Input) (launchPlan, err
 	)
 }
 
-// confinement returns what a confined command sees on this node.
-func (l *Local) confinement(spec events.SandboxSpec, home child.Home) *child.Confinement {
-	c := &child.Confinement{Hidden: l.Hidden(), Own: home.All}
+// confine sets what the command of a plan sees on this node.
+func (l *Local) confine(plan *launchPlan) {
+	c := &child.Confinement{Hidden: l.Hidden(), Own: plan.Home.All}
+	plan.Confined = c
 	if l.Frozen != nil {
 		c.Frozen = l.Frozen()
 	}
 
-	// With a repository, the program that the keeper starts is a wrapper. If the command is missing, the keeper says so.
-	if command, err := exec.LookPath(spec.Command[0]); err == nil {
-		c.Shown = []string{command}
-	}
-	if !spec.Strict {
-		return c
-	}
-
-	strict := StrictHere()
-	c.Private = strict.Private
-	c.Shown = append(c.Shown, strict.shown(spec.Read)...)
-	c.Advice = "tenure: confine: strict hides the home folder and the node's working directory. " +
-		"If the command needs an interpreter, a package or another file from there, add its folder to sandbox.read.\n"
-	for _, why := range strict.NotShown(spec.Read, c.Hidden) {
-		c.Advice += "tenure: " + why + "\n"
+	if spec := plan.Ref.Spec; spec.Strict {
+		var problems []string
+		c.Private, c.Shown, problems = l.Strict(spec.Read, c.Hidden)
+		plan.Advice = append([]string{"confine: strict hides the home folder and the node's working directory. " +
+			"If the command needs an interpreter, a package or another file from there, add its folder to sandbox.read."}, problems...)
 	}
 
-	return c
+	// With a repository, the keeper starts a wrapper, which runs these two. If the command is missing, the keeper says so.
+	if command, err := exec.LookPath(plan.Ref.Spec.Command[0]); err == nil {
+		c.Shown = append(c.Shown, command)
+	}
+	if plan.Checkout != nil {
+		c.Shown = append(c.Shown, plan.Checkout.Git)
+	}
 }
 
 // spawn starts a keeper and returns once its command runs. After an error nothing runs.

@@ -2,15 +2,12 @@ package sandbox_test
 
 import (
 	"os"
-	"os/user"
-	"path/filepath"
-	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/internal/agent/isolation/isolationtest"
+	"github.com/seat-tenure/tenure/internal/job/mirror"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
 
@@ -53,19 +50,17 @@ func TestStrictSandbox(t *testing.T) {
 	}
 }
 
-func TestStrictHidesBothHomesButNotTheRoot(t *testing.T) {
-	dir := isolationtest.Dir(t)
-	isolationtest.Write(t, dir, map[string]string{"home/": "", "link": "-> home"})
-	t.Setenv("HOME", dir+"/link")
-	t.Chdir("/")
+func TestStrictCheckoutWithGitInTheHomeFolder(t *testing.T) {
+	r := newCheckoutRig(t)
+	git, _ := mirror.FindGit()
+	home := isolationtest.Dir(t)
+	isolationtest.Write(t, home, map[string]string{"bin/git": "-> ../opt/git", "opt/git": "#!/bin/sh\nexec " + git + ` "$@"`, "key": "key"})
+	t.Setenv("HOME", home)
+	t.Setenv("PATH", home+"/bin:"+os.Getenv("PATH"))
+	r.strict = true
 
-	want := []string{dir + "/home"}
-	if u, err := user.LookupId(strconv.Itoa(os.Geteuid())); err == nil {
-		if home, err := filepath.EvalSymlinks(u.HomeDir); err == nil && home != "/" {
-			want = append(want, home)
-		}
-	}
-	if got := sandbox.StrictHere().Private; !slices.Equal(got, want) {
-		t.Errorf("got %v, want %v", got, want)
+	ref, s := r.run("echo new >numbers; cat " + home + "/key || echo hidden")
+	if bundle, _ := r.bundle(ref); s.Stdout != "hidden\n" || len(bundle) == 0 {
+		t.Errorf("got %+v", s)
 	}
 }

@@ -8,7 +8,8 @@ import (
 // fetched returns the commits that the command has fetched from the forge by their names, as it does to read a pull request.
 func (c *collector) fetched() (commits []string) {
 	for line := range strings.Lines(c.state("FETCH_HEAD")) {
-		if commit, _, _ := strings.Cut(line, "\t"); strings.HasSuffix(line, " of "+strings.TrimSuffix(c.plan.URL, ".git")+"\n") {
+		commit, _, _ := strings.Cut(line, "\t")
+		if strings.HasSuffix(line, " of "+strings.TrimSuffix(c.plan.URL, ".git")+"\n") {
 			commits = append(commits, commit)
 		}
 	}
