@@ -145,12 +145,22 @@ func (g git) scan(ctx context.Context, each func(item []byte), args ...string) e
 }
 
 func (g git) runInto(ctx context.Context, stdout io.Writer, args ...string) error {
+	cmd, explain := g.command(ctx, args...)
+	cmd.Stdin = bytes.NewReader(g.stdin)
+	cmd.Stdout = stdout
+	if err := cmd.Run(); err != nil {
+		return explain(err)
+	}
+
+	return nil
+}
+
+// command prepares a git. Once that has ended, explain adds what it has said to an error.
+func (g git) command(ctx context.Context, args ...string) (_ *exec.Cmd, explain func(error) error) {
 	var stderr head
 	cmd := exec.CommandContext(ctx, "git", args...)
 	cmd.Dir = g.dir
 	cmd.Env = g.environ()
-	cmd.Stdin = bytes.NewReader(g.stdin)
-	cmd.Stdout = stdout
 	cmd.Stderr = &stderr
 
 	// git leaves the network to its children, which have to end with it.
@@ -158,11 +168,9 @@ func (g git) runInto(ctx context.Context, stdout io.Writer, args ...string) erro
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = 5 * time.Second
 
-	if err := cmd.Run(); err != nil {
+	return cmd, func(err error) error {
 		return fmt.Errorf("git %s: %w: %s", args[0], cmp.Or(context.Cause(ctx), err), g.quotable(string(stderr)))
 	}
-
-	return nil
 }
 
 // quotable makes git's output fit for a reply: one short line, without the token and the node's folders.

@@ -1,10 +1,8 @@
 package mirror
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -12,85 +10,82 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
-// A version differs between two commits if a checkout would find something else at a path, or would get there by other links.
-type version []entry
+// The commits that decide whether a protected path was changed. The forks follow: where the branch leaves the default branch, before
+// and after the work. There are none if the work has not moved them.
+const (
+	inEnd commitSet = 1 << iota
+	inStart
+	inBase
+	firstFork
 
-func (o *objects) version(commit, protected string) (version, error) {
-	w := walk{content: o.content}
-	w.collect(w.resolve(rootOf(commit), protected, nil))
+	maxForks = 64 - 3
+)
 
-	return w.found, w.err
-}
-
-// difference returns the first path in which two unequal versions differ. Later ones may only follow from it, as behind a new link.
-func (v version) difference(old version) string {
-	i := 0
-	for i < min(len(v), len(old)) && v[i] == old[i] {
-		i++
-	}
-	if i == len(old) || (i < len(v) && !slices.Contains(old, v[i])) {
-		return v[i].path
-	}
-
-	return old[i].path
-}
-
-// commits has the versions of a protected path that decide whether it was changed.
-type commits struct {
-	start, end, base version
-	// forks are where the branch leaves the default branch, before and after the work. They are nil if the work has not moved them.
-	forks []version
-}
-
-// keep reports whether the work leaves a protected path alone, and otherwise what it changes. After a merge that has brought a
-// newer version, the starting version no longer does: the pull request would undo that change.
-func (c commits) keep() (changed string, kept bool) {
-	wanted := c.start
-	if slices.ContainsFunc(c.forks, func(fork version) bool { return !slices.Equal(fork, c.forks[0]) }) {
-		wanted = c.base
-	}
-	if slices.Equal(c.end, wanted) || slices.Equal(c.end, c.base) {
-		return "", true
+// firstChange returns the first path that the work has not left alone. Later ones may only follow from it, as behind a new link.
+//
+// A path may end as it is on the default branch, or as it has started. After a merge that has brought a newer version of it, the
+// starting version no longer does: the pull request would undo that change.
+func firstChange(found []sighting, forks commitSet) (_ sighting, changed bool) {
+	holders := map[entry]commitSet{}
+	for _, f := range found {
+		holders[entry{path: f.path, mode: f.mode, id: f.id}] |= f.in
 	}
 
-	return c.end.difference(wanted), false
+	allowed := map[string]commitSet{} // those of inStart and inBase that the path may and does equal
+	for _, f := range found {
+		allowed[f.path] = inStart | inBase
+	}
+	for e, in := range holders {
+		if in&forks != 0 && in&forks != forks {
+			allowed[e.path] &^= inStart
+		}
+		if in&inEnd == 0 {
+			in = ^in
+		}
+		allowed[e.path] &= in
+	}
+
+	for _, f := range found {
+		if allowed[f.path] == 0 {
+			return f, true
+		}
+	}
+
+	return sighting{}, false
 }
 
-func (s *stage) checkProtected(ctx context.Context, protect []string, base string) error {
+func (s *stage) checkProtected(ctx context.Context, protect []string) error {
 	if len(protect) == 0 {
 		return nil
 	}
 
-	forks, err := s.movedForks(ctx, base)
+	forks, err := s.movedForks(ctx)
 	if err != nil {
 		return err
 	}
-	o, stop, err := s.openObjects(ctx)
+	if len(forks) > maxForks {
+		return decline("the work merges too many branches to be checked. Merge only the default branch")
+	}
+	o, err := s.openObjects(ctx)
 	if err != nil {
 		return err
 	}
-	defer stop()
+	defer o.stop()
 
 	var changes []string
+	commits := append([]string{s.push.New, s.push.Start, s.base}, forks...)
 	for _, protected := range protect {
-		var all []version
-		for _, commit := range append([]string{s.push.Start, s.push.New, base}, forks...) {
-			v, err := o.version(commit, protected)
-			if errors.Is(err, errTooLarge) {
-				return decline("the protected path `%s` cannot be checked, because %v. Protect less, or have a person make the change", protected, err)
-			}
-			if err := cmp.Or(context.Cause(ctx), err); err != nil {
-				return err
-			}
-			all = append(all, v)
+		w := walk{objects: o}
+		w.collect(w.resolve(rootOf(commits...), protected, nil))
+		if errors.Is(w.err, errTooLarge) {
+			return decline("the protected path %s cannot be checked, because %v. Protect less, or have a person make the change", inlineCode(protected), w.err)
+		}
+		if w.err != nil {
+			return w.err
 		}
 
-		switch changed, kept := (commits{start: all[0], end: all[1], base: all[2], forks: all[3:]}).keep(); {
-		case kept:
-		case changed == protected:
-			changes = append(changes, "`"+protected+"`")
-		default: // the command has chosen that name
-			changes = append(changes, fmt.Sprintf("`%s` (at `%s`)", protected, strings.ReplaceAll(s.quotable(changed), "`", "'")))
+		if change, changed := firstChange(w.found, firstFork<<len(forks)-firstFork); changed {
+			changes = append(changes, change.describe(protected))
 		}
 	}
 	if len(changes) > 0 {
@@ -100,14 +95,26 @@ func (s *stage) checkProtected(ctx context.Context, protect []string, base strin
 	return nil
 }
 
-// movedForks returns the ids for commits.forks.
-func (s *stage) movedForks(ctx context.Context, base string) ([]string, error) {
-	before, _, err := s.ask(ctx, "merge-base", "--all", s.push.Start, base)
+func (f sighting) describe(protected string) string {
+	text := inlineCode(protected)
+	if f.path != protected {
+		text += " (at " + inlineCode(f.path) + ")"
+	}
+	if f.via != "" {
+		text += " through the link " + inlineCode(f.via)
+	}
+
+	return text
+}
+
+// movedForks returns the ids of the forks.
+func (s *stage) movedForks(ctx context.Context) ([]string, error) {
+	before, _, err := s.ask(ctx, "merge-base", "--all", s.push.Start, s.base)
 	if err != nil {
 		return nil, err
 	}
 
-	after, _, err := s.ask(ctx, "merge-base", "--all", s.push.New, base)
+	after, _, err := s.ask(ctx, "merge-base", "--all", s.push.New, s.base)
 	if err != nil || before == after {
 		return nil, err
 	}
@@ -121,13 +128,13 @@ func (m *Mirrors) Unmatched(ctx context.Context, repo events.RepositorySpec) ([]
 	if err != nil {
 		return nil, err
 	}
-	o, stop, err := git{dir: m.clone(events.RowKey(repo.URL)).dir}.openObjects(ctx)
+	o, err := git{dir: m.clone(events.RowKey(repo.URL)).dir}.openObjects(ctx)
 	if err != nil {
 		return nil, err
 	}
-	defer stop()
+	defer o.stop()
 
-	w := walk{content: o.content}
+	w := walk{objects: o}
 	root := rootOf(branch.Base)
 	unmatched := slices.DeleteFunc(slices.Clone(repo.Protect), func(protected string) bool {
 		has := func(dir *place) bool { return len(w.list(dir)[fold(path.Base(protected))]) > 0 }

@@ -46,6 +46,7 @@ func (r *rig) refusal(script string) string {
 func TestProtectFollowsLinksAndIgnoresCase(t *testing.T) {
 	const linked = "file ci/test.yml 1; link p/workflows/test.yml ../../ci/test.yml"
 	const merge = "; git merge -q --no-edit main"
+	const mainLinks = "relink() { link p ops; save; }; on_main relink; "
 	for name, c := range map[string]struct{ protect, before, work, want string }{
 		"a link at the path":      {"p", "file ops/p/a 1; link p ops/p", "put p/a 2", "`p` (at `ops/p/a`)"},
 		"a link above":            {"p/a", "file ops/a 1; link p ops", "put ops/a 2", "`p/a` (at `ops/a`)"},
@@ -76,10 +77,17 @@ func TestProtectFollowsLinksAndIgnoresCase(t *testing.T) {
 		"a target's spelling":     {"p", linked, "put CI/Test.yml 2", "(at `CI/Test.yml`)"},
 		"beside a spelling":       {"p/a", "file p/a 1", "put P/b 1", ""},
 		"a file like a folder":    {"build/a", "file build/a 1; file BUILD 1", "put BUILD 2", ""},
-		"a name with markup":      {"p", "file t 1", "put 'p/`a\n@b' 1", "(at `p/'a @b`)"},
+		"a name with markup":      {"p", "file t 1", "put 'p/`a\n@b' 1", "(at `p/?a?@b`)"},
 		"behind a target":         {"p", linked, "on_main put ci/test.yml 2; put a 1", ""},
 		"a merged target":         {"p", linked, "on_main put ci/test.yml 2; put a 1" + merge, ""},
 		"a target that is undone": {"p", linked, "on_main put ci/test.yml 2; put a 1" + merge + " -s ours", "(at `ci/test.yml`)"},
+		"the link is named":       {"p", linked, "put ci/test.yml 2", "`p` (at `ci/test.yml`) through the link `p/workflows/test.yml`. A"},
+		"a link to the root":      {"p", "file a 1; link p/self ..", "put a 2", "(at `a`) through the link `p/self`. A"},
+		"after a link":            {"p", linked + "; file p/z 1", "put p/z 2", "(at `p/z`). A"},
+		"main's new link":         {"p", "file ops/a 1", mainLinks + "put ops/a 2", "(at `ops/a`) through the link `p`"},
+		"new behind main's link":  {"p", "file t 1", mainLinks + "put OPS/b 2", "(at `OPS/b`)"},
+		"beside main's new link":  {"p", "file ops/a 1", mainLinks + "put a 2", ""},
+		"main's former link":      {"p", "file old/a 1; link p old", mainLinks + "put a 1" + merge + "; put old/a 2", ""},
 		"too long a chain":        {"p", "link p 1; for i in $(seq 70); do ln -s $((i+1)) $i; done", "put a 1", "`p` cannot be checked"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -92,6 +100,40 @@ func TestProtectFollowsLinksAndIgnoresCase(t *testing.T) {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})
+	}
+}
+
+func TestProtectWeighsEachFileOfAMerge(t *testing.T) {
+	const merge = "on_main put .github/ci.yml 2; on_main put .github/new.yml 1; git merge -q --no-edit main"
+	for work, want := range map[string]string{
+		merge: "",
+		merge + "; on_main put .github/later.yml 1":                    "",
+		merge + "; put .github/ci.yml 1":                               "(at `.github/ci.yml`)",
+		merge + "; rm .github/new.yml; save":                           "(at `.github/new.yml`)",
+		merge + "; put README.md 3":                                    "(at `README.md`)",
+		"on_main put README.md 3; git merge -q --no-edit -s ours main": "(at `README.md`)",
+	} {
+		t.Run(want, func(t *testing.T) {
+			t.Parallel()
+			r := newRig(t)
+			r.begin("file README.md 1; link .github/README.md ../README.md; save")
+			r.push.Start = r.sh("put README.md hers; git push -q origin HEAD; git rev-parse HEAD")
+
+			if got := r.refusal(work); (got == "") != (want == "") || !strings.Contains(got, want) {
+				t.Errorf("%s: got %q, want %q", work, got, want)
+			}
+		})
+	}
+}
+
+func TestADamagedFolderIsReportedInGitsWords(t *testing.T) {
+	r := newRig(t)
+	r.read()
+	id := r.sh("git rev-parse HEAD:deploy")
+	r.sh(fmt.Sprintf(`cd '%s'/*/objects; rm %s/%s; echo damaged >%[2]s/%[3]s`, r.Dir, id[:2], id[2:]))
+
+	if _, err := r.Unmatched(t.Context(), r.repo); err == nil || !strings.Contains(err.Error(), "unable to unpack "+id) {
+		t.Errorf("got %v", err)
 	}
 }
 
@@ -115,6 +157,9 @@ func TestProtectInLargeRepositories(t *testing.T) {
 		for i in $(seq 9); do tree=$(seq -f "040000 tree $tree	%g" 10 | git mktree); done; graft P $tree`
 	if got := r.refusal(repeated); !strings.Contains(got, "`p` cannot be checked") {
 		t.Errorf("a billion files: got %q", got)
+	}
+	if got := r.refusal(strings.Replace(repeated, "graft P", "graft q", 1)); got != "" {
+		t.Errorf("a billion files that are not protected: got %q", got)
 	}
 }
 

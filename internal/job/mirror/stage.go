@@ -77,10 +77,10 @@ func (m *Mirrors) Stage(ctx context.Context, repo events.RepositorySpec, p event
 		err = s.checkHistory(ctx)
 	}
 	if err == nil {
-		err = s.checkSubmodules(ctx)
+		err = s.checkProtected(ctx, repo.Protect)
 	}
 	if err == nil {
-		err = s.checkProtected(ctx, repo.Protect, base)
+		err = s.checkSubmodules(ctx)
 	}
 	if err != nil {
 		s.Close()

@@ -2,6 +2,8 @@ package mirror
 
 import (
 	"context"
+	"errors"
+	"slices"
 	"strings"
 )
 
@@ -11,33 +13,65 @@ func (s *stage) checkSubmodules(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-
-	// The forge has these commits. The default branch may have dropped a submodule since the work has merged it.
-	known := map[string]bool{}
-	for _, commit := range append(strings.Fields(merged), s.push.Start, s.base) {
-		if err := s.eachSubmodule(ctx, commit, func(path string) { known[path] = true }); err != nil {
-			return err
-		}
-	}
-
-	var added string
-	err = s.eachSubmodule(ctx, s.push.New, func(path string) {
-		if added == "" && !known[path] {
-			added = path
-		}
-	})
-	if err != nil || added == "" {
+	o, err := s.openObjects(ctx)
+	if err != nil {
 		return err
 	}
+	defer o.stop()
 
-	return decline("the work adds %s as a submodule, whose files would be missing. Commit the files themselves, or have a person add the submodule", inlineCode(added))
+	// The forge has these commits. The default branch may have dropped a submodule since the work has merged it.
+	var known []entry
+	for _, commit := range append(strings.Fields(merged), s.push.Start, s.base) {
+		known = append(known, treeOf(commit))
+	}
+
+	w := walk{objects: o}
+	end := treeOf(s.push.New)
+	added := w.ownSubmodules(end, known, map[string]bool{})
+	for i := 0; i < len(known) && len(added) > 0; i++ { // one that is gone from another path has only moved
+		for _, gone := range w.ownSubmodules(known[i], []entry{end}, map[string]bool{}) {
+			added = slices.DeleteFunc(added, func(e entry) bool { return e.id == gone.id })
+		}
+	}
+
+	switch {
+	case errors.Is(w.err, errTooLarge):
+		return decline("the work cannot be checked for submodules, because %v. Change less at once", w.err)
+	case w.err != nil || len(added) == 0:
+		return w.err
+	}
+
+	return decline("the work adds %s as a submodule, whose files would be missing. Commit the files themselves, or have a person add the submodule", inlineCode(added[0].path))
 }
 
-// eachSubmodule lists a whole tree, because git keeps a diff in memory, and a small bundle can have billions of paths.
-func (g git) eachSubmodule(ctx context.Context, commit string, found func(path string)) error {
-	return g.scan(ctx, func(line []byte) {
-		if kind, path, _ := strings.Cut(string(line), "\t"); strings.HasPrefix(kind, "160000 ") {
-			found(path)
+// ownSubmodules returns the submodules below a folder at paths where its other versions have none. It makes each comparison once,
+// because a small bundle can repeat a folder a billion times.
+func (w *walk) ownSubmodules(dir entry, others []entry, compared map[string]bool) (own []entry) {
+	ids := dir.id
+	for _, other := range others {
+		ids += other.id
+	}
+	if compared[ids] || slices.Contains(others, dir) {
+		return nil
+	}
+	compared[ids] = true
+
+	theirs := map[entry][]entry{} // by path and mode
+	for _, other := range slices.Compact(slices.Clone(others)) {
+		for _, e := range w.children(other) {
+			at := entry{path: e.path, mode: e.mode}
+			theirs[at] = append(theirs[at], e)
 		}
-	}, "ls-tree", "-r", "-z", commit)
+	}
+
+	for _, e := range w.children(dir) {
+		versions := theirs[entry{path: e.path, mode: e.mode}]
+		if e.is(kindFolder) {
+			own = append(own, w.ownSubmodules(e, versions, compared)...)
+		} else if e.is(kindSubmodule) && len(versions) == 0 {
+			own = append(own, e)
+		}
+	}
+
+	return own
 }

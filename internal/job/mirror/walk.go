@@ -9,7 +9,7 @@ import (
 )
 
 // The kinds of entry, as git writes them in a mode.
-const kindMask, folder, file, link, submodule = 0o170000, 0o040000, 0o100000, 0o120000, 0o160000
+const kindMask, kindFolder, kindFile, kindLink, kindSubmodule = 0o170000, 0o040000, 0o100000, 0o120000, 0o160000
 
 // Bounds of one walk. A small commit can repeat a folder or a link a billion times.
 const (
@@ -18,16 +18,21 @@ const (
 	stepWork = 32
 )
 
+// A commitSet has a bit for each commit of a walk.
+type commitSet uint64
+
 // An entry is a file, a folder, a link or a submodule.
 type entry struct {
 	path string
 	mode uint64
 	id   string
+	in   commitSet // those of the walk that have it
 }
 
 func (e entry) is(kind uint64) bool { return e.mode&kindMask == kind }
 
-// A place is a path that has no link in it. It has an entry for each spelling, since a checkout that ignores case merges them.
+// A place is a path that has no link in it. It has an entry for each version, and for each spelling, since a checkout that ignores
+// case merges them.
 type place struct {
 	parent  *place // nil at the root
 	entries []entry
@@ -38,22 +43,42 @@ type place struct {
 
 func fold(name string) string { return strings.ToLower(strings.ToUpper(name)) }
 
-// A walk looks up a path in one commit. After a failure it finds nothing more, and err says why.
+// A walk looks up a path in several commits as if they were one tree, so it also finds what a merge of them would have there.
+// After a failure it finds nothing more, and err says why.
 type walk struct {
-	content func(id string) (string, error)
-	// found has all that decides what a checkout finds, with or without letter case, in an order that depends on nothing else.
-	found []entry
+	*objects
+	found []sighting // all that decides what a checkout finds, with or without letter case
+	via   string     // the first link on the way to where the walk is
 	work  int
 	err   error
 }
 
-func rootOf(commit string) *place { return &place{entries: []entry{{"", folder, commit + "^{tree}"}}} }
+// A sighting is an entry, and the link that has led to it, if any.
+type sighting struct {
+	entry
+	via string
+}
 
-func (w *walk) spend(work int) bool {
-	if w.work += stepWork + work; w.work > maxWork {
+func treeOf(commit string) entry { return entry{mode: kindFolder, id: commit + "^{tree}"} }
+
+func rootOf(commits ...string) *place {
+	root := &place{}
+	for i, commit := range commits {
+		tree := treeOf(commit)
+		tree.in = 1 << i
+		root.entries = append(root.entries, tree)
+	}
+
+	return root
+}
+
+func (w *walk) note(e entry) { w.found = append(w.found, sighting{e, w.via}) }
+
+func (w *walk) spend(work int) {
+	w.work += stepWork + work
+	if w.work > maxWork {
 		w.err = cmp.Or(w.err, errTooLarge)
 	}
-	return w.err == nil
 }
 
 func (w *walk) read(id string) (content string) {
@@ -63,6 +88,21 @@ func (w *walk) read(id string) (content string) {
 	return content
 }
 
+// children returns the entries of a folder, with their whole paths.
+func (w *walk) children(dir entry) []entry {
+	entries, err := parseTree(w.read(dir.id))
+	w.err = cmp.Or(w.err, err)
+	for i, e := range entries {
+		w.spend(len(dir.path) + len(e.path))
+		if w.err != nil {
+			return nil
+		}
+		entries[i] = entry{path.Join(dir.path, e.path), e.mode, e.id, dir.in}
+	}
+
+	return entries
+}
+
 func (w *walk) list(p *place) map[string][]entry {
 	if p.inside != nil {
 		return p.inside
@@ -70,27 +110,36 @@ func (w *walk) list(p *place) map[string][]entry {
 	p.inside = map[string][]entry{}
 	p.below = map[string]*place{}
 
-	for _, dir := range slices.DeleteFunc(slices.Clone(p.entries), func(e entry) bool { return !e.is(folder) }) {
-		entries, err := parseTree(w.read(dir.id))
-		w.err = cmp.Or(w.err, err)
-		for _, e := range entries {
-			if name := fold(e.path); w.spend(len(dir.path) + len(name)) {
-				p.inside[name] = append(p.inside[name], entry{path.Join(dir.path, e.path), e.mode, e.id})
+	at := map[entry]int{} // so that what several commits share is walked once
+	for _, dir := range slices.DeleteFunc(slices.Clone(p.entries), func(e entry) bool { return !e.is(kindFolder) }) {
+		for _, e := range w.children(dir) {
+			name := fold(path.Base(e.path))
+			e.in = 0
+			if _, listed := at[e]; !listed {
+				at[e] = len(p.inside[name])
+				p.inside[name] = append(p.inside[name], e)
 			}
+			p.inside[name][at[e]].in |= dir.in
 		}
 	}
 
 	return p.inside
 }
 
-// resolve returns where a path leads. chain has the links that wait for the result. The path is not cleaned, because ".." after a
-// link leaves the link's target.
+// resolve returns where a path leads. chain has the links that are being followed: with a -> b and b -> c, it has a and b while c is
+// resolved. The path is not cleaned, because ".." after a link leaves the link's target.
 func (w *walk) resolve(from *place, target string, chain []entry) []*place {
 	at := []*place{from}
 	for name := range strings.SplitSeq(target, "/") {
 		var next []*place
 		for _, p := range at {
-			if w.spend(len(name)) && w.enter(p, name == "..") {
+			w.spend(len(name) + stepWork*len(p.entries))
+			if w.err != nil {
+				return nil
+			}
+
+			w.notePassage(p, name == "..")
+			if slices.ContainsFunc(p.entries, func(e entry) bool { return !e.is(kindFile) }) {
 				next = append(next, w.step(p, name, chain)...)
 			}
 		}
@@ -100,20 +149,17 @@ func (w *walk) resolve(from *place, target string, chain []entry) []*place {
 	return at
 }
 
-// enter reports whether a path can go on from a place. It notes a file or a submodule in the way, and a folder that the path
-// leaves again, since no later entry shows that this exists.
-func (w *walk) enter(p *place, leaves bool) (isFolder bool) {
+// notePassage notes a file or a submodule in a path's way, and a folder that the path leaves again: x/../t leads to t only while
+// x exists, and t does not show that.
+func (w *walk) notePassage(p *place, leaves bool) {
 	for _, e := range p.entries {
-		if !e.is(submodule) {
-			e = entry{path: e.path, mode: e.mode & kindMask}
+		if !e.is(kindSubmodule) {
+			e = entry{path: e.path, mode: e.mode & kindMask, in: e.in}
 		}
-		if w.spend(0) && (leaves || !e.is(folder)) {
-			w.found = append(w.found, e)
+		if leaves || !e.is(kindFolder) {
+			w.note(e)
 		}
-		isFolder = isFolder || !e.is(file)
 	}
-
-	return isFolder
 }
 
 func (w *walk) step(p *place, name string, chain []entry) (next []*place) {
@@ -127,7 +173,8 @@ func (w *walk) step(p *place, name string, chain []entry) (next []*place) {
 	name = fold(name)
 	child := &place{parent: p}
 	for _, e := range w.list(p)[name] {
-		if w.spend(0) && e.is(link) {
+		w.spend(0)
+		if e.is(kindLink) {
 			next = append(next, w.follow(p, e, chain)...)
 		} else {
 			child.entries = append(child.entries, e)
@@ -140,12 +187,18 @@ func (w *walk) step(p *place, name string, chain []entry) (next []*place) {
 
 // follow notes a link, and returns where it leads. A loop leads nowhere, and so does a link that leaves the repository.
 func (w *walk) follow(from *place, e entry, chain []entry) []*place {
-	w.found = append(w.found, e)
+	w.note(e)
+	if e.in&(inEnd|inBase) == 0 { // it is gone, and a merge does not bring it back
+		return nil
+	}
+
+	w.via = cmp.Or(w.via, e.path)
 	target, _, _ := strings.Cut(w.read(e.id), "\x00") // as the system call does
+	w.spend(len(target))
 	if len(chain) > maxChain {
 		w.err = cmp.Or(w.err, errTooLarge)
 	}
-	if !w.spend(len(target)) || path.IsAbs(target) || slices.Contains(chain, e) {
+	if w.err != nil || path.IsAbs(target) || slices.Contains(chain, e) {
 		return nil
 	}
 
@@ -160,9 +213,14 @@ func (w *walk) collect(places []*place) {
 		}
 		p.visited = true
 
-		w.found = append(w.found, slices.DeleteFunc(slices.Clone(p.entries), func(e entry) bool { return e.is(folder) })...)
+		for _, e := range slices.DeleteFunc(slices.Clone(p.entries), func(e entry) bool { return e.is(kindFolder) }) {
+			w.note(e)
+		}
+
+		via := w.via
 		for _, name := range slices.Sorted(maps.Keys(w.list(p))) {
 			w.collect(w.step(p, name, nil))
+			w.via = via
 		}
 	}
 }
