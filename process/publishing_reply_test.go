@@ -1,6 +1,7 @@
 package process_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -11,6 +12,8 @@ import (
 	"github.com/seat-tenure/tenure/internal/job/mirror"
 	"github.com/seat-tenure/tenure/internal/job/mirror/mirrortest"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/internal/job/sandbox/sandboxtest"
+	"github.com/seat-tenure/tenure/process"
 )
 
 func TestPublishingWarnsOnceWhoeverReplies(t *testing.T) {
@@ -52,19 +55,63 @@ func TestPublishingRecallsARunThatCannotBeRepeated(t *testing.T) {
 	for end, why := range map[string]string{"closed": "the issue is closed", "moved": "the role no longer has this repository"} {
 		t.Run(end, func(t *testing.T) {
 			atPublishingDesk(t, func(_ *testing.T, d *publishingDesk) {
-				d.remote.Commit(firstBranch, "hers")
-				d.during(mirrortest.Read, d.fix, func() {
-					d.mutate(`pauseSeat(handle: "dev", reason: "a test")`)
-					d.Advance(time.Second)
-				})
-				d.Until(func() bool { return d.job(firstIssue).Queued })
-
+				d.queueRetry()
 				unwanting[end](d)
 				d.mutate(`resumeSeat(handle: "dev", reason: "a test")`)
-				d.expectReply(firstIssue, `"The command has run, but its work could not be pushed, and it cannot run again: `+why+`\n\nfix"`)
+				d.expectReply(firstIssue, cannotRunAgain+why+`\n\nfix"`)
 			})
 		})
 	}
+}
+
+const cannotRunAgain = `"The command has run, but its work could not be pushed, and it cannot run again: `
+
+// queueRetry has the first issue's work be redone, and pauses the seat before that.
+func (d *publishingDesk) queueRetry() {
+	d.remote.Commit(firstBranch, "hers")
+	d.during(mirrortest.Read, d.fix, func() {
+		d.mutate(`pauseSeat(handle: "dev", reason: "a test")`)
+		d.Advance(time.Second)
+	})
+	d.Until(func() bool { return d.job(firstIssue).Queued })
+}
+
+func TestPublishingRecallsARunAfterAPersonHadItsConversation(t *testing.T) {
+	atPublishingDesk(t, func(_ *testing.T, d *publishingDesk) {
+		d.queueRetry()
+		d.take()
+		d.mutate(`resumeSeat(handle: "dev", reason: "a test")`)
+		d.Until(func() bool { return d.job(firstIssue).Deferred })
+
+		unwanting["moved"](d)
+		d.mutate(`returnConversation(handle: "dev", conversation: %q)`, firstIssue)
+		d.expectReply(firstIssue, cannotRunAgain+`the role no longer has this repository\n\nfix"`)
+	})
+}
+
+// brokenMachine starts no command.
+type brokenMachine struct{ *sandboxtest.Fake }
+
+func (brokenMachine) Start(context.Context, sandbox.Ref, sandbox.Input) error {
+	return &sandbox.StartError{Why: "no such program"}
+}
+
+func TestPublishingRecallsARunWhoseRetryDoesNotStart(t *testing.T) {
+	atPublishingDesk(t, func(_ *testing.T, d *publishingDesk) {
+		d.queueRetry()
+		given := d.given
+		d.given = func(g *process.Given) {
+			given(g)
+			g.SandboxMachine = brokenMachine{&sandboxtest.Fake{}}
+		}
+		for _, id := range []string{"b", "c"} {
+			d.nodes[id].stop()
+			d.join(id, "1")
+		}
+
+		d.mutate(`resumeSeat(handle: "dev", reason: "a test")`)
+		d.expectReply(firstIssue, cannotRunAgain+`no such program\n\nfix"`)
+	})
 }
 
 func TestPublishingRunsAgainBehindTheWorkflows(t *testing.T) {

@@ -3,7 +3,6 @@ package job
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"strings"
 	"time"
 
@@ -51,7 +50,7 @@ func Published(j Record, declined string, now time.Time) Record {
 }
 
 // Redo queues j again because its work cannot be pushed any more, or fails it if its retries are used up. It keeps its result
-// for RecallRun.
+// for Refuse.
 func Redo(j Record, why string, now time.Time) Record {
 	if j.Lost >= j.Spec.Retries {
 		return Published(j, why+", and sandbox.retries allows no further launch", now)
@@ -62,24 +61,32 @@ func Redo(j Record, why string, now time.Time) Record {
 	return Enqueue(ReleaseSandbox(stopWaiting(j)), now)
 }
 
-// notStarted is how the reason begins for which a launch is refused.
-var notStarted = regexp.MustCompile(`^[Tt]he command was not started( again)?(:|, because) `)
+// The leads of Refuse.
+const (
+	NotStarted        = "the command was not started: "
+	NotStartedBecause = "the command was not started, because "
+	NotStartedReply   = "The command was not started: " // as a comment begins
+)
 
-// RecallRun returns refused, which is j after its next launch was refused. If that was a retry, it describes the whole job, and
-// keeps what the command has printed.
-func RecallRun(j, refused Record) Record {
-	if j.Lost == 0 {
-		return refused
+// Refuse fails j, whose next launch does not start, and keeps the log of its last one. lead stands before the reason unless this was
+// a retry. Then the text describes the whole job, which also keeps what the command has printed.
+func Refuse(j Record, lead, reason string, now time.Time) Record {
+	hasRun := j.Lost > 0 && (j.ExitCode != nil || !j.Result.IsZero())
+	switch {
+	case hasRun:
+		lead = "The command has run, but its work could not be pushed, and it cannot run again: "
+	case j.Lost > 0:
+		lead = "An earlier launch was lost, and the command cannot run again: "
+	case j.Sandbox.Launch > 0 && lead == NotStartedBecause:
+		lead = "the command was not started again, because "
 	}
 
-	earlier := "An earlier launch was lost, and the command cannot run again: "
-	if j.ExitCode != nil || !j.Result.IsZero() {
-		earlier = "The command has run, but its work could not be pushed, and it cannot run again: "
+	refused := Finish(j, Exit{Outcome: events.JobFailed, Why: lead + reason}, now)
+	refused.Log = j.Log
+	if hasRun {
+		refused.Result = j.Result
+		refused.ExitCode = j.ExitCode
 	}
-
-	refused.Why = events.Shorten(earlier+notStarted.ReplaceAllString(refused.Why, ""), maxWhy)
-	refused.Result = j.Result
-	refused.ExitCode = j.ExitCode
 
 	return refused
 }

@@ -31,14 +31,14 @@ func TestAFailedCommandSaysThatNothingWasPushed(t *testing.T) {
 	}
 }
 
-func TestRecallRun(t *testing.T) {
-	const why = "the command was not started, because it is late"
+func TestRefuse(t *testing.T) {
 	for want, j := range map[string]job.Record{
-		why: {},
+		"the command was not started, because it is late":                                            {},
+		"the command was not started again, because it is late":                                      {Sandbox: events.JobLaunch{Launch: 1}},
 		"An earlier launch was lost, and the command cannot run again: it is late":                   {Lost: 1},
 		"The command has run, but its work could not be pushed, and it cannot run again: it is late": {Lost: 1, ExitCode: new(0)},
 	} {
-		if got := job.RecallRun(j, job.Record{Why: why}); got.Why != want || got.ExitCode != j.ExitCode {
+		if got := job.Refuse(j, job.NotStartedBecause, "it is late", time.Time{}); got.Why != want || got.ExitCode != j.ExitCode {
 			t.Errorf("got %q, want %q", got.Why, want)
 		}
 	}

@@ -32,12 +32,12 @@ func (s *seat) nextSpec(j job.Record) (_ *events.SandboxSpec, refused string) {
 func refuseSpec(j job.Record, spec *events.SandboxSpec) string {
 	switch {
 	case spec == nil:
-		return "the command was not started, because the role has no sandbox any more"
+		return "the role has no sandbox any more"
 	case j.Sandbox.Launch > 0 && (!slices.Equal(spec.Provider, j.Spec.Provider) || !maps.Equal(spec.ProviderEnv, j.Spec.ProviderEnv)):
 		// A record has one spec, and the earlier sandboxes have to be stopped where they are.
-		return "the command was not started again, because the role's sandbox has another provider now; run it anew"
+		return "the role's sandbox has another provider now; run it anew"
 	case j.Spec != nil && j.Spec.Repository != nil && repositoryURL(spec) != repositoryURL(j.Spec):
-		return "the command was not started, because the role no longer has this repository"
+		return "the role no longer has this repository"
 	}
 
 	return ""
@@ -65,7 +65,7 @@ func (s *seat) launchOrQueue(j job.Record) job.Record {
 	spec, refused := s.nextSpec(j)
 	switch {
 	case refused != "":
-		return notStarted(j, refused)
+		return job.Refuse(j, job.NotStartedBecause, refused, utcNow())
 	case needsRoom(spec):
 		return job.Enqueue(j, utcNow())
 	}
@@ -87,14 +87,6 @@ func (s *seat) ownNode(spec *events.SandboxSpec) string {
 	}
 
 	return s.tenure.Owner.NodeID()
-}
-
-// notStarted fails j, and keeps the log of its last launch.
-func notStarted(j job.Record, why string) job.Record {
-	failed := job.Finish(j, job.Exit{Outcome: events.JobFailed, Why: why}, utcNow())
-	failed.Log = j.Log
-
-	return failed
 }
 
 // Launch implements turn.DueJob.
@@ -176,7 +168,7 @@ func (s *seat) sendStart(ctx context.Context, j job.Record, in sandbox.Input) {
 		err := s.Sandboxes.Start(ctx, Ref(j, j.Sandbox), in)
 		refused, final := errors.AsType[*sandbox.StartError](err)
 		if final {
-			err = s.finish(ctx, j, job.Exit{Outcome: events.JobFailed, Why: refused.Why})
+			err = s.endLaunch(ctx, j, func(j job.Record) job.Record { return job.Refuse(j, "", refused.Why, utcNow()) })
 		}
 		if err == nil {
 			return
@@ -266,12 +258,16 @@ func (s *seat) exited(ctx context.Context, j job.Record, status sandbox.Status) 
 	return s.finish(ctx, j, exit)
 }
 
-// finish records how a launch ended, unless the job has moved on.
 func (s *seat) finish(ctx context.Context, launched job.Record, exit job.Exit) error {
+	return s.endLaunch(ctx, launched, func(j job.Record) job.Record { return job.Finish(j, exit, utcNow()) })
+}
+
+// endLaunch records how a launch ended, unless the job has moved on.
+func (s *seat) endLaunch(ctx context.Context, launched job.Record, end func(job.Record) job.Record) error {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
 	_, err := s.update(ctx, launched.Key, func(j job.Record) (job.Record, bool, error) {
-		return job.Finish(j, exit, utcNow()), job.Runs(j) && j.Sandbox == launched.Sandbox, nil
+		return end(j), job.Runs(j) && j.Sandbox == launched.Sandbox, nil
 	})
 	return err
 }

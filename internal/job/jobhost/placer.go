@@ -158,7 +158,7 @@ func (p *placer) skip(c sandbox.Candidate) sandbox.Candidate {
 // place launches j, or returns why it waits. It keeps nodes up to date. An error holds for all jobs of the seat.
 func (p *placer) place(ctx context.Context, j job.Record, spec *events.SandboxSpec, nodes []sandbox.Candidate) (why string, _ error) {
 	if refused := refuseSpec(j, spec); refused != "" {
-		return "", p.fail(ctx, j, refused)
+		return "", p.fail(ctx, j, job.NotStartedBecause, refused)
 	}
 
 	if taking(p.jobs(), j.Conversation) != nil { // launch checks that again, but would leave a slot unused
@@ -182,7 +182,7 @@ func (p *placer) place(ctx context.Context, j job.Record, spec *events.SandboxSp
 
 	checkout, why, declined := p.checkoutOf(ctx, j, spec)
 	if declined != nil {
-		return "", p.fail(ctx, j, "The command was not started: "+declined.Why)
+		return "", p.fail(ctx, j, job.NotStartedReply, declined.Why)
 	}
 	if why != "" {
 		return why, context.Cause(ctx)
@@ -197,7 +197,7 @@ func (p *placer) place(ctx context.Context, j job.Record, spec *events.SandboxSp
 
 	in, err := p.input(ctx, j)
 	if errors.Is(err, events.ErrNotFound) {
-		return "", p.fail(ctx, j, "the command was not started: "+err.Error())
+		return "", p.fail(ctx, j, job.NotStarted, err.Error())
 	}
 	if err != nil {
 		return "", err
@@ -287,8 +287,8 @@ func (p *placer) reserve(ctx context.Context, j job.Record, spec *events.Sandbox
 	}
 }
 
-func (p *placer) fail(ctx context.Context, queued job.Record, why string) error {
-	return p.dequeue(ctx, queued, func(j job.Record) job.Record { return job.RecallRun(j, notStarted(j, why)) })
+func (p *placer) fail(ctx context.Context, queued job.Record, lead, reason string) error {
+	return p.dequeue(ctx, queued, func(j job.Record) job.Record { return job.Refuse(j, lead, reason, utcNow()) })
 }
 
 // overAllowance takes a job out of the queue because its party may spend nothing. It fails the job if its sender can be told
@@ -296,7 +296,7 @@ func (p *placer) fail(ctx context.Context, queued job.Record, why string) error 
 func (p *placer) overAllowance(ctx context.Context, queued job.Record) error {
 	const why = "the allowance of this sender, or of all anonymous senders, is used up"
 	if role, _ := p.Company().Role(p.handle()); role.Runner.Traits().Relays {
-		return p.fail(ctx, queued, "the command was not started: "+why)
+		return p.fail(ctx, queued, job.NotStarted, why)
 	}
 
 	return p.dequeue(ctx, queued, func(j job.Record) job.Record { return job.Stick(j, allowance.Prefix+why, utcNow()) })
