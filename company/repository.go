@@ -252,12 +252,11 @@ func unprotectedWorkflows(paths []string, api string) []string {
 		folders = folders[:1]
 	}
 
-	return slices.DeleteFunc(folders, func(f string) bool {
-		return slices.ContainsFunc(paths, func(p string) bool { return strings.TrimSuffix(strings.ToLower(p), "/workflows") == f })
-	})
+	return slices.DeleteFunc(folders, events.RepositorySpec{Protect: paths}.ProtectsWorkflows)
 }
 
-// ProtectedByDefault reports whether a path is one of those that repository.protect has unless the role sets it.
+// ProtectedByDefault reports whether a path is one of those that repository.protect has unless the role sets it, or the folder of
+// workflows in one.
 func ProtectedByDefault(path string) bool {
-	return slices.Contains(workflowFolders, strings.ToLower(path))
+	return slices.ContainsFunc(workflowFolders, events.RepositorySpec{Protect: []string{path}}.ProtectsWorkflows)
 }

@@ -48,6 +48,7 @@ func TestRepositoryIsRead(t *testing.T) {
 		{coderForge, onGitHub + "api: GitHub, app: {id: Iv1.0123456789abcdef, key: k}", "AppID:Iv1.0", ""},
 		{coderForge, onGitHub + "token: t, protect: [./.github/workflows, /a, a/, b//c]", "[.github/workflows a b/c]", ""},
 		{coderLabel, "label: good first issue, poll: 1 min, check_rounds: 0", "first issue Poll:60000 CheckRounds:0", ""},
+		{coderLabel, "label: a, protect: [.github/workflows, .gitea/workflows, .forgejo/workflows]", ".forgejo/workflows]", ""},
 		{coderLabel, "label: a, protect: .gitea", "[.gitea]", "add .github, .forgejo"},
 		{coderLabel, "label: a, protect: []", "Protect:[]", "add .github, .gitea, .forgejo"},
 		{coderForge, onGitHub + "token: t, protect: [.GitHub/Workflows, a~, 'a:b', a@2/b, .gitignore, a.git]", "[.GitHub/Workflows a~ ", ""},

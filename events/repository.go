@@ -1,5 +1,10 @@
 package events
 
+import (
+	"slices"
+	"strings"
+)
+
 // RepositorySpec is the repository on whose issues a role works, from feature level 5. It names secrets as the nodes do,
 // and never holds their values.
 type RepositorySpec struct {
@@ -15,6 +20,11 @@ type RepositorySpec struct {
 	Poll        Millis   `json:"poll_ms"`
 	CheckRounds int      `json:"check_rounds"`
 	Protect     []string `json:"protect,omitempty"` // clean paths of files or folders, from the repository's root
+}
+
+// ProtectsWorkflows reports whether Protect covers the workflows in a forge's folder, such as .github.
+func (r RepositorySpec) ProtectsWorkflows(folder string) bool {
+	return slices.ContainsFunc(r.Protect, func(p string) bool { return strings.TrimSuffix(strings.ToLower(p), "/workflows") == folder })
 }
 
 // JobPush is what one launch does to the branch of its issue. Ref, Old and Start are stored before the launch starts, and

@@ -297,6 +297,7 @@ func TestTokensOfAnApp(t *testing.T) {
 	} {
 		play(t, func(t *testing.T, r *rig) {
 			r.useApp()
+			r.repo.Protect = []string{".github"}
 			forges := &forge.Clients{Secret: r.issues.Forges.Secret, Transport: r.GitHub, ReadOnly: readOnly}
 			for _, want := range []string{"minted-0", "minted-0", "minted-1"} {
 				token, err := forges.Token(t.Context(), r.repo)

@@ -33,7 +33,7 @@ func (c *Client) token(ctx context.Context) (string, error) {
 	if err := c.asApp(ctx, c.at("/installation"), nil, &installation); err != nil {
 		return "", err
 	}
-	permissions, err := permissionsOf(installation.Permissions, c.shared.ReadOnly)
+	permissions, err := permissionsOf(installation.Permissions, c.shared.ReadOnly, c.workflows)
 	if err != nil {
 		return "", err
 	}
@@ -49,7 +49,7 @@ func (c *Client) token(ctx context.Context) (string, error) {
 }
 
 // permissionsOf chooses those of a token. GitHub refuses a request for any that the installation lacks.
-func permissionsOf(granted map[string]string, readOnly bool) (map[string]string, error) {
+func permissionsOf(granted map[string]string, readOnly, workflows bool) (map[string]string, error) {
 	if readOnly {
 		return map[string]string{"contents": "read"}, nil
 	}
@@ -66,7 +66,7 @@ func permissionsOf(granted map[string]string, readOnly bool) (map[string]string,
 			wanted[name] = "read"
 		}
 	}
-	if granted["workflows"] == "write" { // without it, GitHub also refuses some work that changes none
+	if workflows && granted["workflows"] == "write" { // without it, GitHub also refuses some work that changes none
 		wanted["workflows"] = "write"
 	}
 

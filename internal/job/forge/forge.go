@@ -48,6 +48,7 @@ type Client struct {
 
 	secretName, secret string
 	appID              string // "" if secret is a token
+	workflows          bool   // the app's tokens may change workflows, because the holder keeps the command from doing so
 
 	minted   atomic.Pointer[appToken]
 	self     atomic.Pointer[string]
@@ -71,6 +72,7 @@ func (cs *Clients) Of(ctx context.Context, repo events.RepositorySpec) (*Client,
 	c := &Client{location: at, shared: cs, gitea: repo.API == Gitea, secretName: repo.Token, appID: repo.AppID}
 	if c.appID != "" {
 		c.secretName = repo.AppKey
+		c.workflows = repo.ProtectsWorkflows(".github")
 	}
 
 	secret, err := cs.Secret(ctx, c.secretName)
@@ -80,7 +82,7 @@ func (cs *Clients) Of(ctx context.Context, repo events.RepositorySpec) (*Client,
 	c.secret = strings.TrimSpace(secret)
 
 	account := events.DigestAll(c.api, c.appID, c.secret)
-	c.key = events.DigestAll(account, c.name, c.secretName)
+	c.key = events.DigestAll(account, c.name, c.secretName, fmt.Sprint(c.workflows))
 	c.limit = keep(cs.limits, account, newLimit(c.gitea))
 
 	return keep(cs.clients, c.key, c), nil
