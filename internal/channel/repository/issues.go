@@ -42,7 +42,7 @@ func (is *Issues) Assign(ctx context.Context, repo events.RepositorySpec, j job.
 	}
 
 	mail := mailOf(j)
-	if err := decline(cmp.Or(t.whyDone(j), t.unassignable(mail))); err != nil {
+	if err := decline(cmp.Or(t.whyDone(j), t.whyMerged(), t.unassignable(mail))); err != nil {
 		return job.Assignment{}, err
 	}
 
@@ -69,8 +69,9 @@ func (is *Issues) Wanted(ctx context.Context, repo events.RepositorySpec, j job.
 		return declineIfFinal(err)
 	}
 
-	unwanted := t.unwanted() // by the job's own pull request, before another handle's is weighed
-	if unwanted != "" {
+	unwanted := cmp.Or(t.whyMerged(), t.unwanted()) // by the job's own pull request, before another handle's is weighed
+	onlyPullClosed := unwanted != "" && !t.unwantedIssue()
+	if t.State != forge.Open || onlyPullClosed {
 		unwanted = "the work came too late, because " + unwanted // it was wanted at its launch
 	}
 	if t.unwantedIssue() {
@@ -86,6 +87,15 @@ func (is *Issues) Wanted(ctx context.Context, repo events.RepositorySpec, j job.
 	}
 
 	return decline(cmp.Or(t.whyDone(j), unwanted))
+}
+
+// whyMerged comes before unwanted, whose advice to reopen the pull request cannot be followed after a merge.
+func (t *thread) whyMerged() string {
+	if t.pull.State == forge.Open || t.pull.Merged.IsZero() || t.unwantedIssue() {
+		return ""
+	}
+
+	return fmt.Sprintf("the pull request #%d is merged; open a new issue", t.pull.Number)
 }
 
 // Propose implements jobhost.Issues.
