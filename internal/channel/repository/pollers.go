@@ -33,10 +33,11 @@ type Pollers struct {
 
 // A heldSeat gets its poller when it first has a repository, and keeps it for the rest of its tenure.
 type heldSeat struct {
-	start  func() // nil once it was called, or the seat goes down
-	stop   context.CancelFunc
-	poller *poller
-	done   chan struct{} // closed when the poller has ended; nil without one
+	start   func() // nil once it was called, or the seat goes down
+	stop    context.CancelFunc
+	poller  *poller
+	done    chan struct{} // closed when the poller has ended; nil without one
+	revised chan struct{} // as the poller's, for watchProtect
 }
 
 // Name implements part.Part.
@@ -49,7 +50,7 @@ func (*Pollers) Warm(context.Context, string) error { return nil }
 func (ps *Pollers) Up(ctx context.Context, held part.Held) error {
 	handle := held.Tenure.Lease.ID
 	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
-	s := &heldSeat{stop: stop}
+	s := &heldSeat{stop: stop, revised: make(chan struct{}, 1)}
 	s.start = func() {
 		had := history{Records: ps.Records, seat: handle, learned: map[string]time.Time{}}
 		s.poller = &poller{Pollers: ps, seat: handle, epoch: held.Tenure.Epoch, had: had, revised: make(chan struct{}, 1)}
@@ -59,7 +60,7 @@ func (ps *Pollers) Up(ctx context.Context, held part.Held) error {
 			select {
 			case <-held.Established:
 				var beside sync.WaitGroup // a first clone can take minutes, and must not hold up the polls
-				beside.Go(func() { ps.watchProtect(ctx, handle) })
+				beside.Go(func() { ps.watchProtect(ctx, handle, s.revised) })
 				s.poller.run(ctx)
 				beside.Wait()
 			case <-ctx.Done():
@@ -90,9 +91,11 @@ func (ps *Pollers) Applied() {
 func (ps *Pollers) follow(handle string, s *heldSeat) {
 	switch {
 	case s.poller != nil:
-		select {
-		case s.poller.revised <- struct{}{}:
-		default:
+		for _, revised := range []chan struct{}{s.poller.revised, s.revised} {
+			select {
+			case revised <- struct{}{}:
+			default:
+			}
 		}
 	case s.start != nil && ps.repository(handle) != nil:
 		s.start()

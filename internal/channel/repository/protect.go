@@ -3,53 +3,54 @@ package repository
 import (
 	"context"
 	"fmt"
-	"reflect"
 	"slices"
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
+// The pauses between fetches, while the company stays the same.
 const (
-	protectPause  = 15 * time.Minute // between fetches, while the settings stay the same
-	settingsPause = 5 * time.Second
+	protectPause = 15 * time.Minute
+	failedPause  = time.Minute
 )
 
 // watchProtect keeps a seat's note up to date. The note stops no work: a path may be protected so that nobody creates it.
-func (ps *Pollers) watchProtect(ctx context.Context, handle string) {
+func (ps *Pollers) watchProtect(ctx context.Context, handle string, revised <-chan struct{}) {
 	defer ps.notes.Delete(handle)
-	var checked *events.RepositorySpec
-	var at time.Time
+	for ps.Unmatched != nil && ctx.Err() == nil {
+		note, pause := ps.protectNote(ctx, ps.repository(handle))
+		ps.notes.Store(handle, note)
 
-	for running := ps.Unmatched != nil; running; running = retry.Sleep(ctx, settingsPause) {
-		if repo := ps.repository(handle); !reflect.DeepEqual(repo, checked) || time.Since(at) >= protectPause {
-			ps.notes.Store(handle, ps.protectNote(ctx, repo))
-			checked = repo
-			at = time.Now()
+		select {
+		case <-time.After(pause):
+		case <-revised:
+		case <-ctx.Done():
 		}
 	}
 }
 
 // protectNote leaves out the defaults, which most repositories lack. So it fetches nothing for a role that has only those.
-func (ps *Pollers) protectNote(ctx context.Context, repo *events.RepositorySpec) *string {
+func (ps *Pollers) protectNote(ctx context.Context, repo *events.RepositorySpec) (_ *string, pause time.Duration) {
 	if repo == nil {
-		return nil
+		return nil, protectPause
 	}
 	own := *repo
-	if own.Protect = slices.DeleteFunc(slices.Clone(own.Protect), company.ProtectedByDefault); len(own.Protect) == 0 {
-		return nil
+	own.Protect = slices.DeleteFunc(slices.Clone(own.Protect), company.ProtectedByDefault)
+	if len(own.Protect) == 0 {
+		return nil, protectPause
 	}
 
-	switch unmatched, err := ps.Unmatched(ctx, own); {
+	unmatched, err := ps.Unmatched(ctx, own)
+	switch {
 	case err != nil:
-		return new(fmt.Sprintf("it is not known whether each path in protect exists: %v", err))
+		return new(fmt.Sprintf("it is not known whether each path in protect exists: %v", err)), failedPause
 	case len(unmatched) > 0:
-		return new(fmt.Sprintf("nothing on the default branch matches %q in protect; check the spelling", unmatched))
+		return new(fmt.Sprintf("nothing on the default branch matches %q in protect; check the spelling", unmatched)), protectPause
 	}
 
-	return nil
+	return nil, protectPause
 }
 
 // Note returns what people should know about the protected paths of a seat here, or nil.

@@ -29,7 +29,7 @@ func TestProtectedPathsThatMatchNothingAreNoted(t *testing.T) {
 	play(t, func(t *testing.T, r *rig) {
 		var fetches int
 		var failure error
-		r.with(func() { r.repo.Protect = []string{".github", ".Gitea"} })
+		r.with(func() { r.repo.Protect = []string{".github", ".Gitea", ".forgejo/workflows"} })
 		r.watchWith(func(_ context.Context, repo events.RepositorySpec) ([]string, error) {
 			r.with(func() { fetches++ })
 			return repo.Protect, locked(r, &failure)
@@ -49,7 +49,8 @@ func TestProtectedPathsThatMatchNothingAreNoted(t *testing.T) {
 		expect(time.Hour, 0, "")
 
 		r.with(func() { r.repo.Protect = []string{".github", "deplyo", "a b"} })
-		expect(time.Minute, 1, `matches ["deplyo" "a b"] in protect`)
+		r.pollers.Applied()
+		expect(0, 1, `matches ["deplyo" "a b"] in protect`)
 		r.labelled("ada", "ada")
 		r.expect("Greet")
 		expect(0, 1, "deplyo")
@@ -58,9 +59,11 @@ func TestProtectedPathsThatMatchNothingAreNoted(t *testing.T) {
 		}
 
 		r.with(func() { failure = errors.New("no answer") })
-		expect(15*time.Minute, 2, "not known")
+		expect(9*time.Minute+time.Second, 2, "not known")
+		r.with(func() { failure = nil })
+		expect(time.Minute, 3, "deplyo")
 		r.watchWith(nil)
-		expect(0, 2, "")
+		expect(0, 3, "")
 	})
 }
 
