@@ -20,7 +20,8 @@ const whyAnswered = "the bot has already answered this"
 // maxAnswers bounds the bytes of the events in a marker, which must fit into what maxComment leaves of a comment.
 const maxAnswers = 5000
 
-// A note is a comment, with the marker cut from its body, and without what defusing has put into that or into a quote of it.
+// A note is a comment, with the marker cut from its body. Its body has no joiners either: the bot's replies have them, and so do
+// people's quotes of those.
 type note struct {
 	forge.Comment
 	marker

@@ -22,6 +22,13 @@ var trickyComments = []string{
 	"https://a.test/@eve", "http://a/_@eve_", "http://a..b:c/_@eve_", "FORGE/_fixes #1_", "ada@eve",
 	"<div>\n´´´\n\n@eve fixes #1\n´´´", "| a | b |\n|---|---|\n| ´a | @eve ´ |", "http://a.test/´ @eve ´", "a´b@c.de @eve ´",
 	"a[^a]\n\n[^a]: b\n\n    @eve", "a\n: b\n\n  ´´´\n@eve", "\\´ @eve ´", "´´´\n@eve fixes #1\n´´´\n´ @eve fixes #1 ´",
+	"a non-´nil´ error, foo(´ @eve ´) 了´ @eve ´", "www.a.com/´ @eve ´", "a.´´b@c.de @eve ´´", "a+b´c´d´@e.fg @eve ´", "ftp://a.test/´ @eve ´", "# ´ @eve {a=\"´\"}",
+	"List<?> ´ @eve ´\n´´´\n@eve\n´´´", "a <?> ´ ?> ´ ´ @eve ´", "a <!b ´ > ´ ´ @eve ´", "<!DOCTYPE html>\n´´´\n@eve\n´´´", "<!a\n´´´\n>\n@eve",
+	"**https://a.test/@eve**", "\"https://a.test/@eve\" 'https://a.test/@eve'", "https://a.test/(a)/@eve", "https://a.test/(a)@eve", "https://a.test?u=@eve",
+	"www.a.com/@eve", "www.a/@eve", "www.a.com:80/@eve", "www.a.com5/@eve", "http://a?=@eve", "[x](./a/@eve)", "[x](@eve)", "[ https://a.test/_@eve_",
+	"\"https://a.test/_@eve_", "\"https://a.test/_b@c.de@eve", "\"https://a.test/_www.a.com@eve", "\"https://a.test/_fixes #1_", "\"https://a.test/(fixes #1",
+	"www.0/@a.b@eve", "www.=a.b@eve", "http://a#a.b@eve", "~~~\n@\n~~~\n_@eve_", "https://a.test/@\n_@eve_",
+	"FORGE/team/shop/issues/1 fixes it", "[^a]: FORGE/eam/shop/issues/1\n\na[^a] fixes t", "[a]: FORGE/team/shop/issues/1\n\nfixes [a]", "/a/b fixes #1",
 }
 
 func TestGiteaTakesTextAsText(t *testing.T) {

@@ -18,15 +18,18 @@ const maxPhrase = 100
 const (
 	keyword   = `(?:clos(?:e[sd]?|ing)|fix(?:e[sd]|ing)?|resolv(?:e[sd]?|ing)|reopen(?:s|ed|ing)?)`
 	reference = `(?:(?:[#!]|gh-)(?P<number>\d+)|[\w.-]+/[\w.-]+[#!]\d+|\S+/(?:issues|pulls?)/\d+)`
-	skipping  = `\[(?:(?:skip|no)[ _-]\w+|\w+[ _-]skip)\]|\*\*\*no_ci\*\*\*|skip-checks\s*:\s*true`
+	checker   = `(?:ci|actions|appveyor|azp|azurepipelines|netlify|travis)`
+
+	// skipping has a group for the character after which Title puts a joiner.
+	skipping = `(\[)(?:(?:skip|no)[ _-]` + checker + `|` + checker + `[ _-]skip)\]|\*\*\*(n)o_ci\*\*\*|(s)kip-checks\s*:\s*true`
 )
 
-// phrasePattern also matches web and e-mail addresses, so that an @ in them is passed over. To Gitea, @1h is time spent.
-var phrasePattern = regexp.MustCompile(`(?i)(?P<phrase>\b` + keyword + `[\s:]*` + reference + `|` + skipping + `|@[\w-]+(?:[./][\w-]+)*)` +
+// phrasePattern also matches npm's @types and web and e-mail addresses, so that their @ is passed over. To Gitea, @1h is time spent.
+var phrasePattern = regexp.MustCompile(`(?i)@types/|(?P<phrase>\b` + keyword + `[\s:]*` + reference + `|` + skipping + `|@[\w-]+(?:[./][\w-]+)*)` +
 	`|https?://[\w./@%~+=?&-]+|[^\s(\[@]@[\w-]+\.\w|[a-z0-9]@`)
 
-// Acts returns the phrases of a commit message that a forge or its CI would act on, each once and in order. A keyword for the
-// issue own is not among them. A phrase is one short line, and still acts: pass it through Defuse.
+// Acts returns the phrases of a commit message that a forge or its CI would act on, each once and in order. own is the number
+// of the issue that the commit may close: "fixes #own" is left out. A phrase is one short line, and still acts: pass it through Defuse.
 func Acts(message string, own int) (phrases []string) {
 	seen := map[string]bool{"": true}
 	for _, m := range phrasePattern.FindAllStringSubmatch(message, -1) {

@@ -25,12 +25,13 @@ func TestActsFindsEachPhrase(t *testing.T) {
 
 func TestActsInWholeMessages(t *testing.T) {
 	for message, want := range map[string][]string{
-		"Fix the footer, see #2":                         nil,
-		"Closes #7, fixes GH-7, resolves: !07":           nil,
-		"Add prefixes #2 and a[skip]":                    nil,
-		"Use actions/checkout@v4, https://a.test/@eve/1": nil,
-		"Signed-off-by: Ada <ada@example.com>":           nil,
-		"Co-authored-by: <1+app[bot]@users.example.com>": nil,
+		"Fix the footer, see #2":                          nil,
+		"Closes #7, fixes GH-7, resolves: !07":            nil,
+		"Show [no data] or [skip intro], add @types/node": nil,
+		"Add prefixes #2 and a[skip]":                     nil,
+		"Use actions/checkout@v4, https://a.test/@eve/1":  nil,
+		"Signed-off-by: Ada <ada@example.com>":            nil,
+		"Co-authored-by: <1+app[bot]@users.example.com>":  nil,
 		"Fixes #7 @2h": {"@2h"},
 		"Fixes #7, fixes\n\t#2 cc:@eve,@ada [skip ci]": {"fixes #2", "@eve", "@ada", "[skip ci]"},
 		"@" + strings.Repeat("a", 200):                 {"@" + strings.Repeat("a", 96) + "…"},

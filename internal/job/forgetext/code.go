@@ -2,6 +2,7 @@ package forgetext
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/yuin/goldmark"
@@ -12,22 +13,38 @@ import (
 // maxMarks bounds the marks for which the parser can need quadratic time.
 const maxMarks = 5000
 
-var (
-	marks      = regexp.MustCompile("[\\[<>`]|[*_]+|[-+.)][ \t]")
-	webAddress = regexp.MustCompile(`(?i)(?:^|[\s(<])https?://[a-z0-9][a-z0-9.:-]*/[\w./@%+=?&#:-]*`)
-
-	// The forges' dialects differ from CommonMark, and from each other, in where code begins and ends: after a lone carriage return,
-	// in tables, footnotes, definition lists and rare HTML, and where a link can swallow a backtick.
-	loneReturn   = regexp.MustCompile(`\r[^\n]`)
-	tableRule    = regexp.MustCompile(`(?m)^[ \t>:|-]*(?:-[ \t:]*\||\|[ \t:]*-)`)
-	dialectBlock = regexp.MustCompile(`(?im)\[\^.*\]:|^[ \t>]*:[ \t]|<[!?]|</?(?:textarea|search|source|meta)\b`)
-	gluedTick    = regexp.MustCompile("[A-Za-z0-9]\\S*`")
+// Parts of addresses. GitHub can take the @eve in a/@eve for a mention, so an address is kept only where it surely is a link.
+const (
+	path      = `(?:[\w./@%+=?&#:-]|\([\w.-]*\))*`
+	bare      = `(?:(?:^|[ \t(*<"'])(?i:https?)://|(?:^|[ \t(*])www\.)`
+	host      = `[a-zA-Z0-9][a-zA-Z0-9.:-]*[/?#]`
+	label     = "(?:^| )\\[[\\pL\\pN ./@_`-]*\\]"
+	bracketed = `\[[^\[\]\\<]*\]|\[(?s:.*?)(?:\n[ \t\r]*\n|\z)` // no link begins there; in doubt it ends with the paragraph
 )
 
-// verbatim reports for each byte of a comment whether it is in a web address, a fenced block or inline code on every forge.
+var (
+	marks     = regexp.MustCompile("[\\[<>`]|[*_]+|[-+.)][ \t]")
+	addresses = regexp.MustCompile(`(?m)` + label + `\((` + path + `)\)|` + bare + `(` + host + path + `)|` + bracketed)
+
+	// The forges' dialects differ from CommonMark, and from each other, in where code begins and ends: after a lone carriage return,
+	// in tables, footnotes, definition lists, a heading's attributes and rare HTML, and where an address can swallow a backtick.
+	loneReturn   = regexp.MustCompile(`\r[^\n]`)
+	tableRule    = regexp.MustCompile(`(?m)^[ \t>:|-]*(?:-[ \t:]*\||\|[ \t:]*-)`)
+	dialectBlock = regexp.MustCompile(`(?m)\[\^.*\]:|^[ \t>]*:[ \t]|\x60.*".*\}[ \t\r#]*$|` +
+		`^[ \t>*+\d.)-]*<(?:\?|![-\[a-z])|(?i)</?(?:textarea|search|source|meta)\b`)
+	rareHTML    = regexp.MustCompile(`<[!?]`)
+	tickInHTML  = regexp.MustCompile("(?s)<\\?.*`.*\\?>|<!--.*`.*-->|<!\\[.*`.*\\]\\]>|<![a-zA-Z][^>]*`")
+	tickInLink  = regexp.MustCompile("(?:://|www\\.)\\S*`")
+	tickInEmail = regexp.MustCompile("[a-zA-Z0-9][!#-'*+./-9=?A-~-]*`[!#-'*+./-9=?A-~-]*@[\\w-]+\\.")
+)
+
+// verbatim reports for each byte of a comment whether it is in a link's address, a fenced block or inline code on every forge.
 // What is in doubt is prose. So is indented code, whose lines a bot would take for commands.
 func verbatim(comment string) (kept []bool) {
 	kept = make([]bool, len(comment))
+	if loneReturn.MatchString(comment) || len(marks.FindAllStringIndex(comment, maxMarks)) == maxMarks {
+		return kept
+	}
 	set := func(to bool, segments ...text.Segment) {
 		for _, s := range segments {
 			for i := s.Start; i < s.Stop; i++ {
@@ -35,12 +52,8 @@ func verbatim(comment string) (kept []bool) {
 			}
 		}
 	}
-	for _, m := range webAddress.FindAllStringIndex(comment, -1) {
-		set(true, text.NewSegment(m[0], m[1]))
-	}
 
 	fenced, inline, html := parse(comment)
-	set(false, html...) // an address is no link there
 	prose := []byte(comment)
 	for _, s := range append(fenced, inline...) {
 		firstLine, _, _ := strings.Cut(comment[s.Start:s.Stop], "\n") // a further line of inline code may begin a block
@@ -49,30 +62,46 @@ func verbatim(comment string) (kept []bool) {
 	if dialectBlock.Match(prose) {
 		return kept
 	}
-	set(true, fenced...)
 
-	// If a forge pairs one backtick differently, it may do so with all that follow.
-	glued := gluedTick.FindIndex(prose)
-	hasTable := tableRule.Match(prose)
-	for _, s := range inline {
-		code := comment[s.Start:s.Stop]
-		divided := strings.Contains(code, "\n") || (hasTable && strings.Contains(code, "|"))
-		if divided || (glued != nil && glued[0] < s.Start) {
-			break
+	sure := firstDoubt(comment, prose, inline)
+	for _, m := range addresses.FindAllSubmatchIndex(prose[:sure], -1) {
+		for i := max(m[2], m[4]); i < max(m[3], m[5]); i++ {
+			// Gitea links fewer addresses, and in the others markup can begin a word.
+			beginsWord := prose[i-1] == '_' || prose[i-1] == '('
+			kept[i] = prose[i-1] == '/' || prose[i-1] == '=' || (prose[i] != '@' && !beginsWord)
 		}
-		set(true, s)
 	}
+	set(false, html...) // an address is no link there
+	set(true, fenced...)
+	set(true, slices.DeleteFunc(inline, func(s text.Segment) bool { return s.Start >= sure })...)
 
 	return kept
 }
 
-// parse returns where CommonMark has code and blocks of HTML. It finds nothing in a text that is unsafe to parse.
-func parse(comment string) (fenced, inline, html []text.Segment) {
-	defer func() { _ = recover() }() // a text that upsets the parser would stop each node that takes over the reply
-	if loneReturn.MatchString(comment) || len(marks.FindAllStringIndex(comment, maxMarks)) == maxMarks {
-		return nil, nil, nil
+// firstDoubt returns the offset from which a forge may pair backticks differently. prose is the comment with its code blanked.
+func firstDoubt(comment string, prose []byte, inline []text.Segment) int {
+	doubt := len(comment)
+	for _, m := range [][]int{tickInLink.FindIndex(prose), tickInEmail.FindStringIndex(comment)} {
+		if m != nil {
+			doubt = min(doubt, m[0])
+		}
+	}
+	if m := rareHTML.FindIndex(prose); m != nil && tickInHTML.MatchString(comment[m[0]:]) {
+		doubt = min(doubt, m[0])
 	}
 
+	hasTable := tableRule.Match(prose)
+	for _, s := range inline {
+		if code := comment[s.Start:s.Stop]; strings.Contains(code, "\n") || (hasTable && strings.Contains(code, "|")) {
+			return min(doubt, s.Start)
+		}
+	}
+
+	return doubt
+}
+
+// parse returns where CommonMark has code and blocks of HTML.
+func parse(comment string) (fenced, inline, html []text.Segment) {
 	document := goldmark.DefaultParser().Parse(text.NewReader([]byte(comment)))
 	_ = ast.Walk(document, func(n ast.Node, entering bool) (ast.WalkStatus, error) {
 		switch {
@@ -80,7 +109,7 @@ func parse(comment string) (fenced, inline, html []text.Segment) {
 		case n.Kind() == ast.KindFencedCodeBlock:
 			fenced = append(fenced, n.Lines().Sliced(0, n.Lines().Len())...)
 		case n.Kind() == ast.KindHTMLBlock:
-			html = append(html, n.Lines().Sliced(0, n.Lines().Len())...)
+			html = append(append(html, n.Lines().Sliced(0, n.Lines().Len())...), n.(*ast.HTMLBlock).ClosureLine)
 		case n.Kind() == ast.KindCodeSpan && n.HasChildren():
 			inline = append(inline, text.NewSegment(n.FirstChild().(*ast.Text).Segment.Start, n.LastChild().(*ast.Text).Segment.Stop))
 		}

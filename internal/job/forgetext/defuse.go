@@ -18,28 +18,35 @@ const (
 	maxGap    = 200      // bytes; a keyword that is followed by more markup than this counts as having a reference
 	maxParses = 3        // of one text; after these, nothing in it counts as code
 
+	shapers = "\u200c\u200d\ufe0f" // invisible, but Persian words and emoji need them
+
 	// markup can vanish from the middle of a word. Gitea even joins the two sides of a hard line break.
 	markup = `(?:[*_~\\]|[\s\v]*\n[\s\v>]*)*`
-	name   = markup + `[\w&<-]`
+	noPath = `(?:[&<]|[\w-][\w.-]*(?:[^\w./-]|$))`             // a name that no further / follows
 	ending = `(?i)^(?:` + markup + `(?:[esding]|&#\w+;)){0,3}` // of a keyword
 )
 
 // In these patterns, the joiner belongs after the group that has matched.
 var (
-	// An @ after a letter is part of an address, unless a link or an entity can end at that letter.
-	mentions = regexp.MustCompile(`(?i)(?:(?:^|(?-i:[^A-Za-z0-9])|(?:(?://|www)[\w-]*\.|@|&#?)[\w.:-]*)(@)|(&#0*64;|&#x0*40;|&commat;))` + name +
-		`|(&#0*64)[a-z]|(&#x0*40)[g-z]`)
-	commands = regexp.MustCompile(`(?im)(?:^|\r)[\pZ\pC>]*[*_~\\]*(` + spelled('/') + `|&sol;)` + name)
+	// An @ after a letter is part of an address, unless a link or an entity can end at that letter. These are separate, and end
+	// before the name, because a match that is left alone in code or in a link must not hide the next one.
+	mentions = []*regexp.Regexp{
+		regexp.MustCompile(`(?:^|[^A-Za-z0-9])(@)`),
+		regexp.MustCompile(`(?i)(?:(?://|www)[\w%+~#=:-]*\.|@|&#?)[\w.%+~#=:-]*(@)`),
+		regexp.MustCompile(`(?i)(&#0*64;|&#x0*40;|&commat;)|(&#0*64)[a-z]|(&#x0*40)[g-z]`),
+	}
+	commands = regexp.MustCompile(`(?im)(?:^|\r)[\pZ\pC>]*[*_~\\]*(` + spelled('/') + `|&sol;)` + markup + noPath)
 	keywords = regexp.MustCompile(`(?i)(?:^|[^a-z])(?:` + stem("clos") + `|` + stem("fix") + `|` + stem("resolv") + `|` + stem("reopen") + `)`)
-	switches = regexp.MustCompile(`(?i)^[\[(]?(?:(w)ip\b|(d)raft[:\])])|(\[)(?:(?:skip|no)[ _-]\w|\w+[ _-]skip)|\*(n)o_ci\*|(s)kip-checks`)
+	switches = regexp.MustCompile(`(?i)^[\[(]?(?:(w)ip\b|(d)raft[:\])])|` + skipping)
 )
 
-// What must follow the stem of a keyword. Gitea joins a link to an issue to the last text before it, however far back that is.
+// What must follow an @, or the stem of a keyword. Gitea joins a link to an issue to the last text before it, however far back that is.
 var (
-	issueLink    = regexp.MustCompile(`(?i)/(?:issues|pulls?)/\+?\d`)
+	andName      = regexp.MustCompile(`(?i)^` + markup + `[\w&<-]`)
+	upToLastLink = regexp.MustCompile(`(?is)^.*/(?:issues|pulls?)/\+?\d`)
 	andReference = regexp.MustCompile(ending + `(?:\W|_|&\w+;|<[^<>]*>)*(?:[\w./-]` + markup + `)*` +
 		`(?:(?:[#!]|gh-|&num;|&excl;)` + markup + `\d|:\S*/(?:issues|pulls?)/)`)
-	andAnything = regexp.MustCompile(andReference.String() + `|` + ending + markup + `[\s:&<\[]`)
+	andAnything = regexp.MustCompile(ending + markup + `[\s:&<\[]`)
 )
 
 // spelled returns a pattern for a character and its numeric entities.
@@ -59,14 +66,9 @@ func stem(word string) string {
 // Defuse returns a comment that reads as text does, but closes no issue, mentions nobody and has no slash command. It only inserts
 // joiners, and none into code or web addresses. Cut a text before, not after: a cut can turn code into prose.
 func Defuse(text string) string {
-	follows := andReference
-	if issueLink.MatchString(text) {
-		follows = andAnything
-	}
-
 	// A joiner can change what is code, and matches can overlap. No spot gets a second joiner, so this ends.
 	for pass := 0; ; pass++ {
-		spots := spotsIn(text, follows, mentions, commands)
+		spots := spotsIn(text, linkReach(text), commands)
 		if len(spots) > 0 && pass < maxParses {
 			kept := verbatim(text)
 			spots = slices.DeleteFunc(spots, func(at int) bool { return kept[at-1] })
@@ -78,16 +80,28 @@ func Defuse(text string) string {
 	}
 }
 
+// linkReach returns the offset up to which a keyword can come before a link to an issue.
+func linkReach(text string) int {
+	reach := len(upToLastLink.FindString(text))
+	if reach > 0 && strings.Contains(text, "]:") { // a footnote or a link's definition takes effect elsewhere
+		return len(text)
+	}
+	return reach
+}
+
 // Restore removes the joiners that Defuse has inserted, and any others.
 func Restore(text string) string { return strings.ReplaceAll(text, joiner, "") }
 
 // Title returns a pull request's title that reads as text does, or "" if text shows nothing. A title becomes part of the merge
 // commit's message, where nothing is code. Beyond what Defuse prevents, it skips no checks and marks no work as unfinished.
 func Title(text string) string {
+	last := ' '
 	text = strings.Join(strings.Fields(strings.Map(func(r rune) rune {
-		if visible.Hidden(r) && !unicode.IsSpace(r) {
+		shapes := strings.ContainsRune(shapers, r) && last > unicode.MaxASCII && !unicode.IsSpace(last)
+		if visible.Hidden(r) && !unicode.IsSpace(r) && !shapes {
 			return -1
 		}
+		last = r
 		return r
 	}, text)), " ")
 
@@ -95,7 +109,7 @@ func Title(text string) string {
 		title := shorten.FitRunes(text, limit)
 		for before := ""; title != before; {
 			before = title
-			title = insert(title, spotsIn(title, andReference, mentions, commands, switches))
+			title = insert(title, spotsIn(title, 0, commands, switches))
 		}
 		if utf8.RuneCountInString(title) <= maxTitle {
 			return title
@@ -103,13 +117,20 @@ func Title(text string) string {
 	}
 }
 
-// spotsIn returns the offsets in text that need a joiner, in order: those of patterns, and those of keywords with what follows.
-func spotsIn(text string, follows *regexp.Regexp, patterns ...*regexp.Regexp) (spots []int) {
-	for _, pattern := range append(patterns, keywords) {
+// spotsIn returns the offsets in text that need a joiner, in order: those of patterns, of mentions, and of keywords that have a
+// reference or are before reach.
+func spotsIn(text string, reach int, patterns ...*regexp.Regexp) (spots []int) {
+	for _, pattern := range slices.Concat(patterns, mentions) {
 		for _, m := range pattern.FindAllStringSubmatchIndex(text, -1) {
-			if pattern != keywords || follows.MatchString(shorten.Bytes(text[m[1]:], maxGap, "#1")) {
-				spots = append(spots, slices.Max(m[2:]))
+			if at := slices.Max(m[2:]); !slices.Contains(mentions, pattern) || andName.MatchString(text[at:]) {
+				spots = append(spots, at)
 			}
+		}
+	}
+	for _, m := range keywords.FindAllStringSubmatchIndex(text, -1) {
+		rest := shorten.Bytes(text[m[1]:], maxGap, "#1")
+		if andReference.MatchString(rest) || (m[0] < reach && andAnything.MatchString(rest)) {
+			spots = append(spots, slices.Max(m[2:]))
 		}
 	}
 	slices.Sort(spots)

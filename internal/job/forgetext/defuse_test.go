@@ -26,11 +26,20 @@ var comments = []string{
 	"ada@example.com, [a@b.co](mailto:a@b.co), actions/checkout@v4, ssh://git@forge.test/a", "&#640; [skip ci]",
 	"https://a.test/@eve and [a](https://a.test/@types/fix#2)", "see https://a.test/o/r/issues/2 for testdata/fixtures",
 
+	// Addresses.
+	"**https://www.npmjs.com/package/@types/node** \"https://a.test/@eve\" 'https://a.test/@eve'", "https://a.test/app/(shop)/@modal/page.tsx",
+	"https://a.test?u=@eve www.npmjs.com/package/@types/node", "[x](./packages/@acme/ui/a.ts), [´a.ts´](../@acme/a.ts)", "[a\n\nhttps://a.test/@eve",
+	"https://closed.test:3000/o/r/issues/2", "a/@¦eve \"www.a.test/@¦eve\"", "[see https://a.test/@¦eve]", "[[a] \\] https://a.test/@¦eve",
+	"\\[x](./@¦eve) [a][b](./@¦eve) [a](./b)/@¦eve", "\"https://a.test/_@¦eve_ \"https://a.test/_b@c.de@¦eve \"https://a.test/_f¦ixes #2_",
+	"www.0/@a.b@¦eve", "www.=a.b@¦eve http://a#a.b@¦eve", "~~~\n@\n~~~\n_@¦eve_", "https://a.test/@\n_@¦eve_",
+	"<pre>\n</pre> https://a.test/@¦eve", "a\rb https://a.test/@¦eve",
+
 	// Keywords.
 	"f¦ixes #2, C¦LOSED: #3, r¦esolve team/shop#4, r¦eopens !5, f¦ix GH-6, c¦losing#7", "f¦ixes https://a.test/o/r/pull/2",
 	"f¦ixes **#2**", "_f¦ixes_ #2", "a*f¦ixes #2*", "f¦ixes [#2](url)", "f¦ixes \\#2", "f¦ixes\n#2", "> f¦ixes \\\n> #2", "f¦ixes <b id='a'>#2</b>",
 	"f¦i  \nxes #  \n2", "f¦i**x**es #2", "&#102;¦i&#x58;&#101;s&nbsp;&#35;2", "f¦ixes &num;2", "f¦ix/f¦ix/f¦ix#1",
 	"f¦ixes " + strings.Repeat("\\\n", 200) + "#2", "f¦ixes [that](/o/r/issues/2)", "f¦ixes t\n\nhttps://a.test/eam/shop/issues/2",
+	"I f¦ixed it in https://a.test/o/r/pull/4. I fixed it; call f.Close and go.", "[^a]: https://a.test/eam/shop/issues/2\n\na[^a] f¦ixes t",
 
 	// Mentions.
 	"@¦eve, (@¦acme/owners) cc:@¦ada @¦dependabot merge", "&#64;¦eve &#x040;¦eve &commat;¦eve <p>&#64¦eve &#x40¦zed &#32@¦eve", "\\@¦eve", "@¦&#101;ve",
@@ -40,7 +49,11 @@ var comments = []string{
 	// Commands.
 	"/¦deploy production\n  /¦lgtm\n> > /¦close\n\n\t/¦approve\r/¦hold", "\\/¦deploy\n&#47;¦deploy\n&sol;¦deploy\n**/¦deploy**\n\u200b/¦deploy",
 
+	"/work/repo/a.go was changed\n/api/users returns 500", "/¦deploy a/b\n/¦deploy</b>\n/¦label,a/b\r/¦hold\r/¦ok-to-test",
+
 	// Code.
+	"a non-´nil´ error. Run ´npm i @types/node´", "foo(´x´) or foo(´@a´)", "为API添加了´@Override´", "´ada@example.com´ ´@a´",
+	"List<?> and List<?> need ´@a´\n´´´\n@a\n´´´", "Add <!DOCTYPE html> and ´@a´\n\n<!DOCTYPE html>\n\n´´´\n@a\n´´´", "a <!-- b --> ´@a´",
 	"´´´py\n@decorator\n/usr/bin/env\n# fixes #2\n´´´\n@¦eve", "~~~\n@a\n~~~", "1. Run:\n   ´´´\n   @a\n   ´´´", "> ´´´\n> @a\n@¦eve", "´´´\r\n@a\r\n´´´\r\n@¦eve",
 	"Use ´@a´/´@b´ (´´ fixes #2 ´´), ´https://a.test´ or ´a | @b´, @¦eve", "<details>\n\n´´´\n@a <!-- [^a]:\n´´´\n</details>", "´´´\n@unclosed",
 	"| a | b |\n|---|---|\n| ´@a´ | @¦eve |",
@@ -48,6 +61,7 @@ var comments = []string{
 	// What only looks like code, or is not code everywhere.
 	"<div>\n´´´\n@¦eve\n´´´\n</div>\n\n´´´\n@a\n´´´", "\\´@¦eve´", "´@¦eve", "´´´ a´\n@¦eve\n", "    @¦eve", "´a\n/¦deploy\n´", "<a title='´'>@¦eve´",
 	"| a | b |\n|---|---|\n| ´a | @¦eve´ |", "´@a´ http://a.test/´ @¦eve ´\n´´´\n@a\n´´´", "a´b@c.de @¦eve ´", "´´´\n\r´´´\r@¦eve",
+	"www.a.test/´ @¦eve ´", "a <?> ´ ?> ´ ´ @¦eve ´", "a <!b ´ > ´ ´ @¦eve ´", "a <![CDATA[ ´ ]]> ´ @¦eve ´", "- <!a\n  ´´´\n  >\n  @¦eve", "# ´ @¦eve {a=\"´\"}",
 	"[^a]: b\n\n  ´´´\n@¦eve", "a\n: b\n\n  ´´´\n@¦eve", "a <!-- -- ´ --> ´ ´ @¦eve ´", "a\n\n´a\n: b´\n\n  ´´´\n@¦eve", strings.Repeat("[", 5000) + " ´@¦eve´",
 }
 
@@ -61,16 +75,18 @@ func TestDefuse(t *testing.T) {
 
 var titles = []string{
 	"fix: the crash in #12", "Draft a letter to ada@example.com", "Wipe the cache", "Typo, c¦loses #1", "´f¦ixes #1´ for ´@¦eve´", "/¦deploy",
+	"/api/users returns 500", "Show [no data]", "می\u200cخواهم", "❤\ufe0f\u200d🔥",
 	"F¦ixes https://a.test/o/r/issues/2", "W¦IP: a", "[w¦ip] a", "D¦raft: a", "[D¦raft] a", "a [¦skip ci] [¦CI SKIP] [¦no ci] ***N¦O_CI*** s¦kip-checks: true",
 }
 
 func TestTitle(t *testing.T) {
 	cases := map[string]string{
 		" \u202eWI\u200bP:\u00a0 a\U000e0041\r\nb ": "W¦IP: a b",
-		"\u200b \u3164":           "",
-		strings.Repeat("ä", 255):  strings.Repeat("ä", 255),
-		strings.Repeat("ä", 256):  strings.Repeat("ä", 254) + "…",
-		strings.Repeat("@a ", 80): strings.Repeat("@¦a ", 63) + "@…",
+		"\u200dWI\u200cP\ufe0f\u00a0\u200da":        "W¦IP a",
+		"\u200b \u3164":                             "",
+		strings.Repeat("ä", 255):                    strings.Repeat("ä", 255),
+		strings.Repeat("ä", 256):                    strings.Repeat("ä", 254) + "…",
+		strings.Repeat("@a ", 80):                   strings.Repeat("@¦a ", 63) + "@…",
 	}
 	for _, want := range titles {
 		cases[given.Replace(want)] = want
