@@ -53,7 +53,7 @@ func TestOnlyATimeLimitMakesACancelledJobFail(t *testing.T) {
 			}
 		})
 
-		// While the reason is unknown, no round starts without it.
+		// While the reason is unknown, a round waits for it.
 		r.Do(func() { r.Fail["/annotations"] = http.StatusBadGateway })
 		r.check(forgetest.Check{Name: "lint", State: "failure"},
 			forgetest.Check{Name: "test", State: "cancelled", Log: "TestHangs", Took: 15 * time.Minute, Annotations: []string{overTime, "The operation was canceled."}})
@@ -65,6 +65,19 @@ func TestOnlyATimeLimitMakesACancelledJobFail(t *testing.T) {
 	})
 }
 
+func TestUnreadableAnnotationsDelayARoundOnlySoLong(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		r.inReview()
+		r.Do(func() { r.Fail["/annotations"] = http.StatusBadGateway })
+		r.check(forgetest.Check{Name: "lint", State: "failure"},
+			forgetest.Check{Name: "one", State: "cancelled", Log: "1"}, forgetest.Check{Name: "two", State: "cancelled", Log: "2"})
+		r.pass(10*time.Minute - time.Second)
+		r.take()
+
+		r.has(textOf(r.expect("lint")[0]), "will bring it: one, two")
+	})
+}
+
 func TestAPendingCheckDelaysARoundOnlySoLong(t *testing.T) {
 	for _, c := range []struct {
 		pending forgetest.Check
@@ -72,6 +85,7 @@ func TestAPendingCheckDelaysARoundOnlySoLong(t *testing.T) {
 	}{
 		{forgetest.Check{Name: "policy", State: "pending"}, 10 * time.Minute},
 		{forgetest.Check{Name: "deploy", State: "waiting", Log: "1"}, 10 * time.Minute},
+		{forgetest.Check{Name: "circle", State: "pending", Log: "1", App: "circleci-checks"}, time.Hour},
 		{forgetest.Check{Name: "slow", State: "pending", Log: "1"}, time.Hour},
 	} {
 		play(t, func(_ *testing.T, r *rig) {
@@ -84,7 +98,7 @@ func TestAPendingCheckDelaysARoundOnlySoLong(t *testing.T) {
 				r.pass(c.wait - time.Second)
 				r.take()
 			}
-			r.has(textOf(r.expect("first")[0]), "second", "!"+c.pending.Name)
+			r.has(textOf(r.expect("first")[0]), "second", "!"+c.pending.Name+":", "will bring it: "+c.pending.Name)
 		})
 	}
 }
@@ -113,11 +127,11 @@ func answering(t *testing.T, answers map[string]string) *forge.Client {
 	return c
 }
 
-func TestAJobOfGiteaActionsIsNoGate(t *testing.T) {
+func TestAJobOfGiteaActionsGetsTheLongWait(t *testing.T) {
 	for page, want := range map[string]int{"/team/shop/actions/runs/3/jobs/0": 0, "https://policy.example/": 1} {
 		failed := time.Now().Add(-30 * time.Minute).Format(time.RFC3339)
 		statuses := fmt.Sprintf(`{"statuses": [{"status": "failure", "updated_at": %q}, {"status": "pending", "target_url": %q}]}`, failed, page)
-		failures, err := answering(t, map[string]string{"/commits/c1/status": statuses}).Failures(t.Context(), "c1")
+		failures, _, err := answering(t, map[string]string{"/commits/c1/status": statuses}).Failures(t.Context(), "c1")
 		if err != nil || len(failures) != want {
 			t.Errorf("beside %s: got %v and %v, want %d", page, failures, err, want)
 		}
@@ -133,7 +147,7 @@ func TestLogsOfForgejo(t *testing.T) {
 		"/actions/jobs/71/logs": "want hello",
 	}
 	c := answering(t, answers)
-	failures, err := c.Failures(t.Context(), "c1")
+	failures, _, err := c.Failures(t.Context(), "c1")
 	r.must(err)
 	r.has(fmt.Sprint(c.LogEnd(t.Context(), "c1", failures[0], 100)), "want hello")
 

@@ -164,7 +164,7 @@ func (r giteaRig) checks() {
 		forges := forge.Clients{Secret: func(context.Context, string) (string, error) { return r.Tokens[user], nil }}
 		c, err := forges.Of(r.t.Context(), r.repo)
 		r.must(err)
-		failures, err := c.Failures(r.t.Context(), commit)
+		failures, _, err := c.Failures(r.t.Context(), commit)
 		r.must(err)
 		r.has(fmt.Sprint(c.LogEnd(r.t.Context(), commit, failures[0], 100)), want)
 	}

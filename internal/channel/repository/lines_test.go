@@ -72,9 +72,11 @@ func TestALineCommentSaysWhatItIsAbout(t *testing.T) {
 }
 
 func TestCodeDisplacesNoWordsOfAReview(t *testing.T) {
-	for comments, code := range map[int]string{20: "v50;\n```", 55: "!```"} {
+	const id = "0123456789abcdef0123456789abcdef01234567"
+	for comments, code := range map[int]string{20: "v50;\n```", 50: id, 55: "!```", 68: "!```"} {
 		play(t, func(_ *testing.T, r *rig) {
 			_, pull, _ := r.inReview()
+			r.Do(func() { r.PageSize = 100 })
 			var words []string
 			for n := range comments {
 				words = append(words, fmt.Sprintf("remark %d %s.", n, strings.Repeat("w", 300)))
@@ -83,10 +85,32 @@ func TestCodeDisplacesNoWordsOfAReview(t *testing.T) {
 			r.Review(pull, "ada", "COMMENTED", "", words...)
 			r.Do(func() {
 				for i := range pull.Lines {
-					pull.Lines[i].Fields = fields{"original_start_line": 1, "diff_hunk": added(50, strings.Repeat("v", 60))}
+					pull.Lines[i].Fields = fields{
+						"original_start_line": 1, "diff_hunk": added(50, strings.Repeat("v", 60)), "commit_id": id, "original_commit_id": id,
+					}
 				}
 			})
 			r.has(textOf(r.expect("remark")[0]), append(words, code)...)
 		})
 	}
+}
+
+func TestCodeDisplacesNoWordsOfTheBackground(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		_, pull, j := r.inReview()
+		want := []string{"!```"}
+		for review := range 10 {
+			words := strings.Fields(strings.ReplaceAll("a#. b#. c#. d#. e#.", "#", fmt.Sprint(review)))
+			want = append(want, words...)
+			r.Review(pull, "ada", "COMMENTED", "", words...)
+			r.Do(func() {
+				for i := range pull.Lines {
+					pull.Lines[i].Fields = fields{"original_start_line": 1, "diff_hunk": added(40, strings.Repeat("v", 60))}
+				}
+			})
+			r.expect("v40;")
+		}
+
+		r.has(r.background(j), want...)
+	})
 }

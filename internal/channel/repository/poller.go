@@ -284,7 +284,7 @@ func (p *poller) readChecks(ctx context.Context, at address, w *watch) error {
 		return nil
 	}
 
-	failures, err := p.client.Failures(ctx, commit)
+	failures, pending, err := p.client.Failures(ctx, commit)
 	if mustWait(err) {
 		return err
 	}
@@ -310,7 +310,7 @@ func (p *poller) readChecks(ctx context.Context, at address, w *watch) error {
 	w.round = t.nextRound(w.round)
 	at.round = w.round.number
 
-	return p.send(ctx, letter{ids: []string{id}, text: checksText(commit, failures, logs), to: at})
+	return p.send(ctx, letter{ids: []string{id}, text: checksText(commit, failures, pending, logs), to: at})
 }
 
 // readLogs returns the ends of the first logs, by the index of their failures.

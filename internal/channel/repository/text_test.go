@@ -43,7 +43,7 @@ func FuzzChecksText(f *testing.F) {
 			failures[i] = forge.Failure{Name: output, Description: output}
 		}
 		log := output[:min(len(output), repository.MaxLogEnd)]
-		text := repository.ChecksText("c1", failures, map[int]string{0: log, 1: log, 2: log})
+		text := repository.ChecksText("c1", failures, []string{log}, map[int]string{0: log, 1: log, 2: log})
 		if strings.Count(text, "```") != 2 || len(text) > repository.MaxText {
 			t.Errorf("got %d bytes: %.500q", len(text), text)
 		}

@@ -38,6 +38,7 @@ type thread struct {
 // A remark is a comment, or a review with its line comments.
 type remark struct {
 	id, by, text string
+	words        string // text without its quoted code, which would push other remarks out of the background
 	at           time.Time
 	instructs    bool // a person asks the seat for something
 	endsRound    bool // it is the bot's reply to failed checks
@@ -95,7 +96,7 @@ func (t *thread) showsText() bool {
 func (t *thread) setRemarks(comments []note, reviews []forge.Review) {
 	t.size = len(comments) + len(reviews)
 	for _, c := range comments {
-		t.addRemark(ofComment, c, true)
+		t.addRemark(ofComment, c, c.Body, true)
 	}
 
 	for _, r := range reviews {
@@ -108,18 +109,26 @@ func (t *thread) setRemarks(comments []note, reviews []forge.Review) {
 			}
 		}
 
-		r.Body = withLines(r.Body, own...)
-		t.addRemark(ofReview, noteOf(r.Comment), !r.Settled)
+		t.addWithLines(ofReview, r.Comment, !r.Settled, own...)
 		for _, reply := range replies {
-			reply.Body = withLines("", reply)
-			t.addRemark(ofLine, noteOf(reply), true)
+			t.addWithLines(ofLine, forge.Comment{ID: reply.ID, User: reply.User, At: reply.At}, true, reply)
 		}
 	}
 
 	slices.SortStableFunc(t.remarks, func(a, b remark) int { return a.at.Compare(b.at) })
 }
 
-func (t *thread) addRemark(kind string, c note, asks bool) {
+// addWithLines adds c and its line comments as one remark. It clears the code of lines.
+func (t *thread) addWithLines(kind string, c forge.Comment, asks bool, lines ...forge.Comment) {
+	withCode := noteOf(forge.Comment{Body: withLines(c.Body, lines...)}).Body
+	for i := range lines {
+		lines[i].Place.Code = ""
+	}
+	c.Body = withLines(c.Body, lines...)
+	t.addRemark(kind, noteOf(c), withCode, asks)
+}
+
+func (t *thread) addRemark(kind string, c note, withCode string, asks bool) {
 	if !t.trusts(c.User) || c.Body == "" {
 		return
 	}
@@ -127,7 +136,7 @@ func (t *thread) addRemark(kind string, c note, asks bool) {
 	own := c.User.Login == t.bot
 	ofPerson := !own && c.seat == "" // or two seats would answer each other for ever
 	t.remarks = append(t.remarks, remark{
-		id: t.id(kind, c.ID), by: c.User.Login, at: c.At, text: said(kind, c.User.Login, c.Body),
+		id: t.id(kind, c.ID), by: c.User.Login, at: c.At, text: said(kind, c.User.Login, withCode), words: said(kind, c.User.Login, c.Body),
 		instructs: asks && ofPerson, endsRound: own && c.round > 0 && (c.seat == t.seat || t.continues(c.marker)),
 	})
 }

@@ -21,10 +21,12 @@ const (
 	maxLog       = 64 << 20 // bytes that are read to reach the end of a log
 	maxCancelled = 10       // jobs of one commit that are asked why
 
-	// How long after the newest failure a pending check is waited for. A job of Actions ends by itself. Any other check may be
-	// a gate, which stays pending until a person approves or the failure is mended.
-	jobWait  = time.Hour
-	gateWait = 10 * time.Minute
+	// How long after the newest failure a pending check is waited for. One that is queued or running ends by itself. Any other
+	// may stay pending until a person approves or the failure is mended.
+	longWait  = time.Hour
+	shortWait = 10 * time.Minute
+
+	waiting = "waiting" // the status of a check run that needs a person's approval
 )
 
 // A Failure is a failed status or check run. The code under test may have written any of its texts.
@@ -54,9 +56,9 @@ type checkRun struct {
 
 func (r checkRun) isJob() bool { return r.App.Slug == "github-actions" }
 
-// Failures lists the failed checks of a commit. It lists none while a pending check is waited for. If the token can
-// read only the statuses or only the check runs, it lists those, and may return an error with them.
-func (c *Client) Failures(ctx context.Context, commit string) ([]Failure, error) {
+// Failures lists the failed checks of a commit, and names the pending ones. It lists no failure while one of those is waited for.
+// If it can read only some of the checks, it lists those, and may return an error with them.
+func (c *Client) Failures(ctx context.Context, commit string) (failed []Failure, pending []string, _ error) {
 	type statusPage struct{ Statuses []commitStatus }
 	type runPage struct {
 		Runs []checkRun `json:"check_runs"`
@@ -68,33 +70,32 @@ func (c *Client) Failures(ctx context.Context, commit string) ([]Failure, error)
 	runsErr := err // Gitea has only statuses
 	if !c.gitea {
 		runs, runsErr = listIn(ctx, c, at+"/check-runs?filter=latest", byTotal, func(p runPage) []checkRun { return p.Runs })
-		runsErr = cmp.Or(runsErr, c.markTimeouts(ctx, runs))
 	}
 
-	var warning error
+	warning := c.markTimeouts(ctx, runs)
 	for _, err := range []error{err, runsErr} {
 		switch {
 		case Status(err) == http.StatusForbidden:
 			warning = misconfigured("its token cannot read checks",
 				"let %s read checks and commit statuses, or set repository.check_rounds to 0; comments are still read", c.secretName)
 		case err != nil && Status(err) != http.StatusNotFound:
-			return nil, err
+			return nil, nil, err
 		}
 	}
 	if err != nil && runsErr != nil {
-		return nil, cmp.Or(warning, err)
+		return nil, nil, cmp.Or(warning, err)
 	}
 
-	failed, wait := failuresOf(statuses, runs, c.gitea)
+	failed, pending, wait := failuresOf(statuses, runs, c.gitea)
 	if wait > 0 && slices.ContainsFunc(failed, func(f Failure) bool { return time.Since(f.At) < wait }) {
-		return nil, warning
+		return nil, pending, warning
 	}
 
-	return failed, warning
+	return failed, pending, warning
 }
 
 // markTimeouts corrects the conclusion of the jobs that GitHub has cancelled for their time limit, which only an annotation tells.
-// One failure can cancel a whole matrix, so it asks about those that ran longest.
+// One failure can cancel a whole matrix, so it asks about those that ran longest. After an error, the rest of those count as waiting.
 func (c *Client) markTimeouts(ctx context.Context, runs []checkRun) error {
 	var cancelled []*checkRun
 	for i, r := range runs {
@@ -104,9 +105,13 @@ func (c *Client) markTimeouts(ctx context.Context, runs []checkRun) error {
 	}
 	slices.SortStableFunc(cancelled, func(a, b *checkRun) int { return cmp.Compare(b.At.Sub(b.Started), a.At.Sub(a.Started)) })
 
-	for _, r := range cancelled[:min(len(cancelled), maxCancelled)] {
+	cancelled = cancelled[:min(len(cancelled), maxCancelled)]
+	for i, r := range cancelled {
 		annotations, err := get[[]struct{ Message string }](ctx, c, c.at("/check-runs/%d/annotations?per_page=%d", r.ID, pageSize))
 		if err != nil {
+			for _, unknown := range cancelled[i:] {
+				unknown.Status = waiting
+			}
 			return err
 		}
 		for _, a := range annotations {
@@ -120,13 +125,20 @@ func (c *Client) markTimeouts(ctx context.Context, runs []checkRun) error {
 	return nil
 }
 
-// failuresOf also returns how long after the newest of them the pending checks are waited for.
-func failuresOf(statuses []commitStatus, runs []checkRun, gitea bool) (failed []Failure, wait time.Duration) {
-	waitFor := map[bool]time.Duration{true: jobWait, false: gateWait} // by whether the check is a job
+// failuresOf sorts out the failed and the pending checks. wait is how long the pending ones may delay the news of a failure.
+func failuresOf(statuses []commitStatus, runs []checkRun, gitea bool) (failed []Failure, pending []string, wait time.Duration) {
+	await := func(name string, endsByItself bool) {
+		pending = append(pending, name)
+		wait = max(wait, shortWait)
+		if endsByItself {
+			wait = longWait
+		}
+	}
+
 	for _, s := range statuses {
 		switch cmp.Or(s.State, s.Status) {
 		case "pending":
-			wait = max(wait, waitFor[gitea && strings.Contains(s.Page, "/actions/runs/")])
+			await(s.Context, gitea && strings.Contains(s.Page, "/actions/runs/"))
 		case "failure", "error":
 			failed = append(failed, Failure{Name: s.Context, Description: s.Description, At: s.At, page: s.Page})
 		}
@@ -134,7 +146,7 @@ func failuresOf(statuses []commitStatus, runs []checkRun, gitea bool) (failed []
 
 	for _, r := range runs {
 		if r.Status != "completed" {
-			wait = max(wait, waitFor[r.isJob() && r.Status != "waiting"]) // that one needs a person's approval
+			await(r.Name, r.Status != waiting)
 		}
 		f := Failure{Name: r.Name, Description: strings.TrimSpace(r.Output.Title + "\n" + r.Output.Summary), At: r.At}
 		if r.isJob() {
@@ -145,7 +157,7 @@ func failuresOf(statuses []commitStatus, runs []checkRun, gitea bool) (failed []
 		}
 	}
 
-	return failed, wait
+	return failed, pending, wait
 }
 
 // LogEnd returns the end of a failure's log up to its last error, or "" if the forge did not run that check itself.

@@ -81,6 +81,7 @@ type Check struct {
 	At               time.Time
 	Took             time.Duration
 	Annotations      []string
+	App              string // of a run, if that is not GitHub Actions
 }
 
 // Minted is a token of the app.

@@ -1,6 +1,7 @@
 package forgetest
 
 import (
+	"cmp"
 	"fmt"
 	"hash/crc32"
 	"maps"
@@ -159,7 +160,7 @@ func showRun(k Check) object {
 		o.with(status, "status").with(nil, "conclusion completed_at")
 	}
 
-	return o.node(int(crc32.ChecksumIEEE([]byte(k.Log))), "html details").with(showApp("github-actions"), "app").
+	return o.node(int(crc32.ChecksumIEEE([]byte(k.Log))), "html details").with(showApp(cmp.Or(k.App, "github-actions")), "app").
 		with("", "head_sha").with([]object{}, "pull_requests").with(nil, "external_id check_suite").with(stamp(k.At.Add(-k.Took)), "started_at")
 }
 
