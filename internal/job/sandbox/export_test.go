@@ -21,3 +21,8 @@ func KeeperEnv(secret string) []string {
 
 // ModelNames returns the variables that tell a command which models to ask.
 var ModelNames = modelNames
+
+// LaunchPlan and Inherited tell what a command gets of the node's environment.
+type LaunchPlan = launchPlan
+
+var Inherited = launchPlan.inherited

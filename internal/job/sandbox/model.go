@@ -98,12 +98,21 @@ func (k *keeper) serveModel(ctx context.Context, dir string, proxy *egress.Proxy
 	} else {
 		program.Env = append(program.Env, "OPENAI_BASE_URL="+url+"/v1", "OPENAI_API_KEY="+dummyKey)
 	}
-	program.Env = append(program.Env, assignments(modelNames(*k.Model, k.Ref.Spec.Env, os.Getenv))...)
+	program.Env = append(program.Env, assignments(modelNames(*k.Model, k.Ref.Spec.Env, k.inherited))...)
+}
+
+// inherited returns what the command gets of a model's variable in the node's environment. Package child passes none to a
+// program that is confined or has its own user.
+func (p launchPlan) inherited(name string) string {
+	if p.User != nil || p.Confined != nil {
+		return ""
+	}
+	return os.Getenv(name)
 }
 
 // modelNames returns the variables that tell the command which models to ask. The proxy can replace a model's name, but
-// not the form that an agent gives its requests for that model. own is the role's sandbox.env, and inherited reads the node's
-// environment, which the command gets too.
+// not the form that an agent gives its requests for that model. own is the role's sandbox.env, and inherited reads what the command
+// gets of the node's environment.
 func modelNames(cfg modelproxy.Config, own map[string]string, inherited func(string) string) map[string]string {
 	if len(cfg.Models) == 0 {
 		return nil

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/model/modelproxy"
@@ -38,6 +39,15 @@ func TestModelNames(t *testing.T) {
 		}
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestAnIsolatedCommandInheritsNoModel(t *testing.T) {
+	t.Setenv("ANTHROPIC_MODEL", "b")
+	for plan, want := range map[*sandbox.LaunchPlan]string{{}: "b", {User: &child.User{}}: "", {Confined: &child.Confinement{}}: ""} {
+		if got := sandbox.Inherited(*plan, "ANTHROPIC_MODEL"); got != want {
+			t.Errorf("%+v inherits %q, want %q", *plan, got, want)
 		}
 	}
 }
