@@ -44,7 +44,7 @@ func TestPrivateFolderShowsOnlyWhatIsNamed(t *testing.T) {
 
 func TestTemporaryFolderCannotBeShown(t *testing.T) {
 	dir := confinable(t, nil)
-	file, err := os.CreateTemp("/tmp", "tenure-test-") //nolint:usetesting // TMPDIR may be anywhere
+	file, err := os.CreateTemp("/tmp", "tenure-test-") // TMPDIR may be anywhere
 	if err != nil {
 		t.Fatal(err)
 	}

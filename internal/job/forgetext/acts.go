@@ -18,7 +18,7 @@ const maxPhrase = 100
 const (
 	keyword   = `(?:clos(?:e[sd]?|ing)|fix(?:e[sd]|ing)?|resolv(?:e[sd]?|ing)|reopen(?:s|ed|ing)?)`
 	reference = `(?:(?:[#!]|gh-)(?P<number>\d+)|[\w.-]+/[\w.-]+[#!]\d+|\S+/(?:issues|pulls?)/\d+)`
-	checker   = `(?:ci|actions|appveyor|azp|azurepipelines|netlify|travis)`
+	checker   = `(?:ci|actions|appveyor|azp|azurepipelines|build|cd|circleci|deploy|netlify|render|travis|vercel)`
 
 	// skipping has a group for the character after which Title puts a joiner.
 	skipping = `(\[)(?:(?:skip|no)[ _-]` + checker + `|` + checker + `[ _-]skip)\]|\*\*\*(n)o_ci\*\*\*|(s)kip-checks\s*:\s*true`

@@ -13,7 +13,7 @@ func TestActsFindsEachPhrase(t *testing.T) {
 		"Resolves #1", "closes: #70", "FIXED GH-2", "fix !2", "reopens #2", "fixes#2", "closed team/shop#7", "fixes team/shop!2",
 		"fixes https://github.com/team/shop/issues/2", "closes http://forge.test:3000/git/team/shop/pulls/2", "fixes #99999999999999999999",
 		"@eve", "@acme/owners", "@eve.smith", "@1h30m", "@1.5h",
-		"[skip ci]", "[CI SKIP]", "[no ci]", "[skip actions]", "[actions skip]", "[skip-ci]", "***NO_CI***", "skip-checks:true", "skip-checks: true",
+		"[skip ci]", "[CI SKIP]", "[no ci]", "[skip actions]", "[actions skip]", "[skip-ci]", "[skip vercel]", "***NO_CI***", "skip-checks:true", "skip-checks: true",
 	} {
 		for _, message := range []string{phrase, "Greet (" + phrase + ").", "Fixes #7\n\n" + phrase + "\n" + phrase} {
 			if got := forgetext.Acts(message, 7); !slices.Equal(got, []string{phrase}) {

@@ -102,6 +102,9 @@ func firstDoubt(comment string, prose []byte, inline []text.Segment) int {
 
 // parse returns where CommonMark has code and blocks of HTML.
 func parse(comment string) (fenced, inline, html []text.Segment) {
+	// A panic would stop each node that takes over the reply. What is not found as code is defused.
+	defer func() { _ = recover() }()
+
 	document := goldmark.DefaultParser().Parse(text.NewReader([]byte(comment)))
 	_ = ast.Walk(document, func(n ast.Node, entering bool) (ast.WalkStatus, error) {
 		switch {

@@ -106,7 +106,9 @@ func TestProtectFollowsLinksAndIgnoresCase(t *testing.T) {
 func TestProtectWeighsEachFileOfAMerge(t *testing.T) {
 	const merge = "on_main put .github/ci.yml 2; on_main put .github/new.yml 1; git merge -q --no-edit main"
 	for work, want := range map[string]string{
-		merge: "",
+		merge:                                    "",
+		merge + "; on_main put .github/ci.yml 3": "",
+		merge + "; on_main put .github/ci.yml 3; put .github/ci.yml 1": "(at `.github/ci.yml`)",
 		merge + "; on_main put .github/later.yml 1":                    "",
 		merge + "; put .github/ci.yml 1":                               "(at `.github/ci.yml`)",
 		merge + "; rm .github/new.yml; save":                           "(at `.github/new.yml`)",

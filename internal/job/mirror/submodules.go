@@ -28,7 +28,9 @@ func (s *stage) checkSubmodules(ctx context.Context) error {
 	w := walk{objects: o}
 	end := treeOf(s.push.New)
 	added := w.ownSubmodules(end, known, map[string]bool{})
-	for i := 0; i < len(known) && len(added) > 0; i++ { // one that is gone from another path has only moved
+
+	// One that is gone from another path has only moved. The last tree is the default branch's head, which the work may never have had.
+	for i := 0; i < len(known)-1 && len(added) > 0; i++ {
 		for _, gone := range w.ownSubmodules(known[i], []entry{end}, map[string]bool{}) {
 			added = slices.DeleteFunc(added, func(e entry) bool { return e.id == gone.id })
 		}

@@ -24,6 +24,7 @@ func TestOnlyKnownSubmodulesArePushed(t *testing.T) {
 		"a move":                  {"link lib/x 1", "git mv lib vendor; git commit -qm move", ""},
 		"another after a removal": {"link lib 1", "drop lib; link vendor 2", "`vendor`"},
 		"a twin of a bumped one":  {"link a/lib 1", "link a/lib 2; link b/lib 2", "`b/lib`"},
+		"a twin of main's":        {"", "on_main link lib 1; link other 1", "`other`"},
 		"a bump":                  {"link lib 1", "link lib 2", ""},
 		"one that main has":       {"", "on_main link lib 1; link lib 2", ""},
 		"a merge of main":         {"", "on_main link lib 1; put a 1; git merge -q --no-edit main", ""},

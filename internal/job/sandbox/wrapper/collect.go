@@ -50,7 +50,7 @@ func (p Plan) tryCollecting() (findings, error) {
 	if base, found := c.succeeds("rev-parse", "--verify", "refs/remotes/origin/HEAD"); found {
 		c.known = append(c.known, base)
 	}
-	c.foreign = append(c.fetched(), "--remotes")
+	c.foreign = append(c.fetched(), "--remotes=origin")
 
 	commit := c.commit()
 	if c.refusal() == "" {
@@ -72,6 +72,9 @@ func (c *collector) commit() string {
 	if source, elsewhere := c.ending(parents, branches, committed, files).source(c.plan.Start); elsewhere {
 		if source.name != c.plan.Branch {
 			c.taken = source.name
+		}
+		if source.commit == c.plan.Start && c.hasWork(parents[0]) {
+			c.adopted = true
 		}
 		parents = []string{source.commit}
 		onto := c.readBases(parents)

@@ -52,7 +52,7 @@ type findings struct {
 	// What it lacks.
 	dropped, submodules, worktrees, unreadable, ignored []string
 	sideBranches                                        []string
-	stashed, abandoned, rewound                         bool
+	stashed, abandoned, adopted, rewound                bool
 }
 
 // A Report says what became of the work of a command that has succeeded. Its texts are Markdown.
@@ -130,6 +130,9 @@ func (f findings) report() Report {
 	}
 	if f.abandoned {
 		notes = append(notes, "The command made commits that are on no branch. They were left out.")
+	}
+	if f.adopted {
+		notes = append(notes, "The command ended on commits that it had fetched from the forge, away from the issue's branch. They were left out.")
 	}
 	if f.rewound {
 		notes = append(notes, "The command reset the branch to an older commit. That was not pushed, because a push can only add commits; `git revert` undoes one.")
