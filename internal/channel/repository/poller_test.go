@@ -337,7 +337,8 @@ func TestRequestsOfAnIdleRepository(t *testing.T) {
 		r.stop()
 		busiest := slices.Max(slices.Collect(maps.Values(r.PerMinute)))
 		t.Logf("an idle hour: %d counted, %d unchanged; the busiest minute of all: %d", r.Counted, r.Unchanged, busiest)
-		if r.Counted >= 4*issues+100 || busiest > 600 {
+		const quiet = 12 * 10 // twelve threads, each with its search for the pull requests of other handles
+		if r.Counted >= 4*issues+quiet || busiest > 600 {
 			t.Error("that is too many")
 		}
 	})
