@@ -7,11 +7,12 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/job/forgetext"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
 // commentText returns the comment that a post becomes.
 func commentText(p channel.Post, to address, repo events.RepositorySpec, answers []string) string {
-	text := defused(strings.ReplaceAll(p.Text, markerStart, "<!-- quoted:"))
+	text := defused(strings.ReplaceAll(terminalColours.ReplaceAllString(p.Text, ""), markerStart, "<!-- quoted:"))
 	m := marker{seat: p.Seat, post: p.Key(), label: labelDigest(repo.Label), answers: answers}
 
 	if to.round > 0 && (p.Kind == channel.KindReply || p.Kind == channel.KindApology) {
@@ -28,8 +29,17 @@ func commentText(p channel.Post, to address, repo events.RepositorySpec, answers
 // defused returns a text that fits a comment and does not act. The cut comes first, and defusing can make a text too long again.
 func defused(text string) string {
 	for limit := maxComment; ; limit -= limit / 16 {
-		if out := forgetext.Defuse(fit(text, limit)); len(out) <= maxComment {
+		if out := forgetext.Defuse(closeFence(fit(text, limit))); len(out) <= maxComment {
 			return out
 		}
 	}
+}
+
+// closeFence ends a code block that would swallow what follows a text. With three spaces it also ends one in a list.
+func closeFence(text string) string {
+	if _, fence := shorten.OpenFence(text); fence != "" {
+		return strings.TrimSuffix(text, "\n") + "\n   " + fence
+	}
+
+	return text
 }

@@ -63,7 +63,7 @@ func (r *Review) Add(commit []byte) {
 
 // Warning returns Markdown of a bounded length, or "" if there is nothing to say.
 func (r *Review) Warning() string {
-	return strings.TrimSpace(r.phrases.paragraph("commit messages have words that the forge may act on, as by closing an issue or skipping checks") +
+	return strings.TrimSpace(r.phrases.paragraph("commit messages have words that can close another issue, notify somebody or skip checks") +
 		r.people.paragraph("commits name another author or committer than the seat") +
 		r.unread.paragraph("commit messages are too long to be checked"))
 }

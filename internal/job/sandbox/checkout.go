@@ -145,12 +145,18 @@ func (k *keeper) readReport() (r wrapper.Report, found bool) {
 // first, because an open code block or comment in the command's text would swallow them.
 func withReport(s Status, r wrapper.Report) Status {
 	question := strings.TrimSpace(s.Question)
-	switch {
-	case r.Refusal != "":
+	if question == "" && len(r.Notes)+len("\n\n")+len(s.Stdout) > MaxResult {
+		r.Notes = strings.TrimSpace(r.Notes + "\n\nThe command's output was too long, so its beginning is missing.")
+	}
+
+	if r.Refusal != "" {
 		s.ExitCode = 1
 		s.Unpushed = true
 		s.Why = r.Refusal
 		s.Stdout = cmp.Or(question, s.Stdout) // a failed launch has no question, and this one may be about the conflict
+	}
+
+	switch {
 	case r.Notes == "":
 	case question != "":
 		s.Question = r.Notes + "\n\n" + question

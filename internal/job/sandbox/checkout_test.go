@@ -301,7 +301,7 @@ func TestCheckoutKeepsTheQuestion(t *testing.T) {
 
 func TestCheckoutsNotesOutlastALongOutput(t *testing.T) {
 	_, s := newCheckoutRig(t).run(`echo 1 >>numbers; git stash -q; seq 50000`)
-	if !strings.HasPrefix(s.Stdout, "The command left changes in `git stash`") || !strings.HasSuffix(s.Stdout, "\n50000\n") {
+	if !strings.Contains(s.Stdout, "its beginning is missing") || !strings.HasPrefix(s.Stdout, "The command left changes in `git stash`") || !strings.HasSuffix(s.Stdout, "\n50000\n") {
 		t.Errorf("got %.100q", s.Stdout)
 	}
 }

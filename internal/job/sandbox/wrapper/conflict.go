@@ -7,10 +7,16 @@ import (
 	"strings"
 )
 
-// marker matches the first and the last line of a conflict. The line between its sides also underlines headings.
-const marker = `^(<{7,}|>{7,}) `
+// The first and the last line of a conflict, and the line between its sides, which can also underline a heading.
+const (
+	marker    = `^(<{7,}|>{7,}) `
+	separator = "^={7}\r?$"
+)
 
-var markers = regexp.MustCompile("(?m)" + marker)
+var (
+	markers    = regexp.MustCompile("(?m)" + marker)
+	separators = regexp.MustCompile("(?m)" + separator)
+)
 
 // findUnfinished notes an operation that git has steps of left, and the conflicts that git has left without markers.
 func (c *collector) findUnfinished(x index, files tree) {
@@ -66,24 +72,27 @@ func (c *collector) conflicted(x index, parents []string) []string {
 // findMarkers notes the files that have gained conflict markers. In a file that was in conflict they are an unresolved one, even
 // after `git add`. In any other they may be an example. g has the files in its index.
 func (c *collector) findMarkers(g git, files tree, conflicted []string) {
-	for _, path := range g.list("diff-index", "--cached", "-z", "--name-only", "--text", "-G"+marker, c.plan.Start, "--") {
-		now := c.countMarkers(files[path])
-		if slices.ContainsFunc(c.bases, func(t tree) bool { return c.countMarkers(t[path]) >= now }) {
-			continue
-		}
-
-		if slices.Contains(conflicted, path) {
+	for _, path := range g.list("diff-index", "--cached", "-z", "--name-only", "--text", "-G"+marker+"|"+separator, c.plan.Start, "--") {
+		wasConflict := slices.Contains(conflicted, path)
+		marked := c.gains(markers, path, files[path])
+		switch {
+		case marked && wasConflict:
 			c.conflicts = append(c.conflicts, path)
-		} else {
+		case marked, wasConflict && c.gains(separators, path, files[path]):
 			c.marked = append(c.marked, path)
 		}
 	}
 }
 
-func (c *collector) countMarkers(e entry) int {
-	if !e.isFile() {
-		return 0
+// gains reports whether a file has more such lines than it has in each base.
+func (c *collector) gains(lines *regexp.Regexp, path string, now entry) bool {
+	count := func(e entry) int {
+		if !e.isFile() {
+			return 0
+		}
+		return len(lines.FindAllStringIndex(c.run("cat-file", "blob", e.id), -1))
 	}
+	n := count(now)
 
-	return len(markers.FindAllStringIndex(c.run("cat-file", "blob", e.id), -1))
+	return n > 0 && !slices.ContainsFunc(c.bases, func(t tree) bool { return count(t[path]) >= n })
 }

@@ -82,7 +82,8 @@ func (f findings) refusal() string {
 	case f.unfinished != "":
 		return "the command did not finish " + f.unfinished + finish
 	case len(f.conflicts) > 0:
-		return fmt.Sprintf("the command left a conflict in %s unresolved. It has to resolve each conflict, and run `git add`", names(f.conflicts, maxRefused))
+		return fmt.Sprintf("the command left a conflict in %s unresolved. Write a comment to say how to resolve it. "+
+			"A binary or deleted file that is to stay as it is needs `git add`", names(f.conflicts, maxRefused))
 	case len(f.lfs) > 0:
 		return fmt.Sprintf("the work changes %s in Git LFS, which is not supported. A person has to make that change", names(f.lfs, maxRefused))
 	case f.secret:
@@ -115,7 +116,7 @@ func (f findings) report() Report {
 		{"These folders had a `.git` of their own, and were taken as plain files without their history", f.repositories},
 		{"Uncommitted changes were left out, because they do not fit the branch that has the commits", f.dropped},
 		{"Files and commits inside these submodules were left out", f.submodules},
-		{"Uncommitted files in these worktrees were left out", f.worktrees},
+		{"These worktrees were left out, apart from commits that the branch has", f.worktrees},
 		{"These folders could not be read, and new files in them were left out", f.unreadable},
 		{"The commits of these other branches were left out", f.sideBranches},
 		{"These files were left out, because git ignores them", f.ignored},
