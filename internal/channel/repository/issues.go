@@ -95,7 +95,7 @@ func (t *thread) whyMerged() string {
 		return ""
 	}
 
-	return fmt.Sprintf("the pull request #%d is merged; open a new issue", t.pull.Number)
+	return fmt.Sprintf("the pull request #%d is closed and merged; open a new issue", t.pull.Number)
 }
 
 // Propose implements jobhost.Issues.
