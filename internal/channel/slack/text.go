@@ -4,16 +4,15 @@ import (
 	"regexp"
 	"strings"
 	"unicode/utf16"
-
-	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
 const (
 	maxMarkdown = 12_000 // characters of a Markdown block
 	maxPlain    = 40_000 // characters of a message without blocks, once it is escaped
 	maxFallback = 3_000  // characters of the text that notifications show
+	maxFence    = 40     // bytes of a line that opens a code block
 	// A part leaves room to close a code block.
-	partMargin = 2 * shorten.MaxFence
+	partMargin = 2 * maxFence
 )
 
 // Mentions that notify many people: Slack's own form, also behind Markdown's escapes, and the one that people type.
@@ -49,13 +48,13 @@ func (*WebAPI) Split(text string) (parts []string) {
 			}
 		}
 		text = text[len(part):]
-		if opening, fence := shorten.OpenFence(part); fence != "" {
+		if opening, fence := openFence(part); fence != "" {
 			part, text = strings.TrimSuffix(part, "\n")+"\n"+fence, opening+"\n"+text
 		}
 		if strings.TrimSpace(part) != "" { // Slack refuses an empty message
 			parts = append(parts, part)
 		}
-		start := prefix(text, shorten.MaxFence) // the cut may have made a mention
+		start := prefix(text, maxFence) // the cut may have made a mention
 		text = quiet(start) + text[len(start):]
 	}
 	if len(parts) == 0 || strings.TrimSpace(text) != "" {
@@ -77,6 +76,22 @@ func fitting(text string, margin int) string {
 		}
 	}
 	return text
+}
+
+var fencePattern = regexp.MustCompile("^\\s*(```+|~~~+)([^`]*)$")
+
+// openFence returns the first line and the fence of the code block in which text ends, or "".
+func openFence(text string) (opening, fence string) {
+	for line := range strings.Lines(text) {
+		switch m := fencePattern.FindStringSubmatch(strings.TrimSpace(line)); {
+		case m == nil || len(m[0]) > maxFence:
+		case fence == "":
+			opening, fence = m[0], m[1]
+		case m[2] == "" && strings.HasPrefix(m[1], fence):
+			opening, fence = "", ""
+		}
+	}
+	return opening, fence
 }
 
 // prefix returns at most n characters of s. Slack does not say how it counts them; UTF-16 units are the stricter way.

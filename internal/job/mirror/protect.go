@@ -24,17 +24,16 @@ const (
 // firstChange returns the first path that the work has not left alone. Later ones may only follow from it, as behind a new link.
 //
 // A path may end as it is on the default branch, or as it has started. After a merge that has brought a newer version of it, the
-// starting version no longer does: the pull request would undo that change. The merged version does, even if the default branch
-// has changed the path again. merged is the fork that the work has merged, if there is exactly one.
-func firstChange(found []sighting, forks, merged commitSet) (_ sighting, changed bool) {
+// starting version no longer does: the pull request would undo that change.
+func firstChange(found []sighting, forks commitSet) (_ sighting, changed bool) {
 	holders := map[entry]commitSet{}
 	for _, f := range found {
 		holders[entry{path: f.path, mode: f.mode, id: f.id}] |= f.in
 	}
 
-	allowed := map[string]commitSet{} // the commits that the path may and does equal
+	allowed := map[string]commitSet{} // those of inStart and inBase that the path may and does equal
 	for _, f := range found {
-		allowed[f.path] = inStart | inBase | merged
+		allowed[f.path] = inStart | inBase
 	}
 	for e, in := range holders {
 		if in&forks != 0 && in&forks != forks {
@@ -60,7 +59,7 @@ func (s *stage) checkProtected(ctx context.Context, protect []string) error {
 		return nil
 	}
 
-	forks, merged, err := s.movedForks(ctx)
+	forks, err := s.movedForks(ctx)
 	if err != nil {
 		return err
 	}
@@ -85,7 +84,7 @@ func (s *stage) checkProtected(ctx context.Context, protect []string) error {
 			return w.err
 		}
 
-		if change, changed := firstChange(w.found, firstFork<<len(forks)-firstFork, merged); changed {
+		if change, changed := firstChange(w.found, firstFork<<len(forks)-firstFork); changed {
 			changes = append(changes, change.describe(protected))
 		}
 	}
@@ -108,24 +107,19 @@ func (f sighting) describe(protected string) string {
 	return text
 }
 
-// movedForks returns the ids of the forks, and the argument merged of firstChange.
-func (s *stage) movedForks(ctx context.Context) (forks []string, merged commitSet, _ error) {
+// movedForks returns the ids of the forks.
+func (s *stage) movedForks(ctx context.Context) ([]string, error) {
 	before, _, err := s.ask(ctx, "merge-base", "--all", s.push.Start, s.base)
 	if err != nil {
-		return nil, 0, err
+		return nil, err
 	}
 
 	after, _, err := s.ask(ctx, "merge-base", "--all", s.push.New, s.base)
 	if err != nil || before == after {
-		return nil, 0, err
+		return nil, err
 	}
 
-	forks = strings.Fields(before + " " + after)
-	if len(strings.Fields(after)) == 1 {
-		merged = firstFork << (len(forks) - 1)
-	}
-
-	return forks, merged, nil
+	return strings.Fields(before + " " + after), nil
 }
 
 // Unmatched fetches the default branch, and returns the paths of repo.Protect at which that has nothing, in any letter case.
