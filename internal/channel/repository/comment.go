@@ -7,7 +7,6 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/job/forgetext"
-	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
 // commentText returns the comment that a post becomes.
@@ -29,17 +28,8 @@ func commentText(p channel.Post, to address, repo events.RepositorySpec, answers
 // defused returns a text that fits a comment and does not act. The cut comes first, and defusing can make a text too long again.
 func defused(text string) string {
 	for limit := maxComment; ; limit -= limit / 16 {
-		if out := forgetext.Defuse(closeFence(fit(text, limit))); len(out) <= maxComment {
+		if out := forgetext.Defuse(forgetext.CloseFence(fit(text, limit))); len(out) <= maxComment {
 			return out
 		}
 	}
-}
-
-// closeFence ends a code block that would swallow what follows a text. With three spaces it also ends one in a list.
-func closeFence(text string) string {
-	if _, fence := shorten.OpenFence(text); fence != "" {
-		return strings.TrimSuffix(text, "\n") + "\n   " + fence
-	}
-
-	return text
 }

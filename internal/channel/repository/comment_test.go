@@ -72,6 +72,6 @@ func TestACommentEndsItsCodeBlockAndHasNoColours(t *testing.T) {
 	play(t, func(_ *testing.T, r *rig) {
 		_, pull, j := r.inReview()
 		r.post(channel.Post{ID: "1", To: j.Baggage.ReplyTo, Text: "@\x1b[0meve\n````\n\x1b[31mFAILED\n"})
-		r.has(shown(pull.Comments[0].Text), "@¦eve\n````\nFAILED\n   ````\n\n<!-- tenure:")
+		r.has(shown(pull.Comments[0].Text), "@¦eve\n````\nFAILED\n````\n\n<!-- tenure:")
 	})
 }

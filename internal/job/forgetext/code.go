@@ -38,11 +38,15 @@ var (
 	tickInEmail = regexp.MustCompile("[a-zA-Z0-9][!#-'*+./-9=?A-~-]*`[!#-'*+./-9=?A-~-]*@[\\w-]+\\.")
 )
 
+func hasTooManyMarks(comment string) bool {
+	return len(marks.FindAllStringIndex(comment, maxMarks)) == maxMarks
+}
+
 // verbatim reports for each byte of a comment whether it is in a link's address, a fenced block or inline code on every forge.
 // What is in doubt is prose. So is indented code, whose lines a bot would take for commands.
 func verbatim(comment string) (kept []bool) {
 	kept = make([]bool, len(comment))
-	if loneReturn.MatchString(comment) || len(marks.FindAllStringIndex(comment, maxMarks)) == maxMarks {
+	if loneReturn.MatchString(comment) || hasTooManyMarks(comment) {
 		return kept
 	}
 	set := func(to bool, segments ...text.Segment) {

@@ -145,7 +145,7 @@ func (k *keeper) readReport() (r wrapper.Report, found bool) {
 // first, because an open code block or comment in the command's text would swallow them.
 func withReport(s Status, r wrapper.Report) Status {
 	question := strings.TrimSpace(s.Question)
-	if question == "" && len(r.Notes)+len("\n\n")+len(s.Stdout) > MaxResult {
+	if question == "" && len(r.Notes)+len("\n\n")+len(strings.ToValidUTF8(s.Stdout, "\uFFFD")) > MaxResult {
 		r.Notes = strings.TrimSpace(r.Notes + "\n\nThe command's output was too long, so its beginning is missing.")
 	}
 
@@ -153,7 +153,7 @@ func withReport(s Status, r wrapper.Report) Status {
 		s.ExitCode = 1
 		s.Unpushed = true
 		s.Why = r.Refusal
-		s.Stdout = cmp.Or(question, s.Stdout) // a failed launch has no question, and this one may be about the conflict
+		s.Stdout = cmp.Or(prefix(question, MaxResult), s.Stdout) // a failed launch has no question, and this one may be about the conflict
 	}
 
 	switch {

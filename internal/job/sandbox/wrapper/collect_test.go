@@ -45,7 +45,7 @@ func TestWhatIsPushed(t *testing.T) {
 		"caches":                      {command: `echo '*.pyc' >>.git/info/exclude; mkdir __pycache__ .c; touch __pycache__/a.pyc .c/CACHEDIR.TAG; echo '*' >.c/.gitignore`},
 		"detached":                    {command: `git checkout -q --detach; echo 2 >a; commit; git checkout -q -`, notes: []string{"on no branch"}},
 		"a colleague's branch":        {command: `(cd ../forge; git checkout -qb hers; echo 2 >a` + theirs + `git checkout -q hers`, notes: []string{"had fetched"}},
-		"a pull request":              {command: pull + `git fetch -q origin pull/5/head:five; git fetch -q`},
+		"a pull request":              {command: pull + `git fetch -q -j 2 origin pull/5/head:five; git fetch -q`},
 		"a pull request, checked out": {command: pull + `git fetch -q origin pull/5/head; git checkout -q FETCH_HEAD`, notes: []string{"had fetched"}},
 		"another clone":               {command: `git clone -q ../forge ../copy; (cd ../copy; echo 2 >a; commit); git fetch -q ../copy main:mine`, changes: "M:a", notes: []string{"branch `mine`"}},
 		"another remote":              {command: `git checkout -qb fix; echo 2 >a; commit; git init -q --bare ../b; git remote add b ../b; git push -q b fix`, changes: "M:a"},
