@@ -8,26 +8,28 @@ import (
 
 var fenceLine = regexp.MustCompile("(?m)^ {0,3}(`{3,}|~{3,})")
 
-// CloseFence ends a fenced block that would swallow the paragraphs that follow a comment.
+// CloseFence ends a fenced block that would swallow the paragraphs that follow a comment. It leaves a comment alone that has
+// too many marks to be parsed.
 func CloseFence(comment string) string {
-	const next = "\n\nnext"
 	if hasTooManyMarks(comment) {
 		return comment
 	}
-	fenced, _, _ := parse(comment + next)
-	if len(fenced) == 0 || fenced[len(fenced)-1].Stop < len(comment+next) {
+
+	whole := comment + "\n\nnext"
+	fenced, _, _ := parse(whole)
+	if len(fenced) == 0 || fenced[len(fenced)-1].Stop < len(whole) {
 		return comment
 	}
 
 	// The parser does not tell the fence. The block's lines follow each other, and it stands in the line before them.
-	start := len(comment + next)
+	start := len(whole)
 	for _, line := range slices.Backward(fenced) {
-		if strings.Contains((comment + next)[line.Stop:start], "\n") {
+		if strings.Contains(whole[line.Stop:start], "\n") {
 			break
 		}
 		start = line.Start
 	}
-	fences := fenceLine.FindAllStringSubmatch((comment + next)[:start], -1)
+	fences := fenceLine.FindAllStringSubmatch(whole[:start], -1)
 	if len(fences) == 0 {
 		return comment
 	}

@@ -106,7 +106,9 @@ func TestProtectFollowsLinksAndIgnoresCase(t *testing.T) {
 func TestProtectWeighsEachFileOfAMerge(t *testing.T) {
 	const merge = "on_main put .github/ci.yml 2; on_main put .github/new.yml 1; git merge -q --no-edit main"
 	for work, want := range map[string]string{
-		merge: "",
+		merge:                                    "",
+		merge + "; on_main put .github/ci.yml 3": "(at `.github/ci.yml`)",
+
 		// The default branch has had this version only inside a pull request.
 		`git checkout -qb side main; put .github/ci.yml evil; inner=$(git rev-parse HEAD); put .github/ci.yml 1; git checkout -q -
 		on_main git merge -q --no-ff --no-edit side; git merge -q --no-edit $inner`: "(at `.github/ci.yml`)",

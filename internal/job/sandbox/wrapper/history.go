@@ -15,7 +15,7 @@ func (c *collector) fetched() (commits []string) {
 	}
 
 	// FETCH_HEAD has only the last fetch. An earlier one is in the log of the branch that it has made.
-	return append(commits, strings.Fields(c.run("rev-list", "--walk-reflogs", "--extended-regexp", "--grep-reflog=^fetch( [^ ]+)* origin[ :]", "--branches", "HEAD", "--"))...)
+	return append(commits, strings.Fields(c.run("rev-list", "--walk-reflogs", "--extended-regexp", "--grep-reflog=^fetch( -[^ ]+( [0-9]+)?)* origin[ :]", "--branches", "HEAD", "--"))...)
 }
 
 // readBases sets bases for a commit with these parents, and returns the files of the first parent.
