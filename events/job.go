@@ -112,6 +112,9 @@ type JobRecorded struct {
 	Lost   int  `json:"lost,omitempty"` // launches that were lost and retried
 	// Push is zero unless the newest launch has a checkout of Spec.Repository.
 	Push JobPush `json:"push,omitzero"`
+	// Ran is how long the launches that have ended ran in all. From feature level 6, like Checkpoint.
+	Ran        Millis        `json:"ran_ms,omitempty"`
+	Checkpoint JobCheckpoint `json:"checkpoint,omitzero"`
 
 	// An approval.
 	Tool     string  `json:"tool,omitempty"`

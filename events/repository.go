@@ -3,6 +3,7 @@ package events
 import (
 	"slices"
 	"strings"
+	"time"
 )
 
 // RepositorySpec is the repository on whose issues a role works, from feature level 5. It names secrets as the nodes do,
@@ -38,4 +39,11 @@ type JobPush struct {
 	Due         bool   `json:"due,omitempty"`          // the command has succeeded, and the running job publishes its work
 	Pushed      bool   `json:"pushed,omitempty"`       // the branch has had New
 	PullRequest string `json:"pull_request,omitempty"` // its web address
+}
+
+// JobCheckpoint says what is saved of a job's work. The checkpoint itself is a blob.
+type JobCheckpoint struct {
+	Saved     time.Time `json:"saved,omitzero"`     // when the stored one was made
+	Skipped   string    `json:"skipped,omitempty"`  // why newer work is not saved, or why the newest launch started afresh
+	Continued time.Time `json:"continued,omitzero"` // when the one was made from which the newest launch went on
 }

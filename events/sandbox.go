@@ -19,6 +19,9 @@ type SandboxSpec struct {
 	Placement *SandboxPlacement `json:"placement,omitempty"` // nil: a local sandbox runs on the seat's holder, and takes no slot
 	Retries   int               `json:"retries,omitempty"`   // launches after a lost one
 
+	// Checkpoint is how often work that is to be pushed is saved, and 0 for never. It needs Repository, and feature level 6.
+	Checkpoint Millis `json:"checkpoint_ms,omitempty"`
+
 	// The remaining fields restrict a local sandbox.
 	User      string  `json:"user,omitempty"`
 	Confine   bool    `json:"confine,omitempty"`

@@ -53,6 +53,9 @@ type TurnAttempt struct {
 	// Others and Chains let an erasure find the record once the completion has expired.
 	Others []string `json:"others,omitempty"` // further senders
 	Chains []string `json:"chains,omitempty"`
+	// Job and Launch are set if this is no turn, but a launch of that job's command. From feature level 6.
+	Job    string `json:"job,omitempty"`
+	Launch int    `json:"launch,omitempty"`
 }
 
 // TurnRecorded has consecutive steps of one attempt. It is not fenced: a former holder's steps stay apart by their run.
@@ -91,6 +94,7 @@ const (
 	StepCorrection   StepKind = "correction"   // Text: what the model is told of an answer that was none
 	StepCall         StepKind = "call"         // of a tool of the seat: Tool, Input, Outcome, and Output or Error
 	StepOwnTool      StepKind = "own_tool"     // the same, of a coding agent's own tool
+	StepGap          StepKind = "gap"          // Text: why steps of a launch are missing here
 	StepEnded        StepKind = "ended"        // Outcome, Usage, and Output, the reply, or Error
 )
 

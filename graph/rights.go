@@ -37,7 +37,7 @@ var rootRules = map[string][]rule{
 		{filtered, RoleDecide, "jobs jobsBetween jobsForPeople job jobLog findConversations editablePrompts alarms"},
 		{ofSeat, RoleDecide, "rehearsalPlan"}, // its resolver refuses her unless she may edit the seat's prompt
 		{ofSeat, RoleDecide, "conversation"},  // its resolver shows her only those that are with her
-		{filtered, 0, "seats usage flaggedConversations conversationsWithFailedCalls"},
+		{filtered, 0, "seats usage jobSteps flaggedConversations conversationsWithFailedCalls"},
 		{ofSeat, 0, `seat holderAt tenures events turns attempts turnRecord mailbox sagas waitingMail parkedMail parkedContent
 			pausedTurn memory memoryRow recall conversations recurringWork usageByDay calls
 			holding turnsBetween attemptsBetween callsBetween failedCalls`},

@@ -28,7 +28,8 @@ var openFields = map[string]string{
 	"ConversationEdge":       "cursor node",
 
 	"ConversationStatus": `handle conversation eventId customer customerName channel state at summary lastTurn job
-		unanswered openKnown turns question taking messages mayReply delivery flags callFailed issueUrl pullRequestUrl`,
+		unanswered openKnown turns question taking messages mayReply delivery flags callFailed issueUrl pullRequestUrl
+		issueTitle asked lastRun usage`,
 	"ConversationMessage":          "id author from fromName at text attachments delivery why waitsForPerson eventId",
 	"Taking":                       "job person by escalated reason since waitingSince returnsAt",
 	"UnderWay":                     "kind id text",
@@ -70,7 +71,11 @@ var openFields = map[string]string{
 	"HourTurns":       "from turns",
 	"Job": `id handle kind state outcome end why to by brief question answer tool arguments argumentsText result
 		exitCode reply next launch node owner epoch conversation chain eventIds created ended marks background mayDecide
-		title rule requester requestedArgumentsText decidedAt queued placed issueUrl pullRequestUrl push`,
+		title rule requester requestedArgumentsText decidedAt queued placed issueUrl pullRequestUrl push
+		issueTitle usage ran retries checkpoint`,
+	"JobCheckpoint": "savedAt skipped continuedFrom",
+	"JobSteps":      "steps cursor more ended unrecorded",
+	"JobUsage":      "tokens inputTokens cachedTokens outputTokens usd exact",
 	"JobBackground": "sender senderName message reason lookups earlierLookups totals earlierCalls moreEarlierCalls",
 	"JobConnection": "edges pageInfo totalCount",
 	"JobEdge":       "cursor node",
@@ -124,7 +129,7 @@ var openFields = map[string]string{
 	"TurnEdge":         "cursor node",
 	"TurnMemory":       "expired mail tools calls",
 	"TurnStep": `attempt number kind at took revision model text tool input output error outcome usage resumedSteps
-		rule approved cut redacted`,
+		rule approved cut redacted callId`,
 	"Usage": `handle from until timezone tokens inputTokens cachedTokens outputTokens usd turns unpricedTokens
 		unreported caps exhausted reflection`,
 	"UsageCaps": "tokens usd turns",

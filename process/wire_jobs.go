@@ -26,7 +26,7 @@ import (
 // too long.
 func (n *Node) wireJobs(
 	memories *memory.Memories, sandboxes sandbox.Provider, slots *sandbox.Fleet, meter *meter.Meter, allowances allowances, channels *channel.Router,
-	repositories jobhost.Repositories,
+	repositories jobhost.Repositories, hosts jobhost.Hosts, steps jobhost.StepDeps,
 ) (*jobhost.Host, module) {
 	launch := func(j job.Record) string { return launchName(jobhost.Ref(j, j.Sandbox)) }
 	key := &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: n.Store, Name: lost.KeyName, Gate: n.gate.Pass}}
@@ -34,6 +34,9 @@ func (n *Node) wireJobs(
 		Store: n.Store, Shell: n.shell, Records: memories, Sandboxes: sandboxes, CanRun: n.canRunSandbox, Log: n.Log, Repositories: repositories,
 		Company:     n.company,
 		Fleet:       slots,
+		Hosts:       hosts,
+		Steps:       steps,
+		Blobs:       n.blobs(),
 		MayLaunch:   func(ctx context.Context, handle string) error { return n.inboxes.MayLaunch(ctx, handle) },
 		Turns:       seatTurns{memories, n},
 		Reaches:     func(role company.Role, to string) bool { return channels.Audience(role, to) != "" },

@@ -39,7 +39,7 @@ func (n *Node) wireSandboxes(meter *meter.Meter) (sandbox.Provider, *sandbox.Fle
 	fleet := n.sandboxFleet(local, reader)
 
 	router := &sandbox.Router{Local: fleet.Host, Program: sandbox.Program{Secrets: n.secret}, LeaseTTL: n.Store.LeaseTTL(), Gone: n.goneFor()}
-	router.ReadBundle = fleet.Host.ReadBundle
+	router.ReadLocal = fleet.Host.Read
 	sandboxes := n.Sandboxes
 	if sandboxes == nil {
 		sandboxes = router

@@ -222,7 +222,7 @@ func (m machine) Stop(ctx context.Context, ref sandbox.Ref) error {
 	return m.disk.Stop(ctx, ref)
 }
 
-func (m machine) ReadBundle(ctx context.Context, ref sandbox.Ref, offset int64) (sandbox.Chunk, error) {
+func (m machine) Read(ctx context.Context, ref sandbox.Ref, file sandbox.File, offset int64) (sandbox.Chunk, error) {
 	if !m.alive() {
 		return sandbox.Chunk{}, errNobody
 	}
@@ -231,7 +231,7 @@ func (m machine) ReadBundle(ctx context.Context, ref sandbox.Ref, offset int64) 
 		m.w.disturb(m.p, "bundle", 6)
 	}
 
-	return m.disk.ReadBundle(ctx, ref, offset)
+	return m.disk.Read(ctx, ref, file, offset)
 }
 
 // Running is called for a survey, and with a longer deadline for a reservation. It must not wait, because its caller holds a

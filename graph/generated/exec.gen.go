@@ -308,6 +308,7 @@ type ComplexityRoot struct {
 	}
 
 	ConversationStatus struct {
+		Asked          func(childComplexity int) int
 		At             func(childComplexity int) int
 		CallFailed     func(childComplexity int) int
 		Channel        func(childComplexity int) int
@@ -318,8 +319,10 @@ type ComplexityRoot struct {
 		EventID        func(childComplexity int) int
 		Flags          func(childComplexity int) int
 		Handle         func(childComplexity int) int
+		IssueTitle     func(childComplexity int) int
 		IssueURL       func(childComplexity int) int
 		Job            func(childComplexity int) int
+		LastRun        func(childComplexity int) int
 		LastTurn       func(childComplexity int) int
 		MayReply       func(childComplexity int) int
 		Messages       func(childComplexity int, last *int) int
@@ -331,6 +334,7 @@ type ComplexityRoot struct {
 		Taking         func(childComplexity int) int
 		Turns          func(childComplexity int, first *int, after *string) int
 		Unanswered     func(childComplexity int) int
+		Usage          func(childComplexity int) int
 	}
 
 	ConversationStatusConnection struct {
@@ -357,6 +361,8 @@ type ComplexityRoot struct {
 		Conversations func(childComplexity int) int
 		Escalations   func(childComplexity int) int
 		FailedCalls   func(childComplexity int) int
+		FailedRuns    func(childComplexity int) int
+		PullRequests  func(childComplexity int) int
 		Usage         func(childComplexity int) int
 	}
 
@@ -645,6 +651,7 @@ type ComplexityRoot struct {
 		Brief                  func(childComplexity int) int
 		By                     func(childComplexity int) int
 		Chain                  func(childComplexity int) int
+		Checkpoint             func(childComplexity int) int
 		Conversation           func(childComplexity int) int
 		Created                func(childComplexity int) int
 		DecidedAt              func(childComplexity int) int
@@ -655,6 +662,7 @@ type ComplexityRoot struct {
 		ExitCode               func(childComplexity int) int
 		Handle                 func(childComplexity int) int
 		ID                     func(childComplexity int) int
+		IssueTitle             func(childComplexity int) int
 		IssueURL               func(childComplexity int) int
 		Kind                   func(childComplexity int) int
 		Launch                 func(childComplexity int) int
@@ -669,15 +677,18 @@ type ComplexityRoot struct {
 		Push                   func(childComplexity int) int
 		Question               func(childComplexity int) int
 		Queued                 func(childComplexity int) int
+		Ran                    func(childComplexity int) int
 		Reply                  func(childComplexity int) int
 		RequestedArgumentsText func(childComplexity int) int
 		Requester              func(childComplexity int) int
 		Result                 func(childComplexity int) int
+		Retries                func(childComplexity int) int
 		Rule                   func(childComplexity int) int
 		State                  func(childComplexity int) int
 		Title                  func(childComplexity int) int
 		To                     func(childComplexity int) int
 		Tool                   func(childComplexity int) int
+		Usage                  func(childComplexity int) int
 		Why                    func(childComplexity int) int
 	}
 
@@ -691,6 +702,12 @@ type ComplexityRoot struct {
 		Sender           func(childComplexity int) int
 		SenderName       func(childComplexity int) int
 		Totals           func(childComplexity int) int
+	}
+
+	JobCheckpoint struct {
+		ContinuedFrom func(childComplexity int) int
+		SavedAt       func(childComplexity int) int
+		Skipped       func(childComplexity int) int
 	}
 
 	JobConnection struct {
@@ -733,10 +750,27 @@ type ComplexityRoot struct {
 		StartCommit func(childComplexity int) int
 	}
 
+	JobSteps struct {
+		Cursor     func(childComplexity int) int
+		Ended      func(childComplexity int) int
+		More       func(childComplexity int) int
+		Steps      func(childComplexity int) int
+		Unrecorded func(childComplexity int) int
+	}
+
 	JobTotal struct {
 		Limit func(childComplexity int) int
 		Text  func(childComplexity int) int
 		Used  func(childComplexity int) int
+	}
+
+	JobUsage struct {
+		CachedTokens func(childComplexity int) int
+		Exact        func(childComplexity int) int
+		InputTokens  func(childComplexity int) int
+		OutputTokens func(childComplexity int) int
+		Tokens       func(childComplexity int) int
+		Usd          func(childComplexity int) int
 	}
 
 	KnownPerson struct {
@@ -1163,6 +1197,7 @@ type ComplexityRoot struct {
 		Integrations                 func(childComplexity int) int
 		Job                          func(childComplexity int, id string) int
 		JobLog                       func(childComplexity int, id string) int
+		JobSteps                     func(childComplexity int, id string, first *int, after *string) int
 		Jobs                         func(childComplexity int, handle *string, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) int
 		JobsBetween                  func(childComplexity int, since *time.Time, until *time.Time, handle *string, to *string, kind *model.JobKind, states []model.JobState, first *int, after *string) int
 		JobsForPeople                func(childComplexity int, handle *string, first *int, after *string) int
@@ -1643,6 +1678,7 @@ type ComplexityRoot struct {
 		Approved     func(childComplexity int) int
 		At           func(childComplexity int) int
 		Attempt      func(childComplexity int) int
+		CallID       func(childComplexity int) int
 		Cut          func(childComplexity int) int
 		Error        func(childComplexity int) int
 		Input        func(childComplexity int) int
@@ -1898,6 +1934,7 @@ type QueryResolver interface {
 	JobsForPeople(ctx context.Context, handle *string, first *int, after *string) (*model.JobConnection, error)
 	Job(ctx context.Context, id string) (*model.Job, error)
 	JobLog(ctx context.Context, id string) (*string, error)
+	JobSteps(ctx context.Context, id string, first *int, after *string) (*model.JobSteps, error)
 	MemoryOverview(ctx context.Context, first *int, after *string) (*model.MemoryOverviewConnection, error)
 	SharedSkills(ctx context.Context, first *int) (*model.SharedSkills, error)
 	Task(ctx context.Context, id string) (*records.Task, error)
@@ -3010,6 +3047,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.ConversationMessage.Why(childComplexity), true
 
+	case "ConversationStatus.asked":
+		if e.ComplexityRoot.ConversationStatus.Asked == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.Asked(childComplexity), true
 	case "ConversationStatus.at":
 		if e.ComplexityRoot.ConversationStatus.At == nil {
 			break
@@ -3070,6 +3113,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ConversationStatus.Handle(childComplexity), true
+	case "ConversationStatus.issueTitle":
+		if e.ComplexityRoot.ConversationStatus.IssueTitle == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.IssueTitle(childComplexity), true
 	case "ConversationStatus.issueUrl":
 		if e.ComplexityRoot.ConversationStatus.IssueURL == nil {
 			break
@@ -3082,6 +3131,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ConversationStatus.Job(childComplexity), true
+	case "ConversationStatus.lastRun":
+		if e.ComplexityRoot.ConversationStatus.LastRun == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.LastRun(childComplexity), true
 	case "ConversationStatus.lastTurn":
 		if e.ComplexityRoot.ConversationStatus.LastTurn == nil {
 			break
@@ -3158,6 +3213,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ConversationStatus.Unanswered(childComplexity), true
+	case "ConversationStatus.usage":
+		if e.ComplexityRoot.ConversationStatus.Usage == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ConversationStatus.Usage(childComplexity), true
 
 	case "ConversationStatusConnection.edges":
 		if e.ComplexityRoot.ConversationStatusConnection.Edges == nil {
@@ -3246,6 +3307,18 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Day.FailedCalls(childComplexity), true
+	case "Day.failedRuns":
+		if e.ComplexityRoot.Day.FailedRuns == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Day.FailedRuns(childComplexity), true
+	case "Day.pullRequests":
+		if e.ComplexityRoot.Day.PullRequests == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Day.PullRequests(childComplexity), true
 	case "Day.usage":
 		if e.ComplexityRoot.Day.Usage == nil {
 			break
@@ -4430,6 +4503,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Job.Chain(childComplexity), true
+	case "Job.checkpoint":
+		if e.ComplexityRoot.Job.Checkpoint == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Job.Checkpoint(childComplexity), true
 	case "Job.conversation":
 		if e.ComplexityRoot.Job.Conversation == nil {
 			break
@@ -4490,6 +4569,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Job.ID(childComplexity), true
+	case "Job.issueTitle":
+		if e.ComplexityRoot.Job.IssueTitle == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Job.IssueTitle(childComplexity), true
 	case "Job.issueUrl":
 		if e.ComplexityRoot.Job.IssueURL == nil {
 			break
@@ -4574,6 +4659,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Job.Queued(childComplexity), true
+	case "Job.ran":
+		if e.ComplexityRoot.Job.Ran == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Job.Ran(childComplexity), true
 	case "Job.reply":
 		if e.ComplexityRoot.Job.Reply == nil {
 			break
@@ -4598,6 +4689,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Job.Result(childComplexity), true
+	case "Job.retries":
+		if e.ComplexityRoot.Job.Retries == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Job.Retries(childComplexity), true
 	case "Job.rule":
 		if e.ComplexityRoot.Job.Rule == nil {
 			break
@@ -4628,6 +4725,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Job.Tool(childComplexity), true
+	case "Job.usage":
+		if e.ComplexityRoot.Job.Usage == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Job.Usage(childComplexity), true
 	case "Job.why":
 		if e.ComplexityRoot.Job.Why == nil {
 			break
@@ -4689,6 +4792,25 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.JobBackground.Totals(childComplexity), true
+
+	case "JobCheckpoint.continuedFrom":
+		if e.ComplexityRoot.JobCheckpoint.ContinuedFrom == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobCheckpoint.ContinuedFrom(childComplexity), true
+	case "JobCheckpoint.savedAt":
+		if e.ComplexityRoot.JobCheckpoint.SavedAt == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobCheckpoint.SavedAt(childComplexity), true
+	case "JobCheckpoint.skipped":
+		if e.ComplexityRoot.JobCheckpoint.Skipped == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobCheckpoint.Skipped(childComplexity), true
 
 	case "JobConnection.edges":
 		if e.ComplexityRoot.JobConnection.Edges == nil {
@@ -4828,6 +4950,37 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 
 		return e.ComplexityRoot.JobPush.StartCommit(childComplexity), true
 
+	case "JobSteps.cursor":
+		if e.ComplexityRoot.JobSteps.Cursor == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobSteps.Cursor(childComplexity), true
+	case "JobSteps.ended":
+		if e.ComplexityRoot.JobSteps.Ended == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobSteps.Ended(childComplexity), true
+	case "JobSteps.more":
+		if e.ComplexityRoot.JobSteps.More == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobSteps.More(childComplexity), true
+	case "JobSteps.steps":
+		if e.ComplexityRoot.JobSteps.Steps == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobSteps.Steps(childComplexity), true
+	case "JobSteps.unrecorded":
+		if e.ComplexityRoot.JobSteps.Unrecorded == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobSteps.Unrecorded(childComplexity), true
+
 	case "JobTotal.limit":
 		if e.ComplexityRoot.JobTotal.Limit == nil {
 			break
@@ -4846,6 +4999,43 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.JobTotal.Used(childComplexity), true
+
+	case "JobUsage.cachedTokens":
+		if e.ComplexityRoot.JobUsage.CachedTokens == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobUsage.CachedTokens(childComplexity), true
+	case "JobUsage.exact":
+		if e.ComplexityRoot.JobUsage.Exact == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobUsage.Exact(childComplexity), true
+	case "JobUsage.inputTokens":
+		if e.ComplexityRoot.JobUsage.InputTokens == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobUsage.InputTokens(childComplexity), true
+	case "JobUsage.outputTokens":
+		if e.ComplexityRoot.JobUsage.OutputTokens == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobUsage.OutputTokens(childComplexity), true
+	case "JobUsage.tokens":
+		if e.ComplexityRoot.JobUsage.Tokens == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobUsage.Tokens(childComplexity), true
+	case "JobUsage.usd":
+		if e.ComplexityRoot.JobUsage.Usd == nil {
+			break
+		}
+
+		return e.ComplexityRoot.JobUsage.Usd(childComplexity), true
 
 	case "KnownPerson.facts":
 		if e.ComplexityRoot.KnownPerson.Facts == nil {
@@ -7089,6 +7279,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.JobLog(childComplexity, args["id"].(string)), true
+	case "Query.jobSteps":
+		if e.ComplexityRoot.Query.JobSteps == nil {
+			break
+		}
+
+		args, err := ec.field_Query_jobSteps_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Query.JobSteps(childComplexity, args["id"].(string), args["first"].(*int), args["after"].(*string)), true
 	case "Query.jobs":
 		if e.ComplexityRoot.Query.Jobs == nil {
 			break
@@ -9222,6 +9423,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.TurnStep.Attempt(childComplexity), true
+	case "TurnStep.callId":
+		if e.ComplexityRoot.TurnStep.CallID == nil {
+			break
+		}
+
+		return e.ComplexityRoot.TurnStep.CallID(childComplexity), true
 	case "TurnStep.cut":
 		if e.ComplexityRoot.TurnStep.Cut == nil {
 			break
@@ -10300,6 +10507,15 @@ type Query {
     "Id of the job."
     id: ID!
   ): String
+  "What a sandbox job's agent has said and done in all its launches, as its model proxy saw it. It outlasts the job's record. Null if neither that record nor a step is kept, or if the job has no sandbox."
+  jobSteps(
+    "Id of the job."
+    id: ID!
+    "How many at most, 1 to 500."
+    first: Int = 200
+    "The cursor of an earlier page."
+    after: String
+  ): JobSteps
   "How much each seat remembers, by handle. Each node is asked once for the seats that it holds."
   memoryOverview(
     "How many at most, 1 to 500."
@@ -12177,9 +12393,9 @@ type Turn {
 enum ConversationState {
   "A turn or a job runs, or a colleague was asked."
   WORKING
-  "A job waits for a person."
+  "A job waits for a person, or a run has asked a question on its issue."
   WAITING
-  "Its newest turn failed, its mail is being retried or was parked, or its job is stuck."
+  "Its newest turn or run failed, its mail is being retried or was parked, or its job is stuck."
   FAILED
   "Its mail waits for a turn."
   QUEUED
@@ -12233,6 +12449,14 @@ type ConversationStatus {
   issueUrl: String
   "The http or https address of that issue's pull request; null unless its open job, or one of its 20 newest turns of the last seven days, names one."
   pullRequestUrl: String
+  "The title of its issue; null if that is not kept."
+  issueTitle: String
+  "The question that a run has asked on its issue, while that has no answer. Its state is then WAITING."
+  asked: String
+  "Its newest sandbox job, which may have ended; null if none is known."
+  lastRun: ID
+  "What its sandbox jobs have used; null if it has none, or that is not known."
+  usage: JobUsage
   "What was said in it, oldest first: mail, the agent's and people's replies, and the fixed notices that the customer got."
   messages(
     "How many of the newest, 1 to 200."
@@ -12579,11 +12803,11 @@ type ExplainedAnswer {
 
 "One thing that happened in an attempt. Fields that its kind does not have are null."
 type TurnStep {
-  "The number of its attempt."
+  "The number of its attempt, or of its job's launch."
   attempt: Int!
   "Its number within the attempt, from 1."
   number: Int!
-  "started, mail, instructions, documents, resumed, answer, review, objection, correction, call, own_tool or ended. More may be added."
+  "started, mail, instructions, documents, resumed, answer, review, objection, correction, call, own_tool, gap or ended. More may be added."
   kind: String!
   "When it began, by its node's clock."
   at: Time!
@@ -12597,7 +12821,9 @@ type TurnStep {
   text: String
   "The tool that was called."
   tool: String
-  "The mail, or the call's arguments. A string if it was cut."
+  "For a job's own_tool, the id that its call has in the answer."
+  callId: String
+  "The mail, or the call's arguments. A string if it was cut. For a job's answer, its calls: a list of objects with id, tool and input."
   input: JSON
   "The call's result, or the reply. A string if it was cut."
   output: JSON
@@ -13448,6 +13674,10 @@ type Day {
   failedCalls: Int
   "Replies that visitors marked as bad."
   badMarks: Int!
+  "Pull requests that runs opened, from feature level 6."
+  pullRequests: Int!
+  "Runs of roles with runner.sandbox that failed, from feature level 6."
+  failedRuns: Int!
 }
 
 "A page of recorded calls."
@@ -13628,6 +13858,56 @@ type Job {
   pullRequestUrl: String
   "Null unless its latest launch works on an issue's branch."
   push: JobPush
+  "The title of its issue; null if that is not kept."
+  issueTitle: String
+  "What all its launches have used, lost ones too; null if that is not known."
+  usage: JobUsage
+  "How long all its launches have run; null before the first, and if that was not recorded, as below feature level 6."
+  ran: Duration
+  "How many of its launches were lost, or could not be pushed, and were retried."
+  retries: Int!
+  "Null unless sandbox.checkpoint applies to it."
+  checkpoint: JobCheckpoint
+}
+
+"What the launches of one or more jobs have used."
+type JobUsage {
+  "Input plus output."
+  tokens: Count!
+  "All input, cached included."
+  inputTokens: Count!
+  "Input that was read from a cache."
+  cachedTokens: Count!
+  "Output, reasoning included."
+  outputTokens: Count!
+  "Estimated cost; null if some of the tokens have no price."
+  usd: Float
+  "False if the figures may be too low or too high: a launch still runs, was lost or has an estimate, or older jobs are no longer known."
+  exact: Boolean!
+}
+
+"What is saved of a job's work, for the case that its machine is lost."
+type JobCheckpoint {
+  "When the stored checkpoint was made; null if there is none."
+  savedAt: Time
+  "Why newer work is not saved, or why the latest launch started afresh."
+  skipped: String
+  "When the checkpoint was made from which the latest launch continued; null if it did not."
+  continuedFrom: Time
+}
+
+"A page of a job's steps."
+type JobSteps {
+  "Each step comes once on all pages, and those of one launch come in order. Their field attempt is the number of the launch."
+  steps: [TurnStep!]!
+  "Where the list goes on, also with steps that do not exist yet."
+  cursor: String!
+  "Whether more steps can be read at once."
+  more: Boolean!
+  "Whether the job's launches have ended, so that no further steps are to be expected."
+  ended: Boolean!
+  "Why no steps are recorded for this job, such as that its role has no sandbox.model_provider; null if they are."
+  unrecorded: String
 }
 
 "What a job's latest launch does to the branch of its issue."
@@ -14817,6 +15097,14 @@ func (ec *executionContext) childFields_ConversationStatus(ctx context.Context, 
 		return ec.fieldContext_ConversationStatus_issueUrl(ctx, field)
 	case "pullRequestUrl":
 		return ec.fieldContext_ConversationStatus_pullRequestUrl(ctx, field)
+	case "issueTitle":
+		return ec.fieldContext_ConversationStatus_issueTitle(ctx, field)
+	case "asked":
+		return ec.fieldContext_ConversationStatus_asked(ctx, field)
+	case "lastRun":
+		return ec.fieldContext_ConversationStatus_lastRun(ctx, field)
+	case "usage":
+		return ec.fieldContext_ConversationStatus_usage(ctx, field)
 	case "messages":
 		return ec.fieldContext_ConversationStatus_messages(ctx, field)
 	case "turns":
@@ -14875,6 +15163,10 @@ func (ec *executionContext) childFields_Day(ctx context.Context, field graphql.C
 		return ec.fieldContext_Day_failedCalls(ctx, field)
 	case "badMarks":
 		return ec.fieldContext_Day_badMarks(ctx, field)
+	case "pullRequests":
+		return ec.fieldContext_Day_pullRequests(ctx, field)
+	case "failedRuns":
+		return ec.fieldContext_Day_failedRuns(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Day", field.Name)
 }
@@ -15471,6 +15763,16 @@ func (ec *executionContext) childFields_Job(ctx context.Context, field graphql.C
 		return ec.fieldContext_Job_pullRequestUrl(ctx, field)
 	case "push":
 		return ec.fieldContext_Job_push(ctx, field)
+	case "issueTitle":
+		return ec.fieldContext_Job_issueTitle(ctx, field)
+	case "usage":
+		return ec.fieldContext_Job_usage(ctx, field)
+	case "ran":
+		return ec.fieldContext_Job_ran(ctx, field)
+	case "retries":
+		return ec.fieldContext_Job_retries(ctx, field)
+	case "checkpoint":
+		return ec.fieldContext_Job_checkpoint(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Job", field.Name)
 }
@@ -15497,6 +15799,18 @@ func (ec *executionContext) childFields_JobBackground(ctx context.Context, field
 		return ec.fieldContext_JobBackground_moreEarlierCalls(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type JobBackground", field.Name)
+}
+
+func (ec *executionContext) childFields_JobCheckpoint(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "savedAt":
+		return ec.fieldContext_JobCheckpoint_savedAt(ctx, field)
+	case "skipped":
+		return ec.fieldContext_JobCheckpoint_skipped(ctx, field)
+	case "continuedFrom":
+		return ec.fieldContext_JobCheckpoint_continuedFrom(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type JobCheckpoint", field.Name)
 }
 
 func (ec *executionContext) childFields_JobConnection(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -15579,6 +15893,22 @@ func (ec *executionContext) childFields_JobPush(ctx context.Context, field graph
 	return nil, fmt.Errorf("no field named %q was found under type JobPush", field.Name)
 }
 
+func (ec *executionContext) childFields_JobSteps(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "steps":
+		return ec.fieldContext_JobSteps_steps(ctx, field)
+	case "cursor":
+		return ec.fieldContext_JobSteps_cursor(ctx, field)
+	case "more":
+		return ec.fieldContext_JobSteps_more(ctx, field)
+	case "ended":
+		return ec.fieldContext_JobSteps_ended(ctx, field)
+	case "unrecorded":
+		return ec.fieldContext_JobSteps_unrecorded(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type JobSteps", field.Name)
+}
+
 func (ec *executionContext) childFields_JobTotal(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 	switch field.Name {
 	case "used":
@@ -15589,6 +15919,24 @@ func (ec *executionContext) childFields_JobTotal(ctx context.Context, field grap
 		return ec.fieldContext_JobTotal_text(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type JobTotal", field.Name)
+}
+
+func (ec *executionContext) childFields_JobUsage(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "tokens":
+		return ec.fieldContext_JobUsage_tokens(ctx, field)
+	case "inputTokens":
+		return ec.fieldContext_JobUsage_inputTokens(ctx, field)
+	case "cachedTokens":
+		return ec.fieldContext_JobUsage_cachedTokens(ctx, field)
+	case "outputTokens":
+		return ec.fieldContext_JobUsage_outputTokens(ctx, field)
+	case "usd":
+		return ec.fieldContext_JobUsage_usd(ctx, field)
+	case "exact":
+		return ec.fieldContext_JobUsage_exact(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type JobUsage", field.Name)
 }
 
 func (ec *executionContext) childFields_Label(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -17073,6 +17421,8 @@ func (ec *executionContext) childFields_TurnStep(ctx context.Context, field grap
 		return ec.fieldContext_TurnStep_text(ctx, field)
 	case "tool":
 		return ec.fieldContext_TurnStep_tool(ctx, field)
+	case "callId":
+		return ec.fieldContext_TurnStep_callId(ctx, field)
 	case "input":
 		return ec.fieldContext_TurnStep_input(ctx, field)
 	case "output":
@@ -20216,6 +20566,36 @@ func (ec *executionContext) field_Query_jobLog_args(ctx context.Context, rawArgs
 		return nil, err
 	}
 	args["id"] = arg0
+	return args, nil
+}
+
+func (ec *executionContext) field_Query_jobSteps_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "id",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["id"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "first",
+		func(ctx context.Context, v any) (*int, error) {
+			return ec.unmarshalOInt2ᚖint(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["first"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "after",
+		func(ctx context.Context, v any) (*string, error) {
+			return ec.unmarshalOString2ᚖstring(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["after"] = arg2
 	return args, nil
 }
 
@@ -26292,6 +26672,107 @@ func (ec *executionContext) fieldContext_ConversationStatus_pullRequestUrl(_ con
 	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "String")
 }
 
+func (ec *executionContext) _ConversationStatus_issueTitle(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_issueTitle(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.IssueTitle, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_issueTitle(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "String")
+}
+
+func (ec *executionContext) _ConversationStatus_asked(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_asked(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Asked, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_asked(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "String")
+}
+
+func (ec *executionContext) _ConversationStatus_lastRun(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_lastRun(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.LastRun, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOID2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_lastRun(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ConversationStatus", field, false, false, "ID")
+}
+
+func (ec *executionContext) _ConversationStatus_usage(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ConversationStatus_usage(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Usage, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.JobUsage) graphql.Marshaler {
+			return ec.marshalOJobUsage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobUsage(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_ConversationStatus_usage(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "ConversationStatus",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_JobUsage(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _ConversationStatus_messages(ctx context.Context, field graphql.CollectedField, obj *model.ConversationStatus) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -26758,6 +27239,52 @@ func (ec *executionContext) _Day_badMarks(ctx context.Context, field graphql.Col
 	)
 }
 func (ec *executionContext) fieldContext_Day_badMarks(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Day", field, false, false, "Int")
+}
+
+func (ec *executionContext) _Day_pullRequests(ctx context.Context, field graphql.CollectedField, obj *model.Day) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Day_pullRequests(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.PullRequests, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Day_pullRequests(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Day", field, false, false, "Int")
+}
+
+func (ec *executionContext) _Day_failedRuns(ctx context.Context, field graphql.CollectedField, obj *model.Day) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Day_failedRuns(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.FailedRuns, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Day_failedRuns(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("Day", field, false, false, "Int")
 }
 
@@ -32278,6 +32805,139 @@ func (ec *executionContext) fieldContext_Job_push(_ context.Context, field graph
 	return fc, nil
 }
 
+func (ec *executionContext) _Job_issueTitle(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Job_issueTitle(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.IssueTitle, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Job_issueTitle(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Job", field, false, false, "String")
+}
+
+func (ec *executionContext) _Job_usage(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Job_usage(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Usage, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.JobUsage) graphql.Marshaler {
+			return ec.marshalOJobUsage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobUsage(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Job_usage(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Job",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_JobUsage(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Job_ran(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Job_ran(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Ran, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Duration) graphql.Marshaler {
+			return ec.marshalODuration2ᚖtimeᚐDuration(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Job_ran(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Job", field, false, false, "Duration")
+}
+
+func (ec *executionContext) _Job_retries(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Job_retries(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Retries, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int) graphql.Marshaler {
+			return ec.marshalNInt2int(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Job_retries(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Job", field, false, false, "Int")
+}
+
+func (ec *executionContext) _Job_checkpoint(ctx context.Context, field graphql.CollectedField, obj *model.Job) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Job_checkpoint(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Checkpoint, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.JobCheckpoint) graphql.Marshaler {
+			return ec.marshalOJobCheckpoint2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobCheckpoint(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Job_checkpoint(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Job",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_JobCheckpoint(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _JobBackground_sender(ctx context.Context, field graphql.CollectedField, obj *model.JobBackground) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -32510,6 +33170,75 @@ func (ec *executionContext) _JobBackground_moreEarlierCalls(ctx context.Context,
 }
 func (ec *executionContext) fieldContext_JobBackground_moreEarlierCalls(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("JobBackground", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _JobCheckpoint_savedAt(ctx context.Context, field graphql.CollectedField, obj *model.JobCheckpoint) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobCheckpoint_savedAt(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.SavedAt, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Time) graphql.Marshaler {
+			return ec.marshalOTime2ᚖtimeᚐTime(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_JobCheckpoint_savedAt(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobCheckpoint", field, false, false, "Time")
+}
+
+func (ec *executionContext) _JobCheckpoint_skipped(ctx context.Context, field graphql.CollectedField, obj *model.JobCheckpoint) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobCheckpoint_skipped(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Skipped, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_JobCheckpoint_skipped(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobCheckpoint", field, false, false, "String")
+}
+
+func (ec *executionContext) _JobCheckpoint_continuedFrom(ctx context.Context, field graphql.CollectedField, obj *model.JobCheckpoint) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobCheckpoint_continuedFrom(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.ContinuedFrom, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *time.Time) graphql.Marshaler {
+			return ec.marshalOTime2ᚖtimeᚐTime(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_JobCheckpoint_continuedFrom(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobCheckpoint", field, false, false, "Time")
 }
 
 func (ec *executionContext) _JobConnection_edges(ctx context.Context, field graphql.CollectedField, obj *model.JobConnection) (ret graphql.Marshaler) {
@@ -33045,6 +33774,130 @@ func (ec *executionContext) fieldContext_JobPush_pushed(_ context.Context, field
 	return graphql.NewScalarFieldContext("JobPush", field, false, false, "Boolean")
 }
 
+func (ec *executionContext) _JobSteps_steps(ctx context.Context, field graphql.CollectedField, obj *model.JobSteps) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobSteps_steps(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Steps, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []*model.TurnStep) graphql.Marshaler {
+			return ec.marshalNTurnStep2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐTurnStepᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobSteps_steps(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "JobSteps",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_TurnStep(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _JobSteps_cursor(ctx context.Context, field graphql.CollectedField, obj *model.JobSteps) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobSteps_cursor(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Cursor, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobSteps_cursor(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobSteps", field, false, false, "String")
+}
+
+func (ec *executionContext) _JobSteps_more(ctx context.Context, field graphql.CollectedField, obj *model.JobSteps) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobSteps_more(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.More, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobSteps_more(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobSteps", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _JobSteps_ended(ctx context.Context, field graphql.CollectedField, obj *model.JobSteps) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobSteps_ended(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Ended, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobSteps_ended(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobSteps", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _JobSteps_unrecorded(ctx context.Context, field graphql.CollectedField, obj *model.JobSteps) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobSteps_unrecorded(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Unrecorded, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_JobSteps_unrecorded(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobSteps", field, false, false, "String")
+}
+
 func (ec *executionContext) _JobTotal_used(ctx context.Context, field graphql.CollectedField, obj *model.JobTotal) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -33112,6 +33965,144 @@ func (ec *executionContext) _JobTotal_text(ctx context.Context, field graphql.Co
 }
 func (ec *executionContext) fieldContext_JobTotal_text(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
 	return graphql.NewScalarFieldContext("JobTotal", field, false, false, "String")
+}
+
+func (ec *executionContext) _JobUsage_tokens(ctx context.Context, field graphql.CollectedField, obj *model.JobUsage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobUsage_tokens(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Tokens, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int64) graphql.Marshaler {
+			return ec.marshalNCount2int64(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobUsage_tokens(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobUsage", field, false, false, "Count")
+}
+
+func (ec *executionContext) _JobUsage_inputTokens(ctx context.Context, field graphql.CollectedField, obj *model.JobUsage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobUsage_inputTokens(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.InputTokens, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int64) graphql.Marshaler {
+			return ec.marshalNCount2int64(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobUsage_inputTokens(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobUsage", field, false, false, "Count")
+}
+
+func (ec *executionContext) _JobUsage_cachedTokens(ctx context.Context, field graphql.CollectedField, obj *model.JobUsage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobUsage_cachedTokens(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.CachedTokens, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int64) graphql.Marshaler {
+			return ec.marshalNCount2int64(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobUsage_cachedTokens(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobUsage", field, false, false, "Count")
+}
+
+func (ec *executionContext) _JobUsage_outputTokens(ctx context.Context, field graphql.CollectedField, obj *model.JobUsage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobUsage_outputTokens(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.OutputTokens, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v int64) graphql.Marshaler {
+			return ec.marshalNCount2int64(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobUsage_outputTokens(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobUsage", field, false, false, "Count")
+}
+
+func (ec *executionContext) _JobUsage_usd(ctx context.Context, field graphql.CollectedField, obj *model.JobUsage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobUsage_usd(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Usd, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *float64) graphql.Marshaler {
+			return ec.marshalOFloat2ᚖfloat64(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_JobUsage_usd(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobUsage", field, false, false, "Float")
+}
+
+func (ec *executionContext) _JobUsage_exact(ctx context.Context, field graphql.CollectedField, obj *model.JobUsage) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_JobUsage_exact(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Exact, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_JobUsage_exact(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("JobUsage", field, false, false, "Boolean")
 }
 
 func (ec *executionContext) _KnownPerson_person(ctx context.Context, field graphql.CollectedField, obj *model.KnownPerson) (ret graphql.Marshaler) {
@@ -43376,6 +44367,50 @@ func (ec *executionContext) fieldContext_Query_jobLog(ctx context.Context, field
 	return fc, nil
 }
 
+func (ec *executionContext) _Query_jobSteps(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_jobSteps(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Query().JobSteps(ctx, fc.Args["id"].(string), fc.Args["first"].(*int), fc.Args["after"].(*string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.JobSteps) graphql.Marshaler {
+			return ec.marshalOJobSteps2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobSteps(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Query_jobSteps(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_JobSteps(ctx, field)
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Query_jobSteps_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
 func (ec *executionContext) _Query_memoryOverview(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -50926,6 +51961,29 @@ func (ec *executionContext) fieldContext_TurnStep_tool(_ context.Context, field 
 	return graphql.NewScalarFieldContext("TurnStep", field, false, false, "String")
 }
 
+func (ec *executionContext) _TurnStep_callId(ctx context.Context, field graphql.CollectedField, obj *model.TurnStep) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_TurnStep_callId(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.CallID, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *string) graphql.Marshaler {
+			return ec.marshalOString2ᚖstring(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_TurnStep_callId(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("TurnStep", field, false, false, "String")
+}
+
 func (ec *executionContext) _TurnStep_input(ctx context.Context, field graphql.CollectedField, obj *model.TurnStep) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -55759,6 +56817,26 @@ func (ec *executionContext) _ConversationStatus(ctx context.Context, sel ast.Sel
 			if out.Values[i] == graphql.RequiredNull {
 				atomic.AddUint32(&out.Invalids, 1)
 			}
+		case "issueTitle":
+			out.Values[i] = ec._ConversationStatus_issueTitle(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "asked":
+			out.Values[i] = ec._ConversationStatus_asked(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "lastRun":
+			out.Values[i] = ec._ConversationStatus_lastRun(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "usage":
+			out.Values[i] = ec._ConversationStatus_usage(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
 		case "messages":
 			out.ResolveConcurrently(ec.OperationContext, &deferred, i,
 				true, true,
@@ -55955,6 +57033,16 @@ func (ec *executionContext) _Day(ctx context.Context, sel ast.SelectionSet, obj 
 			}
 		case "badMarks":
 			out.Values[i] = ec._Day_badMarks(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "pullRequests":
+			out.Values[i] = ec._Day_pullRequests(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "failedRuns":
+			out.Values[i] = ec._Day_failedRuns(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
@@ -57990,6 +59078,31 @@ func (ec *executionContext) _Job(ctx context.Context, sel ast.SelectionSet, obj 
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
+		case "issueTitle":
+			out.Values[i] = ec._Job_issueTitle(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "usage":
+			out.Values[i] = ec._Job_usage(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "ran":
+			out.Values[i] = ec._Job_ran(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "retries":
+			out.Values[i] = ec._Job_retries(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "checkpoint":
+			out.Values[i] = ec._Job_checkpoint(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -58061,6 +59174,49 @@ func (ec *executionContext) _JobBackground(ctx context.Context, sel ast.Selectio
 		case "moreEarlierCalls":
 			out.Values[i] = ec._JobBackground_moreEarlierCalls(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var jobCheckpointImplementors = []string{"JobCheckpoint"}
+
+func (ec *executionContext) _JobCheckpoint(ctx context.Context, sel ast.SelectionSet, obj *model.JobCheckpoint) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, jobCheckpointImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("JobCheckpoint")
+		case "savedAt":
+			out.Values[i] = ec._JobCheckpoint_savedAt(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "skipped":
+			out.Values[i] = ec._JobCheckpoint_skipped(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "continuedFrom":
+			out.Values[i] = ec._JobCheckpoint_continuedFrom(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
 		default:
@@ -58358,6 +59514,59 @@ func (ec *executionContext) _JobPush(ctx context.Context, sel ast.SelectionSet, 
 	return out
 }
 
+var jobStepsImplementors = []string{"JobSteps"}
+
+func (ec *executionContext) _JobSteps(ctx context.Context, sel ast.SelectionSet, obj *model.JobSteps) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, jobStepsImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("JobSteps")
+		case "steps":
+			out.Values[i] = ec._JobSteps_steps(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "cursor":
+			out.Values[i] = ec._JobSteps_cursor(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "more":
+			out.Values[i] = ec._JobSteps_more(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "ended":
+			out.Values[i] = ec._JobSteps_ended(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "unrecorded":
+			out.Values[i] = ec._JobSteps_unrecorded(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
 var jobTotalImplementors = []string{"JobTotal"}
 
 func (ec *executionContext) _JobTotal(ctx context.Context, sel ast.SelectionSet, obj *model.JobTotal) graphql.Marshaler {
@@ -58381,6 +59590,64 @@ func (ec *executionContext) _JobTotal(ctx context.Context, sel ast.SelectionSet,
 			}
 		case "text":
 			out.Values[i] = ec._JobTotal_text(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var jobUsageImplementors = []string{"JobUsage"}
+
+func (ec *executionContext) _JobUsage(ctx context.Context, sel ast.SelectionSet, obj *model.JobUsage) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, jobUsageImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("JobUsage")
+		case "tokens":
+			out.Values[i] = ec._JobUsage_tokens(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "inputTokens":
+			out.Values[i] = ec._JobUsage_inputTokens(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "cachedTokens":
+			out.Values[i] = ec._JobUsage_cachedTokens(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "outputTokens":
+			out.Values[i] = ec._JobUsage_outputTokens(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "usd":
+			out.Values[i] = ec._JobUsage_usd(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "exact":
+			out.Values[i] = ec._JobUsage_exact(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
@@ -61406,6 +62673,12 @@ func (ec *executionContext) _Query(ctx context.Context, sel ast.SelectionSet) gr
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_jobLog(ctx, field)
 				})
+		case "jobSteps":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_jobSteps(ctx, field)
+				})
 		case "memoryOverview":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
 				true, true,
@@ -64424,6 +65697,11 @@ func (ec *executionContext) _TurnStep(ctx context.Context, sel ast.SelectionSet,
 			}
 		case "tool":
 			out.Values[i] = ec._TurnStep_tool(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "callId":
+			out.Values[i] = ec._TurnStep_callId(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
@@ -68579,6 +69857,13 @@ func (ec *executionContext) marshalOJobBackground2ᚖgithubᚗcomᚋseatᚑtenur
 	return ec._JobBackground(ctx, sel, v)
 }
 
+func (ec *executionContext) marshalOJobCheckpoint2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobCheckpoint(ctx context.Context, sel ast.SelectionSet, v *model.JobCheckpoint) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._JobCheckpoint(ctx, sel, v)
+}
+
 func (ec *executionContext) marshalOJobEarlierCall2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobEarlierCallᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.JobEarlierCall) graphql.Marshaler {
 	if v == nil {
 		return graphql.Null
@@ -68727,6 +70012,13 @@ func (ec *executionContext) marshalOJobState2ᚕgithubᚗcomᚋseatᚑtenureᚋt
 	return ret
 }
 
+func (ec *executionContext) marshalOJobSteps2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobSteps(ctx context.Context, sel ast.SelectionSet, v *model.JobSteps) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._JobSteps(ctx, sel, v)
+}
+
 func (ec *executionContext) marshalOJobTotal2ᚕᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobTotalᚄ(ctx context.Context, sel ast.SelectionSet, v []*model.JobTotal) graphql.Marshaler {
 	if v == nil {
 		return graphql.Null
@@ -68744,6 +70036,13 @@ func (ec *executionContext) marshalOJobTotal2ᚕᚖgithubᚗcomᚋseatᚑtenure�
 	}
 
 	return ret
+}
+
+func (ec *executionContext) marshalOJobUsage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐJobUsage(ctx context.Context, sel ast.SelectionSet, v *model.JobUsage) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._JobUsage(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalOLapse2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐLapse(ctx context.Context, sel ast.SelectionSet, v *model.Lapse) graphql.Marshaler {

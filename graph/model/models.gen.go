@@ -502,6 +502,14 @@ type ConversationStatus struct {
 	IssueURL *string `json:"issueUrl,omitempty"`
 	// The http or https address of that issue's pull request; null unless its open job, or one of its 20 newest turns of the last seven days, names one.
 	PullRequestURL *string `json:"pullRequestUrl,omitempty"`
+	// The title of its issue; null if that is not kept.
+	IssueTitle *string `json:"issueTitle,omitempty"`
+	// The question that a run has asked on its issue, while that has no answer. Its state is then WAITING.
+	Asked *string `json:"asked,omitempty"`
+	// Its newest sandbox job, which may have ended; null if none is known.
+	LastRun *string `json:"lastRun,omitempty"`
+	// What its sandbox jobs have used; null if it has none, or that is not known.
+	Usage *JobUsage `json:"usage,omitempty"`
 	// What was said in it, oldest first: mail, the agent's and people's replies, and the fixed notices that the customer got.
 	Messages []*ConversationMessage `json:"messages"`
 	// Its completed turns, newest first. Those older than seven days come from the record of turns. A page may be short or empty although the list goes on. It needs the role read.
@@ -544,6 +552,10 @@ type Day struct {
 	FailedCalls *int `json:"failedCalls,omitempty"`
 	// Replies that visitors marked as bad.
 	BadMarks int `json:"badMarks"`
+	// Pull requests that runs opened, from feature level 6.
+	PullRequests int `json:"pullRequests"`
+	// Runs of roles with runner.sandbox that failed, from feature level 6.
+	FailedRuns int `json:"failedRuns"`
 }
 
 // A change that is tried and not applied.
@@ -921,6 +933,16 @@ type Job struct {
 	PullRequestURL *string `json:"pullRequestUrl,omitempty"`
 	// Null unless its latest launch works on an issue's branch.
 	Push *JobPush `json:"push,omitempty"`
+	// The title of its issue; null if that is not kept.
+	IssueTitle *string `json:"issueTitle,omitempty"`
+	// What all its launches have used, lost ones too; null if that is not known.
+	Usage *JobUsage `json:"usage,omitempty"`
+	// How long all its launches have run; null before the first, and if that was not recorded, as below feature level 6.
+	Ran *time.Duration `json:"ran,omitempty"`
+	// How many of its launches were lost, or could not be pushed, and were retried.
+	Retries int `json:"retries"`
+	// Null unless sandbox.checkpoint applies to it.
+	Checkpoint *JobCheckpoint `json:"checkpoint,omitempty"`
 }
 
 // What led to a job. Its texts are as strangers, agents and tools wrote them.
@@ -943,6 +965,16 @@ type JobBackground struct {
 	EarlierCalls []*JobEarlierCall `json:"earlierCalls,omitempty"`
 	// There may be more calls: ones beyond the limit, or ones without a record that the seat's holder could not list.
 	MoreEarlierCalls bool `json:"moreEarlierCalls"`
+}
+
+// What is saved of a job's work, for the case that its machine is lost.
+type JobCheckpoint struct {
+	// When the stored checkpoint was made; null if there is none.
+	SavedAt *time.Time `json:"savedAt,omitempty"`
+	// Why newer work is not saved, or why the latest launch started afresh.
+	Skipped *string `json:"skipped,omitempty"`
+	// When the checkpoint was made from which the latest launch continued; null if it did not.
+	ContinuedFrom *time.Time `json:"continuedFrom,omitempty"`
 }
 
 // A page of jobs.
@@ -1013,6 +1045,20 @@ type JobPush struct {
 	Pushed bool `json:"pushed"`
 }
 
+// A page of a job's steps.
+type JobSteps struct {
+	// Each step comes once on all pages, and those of one launch come in order. Their field attempt is the number of the launch.
+	Steps []*TurnStep `json:"steps"`
+	// Where the list goes on, also with steps that do not exist yet.
+	Cursor string `json:"cursor"`
+	// Whether more steps can be read at once.
+	More bool `json:"more"`
+	// Whether the job's launches have ended, so that no further steps are to be expected.
+	Ended bool `json:"ended"`
+	// Why no steps are recorded for this job, such as that its role has no sandbox.model_provider; null if they are.
+	Unrecorded *string `json:"unrecorded,omitempty"`
+}
+
 // How much of one limit of a rule's total is used.
 type JobTotal struct {
 	// The sum in the current period, without this call; null if it cannot be read.
@@ -1021,6 +1067,22 @@ type JobTotal struct {
 	Limit float64 `json:"limit"`
 	// The same for people, with the period and what the call adds.
 	Text string `json:"text"`
+}
+
+// What the launches of one or more jobs have used.
+type JobUsage struct {
+	// Input plus output.
+	Tokens int64 `json:"tokens"`
+	// All input, cached included.
+	InputTokens int64 `json:"inputTokens"`
+	// Input that was read from a cache.
+	CachedTokens int64 `json:"cachedTokens"`
+	// Output, reasoning included.
+	OutputTokens int64 `json:"outputTokens"`
+	// Estimated cost; null if some of the tokens have no price.
+	Usd *float64 `json:"usd,omitempty"`
+	// False if the figures may be too low or too high: a launch still runs, was lost or has an estimate, or older jobs are no longer known.
+	Exact bool `json:"exact"`
 }
 
 // What a seat knows of somebody.
@@ -2109,11 +2171,11 @@ type TurnMemory struct {
 
 // One thing that happened in an attempt. Fields that its kind does not have are null.
 type TurnStep struct {
-	// The number of its attempt.
+	// The number of its attempt, or of its job's launch.
 	Attempt int `json:"attempt"`
 	// Its number within the attempt, from 1.
 	Number int `json:"number"`
-	// started, mail, instructions, documents, resumed, answer, review, objection, correction, call, own_tool or ended. More may be added.
+	// started, mail, instructions, documents, resumed, answer, review, objection, correction, call, own_tool, gap or ended. More may be added.
 	Kind string `json:"kind"`
 	// When it began, by its node's clock.
 	At time.Time `json:"at"`
@@ -2127,7 +2189,9 @@ type TurnStep struct {
 	Text *string `json:"text,omitempty"`
 	// The tool that was called.
 	Tool *string `json:"tool,omitempty"`
-	// The mail, or the call's arguments. A string if it was cut.
+	// For a job's own_tool, the id that its call has in the answer.
+	CallID *string `json:"callId,omitempty"`
+	// The mail, or the call's arguments. A string if it was cut. For a job's answer, its calls: a list of objects with id, tool and input.
 	Input JSON `json:"input,omitempty"`
 	// The call's result, or the reply. A string if it was cut.
 	Output JSON `json:"output,omitempty"`
@@ -2568,9 +2632,9 @@ type ConversationState string
 const (
 	// A turn or a job runs, or a colleague was asked.
 	ConversationStateWorking ConversationState = "WORKING"
-	// A job waits for a person.
+	// A job waits for a person, or a run has asked a question on its issue.
 	ConversationStateWaiting ConversationState = "WAITING"
-	// Its newest turn failed, its mail is being retried or was parked, or its job is stuck.
+	// Its newest turn or run failed, its mail is being retried or was parked, or its job is stuck.
 	ConversationStateFailed ConversationState = "FAILED"
 	// Its mail waits for a turn.
 	ConversationStateQueued ConversationState = "QUEUED"

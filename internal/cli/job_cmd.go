@@ -22,7 +22,7 @@ func (c *cli) jobCommand() *cobra.Command {
 		Long: `A turn can suspend on a job: a command in a sandbox, a question to a person, or a call that
 needs approval. Whichever node holds the seat when the job finishes resumes the agent.`,
 		Example: "  tenure job ls --for ada\n  tenure job show ID\n  tenure job approve ID",
-	}, append([]*cobra.Command{c.jobListCommand(), c.jobShowCommand(), c.jobLogsCommand(), c.jobWaitCommand()}, c.jobDecisionCommands()...)...)
+	}, append([]*cobra.Command{c.jobListCommand(), c.withSteps(c.jobShowCommand()), c.jobLogsCommand(), c.jobWaitCommand()}, c.jobDecisionCommands()...)...)
 }
 
 const (

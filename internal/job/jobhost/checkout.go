@@ -45,6 +45,7 @@ func (p *placer) failedLast(queue []*job.Record) {
 type checkout struct {
 	events.JobPush // its Ref is "" if the launch's work is not to be pushed
 	background     string
+	checkpoint     []byte // see sandbox.Input
 }
 
 // before puts the background before a brief. The first brief of an issue has all of it already.
@@ -91,5 +92,5 @@ func (p *placer) readCheckout(ctx context.Context, j job.Record, repo events.Rep
 	branch, err := p.Repositories.Git.Read(ctx, repo, events.JobPush{Ref: assigned.Ref})
 	push := events.JobPush{Ref: assigned.Ref, Old: branch.Head, Start: cmp.Or(branch.Head, branch.Base)}
 
-	return checkout{push, assigned.Background}, err
+	return checkout{JobPush: push, background: assigned.Background}, err
 }

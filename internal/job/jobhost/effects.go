@@ -26,6 +26,7 @@ const (
 
 // reconcile starts all that follows from the record of a job.
 func (s *seat) reconcile(key string) {
+	s.follow(key)
 	s.startEffects(key)
 
 	j := s.get(key)
@@ -189,6 +190,7 @@ func (d *Deps) Perform(ctx context.Context, t commands.Tenure, j job.Record, e j
 		return d.performMessage(ctx, t, j, e)
 	default:
 		d.chargeCancelled(ctx, t, j, e.Sandbox)
+		d.copyLastSteps(ctx, t, j, e.Sandbox)
 		return d.Sandboxes.Stop(ctx, Ref(j, e.Sandbox))
 	}
 }

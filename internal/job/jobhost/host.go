@@ -21,6 +21,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/budget/allowance"
+	"github.com/seat-tenure/tenure/internal/fleet/blob"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/approval"
@@ -60,6 +61,10 @@ type Deps struct {
 	MayLaunch func(ctx context.Context, handle string) error
 	// Repositories may be zero if no role has a repository.
 	Repositories Repositories
+	// Hosts is nil if running launches are not followed. Steps and Blobs keep what is read there.
+	Hosts Hosts
+	Steps StepDeps
+	Blobs *blob.Store
 	// Changed tells a seat's loop that it has control mail, or that another job holds it. It must not block.
 	Changed func(handle string)
 	Log     *slog.Logger
@@ -135,7 +140,8 @@ type tracked struct {
 
 	promised map[string]bool // digests of the parts of writes that may still land
 
-	setbacks setbacks
+	setbacks  setbacks
+	following *following
 }
 
 // Name implements part.Part.

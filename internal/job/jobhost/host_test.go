@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -57,7 +58,7 @@ func TestOnlyTheCurrentLaunchIsReported(t *testing.T) {
 		r.wantRan("q", "q+")
 		r.wantResume(first.ID(), `"outcome":"failed"`, `"exit_code":3`, long)
 		want := sandbox.Input{Stdin: "build\n\nQuestion: Which branch?\nAnswer: Monday", Answer: "Monday"}
-		if l := r.boxes.Launches(); len(l) != 2 || l[1].ID != l[0].ID || l[1].Input != want {
+		if l := r.boxes.Launches(); len(l) != 2 || l[1].ID != l[0].ID || !reflect.DeepEqual(l[1].Input, want) {
 			r.t.Errorf("launched %+v", l)
 		}
 	})

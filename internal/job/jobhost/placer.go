@@ -205,6 +205,7 @@ func (p *placer) place(ctx context.Context, j job.Record, spec *events.SandboxSp
 
 	in.Room = room
 	in.Push = checkout.JobPush
+	in.Checkpoint = checkout.checkpoint
 	in.Stdin = checkout.before(in.Stdin)
 
 	at := events.JobLaunch{ID: sandbox.NewID(), Node: p.ownNode(spec)}

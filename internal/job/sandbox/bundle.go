@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
-	"time"
 
 	"github.com/seat-tenure/tenure/internal/job/sandbox/wrapper"
 )
@@ -17,8 +15,6 @@ const (
 	// controlDir, where it can no longer change.
 	bundleFile = wrapper.BundleFile
 	maxBundle  = wrapper.MaxBundle
-	// chunkTimeout bounds the request for one chunk of a bundle.
-	chunkTimeout = 30 * time.Second
 )
 
 // ErrBundleLost says that the commits of a launch cannot be had any more.
@@ -45,43 +41,6 @@ func (k *keeper) keepBundle(dir string) error {
 	return storeFile(filepath.Join(dir, bundleFile), data)
 }
 
-// A Chunk is a part of a bundle. One that is not full is the last.
-type Chunk struct {
-	Data []byte `json:"data,omitempty"`
-	Lost bool   `json:"lost,omitempty"` // the node does not have the bundle
-}
-
-type bundleArgs struct {
-	Ref    Ref   `json:"ref"`
-	Offset int64 `json:"offset"`
-}
-
-// ReadBundle implements Machine.
-func (l *Local) ReadBundle(ctx context.Context, ref Ref, offset int64) (Chunk, error) {
-	unlock, err := l.lock(ctx, ref.ID)
-	if err != nil {
-		return Chunk{}, err
-	}
-	defer unlock()
-
-	if latest, err := l.latest(ref.ID); err != nil || latest.Launch != ref.Launch {
-		return Chunk{Lost: err == nil}, err
-	}
-
-	f, err := os.Open(filepath.Join(l.control(ref.ID), bundleFile))
-	if errors.Is(err, os.ErrNotExist) {
-		return Chunk{Lost: true}, nil
-	}
-	if err != nil {
-		return Chunk{}, err
-	}
-	defer f.Close()
-
-	data, err := io.ReadAll(io.NewSectionReader(f, offset, inputChunk))
-
-	return Chunk{Data: data}, err
-}
-
 // Bundle fetches the commits of a launch that has exited from its host. It is empty if the command has made none. A host that is
 // away gets as long to return as it would while the command runs.
 func (r *Router) Bundle(ctx context.Context, ref Ref) (bundle []byte, _ error) {
@@ -90,17 +49,14 @@ func (r *Router) Bundle(ctx context.Context, ref Ref) (bundle []byte, _ error) {
 	}
 
 	for len(bundle) <= maxBundle {
-		brief, cancel := context.WithTimeout(ctx, chunkTimeout)
-		chunk, err := r.bundle.Call(brief, r.node(ref), bundleArgs{ref, int64(len(bundle))})
-		cancel()
-
+		chunk, err := r.Read(ctx, ref, BundleFile, int64(len(bundle)))
 		bundle = append(bundle, chunk.Data...)
 		switch {
 		case err != nil:
 			return nil, fmt.Errorf("fetch the commits from %s: %w", r.node(ref), err)
 		case chunk.Lost:
 			return nil, ErrBundleLost
-		case len(chunk.Data) < inputChunk:
+		case chunk.Last():
 			return bundle, nil
 		}
 	}

@@ -32,7 +32,7 @@ func TestBundleComesFromAnotherNode(t *testing.T) {
 	} {
 		want := make([]byte, c.size)
 		rand.Read(want)
-		host := &sandbox.Router{ReadBundle: func(_ context.Context, _ sandbox.Ref, offset int64) (sandbox.Chunk, error) {
+		host := &sandbox.Router{ReadLocal: func(_ context.Context, _ sandbox.Ref, _ sandbox.File, offset int64) (sandbox.Chunk, error) {
 			if offset > 0 && (c.second.Lost || c.secondErr != nil) {
 				return c.second, c.secondErr
 			}

@@ -98,7 +98,7 @@ func (r *checkoutRig) run(script string) (sandbox.Ref, sandbox.Status) {
 
 func (r *checkoutRig) bundle(ref sandbox.Ref) (all []byte, lost bool) {
 	for {
-		chunk, err := r.node.ReadBundle(r.Context(), ref, int64(len(all)))
+		chunk, err := r.node.Read(r.Context(), ref, sandbox.BundleFile, int64(len(all)))
 		if err != nil {
 			r.Fatal(err)
 		}

@@ -25,8 +25,8 @@ type Machine interface {
 	Provider
 	// Running lists the launches whose commands run, also those from before a restart of the node.
 	Running(ctx context.Context) ([]Ref, error)
-	// ReadBundle returns a part of the commits that a launch has made.
-	ReadBundle(ctx context.Context, ref Ref, offset int64) (Chunk, error)
+	// Read returns a part of a launch's file.
+	Read(ctx context.Context, ref Ref, file File, offset int64) (Chunk, error)
 }
 
 // A Host offers a Machine to the fleet. It counts the slots of placed sandboxes, and refuses late starts.

@@ -23,14 +23,14 @@ type Router struct {
 	LeaseTTL       time.Duration
 	// Gone returns how long a node is known to have been absent from the fleet.
 	Gone func(ctx context.Context, node string) (time.Duration, error)
-	// ReadBundle is that of this node's Machine.
-	ReadBundle func(ctx context.Context, ref Ref, offset int64) (Chunk, error)
+	// ReadLocal is the method Read of this node's Machine.
+	ReadLocal func(ctx context.Context, ref Ref, file File, offset int64) (Chunk, error)
 
-	bundle peer.Method[bundleArgs, Chunk]
-	start  peer.Method[startArgs, *StartError]
-	poll   peer.Method[pollArgs, Status]
-	stop   peer.Method[Ref, struct{}]
-	chunk  peer.Method[chunkArgs, []byte]
+	read  peer.Method[readArgs, Chunk]
+	start peer.Method[startArgs, *StartError]
+	poll  peer.Method[pollArgs, Status]
+	stop  peer.Method[Ref, struct{}]
+	chunk peer.Method[chunkArgs, []byte]
 
 	offered sync.Map // the large inputs of starts under way, by remoteInput.Key
 }
@@ -69,10 +69,10 @@ func (r *Router) Serve(bus peer.Bus, self events.Incarnation) {
 			return struct{}{}, r.provider(ref).Stop(ctx, ref)
 		}}
 	r.chunk = peer.Method[chunkArgs, []byte]{Name: "sandbox-input", Bus: bus, Self: self, Handle: r.serveChunk}
-	r.bundle = peer.Method[bundleArgs, Chunk]{Name: "sandbox-bundle", Bus: bus, Self: self,
-		Handle: func(ctx context.Context, a bundleArgs) (Chunk, error) { return r.ReadBundle(ctx, a.Ref, a.Offset) }}
+	r.read = peer.Method[readArgs, Chunk]{Name: "sandbox-bundle", Bus: bus, Self: self,
+		Handle: func(ctx context.Context, a readArgs) (Chunk, error) { return r.ReadLocal(ctx, a.Ref, a.File, a.Offset) }}
 
-	r.bundle.Serve()
+	r.read.Serve()
 	r.chunk.Serve()
 	r.start.Serve()
 	r.poll.Serve()

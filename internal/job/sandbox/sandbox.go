@@ -64,6 +64,8 @@ type Input struct {
 	PollWithin events.Millis `json:"poll_within_ms,omitempty"`
 	// Push says what to check out of the spec's repository, and for which branch.
 	Push events.JobPush `json:"push,omitzero"`
+	// Checkpoint is the CheckpointFile of an earlier launch that had the same Push, if this one is to continue from it.
+	Checkpoint []byte `json:"checkpoint,omitempty"`
 	// Host has reserved the launch's slot, and no other may start it. It is empty unless the sandbox is placed.
 	Host events.Incarnation `json:"host,omitempty"`
 }

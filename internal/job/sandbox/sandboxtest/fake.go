@@ -33,6 +33,7 @@ type Fake struct {
 }
 
 type box struct {
+	files    map[sandbox.File][]byte
 	ref      sandbox.Ref
 	deadline time.Time
 	exits    time.Time // zero until it is known
@@ -112,9 +113,9 @@ func (f *Fake) Running(context.Context) (refs []sandbox.Ref, _ error) {
 	return refs, nil
 }
 
-// ReadBundle implements sandbox.Machine. A launch's output stands in for its bundle, and must fit into one chunk. Like a
+// Read implements sandbox.Machine. A launch's output stands in for its bundle, and must fit into one chunk. Like a
 // directory, it stays until Stop.
-func (f *Fake) ReadBundle(_ context.Context, ref sandbox.Ref, _ int64) (sandbox.Chunk, error) {
+func (f *Fake) Read(_ context.Context, ref sandbox.Ref, file sandbox.File, offset int64) (sandbox.Chunk, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.silent {
@@ -126,7 +127,34 @@ func (f *Fake) ReadBundle(_ context.Context, ref sandbox.Ref, _ int64) (sandbox.
 		return sandbox.Chunk{Lost: true}, nil
 	}
 
-	return sandbox.Chunk{Data: []byte(b.status.Stdout)}, nil
+	if file == sandbox.BundleFile {
+		return sandbox.Chunk{Data: []byte(b.status.Stdout)}, nil
+	}
+
+	data, found := b.files[file]
+	data = data[min(int(offset), len(data)):]
+
+	return sandbox.Chunk{Data: data[:min(len(data), chunkSize)], Lost: !found}, nil
+}
+
+// chunkSize is that of a sandbox.Chunk that is not the last.
+const chunkSize = 512 << 10
+
+// Write replaces a file of a sandbox, as its keeper would. It reports false if there is no such sandbox.
+func (f *Fake) Write(id string, file sandbox.File, data []byte) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	b := f.boxes[id]
+	if b == nil {
+		return false
+	}
+	if b.files == nil {
+		b.files = map[sandbox.File][]byte{}
+	}
+	b.files[file] = data
+
+	return true
 }
 
 func (f *Fake) live(id string) *box {
