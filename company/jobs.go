@@ -85,6 +85,7 @@ func (h *humans) read(role *Role, fields strictyaml.Map, providers map[string]Pr
 
 	role.readStrict(fields)
 	role.readRepository(fields)
+	role.readCheckpoint(fields)
 }
 
 func (h *humans) readSlackUser(n strictyaml.Place, handle string) string {
@@ -150,7 +151,7 @@ func (s ToolServer) mayMatch(entry string) bool {
 }
 
 func readSandbox(n strictyaml.Place, role Role, providers map[string]Provider) *events.SandboxSpec {
-	fields, ok := n.Fields("command", "provider", "env", "timeout", "keep", "lost_after", "placement", "retries", "model_provider", "models", "read")
+	fields, ok := n.Fields("command", "provider", "env", "timeout", "keep", "lost_after", "placement", "retries", "checkpoint", "model_provider", "models", "read")
 	if !ok {
 		return nil
 	}

@@ -121,6 +121,7 @@ func jobKeys() keys {
 			"lost_after": duration.byDefault("15m").doc("How long a sandbox may be unreachable before it counts as lost."),
 			"placement":  node{"anyOf": []node{enum("any"), placement()}}.doc("The nodes in whose slots it may run; by default it runs on the seat's holder."),
 			"retries":    integer(0, 10).doc("How often a lost launch is repeated: by default 0, or 2 with repository."),
+			"checkpoint": duration.doc("How often the command's work is saved, so that a retry on another node continues it: at least 5s. Needs repository."),
 
 			"read": oneOrMore(text.matching(`^(/|~/|\$HOME/|\$\{HOME\}/)`, "Write a path such as ~/.nvm or /home/ada/tools.")).doc("Files and folders that the command can read although confine: strict hides what is around them."),
 
