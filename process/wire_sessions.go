@@ -65,6 +65,7 @@ func (n *Node) openWork(ctx context.Context, handle string) (map[string]bool, er
 		for _, m := range j.Mail {
 			for _, id := range m.EventIDs {
 				work[id], work[session.Name(j.Conversation, id)] = true, true
+				work[session.Name("", id)] = true // of its checkpoint
 			}
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
 )
@@ -15,7 +16,7 @@ type EffectKind string
 const (
 	Complete EffectKind = "complete" // record Mail[N] in the ledger; ID tells it from earlier mail at that index
 	Wake     EffectKind = "wake"     // send the control mail of round N
-	Close    EffectKind = "close"    // answer the seats that asked, complete the resume, erase the context
+	Close    EffectKind = "close"    // answer the seats that asked, complete the resume, erase the context and the checkpoint
 	Post     EffectKind = "post"     // deliver the message ID to the reply address
 	Stop     EffectKind = "stop"     // stop Sandbox
 	Publish  EffectKind = "publish"  // push the work of Sandbox, and open its pull request
@@ -112,6 +113,7 @@ func Performed(j Record, e Effect) (_ Record, changed bool) {
 		j.Mail[e.N].Completed = true
 	case Close:
 		j.Closed = true
+		j.Checkpoint.Saved = time.Time{}
 		for _, v := range Contexts(&j) {
 			*v = events.JobData{}
 		}

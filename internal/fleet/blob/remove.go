@@ -36,12 +36,23 @@ func (s *Store) Erase(ctx context.Context, g Group) error {
 	if err != nil {
 		return err
 	}
-	for _, filter := range []string{group + ".*.>", group + ".used"} {
-		if _, err := broker.EraseAll(ctx, s.stream(), filter); err != nil {
-			return err
-		}
+	if err := s.Empty(ctx, g); err != nil {
+		return err
 	}
-	return nil
+
+	_, err = broker.EraseAll(ctx, s.stream(), group+".used")
+
+	return err
+}
+
+// Empty is Erase that leaves the message that names the group, so that a write which comes late still expires.
+func (s *Store) Empty(ctx context.Context, g Group) error {
+	group, err := s.subject(g)
+	if err == nil {
+		_, err = broker.EraseAll(ctx, s.stream(), group+".*.>")
+	}
+
+	return err
 }
 
 // EraseOrphans erases those of a seat's blobs whose group is gone. A write leaves one if it reaches the broker after its

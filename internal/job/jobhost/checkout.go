@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -17,10 +18,14 @@ import (
 // After the forge has failed for a job, the seat asks it nothing for skipFor, and nothing about that job for skipIssueFor.
 const skipIssueFor = 3 * skipFor
 
-// forgeFailure is why and when the forge has last failed.
+// awaitCheckpointFor is how long a retry waits for a store that fails, before it starts afresh.
+const awaitCheckpointFor = 10 * time.Minute
+
+// forgeFailure is why and when the forge, or the store of checkpoints, has last failed.
 type forgeFailure struct {
-	why string
-	at  time.Time
+	why        string
+	at         time.Time
+	storeSince time.Time // when the store first failed for the job
 }
 
 // within returns why the forge has failed if that is less than d ago, or "".
@@ -40,6 +45,8 @@ func (p *placer) failedLast(queue []*job.Record) {
 	joined := func(j *job.Record) time.Time { return cmp.Or(p.failures[j.Key].at, j.Created) }
 	slices.SortStableFunc(queue, func(a, b *job.Record) int { return joined(a).Compare(joined(b)) })
 }
+
+var errCheckpointUnread = errors.New("its checkpoint cannot be read")
 
 // checkout is what a launch finds of its repository. It is zero without one.
 type checkout struct {
@@ -67,6 +74,9 @@ func (p *placer) checkoutOf(ctx context.Context, j job.Record, spec *events.Sand
 	}
 
 	c, err := p.readCheckout(ctx, j, *spec.Repository)
+	if err == nil {
+		err = p.continueFrom(ctx, j, spec, &c)
+	}
 	if now, _ := p.nextSpec(j); !reflect.DeepEqual(now, spec) { // a first clone can take minutes
 		return c, errRevised.Error(), nil
 	}
@@ -76,11 +86,16 @@ func (p *placer) checkoutOf(ctx context.Context, j job.Record, spec *events.Sand
 		return c, "", declined
 	}
 
-	why = "the repository cannot be read: " + err.Error()
-	p.failures[j.Key] = forgeFailure{why, time.Now()}
-	p.failures[""] = p.failures[j.Key]
+	failure := forgeFailure{"the repository cannot be read: " + err.Error(), time.Now(), p.failures[j.Key].storeSince}
+	if errors.Is(err, errCheckpointUnread) {
+		failure.why = err.Error()
+		failure.storeSince = cmp.Or(failure.storeSince, failure.at)
+	} else {
+		p.failures[""] = failure
+	}
+	p.failures[j.Key] = failure
 
-	return c, why, nil
+	return c, failure.why, nil
 }
 
 func (p *placer) readCheckout(ctx context.Context, j job.Record, repo events.RepositorySpec) (checkout, error) {
@@ -93,4 +108,54 @@ func (p *placer) readCheckout(ctx context.Context, j job.Record, repo events.Rep
 	push := events.JobPush{Ref: assigned.Ref, Old: branch.Head, Start: cmp.Or(branch.Head, branch.Base)}
 
 	return checkout{JobPush: push, background: assigned.Background}, err
+}
+
+// continueFrom gives a retry the job's checkpoint and the commit from which that started, or records why it starts afresh.
+func (p *placer) continueFrom(ctx context.Context, j job.Record, spec *events.SandboxSpec, c *checkout) error {
+	if p.Blobs == nil || j.Push.Ref == "" || j.Spec.Checkpoint == 0 {
+		return nil
+	}
+
+	next, err := p.handOver(ctx, j, spec, c.JobPush)
+	since := p.failures[j.Key].storeSince
+	if errors.Is(err, errCheckpointUnread) && !since.IsZero() && time.Since(since) > awaitCheckpointFor {
+		next = job.Checkpoint{Afresh: events.Shorten(err.Error(), maxSkipped)}
+	} else if err != nil {
+		return err
+	}
+
+	if len(next.Work) > 0 {
+		c.Start = next.Push.Start
+		c.checkpoint = next.Work
+	}
+
+	return p.recordCheckpoint(j, func(r *events.JobCheckpoint) { *r = events.JobCheckpoint{Saved: next.At, Afresh: next.Afresh} })
+}
+
+// handOver makes the stored checkpoint that of the next launch of j, which would start afresh at now. It may be repeated.
+func (p *placer) handOver(ctx context.Context, j job.Record, spec *events.SandboxSpec, now events.JobPush) (job.Checkpoint, error) {
+	stored, version, err := p.readCheckpoint(ctx, j)
+	next := job.HandOver(j, stored, *spec, now)
+	if err == nil && stored.After(next) {
+		err = errLaterLaunch
+	}
+	if err != nil {
+		return next, fmt.Errorf("%w: %w", errCheckpointUnread, err)
+	}
+
+	if len(next.Work) > 0 && next.Push.Start != now.Start { // the default branch has moved, perhaps by a forced push
+		base, err := p.Repositories.Git.Read(ctx, *spec.Repository, events.JobPush{New: next.Push.Start})
+		if err != nil {
+			return next, err
+		}
+		if !base.HasNew {
+			next = job.Checkpoint{Launch: next.Launch, Afresh: job.AfreshStartLost}
+		}
+	}
+
+	if err := p.swapCheckpoint(ctx, j, next, version); err != nil {
+		return next, fmt.Errorf("%w: %w", errCheckpointUnread, err)
+	}
+
+	return next, nil
 }

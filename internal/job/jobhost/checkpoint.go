@@ -1,10 +1,228 @@
 package jobhost
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"sync"
 
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/session"
+	"github.com/seat-tenure/tenure/internal/fleet/blob"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/refusal"
 )
 
-// copyCheckpoints stores the checkpoints of the running launch of j, until ctx ends.
-func (s *seat) copyCheckpoints(context.Context, job.Record) {}
+const (
+	checkpointName = "checkpoint"
+	maxSkipped     = 1 << 10 // bytes of a keeper's reason
+)
+
+// checkpointGroup is among the sessions of the job's first mail, so it counts, expires and is erased as those do. Its scope keeps
+// it apart from an agent's session, and from an earlier job on the same mail.
+func checkpointGroup(j job.Record) blob.Group {
+	var first string
+	if len(j.Mail) > 0 {
+		first = cmp.Or(j.Mail[0].EventIDs...)
+	}
+
+	return blob.Group{Kind: blob.Sessions, Seat: j.Handle, Scope: fmt.Sprint(j.ID(), ".", j.Created.UnixNano()), ID: session.Name("", first)}
+}
+
+// readCheckpoint returns the stored checkpoint of j, which is zero if it is absent or damaged, and the version for a swap.
+func (d *Deps) readCheckpoint(ctx context.Context, j job.Record) (_ job.Checkpoint, version uint64, _ error) {
+	data, version, err := d.Blobs.Read(ctx, checkpointGroup(j), checkpointName)
+	if errors.Is(err, events.ErrNotFound) {
+		err = nil
+	}
+
+	return job.DecodeCheckpoint(data), version, err
+}
+
+// swapCheckpoint replaces that version of the checkpoint of j, while this tenure has the seat and the job has not moved on.
+func (s *seat) swapCheckpoint(ctx context.Context, j job.Record, c job.Checkpoint, version uint64) error {
+	current := func() error {
+		if now := s.get(j.Key); now.State != events.JobRunning || now.Sandbox != j.Sandbox {
+			return errors.New("the job has moved on")
+		}
+		return s.Repositories.Fence(s.handle(), s.tenure.Epoch)
+	}
+	if err := current(); err != nil {
+		return err
+	}
+
+	blobs := *s.Blobs
+	if c.Number == 0 { // a full store must not stop a handover, which adds nothing
+		blobs.Limit = nil
+	}
+
+	err := blobs.Swap(ctx, checkpointGroup(j), checkpointName, c.Encode(), version)
+	if current() != nil {
+		s.withdrawCheckpoint(ctx, j)
+	}
+
+	return err
+}
+
+// withdrawCheckpoint erases a write that may have come after the job's end or erasure, as that of a node that was frozen. If this
+// fails too, the group expires, or the erasure's search for late writes finds it.
+func (s *seat) withdrawCheckpoint(ctx context.Context, j job.Record) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), startGrace)
+	defer cancel()
+
+	now, err := Reader{s.Store}.Get(ctx, j.Handle, j.ID())
+	if refusal.Is(err, refusal.UnknownJob) || now.State == events.JobEnded {
+		_ = s.Blobs.Erase(ctx, checkpointGroup(j))
+	}
+}
+
+// dropCheckpoint erases the checkpoint of a job that has ended. Its group stays, so that a late write expires with it.
+func (d *Deps) dropCheckpoint(ctx context.Context, j job.Record) error {
+	if d.Blobs == nil || !job.MayHaveCheckpoint(j) {
+		return nil
+	}
+
+	return d.Blobs.Empty(ctx, checkpointGroup(j))
+}
+
+// recordCheckpoint changes what the job says of its checkpoint, unless it has moved on from the launch of j.
+func (s *seat) recordCheckpoint(j job.Record, change func(*events.JobCheckpoint)) error {
+	ctx, cancel := context.WithTimeout(s.life, writeTimeout) // the end of a launch must not leave the write's outcome unknown
+	defer cancel()
+
+	_, err := s.update(ctx, j.Key, func(now job.Record) (job.Record, bool, error) {
+		before := now.Checkpoint
+		change(&now.Checkpoint)
+
+		return now, now.Checkpoint != before && now.State == events.JobRunning && now.Sandbox == j.Sandbox, nil
+	})
+
+	return err
+}
+
+// A copier stores the checkpoints of one launch.
+type copier struct {
+	*seat
+	j      job.Record
+	stored job.Checkpoint // the newest that it knows to be stored, without its work
+}
+
+// copyCheckpoints stores the checkpoints of the launch of j, until ctx ends.
+func (s *seat) copyCheckpoints(ctx context.Context, j job.Record) {
+	if s.Blobs == nil || j.Spec.Checkpoint == 0 || j.Push.Ref == "" {
+		return
+	}
+
+	c := &copier{seat: s, j: j}
+	for warned := false; ; {
+		err := c.copy(ctx)
+		if err != nil && !warned && ctx.Err() == nil {
+			s.log(j).Warn("checkpoint_not_copied", "launch", j.Sandbox.Launch, "err", err)
+		}
+		warned = err != nil
+
+		pause := followEvery
+		if errors.Is(err, blob.ErrFull) { // each try fetches all of it
+			pause = j.Spec.Checkpoint.Duration()
+		}
+		if !retry.Sleep(ctx, pause) {
+			return
+		}
+	}
+}
+
+// publishAndCopy also stores the launch's last checkpoint, since its host may be lost before the push.
+func (s *seat) publishAndCopy(ctx context.Context, j job.Record) error {
+	var copying sync.WaitGroup
+	defer copying.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	if s.Hosts != nil && !j.Push.Pushed {
+		copying.Go(func() { s.copyCheckpoints(ctx, j) })
+	}
+
+	return s.publish(ctx, j)
+}
+
+// copy stores the launch's checkpoint if there is a new one, and records what its keeper says.
+func (c *copier) copy(ctx context.Context) (failed error) {
+	chunk, err := c.Hosts.Read(ctx, Ref(c.j, c.j.Sandbox), sandbox.CheckpointStateFile, 0)
+	if err != nil || chunk.Lost {
+		return nil //nolint:nilerr // the waiter and watchHost deal with a host that is away
+	}
+
+	var state sandbox.CheckpointState
+	if err := json.Unmarshal(chunk.Data, &state); err != nil {
+		return err
+	}
+
+	if state.Number > c.stored.Number {
+		// One at a time from each host, which bounds the memory, and lets a silent host delay only its own launches.
+		failed = c.floors.with(ctx, "\x00checkpoints of "+c.j.Sandbox.Node, wholeFloor, func() error { return c.store(ctx, state) })
+	}
+	if ctx.Err() != nil {
+		return failed
+	}
+	if failed != nil {
+		state.Skipped = "it could not be stored: " + failed.Error()
+	}
+
+	return errors.Join(failed, c.recordCheckpoint(c.j, func(r *events.JobCheckpoint) {
+		if state.Restored { // Saved is still that of the handover
+			r.Continued = cmp.Or(r.Continued, r.Saved)
+		}
+		if !c.stored.At.IsZero() && !c.stored.At.Equal(r.Saved) {
+			r.Saved = c.stored.At
+		}
+
+		r.Skipped = events.Shorten(state.Skipped, maxSkipped)
+		r.Afresh = cmp.Or(r.Afresh, events.Shorten(state.Afresh, maxSkipped))
+	}))
+}
+
+// store stores the checkpoint that state describes, unless the keeper has replaced it meanwhile.
+func (c *copier) store(ctx context.Context, state sandbox.CheckpointState) error {
+	old, version, err := c.readCheckpoint(ctx, c.j)
+	if err != nil {
+		return err
+	}
+
+	push := events.JobPush{Ref: c.j.Push.Ref, Old: c.j.Push.Old, Start: c.j.Push.Start}
+	next := job.Checkpoint{Launch: c.j.Sandbox.Launch, Number: state.Number, At: state.At.UTC(), Push: push}
+	if old.Launch > next.Launch {
+		return errLaterLaunch
+	}
+
+	if next.After(old) { // else an earlier holder has stored it
+		if next.Work, err = c.fetch(ctx); err != nil || blob.Digest(next.Work) != state.Digest {
+			return err
+		}
+		if err := c.swapCheckpoint(ctx, c.j, next, version); err != nil {
+			return err
+		}
+	}
+
+	c.stored = job.Checkpoint{Number: next.Number, At: next.At}
+
+	return nil
+}
+
+var errLaterLaunch = errors.New("a later launch has the job's checkpoint")
+
+func (c *copier) fetch(ctx context.Context) (work []byte, _ error) {
+	for {
+		chunk, err := c.Hosts.Read(ctx, Ref(c.j, c.j.Sandbox), sandbox.CheckpointFile, int64(len(work)))
+		work = append(work, chunk.Data...)
+		if len(work) > sandbox.MaxCheckpoint {
+			return nil, fmt.Errorf("it has more than %d MiB", sandbox.MaxCheckpoint>>20)
+		}
+		if err != nil || chunk.Last() {
+			return work, err
+		}
+	}
+}

@@ -141,7 +141,7 @@ func (s *seat) perform(ctx context.Context, j job.Record, e job.Effect) error {
 	}
 
 	if e.Kind == job.Publish { // an ended job does not owe it, so Perform never meets it
-		return s.publish(ctx, j)
+		return s.publishAndCopy(ctx, j)
 	}
 
 	if e.Kind == job.Resend {
@@ -271,5 +271,9 @@ func (d *Deps) close(ctx context.Context, t commands.Tenure, j job.Record) error
 			}
 		}
 	}
-	return err
+	if err != nil {
+		return err
+	}
+
+	return d.dropCheckpoint(ctx, j)
 }

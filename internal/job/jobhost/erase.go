@@ -50,6 +50,9 @@ func (h *Host) Erase(ctx context.Context, handle string, epoch uint64, erased fu
 				return fmt.Errorf("%w: %s still has to %s", events.ErrBusy, s.get(key).ID(), owed[0].Kind)
 			}
 		}
+		if err := s.awaitFollowers(ctx, key); err != nil { // or steps and a checkpoint could be stored after the erasure
+			return fmt.Errorf("%w: a launch of %s is still being followed: %w", events.ErrBusy, s.get(key).ID(), err)
+		}
 		if h.of(handle) != s { // then the job seemed to owe nothing because it is gone from here
 			return changingHands(handle)
 		}

@@ -41,7 +41,7 @@ func damaged(err error) bool {
 
 // Git reads and changes the branches of issues; *Mirrors does.
 type Git interface {
-	// Read returns the branch p.Ref as the forge has it now. If p.Ref is "", it returns only Base.
+	// Read returns the branch p.Ref as the forge has it now. If p.Ref is "", it returns only Base, and HasNew about that.
 	Read(ctx context.Context, repo events.RepositorySpec, p events.JobPush) (Branch, error)
 	// Stage checks a bundle after a Read, which has returned base. It fails with a *job.DeclinedError if the bundle must not be
 	// pushed, or with ErrStartLost.
@@ -124,16 +124,22 @@ func (m *Mirrors) Read(ctx context.Context, repo events.RepositorySpec, p events
 		}
 		return b, err
 	}
-	if b.Base, err = g.resolve(ctx, baseRef); err != nil || p.Ref == "" {
+	if b.Base, err = g.resolve(ctx, baseRef); err != nil {
 		return b, err
 	}
-	if b.Head, err = g.resolve(ctx, p.Ref); err != nil || b.Head == "" || p.New == "" {
+
+	tip := b.Base
+	if p.Ref != "" {
+		b.Head, err = g.resolve(ctx, p.Ref)
+		tip = b.Head
+	}
+	if err != nil || tip == "" || p.New == "" {
 		return b, err
 	}
 
 	known, err := g.resolve(ctx, p.New)
 	if known != "" {
-		b.HasNew, err = g.descends(ctx, b.Head, p.New)
+		b.HasNew, err = g.descends(ctx, tip, p.New)
 	}
 
 	return b, err
