@@ -283,6 +283,8 @@ func (s *anthropicStream) add(data []byte) (bool, error) {
 	return s.stopped, nil
 }
 
+func (s *anthropicStream) soFar() object { return object{"content": s.blocks} }
+
 func (s *anthropicStream) whole() object {
 	if !s.stopped || stringOf(s.message["stop_reason"]) == "" {
 		return nil

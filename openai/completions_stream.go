@@ -17,6 +17,8 @@ type completionStream struct {
 	ended   string
 	failed  json.RawMessage
 	usage   json.RawMessage
+
+	maxCalls int
 }
 
 type streamedCall struct {
@@ -25,7 +27,7 @@ type streamedCall struct {
 }
 
 func newCompletionStream(text textSink) assembler {
-	return &completionStream{text: text, message: object{}}
+	return &completionStream{text: text, message: object{}, maxCalls: maxCalls}
 }
 
 func (s *completionStream) add(data []byte) (bool, error) {
@@ -120,7 +122,7 @@ func (s *completionStream) addCall(piece object) {
 		addDelta(call.fields, piece)
 		return
 	}
-	if len(s.calls) <= maxCalls { // one more is enough to refuse the answer
+	if len(s.calls) <= s.maxCalls { // one more is enough to refuse the answer
 		s.calls = append(s.calls, streamedCall{string(index), piece})
 	}
 }
@@ -193,6 +195,10 @@ func (s *completionStream) whole() object {
 	if s.ended == "" {
 		return nil
 	}
+	return s.soFar()
+}
+
+func (s *completionStream) soFar() object {
 	var calls []object
 	for _, call := range s.calls {
 		calls = append(calls, call.fields)

@@ -229,6 +229,8 @@ func (s *responseStream) add(data []byte) (bool, error) {
 	return false, nil
 }
 
+func (s *responseStream) soFar() object { return object{"output": s.items} }
+
 func (s *responseStream) whole() object {
 	output, _ := s.response["output"].([]any)
 	if s.response == nil || s.response["status"] == "completed" && max(len(output), len(s.items)) < s.begun {

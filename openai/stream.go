@@ -27,6 +27,8 @@ type assembler interface {
 	add(data []byte) (last bool, err error)
 	// whole returns the response, or nil if its end has not come.
 	whole() object
+	// soFar returns the text and the calls that have come, in the form of a response.
+	soFar() object
 	// made returns the progress of the events so far.
 	made() *progress
 }

@@ -77,6 +77,7 @@ type keeper struct {
 	stdout, stderr *tail
 	refusals       *tail             // of the proxy
 	model          *modelproxy.Proxy // nil without a model provider
+	steps          *stepLog          // likewise
 	end            context.CancelCauseFunc
 	done           chan struct{} // closed when the status is stored
 
@@ -156,6 +157,7 @@ func (k *keeper) wait(ctx context.Context, command *child.Child) Status {
 	_ = command.End(context.WithoutCancel(ctx), child.Farewell{Polite: ended == nil, Soon: true}) // Stop looks for survivors
 	if k.model != nil {
 		k.model.Close(answerGrace)
+		k.steps.close()
 	}
 
 	exit := command.Exit()

@@ -82,11 +82,13 @@ func (k *keeper) serveModel(ctx context.Context, dir string, proxy *egress.Proxy
 	changes := &egress.Refusals{Hide: child.Hide{k.hide}, Report: func(how, _ string) {
 		fmt.Fprintf(k.refusals, "tenure: the model proxy %s\n", how)
 	}}
+	k.steps = newStepLog(appendTo(filepath.Join(dir, fileNames[StepsFile])), k.hide)
 	k.model = modelproxy.New(ctx, *k.Model, modelproxy.Deps{
 		Transport: provider.Transport(),
 		Store:     func(used budget.Count) error { return storeJSON(filepath.Join(dir, countFile), used) },
 		Refused:   func(path, why string) { refusals.Add(path+": "+why, "") }, // one path can be refused for several reasons
 		Changed:   func(how string) { changes.Add(how, "") },
+		Record:    k.steps.add,
 	})
 	k.model.AdmitFor(k.PollWithin)
 	proxy.Own = k.model

@@ -96,12 +96,29 @@ func (a *account) settle(q *request, c charge) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	delete(a.open, q)
-	a.settled.AddAt(c.Report, a.room.Price.For(cmp.Or(c.longestRun, c.Input)))
+	a.addCharge(&a.settled, c)
 	a.estimated = a.estimated || c.estimated
 	a.version++
 	_ = a.store(a.count()) // if it fails, the stored estimate stands, and the next admission tries again
 
 	a.wake()
+}
+
+func (a *account) addCharge(to *budget.Tally, c charge) {
+	to.AddAt(c.Report, a.room.Price.For(cmp.Or(c.longestRun, c.Input)))
+}
+
+// usageOf returns what one charge adds to the account.
+func (a *account) usageOf(c charge) events.Usage {
+	var alone budget.Tally
+	a.addCharge(&alone, c)
+
+	usage := alone.Total()
+	if c.estimated {
+		usage.Unreported = 1
+	}
+
+	return usage
 }
 
 // AdmitFor makes the requests that come more than d from now wait for the next call. A keeper calls it at each poll, so that a launch

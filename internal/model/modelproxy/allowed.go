@@ -130,6 +130,8 @@ func (a *allowed) part(f *filter, value []byte) error {
 		return err
 	}
 
+	f.history.add(o)
+
 	switch kind := textOf(o["type"]); {
 	case kind == "" && o.has("id") && !o.has("role"): // a reference to a stored item needs no type
 		return notInline(f, o["id"])

@@ -36,12 +36,12 @@ type reading struct {
 	broken error       // why the answer was not read to its end
 }
 
-// readAnswer reads an answer to its end, whether it is streamed or not.
-func readAnswer(api string, body io.Reader) reading {
+// readAnswer reads an answer to its end, whether it is streamed or not. It passes what it reads to t.
+func readAnswer(api string, body io.Reader, t *transcript) reading {
 	r := reading{api: api, usage: usageObject{}}
 	from := bufio.NewReader(body)
 	if answer.IsStream(from) {
-		r.broken = r.readEvents(from)
+		r.broken = r.readEvents(from, t)
 		return r
 	}
 
@@ -51,26 +51,31 @@ func readAnswer(api string, body io.Reader) reading {
 	}
 
 	r.add("", data)
+	t.setBody(data)
 	r.broken = err
 	r.final = err == nil
 
 	return r
 }
 
-func (r *reading) readEvents(from *bufio.Reader) error {
+func (r *reading) readEvents(from *bufio.Reader, t *transcript) error {
 	events := answer.NewEventReader(from, func() error { return nil })
 	for {
 		name, data, err := events.Next()
 		switch {
 		case errors.Is(err, io.EOF):
-			r.final = r.final || r.api == company.APIChat // its chunks have no type
+			r.endStream()
 			return nil
 		case err != nil:
 			return err
 		}
 		r.add(name, data)
+		t.addEvent(name, data, *r)
 	}
 }
+
+// endStream notes that no more events come. The chunks of a chat completion have no type that would say so.
+func (r *reading) endStream() { r.final = r.final || r.api == company.APIChat }
 
 // add takes in one event, or a whole answer.
 func (r *reading) add(name string, data []byte) {

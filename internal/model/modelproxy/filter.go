@@ -29,6 +29,8 @@ type filter struct {
 	notes []string // what it has changed
 	depth int
 
+	history *history // is told of each part; nil if nothing is recorded
+
 	choosesShell, offersShell bool // a choice of the shell does not say where it runs, so it needs a local one among the tools
 }
 
@@ -60,7 +62,8 @@ func readObject(value []byte) (object, error) {
 
 // has reports whether a member is there and says something.
 func (o object) has(name string) bool {
-	return !slices.Contains([]string{"", "null", "false", "[]", `""`}, string(o[name]))
+	value := o[name]
+	return len(value) > len("false") || !slices.Contains([]string{"", "null", "false", "[]", `""`}, string(value))
 }
 
 // textOf returns the content of a string, and any other value as it is written.

@@ -4,6 +4,8 @@
 // The command is not trusted. A request counts at an estimate before it is sent, and only its answer can change that.
 // The proxy reads on for some minutes if the command hangs up.
 //
+// Each answer, and each result that the command then reports for one of its calls, is a Step.
+//
 // The provider gets only the parts of a request that allowed.go lists. So the command cannot have it run a tool, fetch
 // an address or read what the account stores, and cannot choose a dearer service, or a model outside the role's list.
 package modelproxy
@@ -68,6 +70,8 @@ type Deps struct {
 	Refused func(path, why string)
 	// Changed is told what the proxy has removed from a request, or replaced in it.
 	Changed func(how string)
+	// Record, which may be nil, gets the launch's steps in order. It must not wait.
+	Record func(Step)
 }
 
 // A Proxy serves one launch. It is safe for concurrent use. Close ends its goroutines.
@@ -77,6 +81,7 @@ type Proxy struct {
 	deps  Deps
 	hide  func(string) string
 	slots chan struct{}
+	steps recorder
 
 	pinned atomic.Pointer[string] // see pinModel
 
@@ -92,6 +97,7 @@ func New(ctx context.Context, cfg Config, deps Deps) *Proxy {
 			open: map[*request]struct{}{}, changed: make(chan struct{}),
 		},
 		cfg: cfg, deps: deps, hide: secret.Hide(cfg.Secrets...), slots: make(chan struct{}, maxRequests),
+		steps: recorder{record: deps.Record},
 	}
 	p.life, p.cutOff = context.WithCancel(ctx)
 	return p
@@ -153,17 +159,24 @@ type reply struct {
 // RoundTrip implements http.RoundTripper for the command's requests.
 func (p *Proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	to, found := routes[r.URL.EscapedPath()]
+	q := &request{route: to, began: time.Now()}
 	if !found || to.api != p.cfg.API || r.Method != http.MethodPost {
-		return nil, refusedError{fmt.Errorf("only POSTs that generate, compact or count tokens in the protocol %s pass", p.cfg.API), http.StatusForbidden}
+		err := refusedError{fmt.Errorf("only POSTs that generate, compact or count tokens in the protocol %s pass", p.cfg.API), http.StatusForbidden}
+		if found && r.Method == http.MethodPost {
+			p.recordFailure(q, charge{}, err)
+		}
+
+		return nil, err
 	}
+
 	select {
 	case p.slots <- struct{}{}:
 	case <-r.Context().Done():
 		return nil, context.Cause(r.Context())
 	}
 
-	q, err := p.accept(r, to)
-	if err != nil {
+	if err := p.accept(r, q); err != nil {
+		p.recordFailure(q, charge{}, err)
 		<-p.slots
 		return nil, err
 	}
@@ -178,37 +191,46 @@ func (p *Proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 }
 
-// accept reads a request and opens it in the account.
-func (p *Proxy) accept(r *http.Request, to route) (_ *request, err error) {
+// accept reads a request into q, records the results that it brings, and opens it in the account.
+func (p *Proxy) accept(r *http.Request, q *request) (err error) {
 	var body []byte
 	if r.Body != nil {
 		body, err = io.ReadAll(io.LimitReader(r.Body, maxBody+1))
 	}
 	switch {
 	case err != nil:
-		return nil, err
+		return err
 	case len(body) > maxBody:
-		return nil, refusedError{fmt.Errorf("a request may have %d bytes at most", maxBody), http.StatusRequestEntityTooLarge}
+		return refusedError{fmt.Errorf("a request may have %d bytes at most", maxBody), http.StatusRequestEntityTooLarge}
 	}
 
-	q, err := readRequest(to, p.models(), body)
+	var h *history
+	if p.steps.record != nil && !q.free {
+		h = newHistory()
+	}
+
+	read, err := readRequest(q.route, p.models(), body, h)
 	if err != nil {
-		return nil, refusedError{err, http.StatusBadRequest}
+		return refusedError{err, http.StatusBadRequest}
 	}
 
-	p.pinModel(q)
+	read.began = q.began
+	*q = read
+	p.steps.results(h)
+
+	p.pinModel(read)
 	for _, how := range q.notes {
 		p.deps.Changed(how)
 	}
 
-	err = p.admit(r.Context(), &q)
+	err = p.admit(r.Context(), q)
 	if errors.Is(err, errExhausted) {
 		err = refusedError{err, http.StatusPaymentRequired}
 	} else if errors.Is(err, errSealed) {
 		err = refusedError{err, http.StatusBadGateway}
 	}
 
-	return &q, err
+	return err
 }
 
 // exchange sends an open request, passes the answer on while the command listens, and settles the request. It sends
@@ -229,8 +251,12 @@ func (p *Proxy) exchange(r *http.Request, q *request, replies chan<- reply) {
 		if connected.Load() {
 			c = q.unanswered()
 		}
+
+		err = fmt.Errorf("the provider does not answer: %w", err)
+		p.recordFailure(q, c, err)
 		p.settle(q, c)
-		replies <- reply{err: fmt.Errorf("the provider does not answer: %w", err)}
+		replies <- reply{err: err}
+
 		return
 	}
 	defer response.Body.Close()
@@ -242,7 +268,12 @@ func (p *Proxy) exchange(r *http.Request, q *request, replies chan<- reply) {
 	replies <- reply{response: &http.Response{StatusCode: response.StatusCode, Header: p.passing(response.Header, answerHeaders), Body: body, ContentLength: -1}}
 
 	lines := &lineWriter{to: pipe, hide: p.hide}
-	read := readAnswer(q.api, io.TeeReader(response.Body, lines))
+	from := &lateTee{from: response.Body, to: lines}
+	script := p.transcribe(q, response.StatusCode)
+	read := readAnswer(q.api, from, script)
+	script.end(read) // before it is settled, so that Close waits for it
+
+	from.pass()
 	if read.broken == nil { // else the rest may end with half a secret
 		lines.flush()
 	}
@@ -282,6 +313,27 @@ func (p *Proxy) passing(all http.Header, names *regexp.Regexp) http.Header {
 		}
 	}
 	return kept
+}
+
+// A lateTee passes on what was read only when its reader asks for more. So the proxy knows of a call before the command
+// does, and can expect its result.
+type lateTee struct {
+	from io.Reader
+	to   *lineWriter
+	held []byte
+}
+
+func (t *lateTee) Read(p []byte) (int, error) {
+	t.pass()
+	n, err := t.from.Read(p)
+	t.held = append(t.held, p[:n]...)
+
+	return n, err
+}
+
+func (t *lateTee) pass() {
+	_, _ = t.to.Write(t.held)
+	t.held = t.held[:0]
 }
 
 // A lineWriter passes on whole lines without their secrets. It never fails, since an answer must be counted also if

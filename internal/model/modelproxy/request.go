@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"time"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/budget"
@@ -44,6 +45,7 @@ var outputLimits = map[string][]string{
 // A request is what the proxy sends on.
 type request struct {
 	route
+	began time.Time
 	model string
 	body  []byte
 	notes []string // how body differs from what the command sent
@@ -51,8 +53,8 @@ type request struct {
 	estimate budget.Report
 }
 
-// readRequest keeps what passes of a body, and makes it ask for its usage.
-func readRequest(to route, models []string, body []byte) (request, error) {
+// readRequest keeps what passes of a body, and makes it ask for its usage. It adds the conversation to h, which may be nil.
+func readRequest(to route, models []string, body []byte, h *history) (request, error) {
 	if !plainjson.Valid(body) {
 		return request{}, errors.New("send one JSON object, without compression")
 	}
@@ -69,7 +71,7 @@ func readRequest(to route, models []string, body []byte) (request, error) {
 		members["stream_options"] = []byte(`{"include_usage":true}`)
 	}
 
-	f := filter{out: make([]byte, 0, len(body))}
+	f := filter{out: make([]byte, 0, len(body)), history: h}
 	if err := f.chooseModel(members, models); err != nil {
 		return request{}, err
 	}
