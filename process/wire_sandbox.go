@@ -5,7 +5,6 @@ import (
 	"errors"
 	"path/filepath"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
@@ -14,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/isolation"
 	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/budget/meter"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/projections"
@@ -37,15 +37,16 @@ func (n *Node) wireSandboxes(meter *meter.Meter) (sandbox.Provider, *sandbox.Fle
 	}
 	local := sandbox.NewLocal(cfg)
 	fleet := n.sandboxFleet(local, reader)
+	fleet.Absence = n.absenceOf
 
-	router := &sandbox.Router{Local: fleet.Host, Program: sandbox.Program{Secrets: n.secret}, LeaseTTL: n.Store.LeaseTTL(), Gone: n.goneFor()}
+	router := &sandbox.Router{Local: fleet.Host, Program: sandbox.Program{Secrets: n.secret}, LeaseTTL: n.Store.LeaseTTL(), Gone: n.goneFor(fleet)}
 	router.ReadLocal = fleet.Host.Read
 	sandboxes := n.Sandboxes
 	if sandboxes == nil {
 		sandboxes = router
 	}
 	waiter := jobhost.NewWaiter(jobhost.WaiterDeps{
-		Reader: reader, Sandboxes: sandboxes, Send: n.shell.Send, Log: n.Log,
+		Reader: reader, Sandboxes: sandboxes, Send: n.shell.Send, Log: n.Log, Absence: router.Absence,
 		Counted: chargeLaunch(reader, meter.LaunchPolled),
 		Polled:  func(s sandbox.State) { n.Metrics.SandboxPolled(string(s)) },
 	})
@@ -70,29 +71,28 @@ func chargeLaunch(reader jobhost.Reader, charge func(ctx context.Context, seat, 
 	}
 }
 
-// goneFor returns a function that tells how long ago, at least, a node last renewed or released its presence. The log clock
-// tells ages apart for only a few lease TTLs, so the function counts on from its first answer.
-func (n *Node) goneFor() func(ctx context.Context, node string) (time.Duration, error) {
-	type sighting struct {
-		last uint64        // the newest event of the presence
-		at   time.Duration // on the clock Watched
+// absenceOf returns how long this process has seen a node be absent. It asks the event log's leader for a newer event first.
+func (n *Node) absenceOf(ctx context.Context, node string) (time.Duration, error) {
+	presence, err := n.shell.Lease(ctx, events.NodeLease(node))
+	if err != nil {
+		return 0, err
 	}
-	var seen sync.Map // of sighting, by node
 
+	n.absences.Saw(node, presence.Last)
+
+	return n.absences.Of(node), nil
+}
+
+// goneFor returns a function that tells how long ago, at least, a node last renewed or released its presence. If the node has missed
+// a heartbeat, it asks the others too, because this process may have started or been frozen since.
+func (n *Node) goneFor(fleet *sandbox.Fleet) func(ctx context.Context, node string) (time.Duration, error) {
 	return func(ctx context.Context, node string) (time.Duration, error) {
-		presence, err := n.shell.Lease(ctx, events.NodeLease(node))
-		if err != nil {
-			return 0, err
+		absent, err := n.absenceOf(ctx, node)
+		if absent > n.Store.LeaseTTL()/2 && n.shell.Level() >= level.Six {
+			absent = max(absent, fleet.LongestAbsence(ctx, node))
 		}
 
-		age, _ := n.logClock.UnseenFor(presence.Last)
-		now := n.logClock.Watched()
-		if before, has := seen.Load(node); has && before.(sighting).last == presence.Last {
-			age = max(age, now-before.(sighting).at)
-		}
-		seen.Store(node, sighting{presence.Last, now - age})
-
-		return age, nil
+		return absent, err
 	}
 }
 

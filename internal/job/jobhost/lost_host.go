@@ -2,9 +2,90 @@ package jobhost
 
 import (
 	"context"
+	"fmt"
+	"time"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
+// presences is what Hosts must also do for the quick retry; *sandbox.Router does.
+type presences interface {
+	Absence(ctx context.Context, ref sandbox.Ref) time.Duration
+}
+
+// A hostWatch is what a holder knows of the host of one launch. It belongs to one goroutine.
+type hostWatch struct {
+	*seat
+	ref      sandbox.Ref
+	answered time.Time      // zero if the host has never answered this watch, so that only its absence counts
+	status   sandbox.Status // the latest answer
+}
+
+// look asks the host once, and returns how much longer it may stay away. The launch is lost once that is 0.
+func (w *hostWatch) look(ctx context.Context) time.Duration {
+	brief, cancel := context.WithTimeout(ctx, lastPollTimeout)
+	defer cancel()
+
+	var absent time.Duration
+	status, err := w.Sandboxes.Poll(brief, w.ref, 0) // without a TTL, so that it does not admit the model proxy
+	if err == nil {
+		w.answered = time.Now()
+		w.status = status
+	} else if hosts, known := w.Hosts.(presences); known {
+		absent = hosts.Absence(ctx, w.ref)
+	}
+
+	return job.UntilLost(time.Since(w.answered), absent, w.Store.LeaseTTL())
+}
+
 // watchHost ends the running launch of j as lost once its host has been away for too long, unless ctx ends first.
-func (s *seat) watchHost(context.Context, job.Record) {}
+func (s *seat) watchHost(ctx context.Context, j job.Record) {
+	if !job.RetriesQuickly(j) {
+		return
+	}
+
+	w := &hostWatch{seat: s, ref: Ref(j, j.Sandbox)}
+	heartbeat := s.Store.LeaseTTL() / 3
+	for pause := minBackoff; retry.Sleep(ctx, pause); {
+		left := w.look(ctx)
+		if left == 0 && w.lose(ctx, j) == nil {
+			return
+		}
+
+		pause = min(max(left, minBackoff), heartbeat)
+	}
+}
+
+// lose records that the launch of j is lost. Its host charges the full count if it returns.
+func (w *hostWatch) lose(ctx context.Context, j job.Record) error {
+	w.usageUnknown(ctx, w.tenure, j)
+	if w.Exited != nil && w.status.Usage != nil {
+		w.Exited(ctx, w.tenure, j, w.status.Usage)
+	}
+
+	why := fmt.Sprintf("its node %s has neither answered nor renewed its presence for two lease TTLs", j.Sandbox.Node)
+
+	return w.finish(ctx, j, job.Exit{Outcome: events.JobLost, Why: why, Log: w.status.Stderr})
+}
+
+// awaitHost waits while the node with the launch's commits is absent, and reports whether they are lost. Without that, the pauses
+// between tries and the time that a request to a frozen node takes to fail would delay the retry.
+func (p *publisher) awaitHost(ctx context.Context) (lost bool) {
+	if !job.RetriesQuickly(p.j) || p.j.Push.Pushed {
+		return false
+	}
+
+	w := &hostWatch{seat: p.seat, ref: Ref(p.j, p.j.Sandbox)}
+	for p.owedBy(p.get(p.j.Key)) {
+		left := w.look(ctx)
+		missedHeartbeat := left < p.Store.LeaseTTL()*3/2
+		if left == 0 || !missedHeartbeat || !retry.Sleep(ctx, min(left, followEvery)) {
+			return left == 0
+		}
+	}
+
+	return false
+}

@@ -165,8 +165,7 @@ func (p *placer) place(ctx context.Context, j job.Record, spec *events.SandboxSp
 		return "", p.dequeue(ctx, j, func(j job.Record) job.Record { return job.Defer(j, utcNow()) })
 	}
 
-	// A launch that seems lost may still run, until it has gone unpolled for long enough.
-	if len(j.Stop) > 0 && time.Since(j.Since) < sandbox.LostAfter(*j.Spec, p.Store.LeaseTTL())+p.Store.LeaseTTL() {
+	if p.awaitsStop(j, spec) {
 		return "its earlier sandbox has not been stopped yet", nil
 	}
 	if spec.Placement != nil {
@@ -221,6 +220,16 @@ func (p *placer) place(ctx context.Context, j job.Record, spec *events.SandboxSp
 	in.Reseeded = j.Sandbox.Launch > 0 && at.ID != j.Sandbox.ID
 
 	return "", p.launch(ctx, j, spec, at, in)
+}
+
+// awaitsStop reports whether the next launch of j, under spec, has to wait for the stop of an earlier one. A launch that seems lost
+// may still run, until it has gone unpolled for long enough.
+func (p *placer) awaitsStop(j job.Record, spec *events.SandboxSpec) bool {
+	if len(j.Stop) == 0 || (job.MayOverlap(j) && spec.Checkpoint > 0) {
+		return false
+	}
+
+	return time.Since(j.Since) < sandbox.LostAfter(*j.Spec, p.Store.LeaseTTL())+p.Store.LeaseTTL()
 }
 
 // roomOf returns what a launch of j may use through its model proxy, or why j has to wait.

@@ -41,11 +41,15 @@ type publisher struct {
 	*seat
 	j    job.Record // when the try began, with the Push that it has stored since
 	repo events.RepositorySpec
+
+	hostLost bool // see awaitHost
 }
 
 // publish carries out the effect Publish, and records its end. After an error the effect is still owed.
 func (s *seat) publish(ctx context.Context, j job.Record) error {
 	p := &publisher{seat: s, j: j}
+	p.hostLost = p.awaitHost(ctx)
+
 	url, err := p.try(ctx)
 	if needsRedo(err) { // a merge also moves or deletes the branch, and the work has then come too late
 		if unwanted := p.Repositories.Issues.Wanted(ctx, p.repo, j); errors.As(unwanted, new(*job.DeclinedError)) {
@@ -171,6 +175,10 @@ func (p *publisher) updateBranch(ctx context.Context) error {
 	}
 
 	if !branch.HasNew {
+		if p.hostLost {
+			return sandbox.ErrBundleLost
+		}
+
 		bundle, err := p.Repositories.Bundle(ctx, Ref(p.j, p.j.Sandbox))
 		if err != nil || len(bundle) == 0 {
 			return err

@@ -27,6 +27,8 @@ type WaiterDeps struct {
 	Polled    func(sandbox.State) // observes each poll; the state is "" if it failed
 	Counted   sandbox.Charge
 	Log       *slog.Logger
+	// Absence, if not nil, is the method of sandbox.Router.
+	Absence func(context.Context, sandbox.Ref) time.Duration
 }
 
 // Waiter is the duty sandbox-waiter. It polls the fleet's running sandboxes, which keeps them alive, and tells their
@@ -70,6 +72,7 @@ type pollResult struct {
 	status sandbox.Status
 	over   bool
 	err    error
+	absent time.Duration // of its host, if the poll has failed
 }
 
 // timedOut reports whether the launch is past its timeout without having exited. It takes one poll to tell.
@@ -213,6 +216,10 @@ func (w *Waiter) poll(ctx context.Context, x *watch, slots chan struct{}, stop b
 		r.status, r.err = w.Sandboxes.Poll(ctx, x.ref, sandbox.LostAfter(x.ref.Spec, w.leaseTTL))
 	}
 	<-slots
+	if r.err != nil && w.Absence != nil {
+		r.absent = w.Absence(ctx, x.ref)
+	}
+
 	w.charge(ctx, x, r.status.Usage)
 
 	if ctx.Err() != nil {
@@ -243,6 +250,10 @@ func (w *Waiter) record(r pollResult) (changed bool) {
 	if r.err != nil && x.failure == nil {
 		w.Log.Warn("sandbox_poll_failed", "seat", x.ref.Seat, "job", x.ref.Job, "err", r.err)
 	}
+	if x.status.State == "" { // the silence may have begun under an earlier waiter
+		x.silence = max(x.silence, r.absent)
+	}
+
 	if x.polling, x.failure = false, r.err; r.err != nil || x.status.State == sandbox.Exited { // a result is final
 		return false
 	}

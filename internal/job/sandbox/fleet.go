@@ -20,7 +20,10 @@ type Fleet struct {
 	Host *Host // of this node
 	// Matching lists the live nodes that a placement selects, without their slots.
 	Matching func(events.SandboxPlacement) ([]Candidate, error)
+	// Absence returns how long this node has seen another be absent.
+	Absence func(ctx context.Context, node string) (time.Duration, error)
 
+	absence peer.Method[string, time.Duration]
 	slots   peer.Method[struct{}, Slots]
 	reserve peer.Method[Ref, Grant]
 }
@@ -30,25 +33,49 @@ func (f *Fleet) Serve(bus peer.Bus) {
 	f.slots = peer.Method[struct{}, Slots]{Name: "sandbox-slots", Bus: bus, Self: f.Host.Self,
 		Handle: func(ctx context.Context, _ struct{}) (Slots, error) { return f.Host.Slots(ctx) }}
 	f.reserve = peer.Method[Ref, Grant]{Name: "sandbox-reserve", Bus: bus, Self: f.Host.Self, Handle: f.Host.Reserve}
+	f.absence = peer.Method[string, time.Duration]{Name: "node-absence", Bus: bus, Self: f.Host.Self, Handle: f.Absence}
 
+	f.absence.Serve()
 	f.slots.Serve()
 	f.reserve.Serve()
 }
 
 // Survey returns the slots of those nodes that answer in time.
 func (f *Fleet) Survey(ctx context.Context, nodes []string) map[string]Slots {
+	return survey(ctx, f.slots, nodes, struct{}{})
+}
+
+// LongestAbsence returns the longest time for which any live node has seen a node be absent. It needs feature level 6.
+func (f *Fleet) LongestAbsence(ctx context.Context, node string) (longest time.Duration) {
+	live, _ := f.Matching(events.SandboxPlacement{}) // asking fewer can only shorten the absence
+	var witnesses []string
+	for _, c := range live {
+		if c.Node != node {
+			witnesses = append(witnesses, c.Node)
+		}
+	}
+
+	for _, absent := range survey(ctx, f.absence, witnesses, node) {
+		longest = max(longest, absent)
+	}
+
+	return longest
+}
+
+// survey returns the replies of those nodes that answer in time.
+func survey[Args, Reply any](ctx context.Context, method peer.Method[Args, Reply], nodes []string, args Args) map[string]Reply {
 	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
 	defer cancel()
 
 	var mu sync.Mutex
 	var asking sync.WaitGroup
-	answers := map[string]Slots{}
+	answers := map[string]Reply{}
 	for _, node := range nodes {
 		asking.Go(func() {
-			if slots, err := f.slots.Call(ctx, node, struct{}{}); err == nil {
+			if reply, err := method.Call(ctx, node, args); err == nil {
 				mu.Lock()
 				defer mu.Unlock()
-				answers[node] = slots
+				answers[node] = reply
 			}
 		})
 	}

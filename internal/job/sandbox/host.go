@@ -178,7 +178,17 @@ func (h *Host) Poll(ctx context.Context, ref Ref, ttl time.Duration) (Status, er
 	}
 	defer unlock()
 
-	return h.Machine.Poll(ctx, ref, ttl)
+	if ref.Spec.Checkpoint == 0 || ttl == 0 {
+		return h.Machine.Poll(ctx, ref, ttl)
+	}
+
+	// A poll with a TTL admits the model proxy, and may be handled after a quick retry has replaced the launch. The deadline also
+	// covers a freeze of this node between the check and the poll.
+	if recorded, err := h.Recorded(waiting, ref); err != nil || !recorded {
+		ttl = 0
+	}
+
+	return h.Machine.Poll(waiting, ref, ttl)
 }
 
 // Stop implements Provider.

@@ -3,6 +3,7 @@ package sandbox
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 
@@ -100,6 +101,9 @@ func (r *Router) Start(ctx context.Context, ref Ref, in Input) error {
 	if ref.Spec.Model != nil {
 		in.PollWithin = events.MillisOf(max(r.LeaseTTL, minPollWithin))
 	}
+	if ref.Spec.Model != nil && ref.Spec.Checkpoint > 0 { // its admission must end before a quick retry can begin
+		in.PollWithin = events.MillisOf(r.LeaseTTL)
+	}
 
 	args, withdraw := r.offerInput(ref, in)
 	defer withdraw()
@@ -118,20 +122,36 @@ func (r *Router) Poll(ctx context.Context, ref Ref, ttl time.Duration) (Status, 
 // Stop implements Provider. A local sandbox whose node has been gone for long enough has ended by itself, and that
 // node removes its files if it returns.
 func (r *Router) Stop(ctx context.Context, ref Ref) error {
-	if r.hostLost(ctx, ref) {
+	absent := r.Absence(ctx, ref)
+	switch {
+	case r.endedByItself(ref, absent):
 		return nil
+	case ref.Spec.Checkpoint > 0 && absent > r.LeaseTTL:
+		// After a quick retry this is tried for long. A request that takes its time to fail would delay the seat's other stops.
+		return fmt.Errorf("%w: node %s is absent", events.ErrUnavailable, ref.Node)
 	}
+
 	_, err := r.stop.Call(ctx, r.node(ref), ref)
+
 	return err
 }
 
-// hostLost reports whether the node of a local sandbox is known to have been gone for the sandbox's LostAfter.
-func (r *Router) hostLost(ctx context.Context, ref Ref) bool {
+// Absence returns for how long the node of a local sandbox is known to have been absent. Unknown presence is not absence, so it
+// is 0 if that cannot be read.
+func (r *Router) Absence(ctx context.Context, ref Ref) time.Duration {
 	if r.node(ref) == r.stop.Self.NodeID() {
-		return false
+		return 0
 	}
 
 	gone, err := r.Gone(ctx, ref.Node)
+	if err != nil {
+		return 0
+	}
 
-	return err == nil && gone >= LostAfter(ref.Spec, r.LeaseTTL)
+	return gone
+}
+
+// endedByItself reports whether a sandbox has gone unpolled for too long, if its node has been absent for that time.
+func (r *Router) endedByItself(ref Ref, absent time.Duration) bool {
+	return absent > 0 && absent >= LostAfter(ref.Spec, r.LeaseTTL)
 }
