@@ -37,6 +37,9 @@ type checkoutPlan struct {
 	Push   events.JobPush
 	Secret string // the token, or the key of the app
 	Git    string
+	Resume bool // the node has written a wrapper.ResumeFile
+
+	finishTaking func() // nil unless the keeper takes checkpoints
 }
 
 // checkout finds git and the secret of a spec's repository on this node. It returns nil if the spec has none.
@@ -75,7 +78,7 @@ func telltales(secrets []string) string {
 }
 
 // serveRepository lets the command read its repository at the proxy's own address, and puts the wrapper around it.
-func (k *keeper) serveRepository(proxy *egress.Proxy, program *child.Program) error {
+func (k *keeper) serveRepository(ctx context.Context, dir string, proxy *egress.Proxy, program *child.Program) error {
 	repo := *k.Ref.Spec.Repository
 	forges := &forge.Clients{ReadOnly: true, Secret: func(context.Context, string) (string, error) { return k.Checkout.Secret, nil }}
 	proxy.Own = &gitProxy{
@@ -87,9 +90,16 @@ func (k *keeper) serveRepository(proxy *egress.Proxy, program *child.Program) er
 	if err != nil {
 		return err
 	}
+
+	every := k.Ref.Spec.Checkpoint.Duration()
+	if every > 0 && k.Checkout.Push.Ref != "" {
+		k.Checkout.finishTaking = k.takeCheckpoints(ctx, dir)
+	}
+
 	plan, err := json.Marshal(wrapper.Plan{
 		Git: k.Checkout.Git, URL: "http://" + proxy.Address().String() + gitPath, Seat: k.Ref.Seat, Dir: k.Home.Work, Tmp: k.Home.Tmp,
 		Start: k.Checkout.Push.Start, Branch: strings.TrimPrefix(k.Checkout.Push.Ref, "refs/heads/"),
+		Every: every, Resume: k.Checkout.Resume,
 	})
 	if err != nil {
 		return err
@@ -103,6 +113,9 @@ func (k *keeper) serveRepository(proxy *egress.Proxy, program *child.Program) er
 
 // collect keeps the bundle of a command that has succeeded, and returns the launch's status.
 func (k *keeper) collect(dir string, s Status) Status {
+	if k.Checkout != nil && k.Checkout.finishTaking != nil {
+		k.Checkout.finishTaking()
+	}
 	if k.Checkout == nil || s.State != Exited {
 		return s
 	}

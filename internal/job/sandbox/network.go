@@ -28,7 +28,7 @@ func (k *keeper) connect(ctx context.Context, dir string, program *child.Program
 		k.serveModel(ctx, dir, proxy, program)
 	}
 	if k.Checkout != nil {
-		if err := k.serveRepository(proxy, program); err != nil {
+		if err := k.serveRepository(ctx, dir, proxy, program); err != nil {
 			return err
 		}
 	}

@@ -82,6 +82,12 @@ func (l *Local) prepare(ctx context.Context, ref Ref, in Input) (launchPlan, err
 		plan.Env = append(plan.Env, wrapper.SecretsVariable+"="+telltales(env.secrets))
 		plan.Secrets = append(plan.Secrets, env.checkout.Secret)
 	}
+	if plan.Checkout != nil && in.Push.Ref != "" && len(in.Checkpoint) > 0 {
+		plan.Checkout.Resume = true
+		if err := plan.Home.Write(wrapper.ResumeFile, in.Checkpoint); err != nil {
+			return plan, err
+		}
+	}
 	if ref.Spec.Confine {
 		l.confine(&plan)
 	}

@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// A collector makes one try at turning a checkout into a bundle. It changes neither the checkout, nor its index, nor a ref.
+// A collector makes one try at turning a checkout into a bundle or a checkpoint. It changes neither the checkout, nor its index, nor a ref.
 type collector struct {
 	git
 	findings
@@ -37,10 +37,25 @@ func (p Plan) collect() Report {
 	return f.report()
 }
 
-func (p Plan) tryCollecting() (findings, error) {
+func (p Plan) tryCollecting() (f findings, _ error) {
+	err := p.withCollector(func(c *collector) {
+		commit := c.commit()
+		if c.refusal() == "" {
+			c.pack(commit)
+		}
+
+		c.unsaved = slices.DeleteFunc(slices.Clone(p.earlier.Omitted), func(path string) bool { return exists(c.path(path)) && !c.isEmptyFolder(path) })
+		f = c.findings
+	})
+
+	return f, err
+}
+
+// withCollector calls use with a new collector, and returns its failure.
+func (p Plan) withCollector(use func(*collector)) error {
 	scratch, err := os.MkdirTemp(p.Tmp, "collect-")
 	if err != nil {
-		return findings{}, err
+		return err
 	}
 	defer os.RemoveAll(scratch)
 
@@ -51,13 +66,9 @@ func (p Plan) tryCollecting() (findings, error) {
 		c.known = append(c.known, base)
 	}
 	c.foreign = append(c.fetched(), "--remotes=origin")
+	use(c)
 
-	commit := c.commit()
-	if c.refusal() == "" {
-		c.pack(commit)
-	}
-
-	return c.findings, c.err()
+	return c.err()
 }
 
 // commit returns a commit that has all of the command's work.

@@ -57,7 +57,7 @@ func (c *collector) getsMarkers(sides conflict, driver string) bool {
 // conflicted returns the paths that git has, or may have had, in conflict. Its index soon forgets those that were added, so
 // every file counts that a new merge commit has taken from neither side.
 func (c *collector) conflicted(x index, parents []string) []string {
-	paths := slices.Collect(maps.Keys(x.conflicts))
+	paths := slices.AppendSeq(slices.Clone(c.plan.earlier.Conflicted), maps.Keys(x.conflicts))
 	for _, line := range c.list("ls-files", "-z", "--resolve-undo") {
 		_, path, _ := strings.Cut(line, "\t")
 		paths = append(paths, path)

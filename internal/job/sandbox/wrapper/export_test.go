@@ -28,3 +28,22 @@ func ParseIndex(output string) map[string]bool {
 
 	return paths
 }
+
+// A Saver is the part of the wrapper that begins a launch and saves its work.
+type Saver = saver
+
+func (p Plan) Begin(secrets ...string) (*Saver, error) {
+	p.secrets = secrets
+	return p.begin()
+}
+
+func (s *saver) Plan() Plan             { return s.plan }
+func (s *saver) Save()                  { s.save() }
+func (s *saver) Start() (finish func()) { return s.start() }
+func (s *saver) Failures() int          { return s.failures }
+
+// Decode returns the starting commit and the pack of a checkpoint.
+func Decode(checkpoint []byte) (start string, pack []byte, err error) {
+	m, pack, err := decode(checkpoint)
+	return m.Start, pack, err
+}

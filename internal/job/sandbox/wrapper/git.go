@@ -19,13 +19,14 @@ const maxComplaint = 600
 var settings = []string{
 	"-c", "core.hooksPath=" + os.DevNull, "-c", "core.fsmonitor=", "-c", "core.untrackedCache=false", "-c", "core.splitIndex=false",
 	"-c", "core.ignoreStat=false", "-c", "core.sparseCheckout=false", "-c", "core.safecrlf=false", "-c", "advice.addEmbeddedRepo=false",
+	"-c", "gc.auto=0", "-c", "maintenance.auto=false", // after git has fetched a large file that the clone left out
 }
 
 // A git runs commands in one folder. After the first failure it runs none, and returns empty results. So its user can make many
 // calls in a row, but must look at err before it draws a conclusion. All copies of a git share that failure.
 type git struct {
 	program, dir string
-	env          []string
+	env, options []string
 	stdin        string
 	failure      *error
 }
@@ -63,7 +64,7 @@ func (g git) pipe(w io.Writer, args ...string) (warnings string) {
 
 	var stderr strings.Builder
 	cmd := &exec.Cmd{
-		Path: g.program, Args: slices.Concat([]string{"git"}, settings, args), Dir: g.dir, Env: g.env,
+		Path: g.program, Args: slices.Concat([]string{"git"}, settings, g.options, args), Dir: g.dir, Env: g.env,
 		Stdin: strings.NewReader(g.stdin), Stdout: w, Stderr: &stderr,
 	}
 	if err := cmd.Run(); err != nil {
@@ -125,6 +126,21 @@ func (g git) add(t tree) {
 		lines = append(lines, t[path].mode+" "+t[path].id+"\t"+path)
 	}
 	g.reading(join(lines)).run("update-index", "-z", "--index-info")
+}
+
+// reset gives some paths of the index the entries of t, without flags, or removes them if t has none.
+func (g git) reset(t tree, paths []string) {
+	gone := tree{}
+	kept := tree{}
+	for _, path := range paths {
+		gone[path] = entry{"0", placeholder.id}
+		kept.set(path, t[path])
+	}
+
+	if len(paths) > 0 {
+		g.add(gone)
+		g.add(kept)
+	}
 }
 
 // attribute returns the value of an attribute for each path, by the .gitattributes in the index.

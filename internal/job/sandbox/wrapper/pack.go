@@ -17,7 +17,7 @@ const (
 
 // pack writes the bundle of a commit, unless it finds a reason to refuse that.
 func (c *collector) pack(commit string) {
-	revisions := commit + "\n^" + strings.Join(c.known, "\n^") + "\n"
+	revisions := c.beyondKnown(commit)
 	objects := c.reading(revisions).run("rev-list", "--objects", "--stdin") // an id and a path in each line
 	if objects == "" {
 		c.check(c.plan.create(BundleFile, func(io.Writer) error { return nil }))
@@ -34,34 +34,52 @@ func (c *collector) pack(commit string) {
 	c.check(c.plan.create(BundleFile, func(w io.Writer) error {
 		counted := &counter{Writer: w}
 		_, err := fmt.Fprintf(counted, "# v2 git bundle\n-%s\n%s HEAD\n\n", c.plan.Start, commit)
-		c.reading(revisions).pipe(counted, "pack-objects", "--quiet", "--revs", "--thin", "--delta-base-offset", "--stdout")
+		c.packObjects(counted, revisions)
 		c.bundleSize = counted.n
 
 		return err
 	}))
 }
 
-func (c *collector) findLargest(objects string) {
+// beyondKnown returns the input for git that stands for these commits, without what the holder has.
+func (c *collector) beyondKnown(commits ...string) string {
+	return strings.Join(commits, "\n") + "\n^" + strings.Join(c.known, "\n^") + "\n"
+}
+
+func (c *collector) packObjects(w io.Writer, revisions string) {
+	c.reading(revisions).pipe(w, "pack-objects", "--quiet", "--revs", "--thin", "--delta-base-offset", "--stdout")
+}
+
+// findLargest notes the largest of the objects, and returns the size of all.
+func (c *collector) findLargest(objects string) (total int) {
 	for line := range strings.Lines(c.reading(objects).run("cat-file", "--batch-check=%(objectsize) %(rest)")) {
 		digits, path, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
 		size, err := strconv.Atoi(digits)
 		c.check(err)
 
-		if size > c.largestSize {
-			c.largestSize = size
-			c.largest = path
-		}
+		total += size
+		c.weigh(path, size)
+	}
+
+	return total
+}
+
+func (c *collector) weigh(path string, size int) {
+	if size > c.largestSize {
+		c.largestSize = size
+		c.largest = path
 	}
 }
 
-// findSecret searches the new objects, and so messages, authors and the names of files too. It catches a mistake, such as a
-// stray .env: a command that wants to give a secret away can encode it.
-func (c *collector) findSecret(objects string) {
+// findSecret searches the new objects, and so messages, authors and the names of files too, and further texts. It catches a
+// mistake, such as a stray .env: a command that wants to give a secret away can encode it.
+func (c *collector) findSecret(objects string, texts ...string) {
 	if len(c.plan.secrets) == 0 {
 		return
 	}
 
 	s := &searcher{missing: slices.Clone(c.plan.secrets)}
+	_, _ = io.WriteString(s, join(texts))
 	c.reading(objects).pipe(s, "cat-file", "--batch=%(rest)")
 	for _, secret := range s.found {
 		c.secret = c.secret || !c.isPublic(secret)

@@ -18,19 +18,19 @@ func TestMain(m *testing.M) {
 
 // A rig has a forge's repository in the folder forge, and its checkout in work.
 type rig struct {
-	*testing.T
+	testing.TB
 	root string
 	plan wrapper.Plan
 }
 
 // newRig checks out what a script commits. The script can call `commit`, which adds all files.
-func newRig(t *testing.T, script string) *rig {
+func newRig(t testing.TB, script string) *rig {
 	git, err := exec.LookPath("git")
 	if err != nil {
 		t.Skip(err)
 	}
 
-	r := &rig{T: t, root: t.TempDir()}
+	r := &rig{TB: t, root: t.TempDir()}
 	start := r.sh(".", `mkdir forge work tmp; cd forge; git init -q -b main --template=; git config uploadpack.allowFilter true
 		git config user.name ada; git config user.email ada@example.org
 		`+script+"\ngit rev-parse --verify HEAD")

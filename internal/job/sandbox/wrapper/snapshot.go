@@ -21,16 +21,25 @@ var unreadableFolder = regexp.MustCompile(`(?m)^warning: could not open director
 // It adds them to an index of its own, which has the entries of the command's index and nothing else. So neither a stale lock
 // nor a flag such as assume-unchanged matters, and git reads each file.
 func (c *collector) snapshot(x index) tree {
-	worktrees := c.worktrees()
-	tracked, fixed := c.sortEntries(x, worktrees)
-
+	tracked, fixed := c.sortEntries(x, c.worktrees())
 	g := c.indexOf(tracked)
+	c.scan(g)
+
+	return c.addAll(g, tracked, fixed)
+}
+
+// scan makes the index of g ready for addAll, and returns the untracked files.
+func (c *collector) scan(g git) (untracked []string) {
 	g.run("update-index", "-q", "--ignore-submodules", "--refresh")
+	return c.enterRepositories(g, c.findings.worktrees)
+}
+
+// addAll adds the files of the checkout to the index of g, which has the tracked entries, and returns them.
+func (c *collector) addAll(g git, tracked tree, fixed []string) tree {
 	modified := g.list("diff-files", "-z", "--name-only", "--ignore-submodules", "--diff-filter=M")
 	fixed = append(fixed, c.untouched(tracked, modified)...)
 	g.reading(join(fixed)).run("update-index", "--skip-worktree", "-z", "--stdin")
 
-	c.enterRepositories(g, worktrees)
 	for _, match := range unreadableFolder.FindAllStringSubmatch(g.pipe(io.Discard, "add", "--all"), -1) {
 		c.unreadable = append(c.unreadable, match[1])
 	}
@@ -39,7 +48,7 @@ func (c *collector) snapshot(x index) tree {
 	})
 
 	files := parseIndex(g.list("ls-files", "-z", "-t", "--stage")).tree
-	for _, dir := range worktrees {
+	for _, dir := range c.findings.worktrees {
 		delete(files, dir) // git has added it as a submodule
 	}
 
@@ -99,7 +108,7 @@ func (c *collector) submodule(path string, e entry) entry {
 		return e
 	}
 
-	g := c.with("GIT_DIR="+c.path(path, ".git"), "GIT_WORK_TREE="+c.path(path))
+	g := newGit(c.plan).with("GIT_DIR="+c.path(path, ".git"), "GIT_WORK_TREE="+c.path(path))
 	g.dir = c.path(path)
 	local, known := g.succeeds("rev-list", "-1", e.id, "--not", "--remotes")
 	isNew := !slices.ContainsFunc(c.bases, func(t tree) bool { return t[path] == e })
@@ -116,11 +125,12 @@ func (c *collector) submodule(path string, e entry) entry {
 }
 
 // enterRepositories makes git take each new folder with a .git of its own for a plain one, as it does with a folder in which it
-// tracks a file. Only then does it see the repositories inside that folder.
-func (c *collector) enterRepositories(g git, worktrees []string) {
+// tracks a file. Only then does it see the repositories inside that folder. It returns the untracked files.
+func (c *collector) enterRepositories(g git, worktrees []string) []string {
 	for {
 		found := tree{}
-		for _, path := range g.list("ls-files", "-z", "--others", "--exclude-standard") {
+		untracked := g.list("ls-files", "-z", "--others", "--exclude-standard")
+		for _, path := range untracked {
 			dir, isRepository := strings.CutSuffix(path, "/")
 			if isRepository && !slices.Contains(worktrees, dir) && !slices.Contains(c.repositories, dir) {
 				c.repositories = append(c.repositories, dir)
@@ -129,7 +139,7 @@ func (c *collector) enterRepositories(g git, worktrees []string) {
 		}
 
 		if len(found) == 0 {
-			return
+			return untracked
 		}
 		g.add(found)
 	}

@@ -82,14 +82,15 @@ type index struct {
 	tree
 	conflicts map[string]conflict
 	sparse    map[string]bool // paths that need not be in the checkout
+	flagged   []string        // paths at which git would not simply look: in conflict, sparse or assumed to be unchanged
 }
 
 // A conflict has the two sides of a path that git could not merge.
 type conflict struct{ ours, theirs entry }
 
-// parseIndex reads the items of `git ls-files -t --stage`, which lists the stages of a path in their order.
+// parseIndex reads the items of `git ls-files -v --stage`, which lists the stages of a path in their order.
 func parseIndex(lines []string) index {
-	x := index{tree{}, map[string]conflict{}, map[string]bool{}}
+	x := index{tree: tree{}, conflicts: map[string]conflict{}, sparse: map[string]bool{}}
 	for _, line := range lines {
 		about, path, _ := strings.Cut(line, "\t")
 		f := strings.Fields(about)
@@ -97,12 +98,16 @@ func parseIndex(lines []string) index {
 			continue
 		}
 
+		if f[0] != "H" {
+			x.flagged = append(x.flagged, path)
+		}
+
 		e := entry{f[1], f[2]}
 		c := x.conflicts[path]
 		switch f[3] {
 		case "0":
 			x.tree[path] = e
-			x.sparse[path] = f[0] == "S"
+			x.sparse[path] = strings.EqualFold(f[0], "S")
 			continue
 		case "2":
 			c.ours = e

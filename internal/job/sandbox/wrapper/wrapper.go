@@ -18,6 +18,7 @@ import (
 	"runtime"
 	"strings"
 	"syscall"
+	"time"
 )
 
 // Files in the command's temporary directory.
@@ -25,6 +26,10 @@ const (
 	UnreadyFile = "job-unready" // exists while the repository is being cloned
 	ReportFile  = "job-report"  // has the Report, once the command has succeeded
 	BundleFile  = "job-bundle"  // has the commits that are to be pushed; it is empty if there are none
+
+	CheckpointFile = "job-checkpoint" // has the newest checkpoint
+	SavingFile     = "job-saving"     // has a Saving, and is written after the CheckpointFile
+	ResumeFile     = "job-resume"     // has the checkpoint of an earlier launch, until it is restored
 )
 
 const (
@@ -42,7 +47,12 @@ type Plan struct {
 	Branch   string // "" if the work is not to be pushed
 	Dir, Tmp string // the checkout, and the command's temporary directory
 
+	// Only with a Branch.
+	Every  time.Duration // between checkpoints; 0 for none
+	Resume bool          // there is a ResumeFile
+
 	secrets []string
+	earlier memory
 }
 
 // Main runs the wrapper with the arguments that follow Arg, and returns the command's exit code.
@@ -54,7 +64,12 @@ func Main(args []string) int {
 		return fail(err)
 	}
 	p.secrets = strings.FieldsFunc(os.Getenv(SecretsVariable), func(r rune) bool { return r == '\n' })
-	if err := errors.Join(os.Unsetenv(SecretsVariable), p.prepare()); err != nil {
+	if err := os.Unsetenv(SecretsVariable); err != nil {
+		return fail(err)
+	}
+
+	s, err := p.begin()
+	if err != nil {
 		return fail(err)
 	}
 
@@ -63,13 +78,32 @@ func Main(args []string) int {
 	if p.Branch == "" {
 		return fail(syscall.Exec(cmd.Path, cmd.Args, os.Environ()))
 	}
+
+	return s.supervise(cmd)
+}
+
+// supervise runs a command whose work is to be pushed, and returns its exit code.
+func (s *saver) supervise(cmd *exec.Cmd) int {
+	p := s.plan
+	cmd.Stdin = os.Stdin
+	if s.Restored {
+		cmd.Stdin = io.MultiReader(strings.NewReader(continuing), os.Stdin)
+		cmd.WaitDelay = time.Second // a process that the command leaves behind may hold its input open, and never read it
+	}
+
+	finishSaving := func() {}
+	if p.Every > 0 {
+		s.tell()
+		finishSaving = s.start()
+	}
 	if code := run(cmd); code != 0 {
-		return code
+		return code // the saver ends with the process
 	}
 
 	// From here on no failure is the command's. The first report stands if the wrapper is killed. If the disk has no room for
 	// a report, the keeper says that it is missing.
 	p.store(Failure(errors.New("it was interrupted")))
+	finishSaving()
 	p.store(p.collect())
 
 	return 0
@@ -77,7 +111,6 @@ func Main(args []string) int {
 
 // run returns the exit code of a command, as a shell would.
 func run(cmd *exec.Cmd) int {
-	cmd.Stdin = os.Stdin
 	cmd.Stdout = os.Stdout
 	cmd.Stderr = os.Stderr
 

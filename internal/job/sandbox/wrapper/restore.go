@@ -1,0 +1,105 @@
+package wrapper
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// continuing comes before the brief of a command whose checkout was restored.
+const continuing = "You are continuing work on this task that was interrupted. Its commits and uncommitted files have been restored, but " +
+	"its last changes and the files that git ignores may be missing. Look at `git status`, `git log` and `git stash list` first, " +
+	"and go on from there.\n\n"
+
+// begin makes the checkout, with the work of the ResumeFile if there is one. The saver's plan is the one to go on with.
+func (p Plan) begin() (*saver, error) {
+	if err := p.prepare(); err != nil {
+		return nil, err
+	}
+
+	s := &saver{plan: p}
+	if p.Resume {
+		m, err := p.restore()
+		if err == nil {
+			s.Restored = true
+			s.saved = m.work
+			s.plan.earlier = m.memory
+			return s, nil
+		}
+
+		s.Afresh = "the checkpoint could not be restored: " + code(err.Error())
+		if err := errors.Join(os.RemoveAll(filepath.Join(p.Dir, ".git")), p.prepare()); err != nil {
+			return nil, err
+		}
+	}
+
+	if p.Every > 0 {
+		files := newGit(p).run("rev-parse", "--verify", p.Start+"^{tree}")
+		s.saved = work{Head: p.Start, Current: p.Branch, Branches: map[string]string{p.Branch: p.Start}, Staged: files, Files: files}
+	}
+
+	return s, nil
+}
+
+func decode(checkpoint []byte) (m manifest, pack []byte, err error) {
+	header, pack, _ := bytes.Cut(checkpoint, []byte("\n"))
+	err = json.Unmarshal(header, &m)
+
+	return m, pack, err
+}
+
+// restore puts the work of the ResumeFile into a new checkout. It leaves alone the untracked files that are not in its way. After
+// an error the checkout is of no use.
+func (p Plan) restore() (manifest, error) {
+	path := filepath.Join(p.Tmp, ResumeFile)
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return manifest{}, err
+	}
+	defer os.Remove(path)
+
+	m, pack, err := decode(data)
+	if err != nil {
+		return m, err
+	}
+	if m.Start != p.Start {
+		return m, errors.New("it began at another commit")
+	}
+
+	g := newGit(p)
+	g.reading(string(pack)).run("index-pack", "--stdin", "--fix-thin")
+	g.reading(strings.Join(m.commits(), "\n")+"\n").run("rev-list", "--quiet", "--stdin", "--not", "--remotes") // no parent is missing
+	g.run("read-tree", "--reset", "-u", "--end-of-options", m.Files)
+	g.run("read-tree", "--reset", "--end-of-options", m.Staged)
+	m.restoreRefs(g)
+
+	if len(m.Merging) > 0 {
+		g.check(os.WriteFile(filepath.Join(p.Dir, ".git", "MERGE_HEAD"), []byte(strings.Join(m.Merging, "\n")+"\n"), 0o600))
+	}
+
+	return m, g.err()
+}
+
+func (m manifest) restoreRefs(g git) {
+	const message = "restored from a checkpoint"
+	for _, commit := range m.Fetched { // collector.fetched looks for this message
+		g.run("update-ref", "--no-deref", "-m", "fetch origin: "+message, "--", "HEAD", commit)
+	}
+	g.run("update-ref", "--no-deref", "-m", message, "--", "HEAD", m.Head)
+
+	for name, commit := range m.Branches {
+		g.run("update-ref", "-m", message, "--", "refs/heads/"+name, commit)
+	}
+	if m.Current != "" {
+		g.run("symbolic-ref", "HEAD", "refs/heads/"+m.Current)
+	}
+
+	for _, commit := range slices.Backward(m.Stash) {
+		subject := g.run("log", "-1", "--format=%s", "--end-of-options", commit, "--")
+		g.run("update-ref", "--create-reflog", "-m", subject, "--", "refs/stash", commit)
+	}
+}
