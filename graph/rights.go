@@ -33,6 +33,7 @@ type rule struct {
 var rootRules = map[string][]rule{
 	"Query": {
 		{ofNobody, 0, "asOf caller __schema __type"},
+		{ofNobody, 0, "features"}, // its resolver looks only at the seats that the caller may read
 		{filtered, RoleSend, "completion lastCompletion mailWait"},
 		{filtered, RoleDecide, "jobs jobsBetween jobsForPeople job jobLog findConversations editablePrompts alarms"},
 		{ofSeat, RoleDecide, "rehearsalPlan"}, // its resolver refuses her unless she may edit the seat's prompt

@@ -73,6 +73,7 @@ var openFields = map[string]string{
 		exitCode reply next launch node owner epoch conversation chain eventIds created ended marks background mayDecide
 		title rule requester requestedArgumentsText decidedAt queued placed issueUrl pullRequestUrl push
 		issueTitle usage ran retries checkpoint`,
+	"Features":      "estate sandboxes sandboxRunners repositories servers approvals escalations webChat",
 	"JobCheckpoint": "savedAt skipped continuedFrom",
 	"JobSteps":      "steps cursor more ended unrecorded",
 	"JobUsage":      "tokens inputTokens cachedTokens outputTokens usd exact",

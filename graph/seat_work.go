@@ -7,6 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/agent/runners"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -42,6 +43,11 @@ func (s seatResolver) Prompt(_ context.Context, seat *model.Seat) (*string, erro
 	}
 	c, _ := s.deps.Company.Company()
 	role, _ := c.Role(seat.Handle)
+	if role.Runner.Traits().Name == runners.Sandbox {
+		prompt, _ := role.Runner.Settings().(string)
+		return text(prompt), nil
+	}
+
 	return text(cmp.Or(role.Runner.Model.Prompt, role.Runner.Agent.Prompt)), nil
 }
 

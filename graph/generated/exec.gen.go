@@ -569,6 +569,17 @@ type ComplexityRoot struct {
 		Why      func(childComplexity int) int
 	}
 
+	Features struct {
+		Approvals      func(childComplexity int) int
+		Escalations    func(childComplexity int) int
+		Estate         func(childComplexity int) int
+		Repositories   func(childComplexity int) int
+		SandboxRunners func(childComplexity int) int
+		Sandboxes      func(childComplexity int) int
+		Servers        func(childComplexity int) int
+		WebChat        func(childComplexity int) int
+	}
+
 	File struct {
 		At      func(childComplexity int) int
 		By      func(childComplexity int) int
@@ -1188,6 +1199,7 @@ type ComplexityRoot struct {
 		ExplainPlacement             func(childComplexity int, handle string, without []string) int
 		ExplainTurn                  func(childComplexity int, handle string, eventID string) int
 		FailedCalls                  func(childComplexity int, handle string, conversation *string, eventID *string) int
+		Features                     func(childComplexity int) int
 		File                         func(childComplexity int, path string) int
 		FindConversations            func(childComplexity int, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) int
 		FlaggedConversations         func(childComplexity int, kinds []model.FlagKind, handle *string, state *model.ConversationState, channel *string, search *string, first *int, after *string) int
@@ -1872,6 +1884,7 @@ type NodeResolver interface {
 type QueryResolver interface {
 	AsOf(ctx context.Context) (*model.AsOf, error)
 	Caller(ctx context.Context) (*model.Caller, error)
+	Features(ctx context.Context) (*model.Features, error)
 	Fleet(ctx context.Context, at *model.PointInTime) (*model.Fleet, error)
 	Node(ctx context.Context, id string) (*model.Node, error)
 	Seat(ctx context.Context, handle string) (*model.Seat, error)
@@ -4169,6 +4182,55 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.ExplainedTurn.Why(childComplexity), true
+
+	case "Features.approvals":
+		if e.ComplexityRoot.Features.Approvals == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Features.Approvals(childComplexity), true
+	case "Features.escalations":
+		if e.ComplexityRoot.Features.Escalations == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Features.Escalations(childComplexity), true
+	case "Features.estate":
+		if e.ComplexityRoot.Features.Estate == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Features.Estate(childComplexity), true
+	case "Features.repositories":
+		if e.ComplexityRoot.Features.Repositories == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Features.Repositories(childComplexity), true
+	case "Features.sandboxRunners":
+		if e.ComplexityRoot.Features.SandboxRunners == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Features.SandboxRunners(childComplexity), true
+	case "Features.sandboxes":
+		if e.ComplexityRoot.Features.Sandboxes == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Features.Sandboxes(childComplexity), true
+	case "Features.servers":
+		if e.ComplexityRoot.Features.Servers == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Features.Servers(childComplexity), true
+	case "Features.webChat":
+		if e.ComplexityRoot.Features.WebChat == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Features.WebChat(childComplexity), true
 
 	case "File.at":
 		if e.ComplexityRoot.File.At == nil {
@@ -7184,6 +7246,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Query.FailedCalls(childComplexity, args["handle"].(string), args["conversation"].(*string), args["eventId"].(*string)), true
+	case "Query.features":
+		if e.ComplexityRoot.Query.Features == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Query.Features(childComplexity), true
 	case "Query.file":
 		if e.ComplexityRoot.Query.File == nil {
 			break
@@ -9977,6 +10045,8 @@ type Query {
   asOf: AsOf!
   "Who asks, by the token or session of the request."
   caller: Caller!
+  "What the company in force uses, so that a client can leave out the rest. Only the caller's seats count. Null without the role read, and while this node has no company."
+  features: Features
   "The fleet as this node's views have it; with at, as it was. Of the past, what a lease or the present tells is not known: such fields of nodes and seats are refused."
   fleet(
     "The instant. Errors are as of holderAt."
@@ -12080,7 +12150,7 @@ type Seat {
   load: Load
   "Its completed turns in each of the last 24 hours, oldest first; null if that is not known."
   turnsByHour: [HourTurns!]
-  "What the company in force tells its model or agent to do; null for other runners."
+  "What the company in force tells its model, agent or sandbox to do; null for other runners."
   prompt: String
   "The newest failure on its mail, and when the seat tries that mail again."
   lastError: LastError!
@@ -13870,6 +13940,26 @@ type Job {
   checkpoint: JobCheckpoint
 }
 
+"What a company uses."
+type Features {
+  "It has an estate, and so tasks and pages."
+  estate: Boolean!
+  "A role has a sandbox."
+  sandboxes: Boolean!
+  "The seats with runner.sandbox, whose turns only start a job or pass on its result."
+  sandboxRunners: [ID!]!
+  "A role has a repository."
+  repositories: Boolean!
+  "A role has servers of tools."
+  servers: Boolean!
+  "A role has approve or rules, so a call may wait for a person."
+  approvals: Boolean!
+  "A role has escalate_to."
+  escalations: Boolean!
+  "A role has a web chat, whose visitors can rate replies."
+  webChat: Boolean!
+}
+
 "What the launches of one or more jobs have used."
 type JobUsage {
   "Input plus output."
@@ -15539,6 +15629,28 @@ func (ec *executionContext) childFields_ExplainedTurn(ctx context.Context, field
 		return ec.fieldContext_ExplainedTurn_job(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type ExplainedTurn", field.Name)
+}
+
+func (ec *executionContext) childFields_Features(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "estate":
+		return ec.fieldContext_Features_estate(ctx, field)
+	case "sandboxes":
+		return ec.fieldContext_Features_sandboxes(ctx, field)
+	case "sandboxRunners":
+		return ec.fieldContext_Features_sandboxRunners(ctx, field)
+	case "repositories":
+		return ec.fieldContext_Features_repositories(ctx, field)
+	case "servers":
+		return ec.fieldContext_Features_servers(ctx, field)
+	case "approvals":
+		return ec.fieldContext_Features_approvals(ctx, field)
+	case "escalations":
+		return ec.fieldContext_Features_escalations(ctx, field)
+	case "webChat":
+		return ec.fieldContext_Features_webChat(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type Features", field.Name)
 }
 
 func (ec *executionContext) childFields_File(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -30610,6 +30722,190 @@ func (ec *executionContext) fieldContext_ExplainedTurn_job(_ context.Context, fi
 	return fc, nil
 }
 
+func (ec *executionContext) _Features_estate(ctx context.Context, field graphql.CollectedField, obj *model.Features) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Features_estate(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Estate, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Features_estate(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Features", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _Features_sandboxes(ctx context.Context, field graphql.CollectedField, obj *model.Features) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Features_sandboxes(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Sandboxes, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Features_sandboxes(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Features", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _Features_sandboxRunners(ctx context.Context, field graphql.CollectedField, obj *model.Features) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Features_sandboxRunners(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.SandboxRunners, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v []string) graphql.Marshaler {
+			return ec.marshalNID2ᚕstringᚄ(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Features_sandboxRunners(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Features", field, false, false, "ID")
+}
+
+func (ec *executionContext) _Features_repositories(ctx context.Context, field graphql.CollectedField, obj *model.Features) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Features_repositories(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Repositories, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Features_repositories(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Features", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _Features_servers(ctx context.Context, field graphql.CollectedField, obj *model.Features) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Features_servers(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Servers, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Features_servers(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Features", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _Features_approvals(ctx context.Context, field graphql.CollectedField, obj *model.Features) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Features_approvals(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Approvals, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Features_approvals(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Features", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _Features_escalations(ctx context.Context, field graphql.CollectedField, obj *model.Features) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Features_escalations(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Escalations, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Features_escalations(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Features", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _Features_webChat(ctx context.Context, field graphql.CollectedField, obj *model.Features) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Features_webChat(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.WebChat, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Features_webChat(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Features", field, false, false, "Boolean")
+}
+
 func (ec *executionContext) _File_path(ctx context.Context, field graphql.CollectedField, obj *records.File) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -41730,6 +42026,38 @@ func (ec *executionContext) fieldContext_Query_caller(_ context.Context, field g
 		IsResolver: true,
 		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 			return ec.childFields_Caller(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Query_features(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Query_features(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return ec.Resolvers.Query().Features(ctx)
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.Features) graphql.Marshaler {
+			return ec.marshalOFeatures2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐFeatures(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Query_features(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Query",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_Features(ctx, field)
 		},
 	}
 	return fc, nil
@@ -58364,6 +58692,74 @@ func (ec *executionContext) _ExplainedTurn(ctx context.Context, sel ast.Selectio
 	return out
 }
 
+var featuresImplementors = []string{"Features"}
+
+func (ec *executionContext) _Features(ctx context.Context, sel ast.SelectionSet, obj *model.Features) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, featuresImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("Features")
+		case "estate":
+			out.Values[i] = ec._Features_estate(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "sandboxes":
+			out.Values[i] = ec._Features_sandboxes(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "sandboxRunners":
+			out.Values[i] = ec._Features_sandboxRunners(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "repositories":
+			out.Values[i] = ec._Features_repositories(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "servers":
+			out.Values[i] = ec._Features_servers(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "approvals":
+			out.Values[i] = ec._Features_approvals(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "escalations":
+			out.Values[i] = ec._Features_escalations(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "webChat":
+			out.Values[i] = ec._Features_webChat(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
 var fileImplementors = []string{"File"}
 
 func (ec *executionContext) _File(ctx context.Context, sel ast.SelectionSet, obj *records.File) graphql.Marshaler {
@@ -62300,6 +62696,12 @@ func (ec *executionContext) _Query(ctx context.Context, sel ast.SelectionSet) gr
 				true, true,
 				func(ctx context.Context) graphql.Marshaler {
 					return ec._Query_caller(ctx, field)
+				})
+		case "features":
+			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
+				true, false,
+				func(ctx context.Context) graphql.Marshaler {
+					return ec._Query_features(ctx, field)
 				})
 		case "fleet":
 			out.ResolveRootConcurrently(innerCtx, ec.OperationContext, i,
@@ -69654,6 +70056,13 @@ func (ec *executionContext) marshalOExplainedJob2ᚖgithubᚗcomᚋseatᚑtenure
 		return graphql.Null
 	}
 	return ec._ExplainedJob(ctx, sel, v)
+}
+
+func (ec *executionContext) marshalOFeatures2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐFeatures(ctx context.Context, sel ast.SelectionSet, v *model.Features) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._Features(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalOFile2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐFile(ctx context.Context, sel ast.SelectionSet, v *records.File) graphql.Marshaler {

@@ -797,6 +797,26 @@ type EventFilter struct {
 	To *PointInTime `json:"to,omitempty"`
 }
 
+// What a company uses.
+type Features struct {
+	// It has an estate, and so tasks and pages.
+	Estate bool `json:"estate"`
+	// A role has a sandbox.
+	Sandboxes bool `json:"sandboxes"`
+	// The seats with runner.sandbox, whose turns only start a job or pass on its result.
+	SandboxRunners []string `json:"sandboxRunners"`
+	// A role has a repository.
+	Repositories bool `json:"repositories"`
+	// A role has servers of tools.
+	Servers bool `json:"servers"`
+	// A role has approve or rules, so a call may wait for a person.
+	Approvals bool `json:"approvals"`
+	// A role has escalate_to.
+	Escalations bool `json:"escalations"`
+	// A role has a web chat, whose visitors can rate replies.
+	WebChat bool `json:"webChat"`
+}
+
 // What somebody thinks of an agent's reply. A reply has at most one rating by its visitor, and one note.
 type Flag struct {
 	// The mail that the reply answers, as ConversationMessage.eventId names it.

@@ -115,6 +115,8 @@ func (a Alarm) Link() string {
 		return "#jobs?" + url.Values{"job": {a.Call.Job}}.Encode()
 	case a.Kind == health.Server:
 		return "#conversations?" + url.Values{"seat": {a.Seat}, "flags": {"failed"}}.Encode()
+	case a.Kind == health.Repository: // its screen says what to mend
+		return "#seat?" + url.Values{"handle": {a.Seat}}.Encode()
 	case a.Seat != "":
 		return "#conversations?" + url.Values{"seat": {a.Seat}}.Encode()
 	}

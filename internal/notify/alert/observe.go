@@ -104,7 +104,7 @@ func (s Sources) observeAlarms(ctx context.Context, found Findings) error {
 	for _, a := range alarms {
 		detail := a.Text()
 		if url := s.URL(); url != "" && a.Seat != "" {
-			detail += "; see " + url + "/" + a.Link() + " for the conversations"
+			detail += "; see " + url + "/" + a.Link()
 		}
 		if a.Kind != alarm.ApprovedCall {
 			found[Dependency][a.ID()] = Finding{Detail: detail, Severity: a.Severity}

@@ -2,7 +2,7 @@ import type { JSX } from 'preact'
 import { useAnswer } from './answer'
 import { gql } from './api'
 import { inWords } from './arguments'
-import { Entry, List, More, said, Unseen } from './list'
+import { Entry, inBrief, List, More, said, Unseen } from './list'
 import { nodesOf, type Page } from './pages'
 import { link, note, place } from './place'
 import { mayOpen } from './rights'
@@ -117,7 +117,7 @@ export function Working({ handle, now }: { handle: string; now: number }) {
   return (
     <section class="working" aria-label="What it does now" tabIndex={0}>
       <Unseen why={why ?? (got && got.waitingMail === undefined ? 'the log does not say which mail it works on' : null)} old={!!why && !!got} />
-      {mail.map((m) => <p class="clip">Works on: {said(m.data)}{m.attempts > 1 && <span class="soft"> (turn {m.attempts})</span>}</p>)}
+      {mail.map((m) => <p class="clip">Works on: {inBrief(m.data)}{m.attempts > 1 && <span class="soft"> (turn {m.attempts})</span>}</p>)}
       {calls.length > 0 && (
         <ol>{calls.toReversed().map((c) => <li key={c.position}><CallName call={c} /> <span class="soft">{outcomes[c.outcome]}{c.outcome === 'RUNNING' && c.began && `, for ${span(now - Date.parse(c.began))}`}</span></li>)}</ol>
       )}

@@ -7,7 +7,7 @@ import { gql } from './api'
 import { Badge, SeatLink } from './badge'
 import { Block } from './block'
 import { FailedCalls, type Which } from './calls'
-import { Avatar, channels, isSender, nameOf, stateOf, titleOf } from './customer'
+import { Avatar, channels, customerOf, isSender, nameOf, stateOf, titleOf } from './customer'
 import type { Erasable } from './erase'
 import { Spoken } from './exchange'
 import { param } from './filters'
@@ -18,7 +18,7 @@ import { More, Unseen } from './list'
 import { nodesOf } from './pages'
 import { link } from './place'
 import { LiveReply } from './preview'
-import { ForgeLinks } from './repository'
+import { ForgeLinks, spent } from './repository'
 import { may, wholeCompany } from './rights'
 import type { ConversationMessage, ConversationStatus, Message, Seat, Turn } from './schema'
 import { Steps } from './steps'
@@ -27,7 +27,7 @@ import { distinct, inOrder, jobOf, MessageView, personReplied, progressOf, quest
 import { count } from './words'
 
 const message = `id type from fromName at data attachments { name type bytes leftOut path }`
-const basics = `handle conversation eventId customer customerName channel state delivery at question mayReply issueUrl pullRequestUrl flags { eventId kind note by at } taking { job person escalated reason waitingSince returnsAt }`
+const basics = `handle conversation eventId customer customerName channel state delivery at question mayReply issueUrl issueTitle pullRequestUrl asked usage { tokens usd exact } flags { eventId kind note by at } taking { job person escalated reason waitingSince returnsAt }`
 const status = gql`query($handle: ID!, $conversation: String, $eventId: ID) {
   conversation(handle: $handle, conversation: $conversation, eventId: $eventId) {
     ${basics} callFailed lastTurn job openKnown unanswered { ${message} state why parked }
@@ -135,10 +135,10 @@ function Frame({ c, why, none, back, erase, children }: FrameProps): JSX.Element
     <section class="conversation" aria-label="Conversation">
       <header>
         <a class="back" href={back} aria-label="Back to the list">‹</a>
-        {c && <Heading c={c} erase={erase} />}
+        {c && (c.issueUrl ? <IssueHeading c={c} /> : <Heading c={c} erase={erase} />)}
       </header>
       <Unseen why={why} old={!!c} />
-      {c ? <>{children}<StepIn c={c} /></> : <p class="nothing">{c === null ? none : !why && 'Loading'}</p>}
+      {c ? <>{children}<StepIn c={c} more={<SenderActs c={c} erase={erase} />} /></> : <p class="nothing">{c === null ? none : !why && 'Loading'}</p>}
     </section>
   )
 }
@@ -155,12 +155,38 @@ function Heading({ c, erase }: { c: ConversationStatus; erase: Props['erase'] })
       <div class="whose">
         <div><h2 class="ellipsis"><bdi>{name}</bdi></h2><Badge status={stateOf(c)} /></div>
         <p class="meta"><span>{channels[c.channel] ?? c.channel} with <SeatLink handle={handle} /></span>{address !== name && <bdi class="ellipsis">{address}</bdi>}</p>
-        {(c.issueUrl || c.pullRequestUrl) && <p class="meta"><ForgeLinks of={c} /></p>}
+        {c.pullRequestUrl && <p class="meta"><ForgeLinks of={c} /></p>}
       </div>
       <div class="acts">
         {runs && <Button act={{ name: 'Stop', on: `the turn for ${name}`, mutation: 'stopConversation', args: { handle, conversation } }} />}
-        {sender && wholeCompany() && !ended.value && <Block sender={sender} name={name} />}
-        {may('ADMIN') && (sender || conversation) && <button onClick={() => erase({ name, sender, conversation })}>Erase</button>}
+        <SenderActs c={c} erase={erase} />
+      </div>
+    </>
+  )
+}
+
+function SenderActs({ c, erase }: { c: ConversationStatus; erase: Props['erase'] }): JSX.Element {
+  const { conversation, customer } = c
+  const name = customerOf(c)
+  const sender = isSender(customer) ? customer : null
+  return (
+    <>
+      {sender && wholeCompany() && !ended.value && <Block sender={sender} name={name} />}
+      {may('ADMIN') && (sender || conversation) && <button onClick={() => erase({ name, sender, conversation })}>Erase</button>}
+    </>
+  )
+}
+
+function IssueHeading({ c }: { c: ConversationStatus }): JSX.Element {
+  const run = c.job !== c.taking?.job && c.job
+  return (
+    <>
+      <div class="whose issue">
+        <h2 class="clip"><bdi>{titleOf(c)}</bdi></h2>
+        <p class="meta"><Badge status={stateOf(c)} /><ForgeLinks of={c} />{c.usage && <span>{spent(c.usage)}</span>}<SeatLink handle={c.handle} /></p>
+      </div>
+      <div class="acts">
+        {run && <Button act={{ name: 'Stop', on: `the run for ${c.conversation}`, mutation: 'cancelJob', args: { id: run }, optionalReason: true }} />}
       </div>
     </>
   )

@@ -13,11 +13,12 @@ import { caller, ended, seats } from './fleet'
 import { Unseen } from './list'
 import { nodesOf, type Page } from './pages'
 import { link, note } from './place'
+import { issueName, numberOf, spent } from './repository'
 import { may } from './rights'
 import type { ConversationState, ConversationStatus, ConversationStatusConnection, FlagKind, Seat } from './schema'
 import { clock, excerpt, span } from './words'
 
-const row = `handle conversation eventId customer customerName channel state callFailed delivery at summary question taking { person waitingSince }`
+const row = `handle conversation eventId customer customerName channel state callFailed delivery at summary question issueUrl issueTitle pullRequestUrl asked usage { tokens usd exact } taking { person waitingSince }`
 const totals = `pageInfo { hasNextPage endCursor } working waiting queued openKnown`
 const listing = gql`query($handle: ID, $state: ConversationState, $channel: String, $search: String, $after: String) {
   findConversations(handle: $handle, state: $state, channel: $channel, search: $search, after: $after) { edges { node { ${row} } } ${totals} }
@@ -167,14 +168,15 @@ function Search(): JSX.Element {
 function Row({ c, now }: { c: ConversationStatus; now: number }): JSX.Element {
   const [name, status] = [titleOf(c), stateOf(c)]
   const open = c.handle === param('handle') && (c.conversation === null ? c.eventId === param('mail') : c.conversation === param('conversation'))
+  const where = issueName(c) ? [c.pullRequestUrl && `Pull request${numberOf(c.pullRequestUrl)}`, c.usage && spent(c.usage)] : [channels[c.channel] ?? c.channel]
   return (
     <li>
       <a href={here(c)} aria-current={open}>
-        <Avatar name={name} />
+        <Avatar name={issueName(c) ? '#' : name} />
         <b class="ellipsis"><bdi>{name}</bdi></b>
         <time dateTime={c.at} title={clock(c.at)}>{span(now - Date.parse(c.at)).replace(/ h .*/, ' h')}</time>
-        <span class="ellipsis said"><bdi>{c.question ?? excerpt(c.summary)}</bdi></span>
-        <span class="where"><span class="ellipsis">{channels[c.channel] ?? c.channel} · {c.handle}</span><FlagBadge flags={c.flags} />{c.callFailed && <Badge status={['bad', 'Call failed']} />}{status !== states.DONE && <Badge status={status} />}</span>
+        <span class="ellipsis said"><bdi>{c.asked ?? c.question ?? excerpt(c.summary)}</bdi></span>
+        <span class="where"><span class="ellipsis">{[...where, c.handle].filter(Boolean).join(' · ')}</span><FlagBadge flags={c.flags} />{c.callFailed && <Badge status={['bad', 'Call failed']} />}{status !== states.DONE && <Badge status={status} />}</span>
       </a>
     </li>
   )

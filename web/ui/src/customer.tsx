@@ -2,6 +2,7 @@
 import type { JSX } from 'preact'
 import type { Status } from './badge'
 import { caller } from './fleet'
+import { issueName } from './repository'
 import type { ConversationState, ConversationStatus, Delivery, Taking } from './schema'
 
 export const channels: Record<string, string> = { web: 'Web chat', email: 'E-mail', slack: 'Slack', repository: 'Repository', webhook: 'Webhook', schedule: 'Schedule', seat: 'Colleague', api: 'API' }
@@ -32,7 +33,9 @@ export function nameOf(sender: string | null, name?: string | null): string {
   return name || (kind ? (kind === 'user' ? `User ${id}` : `Visitor ${id.slice(0, 6)}`) : sender?.replace(/^(email|repository):/, '') ?? '')
 }
 
-export const titleOf = (c: ConversationStatus): string => nameOf(c.customer, c.customerName) || nameOf(c.conversation) || c.eventId!
+export const customerOf = (c: ConversationStatus): string => nameOf(c.customer, c.customerName) || nameOf(c.conversation) || c.eventId!
+
+export const titleOf = (c: ConversationStatus): string => issueName(c) ?? customerOf(c)
 
 /** isSender tells somebody outside from a seat or an API token, whose names have no colon. */
 export const isSender = (from: string | null): from is string => !!from?.includes(':')

@@ -3,7 +3,7 @@ import { computed, signal } from '@preact/signals'
 import { ask, follow, gql, Late, patience, Refused, SignedOut } from './api'
 import { lookForNeeds } from './needs'
 import { pages } from './pages'
-import type { AsOf, Caller, Event, Fleet, Node, Seat as FullSeat } from './schema'
+import type { AsOf, Caller, Event, Features, Fleet, Node, Seat as FullSeat } from './schema'
 
 export type Seat = Pick<FullSeat, 'handle' | 'title' | 'state' | 'owner' | 'since' | 'paused' | 'startError' | 'unprovenSeconds' | 'unprovenWhy'> & {
   handoff: { to: string | null; startedAt: string } | null
@@ -11,6 +11,10 @@ export type Seat = Pick<FullSeat, 'handle' | 'title' | 'state' | 'owner' | 'sinc
 
 export const asOf = signal<AsOf | null>(null)
 export const caller = signal<Caller | null>(null)
+/** What the company uses; null if that is not known. */
+export const features = signal<Features | null>(null)
+/** onlyRuns reports whether a seat's turns do nothing but start a sandbox job and pass on its result. */
+export const onlyRuns = (handle: string): boolean => !!features.value?.sandboxRunners.includes(handle)
 /** Whether the caller may see only a part of the company, and so not the fleet. */
 export const narrow = computed(() => !!caller.value && (!!caller.value.seats || ['SEND', 'DECIDE'].includes(caller.value.role)))
 export const nodes = signal<Node[]>([])
@@ -34,16 +38,18 @@ export const ended = computed(() => {
 export const shown = (now = Date.now()) => ended.value ?? lost.value ?? now
 
 const seatFields = `handle title state owner since paused startError unprovenSeconds unprovenWhy handoff { to startedAt }`
+const inUse = `features { estate sandboxes sandboxRunners repositories servers approvals escalations webChat }`
 
 const looking = gql`query {
   asOf { answeredBy position cursor copy lag asOf }
   caller { name role seats }
+  ${inUse}
   fleet { nodes { id state silence { since seatsMoveAt } since seatsHeld seatsWithdrawn companyRevision roles } }
   company { revision }
 }`
-type Looked = { asOf: AsOf; caller: Caller; fleet: Pick<Fleet, 'nodes'> | null; company: { revision: number } | null }
+type Looked = { asOf: AsOf; caller: Caller; features?: Features | null; fleet: Pick<Fleet, 'nodes'> | null; company: { revision: number } | null }
 
-const lookingNarrowly = gql`query { asOf { answeredBy position cursor copy lag asOf } caller { name role seats } }`
+const lookingNarrowly = gql`query { asOf { answeredBy position cursor copy lag asOf } caller { name role seats } ${inUse} }`
 
 const listing = gql`query($first: Int, $after: String) {
   seats(first: $first, after: $after) { edges { node { ${seatFields} } } pageInfo { hasNextPage endCursor } }
@@ -144,6 +150,7 @@ async function look(): Promise<Looked> {
     throw e
   })
   caller.value = got.caller
+  if (got.features && JSON.stringify(got.features) !== JSON.stringify(features.value)) features.value = got.features
   if (narrow.value) {
     asOf.value = got.asOf
     return got

@@ -5,17 +5,18 @@ import { useAnswer } from './answer'
 import { gql } from './api'
 import { Badge, SeatLink } from './badge'
 import { Filter, param } from './filters'
-import { caller, ended, seats } from './fleet'
+import { caller, ended, features, seats } from './fleet'
 import { Needs } from './fleet-screen'
-import { JobList, JobSummary } from './job'
-import { List, said, Unseen } from './list'
+import { JobSummary } from './job'
+import { inBrief, List, Unseen } from './list'
 import { activityOf, DayChart, Figures, type ForPeople, useForPeople } from './load'
 import { nodesOf, type Page } from './pages'
 import { link } from './place'
 import { may, mayOpen, wholeCompany } from './rights'
+import { Runs, Waiting } from './runs-home'
 import type { Day, Fleet, Job, Seat, SeatSchedule, Turn } from './schema'
 import { Caps, Totals, useSpending } from './spending'
-import { jobOf, personReplied, questionOf, replyOf, statusOf, wentToPerson } from './turn'
+import { jobOf, personReplied, questionOf, replyOf, runReply, statusOf, wentToPerson } from './turn'
 import { Week, weekQuery } from './week'
 import { clock, count, excerpt, span } from './words'
 
@@ -44,7 +45,8 @@ export function HomeScreen({ now }: { now: number }): JSX.Element {
       {all ? <Needs now={now} /> : <Alarms />}
       <div class="home">
         <div class="stack">
-          <div><h2>{waiting}</h2><JobList title={waiting} none="No customer, approval or question is waiting." needPerson first={5} /></div>
+          <div><h2>{waiting}</h2><Waiting title={waiting} first={5} /></div>
+          {features.value?.sandboxes && !ended.value && <Runs now={now} />}
           {all && !ended.value && <LastDays />}
           {all && <LatestTurns />}
         </div>
@@ -76,7 +78,9 @@ function summaryOf(t: Turn): ComponentChildren {
   const [job, question] = [jobOf(t), questionOf(t)]
   if (t.type === personReplied) return excerpt(`${replyOf(t).name} replied: ${replyOf(t).text}`)
   if (job) return <JobSummary id={job} />
-  return excerpt(question ? `Asked ${question.to}: ${question.text}` : t.completion.why ?? said(t.completion.reply)).trim() || 'Completed'
+  const [ran, reply] = [t.completion.eventIds[0].match(/^(job-.+)\.finished$/)?.[1], runReply(t)]
+  if (ran && reply) return <><JobSummary id={ran} bare />: {excerpt(reply.text)}</>
+  return excerpt(question ? `Asked ${question.to}: ${question.text}` : t.completion.why ?? inBrief(t.completion.reply)).trim() || 'Completed'
 }
 
 /** addressOf prefers the customer's conversation to the thread of what one message caused. */

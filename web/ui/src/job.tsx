@@ -7,16 +7,18 @@ import { gql } from './api'
 import { Arguments, ArgumentsForm, type Field, fieldsOf, isValid, objectOf } from './arguments'
 import { Background, Fact } from './background'
 import { Badge, SeatLink, type Status, ThreadLink } from './badge'
+import { features, onlyRuns } from './fleet'
 import { List, More, Unseen } from './list'
-import { link } from './place'
-import { ForgeLinks, Push } from './repository'
+import { link, place } from './place'
+import { Checkpoint, ForgeLinks, issueName, Push, spent, useQuestions } from './repository'
 import { may } from './rights'
+import { RunSteps, Watch } from './run'
 import type { Job, JobMarkKind, JobOutcome, JobState, Requester } from './schema'
 import { Taken } from './taken'
-import { clock, excerpt, took, toolName } from './words'
+import { clock, count, excerpt, seconds, took, toolName } from './words'
 
 const fields = `id handle kind state queued outcome end why to by decidedAt brief question answer title tool argumentsText requestedArgumentsText rule requester { channel user issuer } exitCode launch node conversation eventIds chain created ended mayDecide marks { kind job text }
-  issueUrl pullRequestUrl push { branch startCommit commit publishing pushed }`
+  issueUrl issueTitle pullRequestUrl push { branch startCommit commit publishing pushed } usage { tokens usd exact } ran retries checkpoint { savedAt skipped continuedFrom }`
 const listing = gql`query($handle: ID, $states: [JobState!], $first: Int, $after: String) {
   jobs(handle: $handle, states: $states, first: $first, after: $after) { edges { node { ${fields} } } pageInfo { hasNextPage endCursor } totalCount }
 }`
@@ -24,17 +26,18 @@ const forPeople = gql`query($handle: ID, $first: Int, $after: String) {
   jobsForPeople(handle: $handle, first: $first, after: $after) { edges { node { ${fields} } } pageInfo { hasNextPage endCursor } totalCount }
 }`
 const one = gql`query($id: ID!) { job(id: $id) { ${fields} } }`
-const about = gql`query($id: ID!) { job(id: $id) { kind to title tool brief question } }`
+const about = gql`query($id: ID!) { job(id: $id) { handle kind to title tool brief question conversation issueUrl issueTitle } }`
 const result = gql`query($id: ID!) { job(id: $id) { result } }`
-const log = gql`query($id: ID!) { jobLog(id: $id) }`
+const prompt = gql`query($handle: ID!) { seat(handle: $handle) { prompt } }`
 const waiting = gql`query { jobsForPeople(first: 1) { totalCount } }`
 
-/** WaitingCount tells in how many jobs a person has to act. */
+/** WaitingCount tells in how many jobs and questions a person has to act. */
 export function WaitingCount(): ComponentChildren {
   const { got, why, again } = useAnswer<{ jobsForPeople: { totalCount: number | null } }>(waiting, {}, 15_000)
   useEffect(() => { if (accepted.value) again() }, [accepted.value])
-  const n = got?.jobsForPeople.totalCount
-  return n ? <span class="badge count">{why ? '?' : n}<span class="unseen"> waiting</span></span> : null
+  const asked = useQuestions(15_000)
+  const n = (got?.jobsForPeople.totalCount ?? 0) + asked.questions.length
+  return n ? <span class="badge count">{why || asked.why ? '?' : n}<span class="unseen"> waiting</span></span> : null
 }
 
 interface ListProps { title: string; none: string; first: number; states?: JobState[]; handle?: string | null; needPerson?: boolean }
@@ -47,26 +50,42 @@ export function JobList({ title, none, needPerson, ...variables }: ListProps): J
   )
 }
 
-/** JobById follows a job until it has ended. */
-export function JobById({ id }: { id: string }): JSX.Element {
+/** JobById follows a job until it has ended. If it is alone on its page, its steps are never folded. */
+export function JobById({ id, alone }: { id: string; alone?: boolean }): JSX.Element {
   const [over, setOver] = useState(false)
   const { got, why, again } = useAnswer<{ job: Job | null }>(one, { id }, over ? 0 : 1500)
+  const [watched, setWatched] = useState(!!alone) // its steps stay when it ends
+  if (!watched && got?.job?.state === 'RUNNING') setWatched(true)
   if (got && !over && (!got.job || got.job.state === 'ENDED')) setOver(true)
   return (
     <div>
       <Unseen why={why} old={!!got} />
-      {got?.job ? <JobCard job={got.job} refresh={again} /> : !why && <p class="soft">{got ? 'The record of this job has expired.' : 'Loading'}</p>}
+      {got?.job ? <JobCard job={got.job} refresh={again} watched={watched} /> : !why && <p class="soft">{got ? 'The record of this job has expired.' : 'Loading'}</p>}
+      {got?.job === null && features.value?.sandboxes && <More title="Steps">{() => <RunSteps id={id} />}</More>}
     </div>
   )
 }
 
 const titleOf = (job: Job): string => job.title || toolName(job.tool ?? '')
 
-/** JobSummary says in one line why a turn suspended. */
-export function JobSummary({ id }: { id: string }): JSX.Element {
+/** Task names what a sandbox job is to do. The brief of runner.sandbox begins with the role's prompt, which is the same for all. */
+function Task({ job }: { job: Job }): JSX.Element {
+  const issue = issueName(job)
+  return <bdi>{issue ?? (onlyRuns(job.handle) ? <AfterPrompt job={job} /> : excerpt(job.brief ?? ''))}</bdi>
+}
+
+function AfterPrompt({ job: { handle, brief } }: { job: Job }): string {
+  const { got } = useAnswer<{ seat: { prompt: string | null } | null }>(prompt, { handle })
+  const before = got?.seat?.prompt ?? ''
+  return got && brief?.startsWith(before) ? excerpt(brief.slice(before.length).trim()) : 'A task'
+}
+
+/** JobSummary says in one line why a turn suspended. With bare, it only names a sandbox job's task. */
+export function JobSummary({ id, bare }: { id: string; bare?: boolean }): JSX.Element {
   const job = useAnswer<{ job: Job | null }>(about, { id }).got?.job
-  const summary = job && { APPROVAL: `Asked for approval: ${titleOf(job)}`, QUESTION: `Asked ${job.to}: ${job.question}`, SANDBOX: `Started a job: ${job.brief}`, CONVERSATION: `Handed the conversation to ${job.to}` }[job.kind]
-  return <bdi>{excerpt(summary ?? 'Started a job')}</bdi>
+  if (job?.kind === 'SANDBOX') return <>{!bare && 'Started a run: '}<Task job={job} /></>
+  const summary = job && { APPROVAL: `Asked for approval: ${titleOf(job)}`, QUESTION: `Asked ${job.to}: ${job.question}`, CONVERSATION: `Handed the conversation to ${job.to}` }[job.kind]
+  return <bdi>{excerpt(summary ?? (bare ? 'A run' : 'Started a job'))}</bdi>
 }
 
 const outcomes: Record<JobOutcome, Status> = {
@@ -74,7 +93,7 @@ const outcomes: Record<JobOutcome, Status> = {
   TIMEOUT: ['bad', 'timed out'], LOST: ['bad', 'sandbox lost'], UNKNOWN: ['bad', 'not known whether it was made'],
 }
 
-function statusOf(job: Job): Status {
+export function statusOf(job: Job): Status {
   switch (job.state) {
     case 'RUNNING': return job.queued ? ['waits', 'queued'] : ['good', job.push?.publishing ? 'publishing' : 'running']
     case 'WAITING': return ['waits', `waits for ${job.to ?? 'an operator'}`]
@@ -93,25 +112,29 @@ function decisionOf({ kind, state, outcome }: Job): string {
 }
 
 /** conversationOf returns where the customer wrote. If her mail had no conversation, the job's is its own id. */
-function conversationOf({ id, handle, conversation, eventIds: [mail] }: Job): string {
+export function conversationOf({ id, handle, conversation, eventIds: [mail] }: Job): string {
   return link('conversations', conversation === id && mail ? { handle, mail } : { handle, conversation })
 }
 
 /** JobCard shows what a person decides on as written: Markdown can hide text, as in the title of a link. */
-function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; standalone?: boolean }): JSX.Element {
+function JobCard({ job, refresh, standalone, watched = false }: { job: Job; refresh: () => void; standalone?: boolean; watched?: boolean }): JSX.Element {
   if (job.kind === 'CONVERSATION') return <Taken job={job} standalone={standalone} />
   const asks = job.state === 'WAITING' ? 'asks' : 'asked'
   const call = <>{asks}{!job.title && ' for approval'}: <b class="wraps"><bdi>{titleOf(job)}</bdi></b></>
-  const what = { APPROVAL: call, QUESTION: `${asks} a question`, SANDBOX: 'started a sandbox job' }[job.kind]
-  const running = job.state === 'RUNNING' && !job.queued
+  const hasPrompt = !!job.issueUrl || onlyRuns(job.handle)
+  const run = hasPrompt ? <>started a run: <b class="wraps"><Task job={job} /></b></> : 'started a sandbox job'
+  const what = { APPROVAL: call, QUESTION: `${asks} a question`, SANDBOX: run }[job.kind]
   return (
     <div class="job">
       <div class="line"><span>{standalone ? <SeatLink handle={job.handle} /> : 'It'} {what}</span><Badge status={statusOf(job)} /></div>
+      {job.kind === 'SANDBOX' && <Figures job={job} />}
       <Marks job={job} />
       {job.state === 'WAITING' && job.kind !== 'SANDBOX' && <Background job={job} withMessage={standalone} />}
-      {job.brief && <p class="verbatim">{job.brief}</p>}
+      {job.brief && !hasPrompt && <p class="verbatim">{job.brief}</p>}
       {job.kind === 'APPROVAL' && job.requester && <Fact label="Customer"><Who requester={job.requester} /></Fact>}
       {job.push && <Push push={job.push} />}
+      {job.retries > 0 && <Fact label="Retries">{count(job.retries, 'launch was', 'launches were')} lost or could not be pushed.</Fact>}
+      {job.checkpoint && <Checkpoint checkpoint={job.checkpoint} ended={job.state !== 'RUNNING'} />}
       {job.rule && <Fact label="Rule"><p class="verbatim">{job.rule}</p></Fact>}
       {job.tool && <Fact label="Tool"><code>{job.tool}</code></Fact>}
       {job.requestedArgumentsText && <Fact label="Asked for"><Arguments json={job.requestedArgumentsText} /></Fact>}
@@ -119,13 +142,13 @@ function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; 
       {job.question && <Fact label="Question"><p class="verbatim">{job.question}</p></Fact>}
       {job.answer && <Fact label="Answer"><p class="verbatim">{job.answer}</p></Fact>}
       {job.why && !job.marks?.some((mark) => mark.text === job.why) && <Fact label="Why"><p class="verbatim">{job.why}</p></Fact>}
-      {running && <Log id={job.id} live />}
-      {job.kind === 'SANDBOX' && !running && <More title="Log">{() => <Log id={job.id} />}</More>}
+      {job.brief && hasPrompt && <More title="Brief">{() => <p class="verbatim">{job.brief}</p>}</More>}
+      {job.kind === 'SANDBOX' && <Watch job={job} open={watched} />}
       {(job.exitCode !== null || job.outcome === 'MADE') && <More title="Result">{() => <Result id={job.id} />}</More>}
       <Decisions key={job.launch} job={job} refresh={refresh}>
         <p class="meta">
           {standalone && <time>{clock(job.created)}</time>}
-          {job.ended && <span>took {took(Date.parse(job.ended) - Date.parse(job.created))}</span>}
+          {job.ended && !job.ran && <span>took {took(Date.parse(job.ended) - Date.parse(job.created))}</span>}
           {job.node && <span>on {job.node}</span>}
           {job.exitCode !== null && <span>exit code {job.exitCode}</span>}
           {job.by && <span>{decisionOf(job)} by {job.by}</span>}
@@ -137,6 +160,12 @@ function JobCard({ job, refresh, standalone }: { job: Job; refresh: () => void; 
       </Decisions>
     </div>
   )
+}
+
+/** Figures says nothing of what is not known. */
+function Figures({ job: { usage, ran } }: { job: Job }): ComponentChildren {
+  const figures = [usage && spent(usage), usage && usage.usd !== null && count(usage.tokens, 'token'), ran && `ran for ${took(1000 * seconds(ran))}`].filter(Boolean)
+  return figures.length > 0 && <p class="meta">{figures.join(' · ')}</p>
 }
 
 function Who({ requester: { user, issuer, channel } }: { requester: Requester }): JSX.Element {
@@ -159,6 +188,7 @@ function Decisions({ job, refresh, children }: { job: Job; refresh: () => void; 
   const [draft, setDraft] = useState<Field[] | null>(null) // while the arguments are being changed
   const approves = job.state === 'WAITING' && job.kind === 'APPROVAL'
   const answers = job.state === 'WAITING' && !approves
+  const stopIsAbove = !!job.issueUrl && place.value.screen === 'conversations'
   const mine = job.mayDecide && may('DECIDE')
   const act = (name: string, mutation: string, more?: Partial<Act>): Act => ({
     name, mutation, on: approves ? `${toolName(job.tool ?? '')} for ${job.handle}` : `of ${job.handle}`, args: { id: job.id }, optionalReason: true, done: refresh,
@@ -178,7 +208,7 @@ function Decisions({ job, refresh, children }: { job: Job; refresh: () => void; 
       <div class="line">
         {children}
         <div class="acts">
-          {!approves && job.state !== 'ENDED' && job.state !== 'RESUMING' && <Button act={act('Cancel job', 'cancelJob')} />}
+          {!approves && job.state !== 'ENDED' && job.state !== 'RESUMING' && !stopIsAbove && <Button act={act(job.issueUrl ? 'Stop' : 'Cancel job', 'cancelJob', job.issueUrl ? { on: `the run for ${job.conversation}` } : {})} />}
           {approves && mine && !draft && (
             <>
               <Button act={act('Deny', 'denyJob')} />
@@ -196,19 +226,6 @@ function Decisions({ job, refresh, children }: { job: Job; refresh: () => void; 
           {job.state === 'STUCK' && <Button act={act('Retry job', 'retryJob', { look: 'do' })} />}
         </div>
       </div>
-    </>
-  )
-}
-
-// oxlint-disable-next-line no-control-regex -- terminal colours begin with ESC
-const terminalCodes = /\u001b\[[0-9;?]*[A-Za-z]/g
-
-function Log({ id, live }: { id: string; live?: boolean }): JSX.Element {
-  const { got, why } = useAnswer<{ jobLog: string | null }>(log, { id }, live ? 1500 : 0)
-  return (
-    <>
-      <Unseen why={why} old={!!got} />
-      {got && <pre class="tail" role="log" aria-label="Log" tabIndex={0}><span>{got.jobLog?.replace(terminalCodes, '') || 'The log is empty.'}</span></pre>}
     </>
   )
 }

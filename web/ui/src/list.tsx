@@ -8,7 +8,7 @@ type Page<T> = { asOf?: { position: string }; edges: { node: T }[]; pageInfo: Pi
 
 interface Props<T> {
   title: string
-  /** What to say when there is nothing. */
+  /** What to say when there is nothing, or ''. */
   none: string
   /** A query with $after, whose only field is the list. If entries move to the front when they change, it asks for asOf. */
   query: string
@@ -33,7 +33,7 @@ function Paged<T>({ title, none, query, variables, every, about, children }: Pro
     <section class="list" aria-label={title}>
       <Unseen why={why} old={!!page} />
       {!got && !why && <p class="soft">Loading</p>}
-      {got && !page?.edges.length && <p class="soft">{page?.pageInfo.hasNextPage ? 'Nothing was found so far. Next searches on.' : none}</p>}
+      {got && !page?.edges.length && (none || page?.pageInfo.hasNextPage) && <p class="soft">{page?.pageInfo.hasNextPage ? 'Nothing was found so far. Next searches on.' : none}</p>}
       {page && cursors.length > 1 && page.asOf?.position !== began && (
         <p class="warn" role="status">The list has changed since its first page, and some entries may have moved there. <button class="small" onClick={() => go([null])}>Begin again</button></p>
       )}
@@ -74,6 +74,16 @@ export function Entry({ what, about, acts, children }: { what: ComponentChildren
 export function More({ title, children }: { title: string; children: () => ComponentChildren }) {
   const [open, set] = useState(false)
   return <details onToggle={(e) => set(e.currentTarget.open)}><summary>{title}</summary>{open && children()}</details>
+}
+
+/** inBrief is said for a row of a list: the text of a message, or else its fields as "order: A-23, paid: true". */
+export function inBrief(data: unknown): string {
+  if (typeof data !== 'object' || !data) return String(data ?? '')
+  if (Array.isArray(data)) return data.map(inBrief).join(', ')
+  const { text, rawJSON } = data as Record<string, unknown>
+  if (typeof text === 'string' && text) return text
+  if (!Object.getPrototypeOf(data)) return String(rawJSON) // a long number; see parse in api.ts
+  return Object.entries(data).map(([name, value]) => `${name}: ${inBrief(value)}`).join(', ')
 }
 
 /** said is what mail or a result says, for people. */

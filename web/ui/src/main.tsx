@@ -12,7 +12,7 @@ import { FleetScreen } from './fleet-screen'
 import { HomeScreen } from './home-screen'
 import { JobsScreen } from './jobs-screen'
 import { MailScreen } from './mail-screen'
-import { Navigation, titles } from './menu'
+import { Navigation, screenTitle } from './menu'
 import { PagesScreen } from './pages-screen'
 import { place, type Screen } from './place'
 import { FollowEditable, PromptsScreen } from './prompt-editor'
@@ -38,7 +38,7 @@ effect(() => {
   if (ended.value && place.peek().screen === 'home') place.value = { ...place.peek(), screen: 'fleet' }
 })
 
-effect(() => { document.title = `${titles[place.value.screen]} · Tenure` })
+effect(() => { document.title = `${screenTitle(place.value.screen)} · Tenure` })
 
 function Page() {
   if (!signedIn.value) return <Door />
@@ -53,7 +53,7 @@ function Page() {
         <button class="quiet" onClick={async () => { await signOut(); location.reload() }}>Sign out</button>
       </header>
       <main key={here} class={lost.value ? 'old' : ''}>
-        <h1 class="unseen">{titles[here]}</h1>
+        <h1 class="unseen">{screenTitle(here)}</h1>
         {asOf.value && (mayOpen(here) ? <Shown now={shown(now.value)} /> : <p class="sheet empty">{caller.value!.name} may only send mail, which needs no console.</p>)}
       </main>
       <Dialog />

@@ -1,15 +1,44 @@
 // What a conversation or a job has to do with a repository.
 import type { JSX } from 'preact'
+import { useAnswer } from './answer'
+import { gql } from './api'
 import { Fact } from './background'
-import type { Job, JobPush } from './schema'
+import { features } from './fleet'
+import { nodesOf, type Page } from './pages'
+import type { ConversationStatus, Job, JobCheckpoint, JobPush, JobUsage } from './schema'
+import { clock, count, dollars } from './words'
+
+const asking = gql`query($handle: ID, $wanted: Boolean!) {
+  findConversations(handle: $handle, state: WAITING, first: 100) @include(if: $wanted) {
+    edges { node { handle conversation channel at asked issueUrl issueTitle pullRequestUrl taking { job } } }
+  }
+}`
+
+/** useQuestions follows the questions that runs have asked on their issues. They are no jobs: the run has ended. */
+export function useQuestions(every: number, handle?: string): { questions: ConversationStatus[]; known: boolean; why: string | null } {
+  const wanted = !!features.value?.repositories
+  const { got, why } = useAnswer<{ findConversations?: Page<ConversationStatus> }>(asking, { handle, wanted }, wanted ? every : 0)
+  const questions = nodesOf(got?.findConversations).filter((c) => c.asked && !c.taking)
+  return wanted ? { questions, known: !!got && !why, why } : { questions, known: true, why: null }
+}
+
+/** issueName is "#12 Round the total", or the key team/shop#12 if the title is not kept. It is null unless that is an issue. */
+export function issueName(of: { conversation: string | null; channel?: string } & Pick<Job, 'issueUrl' | 'issueTitle'>): string | null {
+  const number = (of.issueUrl || of.channel === 'repository') && of.conversation?.match(/#\d+$/)?.[0]
+  if (!number) return null
+  return of.issueTitle ? `${number} ${of.issueTitle}` : of.conversation
+}
+
+/** spent gives the cost, or the tokens if some have no price. */
+export const spent = ({ usd, tokens, exact }: JobUsage): string => (exact ? '' : 'about ') + (usd === null ? count(tokens, 'token') : dollars(usd))
 
 /** ForgeLinks relies on the node, which gives only http and https addresses. */
 export function ForgeLinks({ of }: { of: Pick<Job, 'issueUrl' | 'pullRequestUrl'> }): JSX.Element {
-  const links = Object.entries({ 'Issue': of.issueUrl, 'Pull request': of.pullRequestUrl })
+  const links = Object.entries({ 'Pull request': of.pullRequestUrl, 'Issue': of.issueUrl })
   return <>{links.map(([name, url]) => url && <span key={name}><a class="link" href={url} target="_blank" rel="noopener noreferrer">{name}{numberOf(url)}</a></span>)}</>
 }
 
-const numberOf = (url: string): string => url.match(/\/\d+$/)?.[0].replace('/', ' #') ?? ''
+export const numberOf = (url: string): string => url.match(/\/\d+$/)?.[0].replace('/', ' #') ?? ''
 
 const Commit = ({ id }: { id: string }): JSX.Element => <code title={id}>{id.slice(0, 10)}</code>
 
@@ -20,4 +49,12 @@ export function Push({ push: { branch, startCommit, commit, pushed } }: { push: 
       <Fact label="Commits">from <Commit id={startCommit} />{commit && <> to <Commit id={commit} />, {pushed ? 'pushed' : 'push not confirmed'}</>}</Fact>
     </>
   )
+}
+
+export function Checkpoint({ checkpoint: { savedAt, skipped, continuedFrom }, ended }: { checkpoint: JobCheckpoint; ended: boolean }): JSX.Element | null {
+  const notes = [
+    continuedFrom && `It continued from the work that was saved at ${clock(continuedFrom)}.`,
+    !ended && (savedAt ? `Its work was last saved at ${clock(savedAt)}.` : 'No work is saved yet.'),
+  ].filter(Boolean)
+  return notes.length || skipped ? <Fact label="Checkpoint"><p class="verbatim">{notes.join(' ')} {skipped && <span class="warn">{skipped}</span>}</p></Fact> : null
 }

@@ -9,7 +9,7 @@ import { tint } from './colour'
 import { nameOf } from './customer'
 import { nodeOf } from './fleet'
 import { useOpenJobs } from './home-screen'
-import { Entry, List, More, said, Unseen } from './list'
+import { Entry, inBrief, List, More, Unseen } from './list'
 import { activityOf } from './load'
 import { Parked } from './mail-screen'
 import { Memory } from './memory'
@@ -173,7 +173,7 @@ function Mail({ handle }: { handle: string }) {
       <h3>Waiting</h3>
       <List<WaitingMail> title="Waiting messages" none="No message waits." query={waiting} variables={{ handle }} every={3000} about={handle}>
         {(m, again) => (
-          <Entry key={m.position} what={<p class="clip">{m.undecodable ? `It cannot be read: ${m.undecodable}` : said(m.data) || 'It says nothing.'}</p>}
+          <Entry key={m.position} what={<p class="clip">{m.undecodable ? `It cannot be read: ${m.undecodable}` : inBrief(m.data) || 'It says nothing.'}</p>}
             about={<>{clock(m.at)}, {states[m.state]}{m.attempts > 0 && `, ${count(m.attempts, 'turn')}`}{m.from && `, from ${nameOf(m.from)}`}{m.conversation && m.conversation !== m.from && `, conversation ${nameOf(m.conversation)}`}</>}
             acts={m.state !== 'RUNNING' && <Button quiet act={{ name: 'Drop', on: `message ${m.position} to ${handle}`, mutation: 'dropWaiting', args: { handle, positions: [m.position] }, done: again }} />}>
             <More title="All of it">{() => <pre>{JSON.stringify(m.data, null, 2)}</pre>}</More>

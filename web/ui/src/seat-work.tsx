@@ -5,10 +5,10 @@ import { gql } from './api'
 import { Working } from './calls'
 import { ended } from './fleet'
 import { LatestTurns, Panel } from './home-screen'
-import { JobList } from './job'
 import { DayChart, Figures, useForPeople } from './load'
 import { link } from './place'
 import { editable, may, mayOpen } from './rights'
+import { Waiting } from './runs-home'
 import type { Seat } from './schema'
 
 const work = gql`query($handle: ID!) {
@@ -36,7 +36,7 @@ export function Work({ seat, now }: { seat: Seat; now: number }): JSX.Element {
           </div>
         </Panel>
         {seat.working && <Working handle={handle} now={now} />}
-        <div class="later"><h2>Waiting for a person</h2><JobList title="Waiting for a person" none="No customer, approval or question is waiting." handle={handle} needPerson first={3} /></div>
+        <div class="later"><h2>Waiting for a person</h2><Waiting title="Waiting for a person" handle={handle} first={3} /></div>
       </div>
       <div class="stack"><Prompt handle={handle} /><LatestTurns handle={handle} /></div>
     </div>

@@ -45,7 +45,7 @@ export function Steps({ handle, eventId, live, children }: Props): JSX.Element {
 
 const duration = (ms: number): string => (ms < 1000 ? `${Math.round(ms)} ms` : ms < 100_000 ? `${Number((ms / 1000).toFixed(1))} s` : span(ms))
 
-const price = (usd: number): string => (usd > 0.0001 && usd < 1 ? `$${usd.toFixed(4).replace(/0?0$/, '')}` : dollars(usd))
+export const price = (usd: number): string => (usd > 0.0001 && usd < 1 ? `$${usd.toFixed(4).replace(/0?0$/, '')}` : dollars(usd))
 
 export const costOf = (u: StepUsage | null): string => (!u ? '' : u.usd === null ? count(u.inputTokens + u.outputTokens, 'token') : price(u.usd))
 
@@ -118,7 +118,7 @@ function Step({ step, began, length }: { step: TurnStep; began: number; length: 
 
 interface Passage { path: string; version: number; text: string }
 
-const passagesOf = (step: TurnStep): Passage[] | null => (step.kind === 'documents' && Array.isArray(step.output) ? step.output as Passage[] : null)
+const passagesOf = (step: Partial<TurnStep>): Passage[] | null => (step.kind === 'documents' && Array.isArray(step.output) ? step.output as Passage[] : null)
 
 /** pathsOf returns the pages that the agent has read, in whole or in part, in a step. */
 function pathsOf(step: TurnStep): string[] {
@@ -142,20 +142,21 @@ function unwrapped(output: unknown): unknown {
   return plain ? content[0].text ?? output : output
 }
 
-function Values({ step }: { step: TurnStep }): JSX.Element {
+/** Values shows all that a step has. input is the title of its input. */
+export function Values({ step, input = step.tool ? 'Arguments' : 'Message' }: { step: Partial<TurnStep> & { at: string }; input?: string }): JSX.Element {
   const u = step.usage
   const facts = [
     clock(step.at, { second: '2-digit', fractionalSecondDigits: 3 }), step.model, step.approved && 'approved by a person',
-    step.resumedSteps !== null && `goes on from ${count(step.resumedSteps, 'step')}`,
+    typeof step.resumedSteps === 'number' && `goes on from ${count(step.resumedSteps, 'step')}`,
     u && `${count(u.inputTokens, 'token')} in${u.cachedTokens ? ` (${u.cachedTokens.toLocaleString('en')} cached)` : ''}, ${u.outputTokens.toLocaleString('en')} out`,
     step.cut && 'a long value was shortened', step.redacted && 'a secret was removed',
   ]
   const passages = passagesOf(step)?.map((p): [string, string] => [`${p.path}, version ${p.version}`, p.text])
-  const values = { [step.tool ? 'Arguments' : 'Message']: step.input, Rule: step.rule, Text: step.text, [step.tool ? 'Result' : 'Reply']: step.tool ? unwrapped(step.output) : step.output, Error: step.error }
+  const values = { [input]: step.input, Rule: step.rule, Text: step.text, [step.tool ? 'Result' : 'Reply']: step.tool ? unwrapped(step.output) : step.output, Error: step.error }
   return (
     <div class="step-values">
       <p class="soft">{facts.filter(Boolean).join(' · ')}</p>
-      {(passages ?? Object.entries(values)).map(([title, value]) => value !== null && (
+      {(passages ?? Object.entries(values)).map(([title, value]) => value !== null && value !== undefined && (
         <figure class={title === 'Error' ? 'bad' : undefined}>
           <figcaption>{title}</figcaption>
           <pre tabIndex={0}>{typeof value === 'string' ? value : JSON.stringify(value, null, 2)}</pre>

@@ -5,6 +5,8 @@ import { refreshAnswers } from './answer'
 import { ask, gql, Refused } from './api'
 import { holderOf, titleOf } from './customer'
 import { useDraft } from './draft'
+import { More } from './list'
+import { numberOf } from './repository'
 import { may } from './rights'
 import type { ConversationStatus, OperationResult, Taking, UnderWay } from './schema'
 import { newId } from './send'
@@ -20,7 +22,8 @@ const reply = gql`mutation($handle: ID!, $conversation: String!, $text: String!,
 /** Operate reports whether the node has accepted. All three mutations are safe to repeat. */
 type Operate = (mutation: string, more?: object) => Promise<boolean>
 
-export function StepIn({ c }: { c: ConversationStatus }): ComponentChildren {
+/** StepIn offers no reply on an issue, where that would silence the agent. There, more has the buttons that are rarely needed. */
+export function StepIn({ c, more }: { c: ConversationStatus; more: ComponentChildren }): ComponentChildren {
   const { handle, conversation, taking } = c
   const [busy, setBusy] = useState(false)
   const [failed, fail] = useState('')
@@ -44,20 +47,28 @@ export function StepIn({ c }: { c: ConversationStatus }): ComponentChildren {
   const toggle = (e: MouseEvent): void => {
     if (e.detail < 2) void operate(taking ? giveBack : take) // the second click of a double one may find the opposite button
   }
-  if (!conversation || !(taking || may('DECIDE'))) return null
+  if (!conversation || !(taking || c.issueUrl || may('DECIDE'))) return null
+  const button = may('OPERATE') && <button disabled={busy} onClick={toggle}>{taking ? 'Give back' : 'Take over'}</button>
   return (
     <section class={taking ? 'step-in taken' : 'step-in'} aria-label="Who answers">
       <div class="who-answers">
-        <p role="status">{taking ? <Holder taking={taking} /> : 'The agent answers.'}</p>
-        {may('OPERATE') && <button disabled={busy} onClick={toggle}>{taking ? 'Give back' : 'Take over'}</button>}
+        <p role="status">{taking ? <Holder taking={taking} /> : c.issueUrl ? <OnForge c={c} /> : 'The agent answers.'}</p>
+        {(taking || !c.issueUrl) && button}
       </div>
+      {c.issueUrl && may('OPERATE') && <More title="More actions">{() => <div class="acts">{!taking && button}{more}</div>}</More>}
       {taking && underWay.length > 0 && (
         <div class="mark" role="status"><b>Still under way when you took it:</b><ul>{underWay.map((u) => <li class="verbatim">{u.text}</li>)}</ul></div>
       )}
       {failed && <p class="warn" role="alert">{failed}</p>}
-      {c.mayReply && may('DECIDE') && <ReplyBox c={c} busy={busy} operate={operate} />}
+      {c.mayReply && !c.issueUrl && may('DECIDE') && <ReplyBox c={c} busy={busy} operate={operate} />}
     </section>
   )
+}
+
+function OnForge({ c: { asked, issueUrl, pullRequestUrl } }: { c: ConversationStatus }): JSX.Element {
+  const url = pullRequestUrl ?? issueUrl!
+  const place = <a class="link" href={url} target="_blank" rel="noopener noreferrer">{pullRequestUrl ? 'pull request' : 'issue'}{numberOf(url)}</a>
+  return asked ? <b>The agent has asked a question. Answer it with a comment on {place}.</b> : <>To instruct the agent, comment on {place}.</>
 }
 
 function Holder({ taking }: { taking: Taking }): JSX.Element {

@@ -8,7 +8,7 @@ import { CallName, outcomes } from './calls'
 import { isSender, nameOf } from './customer'
 import { deliveryOf, forAgentOnly, Undelivered } from './exchange'
 import { param } from './filters'
-import { seats } from './fleet'
+import { onlyRuns, seats } from './fleet'
 import { JobById } from './job'
 import { More, said } from './list'
 import { Markdown } from './markdown'
@@ -75,8 +75,15 @@ export function questionOf(t: Turn): { to: string; text: string } | null {
   return { to: said(asked?.to) || 'another seat', text: said(asked?.question) }
 }
 
+/** runReply returns what runner.sandbox has replied, or null for the reply of any other runner. */
+export function runReply({ completion: { handle, reply } }: Turn): { outcome: string; text: string } | null {
+  const { outcome, text } = (reply ?? {}) as Record<string, unknown>
+  return onlyRuns(handle) && typeof outcome === 'string' && typeof text === 'string' ? { outcome, text } : null
+}
+
 export function statusOf(t: Turn): Status | null {
   const { outcome } = t.completion
+  if (['failed', 'timeout', 'lost'].includes(runReply(t)?.outcome ?? '')) return ['bad', 'failed']
   return outcome === 'done' ? null : [outcome === 'failed' ? 'bad' : 'plain', outcome]
 }
 
@@ -222,18 +229,20 @@ function AgentsReply({ turn, inThread, withCustomer, sent, flags }: TurnProps): 
         {inThread && <span class="cost">{costOf(turn)}</span>}
         {inThread && turn.chains[0] !== param('chain') && <span>It also answered another message. <ThreadLink chain={turn.chains[0]} handle={c.handle} /></span>}
       </p>
-      {job ? <JobById id={job} /> : question ? <Markdown text={question.text} /> : c.reply !== null ? <Body data={c.reply} />
+      {job ? <JobById id={job} /> : question ? <Markdown text={question.text} /> : c.reply !== null ? <Body data={runReply(turn)?.text ?? c.reply} />
         : <p class="soft verbatim">{whyNoReply(turn)}</p>}
       <Undelivered message={sent} />
       {flags}
-      <More title={stepsTitle(turn)}>
-        {() => (
-          <>
-            <Steps handle={c.handle} eventId={c.eventIds[0]}>{turn.memory && <Tools memory={turn.memory} />}</Steps>
-            {!inThread && <p class="meta"><ThreadLink chain={turn.chains[0]} handle={c.handle} /></p>}
-          </>
-        )}
-      </More>
+      {!onlyRuns(c.handle) && ( // the steps of such a seat are those of its job
+        <More title={stepsTitle(turn)}>
+          {() => (
+            <>
+              <Steps handle={c.handle} eventId={c.eventIds[0]}>{turn.memory && <Tools memory={turn.memory} />}</Steps>
+              {!inThread && <p class="meta"><ThreadLink chain={turn.chains[0]} handle={c.handle} /></p>}
+            </>
+          )}
+        </More>
+      )}
     </div>
   )
 }

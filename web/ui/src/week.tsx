@@ -1,19 +1,23 @@
 // The last seven days, as a table with a bar in each cell.
 import type { JSX } from 'preact'
 import { gql } from './api'
+import { features } from './fleet'
 import { link } from './place'
-import type { Day } from './schema'
+import type { Day, Features } from './schema'
 import { amount, used } from './spending'
 
-export const weekQuery = gql`query { week { conversations escalations failedCalls badMarks usage { from timezone usd unpricedTokens } } }`
+export const weekQuery = gql`query { week { conversations escalations failedCalls badMarks pullRequests failedRuns usage { from timezone usd unpricedTokens } } }`
 
-interface Series { name: string; of: (d: Day) => number | null; where?: string; tone?: string; text?: (d: Day) => string }
+/** A Series is left out if the company lacks what it needs, unless it has counted something. */
+interface Series { name: string; of: (d: Day) => number | null; needs?: (uses: Features) => boolean; where?: string; tone?: string; text?: (d: Day) => string }
 
 const series: Series[] = [
   { name: 'Conversations', of: (d) => d.conversations },
-  { name: 'Escalations', of: (d) => d.escalations },
-  { name: 'Failed calls', of: (d) => d.failedCalls, where: link('conversations', { flags: 'failed' }), tone: 'bad' },
-  { name: 'Bad ratings', of: (d) => d.badMarks, where: link('conversations', { flags: 'flagged' }), tone: 'bad' },
+  { name: 'Pull requests', of: (d) => d.pullRequests, needs: (uses) => uses.repositories },
+  { name: 'Failed runs', of: (d) => d.failedRuns, needs: (uses) => uses.sandboxRunners.length > 0, where: link('conversations', { state: 'failed' }), tone: 'bad' },
+  { name: 'Escalations', of: (d) => d.escalations, needs: (uses) => uses.escalations },
+  { name: 'Failed calls', of: (d) => d.failedCalls, needs: (uses) => uses.servers, where: link('conversations', { flags: 'failed' }), tone: 'bad' },
+  { name: 'Bad ratings', of: (d) => d.badMarks, needs: (uses) => uses.webChat, where: link('conversations', { flags: 'flagged' }), tone: 'bad' },
   { name: 'Cost', of: (d) => d.usage.usd, where: link('usage'), text: costOf },
 ]
 
@@ -26,13 +30,15 @@ function costOf({ usage }: Day): string {
 const weekday = ({ usage }: Day): string => new Date(usage.from).toLocaleDateString('en', { weekday: 'short', timeZone: usage.timezone })
 
 export function Week({ days }: { days: Day[] }): JSX.Element {
+  const uses = features.value
+  const shown = series.filter((s) => !uses || !s.needs || s.needs(uses) || days.some(s.of))
   return (
     <div class="card">
       <table class="week">
         <thead><tr><td />{days.map((d) => <th scope="col">{weekday(d)}</th>)}</tr></thead>
-        <tbody>{series.map((s) => <Row key={s.name} series={s} days={days} />)}</tbody>
+        <tbody>{shown.map((s) => <Row key={s.name} series={s} days={days} />)}</tbody>
       </table>
-      {days.some((d) => d.failedCalls === null) && <p class="soft">? means that the records of turns do not reach back to that day.</p>}
+      {shown.some((s) => days.some((d) => s.of(d) === null)) && <p class="soft">? means that the records of turns do not reach back to that day.</p>}
     </div>
   )
 }

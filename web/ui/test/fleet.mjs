@@ -42,11 +42,13 @@ export async function reads(from, want) {
 
 export const go = (page, hash) => page.evaluate((to) => { location.hash = to }, hash)
 
-/** choose opens a screen of the menu More. */
+/** choose opens a screen by its tab, or else from the menu More. */
 export async function choose(page, name) {
   const menu = page.getByRole('navigation', { name: 'Screens' })
-  await menu.getByRole('button', { name: 'More' }).click()
-  await menu.getByRole('link', { name, exact: true }).click()
+  const [more, link] = [menu.getByRole('button', { name: 'More' }), menu.getByRole('link', { name, exact: true })]
+  await more.waitFor()
+  if (!await link.isVisible()) await more.click()
+  await link.click()
 }
 
 /** firstMatch resolves to the first group of a pattern in a stream. It goes on reading, as a full pipe would block the writer. */
