@@ -1,5 +1,11 @@
 package sandbox
 
+import (
+	"io"
+
+	"github.com/seat-tenure/tenure/internal/model/modelproxy"
+)
+
 // ParsePoll parses a provider's answer to poll.
 func ParsePoll(out []byte, secrets ...string) (Status, error) {
 	return parseResponse("poll", out, newRedactor(secrets))
@@ -26,3 +32,9 @@ var ModelNames = modelNames
 type LaunchPlan = launchPlan
 
 var Inherited = launchPlan.inherited
+
+// StepLog returns the two ends of a keeper's log of steps.
+func StepLog(to io.Writer, secrets ...string) (add func(modelproxy.Step), closeLog func()) {
+	l := newStepLog(to, newRedactor(secrets).hide)
+	return l.add, l.close
+}

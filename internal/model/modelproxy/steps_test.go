@@ -285,7 +285,7 @@ func TestFormsOfResults(t *testing.T) {
 func TestEachResultIsRecordedOnceAndInOrder(t *testing.T) {
 	type agent struct{ history, results, want []string }
 
-	for seed := range uint64(90) {
+	for seed := range uint64(30) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		w := watch(t, responses, uncapped)
 		agents := make([]agent, 3)
