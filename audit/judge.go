@@ -126,6 +126,8 @@ func (a *Auditor) judgeRest(rec events.Recorded) bool {
 		a.recorded(rec, e)
 	case events.TurnRecorded:
 		a.stepped(rec, e)
+	case events.LaunchRecorded:
+		a.stepped(rec, events.TurnRecorded{Handle: e.Handle, Work: e.Work, TurnAttempt: e.TurnAttempt, Steps: e.Steps})
 	case events.ExchangeKept:
 		a.byHolder(rec, RuleSteps, e.Handle, "a conversation's history")
 	default:

@@ -26,5 +26,10 @@ func turnExamples() []example {
 			events.TurnRecorded{Handle: "a", Thread: thread, Work: token, Part: events.PartJoined, TurnAttempt: events.TurnAttempt{Run: "r", Epoch: 1, Owner: "a:0000abcd", WorkKey: "w"}}},
 		{events.ExchangeKept{Handle: "dev-2", Thread: thread, Work: token, WorkKey: work, EventIDs: []string{"mail/17"}, Began: at, Knew: 9, Since: at, Messages: json.RawMessage(`[{"role":"user","content":"hi"}]`)},
 			events.ExchangeKept{Handle: "a", Thread: thread, Work: token, WorkKey: "w", Messages: json.RawMessage(`[]`)}},
+		{events.LaunchRecorded{
+			Handle: "dev-2", Key: thread, Work: token, Launch: token, TurnAttempt: whole, Asker: "chat:ada",
+			Copied: events.LaunchCopied{Bytes: 900, Number: 3, Whole: true}, Steps: []events.TurnStep{step},
+		},
+			events.LaunchRecorded{Handle: "a", Key: thread, Work: token, Launch: token, TurnAttempt: events.TurnAttempt{Run: "r", Epoch: 1, Owner: "a:0000abcd", WorkKey: "w"}}},
 	}
 }

@@ -124,6 +124,7 @@ var table = []row{
 
 	{"turn-recorded", 1, StreamTurns, atTurn, TurnRecorded{}},
 	{"exchange-kept", 1, StreamTurns, atExchange, ExchangeKept{}},
+	{"launch-recorded", 1, StreamTurns, atLaunch, LaunchRecorded{}},
 
 	{"task-recorded", 1, StreamEstate, atRecord, EstateRecord{Kind: EstateTask}},
 	{"page-recorded", 1, StreamEstate, atRecord, EstateRecord{Kind: EstatePage}},

@@ -15,6 +15,8 @@ const StreamTurns Stream = "TURNS"
 const (
 	atTurn     = "turns.{Handle}.{Thread}.{Work}.{Part}"
 	atExchange = "turns.{Handle}.{Thread}.{Work}.history"
+	// atLaunch has one token more, so no filter of Subjects.Turns matches it.
+	atLaunch = "turns.{Handle}.{Key}.{Work}.{Launch}.launch"
 )
 
 // The last tokens of the subjects of a TurnRecorded. They let a reader ask the broker for failures alone.
@@ -38,6 +40,11 @@ func (s Subjects) Exchanges(handle, thread, work string) string {
 	return s.at(atExchange, handle, thread, cmp.Or(work, "*"))
 }
 
+// Launches is the subject of a LaunchRecorded, or a filter of them. An empty token matches any.
+func (s Subjects) Launches(handle, key, work, launch string) string {
+	return s.at(atLaunch, cmp.Or(handle, "*"), cmp.Or(key, "*"), cmp.Or(work, "*"), cmp.Or(launch, "*"))
+}
+
 // TurnAttempt names one attempt at a turn.
 type TurnAttempt struct {
 	Run          string      `json:"run"`
@@ -53,9 +60,6 @@ type TurnAttempt struct {
 	// Others and Chains let an erasure find the record once the completion has expired.
 	Others []string `json:"others,omitempty"` // further senders
 	Chains []string `json:"chains,omitempty"`
-	// Job and Launch are set if this is no turn, but a launch of that job's command. From feature level 6.
-	Job    string `json:"job,omitempty"`
-	Launch int    `json:"launch,omitempty"`
 }
 
 // TurnRecorded has consecutive steps of one attempt. It is not fenced: a former holder's steps stay apart by their run.
@@ -76,6 +80,33 @@ func (e TurnRecorded) validate() error {
 		err = errors.Join(err, fmt.Errorf("the part cannot be %q", e.Part))
 	}
 	return err
+}
+
+// LaunchRecorded has consecutive steps of one launch of a job, from feature level 6. Like a TurnRecorded, it is not fenced,
+// and its steps may be stored twice.
+//
+// Its Attempt is the number of the launch, and its WorkKey that of the turn that began the job. Each tenure has a Run of its own.
+type LaunchRecorded struct {
+	Handle string `json:"-"`
+	Key    string `json:"-"` // of the job
+	Work   string `json:"-"` // TurnToken of the work key
+	Launch string `json:"-"` // a digest of the sandbox and the number, since a restored job can use a number again
+	TurnAttempt
+	Asker  string       `json:"asker,omitempty"` // the sender of the job's requester
+	Copied LaunchCopied `json:"copied,omitzero"`
+	Steps  []TurnStep   `json:"steps,omitempty"` // the last field, so that an erasure need not parse them
+	Kept
+}
+
+// LaunchCopied says how much of a launch's file of steps is stored.
+type LaunchCopied struct {
+	Bytes  int64 `json:"bytes,omitempty"`
+	Number int   `json:"number,omitempty"` // of the last step in those bytes
+	Whole  bool  `json:"whole,omitempty"`  // the launch was over, and its file had no more
+}
+
+func (e LaunchRecorded) validate() error {
+	return errors.Join(present("run", e.Run), present("work_key", e.WorkKey), tenure(e.Epoch, e.Owner))
 }
 
 // StepKind says what a TurnStep is.

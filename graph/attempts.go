@@ -227,23 +227,27 @@ func attemptOf(a steps.Attempt) *model.Attempt {
 func stepsOf(a steps.Attempt) []*model.TurnStep {
 	all := make([]*model.TurnStep, len(a.Steps))
 	for i, s := range a.Steps {
-		out := &model.TurnStep{
-			Attempt: a.Attempt, Number: s.Number, Kind: string(s.Kind), At: s.At, Model: text(s.Model), Text: text(s.Text), Tool: text(s.Tool),
-			Input: model.JSON(s.Input), Output: model.JSON(s.Output), Error: text(s.Error), Outcome: text(s.Outcome), Usage: stepUsageOf(s.Usage),
-			Rule: text(s.Rule), Approved: s.Approved, Cut: s.Cut, Redacted: s.Redacted,
-		}
-		switch s.Kind {
-		case events.StepStarted:
-			out.Revision = new(int64(s.Revision))
-		case events.StepResumed:
-			out.ResumedSteps = new(s.Taken)
-		case events.StepAnswer, events.StepReview, events.StepCall, events.StepOwnTool, events.StepEnded:
-			out.Took = new(s.Took.Duration())
-		default:
-		}
-		all[i] = out
+		all[i] = stepOf(a.Attempt, s)
 	}
 	return all
+}
+
+func stepOf(attempt int, s events.TurnStep) *model.TurnStep {
+	out := &model.TurnStep{
+		Attempt: attempt, Number: s.Number, Kind: string(s.Kind), At: s.At, Model: text(s.Model), Text: text(s.Text), Tool: text(s.Tool),
+		Input: model.JSON(s.Input), Output: model.JSON(s.Output), Error: text(s.Error), Outcome: text(s.Outcome), Usage: stepUsageOf(s.Usage),
+		CallID: text(s.CallID), Rule: text(s.Rule), Approved: s.Approved, Cut: s.Cut, Redacted: s.Redacted,
+	}
+	switch s.Kind {
+	case events.StepStarted:
+		out.Revision = new(int64(s.Revision))
+	case events.StepResumed:
+		out.ResumedSteps = new(s.Taken)
+	case events.StepAnswer, events.StepReview, events.StepCall, events.StepOwnTool, events.StepEnded:
+		out.Took = new(s.Took.Duration())
+	default:
+	}
+	return out
 }
 
 func stepUsageOf(u events.Usage) *model.StepUsage {

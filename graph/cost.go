@@ -95,7 +95,7 @@ func costs() generated.ComplexityRoot {
 	c.Subscription.Previews = func(child int, _, _ string, _ *bool) int { return child + costReply }
 	c.Subscription.Events = func(child int, _ *model.EventFilter, _ *string) int { return child + costLogRead }
 
-	for _, add := range []func(*generated.ComplexityRoot){usageCosts, operationCosts, jobCosts, turnCosts, explainTurnCosts, overviewCosts, estateCosts, memoryCosts, seatWorkCosts, loadCosts, erasureCosts, blockCosts, flagCosts, promptCosts, rehearsalCosts, holdingCosts, periodCosts, evidenceCosts, troubleCosts, sandboxCosts} {
+	for _, add := range []func(*generated.ComplexityRoot){usageCosts, operationCosts, jobCosts, jobStepsCosts, turnCosts, explainTurnCosts, overviewCosts, estateCosts, memoryCosts, seatWorkCosts, loadCosts, erasureCosts, blockCosts, flagCosts, promptCosts, rehearsalCosts, holdingCosts, periodCosts, evidenceCosts, troubleCosts, sandboxCosts} {
 		add(&c)
 	}
 	return c

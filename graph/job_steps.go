@@ -1,12 +1,146 @@
 package graph
 
 import (
+	"cmp"
 	"context"
+	"encoding/base64"
+	"encoding/json"
+	"slices"
+	"time"
 
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/work/steps"
 )
 
+const (
+	// lastStepsWithin is for how long the end of a job's steps waits for the stop of its sandbox, which copies the last ones.
+	lastStepsWithin = 15 * time.Second
+	// maxCursorLaunches is more than a job can have. A cursor has an entry of under 100 bytes for each.
+	maxCursorLaunches = 500
+)
+
+// launchRecords is a recordReader that also has the steps of jobs.
+type launchRecords interface {
+	SeatOfJob(ctx context.Context, key string) (string, error)
+	JobSteps(ctx context.Context, handle, key string, after steps.JobCursor, limit int) (steps.JobPage, error)
+}
+
 // JobSteps returns a page of what a job's agent has said and done.
-func (q queryResolver) JobSteps(context.Context, string, *int, *string) (*model.JobSteps, error) {
-	return nil, nil
+func (q queryResolver) JobSteps(ctx context.Context, id string, first *int, after *string) (*model.JobSteps, error) {
+	limit, badSize := pageUpTo(steps.MaxListed, first, 200)
+	cursor, badCursor := jobCursorOf(after)
+	if err := cmp.Or(badSize, badCursor); err != nil {
+		return nil, err
+	}
+
+	fleet, err := q.deps.Level(ctx)
+	if err != nil {
+		return nil, err
+	}
+	records, _ := q.deps.Records.(launchRecords)
+	if fleet < level.Six {
+		records = nil
+	}
+
+	// The job is read before its steps. So if it says that its launches have ended, the page has their last steps.
+	j, found, err := q.jobWithSteps(ctx, records, id)
+	if !found {
+		return nil, err
+	}
+
+	page := steps.JobPage{Next: cursor}
+	if records != nil {
+		page, err = records.JobSteps(ctx, j.Handle, j.Key, cursor, limit)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	out := &model.JobSteps{Steps: []*model.TurnStep{}}
+	if len(page.Next.Launches) == 0 {
+		out.Unrecorded = text(q.whyUnrecorded(j, fleet))
+	}
+
+	over := launchesEnded(j, q.deps.present())
+	if over && !page.More && out.Unrecorded == nil {
+		page.Close(j.Sandbox.Launch, cmp.Or(j.Since, q.deps.present()))
+	}
+	for _, s := range page.Steps {
+		out.Steps = append(out.Steps, stepOf(s.Launch, s.TurnStep))
+	}
+
+	next, err := json.Marshal(page.Next)
+	out.Cursor, out.More, out.Ended = base64.RawURLEncoding.EncodeToString(next), page.More, over && !page.More
+
+	return out, err
+}
+
+// jobWithSteps finds a sandbox job that the caller may see. If its record has expired, its steps say whose it was.
+func (q queryResolver) jobWithSteps(ctx context.Context, records launchRecords, id string) (job.Record, bool, error) {
+	j, found, err := q.findJob(ctx, id)
+	key, valid := events.JobKey(id)
+	expired := err == nil && j.Kind == "" && valid
+	if !expired || records == nil {
+		return j, found && job.TraitsOf(j.Kind).Launches, err
+	}
+
+	handle, err := records.SeatOfJob(ctx, key)
+	j = job.Record{Handle: handle, Key: key, Kind: events.JobSandbox, State: events.JobEnded}
+
+	return j, handle != "" && q.jobReader(ctx).Sees(j), err
+}
+
+// launchesEnded reports whether j will have no further launch, and its last steps are stored or are not to be waited for.
+func launchesEnded(j job.Record, now time.Time) bool {
+	over := j.State == events.JobEnded || j.Outcome != ""
+	stopping := slices.ContainsFunc(j.Stop, func(l events.JobLaunch) bool { return l.Launch == j.Sandbox.Launch })
+
+	return over && (!stopping || now.Sub(j.Since) > lastStepsWithin)
+}
+
+// whyUnrecorded returns "" if the launches of j are recorded.
+func (q queryResolver) whyUnrecorded(j job.Record, fleet int) string {
+	c, _ := q.deps.Company.Company()
+	switch {
+	case j.End == events.JobSeatRemoved: // its record has lost its spec and its launches
+		return "its seat was removed, and none of its steps is kept"
+	case j.Spec != nil && j.Spec.Model == nil:
+		return "its role has no sandbox.model_provider; steps are recorded only for a command that reaches its model through that proxy"
+	case fleet < level.Six:
+		return "the fleet is below feature level 6; update all nodes, and then run `tenure fleet upgrade`"
+	case c.Retention().Turns == 0:
+		return "retention.turns is 0, so the company keeps no records"
+	case q.deps.Records == nil:
+		return "the export does not have the stream TURNS"
+	}
+
+	return ""
+}
+
+func jobCursorOf(after *string) (cursor steps.JobCursor, _ error) {
+	if after == nil {
+		return cursor, nil
+	}
+
+	raw, err := base64.RawURLEncoding.DecodeString(*after)
+	if err != nil || len(raw) > 100*maxCursorLaunches || json.Unmarshal(raw, &cursor) != nil {
+		return cursor, badCursor()
+	}
+
+	impossible := func(l steps.LaunchRead) bool { return l.Launch < 1 || l.Launch > maxCursorLaunches || l.Number < 0 }
+	if len(cursor.Launches) > maxCursorLaunches || slices.ContainsFunc(cursor.Launches, impossible) {
+		return cursor, badCursor()
+	}
+
+	return cursor, nil
+}
+
+func jobStepsCosts(c *generated.ComplexityRoot) {
+	c.Query.JobSteps = func(child int, _ string, first *int, _ *string) int {
+		return child + listCost(costLogRead, first, 200) + costReply // each step may be a message of its own
+	}
 }

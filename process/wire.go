@@ -5,7 +5,6 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel/hook"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
 )
 
 // wire makes the node's modules. The host, the inboxes, the duties and the operator are made afterwards, from what the
@@ -36,7 +35,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 
 	steps, recordsModule := n.wireRecords(memories)
 	conversations, conversationsModule := n.wireConversations()
-	jobs, jobsModule := n.wireJobs(memories, sandboxes, slots, meter, allowances, channels, repositories, sandboxRouter, jobhost.StepDeps{})
+	jobs, jobsModule := n.wireJobs(memories, sandboxes, slots, meter, allowances, channels, repositories, sandboxRouter, n.launchRecords(steps))
 	notices, noticesModule := n.wireNotices(secrets, emailAccess, channels.Outbox, directMessages(slack), posture, asker)
 	files, attachmentsModule := n.wireAttachments(memories, allowances, notices)
 	sessions, sessionsModule := n.wireSessions(memories)

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/memory"
 	"github.com/seat-tenure/tenure/turn"
@@ -50,6 +52,21 @@ func (n *Node) wireRecords(memories *memory.Memories) (*steps.Writer, module) {
 	return writer, module{
 		loops: []task{writer.Run, trimmer.Run}, worker: workerHooks{records: records}, retain: trimmer.Trim,
 		api: func(d *graph.Deps) { d.Records, d.Posts = reader, n.shell },
+	}
+}
+
+// launchRecords lets holders record the steps of launches.
+func (n *Node) launchRecords(writer *steps.Writer) jobhost.StepDeps {
+	return jobhost.StepDeps{
+		Enabled: func() bool { return n.company().Retention().Turns > 0 && n.shell.Level() >= level.Six },
+		Copied:  n.turnRecords().Copied,
+		Append: func(ctx context.Context, before events.LaunchCopied, e events.LaunchRecorded) error {
+			shell := n.shell
+			if e.Owner != n.self { // a retirement has borrowed the seat under a name of its own
+				shell = commands.New(n.gate.Log(n.Store), n.Store.Subjects(), e.Owner)
+			}
+			return writer.AppendLaunch(ctx, shell, before, e)
+		},
 	}
 }
 

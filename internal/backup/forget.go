@@ -55,7 +55,7 @@ func (e erasures) filter(m events.Message, next func(events.Message) error) erro
 		return nil
 	}
 	if m.Stream == events.StreamTurns && len(e.records) > 0 {
-		if t := strings.Split(m.Subject, "."); len(t) == 6 && e.records[[2]string{t[2], t[4]}] {
+		if t := strings.Split(m.Subject, "."); len(t) >= 6 && e.records[[2]string{t[2], t[4]}] {
 			return nil
 		}
 	}

@@ -139,16 +139,21 @@ func (p *recordPage) passages(s *model.TurnStep) bool {
 
 // value writes a value beside its name. Further lines keep the margin, so that none passes for a step.
 func (p *recordPage) value(name, text string) {
+	for _, line := range p.shown(text) {
+		fmt.Fprintf(p, "      %-9s %s%s\n", name, margin, line)
+		name = ""
+	}
+}
+
+// shown returns the lines of a value as a terminal may get them.
+func (p *recordPage) shown(text string) []string {
 	if text == "" {
-		return
+		return nil
 	}
 	if !p.full && len(text) > shownOfValue {
 		text, p.shortened = events.Shorten(text, shownOfValue), true
 	}
-	for line := range strings.SplitSeq(harmless(strings.TrimRight(text, "\r\n")), "\n") {
-		fmt.Fprintf(p, "      %-9s %s%s\n", name, margin, line)
-		name = ""
-	}
+	return strings.Split(harmless(strings.TrimRight(text, "\r\n")), "\n")
 }
 
 func jsonText(value model.JSON) string {

@@ -47,7 +47,7 @@ type Trace struct {
 	merged  bool     // it comes from several turns, and not all of one sender
 	running bool     // the other mail of its batch may yet get a turn of its own
 	several bool     // its work may have had mail of other senders than it names
-	byTurn  link     // of a row: the turn that wrote it, see sharedLink
+	byTurn  link     // of a row: the turn that wrote it, see sharedLink; of a launch's steps: their job
 	links   []link   // it belongs to whom any of these does
 	sources []link   // it belongs to whom all of these do
 	work    []string // keys of the rows, jobs and work that belong to whom it does
@@ -146,6 +146,9 @@ func (s Set) TraceOf(subjects events.Subjects, m events.Message) (Trace, error) 
 	case m.Stream == events.StreamTurns && len(tokens) == 6:
 		t.Seat = tokens[2]
 		return t, t.record(tokens[4], tokens[5], m.Data)
+	case m.Stream == events.StreamTurns && len(tokens) == 7:
+		t.Seat = tokens[2]
+		return t, t.launch(tokens[3], m.Data)
 	case m.Stream == events.StreamMemories && len(tokens) == 6 && tokens[2] == "_jobs":
 		t.Seat = tokens[3]
 		t.linkWork(tokens[4])
@@ -253,6 +256,32 @@ func (t *Trace) record(work, part string, data []byte) error {
 	t.Senders, t.Conversation, t.Scope, t.Chains, t.Mail = append(present(a.Sender), a.Others...), a.Conversation, a.Scope, a.Chains, a.EventIDs
 	t.ofWork(a.WorkKey)
 	t.resumes(a.EventIDs)
+	return nil
+}
+
+// launch reads steps of the job with a key. They outlast the job's record, so they have its links. The records of one job
+// are found together, although only the later ones name the mail that joined it.
+func (t *Trace) launch(key string, data []byte) error {
+	if head, _, found := bytes.Cut(data, []byte(`,"steps":[`)); found {
+		data = append(slices.Clip(head), '}')
+	}
+	var e events.LaunchRecorded
+	if err := json.Unmarshal(data, &e); err != nil {
+		return err
+	}
+
+	t.Place, t.Unit, t.running = streams.Records, t.Seat+"/"+key, true
+	t.Senders, t.Conversation, t.Scope, t.Chains, t.Mail = append(present(e.Sender), e.Others...), e.Conversation, e.Scope, e.Chains, e.EventIDs
+	t.asker = e.Asker
+	t.several = len(e.EventIDs) > 1 || slices.ContainsFunc(e.EventIDs, ResumesJob)
+
+	t.work = []string{key}
+	t.byTurn = workLink(t.key.work(t.Seat, key))
+	t.linkWork(key)
+	for _, id := range e.EventIDs {
+		t.linkMail(id)
+	}
+
 	return nil
 }
 

@@ -139,7 +139,8 @@ func (x *Index) take(ctx context.Context, j *journal) error {
 		if err != nil {
 			return cmp.Or(x.store(j, b), err)
 		}
-		if j == &x.records && strings.HasSuffix(m.Subject, ".history") { // it repeats the steps, so it is not worth decoding
+		noTurn := strings.HasSuffix(m.Subject, ".history") || strings.HasSuffix(m.Subject, ".launch")
+		if j == &x.records && noTurn { // it is not worth decoding
 			continue
 		}
 

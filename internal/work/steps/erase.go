@@ -10,7 +10,8 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/prune"
 )
 
-// Erase removes all records of a piece of work, also from its conversation's history, and has the broker overwrite them.
+// Erase removes all records of a piece of work, and has the broker overwrite them. That includes its part of its conversation's
+// history, and the launches of the job that it began.
 func (r Reader) Erase(ctx context.Context, handle, workKey string) error {
 	counts, err := r.Stream.Subjects(ctx, r.Subjects.Turns(handle, "", events.TurnToken(workKey), ""))
 	if err != nil {
@@ -21,7 +22,10 @@ func (r Reader) Erase(ctx context.Context, handle, workKey string) error {
 			return err
 		}
 	}
-	return nil
+
+	_, err = prune.Erase(ctx, r.Stream, r.Subjects.Launches(handle, "", events.TurnToken(workKey), ""), follow.End)
+
+	return err
 }
 
 // Tombstone tells those who follow TURNS that the records of a piece of work were erased. It is a record without steps

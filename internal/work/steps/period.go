@@ -53,13 +53,16 @@ type PositionedStream interface {
 //
 // It does not search from first: NATS would then visit every subject of the stream, and hold up its writers meanwhile.
 func Oldest(ctx context.Context, stream PositionedStream, subjects events.Subjects, first uint64) (events.Message, error) {
-	records := subjects.Turns("", "", "", "")
+	records := allRecords(subjects)
 
 	m, err := stream.Get(ctx, first)
-	isRecord := strings.Count(m.Subject, ".") == strings.Count(records, ".") // a marker has fewer tokens
+	isRecord := strings.Count(m.Subject, ".") >= strings.Count(records, ".") // a marker has fewer tokens
 	if isRecord || ignoreNotFound(err) != nil {
 		return m, err
 	}
 
 	return stream.Next(ctx, records, first+1)
 }
+
+// allRecords is the filter of the records of turns and of launches, without the markers.
+func allRecords(subjects events.Subjects) string { return subjects.Turns("", "", "", ">") }

@@ -125,7 +125,7 @@ func (t *Trimmer) purge(ctx context.Context, below uint64, now time.Time) error 
 		return err
 	}
 	if err == nil && marker.Seq < below && now.Sub(marker.At) < backupFor {
-		filter = t.Subjects.Turns("", "", "", "")
+		filter = allRecords(t.Subjects)
 	}
 	return t.Stream.Purge(ctx, filter, below)
 }
