@@ -115,6 +115,9 @@ type JobRecorded struct {
 	// Ran is how long the launches that have ended ran in all. From feature level 6, like Checkpoint.
 	Ran        Millis        `json:"ran_ms,omitempty"`
 	Checkpoint JobCheckpoint `json:"checkpoint,omitzero"`
+	// Asked says that Result is a question, which a comment on the issue answers. It is cleared once no comment would be
+	// heard, but not by the answer. From feature level 6.
+	Asked bool `json:"asked,omitempty"`
 
 	// An approval.
 	Tool     string  `json:"tool,omitempty"`

@@ -21,6 +21,14 @@ type TurnDetail struct {
 	Retries      []Tried   `json:"retries,omitempty"`
 	// Person had the conversation, and no agent ran. The turn is her reply, or mail that came while she had it.
 	Person string `json:"person,omitempty"`
+	// Run is set by the turn that replies for a role with runner.sandbox, from feature level 6.
+	Run TurnRun `json:"run,omitzero"`
+}
+
+// TurnRun says what came of a run. The turn's own outcome is done even if the run has failed.
+type TurnRun struct {
+	Failed bool `json:"failed,omitempty"` // also if it timed out, was lost or was refused
+	Opened bool `json:"opened,omitempty"` // it began a branch, and opened its pull request
 }
 
 // ChainAt returns the chain of the mail that is stored at seq: the one that it carries, or else its own.

@@ -74,7 +74,9 @@ func (q queryResolver) listConversations(ctx context.Context, query conversation
 		Edges: []*model.ConversationStatusEdge{}, OpenKnown: known,
 		Working: found.Open[outcome.Working], Waiting: found.Open[outcome.Waiting], Queued: found.Open[outcome.Queued],
 	}
+
 	var cursors []string
+	shown := map[*model.ConversationStatus]conversation.Status{}
 	for _, item := range found.Items {
 		node, err := q.conversationOf(ctx, item.Status, known)
 		if err == nil && node != nil && selects(ctx, "edges.node.delivery") {
@@ -84,6 +86,7 @@ func (q queryResolver) listConversations(ctx context.Context, query conversation
 			return nil, err
 		}
 		if node != nil {
+			shown[node] = item.Status
 			cursors = append(cursors, cursorOf(cursorConversation, string(item.Cursor)))
 			out.Edges = append(out.Edges, &model.ConversationStatusEdge{Cursor: cursors[len(cursors)-1], Node: node})
 		}
@@ -91,7 +94,8 @@ func (q queryResolver) listConversations(ctx context.Context, query conversation
 	if out.PageInfo = pageInfo(cursors, found.Next != "", after); found.Next != "" {
 		out.PageInfo.EndCursor = new(cursorOf(cursorConversation, string(found.Next)))
 	}
-	return out, nil
+
+	return out, q.describeRuns(ctx, "edges.node.", shown)
 }
 
 func conversationQuery(ctx context.Context, handle *string, state *model.ConversationState, channel, search *string, first *int, after *string) (conversation.Query, error) {
@@ -160,11 +164,16 @@ func (q queryResolver) Conversation(ctx context.Context, handle string, key, eve
 	if err != nil || !found {
 		return nil, err
 	}
+
 	out, err := q.conversationOf(ctx, s, known)
-	if err == nil && out != nil && selects(ctx, "delivery") {
+	if err != nil || out == nil {
+		return nil, err
+	}
+	if selects(ctx, "delivery") {
 		out.Delivery, err = q.lastDelivery(ctx, s, open, known, before)
 	}
-	return out, err
+
+	return out, cmp.Or(err, q.describeRuns(ctx, "", map[*model.ConversationStatus]conversation.Status{out: s}))
 }
 
 // conversationOf returns nil for a conversation that is known only by a job that has just been erased.
@@ -205,13 +214,18 @@ func (q queryResolver) conversationOf(ctx context.Context, s conversation.Status
 		Handle: s.Handle, Conversation: text(s.Key), EventID: text(s.Mail), Customer: text(s.Customer), CustomerName: text(s.Name), Channel: s.Channel,
 		State: upperCase[model.ConversationState](s.State), At: s.At, Summary: s.Summary, Job: text(s.Job), OpenKnown: openKnown,
 		Unanswered: []*model.Message{}, Question: text(s.Question), Taking: taking, MayReply: s.Key != "" && mayReply(ctx, taking != nil),
-		CallFailed: s.CallFailed,
+		CallFailed: s.CallFailed, IssueTitle: text(s.Title),
 	}
 	if s.LastTurn > 0 {
 		out.LastTurn = new(model.Position(s.LastTurn))
 	}
 	for _, m := range s.Unanswered {
 		out.Unanswered = append(out.Unanswered, messageOf(m))
+	}
+	if s.Asking != "" {
+		if err := q.addAsked(ctx, out, s.Asking); err != nil {
+			return nil, err
+		}
 	}
 
 	return out, q.linkToForge(ctx, out, pullRequest)
@@ -309,6 +323,10 @@ func conversationCosts(c *generated.ComplexityRoot) {
 	c.ConversationStatus.Messages = func(child int, last *int) int { return listCost(child+costLogRead, last, 50) + costDocument }
 	c.ConversationStatus.Delivery = func(int) int { return lastTurns * costLogRead }
 	c.ConversationStatus.PullRequestURL = func(int) int { return pullRequestTurns * costLogRead }
+	c.ConversationStatus.Asked = func(int) int { return 2 * costLogRead }
+	c.ConversationStatus.LastRun = func(int) int { return runTurns / 4 } // the turns come from the node's own view
+	c.ConversationStatus.Usage = func(child int) int { return child + runTurns/4 }
+
 	takingCosts(c)
 	c.ConversationStatus.Turns = func(child int, first *int, _ *string) int { return listCost(child+costLogRead, first, 20) }
 	c.Turn.Messages = func(child int) int { return child + costReply/2 }

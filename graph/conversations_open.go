@@ -64,9 +64,13 @@ func (q queryResolver) openWorkWith(ctx context.Context, seats func(string) bool
 	}
 	jobs, err := jobinfo.Summaries(ctx, q.deps.Jobs)
 	for _, j := range jobs {
-		if j.State == events.JobEnded || !seats(j.Handle) || !r.wants(j.Handle, j.Thread.Conversation, "") || hersOnly && !q.isWithCaller(ctx, j) {
+		if j.State == events.JobEnded && !j.Asks {
 			continue
 		}
+		if !seats(j.Handle) || !r.wants(j.Handle, j.Thread.Conversation, "") || (hersOnly && !q.isWithCaller(ctx, j)) {
+			continue
+		}
+
 		r.open.AddJob(j)
 		if j.Taken() && j.Taking.Newest > 0 {
 			r.takings = append(r.takings, j)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/generated"
+	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/channel/dialogue"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/explain"
@@ -50,7 +51,24 @@ func (q queryResolver) ExplainTurn(ctx context.Context, handle, eventID string) 
 	if err := cmp.Or(g.tenures(ctx), g.post(ctx)); err != nil {
 		return nil, err
 	}
+	g.uses(ctx)
+
 	return new(explain.Explain(g.facts)), nil
+}
+
+// uses reads what the sandboxes of the turns' jobs have used.
+func (g *gathering) uses(ctx context.Context) {
+	var refs []budget.JobRef
+	for _, t := range g.facts.Turns {
+		if id := t.JobID(); id != "" {
+			refs = append(refs, budget.JobRef{Seat: t.Handle, ID: id})
+		}
+	}
+
+	g.facts.Jobs = map[string]budget.JobUse{}
+	for ref, use := range g.deps.jobUses(ctx, refs) {
+		g.facts.Jobs[ref.ID] = use
+	}
 }
 
 // gathering collects the facts of one explanation.

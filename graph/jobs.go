@@ -132,7 +132,9 @@ func (q queryResolver) listJobs(ctx context.Context, handle *string, first *int,
 		end, _ := slices.BinarySearchFunc(left, before, func(s *job.Summary, key string) int { return strings.Compare(jobOrder(s), key) })
 		left = left[:end]
 	}
+
 	var cursors []string
+	var nodes []*model.Job
 	for bytes := 0; len(left) > 0 && len(cursors) < size && bytes < maxJobPage; left = left[:len(left)-1] {
 		s := left[len(left)-1]
 		j, err := q.deps.Jobs.Get(ctx, s.Handle, s.ID())
@@ -153,7 +155,10 @@ func (q queryResolver) listJobs(ctx context.Context, handle *string, first *int,
 		}
 		bytes, cursors = bytes+loaded, append(cursors, cursorOf(cursorJob, jobOrder(s)))
 		out.Edges = append(out.Edges, &model.JobEdge{Cursor: cursors[len(cursors)-1], Node: node})
+		nodes = append(nodes, node)
 	}
+
+	q.describeJobs(ctx, "edges.node.", nodes...)
 	out.PageInfo = pageInfo(cursors, len(left) > 0, after)
 	return out, nil
 }
@@ -165,6 +170,9 @@ func (q queryResolver) Job(ctx context.Context, id string) (*model.Job, error) {
 		return nil, err
 	}
 	out, _, err := q.loadJob(ctx, q.jobReader(ctx), j, "")
+	if err == nil {
+		q.describeJobs(ctx, "", out)
+	}
 	return out, err
 }
 
@@ -218,6 +226,7 @@ func (q queryResolver) loadJob(ctx context.Context, r *jobinfo.Reader, j job.Rec
 		Rule:          text(j.Rule), Requester: requesterOf(j.Baggage.Requester), RequestedArgumentsText: text(string(load("requestedArgumentsText", j.Requested))),
 		Queued: j.Queued, Placed: j.Spec != nil && j.Spec.Placement != nil,
 		IssueURL: issueURL(j.Spec, j.Conversation), PullRequestURL: webLink(j.Push.PullRequest), Push: pushOf(j),
+		Ran: ranOf(j, q.deps.present()), Retries: j.Lost, Checkpoint: checkpointOf(j),
 	}
 	if j.Queued {
 		out.Node = nil // the record has that of the launch before
@@ -352,6 +361,9 @@ func jobCosts(c *generated.ComplexityRoot) {
 	c.Query.Job = func(child int, _ string) int { return child + costReply }
 	c.Job.Background = func(child int) int { return child + costReply }
 	c.Job.Reply = func(int) int { return 5 * costLogRead }
+	c.Job.IssueTitle = func(int) int { return costLogRead }
+	c.Job.Usage = func(child int) int { return child + costLogRead }
+
 	c.Query.JobLog = func(int, string) int { return 3 * costReply } // it may run a provider
 	c.Mutation.AnswerJob = func(int, string, string, *int, *string, *bool) int { return costMail }
 	c.Mutation.ApproveChangedJob = func(int, string, string, *string, *bool) int { return costMail }

@@ -52,7 +52,7 @@ func (q queryResolver) Week(ctx context.Context) ([]*model.Day, error) {
 
 func dayOf(d conversation.Day, u *model.Usage, bad []flags.Flag) *model.Day {
 	bad = slices.DeleteFunc(slices.Clone(bad), func(f flags.Flag) bool { return f.At.Before(u.From) || !f.At.Before(u.Until) })
-	out := &model.Day{Usage: u, Conversations: len(d.Conversations), BadMarks: len(bad)}
+	out := &model.Day{Usage: u, Conversations: len(d.Conversations), BadMarks: len(bad), PullRequests: d.PullRequests, FailedRuns: d.FailedRuns}
 	if d.Recorded {
 		out.Escalations = new(len(d.Escalated))
 		out.FailedCalls = &d.FailedCalls

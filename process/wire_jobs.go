@@ -62,6 +62,8 @@ func (n *Node) wireJobs(
 	})
 	n.Metrics.ReadJobs(jobs.States)
 	memories.ForgetJobs, channels.UnlessTaken = jobs.Forget, jobs.UnlessTaken
+	channels.EndQuestion = jobs.EndQuestion
+
 	limited := perRevision(n, func(c company.Company) (handles []string) {
 		for _, r := range c.Roles {
 			if r.DecideWithin > 0 || r.EscalateTo != "" {
@@ -81,7 +83,8 @@ func (n *Node) wireJobs(
 }
 
 // launchName names a launch in the records of usage. A restored job can use a number again, while the host of the first
-// launch with that number still charges its proxy's count. So those names have the sandbox too.
+// launch with that number still charges its proxy's count. So those names have the sandbox too. A budget.Ledger
+// reads the job and the number from the name.
 func launchName(ref sandbox.Ref) string {
 	name := fmt.Sprint(ref.Job, ".", ref.Launch)
 	if ref.Spec.Model != nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/repository"
 	"github.com/seat-tenure/tenure/internal/erasure/blocklist"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/job/forge"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/support/health"
@@ -26,6 +27,10 @@ func (n *Node) wireRepositoryChannel(
 
 	pollers := &repository.Pollers{
 		Forges: forges, Company: n.company, Send: n.shell.Send, Fence: channels.Fence, Source: string(n.self), Log: n.Log, Health: report,
+		Titled: func() bool { return n.shell.Level() >= level.Six },
+		EndQuestion: func(ctx context.Context, handle string, epoch uint64, key string) error {
+			return channels.EndQuestion(ctx, handle, epoch, key) // wireJobs sets it later
+		},
 		Records: repository.Records{
 			Subjects: n.Store.Subjects(), Mail: n.Store.Stream(events.StreamMail), Dead: n.Store.Stream(events.StreamDead),
 			Jobs: memories.Jobs, Completed: n.shell.Completed, Blocked: blocks.Has,

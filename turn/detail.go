@@ -11,7 +11,7 @@ func (a *attempt) detail() *events.TurnDetail {
 	t := a.turn
 	d := &events.TurnDetail{
 		Chains: appendNew(nil, t.Baggage.Chain), Conversation: t.Conversation(), Type: a.todo[0].mail.Type,
-		Began: t.Began.UTC(), Usage: t.Usage,
+		Began: t.Began.UTC(), Usage: t.Usage, Run: a.runEnd(),
 	}
 	if a.suspended && d.Conversation == "" { // the job begins one
 		d.Conversation = a.jobs.Suspended()
@@ -31,6 +31,16 @@ func (a *attempt) detail() *events.TurnDetail {
 		}
 	}
 	return d
+}
+
+// runEnd returns what came of the run to which the attempt has replied, if there is one.
+func (a *attempt) runEnd() events.TurnRun {
+	jobs, ok := a.jobs.(interface{ RunEnd() events.TurnRun }) // JobAttempt cannot gain methods
+	if !ok || a.final == nil || a.next != "" {
+		return events.TurnRun{}
+	}
+
+	return jobs.RunEnd()
 }
 
 func appendNew(list []string, s string) []string {

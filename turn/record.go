@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/rules"
 	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/internal/support/retry"
@@ -126,6 +127,9 @@ func (w *Worker) endRecord(ctx context.Context, a *attempt, o outcome) {
 	end := events.TurnStep{Took: events.MillisOf(time.Since(t.Began)), Outcome: string(o.Ending), Output: a.final, Usage: t.Usage, Final: r.restart}
 	if a.next != "" {
 		end.Outcome = "suspended"
+	}
+	if a.runEnd().Failed {
+		end.Text = job.RunFailed
 	}
 	if a.err != nil {
 		end.Error = a.err.Error()

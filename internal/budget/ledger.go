@@ -29,6 +29,7 @@ type Ledger struct {
 	chains   map[string]*chain
 
 	reflections map[date]map[string]Reflection // a part of days
+	jobs        map[JobRef]jobCharges          // likewise
 }
 
 type attemptKey struct{ Seat, ID string }
@@ -53,7 +54,7 @@ func NewLedger(zone *time.Location) *Ledger {
 	return &Ledger{
 		zone: zone, days: map[date]map[string]events.Usage{}, attempts: map[attemptKey]attempt{},
 		sessions: map[string][]session{}, chains: map[string]*chain{}, parties: map[date]map[partyKey]events.Usage{},
-		reflections: map[date]map[string]Reflection{},
+		reflections: map[date]map[string]Reflection{}, jobs: map[JobRef]jobCharges{},
 	}
 }
 
@@ -66,11 +67,13 @@ func (l *Ledger) Apply(e events.Event, at time.Time) {
 		maps.DeleteFunc(l.parties, func(d date, _ map[partyKey]events.Usage) bool { return d < day-partyDays })
 		maps.DeleteFunc(l.attempts, func(k attemptKey, a attempt) bool { return a.Shares[len(a.Shares)-1].Day < day-k.days() })
 		maps.DeleteFunc(l.chains, func(_ string, c *chain) bool { return c.Day < day-chainDays })
+		maps.DeleteFunc(l.jobs, func(_ JobRef, j jobCharges) bool { return j.Day < day-CountDays })
 	}
 	switch e := e.(type) {
 	case events.UsageCharged, events.ChargesGrouped:
 		for _, c := range events.ChargesOf(e) {
 			l.charge(c)
+			l.chargeJob(c)
 		}
 	case events.ChainExtended:
 		l.extend(e, at)

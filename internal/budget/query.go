@@ -16,6 +16,8 @@ type Query struct {
 	At     *time.Time // in the window; nil for now
 	// Series, if positive, asks for that many windows up to At, of the seat or of the company alone.
 	Series int
+	// Jobs, if not empty, asks instead for one statement for each of them, which has only Job.
+	Jobs []JobRef
 }
 
 // Statement is what a seat or the company used in one window.
@@ -25,6 +27,7 @@ type Statement struct {
 	Used        events.Usage
 	Reflection  Reflection // a part of Used
 	Gauges      []Gauge    // its own caps for that window
+	Job         JobUse
 }
 
 // Overview is the state of the company's budgets.
@@ -40,6 +43,14 @@ var ErrExpired = errors.New("usage is kept for 100 days, and this window began b
 // Answer returns statements, the company's first. caps has every present seat, and the company under "". Removed seats
 // are listed if they used something.
 func (l *Ledger) Answer(q Query, caps map[string][]Cap, now time.Time) ([]Statement, error) {
+	if len(q.Jobs) > 0 {
+		all := make([]Statement, len(q.Jobs))
+		for i, ref := range q.Jobs {
+			all[i].Job = l.Job(ref)
+		}
+		return all, nil
+	}
+
 	at := now
 	if q.At != nil {
 		at = *q.At

@@ -41,6 +41,8 @@ type Router struct {
 
 	// UnlessTaken, if not nil, calls begin, or returns job.ErrTaken if a person has the conversation.
 	UnlessTaken func(ctx context.Context, seat, conversation string, begin func() error) error
+	// EndQuestion records that the question which a job has asked on an issue needs no answer any more.
+	EndQuestion func(ctx context.Context, seat string, epoch uint64, key string) error
 
 	channels map[string]Channel // by scheme
 }

@@ -19,7 +19,8 @@ type Summary struct {
 	Outcome               events.JobOutcome
 	Approved, Spent       bool
 	Queued                bool
-	Launch                int // of a sandbox
+	Asks                  bool // see AsksOnIssue
+	Launch                int  // of a sandbox
 	Created, Since        time.Time
 	Thread                Thread
 	Call                  string         // equal for approvals of the same call; "" for other jobs
@@ -33,7 +34,7 @@ func Summarize(j Record, call string) *Summary {
 	return &Summary{
 		Key: j.Key, Handle: j.Handle, To: j.To, Tool: j.Tool, Kind: j.Kind, State: j.State, Outcome: j.Outcome,
 		Approved: j.Approved, Spent: j.Spent || blank, Launch: j.Sandbox.Launch, Created: j.Created, Since: j.Since, Thread: ThreadOf(j), Call: call,
-		Taking: summarizeTaking(j), Queued: j.Queued,
+		Taking: summarizeTaking(j), Queued: j.Queued, Asks: AsksOnIssue(j),
 	}
 }
 

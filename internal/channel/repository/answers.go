@@ -2,7 +2,6 @@ package repository
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
@@ -13,9 +12,6 @@ import (
 
 // This file decides what the bot has answered. The forge outlasts a restore and a handle, which the event log does not.
 // Nothing is guessed: to drop an unanswered event is worse than to repeat one. See ADR 0131.
-
-// whyAnswered declines a job without a reply, since the first is there already.
-const whyAnswered = "the bot has already answered this"
 
 // maxAnswers bounds the bytes of the events in a marker, which must fit into what maxComment leaves of a comment.
 const maxAnswers = 5000
@@ -64,11 +60,6 @@ func answersOf(j job.Record, at address) (answers []string) {
 	return answers
 }
 
-// isRepeat reports whether j was declined with whyAnswered.
-func isRepeat(j job.Record) bool {
-	return j.Outcome == events.JobFailed && strings.HasSuffix(j.Why, whyAnswered)
-}
-
 // answered reports whether the event of a mail was answered under the seat's label. Once the seat has replied in a thread, it
 // hears all that follows, however fast a colleague is: that may be the answer to its question.
 func (t *thread) answered(id string) bool {
@@ -102,7 +93,7 @@ func (t *thread) whyDone(j job.Record) string {
 
 	mail := mailOf(j)
 	if endedByOld || (len(mail) > 0 && len(slices.DeleteFunc(mail, t.dealtWith)) == 0) {
-		return whyAnswered
+		return job.WhyAnswered
 	}
 
 	return ""

@@ -136,7 +136,7 @@ func (ch *Channel) Send(ctx context.Context, p channel.Post) (string, error) {
 	}
 
 	to, err := ch.targetOf(ctx, p)
-	if err == nil && isRepeat(to.ended) {
+	if err == nil && job.IsRepeat(to.ended) {
 		return p.To, nil
 	}
 
@@ -147,7 +147,8 @@ func (ch *Channel) Send(ctx context.Context, p channel.Post) (string, error) {
 	if err = cmp.Or(err, mayStillSend(ctx, p)); err != nil {
 		return "", channel.NotSent(classify(err))
 	}
-	text := commentText(p, to.address, *ch.settings(p), answersOf(to.ended, to.address))
+
+	text := commentText(p, to.address, *ch.settings(p), to.ended)
 	comment, err := to.client.AddComment(ctx, cmp.Or(to.pull.Number, to.issue), text)
 
 	return comment.URL, classify(err)

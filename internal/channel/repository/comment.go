@@ -6,14 +6,18 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/forgetext"
 )
 
-// commentText returns the comment that a post becomes.
-func commentText(p channel.Post, to address, repo events.RepositorySpec, answers []string) string {
+// commentText returns the comment that a post becomes. ended is the job whose last word it is.
+func commentText(p channel.Post, to address, repo events.RepositorySpec, ended job.Record) string {
 	text := defused(strings.ReplaceAll(terminalColours.ReplaceAllString(p.Text, ""), markerStart, "<!-- quoted:"))
-	m := marker{seat: p.Seat, post: p.Key(), label: labelDigest(repo.Label), answers: answers}
+	m := marker{seat: p.Seat, post: p.Key(), label: labelDigest(repo.Label), answers: answersOf(ended, to)}
 
+	if job.AsksOnIssue(ended) {
+		text += "\n\nThe agent waits for an answer, which anybody with write access can give in a comment."
+	}
 	if to.round > 0 && (p.Kind == channel.KindReply || p.Kind == channel.KindApology) {
 		m.round = to.round
 		text += fmt.Sprintf("\n\nThis was attempt %d of %d to fix the failed checks.", to.round, max(repo.CheckRounds, to.round))

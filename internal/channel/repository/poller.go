@@ -13,8 +13,10 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/forge"
 	"github.com/seat-tenure/tenure/internal/support/health"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
 const (
@@ -152,6 +154,31 @@ func (p *poller) poll(ctx context.Context) error {
 		}
 	}
 
+	return p.endQuestions(ctx)
+}
+
+// endQuestions ends the questions whose answers would not be heard. A list that changes while it is read can miss an issue, so
+// the issue itself decides. If that cannot be read, the next poll tries again.
+func (p *poller) endQuestions(ctx context.Context) error {
+	for _, j := range p.Records.Jobs(p.seat) {
+		if !job.AsksOnIssue(*j) || p.EndQuestion == nil {
+			continue
+		}
+
+		at, _ := parseAddress(j.Baggage.ReplyTo)
+		if w := p.watches[at.issue]; !at.isIn(*p.repo) || (w != nil && !w.unwanted) {
+			continue
+		}
+
+		t, err := readStanding(ctx, p.client, p.seating, at, branchOf(*j, at))
+		if errors.Is(err, forge.ErrGone) || (err == nil && t.unwanted() != "") {
+			err = p.EndQuestion(ctx, p.seat, p.epoch, j.Key)
+		}
+		if mustWait(err) {
+			return err
+		}
+	}
+
 	return nil
 }
 
@@ -231,6 +258,7 @@ func (p *poller) readMail(ctx context.Context, at address, w *watch) (_ *thread,
 		had, err := p.had.has(ctx, l.ids...)
 		if err == nil && !had {
 			sent = true
+			l.title = p.titleFor(ctx, t, l)
 			err = p.send(ctx, l)
 		}
 		if err != nil {
@@ -245,6 +273,7 @@ func (p *poller) readMail(ctx context.Context, at address, w *watch) (_ *thread,
 	p.noteIgnored(t, w)
 
 	w.branch = t.branch
+	w.unwanted = t.unwanted() != ""
 	w.head = ""
 	answered := t.answered(at.id(ofChecks, t.pull.Head.SHA))
 	if t.unwanted() == "" && !answered && t.nextRound(w.round).number <= p.repo.CheckRounds {
@@ -252,6 +281,30 @@ func (p *poller) readMail(ctx context.Context, at address, w *watch) (_ *thread,
 	}
 
 	return t, sent, nil
+}
+
+// titleFor returns the issue's title if a letter is to have it. The author's erasure finds only her own mail, so that of others
+// has only a title that writers have set since the labelling. No mail waits for a title that cannot be read.
+func (p *poller) titleFor(ctx context.Context, t *thread, l letter) string {
+	if p.Titled == nil || !p.Titled() || t.muted {
+		return ""
+	}
+
+	title := shorten.FitBytes(withoutHidden(t.Title), maxDescription)
+	if t.showsText() && l.by == t.User.Login {
+		return title
+	}
+
+	renamers, err := p.client.RenamedBy(ctx, t.issue, t.labelling)
+	if err != nil || len(renamers) == 0 {
+		return ""
+	}
+	writers, _ := p.client.Writers(ctx, renamers)
+	if slices.ContainsFunc(renamers, func(u forge.User) bool { return !writers[u.Login] }) {
+		return ""
+	}
+
+	return title
 }
 
 // noteIgnored explains why a label starts nothing. A stranger can set one through an issue template, so only the bot's own
@@ -333,7 +386,10 @@ func (p *poller) readLogs(ctx context.Context, commit string, failures []forge.F
 }
 
 func (p *poller) send(ctx context.Context, l letter) error {
-	data, _ := json.Marshal(map[string]string{"text": l.text}) // strings cannot fail
+	data, _ := json.Marshal(struct { // strings cannot fail
+		Text  string `json:"text"`
+		Title string `json:"issue_title,omitempty"` // no brief has it
+	}{l.text, l.title})
 	m := events.Mail{
 		Handle: p.seat, Mailbox: events.Inbox, Type: events.ExternalNotification, ID: l.ids[0], Time: time.Now(), Source: p.Source,
 		Conversation: l.to.conversation(), Data: data, Baggage: events.Baggage{ReplyTo: l.to.String()},

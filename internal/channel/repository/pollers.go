@@ -25,6 +25,9 @@ type Pollers struct {
 	Health  health.Reporter
 	// Unmatched returns the protected paths that match nothing on the default branch. It may be nil.
 	Unmatched func(context.Context, events.RepositorySpec) ([]string, error)
+	// Titled reports whether mail may have its issue's title. EndQuestion is that of jobhost.Host. Either may be nil.
+	Titled      func() bool
+	EndQuestion func(ctx context.Context, handle string, epoch uint64, key string) error
 
 	mu    sync.Mutex // guards seats, and their fields
 	notes sync.Map   // of *string, by handle

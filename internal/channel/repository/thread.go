@@ -51,6 +51,7 @@ type remark struct {
 type letter struct {
 	ids      []string // it is sent under the first, and may have been sent under any
 	by, text string
+	title    string // see poller.titleFor
 	to       address
 }
 

@@ -37,6 +37,8 @@ type watch struct {
 	head   string // the commit whose checks may start a round; "" for none
 	round  round
 
+	unwanted bool // when the thread was last read
+
 	logged   int64 // the last labelling that the node log calls ignored
 	ignores  int   // reads in a row that found no labelling that counts
 	failures int   // in a row

@@ -342,7 +342,7 @@ func (s *seat) update(ctx context.Context, key string, decide func(job.Record) (
 			j.Since = s.queue(j.Conversation).NextTime(j.Since)
 		}
 
-		position, err = s.store(ctx, j, old.Change)
+		position, err = s.store(ctx, s.noteRun(old, j), old.Change)
 		if err == nil && j.State != old.State && !job.TraitsOf(j.Kind).Hidden {
 			s.logState(j)
 		}

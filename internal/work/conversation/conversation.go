@@ -54,6 +54,9 @@ type Status struct {
 	Job        string    // the id of its newest open job
 	Unanswered []Message // oldest first
 	CallFailed bool      // see steps.CallFailed
+	Title      string    // of its issue; "" if no mail that is kept has it
+	Asking     string    // the id of the job whose question on the issue is all that it waits for
+	Recorded   time.Time // when its oldest record was stored, which may have expired since; zero if none is known
 
 	kept []events.Mail // see Open.AddKept
 }
@@ -159,6 +162,8 @@ func lastTurn(v View, id ID) (c projections.Completion, found bool, err error) {
 // stateAfter returns the state in which a turn left its conversation. An open job tells of itself.
 func stateAfter(c projections.Completion) outcome.State {
 	switch state := outcome.Of(c); {
+	case state == outcome.Done && detailOf(c).Run.Failed:
+		return outcome.Failed
 	case state != outcome.Suspended:
 		return state
 	case outcome.JobResumedBy(c.Next) == "" && !job.IsReplyID(c.Next): // it has asked a colleague
@@ -174,11 +179,11 @@ func after(v View, c projections.Completion) (Status, error) {
 	if events.IsSilent(c.Reply) {
 		s.Summary = "Chose to send nothing"
 	} else if c.Next == "" {
-		s.Summary = summary(cmp.Or(wordsOf(c.Reply), c.Why))
+		s.Summary = Summary(cmp.Or(wordsOf(c.Reply), c.Why))
 	}
 	if err == nil && job.IsReplyID(c.Next) {
 		reply, _, err := v.Completion(c.Handle, c.Next)
-		s.Summary = summary(wordsOf(reply.Reply))
+		s.Summary = Summary(wordsOf(reply.Reply))
 		return s, err
 	}
 	if err != nil || s.State != outcome.Working {
@@ -195,7 +200,22 @@ func after(v View, c projections.Completion) (Status, error) {
 // wordsOf returns the words of a reply or of a mail, which may be a colleague's question or an e-mail without a body.
 func wordsOf(data json.RawMessage) string { return outcome.Words(data, "question", "subject") }
 
-func summary(text string) string {
+// titleIn returns the title that a repository's mail gives its issue, or "".
+func titleIn(m events.Mail) string {
+	var data struct {
+		Title string `json:"issue_title"`
+	}
+	if !strings.HasPrefix(m.ID, "repository:") || json.Unmarshal(m.Data, &data) != nil {
+		return ""
+	}
+
+	return strings.Join(strings.Fields(shorten.FitRunes(data.Title, maxTitle)), " ")
+}
+
+const maxTitle = 256 // characters, as forges allow
+
+// Summary returns the beginning of a text, on one line.
+func Summary(text string) string {
 	const maxSummary = 160 // characters
 	words := strings.Fields(shorten.Bytes(text, 8*maxSummary, ""))
 	return shorten.Runes(strings.Join(words, " "), maxSummary, shorten.Ellipsis)

@@ -15,6 +15,8 @@ const recordedWithin = time.Minute
 // Day is what the seats did on one day.
 type Day struct {
 	Conversations Set // in which a turn was completed
+	PullRequests  int // that runs opened
+	FailedRuns    int
 
 	// Recorded says that the records reach back to the day's first turn. If not, what follows is incomplete.
 	Recorded    bool
@@ -87,6 +89,12 @@ func (d *Day) add(f facts, completion bool) {
 	d.FailedCalls += int(f.failedCalls)
 	if completion {
 		d.Conversations[f.digest] = true
+	}
+	if f.flags&openedPull != 0 {
+		d.PullRequests++
+	}
+	if f.flags&runFailed != 0 {
+		d.FailedRuns++
 	}
 	if f.escalations > 0 {
 		d.Escalated[f.digest] = true

@@ -2,6 +2,7 @@ package conversation
 
 import (
 	"cmp"
+	"context"
 	"time"
 )
 
@@ -18,6 +19,13 @@ func (x *Index) describe(v View, id ID) (s Status, found bool, err error) {
 	}
 
 	s.CallFailed = x.callFailed(digestOf(id))
+	if h.recorded != 0 {
+		s.Recorded = time.Unix(0, h.recorded).UTC()
+	}
+	if err == nil {
+		s.Title, err = x.title(id)
+	}
+
 	if origin := x.heads[h.origin]; origin != nil && h.askedBy != byParty {
 		h = origin
 	}
@@ -26,6 +34,35 @@ func (x *Index) describe(v View, id ID) (s Status, found bool, err error) {
 	}
 	asked, err := x.records.get(h.asked)
 	return withQuestion(s, asked), true, err
+}
+
+// title returns that of a conversation's issue, as its records have it.
+func (x *Index) title(id ID) (string, error) {
+	h := x.heads[digestOf(id)]
+	if h == nil || !x.records.keeps(h.titled) {
+		return "", nil
+	}
+
+	e, err := x.records.get(h.titled)
+
+	return e.title, err
+}
+
+// Titles returns the titles of the issues of some conversations, as their records have them.
+func (x *Index) Titles(ctx context.Context, ids []ID) (map[ID]string, error) {
+	titles := map[ID]string{}
+	if x == nil || len(ids) == 0 {
+		return titles, nil
+	}
+
+	err := x.read(ctx, func() (err error) {
+		for i := 0; i < len(ids) && err == nil; i++ {
+			titles[ids[i]], err = x.title(ids[i])
+		}
+		return err
+	})
+
+	return titles, err
 }
 
 // afterRecord describes a conversation of which the view has no turn.

@@ -35,6 +35,7 @@ type entry struct {
 	text     string // in which a search looks; folded
 	question string // the beginning of the party's message
 	summary  string // the beginning of the reply, or of why there is none
+	title    string // see titleIn
 
 	// An erasure names work by these.
 	work   string // see events.TurnToken; "" for a completion
@@ -53,7 +54,17 @@ type facts struct {
 	author   author
 
 	failedCalls, escalations uint8 // among the steps of a record
+	flags                    flags
 }
+
+// flags are the facts that take one bit each.
+type flags uint8
+
+const (
+	hasTitle   flags = 1 << iota
+	runFailed        // of a completion, like openedPull
+	openedPull       // see events.TurnRun
+)
 
 // endings are the states in which a turn can leave its conversation. The first is for an entry that ends no turn.
 var endings = []outcome.State{"", outcome.Done, outcome.Working, outcome.Failed, outcome.Stopped}
@@ -106,6 +117,13 @@ func entryOfCompletion(m events.Message, t events.TurnCompleted) (e entry, ok bo
 	d := detailOf(c)
 	e = entry{ID: idOf(c), mail: t.EventIDs, chains: d.Chains}
 	e.heard(partyIn(c), d.Type)
+	if d.Run.Failed {
+		e.flags |= runFailed
+	}
+	if d.Run.Opened {
+		e.flags |= openedPull
+	}
+
 	if e.Key != "" && t.Next == job.FinishedID(e.Key) {
 		e.origin = digestOf(IDOf(t.Handle, "", t.EventID))
 	}
@@ -126,7 +144,11 @@ func entryOfRecord(m events.Message, r events.TurnRecorded) (e entry, ok bool) {
 		switch {
 		case events.Ledgered(mail.Type):
 			if e.heard(partyOfMail(e.ID, mail), mail.Type) {
-				e.question = summary(wordsOf(mail.Data))
+				e.question = Summary(wordsOf(mail.Data))
+			}
+			if title := titleIn(mail); title != "" {
+				e.title = title
+				e.flags |= hasTitle
 			}
 			texts = append(texts, textOf(mail))
 		case mail.Type == events.ReflectionDue: // it is no conversation
@@ -139,10 +161,17 @@ func entryOfRecord(m events.Message, r events.TurnRecorded) (e entry, ok bool) {
 	state := outcome.OfAttempt(end)
 	if state == outcome.Suspended { // an open job tells of itself, and a colleague has answered by the time this is read
 		state = outcome.Done
+		if strings.HasPrefix(string(end.Output), `{"job":`) { // see job.Reply; these are no words
+			end.Output = nil
+		}
 	}
+	if end.Text == job.RunFailed {
+		state = outcome.Failed
+	}
+
 	if state != "" && !events.IsSilent(end.Output) {
 		reply := wordsOf(end.Output)
-		texts, e.summary = append(texts, shorten.Bytes(reply, maxSearched, "")), summary(cmp.Or(reply, end.Error))
+		texts, e.summary = append(texts, shorten.Bytes(reply, maxSearched, "")), Summary(cmp.Or(reply, end.Error))
 	}
 
 	e.failedCalls = countSteps(r.Steps, steps.CallFailed)
@@ -165,13 +194,16 @@ func escalates(s events.TurnStep) bool {
 	return s.Kind == events.StepCall && s.Tool == "escalate" && s.Outcome == string(events.CallMade)
 }
 
-// textOf returns what is searched of a mail: its subject, the names of its files, and its words.
+// textOf returns what is searched of a mail: its subject or title, the names of its files, and its words.
 func textOf(m events.Mail) string {
 	var parts []string
 	words := wordsOf(m.Data)
 	var email struct{ Subject string }
 	if plainjson.Unmarshal(m.Data, &email) == nil && email.Subject != words {
 		parts = append(parts, email.Subject)
+	}
+	if title := titleIn(m); title != "" {
+		parts = append(parts, title)
 	}
 	for _, file := range m.Attachments {
 		parts = append(parts, file.Name)
@@ -183,14 +215,14 @@ func textOf(m events.Mail) string {
 // come first, so that a search and a start need not decode the others.
 type stored []byte
 
-const factsSize = 53
+const factsSize = 54
 
 func (e entry) encode() stored {
 	b := binary.LittleEndian.AppendUint64(make([]byte, 0, 512+len(e.text)), e.position)
 	b = binary.LittleEndian.AppendUint64(b, uint64(e.at)) //nolint:gosec // facts converts it back
 	b = append(append(b, e.digest[:]...), e.origin[:]...)
-	b = append(b, e.state, e.channel, uint8(e.author), e.failedCalls, e.escalations)
-	fields := []string{e.text, e.Handle, e.Key, e.Mail, e.Customer, e.Name, e.question, e.summary, e.work}
+	b = append(b, e.state, e.channel, uint8(e.author), e.failedCalls, e.escalations, uint8(e.flags))
+	fields := []string{e.text, e.Handle, e.Key, e.Mail, e.Customer, e.Name, e.question, e.summary, e.title, e.work}
 	for _, s := range slices.Concat(fields, e.mail, []string{""}, e.chains) { // no id is empty
 		b = append(binary.AppendUvarint(b, uint64(len(s))), s...)
 	}
@@ -206,7 +238,7 @@ func (s stored) facts() facts {
 	return facts{
 		position: binary.LittleEndian.Uint64(s), at: int64(binary.LittleEndian.Uint64(s[8:])), //nolint:gosec // see encode
 		digest: digest(s[16:32]), origin: digest(s[32:48]), state: s[48], channel: s[49], author: author(s[50]),
-		failedCalls: s[51], escalations: s[52],
+		failedCalls: s[51], escalations: s[52], flags: flags(s[53]),
 	}
 }
 
@@ -240,7 +272,7 @@ func (s stored) decode() entry {
 	}
 	e := entry{facts: s.facts()}
 	e.Channel = Channels[e.channel]
-	for _, field := range [...]*string{&e.Handle, &e.Key, &e.Mail, &e.Customer, &e.Name, &e.question, &e.summary, &e.work} {
+	for _, field := range [...]*string{&e.Handle, &e.Key, &e.Mail, &e.Customer, &e.Name, &e.question, &e.summary, &e.title, &e.work} {
 		*field = next()
 	}
 	for id := next(); id != ""; id = next() {

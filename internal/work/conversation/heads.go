@@ -1,6 +1,7 @@
 package conversation
 
 import (
+	"cmp"
 	"maps"
 	"unique"
 
@@ -19,6 +20,8 @@ type head struct {
 	asked                      place // the newest record with mail of the party, or else with any mail
 	askedBy                    author
 	failed                     place // the newest record with a failed call
+	titled                     place // the newest record with the title of its issue
+	recorded                   int64 // when its oldest record was stored
 }
 
 func (x *Index) headFor(s stored, f facts) *head {
@@ -43,6 +46,11 @@ func (x *Index) note(j *journal, s stored, p place) {
 			h.origin = f.origin
 		}
 		return
+	}
+
+	h.recorded = cmp.Or(h.recorded, f.at)
+	if f.flags&hasTitle != 0 {
+		h.titled = p
 	}
 	if f.failedCalls > 0 {
 		h.failed = p

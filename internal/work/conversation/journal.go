@@ -69,7 +69,7 @@ func (j *journal) keeps(p place) bool {
 
 // prefixOf has the number of the format, so a build that changes it only has to count that up.
 func prefixOf(st events.Stream, created time.Time) string {
-	return fmt.Sprintf("%s-2-%d-", st, created.UnixNano())
+	return fmt.Sprintf("%s-3-%d-", st, created.UnixNano())
 }
 
 const erasedFile = "erased"

@@ -10,6 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/timing"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
+	"github.com/seat-tenure/tenure/projections"
 )
 
 // Message is mail that no completed turn has read.
@@ -30,6 +31,8 @@ type work struct {
 	mail []Message
 	kept []events.Mail
 	jobs []*job.Summary
+
+	asking *job.Summary // the newest job that has ended with a question on its issue
 }
 
 func (o *Open) of(id ID) *work {
@@ -59,10 +62,15 @@ func (o *Open) AddKept(m events.Mail) {
 	w.kept = append(w.kept, m)
 }
 
-// AddJob adds a job, unless it has ended. Jobs must be added oldest first.
+// AddJob adds a job that is open, or that has ended with a question on its issue. Jobs must be added oldest first.
 func (o *Open) AddJob(j *job.Summary) {
-	if j.State != events.JobEnded && j.Thread.Conversation != "" {
-		w := o.of(ID{Handle: j.Handle, Key: j.Thread.Conversation})
+	id := ID{Handle: j.Handle, Key: j.Thread.Conversation}
+	switch {
+	case id.Key == "":
+	case j.Asks:
+		o.of(id).asking = j
+	case j.State != events.JobEnded:
+		w := o.of(id)
 		w.jobs = append(w.jobs, j)
 	}
 }
@@ -104,14 +112,25 @@ func (w *work) status(v View, id ID) (Status, error) {
 	if i := slices.IndexFunc(w.jobs, (*job.Summary).Taken); i >= 0 { // whatever else is open waits for the person too
 		s.Job, s.State, s.At = w.jobs[i].ID(), outcome.Waiting, timing.Later(s.At, w.jobs[i].Taking.At)
 	}
-	if s.State != "" || parked.IsZero() {
+	if s.State != "" || (parked.IsZero() && w.asking == nil) {
 		return s, nil
 	}
+
 	c, found, err := lastTurn(v, id)
-	if !found || c.At.Before(parked) {
+	switch {
+	case !parked.IsZero() && (!found || c.At.Before(parked)):
 		s.note(outcome.Failed, parked)
+	case w.asking != nil && isOfJob(c, w.asking.ID()):
+		s.Asking = w.asking.ID()
+		s.note(outcome.Waiting, w.asking.Since)
 	}
+
 	return s, err
+}
+
+// isOfJob reports whether a turn has replied for a job, or waits for that reply, which a view gets after the job has ended.
+func isOfJob(c projections.Completion, id string) bool {
+	return c.EventID == job.FinishedID(id) || c.Next == job.FinishedID(id)
 }
 
 // complete adds what a conversation's turns and mail say to the status of its open work.
@@ -122,6 +141,11 @@ func (x *Index) complete(v View, s Status) (Status, error) {
 	}
 	s.Channel = channelOf(s.ID, s.Mail, "", "")
 	s.CallFailed = last.CallFailed
+	for _, m := range s.unrecorded() {
+		last.Title = cmp.Or(titleIn(m), last.Title)
+	}
+	s.Title, s.Recorded = last.Title, last.Recorded
+
 	if found && s.State == "" {
 		last.Unanswered = s.Unanswered
 		return last, nil
@@ -137,11 +161,11 @@ func (x *Index) complete(v View, s Status) (Status, error) {
 			s.Party = p
 		}
 		if s.fromCustomer() && s.Customer == m.Author() {
-			s.Question = summary(wordsOf(m.Data))
+			s.Question = Summary(wordsOf(m.Data))
 		}
 	}
 	if n := len(s.Unanswered); n > 0 {
-		s.Summary = summary(wordsOf(s.Unanswered[n-1].Data))
+		s.Summary = Summary(wordsOf(s.Unanswered[n-1].Data))
 	}
 	return s, nil
 }

@@ -186,15 +186,27 @@ func costOf(f WorkFacts) ExplainedCost {
 			ended++
 		}
 		all := t.neverRan() || ended >= max(1, len(t.Attempts), t.attempted())
-		cost.Complete = cost.Complete && all && !f.usedSandbox(t)
+		cost.Complete = cost.Complete && all && !f.sandboxUncounted(t)
+	}
+
+	for _, use := range f.Jobs {
+		add(use.Used)
 	}
 	cost.USD = float64(microUSD) / 1e6
 	return cost
 }
 
-func (f WorkFacts) usedSandbox(t TurnFacts) bool {
+// sandboxUncounted reports whether the turn's job has a sandbox that may have used more than is known.
+func (f WorkFacts) sandboxUncounted(t TurnFacts) bool {
+	use := f.Jobs[t.JobID()]
+	if j := t.Job; j != nil {
+		return use.Inexact || use.Launches < j.Sandbox.Launch
+	}
+
 	j := f.job(t.Handle, t.JobID())
-	return j != nil && j.Kind != nil && *j.Kind == string(events.JobSandbox)
+	isSandbox := j != nil && j.Kind != nil && *j.Kind == string(events.JobSandbox)
+
+	return use.Inexact || (isSandbox && !use.Known)
 }
 
 // beginningLost reports whether other work led to the first turn.
@@ -257,7 +269,7 @@ func gapsOf(f WorkFacts) []string {
 		add(t.JobID() != "" && t.Job == nil, "the record of %s has expired or was erased", t.JobID())
 
 		add(slices.ContainsFunc(t.Attempts, lacksVersion), "no version of the program or service is on record for an attempt of %s", t.Handle)
-		add(f.usedSandbox(t), "what the sandbox of %s spent is counted only in `tenure usage`", t.JobID())
+		add(f.sandboxUncounted(t), "a launch of %s still runs, was lost or has not reported what it spent", t.JobID())
 	}
 	add(f.More, "the work has more turns than are shown")
 	return gaps

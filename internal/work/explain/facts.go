@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/internal/work/steps"
@@ -23,6 +24,7 @@ type WorkFacts struct {
 	More    bool                            // the work has further turns
 	Tenures map[string][]projections.Tenure // the newest of each seat in NeedTenures
 	Post    events.Event                    // the newest step of the post of Last's reply; nil for none
+	Jobs    map[string]budget.JobUse        // what the turns' jobs have used, by their ids
 }
 
 // TurnFacts are the records of the turn on one mail. Any may be missing.

@@ -1,0 +1,71 @@
+package jobhost
+
+import (
+	"context"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/runners"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/job"
+)
+
+// noteRun completes the record j, which replaces old, with what feature level 6 keeps of a run.
+func (s *seat) noteRun(old, j job.Record) job.Record {
+	if !job.TraitsOf(j.Kind).Launches {
+		return j
+	}
+	if s.Shell.Level() < level.Six {
+		j.Asked = false
+		return j
+	}
+
+	goesOn := job.Runs(j) && j.Sandbox.Launch == old.Sandbox.Launch
+	if job.Runs(old) && !goesOn {
+		j.Ran = events.MillisOf(job.Ran(old, utcNow()))
+	}
+
+	return j
+}
+
+// runOf returns what the completion of a reply says of the run j. The zero job stands for a task that was refused before it had
+// one. An agent that calls run_sandbox itself decides what a failure means, so its completions say nothing.
+func (d *Deps) runOf(handle string, j job.Record) events.TurnRun {
+	role, _ := d.Company().Role(handle)
+	switch {
+	case role.Runner.Traits().Key != runners.Sandbox || d.Shell.Level() < level.Six:
+		return events.TurnRun{}
+	case j.Kind == "":
+		return events.TurnRun{Failed: true}
+	}
+
+	return job.RunOf(j)
+}
+
+// RunEnd is asked by a turn that has replied.
+func (a *attempt) RunEnd() events.TurnRun {
+	switch {
+	case a.rehearsed:
+		return events.TurnRun{}
+	case a.due == nil:
+		return a.runOf(a.handle(), job.Record{})
+	}
+
+	return a.runOf(a.handle(), a.due.j)
+}
+
+// EndQuestion records that nobody is to answer the question that a job has asked on its issue.
+func (h *Host) EndQuestion(ctx context.Context, handle string, epoch uint64, key string) error {
+	s := h.serving(handle, epoch)
+	if s == nil {
+		return changingHands(handle)
+	}
+
+	_, err := s.update(ctx, key, func(j job.Record) (job.Record, bool, error) {
+		asked := j.Asked
+		j.Asked = false
+
+		return j, asked, nil
+	})
+
+	return err
+}
