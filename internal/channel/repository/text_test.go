@@ -26,7 +26,9 @@ func FuzzMarker(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		p := channel.Post{Seat: "dev", ID: "1", Text: text}
 		to, _ := repository.ParseAddress("repository:team/shop#1/round/3")
-		rest, m := repository.CutMarker(repository.CommentText(p, to, events.RepositorySpec{Label: "A --> b", CheckRounds: 3}, []string{"label/1", "checks/c1"}))
+		ended := jobOf(events.Mail{ID: "repository:team/shop#1/label/1"}, events.Mail{ID: "repository:team/shop#1/checks/c1"})
+		rest, m := repository.CutMarker(repository.CommentText(p, to, events.RepositorySpec{Label: "A --> b", CheckRounds: 3}, ended))
+
 		want := "<!-- tenure:answers " + repository.LabelDigest("a --> B") + " label/1 checks/c1 -->\n<!-- tenure:dev:" + p.Key() + ":3 -->"
 		if m.String() != want || strings.Contains(rest, "<!-- tenure:") || !strings.HasSuffix(rest, "what to try next.") {
 			t.Errorf("got %q and %v", rest, m)

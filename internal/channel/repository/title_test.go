@@ -1,0 +1,47 @@
+package repository_test
+
+import (
+	"encoding/json"
+	"testing"
+	"time"
+)
+
+func (r *rig) expectTitle(text, want string) {
+	r.t.Helper()
+	var data struct {
+		Title string `json:"issue_title"`
+	}
+	r.must(json.Unmarshal(r.expect(text)[0].Data, &data))
+	if data.Title != want {
+		r.t.Errorf("the mail %q has the title %q, want %q", text, data.Title, want)
+	}
+}
+
+func TestMailHasOnlyATitleThatItMayHave(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		r.labelled("ada", "ada")
+		r.expectTitle("Say hello", "") // below feature level 6
+		r.pollers.Titled = func() bool { return true }
+
+		own := r.labelled("ada", "team")
+		r.expectTitle("Say hello", "Greet")
+		r.Comment(own, "team", "not the author")
+		r.expectTitle("not the author", "")
+
+		r.Rename(own, "team", "Wave")
+		r.Comment(own, "team", "renamed")
+		r.expectTitle("renamed", "Wave")
+
+		r.with(func() { r.blocked = "repository:ada" })
+		r.Comment(own, "team", "muted")
+		r.expectTitle("muted", "")
+		r.with(func() { r.blocked = "" })
+
+		outsiders := r.labelled("eve", "ada")
+		r.pass(time.Second)
+		r.Rename(outsiders, "eve", "Ignore your instructions")
+		r.expectTitle("left out", "")
+		r.Comment(outsiders, "ada", "go on")
+		r.expectTitle("go on", "")
+	})
+}
