@@ -119,7 +119,7 @@ func (n *Node) markLog(ctx context.Context) error {
 			"do", "set coordination.lease_ttl_seconds to the fleet's value; only a new fleet can have another")
 	}
 	n.logClock = broker.NewLogClock(n.Store.Stream(events.StreamFleet), n.Now, n.Store.LeaseTTL())
-	n.absences = &sandbox.Absences{LeaseTTL: n.Store.LeaseTTL(), Watched: n.logClock.Watched}
+	n.absences = &sandbox.Absences{MaxGap: n.Store.LeaseTTL()/3 + 2*n.Config.Seat.SweepInterval, Watched: n.logClock.Watched}
 	// The clock knows from now on that what is written later is younger than this node.
 	if err := insist(ctx, n.logClock.Sample); err != nil {
 		return err

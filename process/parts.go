@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
@@ -45,9 +44,7 @@ func (n *Node) assembleSeats(ctx context.Context) {
 		Handoffs: n.shell, Gates: n.inboxes, Progress: n.progress,
 		Fleet: &seat.Sighting{
 			View: n.view, Subjects: n.Store.Subjects(),
-			Presences: func(ctx context.Context) ([]events.Message, error) {
-				return broker.FactsOf(n.Store, events.StreamFleet).LastPerSubject(ctx, n.Store.Subjects().Families(events.KindNode))
-			},
+			Presences: n.readPresences,
 			Behind: func() bool {
 				return answers{n}.Copy(events.StreamFleet).State != projections.CopyCurrent || n.modules.behind()
 			},

@@ -137,7 +137,6 @@ func (s *viewSource) tell(batch []events.Recorded, viewed bool) {
 		case s.stream != events.StreamFleet:
 		case !again:
 			s.n.host.Edge(r)
-			s.n.absences.Saw(events.NodeIn(r.Subject), r.Seq)
 			s.n.pauses.Told(r, false)
 		case viewed:
 			s.n.pauses.Told(r, true)

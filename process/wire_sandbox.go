@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
@@ -69,6 +70,18 @@ func chargeLaunch(reader jobhost.Reader, charge func(ctx context.Context, seat, 
 
 		return charge(ctx, ref.Seat, launchName(ref), j.Baggage.Party, count)
 	}
+}
+
+// readPresences returns the newest events of all presences. Each pass over the seats calls it, so absences are measured from their start.
+func (n *Node) readPresences(ctx context.Context) ([]events.Message, error) {
+	msgs, err := broker.FactsOf(n.Store, events.StreamFleet).LastPerSubject(ctx, n.Store.Subjects().Families(events.KindNode))
+	for _, msg := range msgs {
+		if !msg.Foreign() {
+			n.absences.Saw(events.NodeIn(msg.Subject), msg.Seq)
+		}
+	}
+
+	return msgs, err
 }
 
 // absenceOf returns how long this process has seen a node be absent. It asks the event log's leader for a newer event first.

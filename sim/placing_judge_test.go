@@ -20,7 +20,8 @@ type launchID struct {
 
 type recordedLaunch struct {
 	events.JobLaunch
-	at time.Time
+	at    time.Time
+	epoch uint64
 }
 
 // launchJudge compares the commands that machines start with the launches in the event log. Any goroutine may call it.
@@ -73,7 +74,7 @@ func (j *launchJudge) record(e events.JobRecorded) bool {
 		return false
 	}
 
-	j.recorded[id] = recordedLaunch{e.Sandbox, time.Now()}
+	j.recorded[id] = recordedLaunch{e.Sandbox, time.Now(), e.Epoch}
 	if before.End != "" || id.number > 1+len(e.Exchanges)+min(e.Lost, e.Spec.Retries) {
 		j.fault(id, "was recorded, although none was due")
 	}

@@ -40,7 +40,7 @@ func playPlacers(t *testing.T, wanted, hard []string, play func(*testing.T, *pla
 	for n := *seed; n < *seed+uint64(*seeds); n++ {
 		t.Run(fmt.Sprint("seed=", n), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newPlacers(t, n)
+				w := newPlacers(t, n, 15*time.Second)
 				if faults := play(t, w); len(faults) > 0 {
 					outcome{faults: faults, log: w.story()}.report(t)
 				}
@@ -137,14 +137,18 @@ func (w *placers) strike(p *process, draw *rand.Rand) {
 		return
 	}
 
-	role := "host"
-	if len(p.Held()) > 0 {
-		role = "holder"
-	}
-
 	verbs := []sim.Verb{sim.Crash, sim.Crash, sim.Stop, sim.Stop, sim.Cut, sim.Lose, sim.Late, sim.Move}
 	s := sim.Step{
 		Do: verbs[draw.IntN(len(verbs))], Node: p.ID, For: 900 * time.Millisecond << draw.IntN(7), Stream: string(events.StreamMemories), Times: 3,
+	}
+	w.suffer(p, s, draw)
+}
+
+// suffer lets a step befall a process that runs.
+func (w *placers) suffer(p *process, s sim.Step, draw *rand.Rand) {
+	role := "host"
+	if len(p.Held()) > 0 {
+		role = "holder"
 	}
 	w.note(fmt.Sprintf("%s: the %s %s, for %v", s.Do, role, p.ID, s.For))
 

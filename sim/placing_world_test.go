@@ -58,8 +58,7 @@ type placers struct {
 	healed    atomic.Bool
 }
 
-func newPlacers(t *testing.T, seed uint64) *placers {
-	const ttl = 15 * time.Second
+func newPlacers(t *testing.T, seed uint64, ttl time.Duration) *placers {
 	w := &placers{launches: newLaunchJudge(), disks: map[string]*sandboxDisk{}, world: &world{
 		script: sim.Script{Seed: seed}, f: seattest.New(t, ttl), judge: sim.NewJudge(ttl), service: newService(), ctx: t.Context(),
 		nodes: map[string]*process{}, history: map[events.Stream][]events.Message{}, granted: map[sim.Verb]int{},

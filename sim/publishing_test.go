@@ -135,6 +135,7 @@ func (w *publishers) judgeRecord(j job.Record) {
 // judgePush takes in a push that leaves a node.
 func (w *publishers) judgePush(p events.JobPush) {
 	w.launches.saw("push")
+	w.pushed(p)
 	if _, recorded := w.pushes.Load(commitsOf(p)); !recorded {
 		w.fault("a push was not recorded: %+v", p)
 	}

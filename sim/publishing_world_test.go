@@ -44,6 +44,7 @@ type publishers struct {
 	hub    *forgetest.GitHub
 	remote mirrortest.Remote
 	issues []*forgetest.Issue
+	pushed func(events.JobPush) // a world that builds on this one replaces it
 
 	pushes  sync.Map      // the events.JobPush that records have had, with only its branch and commits
 	kept    sync.Map      // the refs, by the commits that they have had
@@ -60,6 +61,7 @@ func newPublishers(t *testing.T, fleet *placers) *publishers {
 	w.hub.PageSize = 100
 	w.run = w.work
 	w.recorded = w.judgeRecord
+	w.pushed = func(events.JobPush) {}
 	w.given = func(p *process, g *node.Given) {
 		g.Company.Text = []byte(publishingCompany)
 		g.Secrets.Dir = secrets

@@ -42,7 +42,8 @@ type publisher struct {
 	j    job.Record // when the try began, with the Push that it has stored since
 	repo events.RepositorySpec
 
-	hostLost bool // see awaitHost
+	hostLost  bool // see awaitHost
+	unfetched bool // the host has not handed out the bundle
 }
 
 // publish carries out the effect Publish, and records its end. After an error the effect is still owed.
@@ -112,6 +113,9 @@ func (p *publisher) awaitRetry(ctx context.Context, failed error) bool {
 	if errors.Is(failed, mirror.ErrRejected) {
 		pause = max(pause, rejectedPause)
 	}
+	if p.unfetched { // only a try finds out that the bundle is lost
+		pause = min(pause, p.Store.LeaseTTL()/3)
+	}
 	if again {
 		p.explain(ctx, failed)
 		retry.Sleep(ctx, pause)
@@ -180,6 +184,7 @@ func (p *publisher) updateBranch(ctx context.Context) error {
 		}
 
 		bundle, err := p.Repositories.Bundle(ctx, Ref(p.j, p.j.Sandbox))
+		p.unfetched = err != nil
 		if err != nil || len(bundle) == 0 {
 			return err
 		}

@@ -5,13 +5,14 @@ import (
 	"time"
 )
 
-// Absences measures for how long nodes have not renewed their presence. It has to see each renewal as it happens, because the event
+// Absences measures for how long nodes have not renewed their presence. It has to be told of renewals all the time, because the event
 // log prunes the last one of a node that is gone.
 //
-// Its clock runs only while the fleet works and this process sees that: at most half a lease TTL passes between two presence
-// events. So an absence errs only towards being too short, and an outage of the event log does not count.
+// Its clock runs only while this process sees that presences are renewed. So an outage of the event log does not count as an
+// absence, and neither does a time in which this process was frozen or cut off.
 type Absences struct {
-	LeaseTTL time.Duration
+	// MaxGap is the longest time between two sightings in a fleet that works. The clock stops after it.
+	MaxGap time.Duration
 	// Watched is the method of broker.LogClock.
 	Watched func() time.Duration
 
@@ -54,5 +55,5 @@ func (a *Absences) Of(node string) time.Duration {
 
 // clockAt reads the clock. The caller holds mu.
 func (a *Absences) clockAt(watched time.Duration) time.Duration {
-	return a.clock + min(max(0, watched-a.watched), a.LeaseTTL/2)
+	return a.clock + min(max(0, watched-a.watched), a.MaxGap)
 }
