@@ -342,3 +342,20 @@ func BenchmarkCheckpoint(b *testing.B) {
 		})
 	}
 }
+
+// The node of the retry may know a secret that the first did not.
+func TestRestoredWorkIsSearchedForSecrets(t *testing.T) {
+	r := newRig(t, plain)
+	r.plan.Every = time.Hour
+	s, err := r.plan.Begin()
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.sh("work", "echo "+secret+" >a; commit; echo 2 >a")
+	r.save(s)
+
+	r.retry(r.checkpoint())
+	if report := r.collect(); !strings.Contains(report.Refusal, "a secret") {
+		t.Errorf("got %+v", report)
+	}
+}
