@@ -28,8 +28,8 @@ func TestStatementsAgreeWithTheGaugesThatEnforceCaps(t *testing.T) {
 	t.Parallel()
 	ledger, caps := busyLedger(7)
 	for _, w := range budget.Windows {
-		for q, want := range map[budget.Query]int{{Window: w}: 8, {Window: w, Seat: "agent-3"}: 1, {Window: w, Seat: "agent-3", Series: 2}: 2} {
-			all, err := ledger.Answer(q, caps, noon)
+		for q, want := range map[*budget.Query]int{{Window: w}: 8, {Window: w, Seat: "agent-3"}: 1, {Window: w, Seat: "agent-3", Series: 2}: 2} {
+			all, err := ledger.Answer(*q, caps, noon)
 			if err != nil || len(all) != want {
 				t.Fatalf("%+v: %d statements, %v; want %d", q, len(all), err, want)
 			}

@@ -152,7 +152,10 @@ func (c *cli) conversationReplyCommand() *cobra.Command {
 
 The command waits briefly, and says whether the reply was delivered or is still being sent. The
 seat goes on trying by itself, so do not send it again. The exit code is 1 if the reply was
-refused or given up. A repeat with the same --id sends nothing more.`,
+refused or given up. A repeat with the same --id sends nothing more.
+
+A reply is no answer to a question that a run has asked on its issue: it is posted as the
+bot, and starts no run. To instruct the agent, write a comment on the issue.`,
 		Example: `  tenure conversation reply support order-17 --text 'Your parcel leaves today.'
   tenure conversation reply support order-17 --text 'Your parcel has left.' --keep-agent`,
 	}
@@ -199,6 +202,7 @@ type sentReply struct {
 	Delivery string  `json:"delivery"`
 	Why      *string `json:"why"`
 	taken    bool
+	issue    *string
 }
 
 // await finds out what became of the newest reply with that text. The reply is stored whatever happens here.
@@ -211,6 +215,7 @@ func (r *sentReply) await(ctx context.Context, cl *client.Client, args []string,
 			return false
 		}
 		r.taken = s.Taking != nil
+		r.issue = s.IssueURL
 		for _, m := range slices.Backward(s.Messages) {
 			if m.Author == model.MessageAuthorPerson && m.Text == text && m.Delivery != nil {
 				r.Delivery, r.Why = string(*m.Delivery), m.Why
@@ -230,6 +235,10 @@ func (o output) sentReply(args []string, r sentReply) error {
 	if r.taken {
 		rows = append(rows, []string{"agent", untilReturned})
 	}
+	if r.issue != nil {
+		rows = append(rows, []string{"issue", plain.Text(*r.issue)}, []string{"note", answerOnIssue})
+	}
+
 	err := o.steppedIn(r, r.Accepted, rows...)
 	if err == nil && (delivery == model.DeliveryFailed || delivery == model.DeliveryNotSent) {
 		return fmt.Errorf("the reply was %s", becameOf(&delivery, r.Why))

@@ -17,7 +17,7 @@ import (
 
 const (
 	conversationFields = `handle conversation eventId customer customerName channel state delivery at summary question ` +
-		`taking { job person by escalated reason since waitingSince returnsAt }`
+		`taking { job person by escalated reason since waitingSince returnsAt } asked lastRun` + runFields
 	dialogueFields     = `id author from fromName at text attachments { name type bytes leftOut path } delivery why waitsForPerson eventId`
 	conversationsQuery = `query($handle: ID, $state: ConversationState, $channel: String, $search: String, $first: Int, $after: String) {
   findConversations(handle: $handle, state: $state, channel: $channel, search: $search, first: $first, after: $after) {
@@ -30,9 +30,8 @@ const (
     edges { node { ` + flaggedFields + ` } } pageInfo { hasNextPage endCursor } openKnown
   }
 }`
-	openedFields      = flaggedFields + ` issueUrl pullRequestUrl`
 	conversationQuery = `query($handle: ID!, $conversation: String, $eventId: ID, $last: Int) {
-  conversation(handle: $handle, conversation: $conversation, eventId: $eventId) { ` + openedFields + ` messages(last: $last) { ` + dialogueFields + ` } }
+  conversation(handle: $handle, conversation: $conversation, eventId: $eventId) { ` + flaggedFields + ` messages(last: $last) { ` + dialogueFields + ` } }
 }`
 	// As the API has them.
 	maxConversationPage = 100
@@ -77,7 +76,7 @@ type openedConversation struct {
 
 func (s *openedConversation) UnmarshalJSON(b []byte) error { return unmarshalModel(b, s) }
 func (s openedConversation) MarshalJSON() ([]byte, error) {
-	return marshalModel(s, openedFields+" messages { "+dialogueFields+" }")
+	return marshalModel(s, flaggedFields+" messages { "+dialogueFields+" }")
 }
 
 func (c *cli) conversationCommand() *cobra.Command {
@@ -120,7 +119,10 @@ func (c *cli) conversationListCommand() *cobra.Command {
 WITH is the person who has the conversation, or the agent. --search finds those that have
 all the words in their messages, or in the customer's name or id. --flagged finds those with
 a reply that a visitor has rated as bad or that has a note; to find other flags, name their
-kind, as in --flagged=good.`,
+kind, as in --flagged=good.
+
+An issue is listed by its title, with its pull request and its cost. The questions that runs
+have asked on their issues follow the list.`,
 		Example: "  tenure conversation ls\n  tenure conversation ls support --state waiting\n  tenure conversation ls --flagged\n  tenure conversation ls --search 'refund A-17' --channel email",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -161,10 +163,10 @@ kind, as in --flagged=good.`,
 }
 
 func (c *cli) listConversations(cmd *cobra.Command, variables map[string]any, limit int) error {
-	query, header := conversationsQuery, []string{"SEAT", "ID", "STATE", "WITH", "LAST", "CUSTOMER", "QUESTION"}
+	query := conversationsQuery
 	_, flagged := variables["kinds"]
 	if flagged {
-		query, header = flaggedQuery, append(header, "FLAGS")
+		query = flaggedQuery
 	}
 	all, openKnown, more := []listedConversation{}, true, true
 	for more && len(all) < limit { // a page may be short or empty although the list goes on
@@ -192,18 +194,62 @@ func (c *cli) listConversations(cmd *cobra.Command, variables map[string]any, li
 	if !openKnown {
 		warn(cmd, "not all waiting mail was read, so some conversations or their states may be missing")
 	}
-	return listing[listedConversation]{
-		whole: map[string]any{"conversations": all, "openKnown": openKnown}, items: all,
-		header: header,
+
+	l := c.conversationListing(all, flagged)
+	l.whole = map[string]any{"conversations": all, "openKnown": openKnown}
+	out := c.output(cmd)
+	if err := l.write(out); err != nil || out.format != formatText {
+		return err
+	}
+
+	return out.askedOnIssues(all)
+}
+
+func (c *cli) conversationListing(all []listedConversation, flagged bool) listing[listedConversation] {
+	l := listing[listedConversation]{
+		items: all, header: []string{"SEAT", "ID", "STATE", "WITH", "LAST", "CUSTOMER", "QUESTION"},
 		row: func(s listedConversation) []string {
-			customer := brief(*cmp.Or(s.CustomerName, s.Customer, new(unknown)))
-			row := []string{plain.Text(s.Handle), s.key(), s.state(), s.with(), ago(&s.At, c.now()), customer, brief(*cmp.Or(s.Question, new(none)))}
-			if flagged {
-				row = append(row, cmp.Or(flagCounts(s.Flags), none))
+			customer := *cmp.Or(s.CustomerName, s.Customer, new(unknown))
+			about := brief(*cmp.Or(s.Question, new(none)))
+			if s.IssueTitle != nil {
+				customer = strings.TrimPrefix(customer, "repository:")
+				about = cut(*s.IssueTitle, maxShownTitle)
 			}
-			return row
+			return []string{plain.Text(s.Handle), s.key(), s.state(), s.with(), ago(&s.At, c.now()), brief(customer), about}
 		},
-	}.write(c.output(cmd))
+	}
+	if slices.ContainsFunc(all, func(s listedConversation) bool { return s.IssueTitle != nil }) {
+		l.header[len(l.header)-1] = "ABOUT"
+	}
+
+	l = withColumn(l, "PR", func(s listedConversation) bool { return s.PullRequestURL != nil }, func(s listedConversation) string { return numberIn(s.PullRequestURL) })
+	l = withColumn(l, "COST", func(s listedConversation) bool { return s.Usage != nil }, func(s listedConversation) string { return runCostCell(s.Usage, s.LastRun != nil) })
+	if flagged {
+		row := l.row
+		l.header = append(l.header, "FLAGS")
+		l.row = func(s listedConversation) []string { return append(row(s), cmp.Or(flagCounts(s.Flags), none)) }
+	}
+
+	return l
+}
+
+// askedOnIssues prints the beginning of each question that waits on an issue.
+func (o output) askedOnIssues(all []listedConversation) error {
+	const width = 116
+	var b strings.Builder
+	for _, s := range all {
+		if s.Asked != nil {
+			lead := plain.Text(s.Handle) + " asks on " + s.key() + ": "
+			b.WriteString("\n" + lead + cut(*s.Asked, width-len(lead)))
+		}
+	}
+	if b.Len() == 0 {
+		return nil
+	}
+
+	_, err := fmt.Fprintln(o.w, b.String())
+
+	return err
 }
 
 func (c *cli) conversationShowCommand() *cobra.Command {
@@ -263,12 +309,7 @@ func (o output) conversation(s *openedConversation) error {
 		{"seat", plain.Text(s.Handle)}, {"id", head.key()}, {"customer", remarked(s.Customer, s.CustomerName)},
 		{"channel", plain.Text(s.Channel)}, {"state", head.state()}, {"with", head.with()},
 	}
-	if s.IssueURL != nil {
-		rows = append(rows, []string{"issue", plain.Text(*s.IssueURL)})
-	}
-	if s.PullRequestURL != nil {
-		rows = append(rows, []string{"pull request", plain.Text(*s.PullRequestURL)})
-	}
+	rows = append(rows, head.runRows()...)
 
 	if t := s.Taking; t != nil {
 		rows = append(rows, []string{"since", wallTime(&t.Since)})
@@ -301,6 +342,30 @@ func (o output) conversation(s *openedConversation) error {
 	_, err := fmt.Fprint(o.w, b.String())
 	return err
 }
+
+// runRows describe the issue and the runs of a conversation.
+func (s listedConversation) runRows() (rows [][]string) {
+	add := func(name string, text *string) {
+		for line := range strings.Lines(*cmp.Or(text, new(""))) {
+			rows = append(rows, []string{name, printableLine(line)})
+			name = ""
+		}
+	}
+
+	add("title", s.IssueTitle)
+	add("issue", s.IssueURL)
+	add("pull request", s.PullRequestURL)
+	add("last run", s.LastRun)
+	rows = append(rows, usageRows(s.Usage)...)
+	if s.Asked != nil {
+		add("question", s.Asked)
+		add("answer", new(answerOnIssue))
+	}
+
+	return rows
+}
+
+const answerOnIssue = "to instruct the agent, comment on the issue; `tenure conversation reply` does not reach it"
 
 // remarked shows an id with a remark that a stranger may have written.
 func remarked(id, remark *string) string {

@@ -29,18 +29,18 @@ const (
 	jobFields = `id handle kind state queued outcome end why to by decidedAt brief question answer title tool arguments requestedArgumentsText rule result exitCode reply next
   launch placed node owner epoch conversation eventIds created ended`
 	jobMarks = ` marks { kind job text }`
-	jobForge = ` issueUrl pullRequestUrl push { branch startCommit commit publishing pushed }`
+	jobForge = runFields + ` push { branch startCommit commit publishing pushed } ran retries checkpoint { savedAt skipped continuedFrom }`
 	jobQuery = `query($id: ID!) { job(id: $id) { ` + jobFields + jobMarks + ` } }`
 	// jobShowQuery makes the node read the record of turns, so commands that poll do not use it.
 	jobShowQuery = `query($id: ID!) { job(id: $id) { ` + jobFields + jobMarks + jobForge + ` requester { sender channel user issuer } background { sender senderName message reason totals { used limit text } earlierCalls { at arguments outcome } moreEarlierCalls } } }`
 	jobsQuery    = `query($handle: ID, $to: ID, $kind: JobKind, $states: [JobState!], $after: String) {
   jobs(handle: $handle, to: $to, kind: $kind, states: $states, first: 500, after: $after) {
-    edges { node { ` + jobFields + jobMarks + ` } } pageInfo { hasNextPage endCursor }
+    edges { node { ` + jobFields + jobMarks + runFields + ` } } pageInfo { hasNextPage endCursor }
   }
 }`
 	jobsBetweenQuery = `query($since: Time, $until: Time, $handle: ID, $to: ID, $kind: JobKind, $states: [JobState!], $after: String) {
   jobs: jobsBetween(since: $since, until: $until, handle: $handle, to: $to, kind: $kind, states: $states, first: 500, after: $after) {
-    edges { node { ` + jobFields + jobMarks + ` } } pageInfo { hasNextPage endCursor }
+    edges { node { ` + jobFields + jobMarks + runFields + ` } } pageInfo { hasNextPage endCursor }
   }
 }`
 )
@@ -51,6 +51,7 @@ type apiJob struct {
 	Arguments json.RawMessage `json:"arguments"`
 	Reply     json.RawMessage `json:"reply"`
 	Epoch     string          `json:"epoch"`
+	Ran       *string         `json:"ran"`
 	raw       json.RawMessage
 	// unfinished is why the work that went on after the job has no reply.
 	unfinished error
@@ -124,6 +125,10 @@ explains them.
 If a job is queued, or its role has sandbox.placement, NODE says where each sandbox runs, or
 why the job waits. A queued job has the state RUNNING.
 
+For a job on an issue, ABOUT has the issue's number and title, and PR its pull request. COST is
+what all launches have used; ~ marks a figure that is not exact, as while the command runs.
+Mail that waits for its seat's concurrency has no job yet. A last line on stderr counts it.
+
 --since and --until select by a job's creation time, and imply --all. For the approvals of jobs
 that are no longer kept, use "tenure call ls --since".`,
 		Example: "  tenure job ls\n  tenure job ls --for ada --state waiting\n  tenure job ls --seat dev --all -o json\n  tenure job ls --since 2h",
@@ -176,7 +181,7 @@ func (c *cli) listJobs(cmd *cobra.Command, cl *client.Client, query string, vari
 		more, variables["after"] = got.Jobs.PageInfo.HasNextPage, got.Jobs.PageInfo.EndCursor
 	}
 
-	return withNodes(listing[apiJob]{
+	err := withRuns(withNodes(listing[apiJob]{
 		whole: map[string]any{"jobs": jobs}, items: jobs,
 		header: []string{"ID", "SEAT", "KIND", "STATE", "OUTCOME", "FOR", "CREATED", "ABOUT"},
 		row: func(j apiJob) []string {
@@ -184,9 +189,16 @@ func (c *cli) listJobs(cmd *cobra.Command, cl *client.Client, query string, vari
 			if j.End != nil && *j.End != model.JobEndCompleted {
 				outcome = given(j.End)
 			}
-			return []string{plain.Text(j.ID), plain.Text(j.Handle), string(j.Kind), string(j.State), outcome, given(j.To), ago(&j.Created, c.now()), j.flags() + brief(*cmp.Or(j.Title, new(j.subject())))}
+			return []string{plain.Text(j.ID), plain.Text(j.Handle), string(j.Kind), string(j.State), outcome, given(j.To), ago(&j.Created, c.now()), j.flags() + j.about()}
 		},
-	}).write(c.output(cmd))
+	})).write(c.output(cmd))
+
+	listsRuns := variables["to"] == nil && (variables["kind"] == nil || variables["kind"] == string(model.JobKindSandbox))
+	if err == nil && listsRuns && variables["until"] == nil {
+		warnOfQueuedMail(cmd, cl, variables["handle"])
+	}
+
+	return err
 }
 
 func (c *cli) jobShowCommand() *cobra.Command {
@@ -200,7 +212,8 @@ mail, and the agent's reason. Senders choose their own names.
 
 For a sandbox, "node" is where it runs. A job that is "queued" has no node yet, and "why"
 says what it waits for. A job on an issue has its branch and commits, and is "publishing"
-from the end of its command until its work is in the pull request.`,
+from the end of its command until its work is in the pull request. "cost", "tokens" and "ran"
+cover all its launches, and "retries" counts those that had to be repeated.`,
 		Example: "  tenure job show ID\n  tenure job show ID -o json | jq -r .result",
 		Args:    oneArg("job id"),
 		RunE: c.connected(func(cmd *cobra.Command, cl *client.Client, args []string) error {
@@ -241,6 +254,7 @@ func (o output) job(j apiJob) error {
 	}
 
 	addRepository(add, j.Job)
+	addRun(add, j)
 	if r := j.Requester; r != nil {
 		add("requester", describeRequester(*r))
 	}
@@ -263,6 +277,7 @@ func (o output) job(j apiJob) error {
 // addRepository adds the rows of a job that works on an issue.
 func addRepository(add func(name, value string), j model.Job) {
 	add("issue", *cmp.Or(j.IssueURL, new("")))
+	add("issueTitle", *cmp.Or(j.IssueTitle, new("")))
 	add("pullRequest", *cmp.Or(j.PullRequestURL, new("")))
 	p := j.Push
 	if p == nil {

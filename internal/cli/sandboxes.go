@@ -145,16 +145,7 @@ func (s *apiSandboxes) jobsOn(node string) []model.HostedJob {
 
 // withNodes adds the column NODE before the last one, if any of the jobs is placed or queued.
 func withNodes(l listing[apiJob]) listing[apiJob] {
-	if !slices.ContainsFunc(l.items, func(j apiJob) bool { return j.Placed || j.Queued }) {
-		return l
-	}
-
-	at := len(l.header) - 1
-	row := l.row
-	l.header = slices.Insert(l.header, at, "NODE")
-	l.row = func(j apiJob) []string { return slices.Insert(row(j), at, j.where()) }
-
-	return l
+	return withColumn(l, "NODE", func(j apiJob) bool { return j.Placed || j.Queued }, apiJob.where)
 }
 
 // where returns the node of a job's sandbox, or why it has none yet.

@@ -163,7 +163,7 @@ func TestExplain(t *testing.T) {
 			func(f *explain.WorkFacts) { f.Post = events.ReplyAttempted{} }, `delivery:attempted`, "",
 		},
 		"a sandbox ran": {
-			func(f *explain.WorkFacts) { f.Turns[0].Job.Kind = events.JobSandbox }, `complete:false … only in .tenure usage`, "",
+			func(f *explain.WorkFacts) { f.Turns[0].Job.Kind, f.Turns[0].Job.Sandbox.Launch = events.JobSandbox, 1 }, `complete:false … has not reported`, "",
 		},
 		"the beginning is gone": {
 			func(f *explain.WorkFacts) { f.Turns = f.Turns[1:] }, `approvedBy:ada … complete:false … the turn that began the work is not on record`, "",
