@@ -22,7 +22,7 @@ test('a replay shows the work, and no screen is refused', { timeout: 3 * patienc
     await route.fulfill({ response })
   })
   for (const [name, shows] of Object.entries({
-    Home: '2 of 2 turns', Conversations: 'Order F-66 arrived broken.', Approvals: 'May I drop the old cart?', Tasks: 'Order more paper', Pages: 'style/posters.md', Usage: 'printer',
+    Home: '2 of 2 turns', Conversations: 'Order F-66 arrived broken.', Jobs: 'May I drop the old cart?', Tasks: 'Order more paper', Pages: 'style/posters.md', Usage: 'printer',
   })) {
     await (name === 'Usage' ? choose(page, name) : page.getByRole('navigation', { name: 'Screens' }).getByRole('link', { name }).click())
     await page.getByRole('heading', { name, level: 1 }).waitFor({ state: 'attached' })

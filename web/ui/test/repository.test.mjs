@@ -48,7 +48,7 @@ test('a conversation and its job link to the issue and the pull request', async 
   write('dev', 'ada', key)
   const page = await fleet.open({ viewport: { width: 1280, height: 720 } })
   const link = (name) => page.getByRole('link', { name, exact: true }).first()
-  await page.locator('.rows').getByRole('link', { name: 'ada' }).click()
+  await page.locator('.rows').getByRole('link', { name: key }).click()
   await page.reload()
   assert.equal(await link('Issue #12').getAttribute('href'), job.issueUrl)
   assert.equal(await link(/Pull request/).count(), 0)
