@@ -175,7 +175,7 @@ function Row({ c, now }: { c: ConversationStatus; now: number }): JSX.Element {
         <Avatar name={issueName(c) ? '#' : name} />
         <b class="ellipsis"><bdi>{name}</bdi></b>
         <time dateTime={c.at} title={clock(c.at)}>{span(now - Date.parse(c.at)).replace(/ h .*/, ' h')}</time>
-        <span class="ellipsis said"><bdi>{c.asked ?? c.question ?? excerpt(c.summary)}</bdi></span>
+        <span class="ellipsis said"><bdi>{c.asked ?? (c.question ?? excerpt(c.summary)).replace(`Issue ${c.conversation}: ${c.issueTitle}`, '')}</bdi></span>
         <span class="where"><span class="ellipsis">{[...where, c.handle].filter(Boolean).join(' · ')}</span><FlagBadge flags={c.flags} />{c.callFailed && <Badge status={['bad', 'Call failed']} />}{status !== states.DONE && <Badge status={status} />}</span>
       </a>
     </li>

@@ -79,7 +79,7 @@ function summaryOf(t: Turn): ComponentChildren {
   if (t.type === personReplied) return excerpt(`${replyOf(t).name} replied: ${replyOf(t).text}`)
   if (job) return <JobSummary id={job} />
   const [ran, reply] = [t.completion.eventIds[0].match(/^(job-.+)\.finished$/)?.[1], runReply(t)]
-  if (ran && reply) return <><JobSummary id={ran} bare />: {excerpt(reply.text)}</>
+  if (ran && reply) return <><JobSummary id={ran} bare />: {excerpt(reply.text.replace(/^Pushed [\da-f]{40,} to \S+\s+/, ''))}</>
   return excerpt(question ? `Asked ${question.to}: ${question.text}` : t.completion.why ?? inBrief(t.completion.reply)).trim() || 'Completed'
 }
 

@@ -121,6 +121,7 @@ function JobCard({ job, refresh, standalone, watched = false }: { job: Job; refr
   if (job.kind === 'CONVERSATION') return <Taken job={job} standalone={standalone} />
   const asks = job.state === 'WAITING' ? 'asks' : 'asked'
   const call = <>{asks}{!job.title && ' for approval'}: <b class="wraps"><bdi>{titleOf(job)}</bdi></b></>
+  const saidAlready = [...job.marks?.map((mark) => mark.text) ?? [], job.push && `Pushed ${job.push.commit} to \`${job.push.branch}\`.`]
   const hasPrompt = !!job.issueUrl || onlyRuns(job.handle)
   const run = hasPrompt ? <>started a run: <b class="wraps"><Task job={job} /></b></> : 'started a sandbox job'
   const what = { APPROVAL: call, QUESTION: `${asks} a question`, SANDBOX: run }[job.kind]
@@ -141,10 +142,12 @@ function JobCard({ job, refresh, standalone, watched = false }: { job: Job; refr
       {job.argumentsText && <Fact label={job.requestedArgumentsText ? 'Changed to' : 'Details'}><Arguments json={job.argumentsText} /></Fact>}
       {job.question && <Fact label="Question"><p class="verbatim">{job.question}</p></Fact>}
       {job.answer && <Fact label="Answer"><p class="verbatim">{job.answer}</p></Fact>}
-      {job.why && !job.marks?.some((mark) => mark.text === job.why) && <Fact label="Why"><p class="verbatim">{job.why}</p></Fact>}
-      {job.brief && hasPrompt && <More title="Brief">{() => <p class="verbatim">{job.brief}</p>}</More>}
-      {job.kind === 'SANDBOX' && <Watch job={job} open={watched} />}
-      {(job.exitCode !== null || job.outcome === 'MADE') && <More title="Result">{() => <Result id={job.id} />}</More>}
+      {job.why && !saidAlready.includes(job.why) && <Fact label="Why"><p class="verbatim">{job.why}</p></Fact>}
+      <div class="folds">
+        {job.kind === 'SANDBOX' && <Watch job={job} open={watched} />}
+        {job.brief && hasPrompt && <More title="Brief">{() => <p class="verbatim">{job.brief}</p>}</More>}
+        {(job.exitCode !== null || job.outcome === 'MADE') && <More title="Result">{() => <Result id={job.id} />}</More>}
+      </div>
       <Decisions key={job.launch} job={job} refresh={refresh}>
         <p class="meta">
           {standalone && <time>{clock(job.created)}</time>}

@@ -56,5 +56,5 @@ export function Checkpoint({ checkpoint: { savedAt, skipped, continuedFrom }, en
     continuedFrom && `It continued from the work that was saved at ${clock(continuedFrom)}.`,
     !ended && (savedAt ? `Its work was last saved at ${clock(savedAt)}.` : 'No work is saved yet.'),
   ].filter(Boolean)
-  return notes.length || skipped ? <Fact label="Checkpoint"><p class="verbatim">{notes.join(' ')} {skipped && <span class="warn">{skipped}</span>}</p></Fact> : null
+  return notes.length || skipped ? <Fact label="Checkpoint"><p>{notes.join(' ')}</p>{skipped && <p class="verbatim warn sentence">{skipped}</p>}</Fact> : null
 }

@@ -137,7 +137,7 @@ function CallRow({ call, at, live }: { call: Call; at: string; live: boolean }):
     <li>
       <details onToggle={(e) => setOpen(e.currentTarget.open)}>
         <summary>
-          <code class="clip">{command === null ? <><b>{tool}</b> {inBrief(input).slice(0, 200)}</> : `$ ${command.slice(0, previewLength)}`}</code>
+          <code class="clip">{command === null ? <><b>{tool}</b> {inBrief((input as { file_path?: unknown } | null)?.file_path ?? input).slice(0, 200)}</> : `$ ${command.slice(0, previewLength)}`}</code>
           {status && <Badge status={status} />}
           <time class="roomy">{clock(at)}</time>
         </summary>

@@ -10,11 +10,11 @@ import { conversationOf, JobList, JobSummary, statusOf } from './job'
 import { Unseen } from './list'
 import { nodesOf, type Page } from './pages'
 import { link } from './place'
-import { ForgeLinks, useQuestions } from './repository'
+import { ForgeLinks, issueName, useQuestions } from './repository'
 import type { ConversationStatus, Job } from './schema'
 import { clock, count, span } from './words'
 
-const running = gql`query { jobs(kind: SANDBOX, states: [RUNNING], first: 8) { edges { node { id handle state queued conversation eventIds created push { publishing } } } totalCount } }`
+const running = gql`query { jobs(kind: SANDBOX, states: [RUNNING], first: 8) { edges { node { id handle state queued conversation issueUrl issueTitle eventIds created push { publishing } } } totalCount } }`
 const failed = gql`query { findConversations(state: FAILED, first: 100) { edges { node { lastRun } } pageInfo { hasNextPage } } }`
 
 /** Waiting lists all in which a person has to act. */
@@ -56,7 +56,7 @@ export function Runs({ now }: { now: number }): JSX.Element {
           {jobs.map((job) => (
             <li key={job.id} class="entry brief">
               <SeatLink handle={job.handle} />
-              <a class="ellipsis link" href={conversationOf(job)}><JobSummary id={job.id} bare /></a>
+              <a class="ellipsis link" href={conversationOf(job)}><bdi>{issueName(job) ?? <JobSummary id={job.id} bare />}</bdi></a>
               <span class="meta"><Badge status={statusOf(job)} /><time class="roomy">{span(now - Date.parse(job.created))}</time></span>
             </li>
           ))}

@@ -104,7 +104,7 @@ async function inView(locator) {
 
 test('Home has the question, the run and the failure, and nothing of a support desk', async (t) => {
   const page = await open(t)
-  await see(page, question)
+  await see(page.locator('.questions'), question)
   await see(region(page, 'Latest turns'), '#1 Round the total to cents: ')
   await see(region(page, 'Runs'), '1 failed run')
   await reads(region(page, 'Runs').locator('li .link'), ['#2 Retry a payment that has timed out'])
@@ -135,7 +135,7 @@ for (const size of Object.keys(sizes)) {
     await inView(stepsOf(page).locator('summary', { hasText: 'running' }).getByText(`$ ${waits}`))
     await inView(button(page, 'Stop'))
     await reads(stepsOf(page).locator('.badge'), ['failed', 'running'])
-    await reads(stepsOf(page).locator('code'), ['$ seq -f "ok %g - checkout" 200', 'Edit file_path: src/payment.js, old_string: once, new_string: thrice', '$ echo "1 test failed: retries twice" >&2; exit 1', `$ ${waits}`])
+    await reads(stepsOf(page).locator('code'), ['$ seq -f "ok %g - checkout" 200', 'Edit src/payment.js', '$ echo "1 test failed: retries twice" >&2; exit 1', `$ ${waits}`])
     assert.equal(await page.getByText(prompt).count() + await page.getByText('ok 7 - checkout').count(), 0)
     await looksRight(page, `running-${size}`)
     await page.getByText('$ seq').click()
@@ -200,7 +200,7 @@ test('the seat shows its prompt, and the address of a feature that is off says h
   const page = await open(t)
   await go(page, 'seat?handle=dev')
   await see(region(page, 'Prompt'), prompt)
-  await see(page, question)
+  await see(page.locator('.questions'), question)
   await looksRight(page, 'seat')
   await go(page, 'tasks')
   await see(page, 'estate: {}')
@@ -225,7 +225,7 @@ test('thousands of steps, of Codex and of two launches, stay readable', async (t
     }
     if (!query.includes(' job(id')) return route.continue()
     const got = await (await route.fetch()).json()
-    Object.assign(got.data.job, { launch: 2, retries: 1, checkpoint: { savedAt: null, skipped: 'Newer work is not saved, because it has a secret.', continuedFrom: new Date().toISOString() } })
+    Object.assign(got.data.job, { launch: 2, retries: 1, checkpoint: { savedAt: null, skipped: 'the newest work is not saved: it has a secret', continuedFrom: new Date().toISOString() } })
     return route.fulfill({ json: got })
   })
   await issue(page, 2)
