@@ -2,6 +2,7 @@ package wrapper
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -91,6 +92,20 @@ func (c *collector) position() string {
 		c.state("MERGE_HEAD") + c.state("index")
 }
 
+// glance returns a digest that changes with the work, unless the checkout has files that git overlooks. It costs one `git status`.
+func (c *collector) glance() string {
+	digest := sha256.New()
+	fmt.Fprint(digest, c.position())
+	for _, path := range c.list("ls-files", "-z", "--modified", "--others", "--exclude-standard") {
+		fmt.Fprintln(digest, path)
+		if info, err := os.Lstat(c.path(path)); err == nil {
+			fmt.Fprintln(digest, info.Mode(), info.Size(), info.ModTime())
+		}
+	}
+
+	return string(digest.Sum(nil))
+}
+
 // describe returns the manifest of the checkout. It changes nothing in the repository, and reads only the files that have changed.
 func (c *collector) describe() manifest {
 	before := c.position()
@@ -148,7 +163,8 @@ func (c *collector) readRefs() work {
 // writeTrees returns the trees of the index and of the checkout, and the files of the second. They are those that snapshot finds.
 func (c *collector) writeTrees(x index) (staged, all string, files tree) {
 	tracked, fixed := c.sortEntries(x, c.worktrees())
-	c.reset(tracked, slices.Concat(x.flagged, tracked.changes(x.tree)))
+	overlooked := slices.Concat(x.flagged, tracked.changes(x.tree))
+	c.reset(tracked, overlooked)
 	staged = c.run("write-tree")
 
 	size := 0
@@ -163,6 +179,7 @@ func (c *collector) writeTrees(x index) (staged, all string, files tree) {
 		return "", "", nil
 	}
 
+	c.overlooks = len(overlooked) > 0 || len(c.repositories) > 0
 	files = c.addAll(c.git, tracked, fixed)
 	c.reset(files, slices.DeleteFunc(slices.Clone(c.findings.worktrees), filepath.IsAbs))
 

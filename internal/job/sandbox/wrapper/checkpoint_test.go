@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -210,6 +211,32 @@ func TestOnlyNewWorkMakesACheckpoint(t *testing.T) {
 	}
 }
 
+func TestEachChangeIsNoticed(t *testing.T) {
+	for name, c := range map[string]struct{ before, change string }{
+		"modified again":    {`echo 2 >a`, `echo 3 >a`},
+		"untracked":         {`echo 2 >c`, `chmod +x c`},
+		"deleted":           {`echo 2 >a`, `rm a`},
+		"committed":         {`echo 2 >a; git add a`, `git commit -qm two`},
+		"hidden by a flag":  {`git update-index --assume-unchanged a`, `echo 2 >a`},
+		"in a repository":   {`git init -q d; touch d/f`, `echo 2 >d/f`},
+		"added as a module": {`git init -q d; (cd d; touch f; commit); git add -A; rm -rf d/.git`, `echo 2 >d/f`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := newRig(t, plain)
+			s := r.begin()
+			r.sh("work", c.before)
+			r.save(s)
+			older := s.Digest
+
+			r.sh("work", c.change)
+			if r.save(s); s.Digest == older {
+				t.Errorf("there is no new checkpoint: %+v", s.Saving)
+			}
+		})
+	}
+}
+
 func TestOlderCheckpointStays(t *testing.T) {
 	for name, c := range map[string]struct {
 		command, undo, why string
@@ -326,6 +353,17 @@ func FuzzDecodeCheckpoint(f *testing.F) {
 	})
 }
 
+// processorTime includes that of git.
+func processorTime() (sum time.Duration) {
+	for _, who := range []int{syscall.RUSAGE_SELF, syscall.RUSAGE_CHILDREN} {
+		var usage syscall.Rusage
+		syscall.Getrusage(who, &usage)
+		sum += time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+	}
+
+	return sum
+}
+
 func BenchmarkCheckpoint(b *testing.B) {
 	r := newRig(b, `for d in $(seq 500); do mkdir $d; for f in $(seq 100); do echo $d $f >$d/$f; done; done; git config gc.auto 0; commit`)
 	s := r.begin()
@@ -333,12 +371,15 @@ func BenchmarkCheckpoint(b *testing.B) {
 
 	for name, command := range map[string]string{"unchanged": "true", "changed": "echo 1 >>1/1"} {
 		b.Run(name+" among 50000 files", func(b *testing.B) {
+			s.Save()
+			before := processorTime()
 			for b.Loop() {
 				r.sh("work", command)
 				if s.Save(); s.Failures() > 0 || s.Skipped != "" {
 					b.Fatalf("got %+v", s.Saving)
 				}
 			}
+			b.ReportMetric((processorTime()-before).Seconds()/float64(b.N), "cpu-s/op")
 		})
 	}
 }

@@ -22,6 +22,8 @@ type collector struct {
 	known   []string // commits that the holder has
 	foreign []string // revisions with the commits that came from the forge
 	bases   []tree   // of the start, and then of the forge's other commits that the work builds on
+
+	overlooks bool // the command's git does not look at some files of a checkpoint
 }
 
 // collect writes the bundle, unless the report has a refusal.

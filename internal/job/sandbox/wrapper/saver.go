@@ -32,7 +32,8 @@ type saver struct {
 	saved    work // in the newest checkpoint, or what the launch began with: that must not replace an earlier launch's checkpoint
 	refused  work // the newest that encode has skipped, so that it is not packed again
 	refusal  skip
-	failures int // in a row
+	failures int    // in a row
+	glanced  string // at the saved work; "" if a glance would not show every change
 }
 
 // start saves at each interval. The function that it returns waits for the try under way, and saves once more.
@@ -66,7 +67,7 @@ func (s *saver) start() (finish func()) {
 
 // save makes one try, and tells the keeper. Unless it succeeds, the older checkpoint stays.
 func (s *saver) save() {
-	err := s.plan.withCollector(s.try)
+	err := s.plan.withCollector(s.tryIfChanged)
 	why, skipped := errors.AsType[skip](err)
 	if err == nil || skipped {
 		s.failures = 0
@@ -79,6 +80,19 @@ func (s *saver) save() {
 		s.Skipped = "Tenure keeps failing to save the work: " + code(err.Error())
 	}
 	s.tell()
+}
+
+func (s *saver) tryIfChanged(c *collector) {
+	now := c.glance()
+	if c.err() != nil || now == s.glanced {
+		return
+	}
+
+	s.glanced = ""
+	s.try(c)
+	if c.err() == nil && !c.overlooks {
+		s.glanced = now
+	}
 }
 
 func (s *saver) try(c *collector) {
