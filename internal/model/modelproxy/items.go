@@ -150,12 +150,11 @@ func (s *said) read(value []byte, depth int) {
 		s.text = append(s.text, "\n\n"...)
 	}
 
-	s.text = append(s.text, o.text("text", "refusal")...)
 	if o.has("message") {
 		s.read(o["message"], depth+1)
 	}
 
-	content := o.first("content", "output", "choices")
+	content := o.first("content", "output", "choices", "text", "refusal") // a response's own text is an object of settings
 	if bytes.HasPrefix(content, []byte(`"`)) {
 		s.text = append(s.text, textOf(content)...)
 	} else if bytes.HasPrefix(content, []byte("[")) {

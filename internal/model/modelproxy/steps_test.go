@@ -92,6 +92,8 @@ const (
 	toolCall     = `{"id":"a","type":"function","function":{"name":"sh","arguments":"{\"c\":\"ls\"}"}}`
 	remark       = `{"type":"message","phase":"commentary","content":[{"type":"output_text","text":"Looking."}]}`
 	thought      = `{"type":"reasoning","content":[{"type":"reasoning_text","text":"Hm."}]}`
+	// A response repeats the settings of its request.
+	settings = `"instructions":"Be brief.","reasoning":{"effort":"low"},"text":{"format":{"type":"text"},"verbosity":"medium"}`
 )
 
 var messageEvents = []string{
@@ -115,9 +117,9 @@ var rounds = map[string]struct{ path, next, whole, streamed string }{
 	},
 	"responses": {
 		responses, `{"input":[` + functionCall + `,{"type":"function_call_output","call_id":"a","output":"go.mod"}]}`,
-		`{"status":"completed","error":null,"output":[` + thought + "," + remark + "," + functionCall + `],` + responseUsage + `}`,
+		`{"status":"completed","error":null,` + settings + `,"output":[` + thought + "," + remark + "," + functionCall + `],` + responseUsage + `}`,
 		stream(`{"type":"response.output_item.done","item":`+remark+`}`, `{"type":"response.output_item.done","item":`+functionCall+`}`,
-			`{"type":"response.completed","response":{`+responseUsage+`}}`),
+			`{"type":"response.completed","response":{`+settings+","+responseUsage+`}}`),
 	},
 	"chat": {
 		chat, `{"messages":[{"role":"assistant","tool_calls":[` + toolCall + `]},{"role":"tool","tool_call_id":"a","content":"go.mod"}]}`,
