@@ -211,7 +211,7 @@ var folders = map[string]folderRule{
 	"gateway": {[]string{"tool"},
 		"an agent may call the tools of its turn, whatever they are and whoever runs the turn"},
 	"internal/model/answer": {nil, "the node's own client and the proxy of sandboxes count tokens in one way"},
-	"internal/model/modelproxy": {[]string{"events", "company", "secret", "internal/budget", "internal/model/answer"},
+	"internal/model/modelproxy": {[]string{"events", "company", "secret", "internal/budget", "internal/model/answer", "openai"},
 		"it runs in a sandbox's keeper, which has no broker"},
 	"openai": {[]string{"internal/model/answer", "internal/support/tracing", "recall"},
 		"it asks models, and what the answers are for is not its business"},

@@ -12,7 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/model/answer"
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
-	"github.com/seat-tenure/tenure/openai"
+	_ "github.com/seat-tenure/tenure/openai" // sets answer.NewAssembler
 )
 
 // A Step is an answer, or the result of one of its calls, as the proxy saw it: whole, unnumbered and with any secrets.
@@ -76,9 +76,9 @@ type transcript struct {
 	request *request
 	status  int
 
-	stream   *openai.Assembler // nil unless the answer is streamed
-	body     []byte            // if it is not
-	failure  string            // the first that the provider has reported
+	stream   answer.Assembler // nil unless the answer is streamed
+	body     []byte           // if it is not
+	failure  string           // the first that the provider has reported
 	recorded bool
 }
 
@@ -98,7 +98,7 @@ func (t *transcript) addEvent(name string, data []byte, r reading) {
 	}
 
 	if t.stream == nil {
-		t.stream = openai.NewAssembler(openai.API(r.api))
+		t.stream = answer.NewAssembler(r.api)
 	}
 	if t.failure == "" && answer.Failed(name, data) {
 		t.failure = cmp.Or(failureIn(data), "an error without a message")
