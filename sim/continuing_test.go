@@ -25,7 +25,7 @@ var hardContinuings = []string{
 func TestSeedsContinueLostLaunches(t *testing.T) {
 	playPlacers(t, []string{"quick loss", "retry from a checkpoint", "pull request"}, hardContinuings, func(t *testing.T, fleet *placers) []string {
 		w := newContinuers(t, fleet, "timeout: 4m, lost_after: 2m, checkpoint: 5s")
-		for at := 30 * time.Second; at < publishingFor; at += 20 * time.Second {
+		for at := 30 * time.Second; at < publishingFor; at += 16 * time.Second {
 			w.after(at, w.strikeForLong)
 		}
 		for at := w.f.TTL; at < publishingFor+90*time.Second; at += time.Second {
@@ -38,7 +38,10 @@ func TestSeedsContinueLostLaunches(t *testing.T) {
 
 // strikeForLong takes a host or the holder away, for a time on either side of two lease TTLs.
 func (w *continuers) strikeForLong() {
-	running := w.jobs(job.Runs)
+	running := w.jobs(func(j job.Record) bool { return job.Runs(j) && !j.Checkpoint.Continued.IsZero() })
+	if len(running) == 0 { // else a retry is struck again
+		running = w.jobs(func(j job.Record) bool { return job.Runs(j) && !j.Checkpoint.Saved.IsZero() })
+	}
 	if len(running) == 0 {
 		return
 	}
@@ -134,7 +137,7 @@ func (w *continuers) judgeStart(r *sandboxRun) {
 	}
 
 	w.launches.saw("retry from a checkpoint")
-	w.sawIf(strings.Count(work, "/") > 1, "second retry from a checkpoint")
+	w.sawIf(r.Ref.Launch > 2, "second retry from a checkpoint")
 	if last := w.runOf(r.Job, r.Ref.Launch-1); last != nil && work != string(last.Checkpoint) && !strings.HasPrefix(work, last.work("")) {
 		w.fault("launch %d of %s got %q, although the one before went on from %q", r.Ref.Launch, r.Job, work, last.Checkpoint)
 	}

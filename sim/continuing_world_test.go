@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/blob"
 	"github.com/seat-tenure/tenure/internal/job"
@@ -66,6 +67,7 @@ func newContinuers(t *testing.T, fleet *placers, keys string) *continuers {
 		w.mounted.Store(p.ID, m.disk)
 
 		g.SandboxMachine = savingMachine{m, w}
+		g.Store = impatientStore{g.Store}
 		g.Company.Text = []byte(strings.Replace(publishingCompany, "timeout: 90s, lost_after: 45s", keys, 1))
 		g.Prune = w.f.TTL / 3 // which takes the last renewal of a node that is away
 	}
@@ -127,6 +129,26 @@ func (w *continuers) announceExits() {
 			w.fault("report an exit: %v", err)
 		}
 	}
+}
+
+// impatientStore gives up a lost write of a blob, as the real broker's client does. The one in memory would wait for ever.
+type impatientStore struct{ broker.Store }
+
+func (s impatientStore) Stream(st events.Stream) broker.Stream {
+	if st == events.StreamBlobs {
+		return impatientStream{s.Store.Stream(st)}
+	}
+
+	return s.Store.Stream(st)
+}
+
+type impatientStream struct{ broker.Stream }
+
+func (s impatientStream) Append(ctx context.Context, w events.Write) (uint64, error) {
+	ctx, cancel := context.WithTimeout(ctx, broker.DefaultTimeout)
+	defer cancel()
+
+	return s.Stream.Append(ctx, w)
 }
 
 // savingMachine has the files that a keeper would have written by now.
