@@ -65,9 +65,9 @@ func (g *gathering) uses(ctx context.Context) {
 		}
 	}
 
-	g.facts.Jobs = map[string]budget.JobUse{}
+	g.facts.Jobs = map[string]explain.JobUse{}
 	for ref, use := range g.deps.jobUses(ctx, refs) {
-		g.facts.Jobs[ref.ID] = use
+		g.facts.Jobs[ref.ID] = explain.JobUse(use)
 	}
 }
 

@@ -96,10 +96,13 @@ func (q queryResolver) addAsked(ctx context.Context, c *model.ConversationStatus
 	}
 
 	question, err := q.deps.Jobs.Load(ctx, j, j.Result)
+	if err != nil {
+		return err
+	}
 	c.Asked = text(shorten.FitBytes(strings.TrimSpace(string(question)), maxQuestion))
 	c.Summary = conversation.Summary(string(question))
 
-	return err
+	return nil
 }
 
 // runs are the jobs of a conversation that may have a sandbox.

@@ -25,8 +25,9 @@ const (
 	queuedMailQuery = `query($handle: ID) { findConversations(handle: $handle, state: QUEUED, first: 100) {
   edges { node { handle unanswered { id } } } pageInfo { hasNextPage } openKnown
 } }`
-	queuedMailWait = 5 * time.Second
-	maxShownTitle  = 48 // characters in a list
+	queuedMailUnknown = "how much mail waits for `concurrency` is unknown"
+	queuedMailWait    = 5 * time.Second
+	maxShownTitle     = 48 // characters in a list
 )
 
 // cut is brief with another limit.
@@ -167,6 +168,10 @@ func warnOfQueuedMail(cmd *cobra.Command, cl *client.Client, handle any) {
 			OpenKnown bool
 		}
 	}](ctx, cl, queuedMailQuery, map[string]any{"handle": handle})
+	if err != nil {
+		warn(cmd, queuedMailUnknown)
+		return
+	}
 
 	page := got.FindConversations
 	counts := map[string]int{}
@@ -182,11 +187,11 @@ func warnOfQueuedMail(cmd *cobra.Command, cl *client.Client, handle any) {
 	}
 
 	const waits = "waiting for `concurrency`, or for a seat that starts nothing: "
-	whole := cmp.Or(err, unseen) == nil && page.OpenKnown && !page.PageInfo.HasNextPage
+	whole := unseen == nil && page.OpenKnown && !page.PageInfo.HasNextPage
 	switch {
 	case len(seats) == 0 && whole:
 	case len(seats) == 0:
-		warn(cmd, "how much mail waits for `concurrency` is unknown")
+		warn(cmd, queuedMailUnknown)
 	case whole:
 		warn(cmd, waits+strings.Join(seats, ", "))
 	default:

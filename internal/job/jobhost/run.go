@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/agent/runners"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/job"
 )
@@ -32,7 +31,7 @@ func (s *seat) noteRun(old, j job.Record) job.Record {
 func (d *Deps) runOf(handle string, j job.Record) events.TurnRun {
 	role, _ := d.Company().Role(handle)
 	switch {
-	case role.Runner.Traits().Key != runners.Sandbox || d.Shell.Level() < level.Six:
+	case !role.Runner.Traits().Relays || d.Shell.Level() < level.Six:
 		return events.TurnRun{}
 	case j.Kind == "":
 		return events.TurnRun{Failed: true}

@@ -183,8 +183,11 @@ func after(v View, c projections.Completion) (Status, error) {
 	}
 	if err == nil && job.IsReplyID(c.Next) {
 		reply, _, err := v.Completion(c.Handle, c.Next)
+		if err != nil {
+			return s, err
+		}
 		s.Summary = Summary(wordsOf(reply.Reply))
-		return s, err
+		return s, nil
 	}
 	if err != nil || s.State != outcome.Working {
 		return s, err

@@ -171,7 +171,8 @@ func entryOfRecord(m events.Message, r events.TurnRecorded) (e entry, ok bool) {
 
 	if state != "" && !events.IsSilent(end.Output) {
 		reply := wordsOf(end.Output)
-		texts, e.summary = append(texts, shorten.Bytes(reply, maxSearched, "")), Summary(cmp.Or(reply, end.Error))
+		texts = append(texts, shorten.Bytes(reply, maxSearched, ""))
+		e.summary = Summary(cmp.Or(reply, end.Error))
 	}
 
 	e.failedCalls = countSteps(r.Steps, steps.CallFailed)

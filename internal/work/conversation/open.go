@@ -118,6 +118,7 @@ func (w *work) status(v View, id ID) (Status, error) {
 
 	c, found, err := lastTurn(v, id)
 	switch {
+	case err != nil:
 	case !parked.IsZero() && (!found || c.At.Before(parked)):
 		s.note(outcome.Failed, parked)
 	case w.asking != nil && isOfJob(c, w.asking.ID()):

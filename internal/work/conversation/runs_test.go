@@ -20,7 +20,9 @@ func (d *desk) recordRun(key string, end events.TurnStep) {
 		Run: work, Attempt: 1, Epoch: 1, Owner: owner, WorkKey: work, EventIDs: []string{id}, Conversation: key,
 	}}
 	mail := quoted(map[string]any{"id": id, "type": events.ExternalNotification, "data": map[string]string{"text": "Fix it", "issue_title": "A\nbug"}})
-	end.Number, end.Kind, end.At = 2, events.StepEnded, time.Now()
+	end.Number = 2
+	end.Kind = events.StepEnded
+	end.At = time.Now()
 	e.Steps = []events.TurnStep{{Number: 1, Kind: events.StepMail, Input: mail}, end}
 	d.add(events.StreamTurns, e)
 }

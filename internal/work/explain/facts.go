@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/internal/work/steps"
@@ -24,7 +23,14 @@ type WorkFacts struct {
 	More    bool                            // the work has further turns
 	Tenures map[string][]projections.Tenure // the newest of each seat in NeedTenures
 	Post    events.Event                    // the newest step of the post of Last's reply; nil for none
-	Jobs    map[string]budget.JobUse        // what the turns' jobs have used, by their ids
+	Jobs    map[string]JobUse               // what the turns' jobs have used, by their ids
+}
+
+// JobUse is a budget.JobUse.
+type JobUse struct {
+	Used           events.Usage
+	Launches       int
+	Known, Inexact bool
 }
 
 // TurnFacts are the records of the turn on one mail. Any may be missing.
