@@ -183,7 +183,7 @@ function IssueHeading({ c }: { c: ConversationStatus }): JSX.Element {
     <>
       <div class="whose issue">
         <h2 class="clip"><bdi>{titleOf(c)}</bdi></h2>
-        <p class="meta"><Badge status={stateOf(c)} /><ForgeLinks of={c} />{c.usage && <span>{spent(c.usage)}</span>}<SeatLink handle={c.handle} /></p>
+        <p class="meta"><Badge status={stateOf(c)} /><ForgeLinks of={c} />{c.usage && <span>{spent(c.usage)}</span>}<span class="roomy"><SeatLink handle={c.handle} /></span></p>
       </div>
       <div class="acts">
         {run && <Button act={{ name: 'Stop', on: `the run for ${c.conversation}`, mutation: 'cancelJob', args: { id: run }, optionalReason: true }} />}

@@ -2,8 +2,7 @@
 import type { JSX } from 'preact'
 import type { Status } from './badge'
 import { caller } from './fleet'
-import { issueName } from './repository'
-import type { ConversationState, ConversationStatus, Delivery, Taking } from './schema'
+import type { ConversationState, ConversationStatus, Delivery, Job, Taking } from './schema'
 
 export const channels: Record<string, string> = { web: 'Web chat', email: 'E-mail', slack: 'Slack', repository: 'Repository', webhook: 'Webhook', schedule: 'Schedule', seat: 'Colleague', api: 'API' }
 
@@ -34,6 +33,13 @@ export function nameOf(sender: string | null, name?: string | null): string {
 }
 
 export const customerOf = (c: ConversationStatus): string => nameOf(c.customer, c.customerName) || nameOf(c.conversation) || c.eventId!
+
+/** issueName is "#12 Round the total", or the key team/shop#12 if the title is not kept. It is null unless that is an issue. */
+export function issueName(of: { conversation: string | null; channel?: string } & Pick<Job, 'issueUrl' | 'issueTitle'>): string | null {
+  const number = (of.issueUrl || of.channel === 'repository') && of.conversation?.match(/#\d+$/)?.[0]
+  if (!number) return null
+  return of.issueTitle ? `${number} ${of.issueTitle}` : of.conversation
+}
 
 export const titleOf = (c: ConversationStatus): string => issueName(c) ?? customerOf(c)
 

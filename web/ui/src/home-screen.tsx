@@ -8,7 +8,7 @@ import { Filter, param } from './filters'
 import { caller, ended, features, seats } from './fleet'
 import { Needs } from './fleet-screen'
 import { JobSummary } from './job'
-import { inBrief, List, Unseen } from './list'
+import { inBrief, List, Panel } from './list'
 import { activityOf, DayChart, Figures, type ForPeople, useForPeople } from './load'
 import { nodesOf, type Page } from './pages'
 import { link } from './place'
@@ -54,12 +54,6 @@ export function HomeScreen({ now }: { now: number }): JSX.Element {
       </div>
     </div>
   )
-}
-
-interface PanelProps { title: string; got: unknown; why: string | null; more?: ComponentChildren; children: ComponentChildren }
-
-export function Panel({ title, got, why, more, children }: PanelProps): JSX.Element {
-  return <section aria-label={title}><div class="heading"><h2>{title}</h2>{more}</div><Unseen why={why} old={!!got} />{got ? children : !why && <p class="soft">Loading</p>}</section>
 }
 
 interface Waits { people: ForPeople; now: number }

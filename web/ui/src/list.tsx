@@ -1,4 +1,4 @@
-import type { ComponentChildren } from 'preact'
+import type { ComponentChildren, JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { useAnswer } from './answer'
 import type { PageInfo } from './schema'
@@ -56,6 +56,12 @@ function Paged<T>({ title, none, query, variables, every, about, children }: Pro
 export function Unseen({ why, old }: { why: string | null; old?: boolean }) {
   if (!why) return null
   return <p class="warn" role="status">{old ? 'This is old, and the newest cannot be seen now' : 'This cannot be seen now'}: {why}</p>
+}
+
+interface PanelProps { title: string; got: unknown; why: string | null; more?: ComponentChildren; children: ComponentChildren }
+
+export function Panel({ title, got, why, more, children }: PanelProps): JSX.Element {
+  return <section aria-label={title}><div class="heading"><h2>{title}</h2>{more}</div><Unseen why={why} old={!!got} />{got ? children : !why && <p class="soft">Loading</p>}</section>
 }
 
 /** Entry is one thing in a list: what it is, what is known about it, and what can be done. */

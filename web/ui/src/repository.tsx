@@ -22,13 +22,6 @@ export function useQuestions(every: number, handle?: string): { questions: Conve
   return wanted ? { questions, known: !!got && !why, why } : { questions, known: true, why: null }
 }
 
-/** issueName is "#12 Round the total", or the key team/shop#12 if the title is not kept. It is null unless that is an issue. */
-export function issueName(of: { conversation: string | null; channel?: string } & Pick<Job, 'issueUrl' | 'issueTitle'>): string | null {
-  const number = (of.issueUrl || of.channel === 'repository') && of.conversation?.match(/#\d+$/)?.[0]
-  if (!number) return null
-  return of.issueTitle ? `${number} ${of.issueTitle}` : of.conversation
-}
-
 /** spent gives the cost, or the tokens if some have no price. */
 export const spent = ({ usd, tokens, exact }: JobUsage): string => (exact ? '' : 'about ') + (usd === null ? count(tokens, 'token') : dollars(usd))
 
@@ -44,10 +37,9 @@ const Commit = ({ id }: { id: string }): JSX.Element => <code title={id}>{id.sli
 
 export function Push({ push: { branch, startCommit, commit, pushed } }: { push: JobPush }): JSX.Element {
   return (
-    <>
-      <Fact label="Branch"><code class="wraps">{branch}</code></Fact>
-      <Fact label="Commits">from <Commit id={startCommit} />{commit && <> to <Commit id={commit} />, {pushed ? 'pushed' : 'push not confirmed'}</>}</Fact>
-    </>
+    <Fact label="Branch">
+      <code class="wraps">{branch}</code>, from <Commit id={startCommit} />{commit && <> to <Commit id={commit} />, {pushed ? 'pushed' : 'push not confirmed'}</>}
+    </Fact>
   )
 }
 

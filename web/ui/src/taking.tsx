@@ -55,7 +55,7 @@ export function StepIn({ c, more }: { c: ConversationStatus; more: ComponentChil
         <p role="status">{taking ? <Holder taking={taking} /> : c.issueUrl ? <OnForge c={c} /> : 'The agent answers.'}</p>
         {(taking || !c.issueUrl) && button}
       </div>
-      {c.issueUrl && may('OPERATE') && <More title="More actions">{() => <div class="acts">{!taking && button}{more}</div>}</More>}
+      {c.issueUrl && may('OPERATE') && <More title="More actions">{() => <div class="acts">{more}{!taking && button}</div>}</More>}
       {taking && underWay.length > 0 && (
         <div class="mark" role="status"><b>Still under way when you took it:</b><ul>{underWay.map((u) => <li class="verbatim">{u.text}</li>)}</ul></div>
       )}
