@@ -110,6 +110,10 @@ var workForgeries = []forgery{
 		s.add(s.attempt("r", "m1", events.TurnStep{Kind: events.StepEnded}, events.TurnStep{Kind: events.StepAnswer}))
 	}},
 	{audit.RuleSteps, "started under revision 2", func(s *shop) { s.revision++; s.add(s.attempt("r", "m1")) }},
+	{audit.RuleSteps, "steps were written by", func(s *shop) {
+		e := s.attempt("r", "m1")
+		s.by(beta, events.LaunchRecorded{Handle: e.Handle, Key: "k", Work: e.Work, Launch: "l", TurnAttempt: e.TurnAttempt})
+	}},
 	{audit.RuleSteps, "history was written by", func(s *shop) {
 		s.by(beta, events.ExchangeKept{Handle: "dev", Thread: "t", Work: "w", WorkKey: "w", Messages: []byte("[]")})
 	}},

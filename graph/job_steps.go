@@ -48,7 +48,7 @@ func (q queryResolver) JobSteps(ctx context.Context, id string, first *int, afte
 
 	// The job is read before its steps. So if it says that its launches have ended, the page has their last steps.
 	j, found, err := q.jobWithSteps(ctx, records, id)
-	if !found {
+	if err != nil || !found {
 		return nil, err
 	}
 
@@ -74,24 +74,36 @@ func (q queryResolver) JobSteps(ctx context.Context, id string, first *int, afte
 	}
 
 	next, err := json.Marshal(page.Next)
-	out.Cursor, out.More, out.Ended = base64.RawURLEncoding.EncodeToString(next), page.More, over && !page.More
+	if err != nil {
+		return nil, err
+	}
 
-	return out, err
+	out.Cursor = base64.RawURLEncoding.EncodeToString(next)
+	out.More = page.More
+	out.Ended = over && !page.More
+
+	return out, nil
 }
 
 // jobWithSteps finds a sandbox job that the caller may see. If its record has expired, its steps say whose it was.
 func (q queryResolver) jobWithSteps(ctx context.Context, records launchRecords, id string) (job.Record, bool, error) {
 	j, found, err := q.findJob(ctx, id)
+	if err != nil {
+		return j, false, err
+	}
+
 	key, valid := events.JobKey(id)
-	expired := err == nil && j.Kind == "" && valid
-	if !expired || records == nil {
-		return j, found && job.TraitsOf(j.Kind).Launches, err
+	if j.Kind != "" || !valid || records == nil {
+		return j, found && job.TraitsOf(j.Kind).Launches, nil
 	}
 
 	handle, err := records.SeatOfJob(ctx, key)
+	if err != nil || handle == "" {
+		return j, false, err
+	}
 	j = job.Record{Handle: handle, Key: key, Kind: events.JobSandbox, State: events.JobEnded}
 
-	return j, handle != "" && q.jobReader(ctx).Sees(j), err
+	return j, q.jobReader(ctx).Sees(j), nil
 }
 
 // launchesEnded reports whether j will have no further launch, and its last steps are stored or are not to be waited for.

@@ -200,6 +200,13 @@ func TestStepsShowWhileTheLaunchRunsAndOutlastTheJob(t *testing.T) {
 		d.graphql(`{turnRecord(handle: "dev", eventId: "t1") {attempt {number}}}`, `:\[{"attempt":{"number":1}}\]`)
 		d.shop().expectLegal()
 
+		past, stop := replayed(t, []byte(strings.TrimPrefix(d.shop().export("a"), "200 ")+"\n"))
+		answer, _ := askerAt(past)(fmt.Sprintf(`{jobSteps(id: %q) {steps {text} ended}}`, d.jobs["t1"]))
+		stop()
+		if !strings.Contains(string(answer), `{"text":"four"}],"ended":true`) {
+			t.Errorf("a replay answers %s", answer)
+		}
+
 		for range 2 {
 			if d.page("t1", "", "token-that-reads-the-seat-dev") == nil || d.page("t1", "", "token-that-reads-another-seat") != nil {
 				t.Error("the steps are not shown by the rights on their seat")

@@ -123,7 +123,7 @@ func readJobSteps(ctx context.Context, cl *client.Client, id string, follow bool
 		default:
 			last = *got.JobSteps
 			waits := follow && !last.Ended && last.Unrecorded == nil
-			if err := show(last.Steps); err != nil || !last.More && !waits {
+			if err := show(last.Steps); err != nil || (!last.More && !waits) {
 				return last, err
 			}
 		}

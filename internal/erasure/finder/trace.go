@@ -270,8 +270,11 @@ func (t *Trace) launch(key string, data []byte) error {
 		return err
 	}
 
-	t.Place, t.Unit, t.running = streams.Records, t.Seat+"/"+key, true
-	t.Senders, t.Conversation, t.Scope, t.Chains, t.Mail = append(present(e.Sender), e.Others...), e.Conversation, e.Scope, e.Chains, e.EventIDs
+	t.Place = streams.Records
+	t.Unit = t.Seat + "/" + key
+	t.Senders = append(present(e.Sender), e.Others...)
+	t.Conversation, t.Scope, t.Chains, t.Mail = e.Conversation, e.Scope, e.Chains, e.EventIDs
+	t.running = true // so the chain and the mail of another sender do not become hers
 	t.asker = e.Asker
 	t.several = len(e.EventIDs) > 1 || slices.ContainsFunc(e.EventIDs, ResumesJob)
 

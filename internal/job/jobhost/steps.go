@@ -119,7 +119,7 @@ func (c *stepCopier) copy(ctx context.Context, j job.Record, over bool) error {
 
 		steps, next := parseSteps(data, c.copied)
 		next.Whole = over && last && next.Bytes == c.copied.Bytes+int64(len(data))
-		if len(steps) > 0 || next.Whole && !c.copied.Whole {
+		if len(steps) > 0 || (next.Whole && !c.copied.Whole) {
 			err = c.store(ctx, j, steps, next)
 		}
 		if err != nil || last {

@@ -55,26 +55,33 @@ func (w *Writer) AppendLaunch(ctx context.Context, shell Shell, before events.La
 // Copied returns how far the newest record of the same launch as e has got. It is zero if there is none.
 func (r Reader) Copied(ctx context.Context, e events.LaunchRecorded) (events.LaunchCopied, error) {
 	m, err := r.Stream.Last(ctx, r.Subjects.Launches(e.Handle, e.Key, e.Work, e.Launch))
+	if err != nil {
+		return events.LaunchCopied{}, ignoreNotFound(err)
+	}
 	newest, _ := r.decodeLaunch(m)
 
-	return newest.Copied, ignoreNotFound(err)
+	return newest.Copied, nil
 }
 
 // SeatOfJob returns the seat of the job with a key, or "" if none of its steps is kept.
 func (r Reader) SeatOfJob(ctx context.Context, key string) (string, error) {
 	m, err := r.Stream.Last(ctx, r.Subjects.Launches("", key, "", ""))
-	if newest, ok := r.decodeLaunch(m); ok && !r.expired(m) {
-		return newest.Handle, nil
+	if err != nil || r.expired(m) {
+		return "", ignoreNotFound(err)
 	}
+	newest, _ := r.decodeLaunch(m)
 
-	return "", ignoreNotFound(err)
+	return newest.Handle, nil
 }
 
 func (r Reader) decodeLaunch(m events.Message) (events.LaunchRecorded, bool) {
 	recorded, err := events.Decode(r.Subjects, m)
+	if err != nil {
+		return events.LaunchRecorded{}, false
+	}
 	e, is := recorded.Event.(events.LaunchRecorded)
 
-	return e, err == nil && is
+	return e, is
 }
 
 // A JobCursor says which of a job's steps have been read. Its size grows with the job's launches, but not with their steps.

@@ -138,7 +138,7 @@ func TestStepsOfJobsCrowdOutNoTurn(t *testing.T) {
 			r.launch("sb", 1, 1, 1+n/1099, "")
 		}
 
-		if list, next, err := r.List(t.Context(), steps.Query{Limit: 1}); len(list) != 1 || list[0].Conversation != "c" || next != 0 || err != nil {
+		if list, next, err := r.List(t.Context(), steps.Query{Limit: 1}); err != nil || len(list) != 1 || list[0].Conversation != "c" || next != 0 {
 			t.Errorf("got %+v, %d, %v", list, next, err)
 		}
 

@@ -56,9 +56,11 @@ func Oldest(ctx context.Context, stream PositionedStream, subjects events.Subjec
 	records := allRecords(subjects)
 
 	m, err := stream.Get(ctx, first)
-	isRecord := strings.Count(m.Subject, ".") >= strings.Count(records, ".") // a marker has fewer tokens
-	if isRecord || ignoreNotFound(err) != nil {
+	if ignoreNotFound(err) != nil {
 		return m, err
+	}
+	if strings.Count(m.Subject, ".") >= strings.Count(records, ".") { // a marker has fewer tokens
+		return m, nil
 	}
 
 	return stream.Next(ctx, records, first+1)
