@@ -42,7 +42,7 @@ func (q queryResolver) JobSteps(ctx context.Context, id string, first *int, afte
 		return nil, err
 	}
 	records, _ := q.deps.Records.(launchRecords)
-	if fleet < level.Six {
+	if fleet < level.Three { // it has no TURNS
 		records = nil
 	}
 
@@ -122,7 +122,7 @@ func (q queryResolver) whyUnrecorded(j job.Record, fleet int) string {
 		return "its seat was removed, and none of its steps is kept"
 	case j.Spec != nil && j.Spec.Model == nil:
 		return "its role has no sandbox.model_provider; steps are recorded only for a command that reaches its model through that proxy"
-	case fleet < level.Six:
+	case fleet < level.Six && q.deps.Ended.IsZero(): // a replay knows only the level that its streams need
 		return "the fleet is below feature level 6; update all nodes, and then run `tenure fleet upgrade`"
 	case c.Retention().Turns == 0:
 		return "retention.turns is 0, so the company keeps no records"

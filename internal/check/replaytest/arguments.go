@@ -90,6 +90,7 @@ func survey(ask Asker) (have inventory, failed error) {
 	each("jobs", "id kind state", func(n map[string]any) {
 		if add("job", "id: %q", n["id"]); n["state"] != "RUNNING" { // only its sandbox has the log so far
 			add("jobLog", "id: %q", n["id"])
+			add("jobSteps", "id: %q", n["id"])
 		}
 	})
 	each("erasures", "id", func(n map[string]any) { add("erasure", "id: %q", n["id"]) })
@@ -107,7 +108,7 @@ func survey(ask Asker) (have inventory, failed error) {
 }
 
 // byField are the fields for which survey finds arguments, if the fleet has what they ask for.
-const byField = "recall pausedTurn memoryRow parkedContent node holderAt holding explainTurn findConversations conversation failedCalls erasure job jobLog task search page file"
+const byField = "recall pausedTurn memoryRow parkedContent node holderAt holding explainTurn findConversations conversation failedCalls erasure job jobLog jobSteps task search page file"
 
 // arguments returns the arguments with which to ask a field of Query, once each.
 func (have inventory) arguments(f *ast.FieldDefinition) ([]string, error) {
