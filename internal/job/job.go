@@ -304,7 +304,7 @@ func Expired(jobs []*Record, now time.Time) (keys []string) {
 	wrong := 0
 	for i, j := range ended {
 		crowded := i >= keepEnded
-		if WentWrong(*j) { // an alarm leads a person to it
+		if WentWrong(*j) || AsksOnIssue(*j) { // an alarm or its conversation leads a person to it
 			crowded = wrong >= keepEnded
 			wrong++
 		}

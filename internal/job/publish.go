@@ -30,6 +30,7 @@ func beginPublishing(j Record, e Exit, now time.Time) Record {
 	j.Since = now
 	j.ExitCode = e.Code
 	j.Result = Text(cmp.Or(e.Question, e.Result))
+	j.Asked = e.Question != ""
 	j.Push.Due = true
 	j.Why = Publishing
 

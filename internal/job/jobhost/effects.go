@@ -254,6 +254,10 @@ func (d *Deps) close(ctx context.Context, t commands.Tenure, j job.Record) error
 	if err != nil {
 		return err
 	}
+	if j.End == events.JobCompleted && c.Next == "" {
+		c.Detail.Run = d.runOf(j.Handle, j)
+	}
+
 	err = turn.Answer(j.Handle, j.Questions, j.Baggage, c, func(m events.Mail, q events.OpenQuestion) error {
 		err := d.Worker.Send(ctx, m)
 		if err != nil {
