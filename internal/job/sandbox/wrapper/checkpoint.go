@@ -23,6 +23,9 @@ const (
 	maxOmitted = 1000
 	// staleLock is the age from which no git is taken to be working under an index.lock.
 	staleLock = time.Minute
+	// A try waits for an index.lock for maxLockWait at most, and looks at it every lockPause.
+	maxLockWait = 5 * time.Second
+	lockPause   = 20 * time.Millisecond
 )
 
 // A checkpoint is a manifest in one line of JSON, and then a pack. The pack has every object of the manifest that is neither in
@@ -83,13 +86,38 @@ func (c *collector) isolate() {
 // position changes whenever the command's git changes the checkout. Files that are read meanwhile may lack work that has just
 // gone into a stash, or have markers of a conflict that the copy of the index does not know.
 func (c *collector) position() string {
-	lock, err := os.Lstat(c.path(".git", "index.lock"))
-	if err == nil && time.Since(lock.ModTime()) < staleLock {
-		c.check(errBusy)
-	}
-
 	return c.run("rev-parse", "HEAD", "--symbolic-full-name", "HEAD", "--") + c.run("for-each-ref", "refs/heads", "refs/stash") +
 		c.state("MERGE_HEAD") + c.state("index")
+}
+
+// awaitGit waits for the git that has locked the index now, so that position shows whether it has changed anything. `git status`
+// takes that lock too, and a command may run it all the time.
+func (c *collector) awaitGit() {
+	path := c.path(".git", "index.lock")
+	held, err := os.Open(path) // while it is open, the next lock cannot get its inode
+	if err != nil {
+		return
+	}
+	defer held.Close()
+
+	first, err := held.Stat()
+	if err != nil {
+		c.check(err)
+		return
+	}
+
+	deadline := time.Now().Add(min(c.plan.Every, maxLockWait))
+	for {
+		lock, err := os.Lstat(path)
+		if err != nil || !os.SameFile(lock, first) || time.Since(lock.ModTime()) >= staleLock {
+			return
+		}
+		if time.Now().After(deadline) {
+			c.check(errBusy)
+			return
+		}
+		<-time.After(lockPause)
+	}
 }
 
 // glance returns a digest that changes with the work, unless the checkout has files that git overlooks. It costs one `git status`.
@@ -124,6 +152,8 @@ func (c *collector) describe() manifest {
 	if len(m.Conflicted) > 0 {
 		c.findMarkers(c.git, files, m.Conflicted)
 	}
+
+	c.awaitGit()
 	if c.position() != before {
 		c.check(errBusy)
 	}
@@ -168,7 +198,8 @@ func (c *collector) writeTrees(x index) (staged, all string, files tree) {
 	staged = c.run("write-tree")
 
 	size := 0
-	for _, path := range append(c.scan(c.git), c.list("diff-files", "-z", "--name-only", "--ignore-submodules")...) {
+	untracked := c.scan(c.git)
+	for _, path := range slices.Concat(untracked, c.list("diff-files", "-z", "--name-only", "--ignore-submodules")) {
 		if info, err := os.Lstat(c.path(path)); err == nil {
 			size += int(info.Size())
 			c.weigh(path, int(info.Size()))
@@ -180,8 +211,7 @@ func (c *collector) writeTrees(x index) (staged, all string, files tree) {
 	}
 
 	c.overlooks = len(overlooked) > 0 || len(c.repositories) > 0
-	files = c.addAll(c.git, tracked, fixed)
-	c.reset(files, slices.DeleteFunc(slices.Clone(c.findings.worktrees), filepath.IsAbs))
+	files = c.addAll(c.git, tracked, fixed, untracked)
 
 	return staged, c.run("write-tree"), files
 }

@@ -10,11 +10,10 @@ import (
 )
 
 const (
-	// A try fails if a file vanishes or the command runs git meanwhile, so an interval has several.
-	triesPerInterval = 3
-	tryPause         = time.Second
+	// A try fails if the command's git changes the checkout meanwhile. Each failure in a row adds tryPause to the next pause.
+	tryPause = time.Second
 	// quietFailures is how many tries in a row may fail before the job says so.
-	quietFailures = 2 * triesPerInterval
+	quietFailures = 6
 )
 
 // Saving is the content of the SavingFile.
@@ -52,8 +51,8 @@ func (s *saver) start() (finish func()) {
 			began := time.Now()
 			s.save()
 			pause = max(s.plan.Every-time.Since(began), s.plan.Every/2) // slow tries leave the machine to the command in between
-			if s.failures%triesPerInterval != 0 {
-				pause = min(pause, tryPause)
+			if s.failures > 0 {
+				pause = min(pause, time.Duration(s.failures)*tryPause)
 			}
 		}
 	}()

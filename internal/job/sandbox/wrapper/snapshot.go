@@ -2,6 +2,7 @@ package wrapper
 
 import (
 	"crypto/sha256"
+	"errors"
 	"io"
 	"maps"
 	"os"
@@ -14,7 +15,10 @@ import (
 // placeholder is an entry whose object need not exist, because it never gets into a tree.
 var placeholder = entry{"100644", strings.Repeat("1", 40)}
 
-var unreadableFolder = regexp.MustCompile(`(?m)^warning: could not open directory '(.*)': `)
+var (
+	unreadableFolder = regexp.MustCompile(`(?m)^warning: could not open directory '(.*)': `)
+	rejectedName     = regexp.MustCompile(`(?m)^Ignoring path (.*)`)
+)
 
 // snapshot returns the files of the checkout, and notes those that it leaves out.
 //
@@ -23,9 +27,8 @@ var unreadableFolder = regexp.MustCompile(`(?m)^warning: could not open director
 func (c *collector) snapshot(x index) tree {
 	tracked, fixed := c.sortEntries(x, c.worktrees())
 	g := c.indexOf(tracked)
-	c.scan(g)
 
-	return c.addAll(g, tracked, fixed)
+	return c.addAll(g, tracked, fixed, c.scan(g))
 }
 
 // scan makes the index of g ready for addAll, and returns the untracked files.
@@ -35,24 +38,24 @@ func (c *collector) scan(g git) (untracked []string) {
 }
 
 // addAll adds the files of the checkout to the index of g, which has the tracked entries, and returns them.
-func (c *collector) addAll(g git, tracked tree, fixed []string) tree {
+func (c *collector) addAll(g git, tracked tree, fixed, untracked []string) tree {
 	modified := g.list("diff-files", "-z", "--name-only", "--ignore-submodules", "--diff-filter=M")
 	fixed = append(fixed, c.untouched(tracked, modified)...)
 	g.reading(join(fixed)).run("update-index", "--skip-worktree", "-z", "--stdin")
 
-	for _, match := range unreadableFolder.FindAllStringSubmatch(g.pipe(io.Discard, "add", "--all"), -1) {
-		c.unreadable = append(c.unreadable, match[1])
+	// `git add --all` fails if a new file has vanished since it was listed, as those of a running build do all the time.
+	g.run("add", "--update")
+	untracked = slices.DeleteFunc(untracked, func(path string) bool { return strings.HasSuffix(path, "/") }) // worktrees
+	warnings := g.reading(join(untracked)).pipe(io.Discard, "update-index", "--add", "--remove", "--replace", "-z", "--stdin")
+	if match := rejectedName.FindStringSubmatch(warnings); match != nil {
+		c.check(errors.New("git does not allow the name " + match[1]))
 	}
+
 	c.ignored = slices.DeleteFunc(g.list("ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory"), func(path string) bool {
 		return c.isEmptyFolder(path) || c.isCache(path)
 	})
 
-	files := parseIndex(g.list("ls-files", "-z", "-t", "--stage")).tree
-	for _, dir := range c.findings.worktrees {
-		delete(files, dir) // git has added it as a submodule
-	}
-
-	return files
+	return parseIndex(g.list("ls-files", "-z", "-t", "--stage")).tree
 }
 
 // worktrees returns and notes the repository's other checkouts. Those inside this one have relative paths.
@@ -129,7 +132,9 @@ func (c *collector) submodule(path string, e entry) entry {
 func (c *collector) enterRepositories(g git, worktrees []string) []string {
 	for {
 		found := tree{}
-		untracked := g.list("ls-files", "-z", "--others", "--exclude-standard")
+		var listing strings.Builder
+		warnings := g.pipe(&listing, "ls-files", "-z", "--others", "--exclude-standard")
+		untracked := split(listing.String())
 		for _, path := range untracked {
 			dir, isRepository := strings.CutSuffix(path, "/")
 			if isRepository && !slices.Contains(worktrees, dir) && !slices.Contains(c.repositories, dir) {
@@ -139,6 +144,9 @@ func (c *collector) enterRepositories(g git, worktrees []string) []string {
 		}
 
 		if len(found) == 0 {
+			for _, match := range unreadableFolder.FindAllStringSubmatch(warnings, -1) {
+				c.unreadable = append(c.unreadable, match[1])
+			}
 			return untracked
 		}
 		g.add(found)
