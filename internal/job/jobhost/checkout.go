@@ -48,6 +48,15 @@ func (p *placer) failedLast(queue []*job.Record) {
 
 var errCheckpointUnread = errors.New("its checkpoint cannot be read")
 
+// storeFailsSince returns when the store first failed for j since it was queued, or the zero time.
+func (p *placer) storeFailsSince(j job.Record) time.Time {
+	if since := p.failures[j.Key].storeSince; !since.Before(j.Since) {
+		return since
+	}
+
+	return time.Time{}
+}
+
 // checkout is what a launch finds of its repository. It is zero without one.
 type checkout struct {
 	events.JobPush // its Ref is "" if the launch's work is not to be pushed
@@ -86,7 +95,7 @@ func (p *placer) checkoutOf(ctx context.Context, j job.Record, spec *events.Sand
 		return c, "", declined
 	}
 
-	failure := forgeFailure{"the repository cannot be read: " + err.Error(), time.Now(), p.failures[j.Key].storeSince}
+	failure := forgeFailure{"the repository cannot be read: " + err.Error(), time.Now(), p.storeFailsSince(j)}
 	if errors.Is(err, errCheckpointUnread) {
 		failure.why = err.Error()
 		failure.storeSince = cmp.Or(failure.storeSince, failure.at)
@@ -117,7 +126,7 @@ func (p *placer) continueFrom(ctx context.Context, j job.Record, spec *events.Sa
 	}
 
 	next, err := p.handOver(ctx, j, spec, c.JobPush)
-	since := p.failures[j.Key].storeSince
+	since := p.storeFailsSince(j)
 	if errors.Is(err, errCheckpointUnread) && !since.IsZero() && time.Since(since) > awaitCheckpointFor {
 		next = job.Checkpoint{Afresh: events.Shorten(err.Error(), maxSkipped)}
 	} else if err != nil {
