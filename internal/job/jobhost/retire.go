@@ -176,6 +176,7 @@ func (x *retiring) windUp(ctx context.Context, j job.Record) (err error) {
 		e := job.Owed(j)[0]
 		if e.Kind == job.Stop {
 			x.deps.chargeCancelled(ctx, x.tenure, j, e.Sandbox)
+			x.deps.copyLastSteps(ctx, x.tenure, j, e.Sandbox)
 			err = x.stop(ctx, Ref(j, e.Sandbox))
 		} else {
 			err = x.deps.Perform(ctx, x.tenure, j, e)
