@@ -17,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/sandbox/wrapper"
 )
 
 // resumableCommand makes a commit and an uncommitted file unless it finds them, and adds a line to ticks each second until its gate
@@ -283,7 +284,7 @@ func (f *resumableFleet) freezeHost(tasks []*resumableTask) {
 		end.pass()
 	}
 	f.await("the lost launches have bundles", func() bool {
-		bundles, _ := filepath.Glob(filepath.Join(f.nodes[node].dataDir(), "seats", "_sandboxes", "*", "control", "bundle"))
+		bundles, _ := filepath.Glob(filepath.Join(f.nodes[node].dataDir(), "seats", "_sandboxes", "*", "control", wrapper.BundleFile))
 		return len(bundles) == len(lost)
 	})
 
