@@ -85,12 +85,14 @@ func TestForgeContinuesFromCheckpoints(t *testing.T) {
 	f.connect()
 
 	for _, fault := range []func([]*resumableTask){f.killHost, f.freezeHost, f.killHolder} {
+		began := time.Now()
 		four := f.beginFour()
 		fault(four)
 		for _, task := range four {
 			f.awaitReply(f.awaitPull(task.issue).Number, 1, "Pushed ")
 		}
 		f.finish()
+		t.Logf("these four issues took %.0f s", time.Since(began).Seconds())
 	}
 
 	f.awaitPolls()

@@ -144,12 +144,13 @@ func (p *placer) continueFrom(ctx context.Context, j job.Record, spec *events.Sa
 // handOver makes the stored checkpoint that of the next launch of j, which would start afresh at now. It may be repeated.
 func (p *placer) handOver(ctx context.Context, j job.Record, spec *events.SandboxSpec, now events.JobPush) (job.Checkpoint, error) {
 	stored, version, err := p.readCheckpoint(ctx, j)
-	next := job.HandOver(j, stored, *spec, now)
-	if err == nil && stored.After(next) {
-		err = errLaterLaunch
-	}
 	if err != nil {
-		return next, fmt.Errorf("%w: %w", errCheckpointUnread, err)
+		return job.Checkpoint{}, fmt.Errorf("%w: %w", errCheckpointUnread, err)
+	}
+
+	next := job.HandOver(j, stored, *spec, now)
+	if stored.After(next) {
+		return next, fmt.Errorf("%w: %w", errCheckpointUnread, errLaterLaunch)
 	}
 
 	if len(next.Work) > 0 && next.Push.Start != now.Start { // the default branch has moved, perhaps by a forced push

@@ -9,7 +9,6 @@ import (
 	"sync"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/agent/session"
 	"github.com/seat-tenure/tenure/internal/fleet/blob"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
@@ -22,15 +21,15 @@ const (
 	maxSkipped     = 1 << 10 // bytes of a keeper's reason
 )
 
-// checkpointGroup is among the sessions of the job's first mail, so it counts, expires and is erased as those do. Its scope keeps
-// it apart from an agent's session, and from an earlier job on the same mail.
+// checkpointGroup is among the sessions of the job's first mail (see session.Name), so it counts, expires and is erased as those
+// do. Its scope keeps it apart from an agent's session, and from an earlier job on the same mail.
 func checkpointGroup(j job.Record) blob.Group {
 	var first string
 	if len(j.Mail) > 0 {
 		first = cmp.Or(j.Mail[0].EventIDs...)
 	}
 
-	return blob.Group{Kind: blob.Sessions, Seat: j.Handle, Scope: fmt.Sprint(j.ID(), ".", j.Created.UnixNano()), ID: session.Name("", first)}
+	return blob.Group{Kind: blob.Sessions, Seat: j.Handle, Scope: fmt.Sprint(j.ID(), ".", j.Created.UnixNano()), ID: "mail:" + first}
 }
 
 // readCheckpoint returns the stored checkpoint of j, which is zero if it is absent or damaged, and the version for a swap.

@@ -62,7 +62,7 @@ type Staged interface {
 type Branch struct {
 	Head   string // "" if there is no such branch
 	Base   string // the head of the default branch
-	HasNew bool   // Head is the push's New, or descends from it
+	HasNew bool   // Head, or Base without a Ref, is the push's New or descends from it
 }
 
 // Errors of Git.
@@ -130,11 +130,13 @@ func (m *Mirrors) Read(ctx context.Context, repo events.RepositorySpec, p events
 
 	tip := b.Base
 	if p.Ref != "" {
-		b.Head, err = g.resolve(ctx, p.Ref)
+		if b.Head, err = g.resolve(ctx, p.Ref); err != nil {
+			return b, err
+		}
 		tip = b.Head
 	}
-	if err != nil || tip == "" || p.New == "" {
-		return b, err
+	if tip == "" || p.New == "" {
+		return b, nil
 	}
 
 	known, err := g.resolve(ctx, p.New)
