@@ -229,7 +229,7 @@ func TestStepsSurviveFailedWritesAndANewHolder(t *testing.T) {
 
 		d.failing.Store(true)
 		d.say("t1", "one")
-		d.Advance(10 * time.Second)
+		d.Advance(time.Minute) // longer than one write is retried
 		d.failing.Store(false)
 		d.say("t1", "two")
 		d.Advance(3 * time.Second)
