@@ -76,6 +76,8 @@ type module struct {
 	revised func()
 	// observe is told of the events that the node's views read, some more than once. It must not block.
 	observe func(events.Event)
+	// presence is told of the newest events of each node's presence, at every pass over the seats. It must not block.
+	presence func(node string, seq uint64)
 	// behind reports whether the module's copy of some data is catching up. The node claims no seat meanwhile.
 	behind func() bool
 	// report adds the state of that copy to the node's presence.
@@ -277,6 +279,16 @@ func (ms modules) observe(e events.Event) {
 	for i := range ms { // it runs for every event, so no module is copied
 		if observe := ms[i].observe; observe != nil {
 			observe(e)
+		}
+	}
+}
+
+func (ms modules) sawPresences(msgs []events.Message) {
+	for i := range ms {
+		for _, msg := range msgs {
+			if saw := ms[i].presence; saw != nil && !msg.Foreign() {
+				saw(events.NodeIn(msg.Subject), msg.Seq)
+			}
 		}
 	}
 }

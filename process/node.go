@@ -18,7 +18,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/internal/fleet/posture"
 	"github.com/seat-tenure/tenure/internal/fleet/upgrade"
-	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/operate"
 	"github.com/seat-tenure/tenure/roster"
 	"github.com/seat-tenure/tenure/seat"
@@ -37,7 +36,6 @@ type Node struct {
 
 	mail     *broker.Mailboxes
 	logClock *broker.LogClock
-	absences *sandbox.Absences
 	gate     backup.Gate
 	shell    *commands.Shell
 	cursors  *commands.Cursors
@@ -119,7 +117,6 @@ func (n *Node) markLog(ctx context.Context) error {
 			"do", "set coordination.lease_ttl_seconds to the fleet's value; only a new fleet can have another")
 	}
 	n.logClock = broker.NewLogClock(n.Store.Stream(events.StreamFleet), n.Now, n.Store.LeaseTTL())
-	n.absences = &sandbox.Absences{MaxGap: n.Store.LeaseTTL()/3 + 2*n.Config.Seat.SweepInterval, Watched: n.logClock.Watched}
 	// The clock knows from now on that what is written later is younger than this node.
 	if err := insist(ctx, n.logClock.Sample); err != nil {
 		return err

@@ -38,7 +38,8 @@ func (n *Node) wireSandboxes(meter *meter.Meter) (sandbox.Provider, *sandbox.Fle
 	}
 	local := sandbox.NewLocal(cfg)
 	fleet := n.sandboxFleet(local, reader)
-	fleet.Absence = n.absenceOf
+	absences := &sandbox.Absences{MaxGap: n.Store.LeaseTTL()/3 + 2*n.Config.Seat.SweepInterval, Watched: n.logClock.Watched}
+	fleet.Absence = n.seenAbsent(absences)
 
 	router := &sandbox.Router{Local: fleet.Host, Program: sandbox.Program{Secrets: n.secret}, LeaseTTL: n.Store.LeaseTTL(), Gone: n.goneFor(fleet)}
 	router.ReadLocal = fleet.Host.Read
@@ -55,6 +56,7 @@ func (n *Node) wireSandboxes(meter *meter.Meter) (sandbox.Provider, *sandbox.Fle
 	return sandboxes, fleet, router, module{
 		loops:     []task{local.Run, waiter.Run},
 		preflight: n.checkSandbox,
+		presence:  absences.Saw,
 		duties:    []duty.Duty{{Name: dutySandboxWaiter, Every: waiter.Interval(), Tick: waiter.Tick}},
 		peers:     []func(){func() { router.Serve(n.bus, n.self) }, func() { fleet.Serve(n.bus) }},
 	}
@@ -72,40 +74,46 @@ func chargeLaunch(reader jobhost.Reader, charge func(ctx context.Context, seat, 
 	}
 }
 
-// readPresences returns the newest events of all presences. Each pass over the seats calls it, so absences are measured from their start.
+// readPresences returns the newest events of all presences, and shows them to the modules.
 func (n *Node) readPresences(ctx context.Context) ([]events.Message, error) {
 	msgs, err := broker.FactsOf(n.Store, events.StreamFleet).LastPerSubject(ctx, n.Store.Subjects().Families(events.KindNode))
-	for _, msg := range msgs {
-		if !msg.Foreign() {
-			n.absences.Saw(events.NodeIn(msg.Subject), msg.Seq)
-		}
+	if err != nil {
+		return nil, err
 	}
 
-	return msgs, err
+	n.modules.sawPresences(msgs)
+
+	return msgs, nil
 }
 
-// absenceOf returns how long this process has seen a node be absent. It asks the event log's leader for a newer event first.
-func (n *Node) absenceOf(ctx context.Context, node string) (time.Duration, error) {
-	presence, err := n.shell.Lease(ctx, events.NodeLease(node))
-	if err != nil {
-		return 0, err
+// seenAbsent returns a function that tells how long this process has seen a node be absent. It asks the event log's leader for a
+// newer event first.
+func (n *Node) seenAbsent(absences *sandbox.Absences) func(ctx context.Context, node string) (time.Duration, error) {
+	return func(ctx context.Context, node string) (time.Duration, error) {
+		presence, err := n.shell.Lease(ctx, events.NodeLease(node))
+		if err != nil {
+			return 0, err
+		}
+
+		absences.Saw(node, presence.Last)
+
+		return absences.Of(node), nil
 	}
-
-	n.absences.Saw(node, presence.Last)
-
-	return n.absences.Of(node), nil
 }
 
 // goneFor returns a function that tells how long ago, at least, a node last renewed or released its presence. If the node has missed
 // a heartbeat, it asks the others too, because this process may have started or been frozen since.
 func (n *Node) goneFor(fleet *sandbox.Fleet) func(ctx context.Context, node string) (time.Duration, error) {
 	return func(ctx context.Context, node string) (time.Duration, error) {
-		absent, err := n.absenceOf(ctx, node)
+		absent, err := fleet.Absence(ctx, node)
+		if err != nil {
+			return 0, err
+		}
 		if absent > n.Store.LeaseTTL()/2 && n.shell.Level() >= level.Six {
 			absent = max(absent, fleet.LongestAbsence(ctx, node))
 		}
 
-		return absent, err
+		return absent, nil
 	}
 }
 
