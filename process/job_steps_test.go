@@ -271,6 +271,21 @@ func TestStepsOfALostLaunchAreMarked(t *testing.T) {
 	})
 }
 
+func TestRetirementCopiesTheLastSteps(t *testing.T) {
+	atStepsDesk(t, func(_ *testing.T, d *stepsDesk) {
+		d.give("t1")
+		d.expectRunning("b:t1")
+		d.revise("handle: dev", "handle: next")
+		d.Advance(10 * time.Second)
+		d.say("t1", "one")
+
+		d.retire()
+		d.expectRunning()
+		d.expectSteps("t1", "1.1 one", "end")
+		d.shop().expectLegal()
+	})
+}
+
 func TestAHangingStreamHoldsUpNoResult(t *testing.T) {
 	atStepsDesk(t, func(_ *testing.T, d *stepsDesk) {
 		d.give("t1")
