@@ -205,7 +205,7 @@ sim: ## whole fleets broken on purpose, in virtual time: SEEDS=200 from SEED=1 o
 
 .PHONY: sim-sandboxes
 sim-sandboxes: ## the same for placing sandboxes and publishing their work: SEEDS=200 from SEED=1 on
-	@$(SIM) -run 'EachLaunchOnce|OnlyRecordedCommits' -sim.seeds=$(SEEDS) -sim.seed=$(SEED) | $(SIM_SHOWS) | tools/expect '[0-9] seeds: '
+	@$(SIM) -run 'EachLaunchOnce|OnlyRecordedCommits|ContinueLostLaunches' -sim.seeds=$(SEEDS) -sim.seed=$(SEED) | $(SIM_SHOWS) | tools/expect '[0-9] seeds: '
 
 .PHONY: sim-budget sim-fixed sim-new
 sim-budget sim-fixed sim-new: export SIM_TIMEOUT := $(TEST_TIMEOUT)

@@ -176,7 +176,7 @@ var folders = map[string]folderRule{
 		"a node and an audit must come to the same verdict"},
 	"internal/job/approval": {[]string{"internal/support/expr", "internal/support/visible", "internal/support/identity", "events", "company", "tool", "internal/job"},
 		"the holder and the API must agree on what a revision says about a job"},
-	"internal/job/jobhost": {[]string{"internal/job/lost", "internal/job/mirror", "internal/budget", "internal/fleet/alarm", "internal/job/rules", "internal/support/identity", "internal/job/approval", "events", "refusal", "company", "commands", "broker", "part", "tool", "turn", "internal/job", "internal/job/sandbox"},
+	"internal/job/jobhost": {[]string{"internal/fleet/blob", "internal/job/lost", "internal/job/mirror", "internal/budget", "internal/fleet/alarm", "internal/job/rules", "internal/support/identity", "internal/job/approval", "events", "refusal", "company", "commands", "broker", "part", "tool", "turn", "internal/job", "internal/job/sandbox"},
 		"jobs are a part of the seat; memory and inboxes come as interfaces"},
 	"internal/agent/mcpclient": {[]string{"child", "internal/support/oauth"}, "what became of a request is decided from that request alone, whoever made it"},
 	"internal/support/oauth":   {[]string{"secret"}, "MCP servers and mailboxes get their tokens in one way"},
