@@ -12521,7 +12521,7 @@ type ConversationStatus {
   pullRequestUrl: String
   "The title of its issue; null if that is not kept."
   issueTitle: String
-  "The question that a run has asked on its issue, while that has no answer. Its state is then WAITING."
+  "Up to 16 KiB of the question that a run has asked on its issue, until newer mail comes, the issue or its pull request is closed, or the label is gone. Its state is then WAITING."
   asked: String
   "Its newest sandbox job, which may have ended; null if none is known."
   lastRun: ID
@@ -13744,7 +13744,7 @@ type Day {
   failedCalls: Int
   "Replies that visitors marked as bad."
   badMarks: Int!
-  "Pull requests that runs opened, from feature level 6."
+  "Pull requests that runs opened for a new branch, from feature level 6."
   pullRequests: Int!
   "Runs of roles with runner.sandbox that failed, from feature level 6."
   failedRuns: Int!
@@ -13932,7 +13932,7 @@ type Job {
   issueTitle: String
   "What all its launches have used, lost ones too; null if that is not known."
   usage: JobUsage
-  "How long all its launches have run; null before the first, and if that was not recorded, as below feature level 6."
+  "How long all its launches have run, a lost one until that was noticed; null before the first, and if that was not recorded, as below feature level 6."
   ran: Duration
   "How many of its launches were lost, or could not be pushed, and were retried."
   retries: Int!
@@ -13972,7 +13972,7 @@ type JobUsage {
   outputTokens: Count!
   "Estimated cost; null if some of the tokens have no price."
   usd: Float
-  "False if the figures may be too low or too high: a launch still runs, was lost or has an estimate, or older jobs are no longer known."
+  "False if the figures may be too low or too high: a launch still runs, was lost, has reported nothing or has an estimate, or older jobs are no longer known."
   exact: Boolean!
 }
 
@@ -13994,7 +13994,7 @@ type JobSteps {
   cursor: String!
   "Whether more steps can be read at once."
   more: Boolean!
-  "Whether the job's launches have ended, so that no further steps are to be expected."
+  "Whether the job's launches have ended, so that no further steps are to be expected. It stays false while the job waits for an answer, or is stuck before a launch."
   ended: Boolean!
   "Why no steps are recorded for this job, such as that its role has no sandbox.model_provider; null if they are."
   unrecorded: String

@@ -504,7 +504,7 @@ type ConversationStatus struct {
 	PullRequestURL *string `json:"pullRequestUrl,omitempty"`
 	// The title of its issue; null if that is not kept.
 	IssueTitle *string `json:"issueTitle,omitempty"`
-	// The question that a run has asked on its issue, while that has no answer. Its state is then WAITING.
+	// Up to 16 KiB of the question that a run has asked on its issue, until newer mail comes, the issue or its pull request is closed, or the label is gone. Its state is then WAITING.
 	Asked *string `json:"asked,omitempty"`
 	// Its newest sandbox job, which may have ended; null if none is known.
 	LastRun *string `json:"lastRun,omitempty"`
@@ -552,7 +552,7 @@ type Day struct {
 	FailedCalls *int `json:"failedCalls,omitempty"`
 	// Replies that visitors marked as bad.
 	BadMarks int `json:"badMarks"`
-	// Pull requests that runs opened, from feature level 6.
+	// Pull requests that runs opened for a new branch, from feature level 6.
 	PullRequests int `json:"pullRequests"`
 	// Runs of roles with runner.sandbox that failed, from feature level 6.
 	FailedRuns int `json:"failedRuns"`
@@ -957,7 +957,7 @@ type Job struct {
 	IssueTitle *string `json:"issueTitle,omitempty"`
 	// What all its launches have used, lost ones too; null if that is not known.
 	Usage *JobUsage `json:"usage,omitempty"`
-	// How long all its launches have run; null before the first, and if that was not recorded, as below feature level 6.
+	// How long all its launches have run, a lost one until that was noticed; null before the first, and if that was not recorded, as below feature level 6.
 	Ran *time.Duration `json:"ran,omitempty"`
 	// How many of its launches were lost, or could not be pushed, and were retried.
 	Retries int `json:"retries"`
@@ -1073,7 +1073,7 @@ type JobSteps struct {
 	Cursor string `json:"cursor"`
 	// Whether more steps can be read at once.
 	More bool `json:"more"`
-	// Whether the job's launches have ended, so that no further steps are to be expected.
+	// Whether the job's launches have ended, so that no further steps are to be expected. It stays false while the job waits for an answer, or is stuck before a launch.
 	Ended bool `json:"ended"`
 	// Why no steps are recorded for this job, such as that its role has no sandbox.model_provider; null if they are.
 	Unrecorded *string `json:"unrecorded,omitempty"`
@@ -1101,7 +1101,7 @@ type JobUsage struct {
 	OutputTokens int64 `json:"outputTokens"`
 	// Estimated cost; null if some of the tokens have no price.
 	Usd *float64 `json:"usd,omitempty"`
-	// False if the figures may be too low or too high: a launch still runs, was lost or has an estimate, or older jobs are no longer known.
+	// False if the figures may be too low or too high: a launch still runs, was lost, has reported nothing or has an estimate, or older jobs are no longer known.
 	Exact bool `json:"exact"`
 }
 
