@@ -5,7 +5,6 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/agent/runners"
 )
 
 // Features says what the caller's seats use. Every caller may ask, so that a client needs only one query for all roles.
@@ -40,7 +39,7 @@ func addFeatures(uses *model.Features, role *company.Role) {
 
 	uses.Sandboxes = true
 	uses.Repositories = uses.Repositories || role.Sandbox.Repository != nil
-	if role.Runner.Traits().Name == runners.Sandbox {
+	if role.Runner.Traits().Relays {
 		uses.SandboxRunners = append(uses.SandboxRunners, role.Handle)
 	}
 }

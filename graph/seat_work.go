@@ -7,7 +7,6 @@ import (
 
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/agent/runners"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -43,8 +42,7 @@ func (s seatResolver) Prompt(_ context.Context, seat *model.Seat) (*string, erro
 	}
 	c, _ := s.deps.Company.Company()
 	role, _ := c.Role(seat.Handle)
-	if role.Runner.Traits().Name == runners.Sandbox {
-		prompt, _ := role.Runner.Settings().(string)
+	if prompt, is := role.Runner.Settings().(string); is && role.Runner.Traits().Relays {
 		return text(prompt), nil
 	}
 
