@@ -262,7 +262,7 @@ function Log(props: LogProps): JSX.Element {
             ...beside.map((m): Timed => [m.at, <Spoken key={`said ${m.id}`} message={m} handle={handle} />]),
             ...open.filter((m) => m.parked).map((m): Timed => [m.at, item(m)]),
           ])}
-          {latest && job && job !== c.taking?.job && !turns.some((t) => jobOf(t) === job) && <li class="turn"><div class="message"><JobById id={job} /></div></li>}
+          {latest && job && job !== c.taking?.job && !turns.some((t) => jobOf(t) === job) && <li class="turn"><div class="message"><JobById key={job} id={job} /></div></li>}
           {running.map(item)}
           {running.length > 0 && <li key={`live ${running[0].id}`} class="turn"><LiveReply handle={handle} eventId={running[0].id} /></li>}
           {waiting.slice(0, maxUnanswered).map(item)}

@@ -13,7 +13,7 @@ import { caller, ended, seats } from './fleet'
 import { Unseen } from './list'
 import { nodesOf, type Page } from './pages'
 import { link, note } from './place'
-import { numberOf, spent } from './repository'
+import { numberOf, spent, withoutPush } from './repository'
 import { may } from './rights'
 import type { ConversationState, ConversationStatus, ConversationStatusConnection, FlagKind, Seat } from './schema'
 import { clock, excerpt, span } from './words'
@@ -165,6 +165,14 @@ function Search(): JSX.Element {
   return <input type="search" aria-label="Search conversations" placeholder="Search messages and names" value={typed ?? param('search') ?? ''} onInput={(e) => setTyped(e.currentTarget.value)} />
 }
 
+/** lineOf is the customer's newest message. An issue has its title above, so there it is what came of the run, once that has ended. */
+function lineOf(c: ConversationStatus): string {
+  const message = c.question ?? excerpt(c.summary)
+  if (!issueName(c)) return message
+  if (['WORKING', 'QUEUED'].includes(c.state)) return message.replace(`Issue ${c.conversation}: ${c.issueTitle}`, '')
+  return c.asked ?? excerpt(withoutPush(c.summary))
+}
+
 function Row({ c, now }: { c: ConversationStatus; now: number }): JSX.Element {
   const [name, status] = [titleOf(c), stateOf(c)]
   const open = c.handle === param('handle') && (c.conversation === null ? c.eventId === param('mail') : c.conversation === param('conversation'))
@@ -175,7 +183,7 @@ function Row({ c, now }: { c: ConversationStatus; now: number }): JSX.Element {
         <Avatar name={issueName(c) ? '#' : name} />
         <b class="ellipsis"><bdi>{name}</bdi></b>
         <time dateTime={c.at} title={clock(c.at)}>{span(now - Date.parse(c.at)).replace(/ h .*/, ' h')}</time>
-        <span class="ellipsis said"><bdi>{c.asked ?? (c.question ?? excerpt(c.summary)).replace(`Issue ${c.conversation}: ${c.issueTitle}`, '')}</bdi></span>
+        <span class="ellipsis said"><bdi>{lineOf(c)}</bdi></span>
         <span class="where"><span class="ellipsis">{[...where, c.handle].filter(Boolean).join(' · ')}</span><FlagBadge flags={c.flags} />{c.callFailed && <Badge status={['bad', 'Call failed']} />}{status !== states.DONE && <Badge status={status} />}</span>
       </a>
     </li>

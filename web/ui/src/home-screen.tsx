@@ -12,6 +12,7 @@ import { inBrief, List, Panel } from './list'
 import { activityOf, DayChart, Figures, type ForPeople, useForPeople } from './load'
 import { nodesOf, type Page } from './pages'
 import { link } from './place'
+import { withoutPush } from './repository'
 import { may, mayOpen, wholeCompany } from './rights'
 import { Runs, Waiting } from './runs-home'
 import type { Day, Fleet, Job, Seat, SeatSchedule, Turn } from './schema'
@@ -73,7 +74,7 @@ function summaryOf(t: Turn): ComponentChildren {
   if (t.type === personReplied) return excerpt(`${replyOf(t).name} replied: ${replyOf(t).text}`)
   if (job) return <JobSummary id={job} />
   const [ran, reply] = [t.completion.eventIds[0].match(/^(job-.+)\.finished$/)?.[1], runReply(t)]
-  if (ran && reply) return <><JobSummary id={ran} bare />: {excerpt(reply.text.replace(/^Pushed [\da-f]{40,} to \S+\s+/, ''))}</>
+  if (ran && reply) return <><JobSummary id={ran} bare />: {excerpt(withoutPush(reply.text))}</>
   return excerpt(question ? `Asked ${question.to}: ${question.text}` : t.completion.why ?? inBrief(t.completion.reply)).trim() || 'Completed'
 }
 

@@ -11,7 +11,7 @@ import { issueName } from './customer'
 import { features, onlyRuns } from './fleet'
 import { List, More, Unseen } from './list'
 import { link, place } from './place'
-import { Checkpoint, ForgeLinks, Push, spent, useQuestions } from './repository'
+import { Checkpoint, ForgeLinks, Push, questions, spent } from './repository'
 import { may } from './rights'
 import { RunSteps, Watch } from './run'
 import type { Job, JobMarkKind, JobOutcome, JobState, Requester } from './schema'
@@ -36,8 +36,8 @@ const waiting = gql`query { jobsForPeople(first: 1) { totalCount } }`
 export function WaitingCount(): ComponentChildren {
   const { got, why, again } = useAnswer<{ jobsForPeople: { totalCount: number | null } }>(waiting, {}, 15_000)
   useEffect(() => { if (accepted.value) again() }, [accepted.value])
-  const asked = useQuestions(15_000)
-  const n = (got?.jobsForPeople.totalCount ?? 0) + asked.questions.length
+  const asked = questions.value
+  const n = (got?.jobsForPeople.totalCount ?? 0) + (asked.all?.length ?? 0)
   return n ? <span class="badge count">{why || asked.why ? '?' : n}<span class="unseen"> waiting</span></span> : null
 }
 
@@ -102,6 +102,7 @@ export function statusOf(job: Job): Status {
     case 'RESUMING': return ['good', 'resuming']
     case 'STUCK': return ['bad', 'stuck']
   }
+  if (questions.value.all?.some((c) => c.lastRun === job.id)) return ['waits', 'waits for an answer']
   if (job.end === 'BROKE') return ['bad', 'the agent failed afterwards']
   return job.end === 'COMPLETED' && job.outcome ? outcomes[job.outcome] : ['plain', job.end === 'SEAT_REMOVED' ? 'seat removed' : 'cancelled']
 }
@@ -136,7 +137,7 @@ function JobCard({ job, refresh, standalone, watched = false }: { job: Job; refr
       {job.kind === 'APPROVAL' && job.requester && <Fact label="Customer"><Who requester={job.requester} /></Fact>}
       {job.push && <Push push={job.push} />}
       {job.retries > 0 && <Fact label="Retries">{count(job.retries, 'launch was', 'launches were')} lost or could not be pushed.</Fact>}
-      {job.checkpoint && <Checkpoint checkpoint={job.checkpoint} ended={job.state !== 'RUNNING'} />}
+      {job.checkpoint && <Checkpoint checkpoint={job.checkpoint} runs={job.state === 'RUNNING'} />}
       {job.rule && <Fact label="Rule"><p class="verbatim">{job.rule}</p></Fact>}
       {job.tool && <Fact label="Tool"><code>{job.tool}</code></Fact>}
       {job.requestedArgumentsText && <Fact label="Asked for"><Arguments json={job.requestedArgumentsText} /></Fact>}

@@ -7,7 +7,7 @@ import { CompanyScreen } from './company-screen'
 import { ConversationsScreen } from './conversations-screen'
 import { Door, refused } from './door'
 import { EventsScreen } from './events-screen'
-import { asOf, blind, caller, ended, lost, refusal, run, shown, signedIn } from './fleet'
+import { asOf, blind, caller, ended, features, lost, refusal, run, shown, signedIn } from './fleet'
 import { FleetScreen } from './fleet-screen'
 import { HomeScreen } from './home-screen'
 import { JobsScreen } from './jobs-screen'
@@ -16,6 +16,7 @@ import { Navigation, screenTitle } from './menu'
 import { PagesScreen } from './pages-screen'
 import { place, type Screen } from './place'
 import { FollowEditable, PromptsScreen } from './prompt-editor'
+import { FollowQuestions } from './repository'
 import { finishSignIn } from './provider'
 import { mayOpen } from './rights'
 import { SeatScreen } from './seat-screen'
@@ -58,6 +59,7 @@ function Page() {
       </main>
       <Dialog />
       {asOf.value && !ended.value && <FollowEditable />}
+      {features.value?.repositories && <FollowQuestions />}
     </>
   )
 }

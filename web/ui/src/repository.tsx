@@ -1,26 +1,34 @@
 // What a conversation or a job has to do with a repository.
+import { signal } from '@preact/signals'
 import type { JSX } from 'preact'
+import { useLayoutEffect } from 'preact/hooks'
 import { useAnswer } from './answer'
 import { gql } from './api'
 import { Fact } from './background'
-import { features } from './fleet'
+import { ended } from './fleet'
 import { nodesOf, type Page } from './pages'
 import type { ConversationStatus, Job, JobCheckpoint, JobPush, JobUsage } from './schema'
 import { clock, count, dollars } from './words'
 
-const asking = gql`query($handle: ID, $wanted: Boolean!) {
-  findConversations(handle: $handle, state: WAITING, first: 100) @include(if: $wanted) {
-    edges { node { handle conversation channel at asked issueUrl issueTitle pullRequestUrl taking { job } } }
-  }
+const asking = gql`query {
+  findConversations(state: WAITING, first: 100) { edges { node { handle conversation channel at asked lastRun issueUrl issueTitle pullRequestUrl } } }
 }`
 
-/** useQuestions follows the questions that runs have asked on their issues. They are no jobs: the run has ended. */
-export function useQuestions(every: number, handle?: string): { questions: ConversationStatus[]; known: boolean; why: string | null } {
-  const wanted = !!features.value?.repositories
-  const { got, why } = useAnswer<{ findConversations?: Page<ConversationStatus> }>(asking, { handle, wanted }, wanted ? every : 0)
-  const questions = nodesOf(got?.findConversations).filter((c) => c.asked && !c.taking)
-  return wanted ? { questions, known: !!got && !why, why } : { questions, known: true, why: null }
+/** questions has what runs have asked on their issues. They are no jobs: the run has ended. all is null until it is known. */
+export const questions = signal<{ all: ConversationStatus[] | null; why: string | null }>({ all: [], why: null })
+
+/** FollowQuestions reads them once for the whole page. Only a company with a repository needs it. */
+export function FollowQuestions(): null {
+  const { got, why } = useAnswer<{ findConversations: Page<ConversationStatus> }>(asking, {}, ended.value ? 0 : 3000)
+  useLayoutEffect(() => {
+    questions.value = { all: got && nodesOf(got.findConversations).filter((c) => c.asked), why }
+    return () => { questions.value = { all: [], why: null } }
+  }, [got, why])
+  return null
 }
+
+/** withoutPush drops the sentence with a commit's hash from the beginning of a run's reply, if more follows. */
+export const withoutPush = (reply: string): string => reply.replace(/^Pushed [\da-f]{40,} to \S+\.\s+/, '')
 
 /** spent gives the cost, or the tokens if some have no price. */
 export const spent = ({ usd, tokens, exact }: JobUsage): string => (exact ? '' : 'about ') + (usd === null ? count(tokens, 'token') : dollars(usd))
@@ -43,10 +51,10 @@ export function Push({ push: { branch, startCommit, commit, pushed } }: { push: 
   )
 }
 
-export function Checkpoint({ checkpoint: { savedAt, skipped, continuedFrom }, ended }: { checkpoint: JobCheckpoint; ended: boolean }): JSX.Element | null {
+export function Checkpoint({ checkpoint: { savedAt, skipped, continuedFrom }, runs }: { checkpoint: JobCheckpoint; runs: boolean }): JSX.Element | null {
   const notes = [
     continuedFrom && `It continued from the work that was saved at ${clock(continuedFrom)}.`,
-    !ended && (savedAt ? `Its work was last saved at ${clock(savedAt)}.` : 'No work is saved yet.'),
+    runs && (savedAt ? `Its work was last saved at ${clock(savedAt)}.` : 'No work is saved yet.'),
   ].filter(Boolean)
   return notes.length || skipped ? <Fact label="Checkpoint"><p>{notes.join(' ')}</p>{skipped && <p class="verbatim warn sentence">{skipped}</p>}</Fact> : null
 }

@@ -12,15 +12,21 @@ function callsOf({ kind, input }: TurnStep): Call[] {
   return input.map((c) => ({ id: String(c?.id), tool: String(c?.tool), input: c?.input ?? null, open: true }))
 }
 
+/** take removes the call that a result answers from those with its id. An older one may never get its result. */
+function take(calls: Call[], { tool, input }: TurnStep): Call | undefined {
+  const same = calls.findLastIndex((call) => call.tool === tool && JSON.stringify(call.input) === JSON.stringify(input))
+  return calls.splice(same, 1)[0] // -1 takes the newest, as if the input was cut
+}
+
 /** itemsOf lists each call once. A call stays open until its result comes, or a gap that may have had the result. */
 export function itemsOf(steps: TurnStep[]): Item[] {
   const items: Item[] = []
   const waiting = new Map<string, Call[]>() // by launch and id; an agent may use an id again
   for (const step of steps.toSorted((a, b) => a.attempt - b.attempt || a.number - b.number)) {
-    const key = `${step.attempt} ${step.number}`
+    const key = `${step.attempt} ${step.number} ${step.kind}` // a late step may have the number of a gap
     if (step.kind === 'own_tool') {
       const result = { result: step, open: false }
-      const call = waiting.get(`${step.attempt} ${step.callId}`)?.shift()
+      const call = take(waiting.get(`${step.attempt} ${step.callId}`) ?? [], step)
       if (call) Object.assign(call, result)
       else items.push({ key, step, call: { id: step.callId ?? '', tool: step.tool ?? '', input: step.input, ...result } })
       continue
@@ -47,10 +53,10 @@ export function commandOf({ tool, input }: Call): string | null {
   const { command, cmd } = (input ?? {}) as Record<string, unknown>
   const line = command ?? cmd
   if (!shells.includes(tool)) return null
-  if (!Array.isArray(line)) return typeof line === 'string' ? line : null
-  const words = line.map(String)
-  const isScript = words.length === 3 && /^(\/usr)?(\/bin\/)?(ba|z)?sh -l?c$/.test(`${words[0]} ${words[1]}`)
-  return isScript ? words[2] : words.map(quoted).join(' ')
+  if (typeof line === 'string') return line
+  if (!Array.isArray(line) || !line.every((word) => typeof word === 'string')) return null
+  const isScript = line.length === 3 && /^(\/usr)?(\/bin\/)?(ba|z)?sh -l?c$/.test(`${line[0]} ${line[1]}`)
+  return isScript ? line[2] : line.map(quoted).join(' ')
 }
 
 // oxlint-disable-next-line no-control-regex -- terminal colours begin with ESC

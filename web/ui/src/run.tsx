@@ -4,6 +4,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks'
 import { useAnswer } from './answer'
 import { gql } from './api'
 import { Badge, type Status } from './badge'
+import { ended } from './fleet'
 import { inBrief, More, Unseen } from './list'
 import { may } from './rights'
 import { type Call, commandOf, type Item, itemsOf, terminalCodes, textOf } from './run-steps'
@@ -14,7 +15,7 @@ import { clock, count } from './words'
 const page = gql`query($id: ID!, $after: String) {
   jobSteps(id: $id, first: 500, after: $after) {
     cursor more ended unrecorded
-    steps { attempt number kind at took model text tool callId input output error cut redacted usage { inputTokens cachedTokens outputTokens usd } }
+    steps { attempt number kind at text tool callId input output error cut redacted }
   }
 }`
 const log = gql`query($id: ID!) { jobLog(id: $id) }`
@@ -48,7 +49,7 @@ interface Read { steps: TurnStep[]; after: string | null; last?: JobSteps | null
 function useSteps(id: string, job?: Job): Read & { why: string | null } {
   const [read, setRead] = useState<Read>({ steps: [], after: null })
   const over = read.last !== undefined && (read.last?.ended ?? true) && job?.state !== 'RUNNING'
-  const { got, why } = useAnswer<{ jobSteps: JobSteps | null }>(page, { id, after: read.after }, over ? 0 : 1000)
+  const { got, why } = useAnswer<{ jobSteps: JobSteps | null }>(page, { id, after: read.after }, over || ended.value ? 0 : 1000)
   useEffect(() => {
     if (!got) return
     const last = got.jobSteps

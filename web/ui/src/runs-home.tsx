@@ -4,29 +4,30 @@ import { useAnswer } from './answer'
 import { gql } from './api'
 import { Badge, SeatLink } from './badge'
 import { issueName, titleOf } from './customer'
-import { features } from './fleet'
+import { features, onlyRuns } from './fleet'
 import { conversationOf, JobList, JobSummary, statusOf } from './job'
 import { Panel, Unseen } from './list'
 import { nodesOf, type Page } from './pages'
 import { link } from './place'
-import { ForgeLinks, useQuestions } from './repository'
+import { ForgeLinks, questions } from './repository'
 import type { ConversationStatus, Job } from './schema'
 import { clock, count, span } from './words'
 
 const running = gql`query { jobs(kind: SANDBOX, states: [RUNNING], first: 8) { edges { node { id handle state queued conversation issueUrl issueTitle eventIds created push { publishing } } } totalCount } }`
-const failed = gql`query { findConversations(state: FAILED, first: 100) { edges { node { lastRun } } pageInfo { hasNextPage } } }`
+const failed = gql`query { findConversations(state: FAILED, first: 100) { edges { node { handle } } pageInfo { hasNextPage } } }`
 
 /** Waiting lists all in which a person has to act. */
 export function Waiting({ title, handle, first }: { title: string; handle?: string; first: number }): JSX.Element {
-  const { questions, known, why } = useQuestions(3000, handle)
-  const none = known && questions.length === 0 ? 'No customer, approval or question is waiting.' : ''
+  const { all, why } = questions.value
+  const asked = all?.filter((c) => !handle || c.handle === handle) ?? []
+  const none = all && !why && asked.length === 0 ? 'No customer, approval or question is waiting.' : ''
   return (
     <>
       <Unseen why={why && `questions on issues, because ${why}`} />
-      {questions.length > 0 && (
+      {asked.length > 0 && (
         <ul class="entries questions" aria-label="Questions on issues">
-          {questions.slice(0, first).map((c) => <Question key={`${c.handle} ${c.conversation}`} c={c} />)}
-          {questions.length > first && <li class="entry"><a class="link" href={link('conversations', { state: 'waiting' })}>{count(questions.length - first, 'more question')}</a></li>}
+          {asked.slice(0, first).map((c) => <Question key={`${c.handle} ${c.conversation}`} c={c} />)}
+          {asked.length > first && <li class="entry"><a class="link" href={link('conversations', { state: 'waiting' })}>{count(asked.length - first, 'more question')}</a></li>}
         </ul>
       )}
       <JobList title={title} none={none} handle={handle} needPerson first={first} />
@@ -69,7 +70,7 @@ export function Runs({ now }: { now: number }): JSX.Element {
 /** Failed counts conversations, so a run that was made good by a later one does not count. */
 function Failed(): ComponentChildren {
   const { got, why } = useAnswer<{ findConversations: Page<ConversationStatus> }>(failed, {}, 5000)
-  const n = nodesOf(got?.findConversations).filter((c) => c.lastRun).length
+  const n = nodesOf(got?.findConversations).filter((c) => onlyRuns(c.handle)).length
   const perhapsMore = got?.findConversations.pageInfo.hasNextPage
   if (!why && !n && !perhapsMore) return null
   const words = why || !n ? 'Failed runs: not known' : `${perhapsMore ? 'At least ' : ''}${count(n, 'failed run')}`

@@ -45,7 +45,7 @@ export function Steps({ handle, eventId, live, children }: Props): JSX.Element {
 
 const duration = (ms: number): string => (ms < 1000 ? `${Math.round(ms)} ms` : ms < 100_000 ? `${Number((ms / 1000).toFixed(1))} s` : span(ms))
 
-export const price = (usd: number): string => (usd > 0.0001 && usd < 1 ? `$${usd.toFixed(4).replace(/0?0$/, '')}` : dollars(usd))
+const price = (usd: number): string => (usd > 0.0001 && usd < 1 ? `$${usd.toFixed(4).replace(/0?0$/, '')}` : dollars(usd))
 
 export const costOf = (u: StepUsage | null): string => (!u ? '' : u.usd === null ? count(u.inputTokens + u.outputTokens, 'token') : price(u.usd))
 

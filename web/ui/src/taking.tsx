@@ -22,7 +22,7 @@ const reply = gql`mutation($handle: ID!, $conversation: String!, $text: String!,
 /** Operate reports whether the node has accepted. All three mutations are safe to repeat. */
 type Operate = (mutation: string, more?: object) => Promise<boolean>
 
-/** StepIn offers no reply on an issue, where that would silence the agent. There, more has the buttons that are rarely needed. */
+/** StepIn offers no reply on an issue, where that would silence the agent, until it is taken. There, more has the buttons that are rarely needed. */
 export function StepIn({ c, more }: { c: ConversationStatus; more: ComponentChildren }): ComponentChildren {
   const { handle, conversation, taking } = c
   const [busy, setBusy] = useState(false)
@@ -60,7 +60,7 @@ export function StepIn({ c, more }: { c: ConversationStatus; more: ComponentChil
         <div class="mark" role="status"><b>Still under way when you took it:</b><ul>{underWay.map((u) => <li class="verbatim">{u.text}</li>)}</ul></div>
       )}
       {failed && <p class="warn" role="alert">{failed}</p>}
-      {c.mayReply && !c.issueUrl && may('DECIDE') && <ReplyBox c={c} busy={busy} operate={operate} />}
+      {c.mayReply && (taking || !c.issueUrl) && may('DECIDE') && <ReplyBox c={c} busy={busy} operate={operate} />}
     </section>
   )
 }

@@ -147,11 +147,13 @@ for (const size of Object.keys(sizes)) {
     await inView(page.getByRole('log', { name: 'Messages' }).getByText(question).last())
     assert.equal(await region(page, 'Who answers').getByRole('link').getAttribute('href'), `${forge.url}/issues/3`)
     assert.equal(await page.locator('textarea').count(), 0)
+    await reads(page.locator('.job > .line > .badge'), ['waits for an answer'])
     await looksRight(page, `question-${size}`)
 
     for (const screen of ['conversations', 'jobs']) {
       await go(page, screen)
       await see(page.locator(screen === 'jobs' ? '.entries' : '.rows'), '#1 Round the total to cents')
+      await see(page, screen === 'jobs' ? 'waits for an answer' : /^The total is now rounded to cents/)
       await looksRight(page, `${screen}-${size}`)
     }
   })
@@ -175,6 +177,7 @@ test('an issue leads with its pull request, state and cost, also after a comment
   for (const name of ['Block', 'Erase']) await button(page, name).waitFor()
   await button(page, 'Take over').click()
   await see(page, 'The agent is silent')
+  await region(page, 'Who answers').locator('textarea').waitFor()
   await looksRight(page, 'taken')
   await button(page, 'Give back').click()
   await see(page, 'To instruct the agent, comment on pull request #6')
@@ -214,7 +217,10 @@ test('thousands of steps, of Codex and of two launches, stay readable', async (t
   const result = (attempt, number, output) => step(attempt, number, 'own_tool', { callId: 'same', tool: 'shell', output })
   const steps = [
     answer(2, 1, 'shell', { command: ['git', 'commit', '-m', 'Two words'] }), result(2, 2, JSON.stringify({ output: 'nothing to commit\n', metadata: { exit_code: 1 } })),
-    answer(2, 3, 'shell', { command: ['bash', '-lc', 'go vet'] }), step(2, 4, 'gap', { text: 'the disk was full' }), answer(2, 5, 'exec_command', { cmd: 'go test' }),
+    answer(2, 3, 'shell', { command: ['bash', '-lc', 'go vet'] }), step(2, 4, 'gap', { text: 'the disk was full' }),
+    answer(2, 5, 'shell', { command: ['no', { toString: 'word' }] }), result(2, 6, 'not the result of go vet'),
+    answer(2, 7, 'exec_command', { cmd: 'go build' }), answer(2, 8, 'exec_command', { cmd: 'go test' }),
+    { ...result(2, 9, 'built'), tool: 'exec_command', input: { cmd: 'go build' } },
     ...Array.from({ length: 3000 }, (_, i) => [answer(1, 2 * i + 1, 'exec_command', { cmd: `step ${i}` }), result(1, 2 * i + 2, 'ok')]).flat().slice(0, -1),
   ]
   await page.route('**/graphql', async (route) => {
