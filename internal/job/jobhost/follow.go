@@ -53,7 +53,7 @@ func (s *seat) follow(key string) {
 	s.spawn(func(life context.Context) {
 		defer close(next.done)
 		defer cancel()
-		if before.await(life) != nil {
+		if s.awaitEnd(life, before) != nil {
 			return
 		}
 
@@ -70,10 +70,10 @@ func (s *seat) awaitFollowers(ctx context.Context, key string) error {
 	var f *following
 	s.track(key, func(t *tracked) { f = t.following })
 
-	return f.await(ctx)
+	return s.awaitEnd(ctx, f)
 }
 
-func (f *following) await(ctx context.Context) error {
+func (s *seat) awaitEnd(ctx context.Context, f *following) error {
 	if f == nil {
 		return nil
 	}
@@ -81,6 +81,8 @@ func (f *following) await(ctx context.Context) error {
 	select {
 	case <-f.done:
 		return nil
+	case <-s.life.Done(): // spawn may never have started it
+		return changingHands(s.handle())
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
