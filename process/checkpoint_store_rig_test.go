@@ -20,6 +20,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/job/mirror/mirrortest"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/sandboxtest"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/process"
 )
 
@@ -31,6 +32,8 @@ type keepingDesk struct {
 	*publishingDesk
 	base       atomic.Value // the head of the default branch
 	unreadable atomic.Bool  // checkpoints
+	unchunked  atomic.Bool  // only the chunks of large checkpoints are unreadable
+	slow       atomic.Bool  // each read of a checkpoint takes longer than its interval
 	undeleted  atomic.Bool  // nothing in BLOBS can be erased
 
 	// While stall is set, the next write of a checkpoint's last message takes it and waits for its close, as in a frozen node.
@@ -111,8 +114,12 @@ func (s keepingStream) Append(ctx context.Context, w events.Write) (uint64, erro
 }
 
 func (s keepingStream) Last(ctx context.Context, subject string) (events.Message, error) {
-	if s.d.unreadable.Load() && isCheckpoint(subject) {
+	unreadable := s.d.unreadable.Load() || (s.d.unchunked.Load() && !strings.HasSuffix(subject, ".head"))
+	if unreadable && isCheckpoint(subject) {
 		return events.Message{}, events.ErrUnavailable
+	}
+	if s.d.slow.Load() && isCheckpoint(subject) {
+		retry.Sleep(ctx, 6*time.Second)
 	}
 
 	return s.Stream.Last(ctx, subject)

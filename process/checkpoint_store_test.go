@@ -165,6 +165,47 @@ func TestStoredCheckpointIsAwaitedForAWhile(t *testing.T) {
 	})
 }
 
+// The handover could replace such a blob, since it can read its version.
+func TestStoredCheckpointIsAwaitedIfOnlyItsChunksFail(t *testing.T) {
+	atKeepingDesk(t, func(_ *testing.T, d *keepingDesk) {
+		large := strings.Repeat(earlyWork, 40_000)
+		d.save(1, large)
+		d.expectRetry(d.retryAfter(func() {
+			d.unchunked.Store(true)
+			d.dropSandbox()
+			d.Advance(2 * time.Minute)
+			d.unchunked.Store(false)
+		}), "main", large, "")
+	})
+}
+
+func TestStoredCheckpointKeepsUpWithASlowStore(t *testing.T) {
+	atKeepingDesk(t, func(t *testing.T, d *keepingDesk) {
+		d.slow.Store(true)
+		for number := 1; number <= 20; number++ {
+			d.save(number, fmt.Sprint("work ", number))
+			d.Advance(2 * time.Second)
+		}
+
+		if c := d.job(firstIssue).Checkpoint; time.Since(c.Saved) > 30*time.Second {
+			t.Errorf("at %v the job says %+v", time.Now(), c)
+		}
+	})
+}
+
+func TestStoredCheckpointKeepsUpWhileTheSeatIsStopped(t *testing.T) {
+	atKeepingDesk(t, func(_ *testing.T, d *keepingDesk) {
+		d.mutate(`pauseSeat(handle: "dev", reason: "a test", stopTurn: true)`)
+		d.Advance(time.Second)
+		d.save(1, laterWork)
+
+		d.expectRetry(d.retryAfter(func() {
+			d.dropSandbox()
+			d.mutate(`resumeSeat(handle: "dev", reason: "a test")`)
+		}), "main", laterWork, "")
+	})
+}
+
 func TestStoredCheckpointIgnoresAFormerHolder(t *testing.T) {
 	for work, afresh := range map[string]string{earlyWork: "", "": job.AfreshNone} {
 		t.Run(work, func(t *testing.T) {

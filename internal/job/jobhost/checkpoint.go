@@ -48,7 +48,13 @@ func (s *seat) swapCheckpoint(ctx context.Context, j job.Record, c job.Checkpoin
 		if now := s.get(j.Key); now.State != events.JobRunning || now.Sandbox != j.Sandbox {
 			return errors.New("the job has moved on")
 		}
-		return s.Repositories.Fence(s.handle(), s.tenure.Epoch)
+
+		err := s.Repositories.Fence(s.handle(), s.tenure.Epoch)
+		if errors.As(err, new(interface{ StoppedByPerson() })) { // that ends only the seat's turns, and its launches run on
+			return nil
+		}
+
+		return err
 	}
 	if err := current(); err != nil {
 		return err
@@ -150,19 +156,14 @@ func (s *seat) publishAndCopy(ctx context.Context, j job.Record) error {
 
 // copy stores the launch's checkpoint if there is a new one, and records what its keeper says.
 func (c *copier) copy(ctx context.Context) (failed error) {
-	chunk, err := c.Hosts.Read(ctx, Ref(c.j, c.j.Sandbox), sandbox.CheckpointStateFile, 0)
-	if err != nil || chunk.Lost {
-		return nil //nolint:nilerr // the waiter and watchHost deal with a host that is away
-	}
-
-	var state sandbox.CheckpointState
-	if err := json.Unmarshal(chunk.Data, &state); err != nil {
-		return err
+	state, found := c.readState(ctx)
+	if !found {
+		return nil
 	}
 
 	if state.Number > c.stored.Number {
 		// One at a time from each host, which bounds the memory, and lets a silent host delay only its own launches.
-		failed = c.floors.with(ctx, "\x00checkpoints of "+c.j.Sandbox.Node, wholeFloor, func() error { return c.store(ctx, state) })
+		failed = c.floors.with(ctx, "\x00checkpoints of "+c.j.Sandbox.Node, wholeFloor, func() error { return c.store(ctx) })
 	}
 	if ctx.Err() != nil {
 		return failed
@@ -184,11 +185,25 @@ func (c *copier) copy(ctx context.Context) (failed error) {
 	}))
 }
 
-// store stores the checkpoint that state describes, unless the keeper has replaced it meanwhile.
-func (c *copier) store(ctx context.Context, state sandbox.CheckpointState) error {
+// readState finds nothing if the keeper has stored none yet, or if its host is away. The waiter and watchHost deal with the second.
+func (c *copier) readState(ctx context.Context) (state sandbox.CheckpointState, found bool) {
+	chunk, err := c.Hosts.Read(ctx, Ref(c.j, c.j.Sandbox), sandbox.CheckpointStateFile, 0)
+	found = err == nil && json.Unmarshal(chunk.Data, &state) == nil
+
+	return state, found
+}
+
+// store stores the launch's newest checkpoint, unless the keeper replaces it while it is fetched.
+func (c *copier) store(ctx context.Context) error {
 	old, version, err := c.readCheckpoint(ctx, c.j)
 	if err != nil {
 		return err
+	}
+
+	// Again, because the wait for other launches and for the store can outlast an interval. Then no digest would ever match.
+	state, found := c.readState(ctx)
+	if !found {
+		return nil
 	}
 
 	push := events.JobPush{Ref: c.j.Push.Ref, Old: c.j.Push.Old, Start: c.j.Push.Start}
