@@ -160,6 +160,9 @@ func (p *poller) poll(ctx context.Context) error {
 // endQuestions ends the questions whose answers would not be heard. A list that changes while it is read can miss an issue, so
 // the issue itself decides. If that cannot be read, the next poll tries again.
 func (p *poller) endQuestions(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, issueTimeout)
+	defer cancel()
+
 	for _, j := range p.Records.Jobs(p.seat) {
 		if !job.AsksOnIssue(*j) || p.EndQuestion == nil {
 			continue
@@ -258,7 +261,7 @@ func (p *poller) readMail(ctx context.Context, at address, w *watch) (_ *thread,
 		had, err := p.had.has(ctx, l.ids...)
 		if err == nil && !had {
 			sent = true
-			l.title = p.titleFor(ctx, t, l)
+			l.title = p.titleFor(t, l)
 			err = p.send(ctx, l)
 		}
 		if err != nil {
@@ -283,28 +286,14 @@ func (p *poller) readMail(ctx context.Context, at address, w *watch) (_ *thread,
 	return t, sent, nil
 }
 
-// titleFor returns the issue's title if a letter is to have it. The author's erasure finds only her own mail, so that of others
-// has only a title that writers have set since the labelling. No mail waits for a title that cannot be read.
-func (p *poller) titleFor(ctx context.Context, t *thread, l letter) string {
-	if p.Titled == nil || !p.Titled() || t.muted {
+// titleFor returns the issue's title if a letter is to have it. The author's erasure finds only her own mail, so no other has it.
+func (p *poller) titleFor(t *thread, l letter) string {
+	isHers := t.showsText() && l.by == t.User.Login
+	if !isHers || p.Titled == nil || !p.Titled() {
 		return ""
 	}
 
-	title := shorten.FitBytes(withoutHidden(t.Title), maxDescription)
-	if t.showsText() && l.by == t.User.Login {
-		return title
-	}
-
-	renamers, err := p.client.RenamedBy(ctx, t.issue, t.labelling)
-	if err != nil || len(renamers) == 0 {
-		return ""
-	}
-	writers, _ := p.client.Writers(ctx, renamers)
-	if slices.ContainsFunc(renamers, func(u forge.User) bool { return !writers[u.Login] }) {
-		return ""
-	}
-
-	return title
+	return shorten.FitBytes(withoutHidden(t.Title), maxDescription)
 }
 
 // noteIgnored explains why a label starts nothing. A stranger can set one through an issue template, so only the bot's own

@@ -28,12 +28,14 @@ func TestMailHasOnlyATitleThatItMayHave(t *testing.T) {
 		r.Comment(own, "team", "not the author")
 		r.expectTitle("not the author", "")
 
-		r.Rename(own, "team", "Wave")
-		r.Comment(own, "team", "renamed")
+		r.Rename(own, "ada", "Wave")
+		r.Comment(own, "team", "her erasure would not find this")
+		r.expectTitle("her erasure would not find this", "")
+		r.Comment(own, "ada", "renamed")
 		r.expectTitle("renamed", "Wave")
 
 		r.with(func() { r.blocked = "repository:ada" })
-		r.Comment(own, "team", "muted")
+		r.Comment(own, "ada", "muted")
 		r.expectTitle("muted", "")
 		r.with(func() { r.blocked = "" })
 
