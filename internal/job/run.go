@@ -10,6 +10,9 @@ import (
 // WhyAnswered declines a job without a reply, since the first is there already.
 const WhyAnswered = "the bot has already answered this"
 
+// WhyOutdated declines a round for failed checks that nobody needs any more. That is no failure of a run.
+const WhyOutdated = "the branch has changed since these checks failed"
+
 // RunFailed is the text of a turn's last step if its completion says that the run has failed. Steps outlast the completion, and
 // readers compare this text, so it must not change.
 const RunFailed = "the run has failed"
@@ -21,8 +24,10 @@ func IsRepeat(j Record) bool {
 
 // RunOf returns what came of the command of j, once that has a result.
 func RunOf(j Record) events.TurnRun {
+	needless := IsRepeat(j) || strings.HasSuffix(j.Why, WhyOutdated)
+
 	return events.TurnRun{
-		Failed: j.Kind == events.JobSandbox && j.Outcome != events.JobDone && !IsRepeat(j),
+		Failed: j.Kind == events.JobSandbox && j.Outcome != events.JobDone && !needless,
 		Opened: j.Push.PullRequest != "" && j.Push.Old == "",
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/forge"
 )
 
@@ -223,7 +224,7 @@ func (t *thread) unassignable(mail []string) string {
 
 	onlyChecks := len(mail) > 0 && t.countOf(ofChecks, mail) == len(mail)
 	if onlyChecks && !slices.Contains(mail, t.id(ofChecks, t.pull.Head.SHA)) {
-		return "the branch has changed since these checks failed"
+		return job.WhyOutdated
 	}
 
 	instructed := slices.ContainsFunc(t.remarks, func(r remark) bool { return r.instructs && !r.muted })
