@@ -60,7 +60,8 @@ func (q queryResolver) ExplainTurn(ctx context.Context, handle, eventID string) 
 func (g *gathering) uses(ctx context.Context) {
 	var refs []budget.JobRef
 	for _, t := range g.facts.Turns {
-		if id := t.JobID(); id != "" {
+		noSandbox := t.Job != nil && !job.TraitsOf(t.Job.Kind).Launches
+		if id := t.JobID(); id != "" && !noSandbox {
 			refs = append(refs, budget.JobRef{Seat: t.Handle, ID: id})
 		}
 	}

@@ -69,7 +69,7 @@ func (q queryResolver) describeJobs(ctx context.Context, path string, jobs ...*m
 		if wantsTitles && j.IssueURL != nil {
 			issues = append(issues, conversation.ID{Handle: j.Handle, Key: j.Conversation})
 		}
-		if wantsUsage && j.Launch != nil {
+		if wantsUsage && j.Kind == model.JobKindSandbox { // the record of a removed seat's job has no launch
 			refs = append(refs, budget.JobRef{Seat: j.Handle, ID: j.ID})
 		}
 	}
@@ -148,16 +148,17 @@ func (q queryResolver) describeRuns(ctx context.Context, path string, all map[*m
 	return nil
 }
 
-// findRuns asks the records of jobs, and then the completions, which also name the jobs whose records have expired.
+// findRuns asks the records of jobs, and then the completions, which also name the jobs whose records have expired. It reads no
+// turns of a seat without sandboxes.
 func (q queryResolver) findRuns(ctx context.Context, all map[*model.ConversationStatus]conversation.Status) (map[conversation.ID]*runs, error) {
-	found := map[conversation.ID]*runs{}
-	for _, s := range all {
-		found[s.ID] = &runs{}
-	}
-
 	jobs, err := jobinfo.Summaries(ctx, q.deps.Jobs)
 	if err != nil {
 		return nil, err
+	}
+
+	found := map[conversation.ID]*runs{}
+	for _, s := range all {
+		found[s.ID] = &runs{}
 	}
 	for _, j := range slices.Backward(jobs) {
 		if r := found[conversation.ID{Handle: j.Handle, Key: j.Thread.Conversation}]; r != nil && job.TraitsOf(j.Kind).Launches {
@@ -167,16 +168,21 @@ func (q queryResolver) findRuns(ctx context.Context, all map[*model.Conversation
 		}
 	}
 
+	now, _ := q.deps.Company.Company()
+
 	return found, q.deps.viewTurns(ctx, func(v conversation.View) error {
 		for _, s := range all {
-			if s.Key == "" { // a job would have given it one
+			r := found[s.ID]
+			role, _ := now.Role(s.Handle)
+			if s.Key == "" || (role.Sandbox == nil && r.kept == 0) { // a job would have given it a key
 				continue
 			}
+
 			page, err := v.Turns(projections.TurnFilter{Handle: s.Handle, Conversation: s.Key}, 0, runTurns)
 			if err != nil {
 				return err
 			}
-			found[s.ID].addNamed(page, s)
+			r.addNamed(page, s)
 		}
 		return nil
 	})
