@@ -121,8 +121,8 @@ all the words in their messages, or in the customer's name or id. --flagged find
 a reply that a visitor has rated as bad or that has a note; to find other flags, name their
 kind, as in --flagged=good.
 
-An issue is listed by its title, with its pull request and its cost. The questions that runs
-have asked on their issues follow the list.`,
+An issue is listed by its title, with its pull request and its cost. If it is WAITING,
+"tenure conversation show" has the question.`,
 		Example: "  tenure conversation ls\n  tenure conversation ls support --state waiting\n  tenure conversation ls --flagged\n  tenure conversation ls --search 'refund A-17' --channel email",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -163,10 +163,10 @@ have asked on their issues follow the list.`,
 }
 
 func (c *cli) listConversations(cmd *cobra.Command, variables map[string]any, limit int) error {
-	query := conversationsQuery
+	query, header := conversationsQuery, []string{"SEAT", "ID", "STATE", "WITH", "LAST", "CUSTOMER", "QUESTION"}
 	_, flagged := variables["kinds"]
 	if flagged {
-		query = flaggedQuery
+		query, header = flaggedQuery, append(header, "FLAGS")
 	}
 	all, openKnown, more := []listedConversation{}, true, true
 	for more && len(all) < limit { // a page may be short or empty although the list goes on
@@ -194,62 +194,26 @@ func (c *cli) listConversations(cmd *cobra.Command, variables map[string]any, li
 	if !openKnown {
 		warn(cmd, "not all waiting mail was read, so some conversations or their states may be missing")
 	}
-
-	l := c.conversationListing(all, flagged)
-	l.whole = map[string]any{"conversations": all, "openKnown": openKnown}
-	out := c.output(cmd)
-	if err := l.write(out); err != nil || out.format != formatText {
-		return err
+	if slices.ContainsFunc(all, func(s listedConversation) bool { return s.IssueTitle != nil }) {
+		header[slices.Index(header, "QUESTION")] = "ABOUT"
 	}
 
-	return out.askedOnIssues(all)
-}
-
-func (c *cli) conversationListing(all []listedConversation, flagged bool) listing[listedConversation] {
 	l := listing[listedConversation]{
-		items: all, header: []string{"SEAT", "ID", "STATE", "WITH", "LAST", "CUSTOMER", "QUESTION"},
+		whole: map[string]any{"conversations": all, "openKnown": openKnown}, items: all,
+		header: header,
 		row: func(s listedConversation) []string {
-			customer := *cmp.Or(s.CustomerName, s.Customer, new(unknown))
-			about := brief(*cmp.Or(s.Question, new(none)))
-			if s.IssueTitle != nil {
-				customer = strings.TrimPrefix(customer, "repository:")
-				about = cut(*s.IssueTitle, maxShownTitle)
+			customer := brief(*cmp.Or(s.CustomerName, s.Customer, new(unknown)))
+			row := []string{plain.Text(s.Handle), s.key(), s.state(), s.with(), ago(&s.At, c.now()), customer, brief(*cmp.Or(s.IssueTitle, s.Question, new(none)))}
+			if flagged {
+				row = append(row, cmp.Or(flagCounts(s.Flags), none))
 			}
-			return []string{plain.Text(s.Handle), s.key(), s.state(), s.with(), ago(&s.At, c.now()), brief(customer), about}
+			return row
 		},
 	}
-	if slices.ContainsFunc(all, func(s listedConversation) bool { return s.IssueTitle != nil }) {
-		l.header[len(l.header)-1] = "ABOUT"
-	}
-
 	l = withColumn(l, "PR", func(s listedConversation) bool { return s.PullRequestURL != nil }, func(s listedConversation) string { return numberIn(s.PullRequestURL) })
 	l = withColumn(l, "COST", func(s listedConversation) bool { return s.Usage != nil }, func(s listedConversation) string { return runCostCell(s.Usage, s.LastRun != nil) })
-	if flagged {
-		row := l.row
-		l.header = append(l.header, "FLAGS")
-		l.row = func(s listedConversation) []string { return append(row(s), cmp.Or(flagCounts(s.Flags), none)) }
-	}
 
-	return l
-}
-
-// askedOnIssues prints the beginning of each question that waits on an issue.
-func (o output) askedOnIssues(all []listedConversation) error {
-	const width = 116
-	var b strings.Builder
-	for _, s := range all {
-		if s.Asked != nil {
-			lead := plain.Text(s.Handle) + " asks on " + s.key() + ": "
-			b.WriteString("\n" + lead + cut(*s.Asked, width-len(lead)))
-		}
-	}
-	if b.Len() == 0 {
-		return nil
-	}
-
-	_, err := fmt.Fprintln(o.w, b.String())
-
-	return err
+	return l.write(c.output(cmd))
 }
 
 func (c *cli) conversationShowCommand() *cobra.Command {

@@ -127,7 +127,8 @@ why the job waits. A queued job has the state RUNNING.
 
 For a job on an issue, ABOUT has the issue's number and title, and PR its pull request. COST is
 what all launches have used; ~ marks a figure that is not exact, as while the command runs.
-Mail that waits for its seat's concurrency has no job yet. A last line on stderr counts it.
+Mail that waits for its seat's concurrency has no job yet. After the table, a line on stderr
+counts it for each seat with a running sandbox.
 
 --since and --until select by a job's creation time, and imply --all. For the approvals of jobs
 that are no longer kept, use "tenure call ls --since".`,
@@ -181,6 +182,7 @@ func (c *cli) listJobs(cmd *cobra.Command, cl *client.Client, query string, vari
 		more, variables["after"] = got.Jobs.PageInfo.HasNextPage, got.Jobs.PageInfo.EndCursor
 	}
 
+	out := c.output(cmd)
 	err := withRuns(withNodes(listing[apiJob]{
 		whole: map[string]any{"jobs": jobs}, items: jobs,
 		header: []string{"ID", "SEAT", "KIND", "STATE", "OUTCOME", "FOR", "CREATED", "ABOUT"},
@@ -191,11 +193,9 @@ func (c *cli) listJobs(cmd *cobra.Command, cl *client.Client, query string, vari
 			}
 			return []string{plain.Text(j.ID), plain.Text(j.Handle), string(j.Kind), string(j.State), outcome, given(j.To), ago(&j.Created, c.now()), j.flags() + j.about()}
 		},
-	})).write(c.output(cmd))
-
-	listsRuns := variables["to"] == nil && (variables["kind"] == nil || variables["kind"] == string(model.JobKindSandbox))
-	if err == nil && listsRuns && variables["until"] == nil {
-		warnOfQueuedMail(cmd, cl, variables["handle"])
+	})).write(out)
+	if err == nil && out.format == formatText {
+		warnOfQueuedMail(cmd, cl, jobs, variables["handle"])
 	}
 
 	return err

@@ -7,14 +7,12 @@ import (
 	"maps"
 	"path"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -25,15 +23,8 @@ const (
 	queuedMailQuery = `query($handle: ID) { findConversations(handle: $handle, state: QUEUED, first: 100) {
   edges { node { handle unanswered { id } } } pageInfo { hasNextPage } openKnown
 } }`
-	queuedMailUnknown = "how much mail waits for `concurrency` is unknown"
-	queuedMailWait    = 5 * time.Second
-	maxShownTitle     = 48 // characters in a list
+	queuedMailWait = 5 * time.Second
 )
-
-// cut is brief with another limit.
-func cut(text string, characters int) string {
-	return plain.Text(shorten.FitRunes(strings.Join(strings.Fields(text), " "), max(characters, 20)))
-}
 
 // numberIn returns the number at the end of the address of an issue or a pull request.
 func numberIn(address *string) string {
@@ -41,7 +32,7 @@ func numberIn(address *string) string {
 		return none
 	}
 
-	return "#" + cut(path.Base(*address), 20)
+	return "#" + brief(path.Base(*address))
 }
 
 // runCostCell shows dollars, or else tokens. A tilde says that the figure is not exact.
@@ -96,22 +87,11 @@ func withColumn[T any](l listing[T], name string, has func(T) bool, value func(T
 	return l
 }
 
-// withRuns adds the columns PR and COST. If all jobs are on issues, it makes room by leaving out KIND, and FOR, which is empty.
+// withRuns adds the columns PR and COST.
 func withRuns(l listing[apiJob]) listing[apiJob] {
 	l = withColumn(l, "PR", func(j apiJob) bool { return j.PullRequestURL != nil }, func(j apiJob) string { return numberIn(j.PullRequestURL) })
-	l = withColumn(l, "COST", func(j apiJob) bool { return j.Usage != nil }, func(j apiJob) string { return runCostCell(j.Usage, j.Launch != nil) })
-	if len(l.items) == 0 || slices.ContainsFunc(l.items, func(j apiJob) bool { return j.IssueURL == nil || j.To != nil }) {
-		return l
-	}
 
-	for _, name := range []string{"KIND", "FOR"} {
-		at := slices.Index(l.header, name)
-		row := l.row
-		l.header = slices.Delete(l.header, at, at+1)
-		l.row = func(j apiJob) []string { return slices.Delete(row(j), at, at+1) }
-	}
-
-	return l
+	return withColumn(l, "COST", func(j apiJob) bool { return j.Usage != nil }, func(j apiJob) string { return runCostCell(j.Usage, j.Launch != nil) })
 }
 
 // about is the last cell of a job's row. The brief of a run begins with its role's prompt, and so tells no run from another.
@@ -123,7 +103,7 @@ func (j apiJob) about() string {
 		return brief(j.Conversation)
 	}
 
-	return numberIn(j.IssueURL) + " " + cut(*j.IssueTitle, maxShownTitle)
+	return numberIn(j.IssueURL) + " " + brief(*j.IssueTitle)
 }
 
 // addRun adds the rows of a job that has been launched.
@@ -157,11 +137,20 @@ func addRun(add func(name, value string), j apiJob) {
 	}
 }
 
-// warnOfQueuedMail says how much mail has no job yet. handle is nil for all seats.
-func warnOfQueuedMail(cmd *cobra.Command, cl *client.Client, handle any) {
+// warnOfQueuedMail says how much mail has no job yet, for the seats of which the list has a running sandbox.
+func warnOfQueuedMail(cmd *cobra.Command, cl *client.Client, jobs []apiJob, handle any) {
+	runs := map[string]bool{}
+	for _, j := range jobs {
+		if j.Kind == model.JobKindSandbox && j.State == model.JobStateRunning {
+			runs[j.Handle] = true
+		}
+	}
+	if len(runs) == 0 {
+		return
+	}
+
 	ctx, cancel := context.WithTimeout(cmd.Context(), queuedMailWait)
 	defer cancel()
-
 	got, unseen, err := askPart[struct {
 		FindConversations struct {
 			client.Page[listedConversation]
@@ -169,32 +158,23 @@ func warnOfQueuedMail(cmd *cobra.Command, cl *client.Client, handle any) {
 		}
 	}](ctx, cl, queuedMailQuery, map[string]any{"handle": handle})
 	if err != nil {
-		warn(cmd, queuedMailUnknown)
+		warn(cmd, "how much mail waits for `concurrency` is unknown")
 		return
 	}
 
 	page := got.FindConversations
 	counts := map[string]int{}
 	for _, s := range page.Nodes() {
-		if len(s.Unanswered) > 0 {
-			counts[s.Handle] += len(s.Unanswered)
+		counts[s.Handle] += len(s.Unanswered)
+	}
+
+	atLeast := ""
+	if unseen != nil || !page.OpenKnown || page.PageInfo.HasNextPage {
+		atLeast = "at least "
+	}
+	for _, seat := range slices.Sorted(maps.Keys(runs)) {
+		if counts[seat] > 0 || atLeast != "" {
+			warn(cmd, plain.Text(seat)+" has "+atLeast+plain.Count(counts[seat], "mail")+" waiting for `concurrency`, or for the end of a pause or a cap")
 		}
-	}
-
-	var seats []string
-	for _, seat := range slices.Sorted(maps.Keys(counts)) {
-		seats = append(seats, plain.Count(counts[seat], "mail")+" for "+plain.Text(seat))
-	}
-
-	const waits = "waiting for `concurrency`, or for a seat that starts nothing: "
-	whole := unseen == nil && page.OpenKnown && !page.PageInfo.HasNextPage
-	switch {
-	case len(seats) == 0 && whole:
-	case len(seats) == 0:
-		warn(cmd, queuedMailUnknown)
-	case whole:
-		warn(cmd, waits+strings.Join(seats, ", "))
-	default:
-		warn(cmd, waits+"at least "+strings.Join(seats, ", "))
 	}
 }

@@ -12,6 +12,8 @@ func TestRunsOnTheCommandLine(t *testing.T) {
 			`"usage":{"tokens":120,"inputTokens":100,"cachedTokens":60,"outputTokens":20,"usd":0.25,"exact":false}`
 		job = `"id":"job-0123456789abcdef0123456789abcdef","kind":"SANDBOX","state":"RUNNING","launch":2,"placed":true,"node":"node-1","brief":"You are",`
 
+		waiting = " waiting for `concurrency`, or for the end of a pause or a cap\n"
+
 		empty  = `{"data":{"findConversations":{"openKnown":true,"pageInfo":{},"edges":[]}}}`
 		queued = `{"data":{"findConversations":{"openKnown":true,"pageInfo":{},"edges":[{"node":{"handle":"dev","unanswered":[{},{}]}}]}}}`
 		denied = `{"errors":[{"message":"no","extensions":{"code":"FORBIDDEN"}}]}`
@@ -27,20 +29,22 @@ func TestRunsOnTheCommandLine(t *testing.T) {
 		stdout  []string
 		stderr  string
 	}{
-		"a run":         {"job ls", []string{jobs(job + run), empty}, []string{"node-1  #13  ~$0.25  #12 An empty cart"}, ""},
+		"a run":         {"job ls", []string{jobs(job + run), empty}, []string{"KIND", "FOR", "node-1  #13  ~$0.25  #12 An empty cart"}, ""},
 		"an older node": {"job ls", []string{jobs(job + issue), empty}, []string{"node-1  team/shop#12"}, ""},
 		"no issue":      {"job ls", []string{jobs(job + `"handle":"dev"`), empty}, []string{"KIND", "FOR", "NODE    ABOUT", "You are"}, ""},
 		"a bad title":   {"job ls", []string{jobs(job + issue + `,"issueTitle":"\u001b[2J"`), empty}, []string{`#12 "\x1b[2J"`}, ""},
-		"queued":        {"job ls -o json", []string{noJobs, queued}, []string{`"jobs"`}, ": 2 mails for dev\n"},
-		"partly read":   {"job ls", []string{noJobs, strings.Replace(queued, "true", "false", 1)}, nil, ": at least 2 mails for dev\n"},
-		"not allowed":   {"job ls", []string{noJobs, denied}, nil, "is unknown\n"},
+		"queued":        {"job ls", []string{jobs(job + run), queued}, nil, "dev has 2 mails" + waiting},
+		"partly read":   {"job ls", []string{jobs(job + run), strings.Replace(queued, "true", "false", 1)}, nil, "dev has at least 2 mails" + waiting},
+		"not allowed":   {"job ls", []string{jobs(job + run), denied}, nil, "is unknown\n"},
+		"no run":        {"job ls", []string{noJobs}, nil, ""},
+		"a script":      {"job ls -o json", []string{jobs(job + run)}, []string{`"jobs"`}, ""},
 		"shown": {
 			"job show j", []string{`{"data":{"job":{` + job + run + `,"ran":"PT90S","retries":1,"checkpoint":{"skipped":"too large"}}}}`},
 			[]string{"An empty cart", "~$0.25", "120: 100 input, of which 60 cached, and 20 output; not exact", "1m30s", "retries", "none is stored", "too large"}, "",
 		},
 		"a question": {
 			"conversation ls", []string{strings.Replace(empty, "[]", `[{"node":{`+asks+`}}]`, 1)},
-			[]string{"ada       #13  ~$0.25  An empty cart", `dev asks on team/shop#12: "Which\x1b[2J? Say."`}, "",
+			[]string{"repository:ada  #13  ~$0.25  An empty cart"}, "",
 		},
 		"as JSON": {"conversation show dev k -o json", []string{shown}, []string{`"issueTitle"`, `"asked"`, `0.25`}, ""},
 		"opened":  {"conversation show dev k", []string{shown}, []string{"title         An empty cart", "Say.", "comment on the issue"}, ""},
@@ -66,7 +70,7 @@ func TestRunsOnTheCommandLine(t *testing.T) {
 			}
 		}
 		for line := range strings.Lines(stdout) {
-			if strings.Contains(line, "\x1b") || (len(line) > 120 && !strings.Contains(c.args, "json")) {
+			if strings.Contains(line, "\x1b") || (len(line) > 132 && !strings.Contains(c.args, "json")) {
 				t.Errorf("%s: the line %q is not readable", name, line)
 			}
 		}
