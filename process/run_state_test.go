@@ -84,7 +84,7 @@ func TestAnIssueIsKnownByItsTitle(t *testing.T) {
 		d.expectJob("issueTitle", `"A bug"`)
 
 		d.hub.Rename(d.issue, "ada", "An empty basket")
-		d.hub.Comment(d.issue, "team", "Hurry.")
+		d.hub.Comment(d.issue, "ada", "Hurry.")
 		d.expectIssue("issueTitle unanswered {id}", `"An empty basket","unanswered":\[\{`)
 
 		d.fix()
@@ -103,6 +103,7 @@ func TestTheAuthorsErasureRemovesTheTitle(t *testing.T) {
 	atPublishingDesk(t, func(_ *testing.T, d *publishingDesk) {
 		d.fix()
 		d.expectState("DONE")
+		d.hub.Rename(d.issue, "ada", "Another bug")
 		d.hub.Comment(d.issue, "team", "Hurry.")
 		d.awaitJob(firstIssue)
 		d.expectRunning("b:" + firstIssue)
@@ -143,5 +144,36 @@ func TestRunsHaveTheirCostAndDuration(t *testing.T) {
 			}
 		}
 		d.expectIssue(usage+" lastRun", `"tokens":240,"usd":0.5,"exact":true\},"lastRun":"`+d.jobs[firstIssue])
+	})
+}
+
+func TestACancelledRunHasNotFailed(t *testing.T) {
+	atPublishingDesk(t, func(_ *testing.T, d *publishingDesk) {
+		d.cancel()
+		d.expectState("STOPPED")
+		d.graphql(`{week {failedRuns}}`, `\{"failedRuns":0\}\]`)
+	})
+}
+
+// This is the query with which `job ls` counts that mail.
+func TestMailBehindARunIsQueued(t *testing.T) {
+	atPlacingDesk(t, func(_ *testing.T, d *placingDesk) {
+		for i := range 12 {
+			d.graphql(fmt.Sprintf(`mutation {sendMessage(handle: "dev", type: "task_assigned", id: "m%d", conversation: "k%[1]d", data: {text: "Work."}) {__typename}}`, i), `__typename`)
+		}
+		d.Advance(30 * time.Second)
+		d.graphql(`{findConversations(state: QUEUED) {edges {node {unanswered {id}}}}}`, `"id":"m11"`)
+	})
+}
+
+func TestTheRunOfARenamedSeatKeepsItsCost(t *testing.T) {
+	atPlacingDesk(t, func(_ *testing.T, d *placingDesk) {
+		d.give("task")
+		d.expectRunning("b:task")
+		d.exit("task", sandbox.Status{Question: "Which?", Usage: []byte(`{"input_tokens":100}`)})
+		d.Advance(30 * time.Second)
+		d.revise("handle: dev", "handle: coder")
+		d.Advance(time.Minute)
+		d.graphql(fmt.Sprintf(`{job(id: %q) {usage {tokens usd}}}`, d.jobs["task"]), `"usage":\{"tokens":100,"usd":null\}`)
 	})
 }
