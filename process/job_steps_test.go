@@ -396,3 +396,53 @@ func TestErasureRemovesTheStepsOfRuns(t *testing.T) {
 		}
 	}
 }
+
+// No turn runs on an answer, so only the job and its steps can say who wrote it.
+func TestErasingWhoAnsweredByMailRemovesTheSteps(t *testing.T) {
+	for _, when := range []string{"before a step", "running", "expired"} {
+		t.Run(when, func(t *testing.T) {
+			atStepsDesk(t, func(t *testing.T, d *stepsDesk) {
+				d.revise("kind: human", "kind: human, slack_user: U0ADA")
+				d.give("t1", "t2")
+				d.expectRunning("b:t1", "c:t2")
+				d.say("t1", "which?")
+				d.say("t2", "boris")
+				d.exit("t1", sandbox.Status{Question: "which?"})
+				d.Until(func() bool { return d.job("t1").State == events.JobWaiting })
+
+				const ada = "slack:U0ADA"
+				answer := events.Mail{Handle: "dev", Mailbox: events.Inbox, ID: "a1", Type: events.TaskAssigned, Conversation: "t1", Sender: ada, Data: []byte(`{"text":"zelda"}`)}
+				if _, err := d.Op.Send(t.Context(), answer); err != nil {
+					t.Fatal(err)
+				}
+				d.expectRunning("b:t1", "c:t2")
+				if _, err := prune.Erase(t.Context(), d.Conn.Stream(events.StreamMail), d.Subjects.Mail("dev", events.Inbox), 1<<62); err != nil {
+					t.Fatal(err)
+				}
+
+				if when != "before a step" {
+					delete(d.files, d.job("t1").Sandbox.ID)
+					d.say("t1", "she said zelda")
+					d.Advance(3 * time.Second)
+
+					files, _ := d.shop().exportSender("chat:t1")
+					if records := files["records.json"]; !strings.Contains(records, "she said") || strings.Contains(records, ada) {
+						t.Errorf("the customer's export has %s", records)
+					}
+				}
+				if when == "expired" {
+					d.exit("t1", sandbox.Status{Stdout: "done"})
+					d.expectReply("t1", "done")
+					d.expectRunning("c:t2")
+					d.dropJob("t1")
+				}
+
+				d.graphql(`mutation {erase(sender: "`+ada+`", reason: "a test") {done}}`, `"done":true`)
+				d.expectRunning("c:t2")
+				if got, left := d.stored(), d.shop().holding(ada); !slices.Equal(got, []string{"boris"}) || len(left) > 0 {
+					t.Errorf("%q and %q are left", got, left)
+				}
+			})
+		})
+	}
+}
