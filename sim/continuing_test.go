@@ -66,7 +66,7 @@ func (w *continuers) judgeLoss(j job.Record) {
 		if lost {
 			w.judgePatience(before, j)
 		}
-		if j.Sandbox.Launch > before.Sandbox.Launch && j.Lost > 0 && j.Spec.Checkpoint > 0 {
+		if j.Sandbox.Launch > before.Sandbox.Launch && j.Lost > 0 {
 			w.judgeRetry(j)
 		}
 	}
@@ -80,6 +80,7 @@ func (w *continuers) judgePatience(before, j job.Record) {
 	}
 	r.lost.Store(before.Push.New == "") // a recorded push may still arrive
 	r.saved.Store(&before.Checkpoint.Saved)
+	r.givenUp.Store(new(time.Now()))
 
 	w.launches.mu.Lock()
 	recorded := w.launches.recorded[launchID{j.ID(), before.Sandbox.Launch}]
@@ -109,6 +110,7 @@ func (w *continuers) sawIf(happened bool, what string) {
 }
 
 // judgeRetry checks the record of a retry's launch: it goes on from a checkpoint that is no older than any known to be stored.
+// Without checkpoints, the lost command has ended.
 func (w *continuers) judgeRetry(j job.Record) {
 	w.handed.Store(launchID{j.ID(), j.Sandbox.Launch}, j.Checkpoint.Saved)
 	lost := w.runOf(j.ID(), j.Sandbox.Launch-1)
@@ -116,7 +118,11 @@ func (w *continuers) judgeRetry(j job.Record) {
 		return
 	}
 
-	w.sawIf(w.state(lost).State == sandbox.Running, "retry beside its lost launch")
+	overlaps := w.state(lost).State == sandbox.Running
+	w.sawIf(overlaps, "retry beside its lost launch")
+	if overlaps && j.Spec.Checkpoint == 0 {
+		w.fault("launch %d of %s begins while the one before still runs", j.Sandbox.Launch, j.ID())
+	}
 	if stored := *lost.saved.Load(); j.Checkpoint.Saved.Before(stored) && j.Checkpoint.Afresh != job.AfreshMoved {
 		w.fault("launch %d of %s goes on from %+v, although the checkpoint of %v was stored", j.Sandbox.Launch, j.ID(), j.Checkpoint, stored)
 	}
@@ -140,6 +146,19 @@ func (w *continuers) judgeStart(r *sandboxRun) {
 	w.sawIf(r.Ref.Launch > 2, "second retry from a checkpoint")
 	if last := w.runOf(r.Job, r.Ref.Launch-1); last != nil && work != string(last.Checkpoint) && !strings.HasPrefix(work, last.work("")) {
 		w.fault("launch %d of %s got %q, although the one before went on from %q", r.Ref.Launch, r.Job, work, last.Checkpoint)
+	}
+}
+
+// judgePoll takes in a poll that reaches a keeper. One with a TTL admits the model proxy, so a lost launch must not get it. Its host
+// may have read the job's record a moment before the loss.
+func (w *continuers) judgePoll(ref sandbox.Ref, ttl time.Duration) {
+	r := w.runOf(ref.Job, ref.Launch)
+	if r == nil || ref.Spec.Checkpoint == 0 || r.givenUp.Load() == nil {
+		return
+	}
+
+	if since := time.Since(*r.givenUp.Load()); ttl > 0 && since > w.f.TTL {
+		w.fault("launch %d of %s is admitted %v after its loss", ref.Launch, ref.Job, since)
 	}
 }
 

@@ -152,6 +152,32 @@ func TestALostLaunchIsStoppedWhenItsHostReturns(t *testing.T) {
 	})
 }
 
+func TestAQuickLossChargesWhatTheCommandHasStated(t *testing.T) {
+	for _, role := range []string{"host", "holder"} {
+		playLoss(t, withCheckpoint, false, func(w lossStory) {
+			if w.nodeOf("holder") == w.nodeOf("waiter") { // one of the two has to survive
+				w.ask(sim.Move, graph.MoveSeat{Handle: "s0", To: w.nodeOf("host")})
+				w.pass(time.Minute)
+			}
+
+			id := w.takeAway(w.nodeOf(role), sim.Crash, never)
+			w.pass(150 * time.Second)
+
+			var charged int64
+			for _, r := range w.f.History(events.StreamUsage) {
+				for _, e := range events.ChargesOf(r.Event) {
+					if e.Attempt == id+".1.usage" {
+						charged = e.Total.Input
+					}
+				}
+			}
+			if charged != statedTokens {
+				t.Errorf("after the loss of the %s, %d tokens are charged, want %d", role, charged, statedTokens)
+			}
+		})
+	}
+}
+
 func TestARestartLosesNoLaunch(t *testing.T) {
 	for _, bundles := range []bool{false, true} {
 		for _, role := range []string{"host", "holder"} {

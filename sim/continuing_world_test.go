@@ -19,7 +19,10 @@ import (
 	node "github.com/seat-tenure/tenure/process"
 )
 
-const checkpointEvery = 5 * time.Second
+const (
+	checkpointEvery = 5 * time.Second
+	statedTokens    = 4321 // by each command, in its usage file
+)
 
 // continuers are publishers whose commands save checkpoints, and go on whatever befalls their node's process.
 //
@@ -44,6 +47,7 @@ type sandboxRun struct {
 
 	lost      atomic.Bool               // it was declared so before a commit of it was recorded
 	saved     atomic.Pointer[time.Time] // the time of the checkpoint that the job called stored then
+	givenUp   atomic.Pointer[time.Time] // when it was declared lost
 	announced bool                      // its host has reported its exit
 }
 
@@ -82,7 +86,7 @@ func (w *continuers) begin(l sandboxtest.Launch) (time.Duration, sandbox.Status)
 	w.runs.Store(launchID{l.Job, l.Launch}, r)
 	w.judgeStart(r)
 
-	return r.takes, sandbox.Status{Stdout: r.work("end")}
+	return r.takes, sandbox.Status{Stdout: r.work("end"), Usage: fmt.Appendf(nil, `{"input_tokens":%d}`, statedTokens)}
 }
 
 // runOf returns nil if the launch has not started.
@@ -155,6 +159,14 @@ func (s impatientStream) Append(ctx context.Context, w events.Write) (uint64, er
 type savingMachine struct {
 	machine
 	world *continuers
+}
+
+func (m savingMachine) Poll(ctx context.Context, ref sandbox.Ref, ttl time.Duration) (sandbox.Status, error) {
+	if m.alive() && ctx.Err() == nil {
+		m.world.judgePoll(ref, ttl)
+	}
+
+	return m.machine.Poll(ctx, ref, ttl)
 }
 
 func (m savingMachine) Read(ctx context.Context, ref sandbox.Ref, file sandbox.File, offset int64) (sandbox.Chunk, error) {

@@ -185,12 +185,13 @@ func (s *seat) sendStart(ctx context.Context, j job.Record, in sandbox.Input) {
 	}
 }
 
-// reported records a report on the job's current launch, and ignores any other.
+// reported records a report on the job's current launch. Of any other, only the usage counts.
 func (s *seat) reported(ctx context.Context, r sandbox.Report) error {
 	key, _ := events.JobKey(r.Job)
 	j := s.get(key)
 	switch {
 	case j.Sandbox.ID == "" || j.Sandbox.ID != r.Sandbox || j.Sandbox.Launch != r.Launch:
+		s.chargeStated(ctx, j, r)
 		return nil
 	case r.Event == sandbox.EventExpired:
 		ctx, cancel := context.WithTimeout(ctx, writeTimeout)

@@ -71,6 +71,19 @@ func (w *hostWatch) lose(ctx context.Context, j job.Record) error {
 	return w.finish(ctx, j, job.Exit{Outcome: events.JobLost, Why: why, Log: w.status.Stderr})
 }
 
+// statesUsage reports whether a launch can be lost quickly, and has only its command's word for what it has used.
+func statesUsage(spec *events.SandboxSpec) bool {
+	return spec != nil && spec.Checkpoint > 0 && spec.Model == nil
+}
+
+// chargeStated charges a report on an earlier launch of j; see Waiter.reportStated. Only the first charge of a launch counts.
+func (s *seat) chargeStated(ctx context.Context, j job.Record, r sandbox.Report) {
+	if s.Exited != nil && r.Event == sandbox.EventLost && statesUsage(j.Spec) {
+		j.Sandbox = events.JobLaunch{ID: r.Sandbox, Launch: r.Launch}
+		s.Exited(ctx, s.tenure, j, r.Usage)
+	}
+}
+
 // awaitHost waits while the node with the launch's commits is absent, and reports whether they are lost. Without that, the pauses
 // between tries and the time that a request to a frozen node takes to fail would delay the retry.
 func (p *publisher) awaitHost(ctx context.Context) (lost bool) {

@@ -52,6 +52,7 @@ type watch struct {
 	ref   sandbox.Ref
 	state events.JobState // running, or waiting for an answer
 	since time.Time
+	lost  int // the job's launches that were lost before it
 
 	polling bool
 	status  sandbox.Status // the latest answer
@@ -175,23 +176,30 @@ func (w *Waiter) refresh(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
+	apply := func(j job.Record) { w.apply(ctx, j) }
 	if w.position.Resume(info.CreatedAt, info.Last) && w.watches != nil {
-		w.position.Seq, err = w.Reader.changes(ctx, "", w.position.Seq, info.Last, w.Reader.decoding(w.apply))
+		w.position.Seq, err = w.Reader.changes(ctx, "", w.position.Seq, info.Last, w.Reader.decoding(apply))
 		return err
 	}
 	w.watches = map[string]*watch{}
-	if w.position.Seq, err = w.Reader.Scan(ctx, "", w.apply); err != nil {
+	if w.position.Seq, err = w.Reader.Scan(ctx, "", apply); err != nil {
 		w.watches = nil
 	}
 	return err
 }
 
-func (w *Waiter) apply(j job.Record) {
-	switch x := w.watches[j.ID()]; {
+func (w *Waiter) apply(ctx context.Context, j job.Record) {
+	x := w.watches[j.ID()]
+	if x != nil && j.Lost > x.lost {
+		w.reportStated(ctx, x)
+	}
+
+	switch {
 	case j.Sandbox.ID == "" || !job.Runs(j) && j.State != events.JobWaiting:
 		delete(w.watches, j.ID())
 	case x == nil || x.state != j.State || x.ref.Launch != j.Sandbox.Launch:
-		w.watches[j.ID()] = &watch{ref: Ref(j, j.Sandbox), state: j.State, since: j.Since}
+		w.watches[j.ID()] = &watch{ref: Ref(j, j.Sandbox), state: j.State, since: j.Since, lost: j.Lost}
 	}
 }
 
@@ -284,7 +292,7 @@ func (w *Waiter) report(ctx context.Context, x *watch) error {
 	case refusal.Is(err, refusal.UnknownJob):
 		delete(w.watches, x.ref.Job)
 	case err == nil:
-		w.apply(j)
+		w.apply(ctx, j)
 	case errors.Is(err, events.ErrUnavailable):
 		return err
 	}
