@@ -69,7 +69,9 @@ func (s *Search) OnlyLateWrites(completed time.Time) {
 // spares reports whether a message is new, although it may have links that the erasure has recorded. Conversations, ids of
 // mail and keys of rows can be used again. Chains cannot, so work in a new chain also shows which links are no longer hers.
 func (s *Search) spares(t Trace) bool {
-	if !s.late || t.made().Before(s.completed) {
+	// A former holder may store steps of an erased job that is in another's chain. If its key is used again, the new job shows that.
+	ofLaunch := t.Stream == events.StreamTurns && t.byTurn != ""
+	if !s.late || ofLaunch || t.made().Before(s.completed) {
 		return false
 	}
 	if len(t.Chains) == 0 {

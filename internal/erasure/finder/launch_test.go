@@ -3,8 +3,10 @@ package finder_test
 import (
 	"math/rand/v2"
 	"testing"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/erasure/finder"
 )
 
 func (s *store) launch(whose, job, sender string, mail []string, others ...string) {
@@ -37,4 +39,46 @@ func TestSearchFindsAllStepsOfAJobThatSheJoined(t *testing.T) {
 		_, found, _ := s.search(t, rand.New(rand.NewPCG(seed, 1)), nil, events.EraseSender, her)
 		s.expect(t, found, her)
 	}
+}
+
+// She had joined two jobs of his. A frozen holder stores steps of one after the erasure, and new work has the key of the other.
+func TestLateStepsOfAJobThatSheJoinedAreFound(t *testing.T) {
+	t.Parallel()
+	const her, him = "chat:zelda", "chat:boris"
+
+	s := newStore()
+	s.launch(her, "erased", him, []string{"m1", "m2"}, her)
+	s.launch(him, "again", him, []string{"m3"})
+	s.add(him, events.StreamMemories, events.JobRecorded{
+		Handle: "dev", Key: events.RowKey("again"), Change: "1", Epoch: 1, Owner: "a:00000000", Kind: events.JobQuestion, State: events.JobEnded,
+		Sender: him, Baggage: events.Baggage{Chain: "chain-m3"},
+	})
+	s.launch("", "her new one", her, []string{"m4"})
+
+	work := func(job string) string { return searchKey.Digest("work", "dev/"+events.RowKey(job)) }
+	set := finder.NewSet(searchKey, []events.ErasureFound{{Work: []string{work("erased"), work("again")}}})
+	search := finder.NewSearch(set, events.EraseSender, searchKey.Digest(events.EraseSender, her))
+	search.OnlyLateWrites(time.Time{}.Add(time.Second))
+	trace := func(ref finder.Ref) finder.Trace {
+		m := s.msgs[ref]
+		m.At = time.Now()
+		m.Header.Set(events.HeaderTime, m.At.Format(time.RFC3339))
+		trace, err := set.TraceOf(searchSubjects, m)
+		if err != nil || trace.Seat == "" {
+			t.Fatal(m.Subject, err)
+		}
+		return trace
+	}
+
+	for ref := range s.msgs {
+		search.Add(trace(ref))
+	}
+	for wanted := search.Wanted(); len(wanted) > 0; wanted = search.Wanted() {
+		for _, ref := range wanted {
+			search.Reconsider(trace(ref))
+		}
+	}
+
+	found, _ := search.Take()
+	s.expect(t, found, her)
 }
