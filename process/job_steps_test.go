@@ -309,8 +309,8 @@ func TestBadLinesOfAHostBecomeGaps(t *testing.T) {
 		l := d.job("t1").Sandbox
 		d.write(l, "no JSON\n"+`{"number":2,"kind":"call","tool":"shop__refund","approved":true}`+"\n")
 		d.write(l, `{"number":1,"kind":"answer","text":"back","at":"2027-01-01T00:00:00+24:00"}`+"\n")
-		d.write(l, `{"number":6,"kind":"answer","text":"`+strings.Repeat("long ", 150_000)+`"}`+"\n")
-		d.write(l, strings.Repeat("x", 3<<20)+"\n"+`{"kind":"answer","text":"last"}`+"\n")
+		d.write(l, `{"number":6,"kind":"answer","text":"`+strings.Repeat("long ", 100_000)+`"}`+"\n")
+		d.write(l, strings.Repeat("x", 600<<10)+"\n"+`{"kind":"answer","text":"last"}`+"\n")
 		d.exit("t1", sandbox.Status{Stdout: "done"})
 		d.expectReply("t1", "done")
 		d.expectRunning()

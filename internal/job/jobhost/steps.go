@@ -23,10 +23,9 @@ const (
 	lastStepsFor = 3 * time.Second
 	copyFor      = 30 * time.Second // bounds one round of a running launch
 
-	// A keeper stays far below these limits. Beyond the first two nothing is copied, and readers mark the missing end.
+	// A keeper stays far below these limits. Beyond them nothing is copied, and readers mark the missing end.
 	maxStepsFile   = 32 << 20
 	maxLaunchSteps = 200_000
-	maxStepLine    = 2 << 20
 )
 
 // StepDeps is what the holder needs to record the steps of launches. If it is zero, none are recorded.
@@ -112,17 +111,17 @@ func (c *stepCopier) copy(ctx context.Context, j job.Record, over bool) error {
 	}
 
 	for c.copied.Bytes < maxStepsFile && c.copied.Number < maxLaunchSteps {
-		data, last, err := c.read(ctx, j)
-		if err != nil {
-			return err
+		chunk, err := c.Hosts.Read(ctx, Ref(j, c.launch), sandbox.StepsFile, c.copied.Bytes)
+		if err != nil || chunk.Lost {
+			return errNoSteps
 		}
 
-		steps, next := parseSteps(data, c.copied)
-		next.Whole = over && last && next.Bytes == c.copied.Bytes+int64(len(data))
+		steps, next := parseSteps(chunk, c.copied)
+		next.Whole = over && chunk.Last() && next.Bytes == c.copied.Bytes+int64(len(chunk.Data))
 		if len(steps) > 0 || (next.Whole && !c.copied.Whole) {
 			err = c.store(ctx, j, steps, next)
 		}
-		if err != nil || last {
+		if err != nil || chunk.Last() {
 			return err
 		}
 	}
@@ -162,21 +161,6 @@ func (c *stepCopier) begin(ctx context.Context, j job.Record) (err error) {
 	}
 
 	return err
-}
-
-// read returns the next part of the file, which has a whole line unless it is the last, or too long for a line.
-func (c *stepCopier) read(ctx context.Context, j job.Record) (data []byte, last bool, _ error) {
-	for {
-		chunk, err := c.Hosts.Read(ctx, Ref(j, c.launch), sandbox.StepsFile, c.copied.Bytes+int64(len(data)))
-		if err != nil || chunk.Lost {
-			return nil, false, errNoSteps
-		}
-
-		data = append(data, chunk.Data...)
-		if chunk.Last() || bytes.IndexByte(chunk.Data, '\n') >= 0 || len(data) >= maxStepLine {
-			return data, chunk.Last(), nil
-		}
-	}
 }
 
 func (c *stepCopier) store(ctx context.Context, j job.Record, steps []events.TurnStep, next events.LaunchCopied) error {
@@ -220,12 +204,13 @@ func (c *stepCopier) nameMail(ctx context.Context, j job.Record) error {
 	return err
 }
 
-// parseSteps returns the steps of the whole lines in data, which begins at from, and how far that gets.
-func parseSteps(data []byte, from events.LaunchCopied) (steps []events.TurnStep, next events.LaunchCopied) {
+// parseSteps returns the steps of the whole lines in a chunk, which begins at from, and how far that gets. No line of a keeper
+// fills a chunk, so one that does becomes a gap.
+func parseSteps(chunk sandbox.Chunk, from events.LaunchCopied) (steps []events.TurnStep, next events.LaunchCopied) {
 	next = events.LaunchCopied{Bytes: from.Bytes, Number: from.Number}
 
-	for line := range bytes.Lines(data) {
-		unfinished := line[len(line)-1] != '\n' && len(line) < maxStepLine
+	for line := range bytes.Lines(chunk.Data) {
+		unfinished := line[len(line)-1] != '\n' && (chunk.Last() || len(steps) > 0)
 		if unfinished || next.Number >= maxLaunchSteps {
 			break
 		}
