@@ -233,9 +233,18 @@ func (t *runTranscript) result(s model.TurnStep) {
 	t.lines("  "+margin, "  "+margin, *cmp.Or(s.Error, new("")))
 }
 
+// Without --full, a value has only these lines, so that a long run can be read. Errors and totals tend to be at the end.
+const firstLines, lastLines = 5, 10
+
 // lines writes a text, with one prefix before its first line and another before the others.
 func (t *runTranscript) lines(first, next, text string) {
-	for _, line := range t.shown(text) {
+	lines := t.shown(text)
+	if hidden := len(lines) - firstLines - lastLines; !t.full && hidden > 1 {
+		lines = slices.Replace(lines, firstLines, firstLines+hidden, "…")
+		t.shortened = true
+	}
+
+	for _, line := range lines {
 		fmt.Fprintf(t, "%s%s%s\n", stepIndent, first, line)
 		first = next
 	}

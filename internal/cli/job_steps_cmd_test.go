@@ -112,3 +112,19 @@ func TestJobShowPrintsTheStepsSoFar(t *testing.T) {
 		}
 	}
 }
+
+func TestJobShowKeepsTheEndsOfALongResult(t *testing.T) {
+	t.Parallel()
+	output := `first\n` + strings.Repeat(`ok\n`, 300) + `FAIL`
+	answers := []string{stepsAnswer("a", `"ended":true`, `"kind":"own_tool","tool":"Bash","input":{"command":"make"},"output":"`+output+`"`)}
+
+	_, out, errs, _ := showSteps(t, answers, "--steps")
+	hasEnds := strings.Contains(out, "│ first\n") && strings.Contains(out, "│ …\n") && strings.HasSuffix(out, "│ FAIL\n")
+	if !hasEnds || strings.Count(out, "\n") > 20 || !strings.Contains(errs, "--full") {
+		t.Errorf("%s%s", out, errs)
+	}
+
+	if _, out, _, _ := showSteps(t, answers, "--full"); strings.Count(out, "│ ok\n") != 300 {
+		t.Error(out)
+	}
+}
