@@ -130,6 +130,9 @@ func Finish(j Record, e Exit, now time.Time) Record {
 	}
 	if j.Push.Ref != "" && e.Code != nil { // the reply's readers see neither the job nor its log
 		e.Why = fmt.Sprintf("%s. `tenure job logs %s` has the command's log.", describePush(j.Push, e.Why), j.ID())
+		if j.Spec != nil && j.Spec.Model != nil {
+			e.Why += fmt.Sprintf(" `tenure job show %s --steps` has what the agent did.", j.ID())
+		}
 	}
 
 	if e.Outcome == events.JobDone && e.Question != "" {

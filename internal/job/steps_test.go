@@ -1,0 +1,18 @@
+package job_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+)
+
+func TestAFailedRunPointsToItsSteps(t *testing.T) {
+	j := job.Record{Key: "k", Push: events.JobPush{Ref: "refs/heads/tenure/dev/1"}, Spec: &events.SandboxSpec{Model: &events.ModelProviderSpec{}}}
+	j = job.Finish(j, job.Exit{Outcome: events.JobFailed, Code: new(3), Why: "it broke"}, time.Now())
+	if !strings.HasSuffix(j.Why, "has the command's log. `tenure job show job-k --steps` has what the agent did.") {
+		t.Error(j.Why)
+	}
+}
