@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -69,6 +70,8 @@ type keeperRequest struct {
 	Seal bool          `json:"seal,omitempty"` // the model proxy
 	// Wait asks for no status: the connection closes once the final one is stored.
 	Wait bool `json:"wait,omitempty"`
+	// Sent is when the node asked. A request waits in the socket of a frozen keeper, and a retry may replace the launch meanwhile.
+	Sent time.Time `json:"sent,omitzero"`
 }
 
 type keeper struct {
@@ -243,7 +246,8 @@ func (k *keeper) handle(conn net.Conn) {
 		return
 	}
 	if k.model != nil && req.TTL > 0 { // a node that has just started asks without one
-		k.model.AdmitFor(k.PollWithin)
+		waited := max(0, time.Since(cmp.Or(req.Sent, time.Now()))) // an older node names no time
+		k.model.AdmitFor(k.PollWithin - waited)
 	}
 
 	k.mu.Lock()
