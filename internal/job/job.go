@@ -114,6 +114,7 @@ type Exit struct {
 	Why         string
 	Question    string
 	MailEnd     uint64 // MAIL's position, if there is a question
+	Steps       bool   // some of the launch's steps are stored
 }
 
 // Finish records the end of the running launch. After a lost one, j is queued again if its spec allows.
@@ -130,7 +131,7 @@ func Finish(j Record, e Exit, now time.Time) Record {
 	}
 	if j.Push.Ref != "" && e.Code != nil { // the reply's readers see neither the job nor its log
 		e.Why = fmt.Sprintf("%s. `tenure job logs %s` has the command's log.", describePush(j.Push, e.Why), j.ID())
-		if j.Spec != nil && j.Spec.Model != nil {
+		if e.Steps {
 			e.Why += fmt.Sprintf(" `tenure job show %s --steps` has what the agent did.", j.ID())
 		}
 	}

@@ -10,8 +10,8 @@ import (
 )
 
 func TestAFailedRunPointsToItsSteps(t *testing.T) {
-	j := job.Record{Key: "k", Push: events.JobPush{Ref: "refs/heads/tenure/dev/1"}, Spec: &events.SandboxSpec{Model: &events.ModelProviderSpec{}}}
-	j = job.Finish(j, job.Exit{Outcome: events.JobFailed, Code: new(3), Why: "it broke"}, time.Now())
+	j := job.Record{Key: "k", Push: events.JobPush{Ref: "refs/heads/tenure/dev/1"}}
+	j = job.Finish(j, job.Exit{Outcome: events.JobFailed, Code: new(3), Why: "it broke", Steps: true}, time.Now())
 	if !strings.HasSuffix(j.Why, "has the command's log. `tenure job show job-k --steps` has what the agent did.") {
 		t.Error(j.Why)
 	}

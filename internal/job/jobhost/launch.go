@@ -260,7 +260,9 @@ func (s *seat) exited(ctx context.Context, j job.Record, status sandbox.Status) 
 }
 
 func (s *seat) finish(ctx context.Context, launched job.Record, exit job.Exit) error {
-	s.copyLastSteps(ctx, s.tenure, launched, launched.Sandbox)
+	if exit.Code != nil { // otherwise its host may be silent, and the stop that follows copies them
+		exit.Steps = s.copyLastSteps(ctx, s.tenure, launched, launched.Sandbox)
+	}
 	return s.endLaunch(ctx, launched, func(j job.Record) job.Record { return job.Finish(j, exit, utcNow()) })
 }
 

@@ -68,11 +68,11 @@ func (s *seat) copySteps(ctx context.Context, j job.Record) {
 	}
 }
 
-// copyLastSteps is called before the end of a launch is recorded, and before its sandbox is stopped. It may run beside
-// copySteps. If it fails, readers see that the launch has no record that is whole.
-func (d *Deps) copyLastSteps(ctx context.Context, t commands.Tenure, j job.Record, l events.JobLaunch) {
+// copyLastSteps is called before a command's exit is recorded, and before its sandbox is stopped. It may run beside
+// copySteps. If it fails, readers see that the launch has no record that is whole. It reports whether any step is stored.
+func (d *Deps) copyLastSteps(ctx context.Context, t commands.Tenure, j job.Record, l events.JobLaunch) bool {
 	if !d.hasSteps(j) {
-		return
+		return false
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, lastStepsFor)
@@ -82,6 +82,8 @@ func (d *Deps) copyLastSteps(ctx context.Context, t commands.Tenure, j job.Recor
 	for mayRetry(c.copy(ctx, j, true)) && retry.Sleep(ctx, minBackoff) {
 		continue
 	}
+
+	return c.copied.Number > 0
 }
 
 func mayRetry(err error) bool { return err != nil && !errors.Is(err, errNoSteps) }
