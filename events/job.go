@@ -192,8 +192,6 @@ type JobMail struct {
 	Context JobData `json:"context,omitzero"`
 	// Attachments came with mail that answered the job's question.
 	Attachments []Attachment `json:"attachments,omitempty"`
-	// Sender has written such mail, of which no turn keeps a record. From feature level 6.
-	Sender string `json:"sender,omitempty"`
 }
 
 // JobExchange is a question to a person, and the answer once there is one.

@@ -92,10 +92,9 @@ type LaunchRecorded struct {
 	Work   string `json:"-"` // TurnToken of the work key
 	Launch string `json:"-"` // a digest of the sandbox and the number, since a restored job can use a number again
 	TurnAttempt
-	Asker     string       `json:"asker,omitempty"`     // the sender of the job's requester
-	Answerers []string     `json:"answerers,omitempty"` // each JobMail.Sender
-	Copied    LaunchCopied `json:"copied,omitzero"`
-	Steps     []TurnStep   `json:"steps,omitempty"` // the last field, so that an erasure need not parse them
+	Asker  string       `json:"asker,omitempty"` // the sender of the job's requester
+	Copied LaunchCopied `json:"copied,omitzero"`
+	Steps  []TurnStep   `json:"steps,omitempty"` // the last field, so that an erasure need not parse them
 	Kept
 }
 

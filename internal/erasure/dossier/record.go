@@ -41,9 +41,6 @@ func (w *writer) recordOf(ctx context.Context, seat string, m events.Message) (r
 		r.Data = w.storedMail(events.Message{Subject: w.Subjects.Mail(e.Handle, e.Mailbox), Header: e.Header, Data: e.Data})
 	case events.TurnRecorded:
 		r.Data = w.turn(e)
-	case events.LaunchRecorded:
-		e.Answerers = nil // addresses of the company's people
-		r.Data = e
 	case events.JobRecorded:
 		r.Data, err = w.job(ctx, e)
 	case events.JobPartStored: // its job's record has the value
@@ -142,9 +139,8 @@ func (w *writer) job(ctx context.Context, j events.JobRecorded) (_ jobRecord, fa
 	for _, x := range j.Exchanges {
 		r.Exchanges = append(r.Exchanges, [2]any{load(x.Question), load(x.Answer)})
 	}
-	for i, m := range j.Mail {
+	for _, m := range j.Mail {
 		w.noteNames(m.Attachments)
-		r.Mail[i].Sender = "" // the address of one of the company's people
 	}
 	return r, failed
 }

@@ -94,11 +94,6 @@ func (s *Search) classify(t Trace) *candidate {
 	}
 	c.own = inScope || c.named && !t.merged || s.is(events.EraseSender, t.about) || s.is(events.EraseConversation, t.Conversation) ||
 		s.is(events.EraseSender, t.asker)
-	if !c.own && slices.ContainsFunc(t.answers, func(sender string) bool { return s.is(events.EraseSender, sender) }) {
-		c.own = true
-		c.merged = true // the job goes, but its chain is another's
-	}
-
 	named := c.own || c.named
 	c.own = c.own && !s.late
 

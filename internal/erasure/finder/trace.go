@@ -44,7 +44,6 @@ type Trace struct {
 	key     Key
 	asker   string   // the sender of its requester, whose name follows her work to colleagues
 	about   string   // the person whom it describes
-	answers []string // who has answered its job by mail
 	merged  bool     // it comes from several turns, and not all of one sender
 	running bool     // the other mail of its batch may yet get a turn of its own
 	several bool     // its work may have had mail of other senders than it names
@@ -277,7 +276,6 @@ func (t *Trace) launch(key string, data []byte) error {
 	t.Conversation, t.Scope, t.Chains, t.Mail = e.Conversation, e.Scope, e.Chains, e.EventIDs
 	t.running = true // so the chain and the mail of another sender do not become hers
 	t.asker = e.Asker
-	t.answers = e.Answerers
 	t.several = len(e.EventIDs) > 1 || slices.ContainsFunc(e.EventIDs, ResumesJob)
 
 	t.work = []string{key}
@@ -344,7 +342,6 @@ func (t *Trace) job(j events.JobRecorded) {
 	t.several = len(j.Mail) > 1 || j.Previous != "" || j.Baggage.Hops > 0
 	for _, m := range j.Mail {
 		t.several = t.several || len(m.EventIDs) > 1 || slices.ContainsFunc(m.EventIDs, ResumesJob)
-		t.answers = append(t.answers, present(m.Sender)...)
 		for _, id := range m.EventIDs {
 			t.Mail = append(t.Mail, id)
 			t.linkMail(id)

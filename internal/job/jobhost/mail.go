@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/approval"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
@@ -52,10 +51,6 @@ func (h *Host) Take(ctx context.Context, seq uint64, mail events.Mail) (taken bo
 			j.To = approval.Decider(c, j)
 			j, err = job.AnswerByMail(j, mail, human, utcNow())
 			taken = err == nil
-			if taken && h.Shell.Level() >= level.Six {
-				j.Mail[len(j.Mail)-1].Sender = mail.Sender
-			}
-
 			return j, taken, err
 		})
 		if refusal.Is(err, refusal.BadArguments) { // it gets a turn like other mail

@@ -185,12 +185,9 @@ func (c *stepCopier) store(ctx context.Context, j job.Record, steps []events.Tur
 
 // nameMail puts the job's mail and its senders into the head, so that an erasure finds the steps when the job is gone.
 func (c *stepCopier) nameMail(ctx context.Context, j job.Record) error {
-	var ids, answerers []string
+	var ids []string
 	for _, m := range j.Mail {
 		ids = append(ids, m.EventIDs...)
-		if m.Sender != "" {
-			answerers = append(answerers, m.Sender)
-		}
 	}
 	if slices.Equal(ids, c.head.EventIDs) {
 		return nil
@@ -199,7 +196,6 @@ func (c *stepCopier) nameMail(ctx context.Context, j job.Record) error {
 	senders, err := c.sendersOf(ctx, j)
 	if err == nil {
 		c.head.EventIDs = ids
-		c.head.Answerers = answerers
 		c.head.Others = slices.DeleteFunc(senders, func(sender string) bool { return sender == j.Sender })
 	}
 
