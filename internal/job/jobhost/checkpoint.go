@@ -95,8 +95,10 @@ func (d *Deps) dropCheckpoint(ctx context.Context, j job.Record) error {
 }
 
 // recordCheckpoint changes what the job says of its checkpoint, unless it has moved on from the launch of j.
+//
+//nolint:contextcheck // the end of a launch must not leave the write's outcome unknown
 func (s *seat) recordCheckpoint(j job.Record, change func(*events.JobCheckpoint)) error {
-	ctx, cancel := context.WithTimeout(s.life, writeTimeout) // the end of a launch must not leave the write's outcome unknown
+	ctx, cancel := context.WithTimeout(s.life, writeTimeout)
 	defer cancel()
 
 	_, err := s.update(ctx, j.Key, func(now job.Record) (job.Record, bool, error) {
@@ -163,7 +165,7 @@ func (c *copier) copy(ctx context.Context) (failed error) {
 
 	if state.Number > c.stored.Number {
 		// One at a time from each host, which bounds the memory, and lets a silent host delay only its own launches.
-		failed = c.floors.with(ctx, "\x00checkpoints of "+c.j.Sandbox.Node, wholeFloor, func() error { return c.store(ctx) })
+		failed = c.copies.with(ctx, c.j.Sandbox.Node, wholeFloor, func() error { return c.store(ctx) })
 	}
 	if ctx.Err() != nil {
 		return failed

@@ -21,8 +21,14 @@ type Hosts interface {
 // following is the goroutine with which a tenure follows one launch of a job. A job has at most one at a time.
 type following struct {
 	launch events.JobLaunch
-	cancel context.CancelFunc
+	stop   func() // closes over; it may be called again
+	over   chan struct{}
 	done   chan struct{} // closed once it, and all earlier ones of the job, have ended
+}
+
+func newFollowing(launch events.JobLaunch) *following {
+	over := make(chan struct{})
+	return &following{launch: launch, stop: sync.OnceFunc(func() { close(over) }), over: over, done: make(chan struct{})}
 }
 
 // follow keeps the followers of a job in line with its record: they run for as long as its launch does.
@@ -33,35 +39,39 @@ func (s *seat) follow(key string) {
 
 	var j job.Record
 	var before, next *following
-	ctx, cancel := context.WithCancel(s.life)
 	s.track(key, func(t *tracked) {
 		j = s.get(key) // under the lock, so that an older record never undoes what a newer one began
 		before = t.following
 		if before != nil && (!job.Runs(j) || before.launch != j.Sandbox) {
-			before.cancel()
+			before.stop()
 		}
 		if job.Runs(j) && (before == nil || before.launch != j.Sandbox) {
-			next = &following{launch: j.Sandbox, cancel: cancel, done: make(chan struct{})}
+			next = newFollowing(j.Sandbox)
 			t.following = next
 		}
 	})
 	if next == nil {
-		cancel()
 		return
 	}
 
 	s.spawn(func(life context.Context) {
 		defer close(next.done)
-		defer cancel()
 		if s.awaitEnd(life, before) != nil {
 			return
 		}
 
 		var followers sync.WaitGroup
+		defer followers.Wait()
+		ctx, cancel := context.WithCancel(life)
+		defer cancel()
+
 		followers.Go(func() { s.copySteps(ctx, j) })
 		followers.Go(func() { s.copyCheckpoints(ctx, j) })
 		followers.Go(func() { s.watchHost(ctx, j) })
-		followers.Wait()
+		select {
+		case <-next.over:
+		case <-life.Done():
+		}
 	})
 }
 

@@ -116,6 +116,7 @@ type seat struct {
 	// that finds its part stored relies on it.
 	writes *semaphore.Weighted
 	floors floors
+	copies floors // of checkpoints, by their host
 	posts  begunPosts
 
 	startPlacer sync.Once

@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/job/sandbox/wrapper"
 )
 
 // chunkTimeout bounds the request for one chunk of a file.
@@ -37,7 +39,7 @@ var fileNames = map[File]string{
 }
 
 // MaxCheckpoint bounds a CheckpointFile, in bytes.
-const MaxCheckpoint = 8 << 20
+const MaxCheckpoint = wrapper.MaxCheckpoint
 
 // A CheckpointState describes the newest checkpoint of a launch.
 type CheckpointState struct {

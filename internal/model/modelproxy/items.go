@@ -75,9 +75,9 @@ func itemsIn(o object, add func(item)) {
 
 // input returns a call's input as JSON with one spelling, so that an escape neither hides a secret nor makes two calls
 // differ. Arguments that come as JSON within a string are unpacked. whole is false if they should be JSON and are not.
-func (call item) input() (_ json.RawMessage, whole bool) {
-	text := cmp.Or(textOf(call.value), "{}")
-	isFreeText := strings.HasPrefix(call.written, "custom")
+func (it item) input() (_ json.RawMessage, whole bool) {
+	text := cmp.Or(textOf(it.value), "{}")
+	isFreeText := strings.HasPrefix(it.written, "custom")
 
 	var value any = text
 	if whole = !isFreeText && json.Valid([]byte(text)); whole {
@@ -95,11 +95,11 @@ func (call item) input() (_ json.RawMessage, whole bool) {
 var failedCommand = regexp.MustCompile(`^(?:(?:Chunk ID|Wall time): .*\n)*(?:Process exited with code|Exit code:) -?[1-9]`)
 
 // output returns the text of a result, with a note in place of each part that is no text.
-func (result item) output() (_ string, failed bool) {
-	content := result.value
+func (it item) output() (_ string, failed bool) {
+	content := it.value
 	if !bytes.HasPrefix(content, []byte("[")) && !bytes.HasPrefix(content, []byte("{")) {
 		text := textOf(content)
-		return text, result.failed || failedCommand.MatchString(text)
+		return text, it.failed || failedCommand.MatchString(text)
 	}
 
 	if content[0] == '{' {
@@ -107,7 +107,7 @@ func (result item) output() (_ string, failed bool) {
 	}
 
 	var text strings.Builder
-	failed = result.failed
+	failed = it.failed
 	for _, value := range plainjson.Parts(content) {
 		if text.Len() > 0 {
 			text.WriteByte('\n')

@@ -124,7 +124,7 @@ func TestStepsOfAJobExpireAndAreErasedWithItsTurn(t *testing.T) {
 			}
 		}
 
-		if err := r.Reader.Erase(t.Context(), "dev", events.DigestAll("m")); err != nil || stored() > 0 {
+		if err := r.Erase(t.Context(), "dev", events.DigestAll("m")); err != nil || stored() > 0 {
 			t.Errorf("%d messages are left: %v", stored(), err)
 		}
 	})
