@@ -54,6 +54,7 @@ func TestStoredCheckpointReachesEachRetry(t *testing.T) {
 		if c := d.job(firstIssue).Checkpoint; !c.Continued.Equal(at) || !c.Saved.IsZero() {
 			t.Errorf("after its end the job says %+v", c)
 		}
+		d.expectReply(firstIssue, "went on from the work that was saved at "+at.UTC().Format(time.TimeOnly))
 	})
 }
 

@@ -222,6 +222,22 @@ func TestStepsShowWhileTheLaunchRunsAndOutlastTheJob(t *testing.T) {
 	})
 }
 
+func TestTheCostOfARunKeepsUpWithItsSteps(t *testing.T) {
+	atStepsDesk(t, func(_ *testing.T, d *stepsDesk) {
+		d.give("t1")
+		d.expectRunning("b:t1")
+
+		for version := 1; version <= 3; version++ { // at most one of these times has a poll of the waiter
+			count := fmt.Sprintf(`{"input_tokens":999,"settled":{"input_tokens":%d},"version":%d}`, 100*version, version)
+			d.machines["b"].Use(d.job("t1").Sandbox.ID, []byte(count))
+			d.say("t1", "more")
+			d.Advance(3 * time.Second)
+			d.graphql(fmt.Sprintf(`{job(id: %q) {usage {tokens exact}}}`, d.jobs["t1"]), fmt.Sprintf(`"tokens":%d,"exact":false`, 100*version))
+		}
+		d.shop().expectLegal()
+	})
+}
+
 func TestStepsSurviveFailedWritesAndANewHolder(t *testing.T) {
 	atStepsDesk(t, func(t *testing.T, d *stepsDesk) {
 		d.give("t1")
@@ -261,13 +277,13 @@ func TestStepsOfALostLaunchAreMarked(t *testing.T) {
 		d.Until(func() bool { return len(d.machines["c"].Launches()) > 0 })
 		d.say("t1", "again")
 		d.Advance(3 * time.Second)
-		d.expectSteps("t1", "1.1 one", "2.1 again")
+		d.expectSteps("t1", "1.1 one", "1.2 the last steps", "2.1 again")
 
 		d.machines["c"].Silence(true)
 		d.mutate(`cancelJob(id: %q)`, d.jobs["t1"])
-		d.expectSteps("t1", "1.1 one", "2.1 again")
+		d.expectSteps("t1", "1.1 one", "1.2 the last steps", "2.1 again")
 		d.Advance(20 * time.Second)
-		d.expectSteps("t1", "1.1 one", "2.1 again", "1.2 the last steps", "2.2 the last steps", "end")
+		d.expectSteps("t1", "1.1 one", "1.2 the last steps", "2.1 again", "2.2 the last steps", "end")
 	})
 }
 

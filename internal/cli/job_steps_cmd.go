@@ -75,7 +75,7 @@ func (c *cli) showSteps(cmd *cobra.Command, cl *client.Client, id string, follow
 
 	t := runTranscript{recordPage: recordPage{full: full}}
 	all := []jobStep{}
-	last, err := readJobSteps(cmd.Context(), cl, id, follow, func(steps []jobStep) error {
+	last, err := readJobSteps(cmd, cl, id, follow, func(steps []jobStep) error {
 		switch out.format {
 		case formatJSON:
 			all = append(all, steps...)
@@ -109,13 +109,17 @@ func (c *cli) showSteps(cmd *cobra.Command, cl *client.Client, id string, follow
 }
 
 // readJobSteps passes each page to show, and returns the last. Once it has begun to follow, it outlasts a node that is away.
-func readJobSteps(ctx context.Context, cl *client.Client, id string, follow bool, show func([]jobStep) error) (last jobStepsPage, _ error) {
-	for {
+func readJobSteps(cmd *cobra.Command, cl *client.Client, id string, follow bool, show func([]jobStep) error) (last jobStepsPage, _ error) {
+	ctx := cmd.Context()
+	for away := false; ; {
 		got, unseen, err := askPart[struct{ JobSteps *jobStepsPage }](ctx, cl, jobStepsQuery, map[string]any{"id": id, "after": last.Cursor})
 		err = cmp.Or(err, unseen)
 
 		switch {
 		case follow && last.Cursor != nil && client.Passing(err):
+			if !away {
+				warn(cmd, "the steps cannot be read now, and may be behind; still trying: "+plain.Text(err.Error()))
+			}
 		case err != nil:
 			return last, err
 		case got.JobSteps == nil:
@@ -128,7 +132,8 @@ func readJobSteps(ctx context.Context, cl *client.Client, id string, follow bool
 			}
 		}
 
-		if (err != nil || !last.More) && !retry.Sleep(ctx, stepsEvery) {
+		away = err != nil
+		if (away || !last.More) && !retry.Sleep(ctx, stepsEvery) {
 			return last, context.Cause(ctx)
 		}
 	}

@@ -46,6 +46,9 @@ func Published(j Record, declined string, now time.Time) Record {
 	}
 
 	j.Why = events.Shorten(describePush(j.Push, declined), maxWhy)
+	if saved := j.Checkpoint.Continued; declined == "" && !saved.IsZero() { // reviewers see neither the job nor its steps
+		j.Why += " The run was interrupted, and went on from the work that was saved at " + saved.UTC().Format("15:04:05 UTC on 2 January") + "."
+	}
 
 	return j
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/support/retry"
@@ -59,12 +60,30 @@ func (s *seat) copySteps(ctx context.Context, j job.Record) {
 		}
 
 		round, cancel := context.WithTimeout(ctx, copyFor)
+		before := c.copied.Number
 		err := c.copy(round, s.get(j.Key), false)
+		if c.copied.Number > before {
+			s.chargeSoFar(round, j)
+		}
 		cancel()
+
 		if mayRetry(err) && !warned && ctx.Err() == nil {
 			warned = true
 			s.log(j).Warn("turn_record_stalled", "err", err, "do", "look at the broker's disk and its stream TURNS; the job goes on, and its steps are copied later")
 		}
+	}
+}
+
+// chargeSoFar lets a launch's cost keep up with its steps. If it fails, the waiter's next poll charges the same.
+func (s *seat) chargeSoFar(ctx context.Context, j job.Record) {
+	status, err := s.Sandboxes.Poll(ctx, Ref(j, j.Sandbox), 0) // without a TTL, so that it does not admit the model proxy
+	if err != nil || s.Polled == nil {
+		return
+	}
+
+	var count budget.Count
+	if json.Unmarshal(status.Usage, &count) == nil && count.Settled != (events.Usage{}) {
+		s.Polled(ctx, j, count)
 	}
 }
 

@@ -140,6 +140,11 @@ func (r Reader) JobSteps(ctx context.Context, handle, key string, after JobCurso
 func (p *JobPage) addRecord(m events.Message, e events.LaunchRecorded) {
 	i := slices.IndexFunc(p.Next.Launches, func(l LaunchRead) bool { return l.Token == e.Launch })
 	if i < 0 {
+		p.settle(e.Attempt-1, m.At) // so that a lost launch's gap stands before its retry
+		if p.More {
+			return
+		}
+
 		i = len(p.Next.Launches)
 		p.Next.Launches = append(p.Next.Launches, LaunchRead{Token: e.Launch, Launch: e.Attempt})
 	}
@@ -190,6 +195,12 @@ func (p *JobPage) Close(launches int, at time.Time) {
 	for _, read := range p.Next.Launches {
 		launches = max(launches, read.Launch)
 	}
+
+	p.settle(launches, at)
+}
+
+// settle is Close for the first launches alone.
+func (p *JobPage) settle(launches int, at time.Time) {
 	for launch := 1; launch <= launches; launch++ {
 		if !slices.ContainsFunc(p.Next.Launches, func(l LaunchRead) bool { return l.Launch == launch }) {
 			p.Next.Launches = append(p.Next.Launches, LaunchRead{Launch: launch})
@@ -205,7 +216,7 @@ func (p *JobPage) Close(launches int, at time.Time) {
 			gap.Text = "no step of this launch is kept: its command never asked the model, or its steps have expired or were lost"
 		}
 
-		if !read.Settled && p.add(read, gap) {
+		if read.Launch <= launches && !read.Settled && p.add(read, gap) {
 			read.Number-- // its node may yet return a step with that number
 			read.Settled = true
 		}

@@ -54,6 +54,9 @@ func TestEachStepOfAJobIsReadOnceAndInOrder(t *testing.T) {
 			poll := func() bool {
 				page := r.jobSteps(cursor, 1+random.IntN(4))
 				for _, s := range page.Steps {
+					if s.Kind == events.StepGap && !strings.HasPrefix(s.Text, "steps ") { // the end of an earlier launch
+						continue
+					}
 					if read[s.Model]++; s.Number != read[s.Model] {
 						t.Fatalf("seed %d: got %+v after %v", seed, s, read)
 					}

@@ -18,7 +18,7 @@ import { More, Unseen } from './list'
 import { nodesOf } from './pages'
 import { link } from './place'
 import { LiveReply } from './preview'
-import { ForgeLinks, spent } from './repository'
+import { ForgeLinks, spent, StopWarning } from './repository'
 import { may, wholeCompany } from './rights'
 import type { ConversationMessage, ConversationStatus, Message, Seat, Turn } from './schema'
 import { Steps } from './steps'
@@ -186,7 +186,7 @@ function IssueHeading({ c }: { c: ConversationStatus }): JSX.Element {
         <p class="meta"><Badge status={stateOf(c)} /><ForgeLinks of={c} />{c.usage && <span>{spent(c.usage)}</span>}<span class="roomy"><SeatLink handle={c.handle} /></span></p>
       </div>
       <div class="acts">
-        {run && <Button act={{ name: 'Stop', on: `the run for ${c.conversation}`, mutation: 'cancelJob', args: { id: run }, optionalReason: true }} />}
+        {run && <Button act={{ name: 'Stop', on: `the run for ${c.conversation}`, mutation: 'cancelJob', args: { id: run }, optionalReason: true, details: <StopWarning /> }} />}
       </div>
     </>
   )

@@ -11,7 +11,7 @@ import { issueName } from './customer'
 import { features, onlyRuns } from './fleet'
 import { List, More, Unseen } from './list'
 import { link, place } from './place'
-import { Checkpoint, ForgeLinks, Push, questions, spent } from './repository'
+import { Checkpoint, ForgeLinks, Push, questions, spent, StopWarning } from './repository'
 import { may } from './rights'
 import { RunSteps, Watch } from './run'
 import type { Job, JobMarkKind, JobOutcome, JobState, Requester } from './schema'
@@ -213,7 +213,7 @@ function Decisions({ job, refresh, children }: { job: Job; refresh: () => void; 
       <div class="line">
         {children}
         <div class="acts">
-          {!approves && job.state !== 'ENDED' && job.state !== 'RESUMING' && !stopIsAbove && <Button act={act(job.issueUrl ? 'Stop' : 'Cancel job', 'cancelJob', job.issueUrl ? { on: `the run for ${job.conversation}` } : {})} />}
+          {!approves && job.state !== 'ENDED' && job.state !== 'RESUMING' && !stopIsAbove && <Button act={act(job.issueUrl ? 'Stop' : 'Cancel job', 'cancelJob', job.issueUrl ? { on: `the run for ${job.conversation}`, details: <StopWarning /> } : {})} />}
           {approves && mine && !draft && (
             <>
               <Button act={act('Deny', 'denyJob')} />

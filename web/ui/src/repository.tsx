@@ -41,6 +41,8 @@ export function ForgeLinks({ of }: { of: Pick<Job, 'issueUrl' | 'pullRequestUrl'
 
 export const numberOf = (url: string): string => url.match(/\/\d+$/)?.[0].replace('/', ' #') ?? ''
 
+export const StopWarning = (): JSX.Element => <p>Work that is not pushed yet is deleted. A comment on the issue starts another run.</p>
+
 const Commit = ({ id }: { id: string }): JSX.Element => <code title={id}>{id.slice(0, 10)}</code>
 
 export function Push({ push: { branch, startCommit, commit, pushed } }: { push: JobPush }): JSX.Element {

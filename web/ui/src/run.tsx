@@ -106,7 +106,7 @@ const longText = 1500 // characters
 
 function Row({ item: { step, call }, live }: { item: Item; live: boolean }): JSX.Element {
   if (call) return <CallRow call={call} at={step.at} live={live} />
-  if (step.kind === 'gap') return <li class="mark verbatim">Steps are missing here{step.text ? `: ${step.text}` : '.'}</li>
+  if (step.kind === 'gap') return <li class="mark verbatim">A gap in the steps{step.text ? `: ${step.text}` : '.'}</li>
   const text = step.text ?? ''
   return (
     <li>

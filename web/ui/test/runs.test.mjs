@@ -236,7 +236,7 @@ test('thousands of steps, of Codex and of two launches, stay readable', async (t
   })
   await issue(page, 2)
   await reads(stepsOf(page).locator('summary:has(.badge) > :not(time)'), ['$ step 2999', 'no result', '$ go vet', 'no result', '$ go test', 'running'])
-  for (const text of ['Launch 2: the command started again, after a launch was lost', "$ git commit -m 'Two words'", 'nothing to commit Exit code 1', 'Steps are missing here: the disk was full', 'It continued from the work that was saved', 'it has a secret']) await see(page, text)
+  for (const text of ['Launch 2: the command started again, after a launch was lost', "$ git commit -m 'Two words'", 'nothing to commit Exit code 1', 'A gap in the steps: the disk was full', 'It continued from the work that was saved', 'it has a secret']) await see(page, text)
   assert.equal(await stepsOf(page).locator('> li').count(), 21)
   await looksRight(page, 'long')
   await button(page, /Show earlier steps/).click()

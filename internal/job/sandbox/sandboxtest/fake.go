@@ -175,6 +175,13 @@ func (f *Fake) Exit(job string, status sandbox.Status) {
 	}
 }
 
+// Use sets what a sandbox reports as its usage while it runs.
+func (f *Fake) Use(id string, usage []byte) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.boxes[id].status.Usage = usage
+}
+
 // Silence makes all calls fail, or work again.
 func (f *Fake) Silence(on bool) {
 	f.mu.Lock()
