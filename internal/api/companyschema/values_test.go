@@ -30,7 +30,7 @@ var samples = []string{
 	`roles: [{handle: a, placement: {labels: {a: b}}, runner: {exec: [a], timeout: 1m, keep_alive: 1m, multiplex: true, acts_outside: true}, concurrency: 2}]`,
 	`roles: [{handle: a, runner: {sandbox: {}, prompt: a}, sandbox: {command: [a], placement: any, retries: 1}}]`,
 	`roles: [{handle: a, runner: {sandbox: {}}, sandbox: {command: [a], placement: {node: a}}}]`,
-	`roles: [{handle: a, runner: {sandbox: {}}, confine: bwrap, network: none, sandbox: {command: [a]},
+	`roles: [{handle: a, runner: {sandbox: {}}, confine: bwrap, network: none, sandbox: {checkpoint: 1m, command: [a]},
 	  repository: {url: "https://a/b/c", api: gitea, token: t, label: l, poll: 1m, check_rounds: 1, protect: [a]}}]`,
 	`roles: [{handle: a, runner: {sandbox: {}}, confine: bwrap, network: none, sandbox: {command: [a]},
 	  repository: {url: "https://github.com/b/c", app: {id: 1, key: k}, label: l}}]`,

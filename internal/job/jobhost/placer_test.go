@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget"
@@ -52,7 +53,7 @@ roles: [{handle: dev, runner: {exec: [a]}, confine: bwrap, network: none, sandbo
 	} {
 		records := &unstored{queued: job.Enqueue(job.Record{Kind: events.JobSandbox, Spec: c.Roles[0].Sandbox, Baggage: events.Baggage{Chain: chain}}, time.Now())}
 		jobhost.PlaceOnce(t.Context(), "dev", &jobhost.Deps{
-			Records: records, Worker: &turn.Worker{Erasures: erasingHers{}}, Changed: func(string) {},
+			Shell: commands.New(nil, events.Subjects{}, ""), Records: records, Worker: &turn.Worker{Erasures: erasingHers{}}, Changed: func(string) {},
 			Company:   func() company.Company { return c },
 			MayLaunch: func(context.Context, string) error { return nil },
 			Room: func(context.Context, job.Record) (budget.Headroom, error) {
