@@ -65,6 +65,7 @@ func (f *fleet) start(ids ...string) {
 			g.API = &process.API{Listener: n.api, Log: twin.Conn, Tokens: func() *graph.Tokens { return tokens }}
 			g.Hooks, g.Parts, g.Secrets.Dir, g.Sandboxes = n.hooks, []part.Part{n.tools}, f.secrets, &f.sandboxes
 			g.Chat, g.Embeddings, g.SlackTransport, g.EmailDial = f.model.Chat("scripted"), f.embeddings, f.slack, f.provider.Dial
+			g.SandboxMachine = &f.sandboxes // from which holders read the steps of launches
 			g.Archive = f.archive
 			g.Metrics = metrics.New("")
 			g.Integrate = func(context.Context, string, uint64, uint64) ([]events.PassFinding, error) { return nil, nil }

@@ -1,6 +1,7 @@
 package recorder_test
 
 import (
+	"bytes"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/json"
@@ -23,6 +24,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/check/replaytest"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
+	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/seat/seattest"
 )
 
@@ -71,8 +73,6 @@ func (f *fleet) apply(reason string, roles ...string) {
 	doc, _ := json.Marshal(strings.NewReplacer(
 		"imaps://imap.shop.example", "imap://localhost", "smtps://smtp.shop.example", "smtp://localhost", // the stand-in has no public certificate
 		"https://shop.example/api", "http://shop.example/api",
-		"    confine: bwrap", "    # confine: bwrap", "    network:", "    # network:", // no program runs
-		"      model_provider:", "      # model_provider:", "      models:", "      # models:",
 		"    lease_ttl: 6s", "    # lease_ttl: 6s", // without support, the seats divide evenly, and no node has room for a move
 		"\nroles:\n", "\nintegrations:\n  accounts: {exec: [sync-accounts], every: 24h}\n\nroles:\n",
 	).Replace(string(example)) + "\n" + designer + printer + strings.Join(roles, ""))
@@ -202,8 +202,36 @@ func (f *fleet) fixTheCart() {
 		"X-Github-Event": {"issues"}, "X-Github-Delivery": {"2"}, "X-Hub-Signature-256": {fmt.Sprintf("sha256=%x", mac.Sum(nil))},
 	})
 	f.must(err)
+
+	f.code(1, "cat cart.js", "The old cart is in the way.")
 	f.decide("ada", "answer", f.job("dev", "shop/site", events.JobWaiting), `text: "Yes."`)
+	f.code(2, "npm test", "The cart is fixed.")
 	f.job("dev", "shop/site", events.JobEnded)
+}
+
+// code waits for a launch of dev's coder, and writes the steps that its keeper would: a command, and the last words.
+func (f *fleet) code(launch int, command, words string) {
+	var box string
+	f.until(fmt.Sprint("the coder has launch ", launch), func() bool {
+		for _, ref := range f.sandboxes.Live() {
+			if ref.Seat == "dev" && ref.Launch == launch {
+				box = ref.ID
+			}
+		}
+		return box != ""
+	})
+
+	var file bytes.Buffer
+	for i, step := range []events.TurnStep{
+		{Kind: events.StepAnswer, Model: "claude-sonnet-4-6", Calls: 1},
+		{Kind: events.StepOwnTool, Tool: "Bash", Input: fmt.Appendf(nil, `{"command":%q}`, command), Output: []byte(`"ok"`)},
+		{Kind: events.StepAnswer, Model: "claude-sonnet-4-6", Text: words},
+	} {
+		step.Number = i + 1
+		step.At = time.Now().UTC()
+		f.must(json.NewEncoder(&file).Encode(step))
+	}
+	f.sandboxes.Write(box, sandbox.StepsFile, file.Bytes())
 }
 
 func (f *fleet) workInTheOffice() {

@@ -84,6 +84,7 @@ func survey(ask Asker) (have inventory, failed error) {
 		}
 	})
 	have["explainTurn"] = slices.Compact(slices.Sorted(slices.Values(slices.Concat(have["explainTurn"], have["handle eventId"]))))
+	have["conversationsWithFailedCalls"] = have["findConversations"]
 	have["holding"] = have["holderAt"]
 	have["conversation"] = have["handle eventId"]
 	have["failedCalls"] = have["handle eventId"]
@@ -108,7 +109,7 @@ func survey(ask Asker) (have inventory, failed error) {
 }
 
 // byField are the fields for which survey finds arguments, if the fleet has what they ask for.
-const byField = "recall pausedTurn memoryRow parkedContent node holderAt holding explainTurn findConversations conversation failedCalls erasure job jobLog jobSteps task search page file"
+const byField = "recall pausedTurn memoryRow parkedContent node holderAt holding explainTurn findConversations conversationsWithFailedCalls conversation failedCalls erasure job jobLog jobSteps task search page file"
 
 // arguments returns the arguments with which to ask a field of Query, once each.
 func (have inventory) arguments(f *ast.FieldDefinition) ([]string, error) {

@@ -25,6 +25,9 @@ var Unknown = map[string]string{
 
 	"Archive.age": "a replay counts it up to the end of its history",
 	"Backup.age":  "a replay counts it up to the end of its history",
+	"Job.ran":     "while the command runs, a replay counts it up to the end of its history",
+
+	"Lapse.heldUntil": "a replay also knows the holder's last write outside the views, so its bound may be later",
 
 	"Erasure.masked":    "it is the wording of the build that answers",
 	"Erasure.unreached": "it is the wording of the build that answers",
