@@ -52,9 +52,7 @@ func (n *Node) wireJobs(
 		Room: func(ctx context.Context, j job.Record) (budget.Headroom, error) {
 			return meter.Headroom(ctx, j.Handle, j.Baggage.Party)
 		},
-		Polled: func(ctx context.Context, j job.Record, count budget.Count) {
-			_ = meter.LaunchPolled(ctx, j.Handle, launch(j), j.Baggage.Party, count) // it never fails
-		},
+		Counted: chargeLaunch(jobhost.Reader{Store: n.Store}, meter.LaunchPolled),
 		Exited: func(ctx context.Context, t commands.Tenure, j job.Record, usage json.RawMessage) {
 			charge := meter.LaunchUsed
 			if j.Spec.Model != nil {

@@ -190,7 +190,10 @@ func (d *Deps) Perform(ctx context.Context, t commands.Tenure, j job.Record, e j
 		return d.performMessage(ctx, t, j, e)
 	default:
 		d.chargeCancelled(ctx, t, j, e.Sandbox)
-		d.copyLastSteps(ctx, t, j, e.Sandbox)
+		if !d.stopWaitsForHost(ctx, Ref(j, e.Sandbox)) {
+			d.copyLastSteps(ctx, t, j, e.Sandbox)
+		}
+
 		return d.Sandboxes.Stop(ctx, Ref(j, e.Sandbox))
 	}
 }

@@ -85,8 +85,8 @@ type Deps struct {
 	Launched func(ctx context.Context, t commands.Tenure, j job.Record)
 	// Room returns what the launch of j may use through its model proxy. Only sandboxes with a model provider need it.
 	Room func(ctx context.Context, j job.Record) (budget.Headroom, error)
-	// Polled, if not nil, is called with what the model proxy of a running launch has counted.
-	Polled func(ctx context.Context, j job.Record, count budget.Count)
+	// Counted, if not nil, is that of WaiterDeps.
+	Counted sandbox.Charge
 	// Exited, if not nil, is called at least once with the usage that a launch reports.
 	Exited func(ctx context.Context, t commands.Tenure, j job.Record, usage json.RawMessage)
 }

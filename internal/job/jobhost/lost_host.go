@@ -71,6 +71,13 @@ func (w *hostWatch) lose(ctx context.Context, j job.Record) error {
 	return w.finish(ctx, j, job.Exit{Outcome: events.JobLost, Why: why, Log: w.status.Stderr})
 }
 
+// stopWaitsForHost reports whether sandbox.Router.Stop asks the host of a launch nothing now. Such a stop is tried for long, and
+// a request to a frozen host before each try would delay the seat's other stops.
+func (d *Deps) stopWaitsForHost(ctx context.Context, ref sandbox.Ref) bool {
+	hosts, known := d.Hosts.(presences)
+	return known && ref.Spec.Checkpoint > 0 && hosts.Absence(ctx, ref) > d.Store.LeaseTTL()
+}
+
 // statesUsage reports whether a launch can be lost quickly, and has only its command's word for what it has used.
 func statesUsage(spec *events.SandboxSpec) bool {
 	return spec != nil && spec.Checkpoint > 0 && spec.Model == nil

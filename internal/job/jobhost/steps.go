@@ -12,7 +12,6 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/support/retry"
@@ -52,6 +51,7 @@ func (s *seat) copySteps(ctx context.Context, j job.Record) {
 	tick := time.NewTicker(followEvery)
 	defer tick.Stop()
 
+	var charged events.Usage
 	for warned := false; ; {
 		select {
 		case <-ctx.Done():
@@ -63,7 +63,7 @@ func (s *seat) copySteps(ctx context.Context, j job.Record) {
 		before := c.copied.Number
 		err := c.copy(round, s.get(j.Key), false)
 		if c.copied.Number > before {
-			s.chargeSoFar(round, j)
+			s.chargeSoFar(round, Ref(j, j.Sandbox), &charged)
 		}
 		cancel()
 
@@ -75,15 +75,10 @@ func (s *seat) copySteps(ctx context.Context, j job.Record) {
 }
 
 // chargeSoFar lets a launch's cost keep up with its steps. If it fails, the waiter's next poll charges the same.
-func (s *seat) chargeSoFar(ctx context.Context, j job.Record) {
-	status, err := s.Sandboxes.Poll(ctx, Ref(j, j.Sandbox), 0) // without a TTL, so that it does not admit the model proxy
-	if err != nil || s.Polled == nil {
-		return
-	}
-
-	var count budget.Count
-	if json.Unmarshal(status.Usage, &count) == nil && count.Settled != (events.Usage{}) {
-		s.Polled(ctx, j, count)
+func (s *seat) chargeSoFar(ctx context.Context, ref sandbox.Ref, charged *events.Usage) {
+	status, err := s.Sandboxes.Poll(ctx, ref, 0) // without a TTL, so that it does not admit the model proxy
+	if err == nil && s.Counted != nil {
+		chargeCount(ctx, s.Counted, ref, status.Usage, charged)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
@@ -11,15 +12,21 @@ import (
 // charge stores what a poll has read from the launch's model proxy, so that it outlasts both the host and this node. If that
 // fails, the next poll tries again.
 func (w *Waiter) charge(ctx context.Context, x *watch, usage json.RawMessage) {
+	ctx, cancel := context.WithTimeout(ctx, w.Interval()) // the next poll keeps the sandbox alive
+	defer cancel()
+
+	chargeCount(ctx, w.Counted, x.ref, usage, &x.charged)
+}
+
+// chargeCount charges the count of a launch's model proxy, unless it has settled nothing beyond charged, which it keeps up to date.
+func chargeCount(ctx context.Context, charge sandbox.Charge, ref sandbox.Ref, usage json.RawMessage, charged *events.Usage) {
 	var count budget.Count
-	if x.ref.Spec.Model == nil || json.Unmarshal(usage, &count) != nil || count.Settled == x.charged {
+	if ref.Spec.Model == nil || json.Unmarshal(usage, &count) != nil || count.Settled == *charged {
 		return
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, w.Interval()) // the next poll keeps the sandbox alive
-	defer cancel()
-	if w.Counted(ctx, x.ref, count) == nil {
-		x.charged = count.Settled
+	if charge(ctx, ref, count) == nil {
+		*charged = count.Settled
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget"
+	"github.com/seat-tenure/tenure/internal/support/timing"
 )
 
 var (
@@ -126,7 +127,7 @@ func (a *account) usageOf(c charge) events.Usage {
 func (a *account) AdmitFor(d time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.until = time.Now().Add(d)
+	a.until = timing.Later(a.until, time.Now().Add(d)) // a keeper that thaws handles old polls beside new ones
 	a.wake()
 }
 

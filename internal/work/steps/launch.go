@@ -211,7 +211,7 @@ func (p *JobPage) settle(launches int, at time.Time) {
 	for i := range p.Next.Launches {
 		read := &p.Next.Launches[i]
 		gap := events.TurnStep{Number: read.Number + 1, Kind: events.StepGap, At: at}
-		gap.Text = "the last steps of this launch may be missing: they could not be copied from its node"
+		gap.Text = "the last steps of this launch may be missing: they were not copied from its node in time"
 		if read.Token == "" {
 			gap.Text = "no step of this launch is kept: its command never asked the model, or its steps have expired or were lost"
 		}

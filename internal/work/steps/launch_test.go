@@ -55,6 +55,9 @@ func TestEachStepOfAJobIsReadOnceAndInOrder(t *testing.T) {
 				page := r.jobSteps(cursor, 1+random.IntN(4))
 				for _, s := range page.Steps {
 					if s.Kind == events.StepGap && !strings.HasPrefix(s.Text, "steps ") { // the end of an earlier launch
+						if s.Launch != 1 || read["sb2"] > 0 {
+							t.Fatalf("seed %d: got %+v after %v", seed, s, read)
+						}
 						continue
 					}
 					if read[s.Model]++; s.Number != read[s.Model] {
