@@ -76,3 +76,12 @@ func Reserver(d *Deps) func(key, resumed string, b events.Baggage) (full string,
 		return a.reserve(key), func() { a.Close(false, nil) }
 	}
 }
+
+// SwapFirstCheckpoint stores the first checkpoint of j for a tenure at that epoch.
+func SwapFirstCheckpoint(ctx context.Context, d *Deps, epoch uint64, j job.Record, c job.Checkpoint) error {
+	s := &seat{Deps: d}
+	s.tenure.Lease.ID = j.Handle
+	s.tenure.Epoch = epoch
+
+	return s.swapCheckpoint(ctx, j, c, 0)
+}
