@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -189,10 +190,12 @@ func (d *Deps) Perform(ctx context.Context, t commands.Tenure, j job.Record, e j
 	case job.Transcribe, job.Resend:
 		return d.performMessage(ctx, t, j, e)
 	default:
-		d.chargeCancelled(ctx, t, j, e.Sandbox)
-		if !d.stopWaitsForHost(ctx, Ref(j, e.Sandbox)) {
-			d.copyLastSteps(ctx, t, j, e.Sandbox)
+		if d.stopWaitsForHost(ctx, Ref(j, e.Sandbox)) {
+			return fmt.Errorf("%w: node %s is absent", events.ErrUnavailable, e.Sandbox.Node)
 		}
+
+		d.chargeCancelled(ctx, t, j, e.Sandbox)
+		d.copyLastSteps(ctx, t, j, e.Sandbox)
 
 		return d.Sandboxes.Stop(ctx, Ref(j, e.Sandbox))
 	}

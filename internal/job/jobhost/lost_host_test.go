@@ -39,11 +39,11 @@ func TestAStopWaitsForNoStepsOfAFrozenHost(t *testing.T) {
 				Append:  func(context.Context, events.LaunchCopied, events.LaunchRecorded) error { return nil },
 			}
 
-			spec := &events.SandboxSpec{Model: &events.ModelProviderSpec{}, Checkpoint: events.MillisOf(checkpoint)}
+			spec := &events.SandboxSpec{LostAfter: events.MillisOf(time.Hour), Model: &events.ModelProviderSpec{}, Checkpoint: events.MillisOf(checkpoint)}
 			j := job.Record{Conversation: "c", Mail: []events.JobMail{{EventIDs: []string{"m"}}}, Spec: spec}
 			began := time.Now()
 			err := d.Perform(t.Context(), commands.Tenure{}, j, job.Effect{Kind: job.Stop})
-			if waited := time.Since(began); err != nil || (waited > 0) != asks {
+			if waited := time.Since(began); (err == nil) != asks || (waited > 0) != asks {
 				t.Errorf("with checkpoint %v, the stop took %v: %v", checkpoint, waited, err)
 			}
 		})
