@@ -3,6 +3,7 @@ package modelproxy
 import (
 	"bytes"
 	"hash/maphash"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -78,7 +79,8 @@ func (h *history) claimCall(id string, i int) item {
 // An awaited call was in an answer, and has had no result yet.
 type awaited struct {
 	Call
-	since time.Time // when its answer ended
+	since  time.Time // when its answer ended
+	number int       // among all calls of the launch
 }
 
 // A recorder turns a launch's answers and results into steps. It calls record under mu, so that a call's result never
@@ -87,6 +89,7 @@ type recorder struct {
 	record func(Step) // nil if nothing is recorded
 
 	mu       sync.Mutex
+	calls    int       // so far
 	awaited  []awaited // oldest first
 	recorded map[uint64]bool
 }
@@ -100,7 +103,8 @@ func (r *recorder) answer(step Step) {
 
 	ended := time.Now()
 	for _, call := range step.Called {
-		r.awaited = append(r.awaited, awaited{call, ended})
+		r.calls++
+		r.awaited = append(r.awaited, awaited{call, ended, r.calls})
 	}
 
 	size := 0
@@ -125,7 +129,7 @@ func (r *recorder) results(h *history) {
 	defer r.mu.Unlock()
 
 	// From the end, because the newest result with an id is that of the newest call.
-	var steps []Step
+	steps := map[int]Step{} // by the number of the call
 	for i, result := range slices.Backward(h.items) {
 		if !result.isResult {
 			continue
@@ -135,13 +139,14 @@ func (r *recorder) results(h *history) {
 		}
 
 		if call, found := r.take(h, i); found {
-			steps = append(steps, resultStep(call, result))
+			steps[call.number] = resultStep(call, result)
 			r.remember(result.key)
 		}
 	}
 
-	for _, step := range slices.Backward(steps) {
-		r.record(step)
+	// In the order of the calls. Claude Code lists the results of parallel ones as they have ended.
+	for _, number := range slices.Sorted(maps.Keys(steps)) {
+		r.record(steps[number])
 	}
 }
 

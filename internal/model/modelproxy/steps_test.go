@@ -316,6 +316,10 @@ func TestEachResultIsRecordedOnceAndInOrder(t *testing.T) {
 					a.want = append(a.want, fmt.Sprintf("own_tool %s sh %s made %s", id, input, output))
 				}
 
+				if seed%3 == 0 { // with ids of their own, parallel calls may end in any order
+					random.Shuffle(len(results), func(i, j int) { results[i], results[j] = results[j], results[i] })
+				}
+
 				a.results = slices.Concat(calls, results)
 				w.ask(request, `{"output":[`+strings.Join(calls, ",")+`]}`)
 			}
