@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -190,25 +190,44 @@ func (d *Deps) Perform(ctx context.Context, t commands.Tenure, j job.Record, e j
 	case job.Transcribe, job.Resend:
 		return d.performMessage(ctx, t, j, e)
 	default:
-		if d.stopWaitsForHost(ctx, Ref(j, e.Sandbox)) {
-			return fmt.Errorf("%w: node %s is absent", events.ErrUnavailable, e.Sandbox.Node)
+		if err := d.beforeStop(ctx, t, j, e.Sandbox); err != nil {
+			return err
 		}
-
-		d.chargeCancelled(ctx, t, j, e.Sandbox)
-		d.copyLastSteps(ctx, t, j, e.Sandbox)
-
 		return d.Sandboxes.Stop(ctx, Ref(j, e.Sandbox))
 	}
 }
 
+// beforeStop reads what a launch's stop would delete, unless that stop would not ask its host either. It fails while the stop must wait.
+func (d *Deps) beforeStop(ctx context.Context, t commands.Tenure, j job.Record, l events.JobLaunch) (err error) {
+	var ended bool
+	if hosts, known := d.Hosts.(presences); known {
+		ref := Ref(j, l)
+		if ended, err = sandbox.StopAfter(ref, hosts.Absence(ctx, ref), d.Store.LeaseTTL()); err != nil {
+			return err
+		}
+	}
+
+	d.chargeCancelled(ctx, t, j, l, ended)
+	if !ended {
+		d.copyLastSteps(ctx, t, j, l)
+	}
+
+	return nil
+}
+
 // chargeCancelled charges a launch that was running when its job ended, because no report on it will be recorded.
-func (d *Deps) chargeCancelled(ctx context.Context, t commands.Tenure, j job.Record, l events.JobLaunch) {
+func (d *Deps) chargeCancelled(ctx context.Context, t commands.Tenure, j job.Record, l events.JobLaunch, hostGone bool) {
 	running := l.Launch == j.Sandbox.Launch && j.Outcome == "" && j.ExitCode == nil && job.LastExchange(j).Launch < l.Launch
 	if d.Exited == nil || !running {
 		return
 	}
 
 	j.Sandbox = l // with its id, which names the charge
+	if hostGone {
+		d.usageUnknown(ctx, t, j)
+		return
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, lastPollTimeout)
 	defer cancel()
 	if status, err := d.Sandboxes.Poll(ctx, Ref(j, l).Ending(), lastPollTimeout); err == nil {

@@ -71,19 +71,6 @@ func (w *hostWatch) lose(ctx context.Context, j job.Record) error {
 	return w.finish(ctx, j, job.Exit{Outcome: events.JobLost, Why: why, Log: w.status.Stderr})
 }
 
-// stopWaitsForHost reports whether the host of a launch is absent, but not for so long that the launch has ended by itself. After a
-// quick retry the stop is tried for all that time, and requests to a frozen host would delay the seat's other stops.
-func (d *Deps) stopWaitsForHost(ctx context.Context, ref sandbox.Ref) bool {
-	hosts, known := d.Hosts.(presences)
-	if !known || ref.Spec.Checkpoint == 0 {
-		return false
-	}
-
-	absent := hosts.Absence(ctx, ref)
-
-	return absent > d.Store.LeaseTTL() && absent < sandbox.LostAfter(ref.Spec, d.Store.LeaseTTL())
-}
-
 // statesUsage reports whether a launch can be lost quickly, and has only its command's word for what it has used.
 func statesUsage(spec *events.SandboxSpec) bool {
 	return spec != nil && spec.Checkpoint > 0 && spec.Model == nil

@@ -2,6 +2,7 @@ package jobhost_test
 
 import (
 	"context"
+	"encoding/json"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -27,24 +28,38 @@ func (frozenHost) Read(ctx context.Context, _ sandbox.Ref, _ sandbox.File, _ int
 	return sandbox.Chunk{}, ctx.Err()
 }
 
-// Without sandbox.checkpoint the router still sends the stop, so the steps have to be asked for first.
-func TestAStopWaitsForNoStepsOfAFrozenHost(t *testing.T) {
-	for checkpoint, asks := range map[time.Duration]bool{5 * time.Second: false, 0: true} {
+func TestAStopAsksAFrozenHostOnlyIfTheRouterWould(t *testing.T) {
+	for name, c := range map[string]struct {
+		checkpoint, lostAfter time.Duration
+		asks, stops           bool
+	}{
+		"without checkpoints":     {0, time.Hour, true, true},
+		"with checkpoints":        {5 * time.Second, time.Hour, false, false},
+		"ended by itself":         {0, time.Minute, false, true},
+		"ended, with checkpoints": {5 * time.Second, time.Minute, false, true},
+	} {
 		synctest.Test(t, func(t *testing.T) {
-			d := jobhost.Deps{Hosts: frozenHost{}, Sandboxes: &sandboxtest.Fake{}, Worker: &turn.Worker{}, Company: func() (c company.Company) { return c }}
+			machine := &sandboxtest.Fake{}
+			charged := false
+			d := jobhost.Deps{Hosts: frozenHost{}, Sandboxes: machine, Worker: &turn.Worker{}, Company: func() (c company.Company) { return c }}
 			d.Store = seattest.New(t, 15*time.Second).Conn
+			d.Exited = func(context.Context, commands.Tenure, job.Record, json.RawMessage) { charged = true }
 			d.Steps = jobhost.StepDeps{
 				Enabled: func() bool { return true },
 				Copied:  func(context.Context, events.LaunchRecorded) (c events.LaunchCopied, _ error) { return c, nil },
 				Append:  func(context.Context, events.LaunchCopied, events.LaunchRecorded) error { return nil },
 			}
 
-			spec := &events.SandboxSpec{LostAfter: events.MillisOf(time.Hour), Model: &events.ModelProviderSpec{}, Checkpoint: events.MillisOf(checkpoint)}
-			j := job.Record{Conversation: "c", Mail: []events.JobMail{{EventIDs: []string{"m"}}}, Spec: spec}
+			spec := &events.SandboxSpec{LostAfter: events.MillisOf(c.lostAfter), Model: &events.ModelProviderSpec{}, Checkpoint: events.MillisOf(c.checkpoint)}
+			j := job.Record{Conversation: "c", Mail: []events.JobMail{{EventIDs: []string{"m"}}}, Spec: spec, Sandbox: events.JobLaunch{Launch: 1}}
 			began := time.Now()
-			err := d.Perform(t.Context(), commands.Tenure{}, j, job.Effect{Kind: job.Stop})
-			if waited := time.Since(began); (err == nil) != asks || (waited > 0) != asks {
-				t.Errorf("with checkpoint %v, the stop took %v: %v", checkpoint, waited, err)
+			err := d.Perform(t.Context(), commands.Tenure{}, j, job.Effect{Kind: job.Stop, Sandbox: j.Sandbox})
+
+			if waited := time.Since(began); (waited > 0) != c.asks || (machine.Polls() > 0) != c.asks {
+				t.Errorf("%s: the stop took %v and %d polls", name, waited, machine.Polls())
+			}
+			if (err == nil) != c.stops || charged != c.stops {
+				t.Errorf("%s: got %v; charged is %v", name, err, charged)
 			}
 		})
 	}

@@ -175,9 +175,9 @@ func (x *retiring) windUp(ctx context.Context, j job.Record) (err error) {
 	for len(job.Owed(j)) > 0 {
 		e := job.Owed(j)[0]
 		if e.Kind == job.Stop {
-			x.deps.chargeCancelled(ctx, x.tenure, j, e.Sandbox)
-			x.deps.copyLastSteps(ctx, x.tenure, j, e.Sandbox)
-			err = x.stop(ctx, Ref(j, e.Sandbox))
+			if err = x.deps.beforeStop(ctx, x.tenure, j, e.Sandbox); err == nil {
+				err = x.stop(ctx, Ref(j, e.Sandbox))
+			}
 		} else {
 			err = x.deps.Perform(ctx, x.tenure, j, e)
 		}

@@ -44,7 +44,7 @@ func (k *keeper) keepBundle(dir string) error {
 // Bundle fetches the commits of a launch that has exited from its host. It is empty if the command has made none. A host that is
 // away gets as long to return as it would while the command runs.
 func (r *Router) Bundle(ctx context.Context, ref Ref) (bundle []byte, _ error) {
-	if r.endedByItself(ref, r.Absence(ctx, ref)) {
+	if ended, _ := StopAfter(ref, r.Absence(ctx, ref), r.LeaseTTL); ended {
 		return nil, ErrBundleLost
 	}
 

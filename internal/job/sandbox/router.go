@@ -122,18 +122,25 @@ func (r *Router) Poll(ctx context.Context, ref Ref, ttl time.Duration) (Status, 
 // Stop implements Provider. A local sandbox whose node has been gone for long enough has ended by itself, and that
 // node removes its files if it returns.
 func (r *Router) Stop(ctx context.Context, ref Ref) error {
-	absent := r.Absence(ctx, ref)
-	switch {
-	case r.endedByItself(ref, absent):
-		return nil
-	case ref.Spec.Checkpoint > 0 && absent > r.LeaseTTL:
-		// After a quick retry this is tried for long. A request that takes its time to fail would delay the seat's other stops.
-		return fmt.Errorf("%w: node %s is absent", events.ErrUnavailable, ref.Node)
+	if ended, err := StopAfter(ref, r.Absence(ctx, ref), r.LeaseTTL); err != nil || ended {
+		return err
 	}
 
 	_, err := r.stop.Call(ctx, r.node(ref), ref)
 
 	return err
+}
+
+// StopAfter decides about the stop of a sandbox whose node has been absent for some time. The node is to be asked unless the
+// sandbox has ended by itself, or the stop fails for now. After a quick retry it is tried for long, and requests that take their time
+// to fail would delay the seat's other stops.
+func StopAfter(ref Ref, absent, leaseTTL time.Duration) (ended bool, _ error) {
+	ended = absent > 0 && absent >= LostAfter(ref.Spec, leaseTTL)
+	if !ended && ref.Spec.Checkpoint > 0 && absent > leaseTTL {
+		return false, fmt.Errorf("%w: node %s is absent", events.ErrUnavailable, ref.Node)
+	}
+
+	return ended, nil
 }
 
 // Absence returns for how long the node of a local sandbox is known to have been absent. Unknown presence is not absence, so it
@@ -149,9 +156,4 @@ func (r *Router) Absence(ctx context.Context, ref Ref) time.Duration {
 	}
 
 	return gone
-}
-
-// endedByItself reports whether a sandbox has gone unpolled for too long, if its node has been absent for that time.
-func (r *Router) endedByItself(ref Ref, absent time.Duration) bool {
-	return absent > 0 && absent >= LostAfter(ref.Spec, r.LeaseTTL)
 }
