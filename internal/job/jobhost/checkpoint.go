@@ -96,7 +96,7 @@ func (d *Deps) dropCheckpoint(ctx context.Context, j job.Record) error {
 
 // recordCheckpoint changes what the job says of its checkpoint, unless it has moved on from the launch of j.
 //
-//nolint:contextcheck // the end of a launch must not leave the write's outcome unknown
+//nolint:contextcheck,nolintlint // the end of a launch must not leave the write's outcome unknown
 func (s *seat) recordCheckpoint(j job.Record, change func(*events.JobCheckpoint)) error {
 	ctx, cancel := context.WithTimeout(s.life, writeTimeout)
 	defer cancel()
