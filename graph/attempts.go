@@ -247,6 +247,7 @@ func stepOf(attempt int, s events.TurnStep) *model.TurnStep {
 		out.Took = new(s.Took.Duration())
 	default:
 	}
+
 	return out
 }
 

@@ -184,6 +184,7 @@ func (q queryResolver) findRuns(ctx context.Context, all map[*model.Conversation
 			}
 			r.addNamed(page, s)
 		}
+
 		return nil
 	})
 }

@@ -65,6 +65,7 @@ func TestEachStepOfAJobIsReadOnceAndInOrder(t *testing.T) {
 					}
 				}
 				cursor = page.Next
+
 				return page.More
 			}
 
