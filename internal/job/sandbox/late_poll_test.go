@@ -11,8 +11,16 @@ import (
 )
 
 func TestAPollThatHasWaitedInTheSocketAdmitsNothing(t *testing.T) {
-	n, ref := askingWithin(t, `until [ -e go ]; do sleep 0.05; done; ask --max-time 0.3; : >refused; ask`, 60_000)
+	// The command first outlasts the admission of its start.
+	n, ref := askingWithin(t, `sleep 1; : >lapsed; until [ -e go ]; do sleep 0.05; done; ask --max-time 0.3; : >refused; ask`, 1000)
 	work := filepath.Join(n.Dir, ref.ID, "work")
+	written := func(name string) func() bool {
+		return func() bool {
+			_, err := os.Stat(filepath.Join(work, name))
+			return err == nil
+		}
+	}
+	eventually(t, "the end of the first admission", written("lapsed"))
 
 	t.Chdir(filepath.Join(n.Dir, ref.ID, "control")) // the whole path is too long for a socket
 	conn, err := net.Dial("unix", "keeper.sock")
@@ -29,10 +37,7 @@ func TestAPollThatHasWaitedInTheSocketAdmitsNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	eventually(t, "the end of the first request", func() bool {
-		_, err := os.Stat(filepath.Join(work, "refused"))
-		return err == nil
-	})
+	eventually(t, "the end of the first request", written("refused"))
 	if s := pollUntil(t, n, ref, ended); s.Stdout != "000 200 " {
 		t.Errorf("got %q", s.Stdout)
 	}
