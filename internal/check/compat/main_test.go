@@ -256,7 +256,14 @@ func (n *node) await(command, want string) {
 // refuses runs a command of the current build, which must fail and say why.
 func (n *node) refuses(command, why string) {
 	n.t.Helper()
-	if _, err := n.try(n.t.Context(), current, command); err == nil || !strings.Contains(err.Error(), why) {
+
+	var err error
+	eventually(n.t, "an answer to "+command, func() bool { // after a restart, the event log may be electing its leader
+		_, err = n.try(n.t.Context(), current, command)
+		return err == nil || !strings.Contains(err.Error(), "nothing was done: the broker did not answer")
+	})
+
+	if err == nil || !strings.Contains(err.Error(), why) {
 		n.t.Errorf("%s: got %v, want %s", command, err, why)
 	}
 }
