@@ -151,7 +151,7 @@ func (s ToolServer) mayMatch(entry string) bool {
 }
 
 func readSandbox(n strictyaml.Place, role Role, providers map[string]Provider) *events.SandboxSpec {
-	fields, ok := n.Fields("command", "provider", "env", "timeout", "keep", "lost_after", "placement", "retries", "checkpoint", "model_provider", "models", "read")
+	fields, ok := n.Fields("command", "provider", "env", "timeout", "keep", "lost_after", "placement", "retries", "checkpoint", "setup", "cache", "model_provider", "models", "read")
 	if !ok {
 		return nil
 	}
@@ -184,12 +184,14 @@ func readSandbox(n strictyaml.Place, role Role, providers map[string]Provider) *
 
 	readSandboxModel(s, fields, providers)
 	readSandboxPlacement(fields, s)
+	s.Setup = readSetup(fields, s)
+	s.Cache = readCache(fields, s)
 	s.Read = readShown(fields)
 	s.Retries = readRetries(fields)
 	s.Timeout = readSandboxTime(fields, "timeout", defaultSandboxTimeout)
 	s.Keep = readSandboxTime(fields, "keep", keep)
 	s.LostAfter = readSandboxTime(fields, "lost_after", defaultLostAfter)
-	if size := len(fmt.Sprint(s.Command, s.Env, s.Provider, s.ProviderEnv)) + len(strings.Join(s.Read, "")) + modelSize(s.Model); size > maxSandboxText {
+	if size := len(fmt.Sprint(s.Command, s.Env, s.Provider, s.ProviderEnv)) + len(strings.Join(slices.Concat(s.Read, s.Setup), "")) + modelSize(s.Model); size > maxSandboxText {
 		n.Refuse(fmt.Sprintf("has %d bytes of arguments and variables, and at most %d are allowed", size, maxSandboxText), "put long texts into files")
 	}
 	return s

@@ -101,7 +101,7 @@ func readRepositorySpec(n strictyaml.Place) *events.RepositorySpec {
 		n.Refuse("is not a map", "write {url: its web address, token: the name of a secret, label: agent}")
 		return nil
 	}
-	fields, ok := n.Fields("url", "api", "token", "app", "label", "poll", "check_rounds", "protect")
+	fields, ok := n.Fields("url", "api", "token", "app", "label", "poll", "check_rounds", "protect", "base", "mention", "status", "propose")
 	if !ok {
 		return nil
 	}
@@ -109,6 +109,10 @@ func readRepositorySpec(n strictyaml.Place) *events.RepositorySpec {
 	repo := &events.RepositorySpec{Label: readIssueLabel(fields), Poll: readPoll(fields), CheckRounds: readCheckRounds(fields)}
 	repo.URL, repo.API = readForge(fields)
 	repo.Protect = readProtect(fields, repo.API)
+	repo.Base = readBase(fields)
+	repo.Mention = readSwitch(fields, "mention")
+	repo.Status = readSwitch(fields, "status")
+	repo.Propose = readPropose(fields)
 
 	_, hasToken := fields.Get("token")
 	switch app, hasApp := fields.Get("app"); {
@@ -123,6 +127,26 @@ func readRepositorySpec(n strictyaml.Place) *events.RepositorySpec {
 	}
 
 	return repo
+}
+
+// readSwitch reads a key that is false unless it is set.
+func readSwitch(fields strictyaml.Map, key string) (on bool) {
+	if n, has := fields.Get(key); has {
+		on, _ = n.Bool()
+	}
+
+	return on
+}
+
+func readPropose(fields strictyaml.Map) bool {
+	on := readSwitch(fields, "propose")
+	if on {
+		n, _ := fields.Get("propose")
+		n.Warn("lets whoever can send mail to the seat run code in the repository's CI, also without write access",
+			"let only trusted people, seats and schedules send to it, and give CI's secrets only to protected branches")
+	}
+
+	return on
 }
 
 func requireForgeSecret(fields strictyaml.Map, key string) string {

@@ -118,6 +118,8 @@ type JobRecorded struct {
 	// Asked says that Result is a question, which a comment on the issue answers. It is cleared once no comment would be
 	// heard, but not by the answer. From feature level 6.
 	Asked bool `json:"asked,omitempty"`
+	// Discarded says that a launch has changed a checkout whose work was not to be pushed. From feature level 6.
+	Discarded bool `json:"discarded,omitempty"`
 
 	// An approval.
 	Tool     string  `json:"tool,omitempty"`

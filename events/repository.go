@@ -21,6 +21,12 @@ type RepositorySpec struct {
 	Poll        Millis   `json:"poll_ms"`
 	CheckRounds int      `json:"check_rounds"`
 	Protect     []string `json:"protect,omitempty"` // clean paths of files or folders, from the repository's root
+
+	// From feature level 6.
+	Base    string `json:"base,omitempty"`    // the branch that replaces the default branch
+	Mention bool   `json:"mention,omitempty"` // a comment starts a launch only if it mentions the bot
+	Status  bool   `json:"status,omitempty"`  // each issue gets one comment that shows the state of its work
+	Propose bool   `json:"propose,omitempty"` // changes for mail that is not an issue's get a pull request too
 }
 
 // ProtectsWorkflows reports whether Protect covers the workflows in a forge's folder, such as .github.
@@ -35,6 +41,10 @@ type JobPush struct {
 	Old   string `json:"old,omitempty"` // the branch's head; "" if there was no branch
 	Start string `json:"start"`         // the commit that is checked out: Old, or else the head of the default branch
 	New   string `json:"new,omitempty"`
+
+	// From feature level 6, and stored with Ref.
+	Base        string `json:"base,omitempty"`        // the base branch of the pull request, if that is not the role's
+	Attachments bool   `json:"attachments,omitempty"` // the task has attachments on the forge, which the command does not get
 
 	Due         bool   `json:"due,omitempty"`          // the command has succeeded, and the running job publishes its work
 	Pushed      bool   `json:"pushed,omitempty"`       // the branch has had New

@@ -22,6 +22,10 @@ type SandboxSpec struct {
 	// Checkpoint is how often work that is to be pushed is saved, and 0 for never. It needs Repository, and feature level 6.
 	Checkpoint Millis `json:"checkpoint_ms,omitempty"`
 
+	// From feature level 6, and only for a local sandbox.
+	Setup []string `json:"setup,omitempty"` // a program that runs before the command
+	Cache int64    `json:"cache,omitempty"` // bytes that the role's launches may keep on each node; 0 for no cache
+
 	// The remaining fields restrict a local sandbox.
 	User      string  `json:"user,omitempty"`
 	Confine   bool    `json:"confine,omitempty"`

@@ -6,6 +6,7 @@ import (
 	"regexp"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/noreply"
 )
 
 // Silence is a word and no tool, so that every kind of agent can choose it. No model says the word by accident, as it may
@@ -16,7 +17,6 @@ const silenceOffered = " If the message needs no answer from you, as when it is 
 // These match the word as the first or the last of an answer, with any quotes or Markdown around it. Models add their
 // reasons although they are told not to, and no customer should get those. Other spellings count only as the whole answer.
 var (
-	noReplyAlone = regexp.MustCompile(`(?i)^[^\pL\pN]*no(\\?_|[ -])reply[^\pL\pN]*$`)
 	noReplyFirst = regexp.MustCompile(`^[^\pL\pN]*NO\\?_REPLY[^\pL\pN\s]*[\s–—(]`)
 	noReplyLast  = regexp.MustCompile(`(^|[\s.,:!?。，–—])[^\pL\pN]*NO\\?_REPLY[^\pL\pN]*$`)
 )
@@ -34,7 +34,7 @@ func OfferSilence(ctx context.Context, t *Turn, next func(context.Context) (Repl
 	if json.Unmarshal(reply.JSON, &said.Text) != nil {
 		_ = json.Unmarshal(reply.JSON, &said) // a reply may have any shape
 	}
-	if noReplyAlone.MatchString(said.Text) || noReplyFirst.MatchString(said.Text) || noReplyLast.MatchString(said.Text) {
+	if noreply.Alone(said.Text) || noReplyFirst.MatchString(said.Text) || noReplyLast.MatchString(said.Text) {
 		reply.JSON = json.RawMessage(events.SilentReply)
 	}
 	return reply, err

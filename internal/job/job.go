@@ -115,12 +115,14 @@ type Exit struct {
 	Question    string
 	MailEnd     uint64 // MAIL's position, if there is a question
 	Steps       bool   // some of the launch's steps are stored
+	Discarded   bool   // see Record
 }
 
 // Finish records the end of the running launch. After a lost one, j is queued again if its spec allows.
 func Finish(j Record, e Exit, now time.Time) Record {
 	j = stopWaiting(j)
 	j.Log = Text(e.Log)
+	j.Discarded = j.Discarded || e.Discarded
 	if e.Outcome == events.JobLost && j.Spec != nil && j.Lost < j.Spec.Retries {
 		j.Lost++
 		return Enqueue(ReleaseSandbox(j), now)

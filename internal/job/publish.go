@@ -111,12 +111,6 @@ func describePush(p events.JobPush, declined string) string {
 	return "Nothing was pushed: " + declined
 }
 
-// An Assignment is what a launch needs to work on an issue.
-type Assignment struct {
-	Ref        string // of the issue's branch
-	Background string // the issue and its comments; the command reads it before the job's brief, and it is not stored
-}
-
 // A DeclinedError says why work on a repository must not go on. Why becomes part of the job's reply.
 type DeclinedError struct{ Why string }
 

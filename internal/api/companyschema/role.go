@@ -122,6 +122,8 @@ func jobKeys() keys {
 			"placement":  node{"anyOf": []node{enum("any"), placement()}}.doc("The nodes in whose slots it may run; by default it runs on the seat's holder."),
 			"retries":    integer(0, 10).doc("How often a lost launch is repeated: by default 0, or 2 with repository."),
 			"checkpoint": duration.doc("How often the command's work is saved, so that a retry on another node continues it: at least 5s. Needs repository."),
+			"setup":      program.doc("A program that runs before the command, such as [npm, ci], and its arguments."),
+			"cache":      size.doc("How much the role's launches may keep on each node between runs, such as 20GB. Go, npm, pip, uv and Cargo use it."),
 
 			"read": oneOrMore(text.matching(`^(/|~/|\$HOME/|\$\{HOME\}/)`, "Write a path such as ~/.nvm or /home/ada/tools.")).doc("Files and folders that the command can read although confine: strict hides what is around them."),
 
@@ -145,6 +147,10 @@ func repository() node {
 		"poll":         duration.byDefault("30s").doc("How often the forge is read: 1s to 24h."),
 		"check_rounds": integer(0, 100).byDefault(3).doc("How many launches failed checks may start after a person's last instruction."),
 		"protect":      oneOrMore(scalar).doc("Files and folders that the agent may not change, without patterns. Replaces the default: .github, .gitea and .forgejo."),
+		"base":         scalar.doc("The branch from which work starts and into which pull requests go, in place of the default branch."),
+		"mention":      boolean.byDefault(false).doc("Whether a comment starts a launch only if it mentions the bot."),
+		"status":       boolean.byDefault(false).doc("Whether each issue gets one comment that shows the state and the cost of its work."),
+		"propose":      boolean.byDefault(false).doc("Whether changes for other mail, such as a schedule's, get a branch and a pull request."),
 	}, "url", "label").exactlyOne("token", "app")
 }
 

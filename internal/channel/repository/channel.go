@@ -134,6 +134,9 @@ func (ch *Channel) Send(ctx context.Context, p channel.Post) (string, error) {
 	if p.Kind == KindPullRequest {
 		return ch.openPull(ctx, p)
 	}
+	if p.Kind == KindStatus {
+		return ch.sendStatus(ctx, p)
+	}
 
 	to, err := ch.targetOf(ctx, p)
 	if err == nil && job.IsRepeat(to.ended) {
@@ -161,7 +164,7 @@ func (ch *Channel) openPull(ctx context.Context, p channel.Post) (string, error)
 	if err != nil {
 		return "", channel.NotSent(classify(err))
 	}
-	base, err := c.DefaultBranch(ctx)
+	base, err := c.Base(ctx)
 	if err != nil {
 		return "", channel.NotSent(classify(err))
 	}
@@ -219,6 +222,10 @@ func mayStillSend(ctx context.Context, p channel.Post) error {
 
 // Find implements channel.Finder.
 func (ch *Channel) Find(ctx context.Context, p channel.Post) (string, error) {
+	if p.Kind == KindStatus {
+		return ch.findStatus(ctx, p)
+	}
+
 	to, err := ch.targetOf(ctx, p)
 	if err != nil {
 		return "", classify(err)

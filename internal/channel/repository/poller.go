@@ -39,6 +39,7 @@ type poller struct {
 	client    *forge.Client
 	unchecked int // polls until the next forge.Clients.Check
 	watches   map[int]*watch
+	statuses  statuses
 	crowded   time.Time // when the open pull requests were last too many to list
 	refreshed time.Time // when a quiet thread last became due
 }
@@ -154,7 +155,11 @@ func (p *poller) poll(ctx context.Context) error {
 		}
 	}
 
-	return p.endQuestions(ctx)
+	if err := p.endQuestions(ctx); err != nil {
+		return err
+	}
+
+	return p.showStatus(ctx)
 }
 
 // endQuestions ends the questions whose answers would not be heard. A list that changes while it is read can miss an issue, so
@@ -256,6 +261,7 @@ func (p *poller) readMail(ctx context.Context, at address, w *watch) (_ *thread,
 	if err != nil {
 		return nil, false, err
 	}
+	p.statuses.saw(t)
 
 	for _, l := range t.letters(began) {
 		had, err := p.had.has(ctx, l.ids...)

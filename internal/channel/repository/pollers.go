@@ -28,6 +28,7 @@ type Pollers struct {
 	// Titled reports whether mail may have its issue's title. EndQuestion is that of jobhost.Host. Either may be nil.
 	Titled      func() bool
 	EndQuestion func(ctx context.Context, handle string, epoch uint64, key string) error
+	Status      StatusDeps
 
 	mu    sync.Mutex // guards seats, and their fields
 	notes sync.Map   // of *string, by handle

@@ -196,7 +196,11 @@ func (t *thread) readComments(ctx context.Context, c *forge.Client, numbers ...i
 			return nil, err
 		}
 		for _, comment := range comments {
-			notes = append(notes, noteOf(comment))
+			if isStatus(comment, t.bot) {
+				t.statuses = append(t.statuses, comment)
+			} else {
+				notes = append(notes, noteOf(comment))
+			}
 		}
 	}
 	t.replies = append(t.replies, t.repliesIn(notes)...)

@@ -31,9 +31,10 @@ type thread struct {
 	remarks []remark // only those of writers and the bot, oldest first
 	size    int      // how many comments and reviews there are, whoever wrote them
 
-	replies  []note   // the bot's, under any handle and label
-	erased   []string // the ids of mail
-	doubtful int      // another handle's pull request, which may or may not be for this labelling
+	replies  []note          // the bot's, under any handle and label
+	statuses []forge.Comment // likewise; they are neither replies nor remarks
+	erased   []string        // the ids of mail
+	doubtful int             // another handle's pull request, which may or may not be for this labelling
 }
 
 // A remark is a comment, or a review with its line comments.
@@ -43,6 +44,7 @@ type remark struct {
 	at           time.Time
 	instructs    bool // a person asks the seat for something
 	endsRound    bool // it is the bot's reply to failed checks
+	attached     bool // it has attachments
 	// muted says that it was erased, or that its author is blocked. A blocked person's remark still becomes mail, which
 	// the seat drops, so that lifting the block does not start it.
 	muted bool
@@ -139,6 +141,7 @@ func (t *thread) addRemark(kind string, c note, withCode string, asks bool) {
 	ofPerson := !own && c.seat == "" // or two seats would answer each other for ever
 	t.remarks = append(t.remarks, remark{
 		id: t.id(kind, c.ID), by: c.User.Login, at: c.At, text: said(kind, c.User.Login, withCode), words: said(kind, c.User.Login, c.Body),
+		attached:  hasAttachments(c.Body, c.Assets),
 		instructs: asks && ofPerson, endsRound: own && c.round > 0 && (c.seat == t.seat || t.continues(c.marker)),
 	})
 }

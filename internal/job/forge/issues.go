@@ -20,9 +20,13 @@ type Issue struct {
 	Labels      []Label
 	Updated     time.Time `json:"updated_at"`   // in whole seconds, like all times of a forge
 	Pull        *struct{} `json:"pull_request"` // not nil if it is a pull request
+	Assets      []Asset
 
 	version textVersion
 }
+
+// An Asset is a file that is attached to a text. Only Gitea lists them, and a text need not link to its own.
+type Asset struct{ Name string }
 
 // A Label marks issues.
 type Label struct{ Name string }
@@ -127,11 +131,12 @@ func (c *Client) RenamedBy(ctx context.Context, issue int, after Labelling) (use
 
 // A Comment is on an issue, on a pull request, or on a line of its changes.
 type Comment struct {
-	ID   int64
-	User User
-	Body string
-	At   time.Time `json:"created_at"`
-	URL  string    `json:"html_url"`
+	ID     int64
+	User   User
+	Body   string
+	At     time.Time `json:"created_at"`
+	URL    string    `json:"html_url"`
+	Assets []Asset
 
 	Path  string
 	Place Place `json:"-"`

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/job"
 )
 
@@ -59,18 +60,24 @@ func (p *placer) storeFailsSince(j job.Record) time.Time {
 
 // checkout is what a launch finds of its repository. It is zero without one.
 type checkout struct {
-	events.JobPush // its Ref is "" if the launch's work is not to be pushed
-	background     string
-	checkpoint     []byte // see sandbox.Input
+	events.JobPush                    // its Ref is "" if the launch's work is not to be pushed
+	background, notes, subject string // see job.Assignment
+	checkpoint                 []byte // see sandbox.Input
 }
 
-// before puts the background before a brief. The first brief of an issue has all of it already.
+// before puts the background and the notes before a brief. The first brief of an issue has all of the background already.
 func (c checkout) before(brief string) string {
-	if strings.Contains(brief, c.background) {
-		return brief
+	const between = "\n\n---\n\n"
+
+	input := brief
+	if c.notes != "" {
+		input = c.notes + between + input
+	}
+	if !strings.Contains(brief, c.background) {
+		input = c.background + between + input
 	}
 
-	return c.background + "\n\n---\n\n" + brief
+	return input
 }
 
 // checkoutOf reads the issue and the branch of j, or returns why j has to wait. An error says that j is not to be launched.
@@ -113,10 +120,17 @@ func (p *placer) readCheckout(ctx context.Context, j job.Record, repo events.Rep
 		return checkout{}, err
 	}
 
-	branch, err := p.Repositories.Git.Read(ctx, repo, events.JobPush{Ref: assigned.Ref})
-	push := events.JobPush{Ref: assigned.Ref, Old: branch.Head, Start: cmp.Or(branch.Head, branch.Base)}
+	push := events.JobPush{Ref: assigned.Ref}
+	if p.Shell.Level() >= level.Six {
+		push.Base = assigned.Base
+		push.Attachments = assigned.Attachments
+	}
 
-	return checkout{JobPush: push, background: assigned.Background}, err
+	branch, err := p.Repositories.Git.Read(ctx, repo, push)
+	push.Old = branch.Head
+	push.Start = cmp.Or(branch.Head, branch.Base)
+
+	return checkout{JobPush: push, background: assigned.Background, notes: assigned.Notes, subject: assigned.Subject}, err
 }
 
 // continueFrom gives a retry the job's checkpoint and the commit from which that started, or records why it starts afresh.

@@ -241,6 +241,7 @@ func (s *seat) reported(ctx context.Context, r sandbox.Report) error {
 
 func (s *seat) exited(ctx context.Context, j job.Record, status sandbox.Status) (err error) {
 	exit := job.Exit{Outcome: events.JobDone, Code: &status.ExitCode, Result: status.Stdout, Log: status.Stderr, Question: status.Question}
+	exit.Discarded = status.Discarded
 	if status.ExitCode != 0 {
 		exit.Outcome, exit.Why = events.JobFailed, cmp.Or(status.Why, fmt.Sprintf("the command exited with code %d", status.ExitCode))
 		if status.Unpushed {

@@ -204,6 +204,7 @@ func (p *placer) place(ctx context.Context, j job.Record, spec *events.SandboxSp
 
 	in.Room = room
 	in.Push = checkout.JobPush
+	in.Subject = checkout.subject
 	in.Checkpoint = checkout.checkpoint
 	in.Stdin = checkout.before(in.Stdin)
 

@@ -15,6 +15,7 @@ func (s *seat) noteRun(old, j job.Record) job.Record {
 	}
 	if s.Shell.Level() < level.Six {
 		j.Asked = false
+		j.Discarded = false
 		return j
 	}
 

@@ -34,10 +34,11 @@ func init() {
 
 // checkoutPlan is what a keeper needs to run its command in a checkout.
 type checkoutPlan struct {
-	Push   events.JobPush
-	Secret string // the token, or the key of the app
-	Git    string
-	Resume bool // the node has written a wrapper.ResumeFile
+	Push    events.JobPush
+	Subject string // see Input
+	Secret  string // the token, or the key of the app
+	Git     string
+	Resume  bool // the node has written a wrapper.ResumeFile
 
 	finishTaking func() // nil unless the keeper takes checkpoints
 }

@@ -64,6 +64,8 @@ type Input struct {
 	PollWithin events.Millis `json:"poll_within_ms,omitempty"`
 	// Push says what to check out of the spec's repository, and for which branch.
 	Push events.JobPush `json:"push,omitzero"`
+	// Subject is that of the commit for what the command leaves uncommitted. It is one defused line, or "" for a neutral one.
+	Subject string `json:"subject,omitempty"`
 	// Checkpoint is the CheckpointFile of an earlier launch that had the same Push, if this one is to continue from it.
 	Checkpoint []byte `json:"checkpoint,omitempty"`
 	// Host has reserved the launch's slot, and no other may start it. It is empty unless the sandbox is placed.
@@ -97,6 +99,8 @@ type Status struct {
 	// Unpushed says that the command has exited with 0, but its work must not be pushed. ExitCode is 1 then, so that a holder of
 	// release 0.5.0 fails the job too.
 	Unpushed bool `json:"unpushed,omitempty"`
+	// Discarded says that the command has changed a checkout whose work is not to be pushed.
+	Discarded bool `json:"discarded,omitempty"`
 }
 
 // Event is what a Report reports.

@@ -79,6 +79,7 @@ func (l *Local) prepare(ctx context.Context, ref Ref, in Input) (launchPlan, err
 	if env.checkout != nil {
 		plan.Checkout = env.checkout
 		plan.Checkout.Push = in.Push
+		plan.Checkout.Subject = in.Subject
 		plan.Env = append(plan.Env, wrapper.SecretsVariable+"="+telltales(env.secrets))
 		plan.Secrets = append(plan.Secrets, env.checkout.Secret)
 	}
