@@ -142,11 +142,16 @@ func (c *cluster) wantLegalHistory() {
 	}
 }
 
-// awaitWork waits until the node has completed another turn.
+// awaitWork waits until the node has completed another turn. After any failure meanwhile sends no more work, so the test ends here,
+// without blaming the node.
 func (n *node) awaitWork() {
 	n.t.Helper()
 	before := len(n.logged("msg=turn_completed "))
-	eventually(n.t, n.name+" works", func() bool { return len(n.logged("msg=turn_completed ")) > before })
+	eventually(n.t, n.name+" works", func() bool { return n.t.Failed() || len(n.logged("msg=turn_completed ")) > before })
+
+	if n.t.Failed() {
+		n.t.FailNow()
+	}
 }
 
 // Three nodes go to this build one at a time under mail, back, and forward again. Then the level rises from 1.
