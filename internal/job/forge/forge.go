@@ -38,12 +38,13 @@ type Clients struct {
 	cache   *cache
 }
 
-// A Client is for one repository and one value of its secret. Ask Clients.Of again for each piece of work.
+// A Client is for one repository, one base branch and one value of its secret. Ask Clients.Of again for each piece of work.
 type Client struct {
 	location
 	shared *Clients
 	key    string
 	gitea  bool
+	base   string // "" for the default branch
 	limit  *limit
 
 	secretName, secret string
@@ -69,7 +70,7 @@ func (cs *Clients) Of(ctx context.Context, repo events.RepositorySpec) (*Client,
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{location: at, shared: cs, gitea: repo.API == Gitea, secretName: repo.Token, appID: repo.AppID}
+	c := &Client{location: at, shared: cs, gitea: repo.API == Gitea, base: repo.Base, secretName: repo.Token, appID: repo.AppID}
 	if c.appID != "" {
 		c.secretName = repo.AppKey
 		c.workflows = repo.ProtectsWorkflows(".github")
@@ -82,7 +83,7 @@ func (cs *Clients) Of(ctx context.Context, repo events.RepositorySpec) (*Client,
 	c.secret = strings.TrimSpace(secret)
 
 	account := events.DigestAll(c.api, c.appID, c.secret)
-	c.key = events.DigestAll(account, c.name, c.secretName, fmt.Sprint(c.workflows))
+	c.key = events.DigestAll(account, c.name, c.base, c.secretName, fmt.Sprint(c.workflows))
 	c.limit = keep(cs.limits, account, newLimit(c.gitea))
 
 	return keep(cs.clients, c.key, c), nil

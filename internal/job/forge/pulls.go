@@ -93,7 +93,7 @@ func noteUpdate(updated map[string]time.Time, branch string, at time.Time) {
 }
 
 // PullOf returns the pull request for an issue's branch, with any base. It prefers an open one. A reader can open and close
-// one too, so hers counts only if it is merged, or if it is open and there is no other.
+// one too, so hers counts only if it is merged, or if it is open and there is no other. issue is 0 if the branch has none.
 func (c *Client) PullOf(ctx context.Context, issue int, branch string) (Pull, error) {
 	self, err := c.Self(ctx)
 	if err != nil {
@@ -156,39 +156,56 @@ func (c *Client) githubPulls(ctx context.Context, branch string) ([]Pull, error)
 }
 
 // giteaPulls lists the candidates for PullOf. Gitea finds a pull request only by its base and head together, and then only the
-// oldest. Others are found in the list of pull requests, or through the bot's mentions of the issue, unless those lists are too long.
+// oldest. Others are found through the bot's mentions of the issue, or in the list of pull requests, unless those lists are too long.
 func (c *Client) giteaPulls(ctx context.Context, issue int, branch, self string) (pulls []Pull, _ error) {
+	isOwnAndOpen := func(p Pull) bool { return p.State == Open && p.User.Login == self }
+
 	s, err := c.settings(ctx)
 	if err == nil {
-		pulls, err = c.pullAt(ctx, c.at("/pulls/%s/%s", url.PathEscape(s.DefaultBranch), branch))
+		pulls, err = c.pullAt(ctx, c.at("/pulls/%s/%s", url.PathEscape(cmp.Or(c.base, s.DefaultBranch)), branch))
 	}
-	if err != nil || slices.ContainsFunc(pulls, func(p Pull) bool { return p.State == Open && p.User.Login == self }) {
+	if err != nil || slices.ContainsFunc(pulls, isOwnAndOpen) {
 		return pulls, err
 	}
 
-	if len(pulls) > 0 && pulls[0].State != Open {
-		state := "all" // a writer's closed one may be hidden behind a reader's
-		if pulls[0].User.Login == self {
-			state = Open
-		}
+	mentioned, err := c.giteaMentions(ctx, issue, self)
+	if err != nil {
+		return nil, err
+	}
+	pulls = slices.DeleteFunc(append(pulls, mentioned...), func(p Pull) bool { return c.branchOf(p) != branch })
 
-		others, err := floodable[Pull](ctx, c, c.at("/pulls?state=%s", state), byTotal)
-		if err != nil && !errors.Is(err, ErrTooLong) {
-			return nil, err
-		}
-		pulls = append(pulls, others...)
+	mayHideOthers := issue == 0 || (len(pulls) > 0 && pulls[0].State != Open)
+	if !mayHideOthers || slices.ContainsFunc(pulls, isOwnAndOpen) {
+		return pulls, nil
+	}
+
+	state := Open
+	if len(pulls) > 0 && pulls[0].User.Login != self {
+		state = "all" // a writer's closed one may be hidden behind a reader's
+	}
+	others, err := floodable[Pull](ctx, c, c.at("/pulls?state=%s", state), byTotal)
+	if err != nil && !errors.Is(err, ErrTooLong) {
+		return nil, err
+	}
+
+	return append(pulls, others...), nil
+}
+
+// giteaMentions reads the bot's pull requests that mention an issue, or none if its timeline is too long.
+func (c *Client) giteaMentions(ctx context.Context, issue int, self string) ([]Pull, error) {
+	if issue == 0 {
+		return nil, nil
 	}
 
 	history, err := c.history(ctx, issue)
 	if errors.Is(err, ErrTooLong) {
-		return pulls, nil
+		return nil, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	more, err := c.mentioning(ctx, history, self)
 
-	return append(pulls, more...), err
+	return c.mentioning(ctx, history, self)
 }
 
 // pullAt returns one pull request, or none.
@@ -256,7 +273,13 @@ func (c *Client) DefaultBranch(ctx context.Context) (string, error) {
 }
 
 // Base returns the name of the branch into which new pull requests go.
-func (c *Client) Base(ctx context.Context) (string, error) { return c.DefaultBranch(ctx) }
+func (c *Client) Base(ctx context.Context) (string, error) {
+	if c.base != "" {
+		return c.base, nil
+	}
+
+	return c.DefaultBranch(ctx)
+}
 
 // AddPull opens a pull request. Simultaneous calls for one branch may each open one.
 func (c *Client) AddPull(ctx context.Context, base, branch, title, body string) (added Pull, err error) {
