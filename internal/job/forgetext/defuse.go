@@ -38,6 +38,7 @@ var (
 	commands = regexp.MustCompile(`(?im)(?:^|\r)[\pZ\pC>]*[*_~\\]*(` + spelled('/') + `|&sol;)` + markup + noPath)
 	keywords = regexp.MustCompile(`(?i)(?:^|[^a-z])(?:` + stem("clos") + `|` + stem("fix") + `|` + stem("resolv") + `|` + stem("reopen") + `)`)
 	switches = regexp.MustCompile(`(?i)^[\[(]?(?:(w)ip\b|(d)raft[:\])])|` + skipping)
+	skips    = regexp.MustCompile(`(?i)` + skipping)
 )
 
 // What must follow an @, or the stem of a keyword. Gitea joins a link to an issue to the last text before it, however far back that is.
@@ -117,6 +118,22 @@ func Title(text string) string {
 	}
 }
 
+// Description is Defuse for a pull request's description. A squash can make that the message of a commit, where nothing is code.
+// So its keywords are defused in code too, and it skips no checks.
+func Description(text string) string {
+	for before := ""; text != before; {
+		before = text
+		spots := keywordSpots(text, 0)
+		for _, m := range skips.FindAllStringSubmatchIndex(text, -1) {
+			spots = append(spots, slices.Max(m[2:]))
+		}
+		slices.Sort(spots)
+		text = Defuse(insert(text, spots))
+	}
+
+	return text
+}
+
 // spotsIn returns the offsets in text that need a joiner, in order: those of patterns, of mentions, and of keywords that have a
 // reference or are before reach.
 func spotsIn(text string, reach int, patterns ...*regexp.Regexp) (spots []int) {
@@ -127,15 +144,21 @@ func spotsIn(text string, reach int, patterns ...*regexp.Regexp) (spots []int) {
 			}
 		}
 	}
+	spots = append(spots, keywordSpots(text, reach)...)
+	slices.Sort(spots)
+
+	return slices.Compact(spots)
+}
+
+func keywordSpots(text string, reach int) (spots []int) {
 	for _, m := range keywords.FindAllStringSubmatchIndex(text, -1) {
 		rest := shorten.Bytes(text[m[1]:], maxGap, "#1")
 		if andReference.MatchString(rest) || (m[0] < reach && andAnything.MatchString(rest)) {
 			spots = append(spots, slices.Max(m[2:]))
 		}
 	}
-	slices.Sort(spots)
 
-	return slices.Compact(spots)
+	return spots
 }
 
 func insert(text string, spots []int) string {

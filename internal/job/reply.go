@@ -1,0 +1,22 @@
+package job
+
+import (
+	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/noreply"
+)
+
+// WithoutNoReply returns a job's result without the word NO_REPLY, if that is the command's output. Tenure's own notes stand
+// before the output, so the word can also be the last paragraph. Only its exact spelling counts there: "No reply." may be prose.
+func WithoutNoReply(result string) string {
+	if noreply.Alone(result) {
+		return ""
+	}
+
+	last := strings.LastIndex(strings.TrimRight(result, " \t\r\n"), "\n\n")
+	if last >= 0 && noreply.Alone(result[last:]) && strings.Contains(result[last:], "NO_REPLY") {
+		return result[:last]
+	}
+
+	return result
+}
