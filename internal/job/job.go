@@ -128,6 +128,12 @@ func Finish(j Record, e Exit, now time.Time) Record {
 		return Enqueue(ReleaseSandbox(j), now)
 	}
 
+	asks := e.Outcome == events.JobDone && e.Question != ""
+	if asks && len(j.Exchanges) >= maxExchanges {
+		e.Outcome, e.Why = events.JobFailed, fmt.Sprintf("the command asked more than %d questions", maxExchanges)
+		asks = false
+	}
+
 	if j.Push.Ref != "" && e.Outcome == events.JobDone {
 		return beginPublishing(j, e, now)
 	}
@@ -138,12 +144,11 @@ func Finish(j Record, e Exit, now time.Time) Record {
 		}
 	}
 
-	if e.Outcome == events.JobDone && e.Question != "" {
-		if len(j.Exchanges) < maxExchanges {
-			return Ask(j, e.Question, e.MailEnd, now)
-		}
-		e.Outcome, e.Why = events.JobFailed, fmt.Sprintf("the command asked more than %d questions", maxExchanges)
+	if asks {
+		return Ask(j, e.Question, e.MailEnd, now)
 	}
+
+	e.Why += earlierWork(j)
 	j.Outcome, j.ExitCode, j.Result, j.Why = e.Outcome, e.Code, Text(e.Result), events.Shorten(e.Why, maxWhy)
 	return Ready(ReleaseSandbox(j), now)
 }

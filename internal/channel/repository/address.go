@@ -15,6 +15,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/forge"
 )
 
@@ -65,6 +66,39 @@ func (a address) seatOf(branch string) string {
 
 func (a address) isIn(repo events.RepositorySpec) bool {
 	return strings.EqualFold(a.repository, forge.Name(repo))
+}
+
+// A jobAddress is that of the pull request for a job without an issue, such as repository:team/shop/job-KEY. It takes no comment.
+type jobAddress struct{ repository, job string }
+
+var jobAddressPattern = regexp.MustCompile(`^repository:([\w.-]+/[\w.-]+)/(job-\w+)$`)
+
+func parseJobAddress(to string) (a jobAddress, ok bool) {
+	m := jobAddressPattern.FindStringSubmatch(to)
+	if m == nil {
+		return a, false
+	}
+
+	return jobAddress{repository: m[1], job: m[2]}, true
+}
+
+func (a jobAddress) String() string { return prefix + a.repository + "/" + a.job }
+
+func (a jobAddress) branch(seat string) string { return job.ProposalBranch(seat, a.job) }
+
+// id is like that of an address.
+func (a jobAddress) id(kind string, event any) string {
+	return fmt.Sprintf("%s/%s/%v", strings.ToLower(a.String()), kind, event)
+}
+
+// placeOf returns an address in the repository that either kind of address names. It is zero for any other text.
+func placeOf(to string) address {
+	if at, ok := parseJobAddress(to); ok {
+		return address{repository: at.repository}
+	}
+	at, _ := parseAddress(to)
+
+	return at
 }
 
 // Kinds of event, as the ids of mail and posts name them.

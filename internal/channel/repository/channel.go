@@ -17,7 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/support/health"
 )
 
-// KindPullRequest is the kind of the post that opens a pull request. Its text is that request's body.
+// KindPullRequest is the kind of the post that opens a pull request. Its text is that request's body; see also proposalOf.
 const KindPullRequest = "pull_request"
 
 const (
@@ -55,8 +55,7 @@ func (*Channel) Traits() channel.Traits {
 
 // Audience implements channel.Channel.
 func (*Channel) Audience(role company.Role, to string) string {
-	at, ok := parseAddress(to)
-	if repo := repositoryOf(role); !ok || repo == nil || !at.isIn(*repo) {
+	if repo := repositoryOf(role); repo == nil || !placeOf(to).isIn(*repo) {
 		return ""
 	}
 	return "a comment on the issue or its pull request, where everybody who can see the repository can read it"
@@ -64,7 +63,7 @@ func (*Channel) Audience(role company.Role, to string) string {
 
 // Pace implements channel.Pacer.
 func (ch *Channel) Pace(to string) (string, time.Duration) {
-	at, _ := parseAddress(to)
+	at := placeOf(to)
 	for _, role := range ch.Company().Roles {
 		if repo := repositoryOf(role); repo != nil && repo.API == forge.GitHub && at.isIn(*repo) {
 			return at.repository, postInterval
@@ -131,6 +130,9 @@ func (ch *Channel) Send(ctx context.Context, p channel.Post) (string, error) {
 		ctx = forge.Hurry(ctx, sendTimeout/5) // an attempt reads up to four such lists
 	}
 
+	if at, ok := parseJobAddress(p.To); ok {
+		return ch.sendProposal(ctx, p, at)
+	}
 	if p.Kind == KindPullRequest {
 		return ch.openPull(ctx, p)
 	}
@@ -184,13 +186,19 @@ func (ch *Channel) openPull(ctx context.Context, p channel.Post) (string, error)
 	}
 
 	pull, err := c.AddPull(ctx, base, at.branch(p.Seat), title, p.Text)
+
+	return pull.URL, classifyOpening(err, p)
+}
+
+// classifyOpening is classify for the request that opens a pull request.
+func classifyOpening(err error, p channel.Post) error {
 	hidden := isDuplicate(err) && time.Since(p.Since) >= seekPullFor // a flood can hide it from every retry
 	mayLag := forge.Status(err) == http.StatusUnprocessableEntity && time.Since(p.Since) < pushLag
 	if (isFinal(err) && !mayLag) || hidden {
-		return "", channel.Permanent(err)
+		return channel.Permanent(err)
 	}
 
-	return pull.URL, classify(err)
+	return classify(err)
 }
 
 // isFinal reports whether a pull request was refused because of its branch, which is gone or has no changes. The token has
@@ -222,6 +230,9 @@ func mayStillSend(ctx context.Context, p channel.Post) error {
 
 // Find implements channel.Finder.
 func (ch *Channel) Find(ctx context.Context, p channel.Post) (string, error) {
+	if at, ok := parseJobAddress(p.To); ok {
+		return ch.findProposal(ctx, p, at)
+	}
 	if p.Kind == KindStatus {
 		return ch.findStatus(ctx, p)
 	}

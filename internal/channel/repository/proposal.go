@@ -1,21 +1,169 @@
 package repository
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
 
+	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/forge"
+	"github.com/seat-tenure/tenure/internal/job/forgetext"
 )
 
-// isProposal reports whether the work of j is to be pushed although it has no issue.
-func isProposal(job.Record) bool { return false }
+// A proposal is the pull request of a job without an issue. Its task and its sender may be private, and the repository public,
+// so the forge gets only the command's commits and output, and names from the company file. No poller reads it.
 
-// assignProposal is Assign for mail that is not an issue's.
-func (is *Issues) assignProposal(context.Context, events.RepositorySpec, job.Record) (job.Assignment, error) {
-	return job.Assignment{}, nil
+const whyNotProposed = "the role no longer has `repository.propose`"
+
+// isProposal reports whether the work of j is to be pushed although it has no issue.
+func isProposal(j job.Record) bool { return job.IsProposal(j) }
+
+// assignProposal is Assign for mail that is not an issue's. A job that began without a branch never gets one: that would have
+// only a part of its work.
+func (is *Issues) assignProposal(ctx context.Context, repo events.RepositorySpec, j job.Record) (job.Assignment, error) {
+	branch := job.ProposalBranch(j.Handle, j.ID())
+	switch begins := repo.Propose && j.Sandbox.Launch == 0; {
+	case !begins && !isProposal(j):
+		return job.Assignment{}, nil
+	case !repo.Propose && (j.Push.Pushed || j.Push.Old != ""):
+		return job.Assignment{}, decline(fmt.Sprintf("%s; the job's earlier work is on the branch `%s`", whyNotProposed, branch))
+	case !repo.Propose:
+		return job.Assignment{}, decline(whyNotProposed)
+	}
+
+	c, err := is.Forges.Of(ctx, repo)
+	if err != nil {
+		return job.Assignment{}, err
+	}
+	base, err := c.Base(ctx)
+	if err != nil {
+		return job.Assignment{}, err
+	}
+
+	notes := fmt.Sprintf("If you change files, Tenure commits what you leave uncommitted, and opens a pull request into `%s`. "+
+		"Do not push, and do not open one yourself. Your final output becomes its description, which everybody who can see "+
+		"the repository can read. If you change nothing, your output is only the reply.", base)
+	if job.LastLaunchAsked(j) || j.Push.Old != "" {
+		notes += " This is a new checkout. What you changed before your question is committed in it."
+	}
+
+	return job.Assignment{Ref: refPrefix + branch, Notes: notes, Subject: neutralTitle(j, is.scheduleOf(j))}, nil
 }
 
-// proposalWanted is Wanted for a proposal.
-func (is *Issues) proposalWanted(context.Context, events.RepositorySpec, job.Record) error {
-	return nil
+// proposalWanted is Wanted for a proposal. Before its push, it has a pull request only if a restore has brought its job back.
+func (is *Issues) proposalWanted(ctx context.Context, repo events.RepositorySpec, j job.Record) error {
+	if !repo.Propose {
+		return decline(whyNotProposed)
+	}
+	if j.Push.Pushed {
+		return nil
+	}
+
+	c, err := is.Forges.Of(ctx, repo)
+	if err != nil {
+		return err
+	}
+	pull, err := c.PullOf(forge.Hurry(ctx, floodedAfter), 0, job.ProposalBranch(j.Handle, j.ID()))
+	switch {
+	case errors.Is(err, forge.ErrTooLong): // a flood must discard no work
+		return nil
+	case err == nil && pull.Number != 0 && pull.State != forge.Open:
+		return decline("the work came too late, because the job's pull request is closed: " + pull.URL)
+	}
+
+	return err
+}
+
+// proposalOf returns the opening of the pull request of a proposal. Its text has the title in the first line.
+func (is *Issues) proposalOf(repo events.RepositorySpec, j job.Record, summary string) opening {
+	schedule := is.scheduleOf(j)
+	lead := fmt.Sprintf("The seat `%s` made these changes in `%s`", j.Handle, j.ID())
+	if schedule != "" {
+		lead += fmt.Sprintf(", for its schedule `%s`", schedule)
+	}
+	lead += ". It does not read the reviews, comments or checks of this pull request."
+
+	at := jobAddress{repository: forge.Name(repo), job: j.ID()}
+
+	return opening{
+		to: at.String(), branch: at.branch(j.Handle), id: at.id,
+		text: neutralTitle(j, schedule) + "\n" + description(lead, summary),
+	}
+}
+
+// scheduleOf returns the schedule that began j, or "". A sender chooses the id of her mail, which can so name any other.
+func (is *Issues) scheduleOf(j job.Record) string {
+	role, _ := is.Company().Role(j.Handle)
+	if !slices.ContainsFunc(role.Schedules, func(s company.Schedule) bool { return s.Name == j.Schedule }) {
+		return ""
+	}
+
+	return j.Schedule
+}
+
+func neutralTitle(j job.Record, schedule string) string {
+	if schedule != "" {
+		return forgetext.Title(fmt.Sprintf("Changes by %s for the schedule %s", j.Handle, schedule))
+	}
+
+	return forgetext.Title(fmt.Sprintf("Changes by %s in %s", j.Handle, j.ID()))
+}
+
+// errOnlyPull keeps mail that has a job's address as its reply address from making the bot write anything.
+var errOnlyPull = channel.Permanent(errors.New("the address is that of a job's pull request, and takes no replies"))
+
+// findProposal is Find for a job's address.
+func (ch *Channel) findProposal(ctx context.Context, p channel.Post, at jobAddress) (string, error) {
+	if p.Kind != KindPullRequest {
+		return "", errOnlyPull
+	}
+
+	c, err := ch.Forges.Of(ctx, *ch.settings(p))
+	if err != nil {
+		return "", classify(err)
+	}
+	pull, err := c.PullOf(ctx, 0, at.branch(p.Seat))
+	if errors.Is(err, forge.ErrTooLong) { // other errors may be an outage, which no issue's request has ruled out
+		return "", unsearched(err)
+	}
+
+	return pull.URL, classify(err)
+}
+
+// sendProposal is Send for a job's address.
+func (ch *Channel) sendProposal(ctx context.Context, p channel.Post, at jobAddress) (string, error) {
+	if p.Kind != KindPullRequest {
+		return "", errOnlyPull
+	}
+
+	c, err := ch.Forges.Of(ctx, *ch.settings(p))
+	if err != nil {
+		return "", channel.NotSent(classify(err))
+	}
+	base, err := c.Base(ctx)
+	if err != nil {
+		return "", channel.NotSent(classify(err))
+	}
+
+	pull, err := c.PullOf(ctx, 0, at.branch(p.Seat))
+	if errors.Is(err, forge.ErrTooLong) {
+		err = nil // the forge refuses a second open one for the same base
+	}
+	if err = cmp.Or(err, mayStillSend(ctx, p)); err != nil {
+		return "", channel.NotSent(classify(err))
+	}
+	if pull.Number != 0 {
+		return pull.URL, nil
+	}
+
+	title, body, _ := strings.Cut(p.Text, "\n")
+	pull, err = c.AddPull(ctx, base, at.branch(p.Seat), title, body)
+
+	return pull.URL, classifyOpening(err, p)
 }

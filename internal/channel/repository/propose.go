@@ -18,25 +18,44 @@ import (
 // maxGenerations bounds the posts that open a pull request for one branch, for as long as the event log keeps posts.
 const maxGenerations = 50
 
+// An opening says which pull request a job needs.
+type opening struct {
+	issue    int // 0 for a proposal
+	branch   string
+	to, text string // of the post
+	id       func(kind string, generation any) string
+}
+
+func (is *Issues) openingOf(ctx context.Context, repo events.RepositorySpec, j job.Record) (*forge.Client, opening, error) {
+	summary, err := is.summaryOf(ctx, j)
+	if err != nil {
+		return nil, opening{}, err
+	}
+	if isProposal(j) {
+		c, err := is.Forges.Of(ctx, repo)
+		return c, is.proposalOf(repo, j, summary), err
+	}
+
+	c, at, err := is.issueOf(ctx, repo, j)
+	at.round = 0
+	text := description(fmt.Sprintf("Closes #%d", at.issue), summary)
+
+	return c, opening{issue: at.issue, branch: branchOf(j, at), to: at.String(), text: text, id: at.id}, err
+}
+
 // Propose implements jobhost.Issues.
 //
 // The post's id is that of the branch, because a cancelled job's request may still be in flight. A post that has ended
 // cannot be sent again, so the id also has a generation. One begins only after all before it have ended.
 func (is *Issues) Propose(ctx context.Context, repo events.RepositorySpec, j job.Record, fence func() error) (string, error) {
-	c, at, err := is.issueOf(ctx, repo, j)
+	c, o, err := is.openingOf(ctx, repo, j)
 	if err != nil {
 		return "", err
 	}
-	summary, err := is.summaryOf(ctx, j)
-	if err != nil {
-		return "", err
-	}
-
-	at.round = 0
-	post := channel.Post{Seat: j.Handle, Kind: KindPullRequest, To: at.String(), Text: description(fmt.Sprintf("Closes #%d", at.issue), summary), Fence: fence}
+	post := channel.Post{Seat: j.Handle, Kind: KindPullRequest, To: o.to, Text: o.text, Fence: fence}
 
 	for generation := 1; generation <= maxGenerations; generation++ {
-		pull, unread := c.PullOf(forge.Hurry(ctx, floodedAfter), at.issue, branchOf(j, at))
+		pull, unread := c.PullOf(forge.Hurry(ctx, floodedAfter), o.issue, o.branch)
 		if pull.Number != 0 {
 			return pull.URL, nil
 		}
@@ -47,43 +66,43 @@ func (is *Issues) Propose(ctx context.Context, repo events.RepositorySpec, j job
 			return "", err
 		}
 
-		post.ID = at.id(ofPull, generation)
-		if url, err := is.open(ctx, post); url != "" || err != nil {
+		post.ID = o.id(ofPull, generation)
+		url, begunBefore, err := is.open(ctx, post)
+		outdated := begunBefore && o.issue != 0 // a proposal's is its job's own, even if it can no longer be found
+		if err != nil || (url != "" && !outdated) {
 			return url, err
 		}
 	}
 
-	return "", decline("too many attempts to open a pull request have failed; open one for the branch " + branchOf(j, at))
+	return "", decline("too many attempts to open a pull request have failed; open one for the branch " + o.branch)
 }
 
-// open waits for the end of a post. It returns nothing if the post was begun before, because its outcome may then be outdated.
-func (is *Issues) open(ctx context.Context, post channel.Post) (url string, _ error) {
+// open waits for the end of a post. If that was begun before, its outcome may be outdated, and so its failure is no error.
+func (is *Issues) open(ctx context.Context, post channel.Post) (url string, begunBefore bool, _ error) {
 	begunBefore, _, err := is.Router.Outbox.Progress(ctx, post)
 	if err != nil {
-		return "", err
+		return "", false, err
 	}
 
 	for {
 		if err := post.Fence(); err != nil {
-			return "", err
+			return "", begunBefore, err
 		}
 		again, failed := is.Router.Post(ctx, post)
 		switch {
 		case !again.IsZero():
 			if !retry.Sleep(ctx, time.Until(again)) {
-				return "", context.Cause(ctx)
+				return "", begunBefore, context.Cause(ctx)
 			}
-		case begunBefore:
-			return "", nil
-		case failed != nil:
+		case failed != nil && !begunBefore:
 			_, why, _ := strings.Cut(failed.Error(), ": ") // the outbox calls every post a reply
-			return "", decline("the pull request could not be opened: " + why)
+			return "", false, decline("the pull request could not be opened: " + why)
 		default:
 			begun, url, err := is.Router.Outbox.Progress(ctx, post)
 			if err == nil && !begun {
 				err = decline("the seat no longer works on this repository")
 			}
-			return url, err
+			return url, begunBefore, err
 		}
 	}
 }

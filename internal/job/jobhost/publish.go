@@ -80,9 +80,29 @@ func (s *seat) publish(ctx context.Context, j job.Record) error {
 		why = "it has failed for 24 hours: " + err.Error()
 	}
 
+	return p.end(ctx, url, why)
+}
+
+// end records the end of the publishing. declined says why it was cut short, and is "" if it was not.
+func (p *publisher) end(ctx context.Context, url, declined string) error {
+	if declined == "" && job.PushesBeforeAsking(p.j) {
+		mailEnd, err := p.mailEnd(ctx) // nobody has seen the question yet, so no earlier mail answers it
+		if err != nil {
+			return err
+		}
+		p.forgetSetbacks()
+
+		return p.record(ctx, func(j *job.Record) { *j = job.AskAfterPush(*j, mailEnd, utcNow()) })
+	}
+
+	published := job.Published
+	if job.IsProposal(p.j) {
+		published = job.Proposed
+	}
+
 	return p.record(ctx, func(j *job.Record) {
 		j.Push.PullRequest = url
-		*j = job.Published(*j, why, utcNow())
+		*j = published(*j, declined, utcNow())
 	})
 }
 
@@ -131,7 +151,7 @@ func (p *publisher) explain(ctx context.Context, reason error) {
 	}
 }
 
-// try returns the address of the pull request, or "" if there is no branch.
+// try returns the address of the pull request, or "" if there is no branch, or if the job has yet to ask a question.
 func (p *publisher) try(ctx context.Context) (url string, _ error) {
 	// The role's own settings count, so that a mended token or a newly protected path applies to work under way.
 	role, known := p.Company().Role(p.handle())
@@ -151,7 +171,7 @@ func (p *publisher) try(ctx context.Context) (url string, _ error) {
 			return "", err
 		}
 	}
-	if !p.j.Push.Pushed && p.j.Push.Old == "" {
+	if hasBranch := p.j.Push.Pushed || p.j.Push.Old != ""; !hasBranch || job.PushesBeforeAsking(p.j) {
 		return "", nil
 	}
 

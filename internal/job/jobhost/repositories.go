@@ -23,9 +23,10 @@ type Repositories struct {
 // A *job.DeclinedError is final. After any other error the call is repeated.
 type Issues interface {
 	// Assign is called before each launch of j. It returns the zero value, without asking the forge, unless j has the reply
-	// address of an issue. It declines if the work is no longer wanted.
+	// address of an issue, or is a proposal (see job.IsProposal). It declines if the work is no longer wanted.
 	Assign(ctx context.Context, repo events.RepositorySpec, j job.Record) (job.Assignment, error)
-	// Wanted is called before each push. It declines if the issue or its pull request is closed, or the label is gone.
+	// Wanted is called before each push. It declines if the issue or its pull request is closed, or if the label is
+	// gone, or the key propose for a proposal.
 	Wanted(ctx context.Context, repo events.RepositorySpec, j job.Record) error
 	// Propose returns the web address of the pull request for the branch of j. If there is none in any state, it opens one
 	// and waits for that, but only while fence returns nil.

@@ -1,0 +1,67 @@
+package job
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+)
+
+// ProposalBranch returns the branch of a job that has no issue.
+func ProposalBranch(handle, jobID string) string { return "tenure/" + handle + "/" + jobID }
+
+// IsProposal reports whether the work of j is to be pushed although it has no issue, as repository.propose asks. The job's
+// first launch decides that for all of them.
+func IsProposal(j Record) bool { return j.Push.Ref == "refs/heads/"+ProposalBranch(j.Handle, j.ID()) }
+
+// PushesBeforeAsking reports whether j, which publishes, is to wait for an answer afterwards. Its next launch continues on
+// the branch, and the pull request is opened after the last.
+func PushesBeforeAsking(j Record) bool { return IsProposal(j) && j.Asked }
+
+// LastLaunchAsked reports whether the newest launch of j has ended with a question to be answered through Tenure.
+func LastLaunchAsked(j Record) bool {
+	return len(j.Exchanges) > 0 && LastExchange(j).Launch == j.Sandbox.Launch
+}
+
+// AskAfterPush makes j wait for the answer to the question that is its result. Only mail past mailEnd can give it.
+func AskAfterPush(j Record, mailEnd uint64, now time.Time) Record {
+	j = ReleaseSandbox(stopWaiting(j))
+	j.Exchanges = append(slices.Clip(j.Exchanges), events.JobExchange{Launch: j.Sandbox.Launch, Question: j.Result})
+	j.AnswerAfter = mailEnd
+
+	j.Asked = false
+	j.Result = events.JobData{}
+	j.ExitCode = nil
+	j.Checkpoint = events.JobCheckpoint{} // the branch has that work now
+
+	return Wait(j, now)
+}
+
+// Proposed is Published for a proposal, whose reply is not posted on its pull request.
+func Proposed(j Record, declined string, now time.Time) Record {
+	j = Published(j, declined, now)
+	j.Asked = false
+
+	switch {
+	case declined != "":
+		j.Why = events.Shorten(j.Why+earlierWork(j), maxWhy)
+	case j.Push.PullRequest == "": // the mail may have been a mere question
+		j.Why = ""
+	case j.Push.Pushed:
+		j.Why = events.Shorten(j.Why+" The pull request is "+j.Push.PullRequest, maxWhy)
+	default:
+		j.Why = events.Shorten("The pull request is "+j.Push.PullRequest, maxWhy)
+	}
+
+	return j
+}
+
+// earlierWork returns what the reply of a failed proposal says about the work that its earlier launches have pushed, or "".
+func earlierWork(j Record) string {
+	if !IsProposal(j) || j.Push.Old == "" {
+		return ""
+	}
+
+	return fmt.Sprintf("\n\nThe job's earlier work is on the branch `%s`.", ProposalBranch(j.Handle, j.ID()))
+}
