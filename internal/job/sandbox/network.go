@@ -32,6 +32,8 @@ func (k *keeper) connect(ctx context.Context, dir string, program *child.Program
 			return err
 		}
 	}
+
+	proxy.BypassLoopback(program)
 	proxy.Connect(ctx, program)
 
 	return nil

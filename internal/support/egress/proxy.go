@@ -38,6 +38,8 @@ const (
 	firstUnprivileged = 1024
 )
 
+var loopback4 = netip.AddrFrom4([4]byte{127, 0, 0, 1})
+
 // A Proxy serves one program. Its functions are called from several goroutines.
 type Proxy struct {
 	// Own, unless nil, answers the requests for the proxy's own Address. Set it before Connect.
@@ -62,7 +64,7 @@ func New(entries []string, fence func() error, refused func(target, why string))
 // Address returns where the proxy listens in the program's network.
 func (p *Proxy) Address() netip.AddrPort {
 	local := p.allowed.LocalPorts()
-	at := netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), usualPort)
+	at := netip.AddrPortFrom(loopback4, usualPort)
 	for slices.Contains(local, at) {
 		at = netip.AddrPortFrom(at.Addr(), at.Port()+1)
 	}
