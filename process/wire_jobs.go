@@ -64,6 +64,7 @@ func (n *Node) wireJobs(
 	n.Metrics.ReadJobs(jobs.States)
 	memories.ForgetJobs, channels.UnlessTaken = jobs.Forget, jobs.UnlessTaken
 	channels.EndQuestion = jobs.EndQuestion
+	channels.CallOff = jobs.CallOff
 
 	limited := perRevision(n, func(c company.Company) (handles []string) {
 		for _, r := range c.Roles {

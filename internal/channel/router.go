@@ -43,6 +43,8 @@ type Router struct {
 	UnlessTaken func(ctx context.Context, seat, conversation string, begin func() error) error
 	// EndQuestion records that the question which a job has asked on an issue needs no answer any more.
 	EndQuestion func(ctx context.Context, seat string, epoch uint64, key string) error
+	// CallOff cancels a job whose work is no longer wanted on its issue.
+	CallOff func(ctx context.Context, epoch uint64, seen job.Record, why string) error
 
 	channels map[string]Channel // by scheme
 }

@@ -183,7 +183,7 @@ func cancel(j Record, d Decision, inFlight bool, now time.Time) (Record, bool, e
 	case j.State == events.JobResuming && inFlight:
 		return j, false, refusal.New(refusal.TurnRunning, "the agent is resuming from %s; end that turn with `tenure seat stop %s`", j.ID(), j.Handle)
 	}
-	why := "cancelled by " + d.By
+	why := cancelledBy + d.By
 	if d.Reason != "" {
 		why += ": " + d.Reason
 	}

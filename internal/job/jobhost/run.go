@@ -69,3 +69,19 @@ func (h *Host) EndQuestion(ctx context.Context, handle string, epoch uint64, key
 
 	return err
 }
+
+// CallOff cancels a job whose work people on the forge no longer want. seen is the record by which that was decided, so mail
+// that has joined since keeps the job going.
+func (h *Host) CallOff(ctx context.Context, epoch uint64, seen job.Record, why string) error {
+	s := h.serving(seen.Handle, epoch)
+	if s == nil {
+		return changingHands(seen.Handle)
+	}
+
+	_, err := s.update(ctx, seen.Key, func(j job.Record) (job.Record, bool, error) {
+		ended, changed := job.CallOff(j, why, utcNow())
+		return ended, changed && len(j.Mail) == len(seen.Mail), nil
+	})
+
+	return err
+}
