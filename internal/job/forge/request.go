@@ -61,7 +61,10 @@ func (c *Client) send(r *http.Request, token string) (*http.Response, error) {
 	return nil, c.failure(r, response.StatusCode, message)
 }
 
-// newRequest returns a GET if body is nil, and otherwise a POST.
+// A patch is the body of a request that changes these fields.
+type patch map[string]string
+
+// newRequest returns a GET if body is nil, a PATCH if it is a patch, and otherwise a POST.
 func (c *Client) newRequest(ctx context.Context, token, path string, body any) (*http.Request, error) {
 	method := http.MethodGet
 	var content bytes.Buffer
@@ -70,6 +73,9 @@ func (c *Client) newRequest(ctx context.Context, token, path string, body any) (
 		if err := json.NewEncoder(&content).Encode(body); err != nil {
 			return nil, err
 		}
+	}
+	if _, changes := body.(patch); changes {
+		method = http.MethodPatch
 	}
 
 	r, err := http.NewRequestWithContext(ctx, method, c.api+path, &content)

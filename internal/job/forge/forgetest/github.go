@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -47,6 +48,7 @@ type GitHub struct {
 
 	Counted, Unchanged int           // requests that use the hourly limit, and those that were answered with 304
 	PerMinute          map[int64]int // all requests
+	Edits              int           // of comments
 
 	tb     testing.TB
 	mu     sync.Mutex
@@ -202,9 +204,10 @@ func (g *GitHub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // A call is a request that has been let in.
 type call struct {
 	*http.Request
-	login  string
-	issue  *Issue      // that the path names
-	header http.Header // of the answer
+	login   string
+	issue   *Issue      // that the path names
+	comment *Entry      // likewise
+	header  http.Header // of the answer
 }
 
 // route adds an operation under its path in the OpenAPI document. status is that of a success.
@@ -275,8 +278,24 @@ func (g *GitHub) admit(c *call) (refused int, message string) {
 		}
 		c.issue = g.Issues[n-1]
 	}
+	if id, err := strconv.Atoi(c.PathValue("comment_id")); err == nil && !g.findComment(c, id) {
+		return http.StatusNotFound, "Not Found"
+	}
 
 	return 0, ""
+}
+
+func (g *GitHub) findComment(c *call, id int) bool {
+	for _, i := range g.Issues {
+		if n := slices.IndexFunc(i.Comments, func(e Entry) bool { return e.ID == id }); n >= 0 && !i.Deleted {
+			c.issue = i
+			c.comment = &i.Comments[n]
+
+			return true
+		}
+	}
+
+	return false
 }
 
 func (g *GitHub) loginOf(token string) string {

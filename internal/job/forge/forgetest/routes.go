@@ -79,6 +79,18 @@ func (g *GitHub) routeIssues() {
 		c.issue.Updated = e.At
 		return showComment(e)
 	})
+	g.route(http.MethodPatch, inRepository+"/issues/comments/{comment_id}", http.StatusOK, func(c call) any {
+		var comment struct{ Body string }
+		if err := json.NewDecoder(c.Body).Decode(&comment); err != nil || c.comment.By != c.login {
+			g.tb.Errorf("%s has edited a comment of %s: %v", c.login, c.comment.By, err)
+		}
+
+		g.Edits++
+		c.comment.Text = comment.Body
+		c.issue.Updated = time.Now()
+
+		return showComment(*c.comment)
+	})
 }
 
 func (g *GitHub) routePulls() {
