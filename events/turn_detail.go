@@ -29,6 +29,8 @@ type TurnDetail struct {
 type TurnRun struct {
 	Failed bool `json:"failed,omitempty"` // also if it timed out, was lost or was refused
 	Opened bool `json:"opened,omitempty"` // it began a branch, and opened its pull request
+	// Stopped says that it was refused because people on the forge had called it off. It has not failed then.
+	Stopped bool `json:"stopped,omitempty"`
 }
 
 // ChainAt returns the chain of the mail that is stored at seq: the one that it carries, or else its own.

@@ -128,8 +128,11 @@ func (w *Worker) endRecord(ctx context.Context, a *attempt, o outcome) {
 	if a.next != "" {
 		end.Outcome = "suspended"
 	}
-	if a.runEnd().Failed {
+	switch run := a.runEnd(); {
+	case run.Failed:
 		end.Text = job.RunFailed
+	case run.Stopped:
+		end.Text = job.RunStopped
 	}
 	if a.err != nil {
 		end.Error = a.err.Error()

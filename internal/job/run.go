@@ -25,10 +25,12 @@ func IsRepeat(j Record) bool {
 // RunOf returns what came of the command of j, once that has a result.
 func RunOf(j Record) events.TurnRun {
 	needless := IsRepeat(j) || strings.HasSuffix(j.Why, WhyOutdated)
+	stopped := CalledOff(j) || (j.Outcome == events.JobFailed && strings.Contains(j.Why, takeUp))
 
 	return events.TurnRun{
-		Failed: j.Kind == events.JobSandbox && j.Outcome != events.JobDone && !needless,
-		Opened: j.Push.PullRequest != "" && j.Push.Old == "",
+		Failed:  j.Kind == events.JobSandbox && j.Outcome != events.JobDone && !needless && !stopped,
+		Stopped: j.Kind == events.JobSandbox && stopped,
+		Opened:  j.Push.PullRequest != "" && j.Push.Old == "",
 	}
 }
 

@@ -164,6 +164,8 @@ func stateAfter(c projections.Completion) outcome.State {
 	switch state := outcome.Of(c); {
 	case state == outcome.Done && detailOf(c).Run.Failed:
 		return outcome.Failed
+	case state == outcome.Done && detailOf(c).Run.Stopped:
+		return outcome.Stopped
 	case state != outcome.Suspended:
 		return state
 	case outcome.JobResumedBy(c.Next) == "" && !job.IsReplyID(c.Next): // it has asked a colleague

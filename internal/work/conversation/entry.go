@@ -165,8 +165,11 @@ func entryOfRecord(m events.Message, r events.TurnRecorded) (e entry, ok bool) {
 			end.Output = nil
 		}
 	}
-	if end.Text == job.RunFailed {
+	switch end.Text {
+	case job.RunFailed:
 		state = outcome.Failed
+	case job.RunStopped:
+		state = outcome.Stopped
 	}
 
 	if state != "" && !events.IsSilent(end.Output) {
