@@ -31,6 +31,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	memories, asker, memoryModule := n.wireMemory(ctx, meter, providers)
 
 	issues, pollers, repositoryModule := n.wireRepositoryChannel(secrets, channels, memories, blocks, alarms.Report)
+	pollers.Status = n.wireStatus(channels, meter)
 	repositories, publishingModule := n.wirePublishing(issues, pollers, sandboxRouter)
 
 	steps, recordsModule := n.wireRecords(memories)

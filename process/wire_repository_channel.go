@@ -41,7 +41,6 @@ func (n *Node) wireRepositoryChannel(
 	issues.Load = func(ctx context.Context, j events.JobRecorded, v events.JobData) ([]byte, error) {
 		return jobhost.Load(ctx, n.Store, j, v)
 	}
-	pollers.Status = n.wireStatus(channels)
 
 	return issues, pollers, module{
 		parts: []part.Part{pollers}, channelErrors: pollers.Unread,

@@ -81,6 +81,7 @@ func (p *poller) use(repo *events.RepositorySpec) {
 
 	if repo == nil || p.repo == nil || repo.URL != p.repo.URL {
 		p.watches = map[int]*watch{}
+		p.statuses = statuses{} // on another forge, the id of a comment may be anybody's
 	}
 	p.repo = repo
 	p.seating = s

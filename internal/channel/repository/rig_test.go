@@ -35,6 +35,7 @@ type rig struct {
 	subjects  events.Subjects
 	journal   channeltest.Journal
 	store     func(context.Context, events.Mail) (uint64, error) // if not nil, it is called first
+	status    func(*channel.Router) repository.StatusDeps        // may be nil
 
 	pollers *repository.Pollers
 	issues  *repository.Issues
@@ -156,6 +157,9 @@ func (r *rig) restart() {
 		},
 	}
 	r.issues.Records = r.pollers.Records
+	if r.status != nil {
+		r.pollers.Status = r.status(router)
+	}
 
 	established := make(chan struct{})
 	close(established)

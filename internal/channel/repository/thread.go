@@ -93,7 +93,7 @@ func (t *thread) unwantedIssue() bool {
 
 // showsText reports whether the issue's title and body may be used. An outsider can edit them after a writer has read them.
 func (t *thread) showsText() bool {
-	return !t.muted && (t.trusts(t.User) || t.TextPrecedes(t.labelling.At))
+	return !t.muted && (t.trusts(t.User) || t.textUnchanged())
 }
 
 // setRemarks keeps what the writers and the bot have said.

@@ -200,7 +200,7 @@ var folders = map[string]folderRule{
 		"it reaches Slack, e-mail and the holders of seats through interfaces"},
 	"internal/job/forge":     {[]string{"events", "internal/check/poll"}, "it knows a forge's API, and nothing of seats; only forgetest polls"},
 	"internal/job/forgetext": {[]string{"internal/support/visible"}, "it keeps text from acting on a forge, and is pure"},
-	"internal/channel/repository": {[]string{"internal/job/forgetext", "internal/support/visible", "internal/channel", "internal/job", "internal/job/forge", "part", "events", "company"},
+	"internal/channel/repository": {[]string{"internal/budget", "internal/job/forgetext", "internal/support/visible", "internal/channel", "internal/job", "internal/job/forge", "part", "events", "company"},
 		"jobs reach it through jobhost.Issues, and it reads the event log through interfaces"},
 	"internal/channel/email": {[]string{"internal/support/charsets", "internal/support/oauth", "internal/job/links", "internal/channel", "internal/work/attach", "commands", "part", "events", "company"},
 		"messages become mail and replies become posts; it knows no turn"},
