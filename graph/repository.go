@@ -59,14 +59,16 @@ func pushOf(j job.Record) *model.JobPush {
 // linkToForge adds a conversation's issue and pull request. ofJob is the pull request of its open job, or "".
 func (q queryResolver) linkToForge(ctx context.Context, c *model.ConversationStatus, ofJob string) error {
 	key := orZero(c.Conversation)
+	var proposes bool
 	if q.deps.Company != nil {
 		now, _ := q.deps.Company.Company()
 		role, _ := now.Role(c.Handle)
 		c.IssueURL = issueURL(role.Sandbox, key)
+		proposes = key != "" && role.Sandbox != nil && role.Sandbox.Repository != nil && role.Sandbox.Repository.Propose
 	}
 
 	c.PullRequestURL = webLink(ofJob)
-	if c.PullRequestURL != nil || c.IssueURL == nil { // other roles' agents write their replies themselves
+	if c.PullRequestURL != nil || (c.IssueURL == nil && !proposes) { // other roles' agents write their replies themselves
 		return nil
 	}
 	if !selects(ctx, "pullRequestUrl") && !selects(ctx, "edges.node.pullRequestUrl") {

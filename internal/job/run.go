@@ -30,7 +30,7 @@ func RunOf(j Record) events.TurnRun {
 	return events.TurnRun{
 		Failed:  j.Kind == events.JobSandbox && j.Outcome != events.JobDone && !needless && !stopped,
 		Stopped: j.Kind == events.JobSandbox && stopped,
-		Opened:  j.Push.PullRequest != "" && j.Push.Old == "",
+		Opened:  j.Push.PullRequest != "" && (j.Push.Old == "" || IsProposal(j)),
 	}
 }
 

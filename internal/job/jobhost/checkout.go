@@ -135,7 +135,7 @@ func (p *placer) readCheckout(ctx context.Context, j job.Record, repo events.Rep
 
 // continueFrom gives a retry the job's checkpoint and the commit from which that started, or records why it starts afresh.
 func (p *placer) continueFrom(ctx context.Context, j job.Record, spec *events.SandboxSpec, c *checkout) error {
-	if p.Blobs == nil || j.Push.Ref == "" || j.Spec.Checkpoint == 0 {
+	if p.Blobs == nil || j.Push.Ref == "" || j.Spec.Checkpoint == 0 || job.LastLaunchAsked(j) { // that has pushed its work
 		return nil
 	}
 
