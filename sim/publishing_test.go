@@ -26,12 +26,18 @@ var hardPublishings = []string{
 	"lost POST pulls", "late POST pulls", "lost answer to POST pulls",
 	"lost POST comments", "late POST comments", "lost answer to POST comments",
 	"killed holder", "frozen holder", "killed host", "publishing that changed hands", "publishing that was redone", "cancel of a publishing",
+	"proposal after a question",
 }
 
-// TestSeedsPushOnlyRecordedCommits: a seat works on issues, while requests to the forge and their answers are lost or late,
-// holders and hosts die or freeze, and people commit and cancel. No commit is lost, and no pull request or comment is doubled.
+// TestSeedsPushOnlyRecordedCommits: a seat works on issues and other tasks, while requests to the forge and their answers are lost
+// or late, holders and hosts die or freeze, and people commit and cancel. No commit is lost, and no pull request or comment is doubled.
 func TestSeedsPushOnlyRecordedCommits(t *testing.T) {
-	playPlacers(t, []string{"push", "pull request"}, hardPublishings, func(t *testing.T, w *placers) []string { return newPublishers(t, w).play() })
+	playPlacers(t, []string{"push", "pull request", "proposal"}, hardPublishings, func(t *testing.T, fleet *placers) []string {
+		w := newPublishers(t, fleet)
+		w.planProposals()
+
+		return w.play()
+	})
 }
 
 func issueBranch(i *forgetest.Issue) string { return fmt.Sprint("tenure/s0/", i.Number) }
@@ -48,6 +54,7 @@ func (w *publishers) play() []string {
 	w.healed.Store(true)
 	w.until(time.Now().Add(2 * time.Minute)) // by then each incident is over, and each late push has arrived
 	for began := time.Now(); len(w.jobs(owes)) > 0 && time.Since(began) < workWithin; {
+		w.decide(false)
 		w.f.Advance(time.Second)
 	}
 
@@ -56,6 +63,7 @@ func (w *publishers) play() []string {
 	}
 
 	w.judgeForge()
+	w.judgeProposals()
 
 	return w.verdict()
 }
@@ -87,6 +95,10 @@ func (w *publishers) meddle() {
 	case p := <-w.strikes:
 		w.strike(p, draw)
 	default:
+	}
+
+	if time.Now().Second()%5 == 0 {
+		w.decide(false)
 	}
 
 	for _, j := range w.jobs(func(j job.Record) bool { return j.Push.Due }) {

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -32,7 +33,7 @@ roles:
     confine: bwrap
     network: none
     sandbox: {command: [simulated], placement: any, timeout: 90s, lost_after: 45s}
-    repository: {url: "` + forgetest.GitHubRepository + `", api: github, token: forge, label: ` + forgetest.Label + `, poll: 15s}
+    repository: {url: "` + forgetest.GitHubRepository + `", api: github, token: forge, label: ` + forgetest.Label + `, poll: 15s, propose: true}
 `
 
 // publishingTick is how soon an incident follows the step that has asked for it.
@@ -44,6 +45,7 @@ type publishers struct {
 	hub    *forgetest.GitHub
 	remote mirrortest.Remote
 	issues []*forgetest.Issue
+	tasks  []string             // the ids of other mail
 	pushed func(events.JobPush) // a world that builds on this one replaces it
 
 	pushes  sync.Map      // the events.JobPush that records have had, with only its branch and commits
@@ -72,7 +74,8 @@ func newPublishers(t *testing.T, fleet *placers) *publishers {
 	return w
 }
 
-// work decides what a launch does: it fails, changes nothing, or makes a commit that is named for it.
+// work decides what a launch does: it fails, changes nothing, or makes a commit that is named for it. That of
+// a task may also ask a question.
 func (w *publishers) work(l sandboxtest.Launch) (time.Duration, sandbox.Status) {
 	draw := drawFor(w.script.Seed, "work", w.messages.Add(1))
 	takes := time.Second << draw.IntN(5)
@@ -83,7 +86,12 @@ func (w *publishers) work(l sandboxtest.Launch) (time.Duration, sandbox.Status) 
 		return takes, sandbox.Status{}
 	}
 
-	return takes, sandbox.Status{Stdout: fmt.Sprint(l.Job, ".", l.Launch)}
+	status := sandbox.Status{Stdout: fmt.Sprint(l.Job, ".", l.Launch)}
+	if strings.HasSuffix(l.Push.Ref, l.Job) && w.chance(3) {
+		status.Question = "Which version?"
+	}
+
+	return takes, status
 }
 
 // chance is true in one case of oneIn, until all is well again.
@@ -182,6 +190,8 @@ func (l forgeLine) RoundTrip(r *http.Request) (*http.Response, error) {
 	var answer *http.Response
 	err := l.write("POST "+path.Base(r.URL.Path), 10*time.Second, func() (err error) {
 		answer, err = l.w.hub.RoundTrip(sent)
+		l.w.meddleWithProposals()
+
 		return err
 	})
 	if err != nil {
