@@ -23,8 +23,9 @@ import (
 
 const (
 	dutySandboxWaiter = "sandbox-waiter"
-	// sandboxesDir is beside the seats' folders. No handle starts with an underscore.
+	// sandboxesDir and cachesDir are beside the seats' folders. No handle starts with an underscore.
 	sandboxesDir = "_sandboxes"
+	cachesDir    = "_caches"
 )
 
 // wireSandboxes runs the sandboxes of jobs, and the duty that polls them.
@@ -35,6 +36,7 @@ func (n *Node) wireSandboxes(meter *meter.Meter) (sandbox.Provider, *sandbox.Fle
 
 	if n.SeatsDir != "" {
 		cfg.Dir, cfg.DataDir = filepath.Join(n.SeatsDir, sandboxesDir), filepath.Dir(n.SeatsDir)
+		cfg.CacheDir = filepath.Join(n.SeatsDir, cachesDir)
 	}
 	local := sandbox.NewLocal(cfg)
 	fleet := n.sandboxFleet(local, reader)

@@ -40,12 +40,12 @@ func shell(script string) sandbox.Ref {
 	}}
 }
 
-func eventually(t *testing.T, what string, ok func() bool) {
+func eventually(t testing.TB, what string, ok func() bool) {
 	t.Helper()
 	poll.Until(t, time.Minute, 20*time.Millisecond, what, ok)
 }
 
-func start(t *testing.T, p sandbox.Provider, ref sandbox.Ref, in sandbox.Input) {
+func start(t testing.TB, p sandbox.Provider, ref sandbox.Ref, in sandbox.Input) {
 	t.Helper()
 	t.Cleanup(func() { stop(t, p, ref) })
 	if err := p.Start(t.Context(), ref, in); err != nil {
@@ -53,7 +53,7 @@ func start(t *testing.T, p sandbox.Provider, ref sandbox.Ref, in sandbox.Input) 
 	}
 }
 
-func stop(t *testing.T, p sandbox.Provider, ref sandbox.Ref) {
+func stop(t testing.TB, p sandbox.Provider, ref sandbox.Ref) {
 	t.Helper()
 	if err := p.Stop(context.WithoutCancel(t.Context()), ref); err != nil {
 		t.Error(err)
@@ -61,7 +61,7 @@ func stop(t *testing.T, p sandbox.Provider, ref sandbox.Ref) {
 }
 
 // pollUntil polls with a short TTL, which must not shorten the sandbox's deadline.
-func pollUntil(t *testing.T, p sandbox.Provider, ref sandbox.Ref, ok func(sandbox.Status) bool) (s sandbox.Status) {
+func pollUntil(t testing.TB, p sandbox.Provider, ref sandbox.Ref, ok func(sandbox.Status) bool) (s sandbox.Status) {
 	t.Helper()
 	eventually(t, "the sandbox", func() bool {
 		var err error

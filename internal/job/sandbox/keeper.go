@@ -58,6 +58,7 @@ type launchPlan struct {
 	Confined *child.Confinement
 	Model    *modelproxy.Config
 	Checkout *checkoutPlan
+	Cache    string   // to keep while the command runs; "" for none
 	Advice   []string // lines for the log of a command that fails
 
 	PollWithin time.Duration // see Input
@@ -81,6 +82,7 @@ type keeper struct {
 	refusals       *tail             // of the proxy
 	model          *modelproxy.Proxy // nil without a model provider
 	steps          *stepLog          // likewise
+	releaseCache   func()            // nil without a cache
 	end            context.CancelCauseFunc
 	done           chan struct{} // closed when the status is stored
 
@@ -103,6 +105,10 @@ func keep(ctx context.Context, dir string) int {
 	}
 	_ = json.NewEncoder(os.Stdout).Encode("") // the job goes on if the node has died
 	status := k.counted(k.sanitize(k.collect(dir, k.wait(ctx, command))))
+	if k.releaseCache != nil { // before the node learns of the end
+		k.releaseCache()
+	}
+
 	if storeJSON(filepath.Join(dir, statusFile), status) != nil {
 		return 1
 	}
@@ -120,6 +126,12 @@ func (k *keeper) start(ctx context.Context, dir string) (*child.Child, error) {
 	if err != nil {
 		return nil, err
 	}
+	if k.Cache != "" {
+		if k.releaseCache, err = useCache(k.Cache); err != nil {
+			return nil, err
+		}
+	}
+
 	spec := k.Ref.Spec
 	program := child.Program{
 		Command: spec.Command, Dir: k.Home.Work, Env: k.Env, User: k.User, Confined: k.Confined, Limits: limits(spec),

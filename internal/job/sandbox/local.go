@@ -27,9 +27,11 @@ const (
 type LocalConfig struct {
 	Dir     string // absolute; holds a directory for each sandbox. "" if the node hosts none
 	DataDir string // above Dir; other users are allowed to pass through it
-	Secrets Secrets
-	Hidden  func() []string // from confined commands
-	Frozen  func() []string // for them, see child.Confinement; nil: no folder is
+	// CacheDir holds the caches of roles. It is below DataDir, and not below Dir.
+	CacheDir string
+	Secrets  Secrets
+	Hidden   func() []string // from confined commands
+	Frozen   func() []string // for them, see child.Confinement; nil: no folder is
 	// Strict returns what `confine: strict` hides, what shows below that, and what does not work as the role expects.
 	Strict func(read, hidden []string) (private, shown, problems []string)
 	// Send sends the report that a launch has ended.
@@ -48,6 +50,7 @@ type Local struct {
 	launched chan launched
 	closed   chan struct{} // closed when Run returns
 	locks    locks
+	caches   *caches
 }
 
 // launched is a keeper to watch.
@@ -58,7 +61,7 @@ type launched struct {
 
 // NewLocal returns the local provider.
 func NewLocal(cfg LocalConfig) *Local {
-	return &Local{LocalConfig: cfg, launched: make(chan launched), closed: make(chan struct{})}
+	return &Local{LocalConfig: cfg, launched: make(chan launched), closed: make(chan struct{}), caches: &caches{dir: cfg.CacheDir, dataDir: cfg.DataDir}}
 }
 
 func (l *Local) control(id string) string { return filepath.Join(l.Dir, id, controlDir) }
@@ -95,6 +98,13 @@ func (l *Local) Start(ctx context.Context, ref Ref, in Input) error {
 	if err != nil {
 		return &StartError{err.Error()}
 	}
+
+	releaseCache, err := l.caches.attach(&plan)
+	if err != nil {
+		return &StartError{err.Error()}
+	}
+	defer releaseCache()
+
 	process, err := spawn(ctx, l.control(ref.ID), plan)
 	if err != nil {
 		return &StartError{err.Error()}
@@ -221,8 +231,14 @@ func (l *Local) list() (ids []string) {
 // adopt watches a keeper that an earlier process started. The waiter finds those that have ended meanwhile.
 func (l *Local) adopt(ctx context.Context, id string) {
 	ref, err := l.latest(id)
-	if _, running, _ := askKeeper(ctx, l.control(id), keeperRequest{}); err == nil && running {
+	if err != nil {
+		return
+	}
+
+	if _, running, _ := askKeeper(ctx, l.control(id), keeperRequest{}); running {
 		l.watch(ctx, launched{ref: ref})
+	} else {
+		l.trimCache(ctx, ref)
 	}
 }
 
@@ -238,6 +254,8 @@ func (l *Local) watch(ctx context.Context, k launched) {
 		_ = k.process.Kill() // it is exiting, unless its socket was removed
 		_, _ = k.process.Wait()
 	}
+
+	l.trimCache(ctx, k.ref) // last, because a large cache takes seconds to measure
 }
 
 func (l *Local) sweepLoop(ctx context.Context) {
@@ -249,6 +267,8 @@ func (l *Local) sweepLoop(ctx context.Context) {
 				pause = sweepRetry
 			}
 		}
+
+		l.sweepCaches(foldersIn(l.CacheDir)...)
 		if !retry.Sleep(ctx, pause) {
 			return
 		}

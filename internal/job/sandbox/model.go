@@ -67,7 +67,11 @@ func (get Secrets) model(ctx context.Context, spec *events.ModelProviderSpec, va
 // does not show them.
 func (p launchPlan) keeperEnv() []string {
 	return slices.DeleteFunc(inheritedEnv(), func(entry string) bool {
-		_, value, _ := strings.Cut(entry, "=")
+		name, value, _ := strings.Cut(entry, "=")
+		if p.Cache != "" && strings.EqualFold(name, npmCache) { // in another spelling, it would not be replaced
+			return true
+		}
+
 		value = strings.TrimSpace(value)
 
 		return p.Model != nil && slices.Contains(p.Model.Secrets, value) || p.Checkout != nil && p.Checkout.Secret == value
