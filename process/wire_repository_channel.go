@@ -31,6 +31,10 @@ func (n *Node) wireRepositoryChannel(
 		EndQuestion: func(ctx context.Context, handle string, epoch uint64, key string) error {
 			return channels.EndQuestion(ctx, handle, epoch, key) // wireJobs sets it later
 		},
+		CallOff: func(ctx context.Context, epoch uint64, seen events.JobRecorded, why string) error {
+			return channels.CallOff(ctx, epoch, seen, why) // likewise
+		},
+		Post: channels.Post,
 		Records: repository.Records{
 			Subjects: n.Store.Subjects(), Mail: n.Store.Stream(events.StreamMail), Dead: n.Store.Stream(events.StreamDead),
 			Jobs: memories.Jobs, Completed: n.shell.Completed, Blocked: blocks.Has,

@@ -11,4 +11,5 @@ var (
 	CutMarker    = cutMarker
 	CommentText  = commentText
 	ChecksText   = checksText
+	IsStop       = isStop
 )

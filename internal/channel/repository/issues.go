@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company"
@@ -38,7 +37,7 @@ func (is *Issues) Assign(ctx context.Context, repo events.RepositorySpec, j job.
 	}
 
 	mail := mailOf(j)
-	if err := decline(cmp.Or(t.whyDone(j), t.whyMerged(), t.unassignable(mail))); err != nil {
+	if err := decline(cmp.Or(t.whyDone(j), t.unassignable(mail))); err != nil {
 		return job.Assignment{}, err
 	}
 
@@ -63,39 +62,12 @@ func (is *Issues) Wanted(ctx context.Context, repo events.RepositorySpec, j job.
 		return err
 	}
 
-	ctx = forge.Hurry(ctx, floodedAfter)
-	t, err := readStanding(ctx, c, seatingOf(is.Company(), j.Handle, repo), at, branchOf(j, at))
+	t, err := is.Records.readLaunched(ctx, c, seatingOf(is.Company(), j.Handle, repo), at, j)
 	if err != nil {
 		return declineIfFinal(err)
 	}
 
-	unwanted := cmp.Or(t.whyMerged(), t.unwanted()) // by the job's own pull request, before another handle's is weighed
-	onlyPullClosed := unwanted != "" && !t.unwantedIssue()
-	if t.State != forge.Open || onlyPullClosed {
-		unwanted = "the work came too late, because " + unwanted // it was wanted at its launch
-	}
-	if t.unwantedIssue() {
-		return decline(unwanted)
-	}
-
-	_, err = t.readComments(ctx, c, t.issue, t.pull.Number)
-	if err == nil {
-		_, err = readOthers(ctx, c, t)
-	}
-	if err != nil && !errors.Is(err, forge.ErrTooLong) { // a flood must discard no work
-		return declineIfFinal(err)
-	}
-
-	return decline(cmp.Or(t.whyDone(j), unwanted))
-}
-
-// whyMerged comes before unwanted, whose advice to reopen the pull request cannot be followed after a merge.
-func (t *thread) whyMerged() string {
-	if t.pull.State == forge.Open || t.pull.Merged.IsZero() || t.unwantedIssue() {
-		return ""
-	}
-
-	return fmt.Sprintf("the pull request #%d is closed and merged; open a new issue", t.pull.Number)
+	return decline(cmp.Or(t.whyDone(j), t.tooLate(t.unwanted()), t.whyStopped(mailOf(j))))
 }
 
 func (is *Issues) issueOf(ctx context.Context, repo events.RepositorySpec, j job.Record) (*forge.Client, address, error) {
@@ -116,10 +88,12 @@ func decline(why string) error {
 	return &job.DeclinedError{Why: why}
 }
 
+func whyGone(err error) string { return job.WhyCalledOff(err.Error(), "open a new issue") }
+
 func declineIfFinal(err error) error {
 	switch {
 	case errors.Is(err, forge.ErrGone):
-		return decline(err.Error())
+		return decline(whyGone(err))
 	case errors.Is(err, forge.ErrTooLong):
 		return decline("the issue has too many comments or events to read; open a new one")
 	}

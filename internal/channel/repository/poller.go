@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/forge"
 	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
@@ -129,12 +128,12 @@ func (p *poller) poll(ctx context.Context) error {
 		return err
 	}
 
-	issues, err := p.client.Labelled(ctx, p.repo.Label)
+	issues, err := p.labelled(ctx)
 	if err != nil {
 		return err
 	}
 	var pulls map[string]time.Time
-	if len(issues) > 0 {
+	if slices.ContainsFunc(issues, func(i forge.Issue) bool { return i.Pull == nil }) {
 		if pulls, err = p.openPulls(ctx); err != nil {
 			return err
 		}
@@ -156,39 +155,22 @@ func (p *poller) poll(ctx context.Context) error {
 		}
 	}
 
-	if err := p.endQuestions(ctx); err != nil {
+	if err := p.endUnwanted(ctx); err != nil {
 		return err
 	}
 
 	return p.showStatus(ctx)
 }
 
-// endQuestions ends the questions whose answers would not be heard. A list that changes while it is read can miss an issue, so
-// the issue itself decides. If that cannot be read, the next poll tries again.
-func (p *poller) endQuestions(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, issueTimeout)
-	defer cancel()
-
-	for _, j := range p.Records.Jobs(p.seat) {
-		if !job.AsksOnIssue(*j) || p.EndQuestion == nil {
-			continue
-		}
-
-		at, _ := parseAddress(j.Baggage.ReplyTo)
-		if w := p.watches[at.issue]; !at.isIn(*p.repo) || (w != nil && !w.unwanted) {
-			continue
-		}
-
-		t, err := readStanding(ctx, p.client, p.seating, at, branchOf(*j, at))
-		if errors.Is(err, forge.ErrGone) || (err == nil && t.unwanted() != "") {
-			err = p.EndQuestion(ctx, p.seat, p.epoch, j.Key)
-		}
-		if mustWait(err) {
-			return err
-		}
+// labelled lists the labelled issues, and the labelled pull requests that are not the bot's.
+func (p *poller) labelled(ctx context.Context) ([]forge.Issue, error) {
+	bot, err := p.client.Self(ctx)
+	if err != nil {
+		return nil, err
 	}
+	issues, err := p.client.Labelled(ctx, p.repo.Label)
 
-	return nil
+	return slices.DeleteFunc(issues, func(i forge.Issue) bool { return i.Pull != nil && i.User.Login == bot }), err
 }
 
 // openPulls makes all threads due on a timer while the list is too long. Anybody can fill it from a fork.
@@ -229,7 +211,7 @@ func mustWait(err error) bool {
 // visit reads what is due of one issue.
 func (p *poller) visit(ctx context.Context, at address, w *watch) (err error) {
 	now := time.Now()
-	if now.Before(w.rest) {
+	if now.Before(w.rest) && (!w.restsForSize() || !p.worksOn(at)) { // or talk would delay a stop
 		return nil
 	}
 	limited, cancel := context.WithTimeout(ctx, issueTimeout)
@@ -262,6 +244,9 @@ func (p *poller) readMail(ctx context.Context, at address, w *watch) (_ *thread,
 	if err != nil {
 		return nil, false, err
 	}
+	if t.Pull != nil {
+		return t, false, p.visitPull(ctx, t, w, began)
+	}
 	p.statuses.saw(t)
 
 	for _, l := range t.letters(began) {
@@ -276,21 +261,35 @@ func (p *poller) readMail(ctx context.Context, at address, w *watch) (_ *thread,
 		}
 	}
 
-	if t.labelling.ID != 0 || began.Sub(w.changed) >= lateTime {
-		w.read = began
-	}
+	w.readWhole(t, began)
 	w.rest = began.Add(min(time.Duration(t.size/commentsToRest)*time.Minute, maxRest))
 	p.noteIgnored(t, w)
 
 	w.branch = t.branch
 	w.unwanted = t.unwanted() != ""
+	w.stop = t.stop
+
 	w.head = ""
-	answered := t.answered(at.id(ofChecks, t.pull.Head.SHA))
-	if t.unwanted() == "" && !answered && t.nextRound(w.round).number <= p.repo.CheckRounds {
+	checks := at.id(ofChecks, t.pull.Head.SHA)
+	settled := w.unwanted || t.answered(checks) || t.stop.endsAll(checks)
+	if !settled && t.nextRound(w.round).number <= p.repo.CheckRounds {
 		w.head = t.pull.Head.SHA
 	}
 
 	return t, sent, nil
+}
+
+// visitPull is readMail for a person's pull request. That rests for longer each time, because most of its changes mean nothing here.
+func (p *poller) visitPull(ctx context.Context, t *thread, w *watch, began time.Time) error {
+	w.rest = began.Add(backoff(p.interval(), w.ignores))
+	w.ignores++
+
+	done, err := p.refuse(ctx, t)
+	if done {
+		w.readWhole(t, began)
+	}
+
+	return err
 }
 
 // titleFor returns the issue's title if a letter is to have it. The author's erasure finds only her own mail, so no other has it.

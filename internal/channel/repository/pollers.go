@@ -8,6 +8,8 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/forge"
 	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/part"
@@ -25,9 +27,12 @@ type Pollers struct {
 	Health  health.Reporter
 	// Unmatched returns the protected paths that match nothing on the default branch. It may be nil.
 	Unmatched func(context.Context, events.RepositorySpec) ([]string, error)
-	// Titled reports whether mail may have its issue's title. EndQuestion is that of jobhost.Host. Either may be nil.
+	// Titled reports whether mail may have its issue's title. EndQuestion and CallOff are those of jobhost.Host, and Post is
+	// that of channel.Router. Each may be nil.
 	Titled      func() bool
 	EndQuestion func(ctx context.Context, handle string, epoch uint64, key string) error
+	CallOff     func(ctx context.Context, epoch uint64, seen job.Record, why string) error
+	Post        func(context.Context, channel.Post) (again time.Time, failed error)
 	Status      StatusDeps
 
 	mu    sync.Mutex // guards seats, and their fields

@@ -77,9 +77,9 @@ func TestAnAppAsksForWorkflowsOnlyWhileTheyAreProtected(t *testing.T) {
 func TestOnlyWorkOnWhatIsClosedComesTooLate(t *testing.T) {
 	const late = "the work came too late, because "
 	for want, change := range map[string]func(issue, pull *forgetest.Issue){
-		late + "the issue is closed":                                        func(i, _ *forgetest.Issue) { i.Closed = true },
-		late + "the pull request #2 is closed and merged; open a new issue": func(_, p *forgetest.Issue) { p.Closed = true },
-		`the issue no longer has the label "` + forgetest.Label + `"`:       func(i, _ *forgetest.Issue) { i.Labels = nil },
+		late + "the issue is closed": func(i, _ *forgetest.Issue) { i.Closed = true },
+		late + "the pull request #2 is closed and merged. To take this work up again, open a new issue": func(_, p *forgetest.Issue) { p.Closed = true },
+		`the issue no longer has the label "` + forgetest.Label + `"`:                                   func(i, _ *forgetest.Issue) { i.Labels = nil },
 	} {
 		play(t, func(t *testing.T, r *rig) {
 			r.transport = roundTripper(func(req *http.Request) (*http.Response, error) {
@@ -101,7 +101,7 @@ func TestOnlyWorkOnWhatIsClosedComesTooLate(t *testing.T) {
 			r.Change(issue, func() { change(issue, pull) })
 
 			r.unassignable(j, strings.TrimPrefix(want, late))
-			if err := r.issues.Wanted(t.Context(), r.repo, j); err == nil || err.Error() != want {
+			if err := r.issues.Wanted(t.Context(), r.repo, j); err == nil || !strings.HasPrefix(err.Error(), want) {
 				t.Errorf("got %v, want %q", err, want)
 			}
 		})

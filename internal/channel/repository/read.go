@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/forge"
 	"github.com/seat-tenure/tenure/internal/job/forgetext"
 )
@@ -134,28 +135,87 @@ func (rs Records) readThread(ctx context.Context, c *forge.Client, s seating, at
 		t.muted = true
 		return t, nil
 	}
-	comments = append(comments, continued...)
 
+	return t, rs.readRemarks(ctx, c, t, append(comments, continued...))
+}
+
+// readLaunched reads the thread of a job that has been launched. A flood must discard no work, so the thread then lacks its
+// replies or its stop.
+func (rs Records) readLaunched(ctx context.Context, c *forge.Client, s seating, at address, j job.Record) (*thread, error) {
+	ctx = forge.Hurry(ctx, floodedAfter)
+	t, err := readStanding(ctx, c, s, at, branchOf(j, at))
+	if err != nil || t.unwantedIssue() {
+		return t, err
+	}
+
+	comments, err := t.readComments(ctx, c, t.issue, t.pull.Number)
+	if err == nil {
+		own := t.pull // which decides, whatever has become of another handle's
+		_, err = readOthers(ctx, c, t)
+		t.pull = own
+	}
+	if err == nil && !t.flooded && t.unwanted() == "" {
+		brief, cancel := context.WithTimeout(ctx, floodedAfter) // anybody can add reviews and authors
+		defer cancel()
+
+		err = rs.readRemarks(brief, c, t, comments)
+		if tooSlow := brief.Err() != nil && ctx.Err() == nil; tooSlow && forge.MayBeFlood(err) && !errors.Is(err, errFleet) {
+			return t, nil
+		}
+	}
+	if errors.Is(err, forge.ErrTooLong) {
+		return t, nil
+	}
+
+	return t, err
+}
+
+// readRemarks gives a thread its remarks and its stop.
+func (rs Records) readRemarks(ctx context.Context, c *forge.Client, t *thread, comments []note) (err error) {
 	var reviews []forge.Review
 	if t.pull.Number != 0 {
 		if reviews, err = c.Reviews(ctx, t.pull.Number); err != nil {
-			return nil, err
+			return err
 		}
 	}
 
 	if unknown := t.unknownAuthors(comments, reviews); len(unknown) > 0 {
 		writers, err := c.Writers(ctx, unknown)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		maps.Copy(t.writers, writers)
 	}
 	t.setRemarks(comments, reviews)
-	if err := rs.mute(ctx, t); err != nil {
-		return nil, fmt.Errorf("%w: %w", errFleet, err)
+
+	err = rs.mute(ctx, t)
+	if err == nil {
+		t.stop, err = rs.stopOf(ctx, t)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %w", errFleet, err)
 	}
 
-	return t, nil
+	return nil
+}
+
+// stopOf asks the ledger too, because a job that is under way or has chosen silence has no reply.
+func (rs Records) stopOf(ctx context.Context, t *thread) (_ stop, err error) {
+	s, later := t.newestStop()
+	for _, id := range later {
+		begun := t.answered(id)
+		if !begun {
+			_, begun, err = rs.Completed(ctx, t.seat, id)
+		}
+		if err != nil {
+			return stop{}, err
+		}
+		if begun {
+			s.resumed = append(s.resumed, id)
+		}
+	}
+
+	return s, nil
 }
 
 // mute marks the texts that were erased at the seat or at a handle that the thread names, or whose authors are blocked.

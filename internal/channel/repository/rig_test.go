@@ -36,6 +36,7 @@ type rig struct {
 	journal   channeltest.Journal
 	store     func(context.Context, events.Mail) (uint64, error) // if not nil, it is called first
 	status    func(*channel.Router) repository.StatusDeps        // may be nil
+	wire      func(*repository.Pollers)                          // if not nil, it completes them before they start
 
 	pollers *repository.Pollers
 	issues  *repository.Issues
@@ -155,6 +156,9 @@ func (r *rig) restart() {
 				return events.TurnCompleted{}, id == locked(r, &r.completed), locked(r, &r.ledgerErr)
 			},
 		},
+	}
+	if r.wire != nil {
+		r.wire(r.pollers)
 	}
 	r.issues.Records = r.pollers.Records
 	if r.status != nil {

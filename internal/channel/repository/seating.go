@@ -11,11 +11,12 @@ import (
 // A seating is a seat's place among those of the company that use its repository.
 type seating struct {
 	seat, label string
+	mention     bool              // a comment instructs only if it mentions the bot
 	colleagues  map[string]string // their labels, by handle
 }
 
 func seatingOf(c company.Company, seat string, repo events.RepositorySpec) seating {
-	s := seating{seat: seat, label: repo.Label, colleagues: map[string]string{}}
+	s := seating{seat: seat, label: repo.Label, mention: repo.Mention, colleagues: map[string]string{}}
 	for _, role := range c.Roles {
 		if other := repositoryOf(role); other != nil && role.Handle != seat && forge.Same(*other, repo) {
 			s.colleagues[role.Handle] = other.Label

@@ -123,12 +123,16 @@ func (t *thread) background(mail []string) string {
 
 	var parts []string
 	for _, r := range slices.Backward(t.remarks) {
-		own := slices.Contains(mail, r.id)
-		if r.muted || (own && !t.dealtWith(r.id)) {
+		switch {
+		case r.muted:
 			continue
-		}
-		if own { // a restore has brought it back, and it shares a job with new mail
+		case !slices.Contains(mail, r.id):
+		case t.dealtWith(r.id): // a restore has brought it back, and it shares a job with new mail
 			r.words = "This is repeated below, but has been dealt with. Do not work on it again.\n\n" + r.words
+		case t.stop.ends(r.id, mail):
+			r.words = "This is repeated below, but was stopped. Do not work on it unless a later comment asks for that.\n\n" + r.words
+		default:
+			continue
 		}
 
 		if room -= len(between) + len(r.words); room < 0 {
@@ -139,6 +143,9 @@ func (t *thread) background(mail []string) string {
 	}
 	parts = append(parts, issue)
 	slices.Reverse(parts)
+	if note := t.aboutStop(mail); note != "" {
+		parts = append(parts, note)
+	}
 
 	return strings.Join(parts, between)
 }

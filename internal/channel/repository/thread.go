@@ -9,6 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/forge"
+	"github.com/seat-tenure/tenure/internal/job/forgetext"
 )
 
 // maxAge is how old an event may be to become mail. The ledger remembers mail for a day longer.
@@ -30,6 +31,7 @@ type thread struct {
 
 	remarks []remark // only those of writers and the bot, oldest first
 	size    int      // how many comments and reviews there are, whoever wrote them
+	stop    stop
 
 	replies  []note          // the bot's, under any handle and label
 	statuses []forge.Comment // likewise; they are neither replies nor remarks
@@ -43,6 +45,7 @@ type remark struct {
 	words        string // text without its quoted code, which would push other remarks out of the background
 	at           time.Time
 	instructs    bool // a person asks the seat for something
+	stops        bool // a person asks it to stop
 	endsRound    bool // it is the bot's reply to failed checks
 	attached     bool // it has attachments
 	// muted says that it was erased, or that its author is blocked. A blocked person's remark still becomes mail, which
@@ -66,21 +69,51 @@ func (t *thread) selfLabelled() bool { return t.labelling.By.Login == t.bot }
 func (t *thread) unwanted() string {
 	switch {
 	case t.Pull != nil:
-		return fmt.Sprintf("#%d is a pull request; label an issue instead", t.issue)
-	case t.State != forge.Open:
-		return "the issue is closed"
-	case !t.Has(t.label):
-		return fmt.Sprintf("the issue no longer has the label %q", t.label)
+		return fmt.Sprintf("#%d is a pull request, and the agent neither reviews nor continues people's pull requests; label an issue instead", t.issue)
+	case t.State != forge.Open || !t.Has(t.label):
+		return t.whyCalledOff()
 	case t.selfLabelled():
 		return fmt.Sprintf("the label %q was set by %s, which is the seat's own account; give the seat the token of "+
 			"a separate bot account, or have another person set the label again", t.label, t.bot)
 	case !t.flooded && !t.writers[t.labelling.By.Login]:
 		return fmt.Sprintf("the label %q was not set by a person with write access; have one set it again", t.label)
-	case t.pull.Number != 0 && t.pull.State != forge.Open:
-		return fmt.Sprintf("the pull request #%d is closed; reopen it and write a comment, or open a new issue", t.pull.Number)
 	}
 
-	return ""
+	return t.whyCalledOff()
+}
+
+// whyCalledOff says how people have ended all work on the issue, or returns "".
+func (t *thread) whyCalledOff() string {
+	switch {
+	case t.State != forge.Open:
+		return job.WhyCalledOff("the issue is closed", "reopen it and write "+t.aComment())
+	case !t.Has(t.label):
+		return job.WhyCalledOff(fmt.Sprintf("the issue no longer has the label %q", t.label), "set the label again")
+	case t.pull.Number == 0 || t.pull.State == forge.Open:
+		return ""
+	case !t.pull.Merged.IsZero():
+		return job.WhyCalledOff(fmt.Sprintf("the pull request #%d is closed and merged", t.pull.Number), "open a new issue")
+	}
+
+	return job.WhyCalledOff(fmt.Sprintf("the pull request #%d is closed", t.pull.Number), "reopen it and write "+t.aComment()+", or open a new issue")
+}
+
+// tooLate rewords why the thread is unwanted for a job that was wanted at its launch.
+func (t *thread) tooLate(why string) string {
+	if why != "" && (t.State != forge.Open || !t.unwantedIssue()) {
+		return "the work came too late, because " + why
+	}
+
+	return why
+}
+
+// aComment names what a writer has to write to be heard. Defusing leaves a mention alone only in code.
+func (t *thread) aComment() string {
+	if t.mention {
+		return "a comment that mentions `@" + t.bot + "`"
+	}
+
+	return "a comment"
 }
 
 // unwantedIssue reports whether the issue is unwanted for another reason than a closed pull request.
@@ -100,7 +133,7 @@ func (t *thread) showsText() bool {
 func (t *thread) setRemarks(comments []note, reviews []forge.Review) {
 	t.size = len(comments) + len(reviews)
 	for _, c := range comments {
-		t.addRemark(ofComment, c, c.Body, true)
+		t.addRemark(ofComment, c, c.Body, !t.mention || forgetext.Mentions(c.Body, t.bot), isStop(c.Body, t.bot))
 	}
 
 	for _, r := range reviews {
@@ -124,15 +157,16 @@ func (t *thread) setRemarks(comments []note, reviews []forge.Review) {
 
 // addWithLines adds c and its line comments as one remark. It clears the code of lines.
 func (t *thread) addWithLines(kind string, c forge.Comment, asks bool, lines ...forge.Comment) {
+	stops := isStop(c.Body, t.bot) || (c.Body == "" && len(lines) == 1 && isStop(lines[0].Body, t.bot))
 	withCode := noteOf(forge.Comment{Body: withLines(c.Body, lines...)}).Body
 	for i := range lines {
 		lines[i].Place.Code = ""
 	}
 	c.Body = withLines(c.Body, lines...)
-	t.addRemark(kind, noteOf(c), withCode, asks)
+	t.addRemark(kind, noteOf(c), withCode, asks, stops)
 }
 
-func (t *thread) addRemark(kind string, c note, withCode string, asks bool) {
+func (t *thread) addRemark(kind string, c note, withCode string, asks, stops bool) {
 	if !t.trusts(c.User) || c.Body == "" {
 		return
 	}
@@ -142,7 +176,8 @@ func (t *thread) addRemark(kind string, c note, withCode string, asks bool) {
 	t.remarks = append(t.remarks, remark{
 		id: t.id(kind, c.ID), by: c.User.Login, at: c.At, text: said(kind, c.User.Login, withCode), words: said(kind, c.User.Login, c.Body),
 		attached:  hasAttachments(c.Body, c.Assets),
-		instructs: asks && ofPerson, endsRound: own && c.round > 0 && (c.seat == t.seat || t.continues(c.marker)),
+		instructs: asks && ofPerson && !stops, stops: stops && ofPerson,
+		endsRound: own && c.round > 0 && (c.seat == t.seat || t.continues(c.marker)),
 	})
 }
 
@@ -216,7 +251,7 @@ func (t *thread) nextRound(last round) round {
 
 // unassignable says why a job with that mail must not be launched, or returns "".
 func (t *thread) unassignable(mail []string) string {
-	if why := t.unwanted(); why != "" {
+	if why := cmp.Or(t.unwanted(), t.whyStopped(mail)); why != "" {
 		return why
 	}
 
@@ -235,10 +270,10 @@ func (t *thread) unassignable(mail []string) string {
 	carriesText := t.countOf(ofLabel, mail) > 0
 	switch {
 	case t.muted && (lacksTask || carriesText):
-		return "the issue's text may not be used; describe the task in a new comment"
+		return "the issue's text may not be used; describe the task in " + t.aComment()
 	case lacksTask:
 		return "the issue's author has no write access, and the issue was changed after it was labelled, or just before; " +
-			"read it and set the label again, or describe the task in a comment"
+			"read it and set the label again, or describe the task in " + t.aComment()
 	}
 
 	return ""

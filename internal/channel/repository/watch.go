@@ -37,7 +37,9 @@ type watch struct {
 	head   string // the commit whose checks may start a round; "" for none
 	round  round
 
-	unwanted bool // when the thread was last read
+	// These are as the thread was last read.
+	unwanted bool
+	stop     stop
 
 	logged   int64 // the last labelling that the node log calls ignored
 	ignores  int   // reads in a row that found no labelling that counts
@@ -53,6 +55,19 @@ func (w *watch) see(s stamp, now time.Time) {
 		w.read = time.Time{}
 	}
 }
+
+// readWhole notes a read, unless the labelling may have yet to show.
+func (w *watch) readWhole(t *thread, began time.Time) {
+	if t.labelling.ID != 0 || began.Sub(w.changed) >= lateTime {
+		w.read = began
+	}
+}
+
+// wants reports whether nothing is known against the work on some mail. w is nil for an issue that was not listed.
+func (w *watch) wants(mail []string) bool { return w != nil && !w.unwanted && !w.stop.endsAll(mail...) }
+
+// restsForSize reports whether only the length of the thread can make it rest.
+func (w *watch) restsForSize() bool { return w.failure == nil && w.ignores == 0 }
 
 // threadDue is true after a change, and once more when no other change can hide behind its stamp.
 func (w *watch) threadDue(now time.Time) bool {

@@ -39,17 +39,14 @@ func (i Issue) Has(label string) bool {
 	return slices.ContainsFunc(i.Labels, func(l Label) bool { return strings.EqualFold(l.Name, label) })
 }
 
-// Labelled lists the open issues that have a label, oldest first.
+// Labelled lists the open issues and pull requests that have a label, oldest first.
 func (c *Client) Labelled(ctx context.Context, label string) ([]Issue, error) {
 	path := c.at("/issues?state=open&labels=%s", url.QueryEscape(label))
-	if c.gitea {
-		path += "&type=issues"
-	}
 	issues, err := list[Issue](ctx, c, path, byTotal)
 	slices.SortFunc(issues, func(a, b Issue) int { return cmp.Compare(a.Number, b.Number) })
 
 	// Gitea lists every issue for a label that does not exist.
-	return slices.DeleteFunc(issues, func(i Issue) bool { return i.Pull != nil || !i.Has(label) }), err
+	return slices.DeleteFunc(issues, func(i Issue) bool { return !i.Has(label) }), err
 }
 
 // Issue reads an issue, or returns ErrGone.
@@ -78,6 +75,7 @@ type Labelling struct {
 	By User
 	At time.Time
 
+	label   string
 	history []issueEvent // in which it was found
 }
 
@@ -109,13 +107,25 @@ func (c *Client) history(ctx context.Context, issue int) ([]issueEvent, error) {
 // Labelling returns the newest labelling of an issue with a label, or the zero value.
 func (c *Client) Labelling(ctx context.Context, issue int, label string) (newest Labelling, _ error) {
 	history, err := c.history(ctx, issue)
-	for _, e := range history {
-		added := e.Event == "labeled" || e.Type == "label" && e.Body == "1"
-		if added && strings.EqualFold(e.Label.Name, label) && e.ID > newest.ID {
-			newest = Labelling{ID: e.ID, By: cmp.Or(e.Actor, e.User), At: e.At, history: history}
+	for _, l := range labellingsIn(history, label) {
+		if l.ID > newest.ID {
+			newest = l
 		}
 	}
 	return newest, err
+}
+
+// All lists the issue's labellings with the label of l.
+func (l Labelling) All() []Labelling { return labellingsIn(l.history, l.label) }
+
+func labellingsIn(history []issueEvent, label string) (all []Labelling) {
+	for _, e := range history {
+		added := e.Event == "labeled" || (e.Type == "label" && e.Body == "1")
+		if added && strings.EqualFold(e.Label.Name, label) {
+			all = append(all, Labelling{ID: e.ID, By: cmp.Or(e.Actor, e.User), At: e.At, label: label, history: history})
+		}
+	}
+	return all
 }
 
 // RenamedBy lists those who have changed an issue's title after a labelling.

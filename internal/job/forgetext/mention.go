@@ -1,0 +1,54 @@
+package forgetext
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/yuin/goldmark"
+	"github.com/yuin/goldmark/ast"
+	"github.com/yuin/goldmark/text"
+)
+
+const appSuffix = "[bot]" // of the login of a GitHub App
+
+var (
+	// mention takes in all that would make another name, a team or an address of it.
+	mention    = regexp.MustCompile(`(?:^|[^\w/=])(@[\w-]+(?:[./@][\w-]+)*(?i:\[bot\])?)`)
+	quotedLine = regexp.MustCompile(`^[ \t*+\d.)-]*>`)
+)
+
+// IsMention reports whether a word is the mention of an account. People may leave out the end of an app's login.
+func IsMention(word, login string) bool {
+	return strings.EqualFold(word, "@"+login) || strings.EqualFold(word, "@"+strings.TrimSuffix(login, appSuffix))
+}
+
+// Mentions reports whether a comment speaks to an account: it mentions that outside code, blocks of HTML and quoted lines. A line
+// that only follows a quoted one counts, although Markdown adds it to the quote.
+func Mentions(comment, login string) bool {
+	var spots []int
+	for _, m := range mention.FindAllStringSubmatchIndex(comment, -1) {
+		line := comment[strings.LastIndexByte(comment[:m[2]], '\n')+1:]
+		if IsMention(comment[m[2]:m[3]], login) && !quotedLine.MatchString(line) {
+			spots = append(spots, m[2])
+		}
+	}
+
+	return len(spots) > 0 && (hasTooManyMarks(comment) || anyInProse(comment, spots))
+}
+
+// anyInProse reports whether CommonMark has ordinary text at one of some ascending offsets.
+func anyInProse(comment string, spots []int) (found bool) {
+	defer func() { _ = recover() }() // as in parse
+
+	document := goldmark.DefaultParser().Parse(text.NewReader([]byte(comment)))
+	_ = ast.Walk(document, func(n ast.Node, _ bool) (ast.WalkStatus, error) {
+		if words, ok := n.(*ast.Text); ok && n.Parent().Kind() != ast.KindCodeSpan {
+			i, _ := slices.BinarySearch(spots, words.Segment.Start)
+			found = found || (i < len(spots) && spots[i] < words.Segment.Stop)
+		}
+		return ast.WalkContinue, nil
+	})
+
+	return found
+}
