@@ -71,7 +71,7 @@ func showRepository(id int) object {
 }
 
 func showLabel(name string) object {
-	return object{"name": name, "color": "00aabb", "default": false}.node(1, "").with(nil, "description archived_at archived_by")
+	return object{"name": name, "color": "00aabb", "default": false, "description": ""}.node(1, "").with(nil, "archived_at archived_by")
 }
 
 // written has the fields of what somebody wrote. Everybody is a member, which says nothing about the right to write.
