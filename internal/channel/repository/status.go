@@ -145,10 +145,8 @@ func (w issueWork) after(shown statusMarker) statusMarker {
 		newest = stateQueued
 	}
 
-	// Work on an issue that no longer counts is declined. That is no failure, and nobody waits for it.
 	next.State = cmp.Or(newest, stateStopped)
-	failedBefore := next.State == stateFailed && shown.State == stateFailed
-	if !w.wanted && !failedBefore && slices.Contains([]workState{stateQueued, stateWaiting, stateFailed}, next.State) {
+	if !w.wanted && (newest == stateQueued || newest == stateWaiting) { // it will be declined, and no answer would be heard
 		next.State = stateStopped
 	}
 
@@ -161,7 +159,7 @@ func stateOfJob(j job.Record) workState {
 		return stateQueued
 	case j.State == events.JobRunning:
 		return stateRunning
-	case j.End == events.JobCancelled || j.End == events.JobSeatRemoved:
+	case j.End == events.JobCancelled || j.End == events.JobSeatRemoved || job.RunOf(j).Stopped:
 		return stateStopped
 	case j.State == events.JobWaiting:
 		return stateWaiting
