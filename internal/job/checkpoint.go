@@ -15,8 +15,8 @@ const (
 	AfreshGone      = "its checkpoint is gone or damaged"
 	AfreshOff       = "the role no longer has sandbox.checkpoint"
 	AfreshMoved     = "the issue's branch has moved since its checkpoint"
-	AfreshRefused   = "its work could not be pushed, and the default branch has moved since"
-	AfreshStartLost = "the default branch no longer has the commit from which its work started"
+	AfreshRefused   = "its work could not be pushed, and the base branch has moved since"
+	AfreshStartLost = "the base branch no longer has the commit from which its work started"
 )
 
 // A Checkpoint is the content of the one blob that has a job's saved work.

@@ -1,6 +1,7 @@
 package repository
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -47,7 +48,7 @@ func (ps *Pollers) protectNote(ctx context.Context, repo *events.RepositorySpec)
 	case err != nil:
 		return new(fmt.Sprintf("it is not known whether each path in protect exists: %v", err)), failedPause
 	case len(unmatched) > 0:
-		return new(fmt.Sprintf("nothing on the default branch matches %q in protect; check the spelling", unmatched)), protectPause
+		return new(fmt.Sprintf("nothing on %s matches %q in protect; check the spelling", cmp.Or(repo.Base, "the default branch"), unmatched)), protectPause
 	}
 
 	return nil, protectPause

@@ -65,8 +65,8 @@ func (c *Client) Self(ctx context.Context) (_ string, err error) {
 	return self.Login, nil
 }
 
-// Check returns a *RefusedError if the secret, the repository or the label is wrong, or if the token cannot push. Other
-// errors mean that it cannot tell. It changes nothing in the repository.
+// Check returns a *RefusedError if the secret, the repository, the base or the label is wrong, or if the token cannot push.
+// Other errors mean that it cannot tell. It changes nothing in the repository.
 func (cs *Clients) Check(ctx context.Context, repo events.RepositorySpec) error {
 	c, err := cs.Of(ctx, repo)
 	if err != nil {
@@ -76,6 +76,9 @@ func (cs *Clients) Check(ctx context.Context, repo events.RepositorySpec) error 
 		return err
 	}
 	if err := c.checkPush(ctx); err != nil {
+		return err
+	}
+	if err := c.checkBase(ctx); err != nil {
 		return err
 	}
 	if _, err := c.Writers(ctx, nil); err != nil {

@@ -272,18 +272,15 @@ func (c *Client) DefaultBranch(ctx context.Context) (string, error) {
 	return s.DefaultBranch, err
 }
 
-// Base returns the name of the branch into which new pull requests go.
-func (c *Client) Base(ctx context.Context) (string, error) {
-	if c.base != "" {
-		return c.base, nil
-	}
-
-	return c.DefaultBranch(ctx)
-}
-
 // AddPull opens a pull request. Simultaneous calls for one branch may each open one.
 func (c *Client) AddPull(ctx context.Context, base, branch, title, body string) (added Pull, err error) {
 	_, err = c.call(ctx, c.at("/pulls"), map[string]string{"base": base, "head": branch, "title": title, "body": body}, &added)
+	if status := Status(err); status == http.StatusNotFound || status == http.StatusUnprocessableEntity {
+		if missing := c.checkBase(ctx); Status(missing) == http.StatusNotFound { // the forge's own words hardly say so
+			return added, missing
+		}
+	}
+
 	return added, err
 }
 

@@ -167,8 +167,8 @@ func (p *placer) handOver(ctx context.Context, j job.Record, spec *events.Sandbo
 		return next, fmt.Errorf("%w: %w", errCheckpointUnread, errLaterLaunch)
 	}
 
-	if len(next.Work) > 0 && next.Push.Start != now.Start { // the default branch has moved, perhaps by a forced push
-		base, err := p.Repositories.Git.Read(ctx, *spec.Repository, events.JobPush{New: next.Push.Start})
+	if len(next.Work) > 0 && next.Push.Start != now.Start { // the base branch has moved, perhaps by a forced push, or is another one
+		base, err := p.Repositories.Git.Read(ctx, *spec.Repository, events.JobPush{Base: now.Base, New: next.Push.Start})
 		if err != nil {
 			return next, err
 		}

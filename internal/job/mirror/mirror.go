@@ -25,7 +25,6 @@ import (
 )
 
 const (
-	baseRef      = "refs/base" // the head of the default branch
 	fetchTimeout = 30 * time.Minute
 	keepUnused   = 7 * 24 * time.Hour
 	sweepEvery   = time.Hour
@@ -61,7 +60,7 @@ type Staged interface {
 // A Branch is what a Read has found.
 type Branch struct {
 	Head   string // "" if there is no such branch
-	Base   string // the head of the default branch
+	Base   string // the head of the base branch: the push's, or else the role's, or else the default branch
 	HasNew bool   // Head, or Base without a Ref, is the push's New or descends from it
 }
 
@@ -69,8 +68,8 @@ type Branch struct {
 var (
 	ErrStartLost = errors.New("the repository no longer has the commit from which the command started")
 	ErrRejected  = errors.New("the forge rejected the push")
-	// ErrBehind comes with ErrRejected. Work that begins at the default branch as it is now would be accepted.
-	ErrBehind = errors.New("the default branch's workflows changed while the command ran, and the bot may not push a branch with the old ones")
+	// ErrBehind comes with ErrRejected. Work that begins at the base branch as it is now would be accepted.
+	ErrBehind = errors.New("the base branch's workflows changed while the command ran, and the bot may not push a branch with the old ones")
 )
 
 // Mirrors are the clones of one node. Its methods are safe for concurrent use.
@@ -118,13 +117,10 @@ func (m *Mirrors) Read(ctx context.Context, repo events.RepositorySpec, p events
 	}
 	defer c.lock.Release(1)
 
-	if err := c.fetch(ctx, g, p.Ref); err != nil {
+	if b.Base, err = c.fetchBase(ctx, g, basesOf(repo, p), p.Ref); err != nil {
 		if damaged(err) { // the next fetch clones anew
 			err = errors.Join(err, os.RemoveAll(c.dir))
 		}
-		return b, err
-	}
-	if b.Base, err = g.resolve(ctx, baseRef); err != nil {
 		return b, err
 	}
 
@@ -147,24 +143,21 @@ func (m *Mirrors) Read(ctx context.Context, repo events.RepositorySpec, p events
 	return b, err
 }
 
-// fetch updates the default branch, and all branches of the seat that has ref. The caller holds the lock.
-func (c *clone) fetch(ctx context.Context, g git, ref string) error {
+// fetch updates what a refspec names, and all branches of the seat that has ref. The caller holds the lock.
+func (c *clone) fetch(ctx context.Context, g git, refspec, ref string) error {
 	if _, missing := os.Stat(c.dir); missing != nil || !c.tidy {
 		if err := c.repair(ctx, g); err != nil {
 			return err
 		}
 	}
 
-	args := []string{"fetch", "--quiet", "--prune", "--no-tags", "--no-recurse-submodules", g.remote, "+HEAD:" + baseRef}
+	args := []string{"fetch", "--quiet", "--prune", "--no-tags", "--no-recurse-submodules", g.remote, refspec}
 	if ref != "" { // a pattern, because a missing branch is no error
 		args = append(args, fmt.Sprintf("+%s/*:%[1]s/*", path.Dir(ref)))
 	}
 
 	_, err := g.run(ctx, args...)
 	c.tidy = err == nil
-	if err != nil && strings.Contains(err.Error(), "couldn't find remote ref HEAD") {
-		return errors.New("the repository has no default branch; push a first commit")
-	}
 
 	return errors.Join(err, os.Chtimes(c.dir, time.Time{}, time.Now()))
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
-// The commits that decide whether a protected path was changed. The forks follow: where the branch leaves the default branch, before
+// The commits that decide whether a protected path was changed. The forks follow: where the branch leaves the base branch, before
 // and after the work. There are none if the work has not moved them.
 const (
 	inEnd commitSet = 1 << iota
@@ -23,7 +23,7 @@ const (
 
 // firstChange returns the first path that the work has not left alone. Later ones may only follow from it, as behind a new link.
 //
-// A path may end as it is on the default branch, or as it has started. After a merge that has brought a newer version of it, the
+// A path may end as it is on the base branch, or as it has started. After a merge that has brought a newer version of it, the
 // starting version no longer does: the pull request would undo that change.
 func firstChange(found []sighting, forks commitSet) (_ sighting, changed bool) {
 	holders := map[entry]commitSet{}
@@ -64,7 +64,7 @@ func (s *stage) checkProtected(ctx context.Context, protect []string) error {
 		return err
 	}
 	if len(forks) > maxForks {
-		return decline("the work merges too many branches to be checked. Merge only the default branch")
+		return decline("the work merges too many branches to be checked. Merge only the base branch")
 	}
 	o, err := s.openObjects(ctx)
 	if err != nil {
@@ -122,7 +122,7 @@ func (s *stage) movedForks(ctx context.Context) ([]string, error) {
 	return strings.Fields(before + " " + after), nil
 }
 
-// Unmatched fetches the default branch, and returns the paths of repo.Protect at which that has nothing, in any letter case.
+// Unmatched fetches the base branch, and returns the paths of repo.Protect at which that has nothing, in any letter case.
 func (m *Mirrors) Unmatched(ctx context.Context, repo events.RepositorySpec) ([]string, error) {
 	branch, err := m.Read(ctx, repo, events.JobPush{})
 	if err != nil {

@@ -52,7 +52,7 @@ func splitBundle(bundle []byte) (commit string, pack []byte, _ error) {
 type stage struct {
 	git
 	push events.JobPush
-	base string // the head of the default branch
+	base string // the head of the base branch
 }
 
 // Stage implements Git.

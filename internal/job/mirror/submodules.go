@@ -19,7 +19,7 @@ func (s *stage) checkSubmodules(ctx context.Context) error {
 	}
 	defer o.stop()
 
-	// The forge has these commits. The default branch may have dropped a submodule since the work has merged it.
+	// The forge has these commits. The base branch may have dropped a submodule since the work has merged it.
 	var known []entry
 	for _, commit := range append(strings.Fields(merged), s.push.Start, s.base) {
 		known = append(known, treeOf(commit))
@@ -29,7 +29,7 @@ func (s *stage) checkSubmodules(ctx context.Context) error {
 	end := treeOf(s.push.New)
 	added := w.ownSubmodules(end, known, map[string]bool{})
 
-	// One that is gone from another path has only moved. The last tree is the default branch's head, which the work may never have had.
+	// One that is gone from another path has only moved. The last tree is the base branch's head, which the work may never have had.
 	for i := 0; i < len(known)-1 && len(added) > 0; i++ {
 		for _, gone := range w.ownSubmodules(known[i], []entry{end}, map[string]bool{}) {
 			added = slices.DeleteFunc(added, func(e entry) bool { return e.id == gone.id })

@@ -7,7 +7,7 @@ import (
 )
 
 // workflowRefusal is what GitHub says to an app or a token without the right to change workflows. It also says so about a branch
-// that only lacks the default branch's newest ones.
+// that only lacks the base branch's newest ones.
 var workflowRefusal = regexp.MustCompile(`^\[remote rejected\] \(refusing to allow .* to create or update `)
 
 // explainWorkflows returns the error for such a refusal.
@@ -16,11 +16,11 @@ func (s *stage) explainWorkflows(ctx context.Context, reason string) error {
 		return fmt.Errorf("%w: %w", ErrRejected, ErrBehind)
 	}
 
-	return fmt.Errorf("%w: %s. If the branch is only behind the default branch's workflows, merge the default branch into it. Otherwise "+
+	return fmt.Errorf("%w: %s. If the branch is only behind the base branch's workflows, merge the base branch into it. Otherwise "+
 		"change the workflow yourself, or let the bot change workflows. Then write a comment", ErrRejected, reason)
 }
 
-// onlyBehind reports whether the default branch is known to have changed its workflows since the work has left it, while the work has not.
+// onlyBehind reports whether the base branch is known to have changed its workflows since the work has left it, while the work has not.
 func (s *stage) onlyBehind(ctx context.Context) bool {
 	fork, _, err := s.ask(ctx, "merge-base", s.push.New, s.base)
 	if err != nil || fork == "" {
