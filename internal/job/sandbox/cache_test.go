@@ -76,7 +76,7 @@ func TestCacheIsKeptForOneRole(t *testing.T) {
 			first.exit()
 
 			n := startNode(t, home+"/data", true)
-			if got := output(t, n, launch(`cat "$JOB_CACHE/file"; chmod 777 "$JOB_CACHE"`)); got != "kept" {
+			if got := output(t, n, launch(`test -w "$JOB_CACHE" && cat "$JOB_CACHE/file"; chmod 777 "$JOB_CACHE"`)); got != "kept" {
 				t.Errorf("after a restart: got %q", got)
 			}
 
