@@ -217,9 +217,12 @@ lists the seats whose placement changes. CHANGED lists the seats that get a new 
 whose turns will run differently. A role that passes from an agent to a person is listed as
 REMOVED.
 
-The settings that change follow, with their old and new values. Values that may hold a
-credential are hidden. The command makes the same checks as "tenure company apply", but only
-warns of a seat that would or could stop, and does not wait for a holder.`,
+The settings that change follow, with their old and new values. A role that is added or
+removed has several settings on each line, and its prompt is cut; -o json has it whole.
+Values that may hold a credential are hidden.
+
+The command makes the same checks as "tenure company apply", but only warns of a seat that
+would or could stop, and does not wait for a holder.`,
 		Example: "  tenure company diff company.yaml\n  tenure company diff company.yaml -o json | jq .removed",
 		Args:    oneArg("company file"),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -138,11 +138,15 @@ func printDiff(w io.Writer, review *model.ApplyReview) {
 		fmt.Fprintln(w)
 	}
 
+	whole := wholeRoles(review.Changes)
 	for _, change := range review.Changes {
-		fmt.Fprintln(w, plain.Text(change.Path))
-
-		removed, added := withoutCommonLines(valueLines(change.Before), valueLines(change.After))
-		printChangedLines(w, removed, added)
+		role, _ := splitRole(change.Path)
+		switch ofRole := whole[role]; {
+		case ofRole == nil:
+			printChange(w, change)
+		case ofRole[0] == change:
+			printWholeRole(w, role, ofRole)
+		}
 	}
 
 	if more := review.ChangeCount - len(review.Changes); more > 0 {
@@ -150,12 +154,28 @@ func printDiff(w io.Writer, review *model.ApplyReview) {
 	}
 }
 
+// hiddenValue is what a node sends in place of a value that may hold a credential.
+const hiddenValue = "(hidden)"
+
+func printChange(w io.Writer, change *model.SettingChange) {
+	fmt.Fprintln(w, plain.Text(change.Path))
+
+	before, after := valueLines(change.Before), valueLines(change.After)
+	if slices.Equal(before, after) && slices.Equal(after, []string{hiddenValue}) {
+		fmt.Fprintln(w, "~ changed; the values are hidden, because they may hold a credential")
+		return
+	}
+
+	removed, added := withoutCommonLines(before, after)
+	printChangedLines(w, removed, added)
+}
+
 // maxLinePairs bounds the work of comparing two texts. Beyond it, more lines are printed than have changed.
 const maxLinePairs = 4 << 20
 
 // printChangedLines prints the lines that are not in the longest common subsequence of two texts.
 func printChangedLines(w io.Writer, a, b []string) {
-	if len(a)*len(b) > maxLinePairs || slices.Equal(a, b) { // two hidden values look the same
+	if len(a)*len(b) > maxLinePairs || slices.Equal(a, b) { // as when only the last line break differs
 		printMarked(w, "-", a...)
 		printMarked(w, "+", b...)
 		return
@@ -215,8 +235,8 @@ func valueLines(value *string) []string {
 	return strings.Split(strings.TrimSuffix(*value, "\n"), "\n")
 }
 
-// withoutCommonLines drops the lines with which both texts begin or end. It never drops everything, since two hidden values
-// look the same.
+// withoutCommonLines drops the lines with which both texts begin or end. It never drops everything, since two values that
+// differ only in their last line break look the same.
 func withoutCommonLines(a, b []string) (removed, added []string) {
 	canDrop := func() bool { return min(len(a), len(b)) > 0 && max(len(a), len(b)) > 1 }
 	for canDrop() && a[0] == b[0] {

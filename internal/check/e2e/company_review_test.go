@@ -50,7 +50,7 @@ roles:
 		{apply, "roles:", "hooks: {h: {to: desk, verify: github, secret: absent}}\nroles:", exit.BadConfig, "hooks.h.secret: no node can read"},
 		{apply, "node: a", "node: c", exit.BadConfig, "matches its placement"},
 		{"apply --dry-run", "tenure, demo-shop", "touch, " + started, exit.Fine, "not checked: roles[desk]"},
-		{"apply --dry-run", "[sh]", "[touch, " + started + "]", exit.Fine, "exec\n- (hidden)\n+ (hidden)\n"},
+		{"apply --dry-run", "[sh]", "[touch, " + started + "]", exit.Fine, "exec\n~ changed; the values are hidden"},
 		{"diff", "Two.", `\e[2J`, exit.Fine, `+ "\x1b[2J"`},
 		{"diff", `One.\nTwo.\nThree.`, `1\nTwo.\n3\n4`, exit.Fine, "prompt\n- One.\n+ 1\n- Three.\n+ 3\n+ 4\n"},
 		{"diff", "roles:", "retention: {turns: 1m}\nroles:", exit.Fine, "deleted for good"},
