@@ -47,8 +47,10 @@ func configCheckCommand() *cobra.Command {
 		Long: "Reads the configuration as a node would, and starts nothing. It lists all problems at\n" +
 			"once: where each is, what is wrong, and what to write instead. It also reads the files\n" +
 			"of tokens and certificates. The last lines say what seats can have on this machine: a\n" +
-			"user of their own, limits, confinement.",
-		Example: "  tenure config check --config node.yaml",
+			"user of their own, limits, confinement.\n\n" +
+			"It warns if the company file names secrets that this node does not have. It reads no\n" +
+			"secret, and does not run secrets.command.",
+		Example: "  tenure config check --config node.yaml\n  tenure config check --config node.yaml --company team.yaml",
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			cfg, sources, err := configFromFlags(cmd.Flags())
@@ -58,11 +60,20 @@ func configCheckCommand() *cobra.Command {
 			if err := process.CheckFiles(cfg); err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "the configuration is fine: %d of %d values set, the others default\n%s%s", sources.Given(), len(sources), fewCopies(cfg.Stream)+idleStores(cfg)+missingSecrets(cfg.Secrets.Dir), abilities())
+			file, acme, err := companyToCheck(cmd)
+			if err != nil {
+				return err
+			}
+
+			warnings := fewCopies(cfg.Stream) + idleStores(cfg) + missingSecrets(cfg.Secrets.Dir) + lackingSecrets(cfg.Secrets, file, acme.SecretNames())
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "the configuration is fine: %d of %d values set, the others default\n%s%s", sources.Given(), len(sources), warnings, abilities())
+
 			return err
 		},
 	}
 	config.AddFlags(command.Flags())
+	command.Flags().String("company", "", "company `file` whose secrets the node should have (default company.yaml beside the node file)")
+
 	return command
 }
 

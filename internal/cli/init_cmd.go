@@ -2,6 +2,8 @@ package cli
 
 import (
 	"fmt"
+	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -9,7 +11,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/cli/setup"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
-	"github.com/seat-tenure/tenure/roster"
 )
 
 type initFlags struct {
@@ -33,6 +34,8 @@ address anybody may send mail through PORT+1 (see stream.require_secret).
 DIR must be new or empty. Keep it: it has admin.token, and the authority (ca.pem, ca.key)
 that --add needs to issue further nodes. Certificates are valid for five years.
 Comments at the end of each node.yaml show the keys for the archive and scheduled backups.
+If the company names secrets, each node reads them from a folder "secrets" in its directory.
+Create that folder, with one file for each secret.
 
 --add writes a further node, which runs seats but has no replica of the event log. With
 --replace, it writes a server that takes the place of a lost one. Either gets the settings
@@ -92,14 +95,11 @@ func (c *cli) initFleet(dir string, f initFlags) (_ setup.Result, err error) {
 	if f.company == "" {
 		return setup.Init(dir, servers, examples.FleetCompany, c.now())
 	}
-	doc, err := roster.ReadDocument(f.company)
+	text, acme, err := readCompanyFile(f.company)
 	if err != nil {
 		return setup.Result{}, err
 	}
-	if _, _, err := roster.Pack(doc.Name, doc.Text); err != nil {
-		return setup.Result{}, &exit.Error{Code: exit.BadConfig, Err: err}
-	}
-	return setup.Init(dir, servers, doc.Text, c.now())
+	return setup.Init(dir, servers, text, c.now(), acme.SecretNames()...)
 }
 
 func (c *cli) initAdded(dir string, f initFlags) (setup.Result, error) {
@@ -129,7 +129,10 @@ func (c *cli) printInit(cmd *cobra.Command, r setup.Result, f initFlags) error {
 	w := cmd.ErrOrStderr()
 	fmt.Fprint(w, "\nStart each node in its directory:\n  tenure run --config node.yaml --company company.yaml\n")
 
-	if r.SecretsDir != "" {
+	if len(r.Secrets) > 0 {
+		fmt.Fprintf(w, "Before that, give each node these secrets, each as a file of that name with mode 600:\n  %s\n", strings.Join(r.Secrets, ", "))
+		fmt.Fprintf(w, "Create the folder for them beside its node.yaml, as in:\n  mkdir -m 700 %s\n", plain.Text(filepath.Join(filepath.Dir(r.Nodes[0].Config), r.SecretsDir)))
+	} else if r.SecretsDir != "" {
 		fmt.Fprintf(w, "Before that, copy the fleet's secrets into its secrets.dir, which this command does not write:\n  %s\n", plain.Text(r.SecretsDir))
 	}
 	if f.replace != "" {

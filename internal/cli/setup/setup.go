@@ -31,6 +31,7 @@ const (
 	tokensFile  = "tokens"
 	certFile    = "node.pem"
 	keyFile     = "node.key"
+	secretsDir  = "secrets"
 )
 
 // Result says where the files are.
@@ -38,9 +39,10 @@ type Result struct {
 	Nodes     []Node  `json:"nodes"`
 	TokenFile string  `json:"tokenFile"`
 	CAFile    *string `json:"caFile"` // nil without TLS
-	// SecretsDir is the secrets.dir of an added node. It is not created, because an empty folder would hide that the
+	// SecretsDir is the nodes' secrets.dir. It is not created, because an empty folder would hide that the
 	// secrets are missing.
-	SecretsDir string `json:"secretsDir,omitempty"`
+	SecretsDir string   `json:"secretsDir,omitempty"`
+	Secrets    []string `json:"-"` // the names that Init was given
 }
 
 // Node is a node whose directory was written.
@@ -57,14 +59,16 @@ type fleet struct {
 	secret          *url.Userinfo
 	authority       keyPair
 	company, tokens []byte
-	storeKeys       files // those that an added node takes over with its settings
+	secrets         []string // their names
+	storeKeys       files    // those that an added node takes over with its settings
 }
 
 // files holds contents by relative path.
 type files map[string][]byte
 
 // Init writes a fleet into dir, which must be empty or missing. Without servers it is one node on loopback.
-func Init(dir string, servers []Server, company []byte, now time.Time) (Result, error) {
+// If the company names secrets, the nodes get a secrets.dir.
+func Init(dir string, servers []Server, company []byte, now time.Time, secrets ...string) (Result, error) {
 	if n := len(servers); n != 0 && n != 3 && n != 5 {
 		return Result{}, exit.Usagef("got %s; name 3 or 5, or none for a single node", plain.Count(n, "server"))
 	}
@@ -72,9 +76,12 @@ func Init(dir string, servers []Server, company []byte, now time.Time) (Result, 
 		return Result{}, err
 	}
 	token := rand.Text()
-	f := fleet{servers: servers, base: config.Default(), company: company, tokens: []byte("admin:" + token + " admin\n")}
+	f := fleet{servers: servers, base: config.Default(), company: company, secrets: secrets, tokens: []byte("admin:" + token + " admin\n")}
 	f.base.API.Tokens = tokensFile
 	f.base.Company.KeepApplied = true
+	if len(secrets) > 0 {
+		f.base.Secrets.Dir = secretsDir
+	}
 
 	out := files{adminFile: []byte(token + "\n")}
 	if len(servers) == 0 {
@@ -146,6 +153,7 @@ func render(c config.Config) []byte {
 
 			"node.id":       "never change it",
 			"data_dir":      "paths are relative to the working directory: run the node in this one",
+			"secrets.dir":   "one file for each secret, with mode 600",
 			"stream.listen": "unless require_secret is true, any client of this port can send mail to seats",
 		})
 		return b.Bytes()
@@ -174,7 +182,7 @@ const storesExample = `
 
 // write adds the nodes' directories to out, and writes it.
 func (f fleet) write(dir string, out files, now time.Time, nodes ...Server) (Result, error) {
-	result := Result{TokenFile: filepath.Join(dir, adminFile), SecretsDir: f.base.Secrets.Dir}
+	result := Result{TokenFile: filepath.Join(dir, adminFile), SecretsDir: f.base.Secrets.Dir, Secrets: f.secrets}
 	for _, s := range nodes {
 		own, scheme := files{nodeFile: render(f.config(s)), companyFile: f.company, tokensFile: f.tokens}, "http://"
 		if len(f.servers) > 0 {
