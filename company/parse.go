@@ -2,6 +2,7 @@ package company
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -47,7 +48,7 @@ func parse(read yamlReader, name string, doc []byte, newer func(root strictyaml.
 
 func readCompany(root strictyaml.Place) Company {
 	var c Company
-	fields, ok := root.Fields("company", "providers", "servers", "hooks", "callbacks", "integrations", "estate", "retention", "archive", "roles")
+	fields, ok := root.FieldsOr(adviseOnTemplates, "company", "providers", "servers", "hooks", "callbacks", "integrations", "estate", "retention", "archive", "roles")
 	if !ok {
 		return c
 	}
@@ -90,6 +91,15 @@ func readCompany(root strictyaml.Place) Company {
 	c.Archive = readArchive(fields, c.Roles)
 
 	return c
+}
+
+// adviseOnTemplates returns the fix for a key under which files of other programs keep their anchors, and otherwise "".
+func adviseOnTemplates(key string) string {
+	if strings.HasPrefix(key, "x-") || strings.HasPrefix(key, ".") || slices.Contains([]string{"anchors", "defaults", "templates"}, key) {
+		return "define an anchor where its value is first used, as in '- &coder' for the first role and '- <<: *coder' for the next"
+	}
+
+	return ""
 }
 
 // readSettings reads the map under the key company.

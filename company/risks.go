@@ -172,6 +172,7 @@ func (c Company) programsByDir() map[string][]ownedProgram {
 			add("the sandbox of "+r.Handle, "", box.Provider)
 			if box.Local() {
 				add("the sandbox of "+r.Handle, r.Handle, box.Command)
+				add("the sandbox of "+r.Handle, r.Handle, box.Setup)
 			}
 		}
 	}

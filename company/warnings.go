@@ -19,6 +19,7 @@ func Warnings(name string, doc []byte) Problems {
 	warnOfExposure(root, c)
 	warnOfSharedWrites(root, c)
 	warnOfRisks(root, c)
+	warnOfDiscardedWork(root, c)
 	warnOfSchemas(root)
 	warnOfArguments(root, c)
 	suggestChat(root, c)
@@ -46,7 +47,7 @@ var (
 	// Arguments are left out, since they are often shell scripts.
 	expanded = regexp.MustCompile(`\.(env|headers)\.|\.(url|dir)$`)
 	// passedOn matches the paths of programs, their arguments and their environment.
-	passedOn    = regexp.MustCompile(`\.(exec|command|args)\b|\.env\.`)
+	passedOn    = regexp.MustCompile(`\.(exec|command|args|sandbox\.setup)\b|\.env\.`)
 	inOperation = regexp.MustCompile(`^servers\.[^.]+\.operations\b`)
 	// placeholder matches the ways of shells, Compose, editors and CI systems to name a variable.
 	placeholder = regexp.MustCompile(`\$?\{\{[^{}]*\}\}|\$\{[^}]*\}?|\$?\{?\bsecrets?:[\w.-]+\}|\$secrets?:[\w.-]+|\$\(\w+\)|\$[A-Z_][A-Z0-9_]+`)
