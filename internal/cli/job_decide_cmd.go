@@ -64,9 +64,11 @@ the changed call, the job keeps waiting.`,
 		Example: "  tenure job cancel ID --reason 'no longer needed'",
 		Args:    oneArg("job id"),
 	}, {
-		Use:     "retry ID",
-		Short:   "resume a stuck job again",
-		Long:    "Gives a STUCK job a new set of attempts. Its command or approved call is not repeated.",
+		Use:   "retry ID",
+		Short: "resume a stuck job again",
+		Long: "Gives a STUCK job a new set of attempts. Its command or approved call is not repeated.\n\n" +
+			"It does not repeat a run that has failed. For that, write a comment on the issue, send the\n" +
+			"mail again with a new id, or use \"tenure schedule run\".",
 		Example: "  tenure job retry ID",
 		Args:    oneArg("job id"),
 	}}

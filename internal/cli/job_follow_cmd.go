@@ -75,8 +75,10 @@ func awaitJob(ctx context.Context, cl *client.Client, id string, timeout time.Du
 				if last.ID == "" || !client.Passing(err) {
 					failed = err
 				}
-				return failed != nil
+				return failed != nil && !holderMissing(err)
 			}
+
+			failed = nil // an election has passed
 			if last = j; j.Next == nil {
 				return j.End != nil && last.followQuestion(ctx, cl)
 			}
@@ -101,7 +103,8 @@ second.`,
 			interrupted := repeatUntil(cmd.Context(), nil, func() bool {
 				var news string
 				if news, err = l.read(cmd.Context(), cl); err != nil {
-					return !follow || !l.running || !client.Passing(err)
+					passes := holderMissing(err) || (l.running && client.Passing(err))
+					return !follow || !passes
 				}
 				if news != "" || !follow {
 					err = c.writeJobLog(cmd, l.id, news)

@@ -108,15 +108,18 @@ func (c *cli) showSteps(cmd *cobra.Command, cl *client.Client, id string, follow
 	return nil
 }
 
-// readJobSteps passes each page to show, and returns the last. Once it has begun to follow, it outlasts a node that is away.
+// readJobSteps passes each page to show, and returns the last. While following, it outlasts an election. It outlasts a
+// node that is away only if that has answered before, since the address may be wrong.
 func readJobSteps(cmd *cobra.Command, cl *client.Client, id string, follow bool, show func([]jobStep) error) (last jobStepsPage, _ error) {
 	ctx := cmd.Context()
 	for away := false; ; {
 		got, unseen, err := askPart[struct{ JobSteps *jobStepsPage }](ctx, cl, jobStepsQuery, map[string]any{"id": id, "after": last.Cursor})
 		err = cmp.Or(err, unseen)
 
+		passes := holderMissing(err) || (last.Cursor != nil && client.Passing(err))
+
 		switch {
-		case follow && last.Cursor != nil && client.Passing(err):
+		case follow && passes:
 			if !away {
 				warn(cmd, "the steps cannot be read now, and may be behind; still trying: "+plain.Text(err.Error()))
 			}

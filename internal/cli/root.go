@@ -89,6 +89,14 @@ show and control a fleet.
 Start a node on this machine with "tenure dev". Commands ask the node at --addr. Results
 go to stdout, and messages to stderr.
 
+For a coding agent, each labelled issue of its repository becomes a conversation. The issue,
+and each later review or comment, starts a job that runs the agent in a sandbox. The node
+then pushes the agent's changes, and opens or updates a pull request. To follow that:
+
+  tenure conversation ls       the issues, with their state, pull request and cost
+  tenure job ls                the jobs that are open; --all adds those that have ended
+  tenure job show ID --steps   the agent's commands and their results
+
 Exit codes: 0 success, 1 failure, 2 wrong usage, 3 stopped by force (its
 seats lapse after one lease TTL), 4 timed out, 75 the node stalled or found damage (restart it),
 78 bad configuration (a restart does not help).`

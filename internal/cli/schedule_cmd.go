@@ -159,8 +159,11 @@ func (c *cli) scheduleRunCommand() *cobra.Command {
 		Use:   "run HANDLE NAME",
 		Short: "send a schedule's mail now",
 		Long: `Sends one extra mail with the schedule's data, conversation and post_to. Its due times
-do not change. The output and the exit codes are those of "tenure send".`,
-		Example: "  tenure schedule run support digest --wait",
+do not change. The output and the exit codes are those of "tenure send".
+
+If the seat starts a job, as a coding agent does, --wait prints only {"job":ID}. Add --follow
+to wait for the result, or use "tenure job wait ID".`,
+		Example: "  tenure schedule run support digest --wait\n  tenure schedule run dev nightly --wait=10m --follow",
 		Args:    scheduleArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			mail, err := c.mail(cmd, args[0], f)

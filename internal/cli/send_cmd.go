@@ -74,6 +74,9 @@ waiting, repeat the command with the --id from the error. While the command wait
 stderr why an attempt failed, when the next one is due, and what else the mail waits for,
 and until when. On a terminal, it also shows there what the agent writes and calls.
 
+If the turn starts a job, as a coding agent's does, the reply is only {"job":ID}. Add
+--follow to wait for the result, or use "tenure job wait ID".
+
 Only mail of the types task_assigned, external_notification, a2a_request and a2a_message
 runs a turn.`,
 		Example: `  tenure send writer --text 'write the release notes'
@@ -302,7 +305,25 @@ func (c *cli) sent(cmd *cobra.Command, r sendResult, unseen error, handle string
 	case r.Completion.Outcome != string(events.OutcomeDone):
 		return fmt.Errorf("the turn on %s has %s and is not run again", plain.Text(r.ID), plain.Text(r.Completion.Outcome))
 	}
+
+	if id := r.Completion.job(); id != "" {
+		warn(cmd, fmt.Sprintf("the work goes on as a job; `tenure job wait %s` waits for its result. Next time, --wait --follow does both", id))
+	}
+
 	return nil
+}
+
+// job returns the id of the job that has taken over the turn's work, or "" if the reply is the result.
+func (c completion) job() string {
+	var reply map[string]string
+	if json.Unmarshal(c.Reply, &reply) != nil || len(reply) != 1 {
+		return ""
+	}
+	if _, ok := events.JobKey(reply["job"]); !ok {
+		return ""
+	}
+
+	return reply["job"]
 }
 
 // unfinished says why a wait has ended without a completion.
