@@ -297,6 +297,45 @@ func TestProposalComesTooLateForItsClosedPullRequest(t *testing.T) {
 	})
 }
 
+// An attempt can come a day after Propose has looked.
+func TestProposalsAttemptChecksAgain(t *testing.T) {
+	for _, fenced := range []error{nil, errKilled} {
+		play(t, func(t *testing.T, r *rig) {
+			id := proposalJob("a").ID()
+			if fenced == nil {
+				r.Add(forgetest.Issue{By: "ada", Branch: job.ProposalBranch("dev", id), Closed: true})
+			}
+			before := len(r.Issues)
+
+			_, err := r.channel.Send(t.Context(), channel.Post{
+				Seat: "dev", Kind: repository.KindPullRequest, To: "repository:team/shop/" + id, Text: "Title\nbody",
+				Role: r.role(), Since: time.Now(), Fence: func() error { return fenced },
+			})
+			if !errors.Is(err, fenced) || len(r.Issues) != before {
+				t.Errorf("got %v and %d new pull requests, want %v and none", err, len(r.Issues)-before, fenced)
+			}
+		})
+	}
+}
+
+func TestProposalNeedsTheKeyAtItsFirstLaunchAndAtItsPush(t *testing.T) {
+	play(t, func(t *testing.T, r *rig) {
+		j := proposalJob("a")
+		r.declined(r.issues.Wanted(t.Context(), r.repo, j), "no longer has `repository.propose`")
+		r.unassignable(j, "no longer has `repository.propose`")
+
+		repo := r.repo
+		repo.Propose = true
+		for launch, want := range []string{j.Push.Ref, ""} {
+			j.Push = events.JobPush{}
+			j.Sandbox.Launch = launch
+			if a, err := r.issues.Assign(t.Context(), repo, j); a.Ref != want || err != nil {
+				t.Errorf("after %d launches without a branch: got %q and %v, want %q", launch, a.Ref, err, want)
+			}
+		}
+	})
+}
+
 func FuzzJobAddress(f *testing.F) {
 	f.Add("repository:team/shop/job-0123456789abcdef")
 	f.Add("repository:team/shop#1")
