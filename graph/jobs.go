@@ -216,7 +216,7 @@ func (q queryResolver) loadJob(ctx context.Context, r *jobinfo.Reader, j job.Rec
 	last := job.LastExchange(j)
 	out := &model.Job{
 		ID: j.ID(), Handle: j.Handle, Kind: upperCase[model.JobKind](j.Kind), State: upperCase[model.JobState](j.State),
-		Why: text(cmp.Or(j.Failure, j.Why)), To: text(approval.Decider(r.Company, j)), By: text(j.By), Brief: text(string(load("brief", j.Brief))),
+		Why: text(whyOf(j)), To: text(approval.Decider(r.Company, j)), By: text(j.By), Brief: text(string(load("brief", j.Brief))),
 		Question: text(string(load("question", last.Question))), Answer: text(string(load("answer", last.Answer))),
 		Tool: text(j.Tool), Arguments: load("arguments", j.Args), Result: text(string(load("result", j.Result))), ExitCode: j.ExitCode,
 		Reply: load("reply", j.Reply), Next: text(j.Next), Node: text(j.Sandbox.Node), Owner: string(j.Owner), Epoch: model.Epoch(j.Epoch),

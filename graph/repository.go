@@ -1,6 +1,7 @@
 package graph
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"net/url"
@@ -11,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/conversation"
+	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -19,6 +21,16 @@ const pullRequestTurns = 20
 
 // issueKey matches the conversation of an issue, OWNER/NAME#N.
 var issueKey = regexp.MustCompile(`^([^/#]+/[^/#]+)#([1-9]\d*)$`)
+
+// whyOf returns the API's why of a job. Every client shows that, so no run that has lost its changes looks like a plain success.
+func whyOf(j job.Record) string {
+	why := cmp.Or(j.Failure, j.Why)
+	if !j.Discarded {
+		return why
+	}
+
+	return strings.TrimSpace(why + "\n" + outcome.ChangesDiscarded + " " + outcome.HowToKeepChanges)
+}
 
 // issueURL returns nil unless the conversation is that of an issue in the sandbox's repository.
 func issueURL(spec *events.SandboxSpec, key string) *string {

@@ -13858,7 +13858,7 @@ type Job {
   outcome: JobOutcome
   "How it ended."
   end: JobEnd
-  "Why it is queued, failed, is stuck, or was denied or cancelled."
+  "Why it is queued, failed, is stuck, or was denied or cancelled. For a run, also what became of its changes to the repository."
   why: String
   "The person who decides, by the current revision; null for any operator."
   to: ID

@@ -883,7 +883,7 @@ type Job struct {
 	Outcome *JobOutcome `json:"outcome,omitempty"`
 	// How it ended.
 	End *JobEnd `json:"end,omitempty"`
-	// Why it is queued, failed, is stuck, or was denied or cancelled.
+	// Why it is queued, failed, is stuck, or was denied or cancelled. For a run, also what became of its changes to the repository.
 	Why *string `json:"why,omitempty"`
 	// The person who decides, by the current revision; null for any operator.
 	To *string `json:"to,omitempty"`

@@ -61,7 +61,14 @@ func beginSandbox(j Record, r Request) Record {
 func sameBrief(open, _ Record, text string) bool { return Equal(open.Brief, text) }
 
 func sandboxResult(j Record, load Loader) map[string]any {
-	result := map[string]any{"result": string(load(j.Result))}
+	output, silent := resultToPost(j, string(load(j.Result)))
+	result := map[string]any{"result": output}
+	for key, set := range map[string]bool{"silent": silent, "discarded": j.Discarded, "attachments": j.Push.Attachments} {
+		if set {
+			result[key] = true
+		}
+	}
+
 	if j.ExitCode != nil {
 		result["exit_code"] = *j.ExitCode
 	}

@@ -3,6 +3,7 @@ package job
 import (
 	"strings"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/support/noreply"
 )
 
@@ -19,4 +20,17 @@ func WithoutNoReply(result string) string {
 	}
 
 	return result
+}
+
+// resultToPost returns what the reply of j has of its result. silent says that no reply is to be posted: the command has answered
+// an issue's mail with only NO_REPLY, and there is nothing else to tell.
+func resultToPost(j Record, result string) (_ string, silent bool) {
+	isForIssue := j.Push.Ref != "" && strings.HasPrefix(j.Baggage.ReplyTo, "repository:")
+	if !isForIssue || j.Asked {
+		return result, false
+	}
+
+	changedForge := j.Push.Pushed
+
+	return WithoutNoReply(result), noreply.Alone(result) && j.Outcome == events.JobDone && !changedForge
 }

@@ -51,6 +51,9 @@ func (r Runner) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tu
 	return turn.Reply{JSON: json.RawMessage("null")}, nil
 }
 
+// ResumesForFree reports that the turn on a job's result asks no model. All spending is in launches, which wait for room themselves.
+func (Runner) ResumesForFree() bool { return true }
+
 // taskOf returns the subject and text of a mail, or else all its data. Unlike a preview, it keeps what an e-mail quotes.
 func taskOf(mail turn.TriggerEvent) string {
 	var text string
@@ -85,20 +88,31 @@ func replyToResult(data json.RawMessage) (turn.Reply, error) {
 		Outcome     events.JobOutcome
 		Why, Result string
 		PullRequest string `json:"pull_request"`
+
+		Silent, Discarded, Attachments bool
 	}
 	if err := json.Unmarshal(data, &ended); err != nil {
 		return turn.Reply{}, fmt.Errorf("read the job's result: %w", err)
 	}
 
-	text := cmp.Or(paragraphs(ended.Why, ended.Result), "The command has ended without output.")
+	if ended.Silent {
+		return turn.Reply{JSON: json.RawMessage(events.SilentReply)}, nil
+	}
 
-	return sandboxReply{Outcome: ended.Outcome, Text: text, PullRequest: ended.PullRequest}.encode()
+	var note string // it stands before the output, which could hide it
+	if ended.Attachments {
+		note = "The attachments were not passed on to the agent. If it needs one, paste its content into a comment as text."
+	}
+	text := cmp.Or(paragraphs(ended.Why, note, ended.Result), "The command has ended without output.")
+
+	return sandboxReply{Outcome: ended.Outcome, Text: text, PullRequest: ended.PullRequest, Discarded: ended.Discarded}.encode()
 }
 
 type sandboxReply struct {
 	Outcome     events.JobOutcome `json:"outcome"`
 	Text        string            `json:"text"`
 	PullRequest string            `json:"pull_request,omitempty"`
+	Discarded   bool              `json:"discarded,omitempty"` // see outcome.Discarded
 }
 
 func refuseTask(text string) (turn.Reply, error) {

@@ -1,6 +1,7 @@
 package outcome
 
 import (
+	"bytes"
 	"encoding/json"
 	"strings"
 
@@ -11,7 +12,16 @@ import (
 
 // Text returns what is posted of a reply: the reply if it is a string, else its key text. No reply, null and blank text
 // say nothing on purpose, and give "". readable is false for a reply of any other form.
-func Text(reply json.RawMessage) (text string, readable bool) { return textAt(reply, "text") }
+//
+// If the changes of a run were discarded, the text begins by saying so, because excerpts and subjects show only its beginning.
+func Text(reply json.RawMessage) (text string, readable bool) {
+	text, readable = textAt(reply, "text")
+	if text != "" && bytes.Contains(reply, []byte(`"discarded"`)) && Discarded(reply) { // most replies are spared a second parse
+		text = ChangesDiscarded + "\n\n" + text
+	}
+
+	return text, readable
+}
 
 func textAt(data json.RawMessage, key string) (text string, readable bool) {
 	var fields map[string]json.RawMessage  // a struct would also match keys in another case
