@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/work/preview"
 )
 
 const (
@@ -24,6 +25,7 @@ const (
 type Inboxes interface {
 	DelayedSeats() []string
 	Delayed(handle string) (until time.Time, delayed bool)
+	DelayOf(handle, conversation string, seq uint64) preview.Delay
 	NextWaiting(ctx context.Context, handle string, after uint64) (_ *events.Mail, seq uint64, _ error)
 	Stalled(long time.Duration) []events.Mail
 }
@@ -79,13 +81,24 @@ func (r *Router) tell(ctx context.Context, inboxes Inboxes, seat string, d *dela
 		}
 		if m != nil && r.awaited(*m) {
 			key := waiterOf(*m)
-			if !d.told[key] && !r.notify(ctx, r.delayNotice(seat, *m, m.ChainAt(seq), fence)) {
+			notice := r.delayNotice(seat, *m, m.ChainAt(seq), fence)
+			notice.CapResets = capResets(inboxes.DelayOf(seat, m.Conversation, seq))
+			if !d.told[key] && !r.notify(ctx, notice) {
 				return
 			}
 			d.told[key] = true
 		}
 		d.read = seq
 	}
+}
+
+// capResets returns when the budget resets that causes a delay, or the zero time. A provider's rate limit has no Why.
+func capResets(d preview.Delay) time.Time {
+	if d.For != preview.ForCap || d.Why == "" {
+		return time.Time{}
+	}
+
+	return d.Until
 }
 
 // awaited reports whether somebody waits for the answer to m. Nobody does in the place where a schedule or a hook posts.

@@ -16,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/channeltest"
 	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/work/preview"
 )
 
 func newRouter(t *testing.T, c channel.Channel) *channel.Router {
@@ -170,6 +171,8 @@ func (stalled) Stalled(time.Duration) []events.Mail { return nil }
 func (stalled) DelayedSeats() []string { return []string{"desk"} }
 
 func (s stalled) Delayed(string) (time.Time, bool) { return s.until, true }
+
+func (stalled) DelayOf(string, string, uint64) preview.Delay { return preview.Delay{} }
 
 func (s stalled) NextWaiting(_ context.Context, _ string, after uint64) (*events.Mail, uint64, error) {
 	if after >= uint64(len(s.mail)) {

@@ -41,6 +41,8 @@ type Post struct {
 	Card *Card  // of a direct post, for a channel with buttons
 	// Notice is the fixed text of a post without Text; by default that of Kind. The router words it in the role's language.
 	Notice texts.Key
+	// CapResets is when the budget resets for which a post of KindDelayed waits, or zero. It is not for a company's customers.
+	CapResets time.Time
 
 	Role         company.Role         // the seat's when this node began; a removed seat has its last
 	For          string               // the id of the mail that named a callback as To
