@@ -186,9 +186,12 @@ func (p *poller) addWork(work map[int]*issueWork, jobs []*job.Record) {
 		}
 	}
 	for _, m := range p.statuses.mail {
-		if w := of(m.Baggage.ReplyTo); !slices.ContainsFunc(w.jobs, func(j *job.Record) bool { return job.Names(j, m.ID) }) {
-			w.mail = true
-		}
+		at, _ := parseAddress(m.Baggage.ReplyTo)
+		stopped := p.watches[at.issue] != nil && p.watches[at.issue].stop.endsAll(m.ID)
+
+		w := of(m.Baggage.ReplyTo)
+		hasJob := slices.ContainsFunc(w.jobs, func(j *job.Record) bool { return job.Names(j, m.ID) })
+		w.mail = w.mail || (!stopped && !hasJob)
 	}
 }
 

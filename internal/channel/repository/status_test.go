@@ -295,6 +295,19 @@ func TestStatusEndsOnAnIssueThatIsNotListed(t *testing.T) {
 	}
 }
 
+func TestStatusOfMailThatWasStopped(t *testing.T) {
+	playStatus(t, func(_ *testing.T, r *statusRig) {
+		issue := r.labelled("ada", "ada")
+		r.shows(issue, "**queued**")
+		r.Comment(issue, "eve", "@bot stop")
+		r.shows(issue, "**queued**")
+		r.Comment(issue, "ada", "@bot stop")
+		r.shows(issue, "**stopped**")
+		r.Comment(issue, "ada", "go on")
+		r.shows(issue, "**queued**")
+	})
+}
+
 func TestStatusOfErasedWorkIsStopped(t *testing.T) {
 	playStatus(t, func(_ *testing.T, r *statusRig) {
 		issue, j := r.running()
