@@ -17,7 +17,7 @@ import { may, mayOpen, wholeCompany } from './rights'
 import { Runs, Waiting } from './runs-home'
 import type { Day, Fleet, Job, Seat, SeatSchedule, Turn } from './schema'
 import { Caps, Totals, useSpending } from './spending'
-import { jobOf, personReplied, questionOf, replyOf, runReply, statusOf, wentToPerson } from './turn'
+import { isSilent, jobOf, personReplied, questionOf, replyOf, runReply, statusOf, wentToPerson } from './turn'
 import { Week, weekQuery } from './week'
 import { clock, count, excerpt, span } from './words'
 
@@ -73,6 +73,7 @@ function summaryOf(t: Turn): ComponentChildren {
   const [job, question] = [jobOf(t), questionOf(t)]
   if (t.type === personReplied) return excerpt(`${replyOf(t).name} replied: ${replyOf(t).text}`)
   if (job) return <JobSummary id={job} />
+  if (isSilent(t.completion.reply)) return 'Chose to send nothing'
   const [ran, reply] = [t.completion.eventIds[0].match(/^(job-.+)\.finished$/)?.[1], runReply(t)]
   if (ran && reply) return <><JobSummary id={ran} bare />: {excerpt(withoutPush(reply.text))}</>
   return excerpt(question ? `Asked ${question.to}: ${question.text}` : t.completion.why ?? inBrief(t.completion.reply)).trim() || 'Completed'

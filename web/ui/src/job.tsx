@@ -11,7 +11,7 @@ import { issueName } from './customer'
 import { features, onlyRuns } from './fleet'
 import { List, More, Unseen } from './list'
 import { link, place } from './place'
-import { Checkpoint, ForgeLinks, Push, questions, spent, StopWarning } from './repository'
+import { changesDiscarded, Checkpoint, ForgeLinks, Push, questions, spent, StopWarning } from './repository'
 import { may } from './rights'
 import { RunSteps, Watch } from './run'
 import type { Job, JobMarkKind, JobOutcome, JobState, Requester } from './schema'
@@ -103,6 +103,7 @@ export function statusOf(job: Job): Status {
     case 'STUCK': return ['bad', 'stuck']
   }
   if (questions.value.all?.some((c) => c.lastRun === job.id)) return ['waits', 'waits for an answer']
+  if (job.outcome === 'DONE' && job.why?.includes(changesDiscarded)) return ['waits', 'changes discarded']
   if (job.end === 'BROKE') return ['bad', 'the agent failed afterwards']
   return job.end === 'COMPLETED' && job.outcome ? outcomes[job.outcome] : ['plain', job.end === 'SEAT_REMOVED' ? 'seat removed' : 'cancelled']
 }

@@ -30,6 +30,10 @@ export function FollowQuestions(): null {
 /** withoutPush drops the sentence with a commit's hash from the beginning of a run's reply, if more follows. */
 export const withoutPush = (reply: string): string => reply.replace(/^Pushed [\da-f]{40,} to \S+\.\s+/, '')
 
+/** A job's why has the same sentences. */
+export const changesDiscarded = 'The changes to the repository were discarded.'
+export const howToKeepChanges = 'With repository.propose, such changes get a pull request.'
+
 /** spent gives the cost, or the tokens if some have no price. */
 export const spent = ({ usd, tokens, exact }: JobUsage): string => (exact ? '' : 'about ') + (usd === null ? count(tokens, 'token') : dollars(usd))
 

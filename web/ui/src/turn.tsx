@@ -14,6 +14,7 @@ import { More, said } from './list'
 import { Markdown } from './markdown'
 import type { Page } from './pages'
 import { link, note } from './place'
+import { changesDiscarded, howToKeepChanges } from './repository'
 import { mayOpen } from './rights'
 import type { ConversationMessage, Message, ParkedMail, Turn, TurnMemory, WaitingMail, WaitingMailState } from './schema'
 import { Steps } from './steps'
@@ -76,14 +77,16 @@ export function questionOf(t: Turn): { to: string; text: string } | null {
 }
 
 /** runReply returns what runner.sandbox has replied, or null for the reply of any other runner. */
-export function runReply({ completion: { handle, reply } }: Turn): { outcome: string; text: string } | null {
-  const { outcome, text } = (reply ?? {}) as Record<string, unknown>
-  return onlyRuns(handle) && typeof outcome === 'string' && typeof text === 'string' ? { outcome, text } : null
+export function runReply({ completion: { handle, reply } }: Turn): { outcome: string; text: string; discarded: boolean } | null {
+  const { outcome, text, discarded } = (reply ?? {}) as Record<string, unknown>
+  if (!onlyRuns(handle) || typeof outcome !== 'string' || typeof text !== 'string') return null
+  return { outcome, text: discarded ? `${changesDiscarded} ${howToKeepChanges}\n\n${text}` : text, discarded: !!discarded }
 }
 
 export function statusOf(t: Turn): Status | null {
   const { outcome } = t.completion
   if (['failed', 'timeout', 'lost'].includes(runReply(t)?.outcome ?? '')) return ['bad', 'failed']
+  if (runReply(t)?.discarded) return ['waits', 'changes discarded']
   return outcome === 'done' ? null : [outcome === 'failed' ? 'bad' : 'plain', outcome]
 }
 
@@ -207,8 +210,14 @@ function PersonsReply({ turn }: TurnProps): JSX.Element {
   )
 }
 
-function whyNoReply({ position, completion: { why, replyBytes } }: Turn): string {
+export function isSilent(reply: unknown): boolean {
+  const { text, silent } = (reply ?? {}) as Record<string, unknown>
+  return silent === true && text === ''
+}
+
+function whyNoReply({ position, completion: { why, reply, replyBytes } }: Turn): string {
   if (why) return why
+  if (isSilent(reply)) return 'It chose to send nothing.'
   if (replyBytes && replyBytes > 'null'.length) return 'The reply is too long to show here.'
   const expired = Number(position) === 0 // so it is not known whether its mail went to a person or a job
   return expired ? 'No reply is on record for this step. A person may have answered, or the agent later.' : 'It gave no reply.'
@@ -229,7 +238,7 @@ function AgentsReply({ turn, inThread, withCustomer, sent, flags }: TurnProps): 
         {inThread && <span class="cost">{costOf(turn)}</span>}
         {inThread && turn.chains[0] !== param('chain') && <span>It also answered another message. <ThreadLink chain={turn.chains[0]} handle={c.handle} /></span>}
       </p>
-      {job ? <JobById id={job} /> : question ? <Markdown text={question.text} /> : c.reply !== null ? <Body data={runReply(turn)?.text ?? c.reply} />
+      {job ? <JobById id={job} /> : question ? <Markdown text={question.text} /> : c.reply !== null && !isSilent(c.reply) ? <Body data={runReply(turn)?.text ?? c.reply} />
         : <p class="soft verbatim">{whyNoReply(turn)}</p>}
       <Undelivered message={sent} />
       {flags}
