@@ -52,7 +52,8 @@ func TestPublishingSaysThatWorkCameTooLate(t *testing.T) {
 }
 
 func TestPublishingRecallsARunThatCannotBeRepeated(t *testing.T) {
-	for end, why := range map[string]string{"closed": "the issue is closed", "moved": "the role no longer has this repository"} {
+	const closed = "the issue is closed. To take this work up again, reopen it and write a comment."
+	for end, why := range map[string]string{"closed": closed, "moved": "the role no longer has this repository"} {
 		t.Run(end, func(t *testing.T) {
 			atPublishingDesk(t, func(_ *testing.T, d *publishingDesk) {
 				d.queueRetry()

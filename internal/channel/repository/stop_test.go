@@ -1,0 +1,491 @@
+package repository_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/channel/repository"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/forge/forgetest"
+)
+
+const twoPolls = time.Minute
+
+// obey lets the poller end the rig's jobs, and post.
+func (r *rig) obey() {
+	r.wire = func(ps *repository.Pollers) {
+		ps.Post = r.issues.Router.Post
+		ps.CallOff = func(_ context.Context, _ uint64, seen job.Record, why string) error {
+			ended, _ := job.CallOff(seen, why, time.Now())
+			r.with(func() { r.jobs = []*job.Record{&ended} })
+			return nil
+		}
+	}
+	r.restart()
+}
+
+func playObeying(t *testing.T, test func(*testing.T, *rig)) {
+	play(t, func(t *testing.T, r *rig) {
+		r.obey()
+		test(t, r)
+	})
+}
+
+// run makes j the seat's only job, with a running command.
+func (r *rig) run(j job.Record) job.Record {
+	j.Key = events.Digest(j.Mail[0].EventIDs[0])[:20]
+	j.Sandbox.Launch = 1
+	r.with(func() {
+		j.Spec = &events.SandboxSpec{Repository: new(r.repo)}
+		r.jobs = []*job.Record{&j}
+	})
+
+	return j
+}
+
+func (r *rig) onlyJob() job.Record { return *locked(r, &r.jobs)[0] }
+
+func (r *rig) runsOn() {
+	r.t.Helper()
+	r.pass(10 * twoPolls)
+	if j := r.onlyJob(); !job.Runs(j) {
+		r.t.Fatalf("the job has ended: %s", j.Failure)
+	}
+}
+
+func (r *rig) calledOff(why ...string) {
+	r.t.Helper()
+	r.pass(twoPolls)
+	r.has(r.onlyJob().Failure, why...)
+}
+
+func TestWhatIsAStop(t *testing.T) {
+	for text, want := range map[string]bool{
+		"@app stop": true, " @App[bot]\u00a0 STOP!!\r\n": true, "@app, stop.": true, "@app:\nstop !": true,
+		"stop": false, "@app": false, "@apps stop": false, "@app stop it": false, "@app stop?": false,
+		"> @app stop": false, "`@app stop`": false, "do not @app stop": false,
+	} {
+		if got := repository.IsStop(text, "app[bot]"); got != want {
+			t.Errorf("%q: got %v", text, got)
+		}
+	}
+}
+
+func TestPeopleEndARunningCommand(t *testing.T) {
+	const stopped = "ada has asked the agent to stop. To take this work up again, write a comment."
+	for name, c := range map[string]struct {
+		act func(r *rig, issue, pull *forgetest.Issue)
+		why string
+	}{
+		"closed":      {func(r *rig, i, _ *forgetest.Issue) { r.Change(i, func() { i.Closed = true }) }, "too late, because the issue is closed"},
+		"unlabelled":  {func(r *rig, i, _ *forgetest.Issue) { r.Change(i, func() { i.Labels = nil }) }, "set the label again"},
+		"deleted":     {func(r *rig, i, _ *forgetest.Issue) { r.Change(i, func() { i.Deleted = true }) }, "deleted"},
+		"pull closed": {func(r *rig, _, p *forgetest.Issue) { r.Change(p, func() { p.Closed = true }) }, "#2 is closed"},
+		"stop":        {func(r *rig, i, _ *forgetest.Issue) { r.Comment(i, "ada", "@bot stop") }, stopped},
+		"on the pull": {func(r *rig, _, p *forgetest.Issue) { r.Comment(p, "ada", "@bot stop") }, stopped},
+		"review":      {func(r *rig, _, p *forgetest.Issue) { r.Review(p, "ada", "COMMENTED", "@bot stop", "wrong") }, stopped},
+		"on a line":   {func(r *rig, _, p *forgetest.Issue) { r.Review(p, "ada", "COMMENTED", "", "@bot stop") }, stopped},
+	} {
+		t.Run(name, func(t *testing.T) {
+			playObeying(t, func(t *testing.T, r *rig) {
+				issue, pull, j := r.inReview()
+				j = r.run(j)
+				r.with(func() { r.fenced = context.Canceled })
+				c.act(r, issue, pull)
+				r.runsOn()
+
+				r.with(func() { r.fenced = nil })
+				r.restart()
+				r.calledOff("The command was stopped", c.why)
+				r.declined(r.issues.Wanted(t.Context(), r.repo, j), c.why)
+				r.expect()
+			})
+		})
+	}
+}
+
+func TestAnOutsiderOnlyEndsHerOwnIssue(t *testing.T) {
+	playObeying(t, func(t *testing.T, r *rig) {
+		issue := r.labelled("eve", "ada")
+		j := r.run(jobOf(r.expect("Greet")...))
+		r.Do(func() { r.Rights["ci[bot]"] = "write" })
+		r.with(func() { r.blocked = "repository:team" })
+		for _, by := range []string{"eve", "ci[bot]", "bot", "team"} {
+			r.Comment(issue, by, "@bot stop")
+		}
+		r.Comment(issue, "ada", "@bot stop\n\n<!-- tenure:qa:ab:0 -->") // another seat, with her token
+		r.Comment(issue, "eve", "@bot do more")
+
+		r.runsOn()
+		r.take()
+		r.must(r.issues.Wanted(t.Context(), r.repo, j))
+
+		r.Change(issue, func() { issue.Closed = true })
+		r.calledOff("the issue is closed")
+	})
+}
+
+func TestDoubtEndsNothing(t *testing.T) {
+	playObeying(t, func(_ *testing.T, r *rig) {
+		unlisted := false
+		r.transport = roundTripper(func(req *http.Request) (*http.Response, error) {
+			if req.URL.Query().Has("labels") && locked(r, &unlisted) {
+				req = req.Clone(req.Context())
+				req.URL.RawQuery = "labels=bug"
+			}
+			return r.RoundTrip(req)
+		})
+		r.restart()
+		issue, _, j := r.inReview()
+		r.run(j)
+		r.with(func() { unlisted = true })
+		r.runsOn()
+
+		r.Do(func() {
+			issue.Closed = true
+			r.Fail["/issues/1"] = http.StatusBadGateway
+		})
+		r.runsOn()
+		r.Do(func() { clear(r.Fail) })
+		r.calledOff("closed")
+	})
+}
+
+func TestANewLabelInTheCompanyFileEndsNoCommand(t *testing.T) {
+	for why, end := range map[string]func(*rig, *forgetest.Issue){
+		"asked the agent to stop": func(r *rig, i *forgetest.Issue) { r.Comment(i, "ada", "@bot stop") },
+		"no longer has the label": func(r *rig, i *forgetest.Issue) { r.Change(i, func() { i.Labels = nil }) },
+	} {
+		playObeying(t, func(_ *testing.T, r *rig) {
+			issue, _, j := r.inReview()
+			r.run(j)
+			r.with(func() { r.repo.Label = "bug" })
+			r.runsOn()
+
+			end(r, issue)
+			r.calledOff(why)
+		})
+	}
+}
+
+func TestTalkDelaysNoStop(t *testing.T) {
+	playObeying(t, func(_ *testing.T, r *rig) {
+		r.Do(func() { r.PageSize = 100 })
+		issue, _, j := r.inReview()
+		r.run(j)
+		for range 500 {
+			r.Comment(issue, "eve", "me too")
+		}
+
+		r.pass(twoPolls)
+		r.Comment(issue, "ada", "@bot stop")
+		r.calledOff("ada has asked")
+	})
+}
+
+func TestAFloodAfterAnOldStopDiscardsNoWork(t *testing.T) {
+	for name, flood := range map[string]func(r *rig, issue, pull *forgetest.Issue){
+		"comments": func(r *rig, i, _ *forgetest.Issue) { r.Comment(i, "eve", "spam") },
+		"reviews":  func(r *rig, _, p *forgetest.Issue) { r.Review(p, "eve", "COMMENTED", "spam") },
+		"history":  func(r *rig, i, _ *forgetest.Issue) { r.Rename(i, "eve", "spam") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			playObeying(t, func(t *testing.T, r *rig) {
+				issue, pull, _ := r.inReview()
+				r.Comment(issue, "ada", "@bot stop")
+				r.pass(time.Second)
+				r.SetLabel(issue, "ada")
+				j := r.run(jobOf(r.expect("Greet")...))
+				for range 70 {
+					flood(r, issue, pull)
+				}
+
+				r.runsOn()
+				r.must(r.issues.Wanted(t.Context(), r.repo, j))
+			})
+		})
+	}
+}
+
+func TestACommandIsToldWhatWasStopped(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		issue := r.labelled("ada", "ada")
+		for _, text := range []string{"use tabs", "@bot stop", "use spaces"} {
+			r.Comment(issue, "ada", text)
+		}
+
+		mail := r.expect("Greet", "use tabs", "use spaces")
+		r.unassignable(jobOf(mail[:2]...), "ada has asked")
+		r.has(r.background(jobOf(mail...)), "but was stopped", "use tabs", "@bot stop", "Do only what was asked after", "!use spaces")
+		r.has(r.background(jobOf(mail[2])), "use tabs", "@bot stop", "!stopped")
+	})
+}
+
+func TestAStopEndsTheWorkOnWhatWasDeleted(t *testing.T) {
+	playObeying(t, func(_ *testing.T, r *rig) {
+		issue, _, _ := r.inReview()
+		r.Comment(issue, "ada", "@bot stop")
+		r.Comment(issue, "ada", "a mistake")
+		r.run(jobOf(r.expect("a mistake")...))
+		r.Change(issue, func() { issue.Comments = issue.Comments[:1] })
+		r.runsOn()
+
+		r.Comment(issue, "ada", "@bot stop")
+		r.calledOff("ada has asked")
+	})
+}
+
+func TestFailedChecksWaitAfterAStop(t *testing.T) {
+	playObeying(t, func(_ *testing.T, r *rig) {
+		issue, pull, _ := r.inReview()
+		r.push(pull, "c1")
+		r.run(jobOf(r.expect("commit c1")...))
+		r.Comment(pull, "ada", "@bot stop")
+		r.Comment(pull, "ada", "skip that test") // in the same poll
+		r.calledOff("ada has asked")
+		r.with(func() { r.jobs = nil })
+		r.take("skip that test")
+
+		r.Comment(pull, "ada", "@bot stop")
+		r.push(pull, "c2")
+		r.Comment(pull, "eve", "go on")
+		r.expect()
+
+		r.Comment(issue, "ada", "go on")
+		begun := r.expect("go on")[0]
+		r.with(func() { r.completed = begun.ID })
+		r.push(pull, "c3")
+		j := r.run(jobOf(r.expect("commit c3")...))
+		r.has(r.background(j), "Greet", "!Do only")
+		r.runsOn()
+	})
+}
+
+func TestOnlyAMentionStartsALaunch(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		r.with(func() {
+			r.repo.Mention = true
+			r.repo.CheckRounds = 1
+		})
+		issue, pull, j := r.inReview()
+		r.push(pull, "c1")
+		r.reply(r.expect("commit c1")[0], "fixed")
+		r.has(pull.Comments[0].Text, "write a comment that mentions this bot to say")
+
+		r.Comment(pull, "ada", "LGTM, thanks! @team can you merge this?")
+		r.Comment(pull, "eve", "@bot unheard")
+		r.push(pull, "c2")
+		r.expect()
+
+		r.Comment(issue, "ada", "@bot one more")
+		r.Review(pull, "ada", "COMMENTED", "", "rename")
+		r.has(r.background(jobOf(r.expect("one more", "rename", "commit c2")[0])), "LGTM")
+
+		r.Comment(issue, "ada", "@bot stop")
+		r.unassignable(j, "write a comment that mentions `@bot`.")
+	})
+}
+
+func TestALabelOnAPersonsPullRequestIsRefusedOnce(t *testing.T) {
+	playObeying(t, func(t *testing.T, r *rig) {
+		r.with(func() { r.blocked = "repository:team" })
+		var pulls []*forgetest.Issue
+		for _, who := range [][2]string{{"eve", "ada"}, {"eve", "eve"}, {"bot", "ada"}, {"ada", "bot"}, {"ada", "team"}} {
+			pull := r.Add(forgetest.Issue{By: who[0], Branch: "feature", SHA: "c0"})
+			r.SetLabel(pull, who[1])
+			pulls = append(pulls, pull)
+		}
+		r.expect()
+
+		r.Comment(pulls[0], "ada", "@bot please review")
+		r.stop()
+		r.seat = "coder" // whose outbox knows of no post
+		r.restart()
+		r.expect()
+		r.has(pulls[0].Comments[0].Text, "#1 is a pull request", "neither reviews", "label an issue")
+		for i, want := range []int{2, 0, 0, 0, 0} {
+			if got := len(pulls[i].Comments); got != want {
+				t.Errorf("#%d has %d comments, want %d", i+1, got, want)
+			}
+		}
+
+		requests := func() (n int) {
+			r.Do(func() { n = r.Counted + r.Unchanged })
+			r.pass(10 * time.Minute)
+			r.Do(func() { n = r.Counted + r.Unchanged - n })
+			return n
+		}
+		r.Do(func() { r.PageSize = 100 })
+		with := requests()
+		for _, pull := range pulls {
+			r.Do(func() { pull.Labels = nil })
+		}
+		if without := requests(); with > without {
+			t.Errorf("the labels take %d more requests", with-without)
+		}
+	})
+}
+
+func TestAReplySaysHowToGoOn(t *testing.T) {
+	var now time.Time
+	running := job.Record{Kind: events.JobSandbox, State: events.JobRunning, Spec: &events.SandboxSpec{}, Sandbox: events.JobLaunch{Launch: 1}}
+	replied := func(j job.Record) job.Record { return job.End(j, events.JobCompleted, "", now) }
+	cancelled, _, _ := job.Decide(running, job.Decision{Verb: job.Cancel, By: "olga", Reason: "private"}, false, now)
+	calledOff, _ := job.CallOff(running, job.WhyCalledOff("it is closed", "reopen it"), now)
+
+	for _, c := range []struct {
+		kind string
+		j    job.Record
+		want string
+	}{
+		{channel.KindReply, replied(job.Finish(running, job.Exit{Outcome: events.JobDone}, now)), "Text."},
+		{channel.KindReply, replied(job.Finish(running, job.Exit{Outcome: events.JobTimeout}, now)), "Text.\n\nTo try again, write a comment."},
+		{channel.KindReply, replied(job.Published(running, job.WhyCalledOff("it is closed", "reopen it"), now)), "Text."},
+		{channel.KindApology, cancelled, "The run was stopped through Tenure. To take this work up again, write a comment."},
+		{channel.KindApology, calledOff, "The command was stopped, and nothing was pushed: it is closed. To take this work up again, reopen it."},
+		{channel.KindApology, job.End(running, events.JobCancelled, job.WhyMayBeDone, now), "Text."},
+	} {
+		to, _ := repository.ParseAddress("repository:team/shop#1")
+		comment := repository.CommentText(channel.Post{Seat: "dev", Kind: c.kind, Text: "Text."}, to, events.RepositorySpec{}, c.j)
+		if got, _ := repository.CutMarker(comment); got != c.want {
+			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}
+
+// A steering plays people and a seat that works on one job at a time. It knows the true order of the events.
+type steering struct {
+	*rig
+	issue, pull *forgetest.Issue
+
+	asked   int            // instructions so far
+	stopped int            // how many of them came before the last stop
+	order   map[string]int // of each instruction, by the end of its mail's id
+	running []events.Mail
+}
+
+func (s *steering) instructed(kind string, entries []forgetest.Entry) {
+	s.asked++
+	s.order[fmt.Sprint(kind, "/", entries[len(entries)-1].ID)] = s.asked
+}
+
+func (s *steering) isStopped(mail []events.Mail) bool {
+	return !slices.ContainsFunc(mail, func(m events.Mail) bool {
+		_, event, _ := strings.Cut(m.ID, "#1/")
+		if s.order[event] == 0 {
+			s.t.Fatalf("%s is no instruction", m.ID)
+		}
+		return s.order[event] > s.stopped
+	})
+}
+
+// apart gives an event a second of its own, since only comments have an order within one.
+func (s *steering) apart(event func()) {
+	s.pass(time.Second)
+	event()
+	s.pass(time.Second)
+}
+
+// goesOn checks the answer of Assign or Wanted.
+func (s *steering) goesOn(mail []events.Mail, err error) bool {
+	if declined := errors.As(err, new(*job.DeclinedError)); declined != s.isStopped(mail) || (!declined && err != nil) {
+		s.t.Fatalf("got %v for %v; the order is %v, with a stop after %d", err, jobOf(mail...).Mail, s.order, s.stopped)
+	}
+	return err == nil
+}
+
+// work finishes the running job, or begins one with up to n mails.
+func (s *steering) work(n int) {
+	if s.running != nil {
+		s.goesOn(s.running, s.issues.Wanted(s.t.Context(), s.repo, s.onlyJob()))
+		s.with(func() { s.jobs = nil })
+		s.running = nil
+
+		return
+	}
+
+	waiting := locked(s.rig, &s.sent)[s.taken:]
+	mail := waiting[:min(n, len(waiting))]
+	s.taken += len(mail)
+	if len(mail) == 0 {
+		return
+	}
+	if _, err := s.issues.Assign(s.t.Context(), s.repo, jobOf(mail...)); s.goesOn(mail, err) {
+		s.running = mail
+		s.run(jobOf(mail...))
+	}
+}
+
+func (s *steering) poll() {
+	s.pass(twoPolls)
+	if s.running != nil && job.CalledOff(s.onlyJob()) != s.isStopped(s.running) {
+		s.t.Fatalf("the job is %+v; the order is %v, with a stop after %d", s.onlyJob(), s.order, s.stopped)
+	}
+}
+
+func (s *steering) step(random *rand.Rand) {
+	where := []*forgetest.Issue{s.issue, s.pull}[random.IntN(2)]
+	switch random.IntN(12) {
+	case 0:
+		s.apart(func() { s.SetLabel(s.issue, "ada") })
+		s.instructed("label", s.issue.Events)
+	case 1:
+		s.apart(func() { s.Review(s.pull, "ada", "COMMENTED", "more") })
+		s.instructed("review", s.pull.Reviews)
+	case 2, 3:
+		s.Comment(where, "ada", "more")
+		s.instructed("comment", where.Comments)
+	case 4:
+		s.Comment(where, "ada", "@bot stop")
+		s.stopped = s.asked
+	case 5:
+		s.apart(func() { s.Review(s.pull, "team", "COMMENTED", "@bot stop") })
+		s.stopped = s.asked
+	case 6:
+		s.Comment(where, "eve", []string{"more", "@bot stop"}[random.IntN(2)])
+	case 7:
+		s.restart()
+	case 8, 9:
+		s.poll()
+	default:
+		s.work(1 + random.IntN(3))
+	}
+}
+
+// A job is declined or ended if and only if a writer's stop came after all its mail, and the newest instruction always arrives.
+func TestStopsInAnyOrder(t *testing.T) {
+	seeds := uint64(60)
+	if testing.Short() {
+		seeds = 8
+	}
+
+	for seed := range seeds {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			playObeying(t, func(t *testing.T, r *rig) {
+				r.Do(func() { r.PageSize = 100 })
+				s := &steering{rig: r, issue: r.labelled("ada", "ada"), order: map[string]int{}}
+				s.pull = r.Add(forgetest.Issue{By: "bot", Branch: "tenure/dev/1", SHA: "c0"})
+				s.instructed("label", s.issue.Events)
+
+				random := rand.New(rand.NewPCG(seed, 0))
+				for range 40 {
+					s.step(random)
+				}
+
+				s.poll()
+				if s.isStopped(locked(r, &r.sent)) != (s.stopped == s.asked) {
+					t.Errorf("the last instruction has no mail: %v", s.order)
+				}
+			})
+		})
+	}
+}
