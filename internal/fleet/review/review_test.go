@@ -139,7 +139,7 @@ roles: [{handle: a, runner: {sandbox: {}}, confine: bwrap, network: none, sandbo
 	}
 
 	before := with("token: old")
-	for keys, unchecked := range map[string]string{"token: old, protect: []": "", "token: new": "its repository"} {
+	for keys, unchecked := range map[string]string{"token: old, protect: []": "", "token: new": "its repository", "token: old, base: next": "its repository"} {
 		var r review.Report
 		r.AddSeat(review.Seat{Before: before.Roles[0], After: with(keys).Roles[0], Runs: true}, nil)
 		want(t, "unchecked", r.Unchecked, unchecked)

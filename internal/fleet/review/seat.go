@@ -39,10 +39,10 @@ func (r *Report) AddSeat(s Seat, answers map[string]Answer) {
 	r.checkRepository(s)
 }
 
-// checkRepository reports a running seat that gets another repository, secret or label.
+// checkRepository reports a running seat that gets another repository, secret, label or base.
 func (r *Report) checkRepository(s Seat) {
 	if after := forgeAccess(s.After); s.Runs && after != nil && !slices.Equal(forgeAccess(s.Before), after) {
-		r.unknown(s, "whether its repository can be used: its address, secret or label changes, and is not tried before the file is applied")
+		r.unknown(s, "whether its repository can be used: its address, secret, label or base changes, and is not tried before the file is applied")
 	}
 }
 
@@ -53,7 +53,7 @@ func forgeAccess(role company.Role) []string {
 	}
 
 	repo := role.Sandbox.Repository
-	return []string{repo.URL, repo.API, repo.Token, repo.AppID, repo.AppKey, repo.Label}
+	return []string{repo.URL, repo.API, repo.Token, repo.AppID, repo.AppKey, repo.Label, repo.Base}
 }
 
 // checkService reports a running seat that may get another address or token for its service.

@@ -101,5 +101,5 @@ const Hidden = "(hidden)"
 func Private(path string) bool { return private.MatchString(path) }
 
 // private matches the paths of values in which people write credentials, although the manual advises against it.
-var private = regexp.MustCompile(`(^|\.)(env|headers|exec|command|args|acp|sandbox\.provider|config|url|oauth|data|options|when|unless|` +
+var private = regexp.MustCompile(`(^|\.)(env|headers|exec|command|args|acp|sandbox\.(provider|setup)|config|url|oauth|data|options|when|unless|` +
 	`key|password|secrets?|token|app_token|signing_secret)($|[.\[])`)
