@@ -20,6 +20,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/job/mirror"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/wrapper"
 	"github.com/seat-tenure/tenure/internal/support/egress"
+	"github.com/seat-tenure/tenure/internal/support/noreply"
 )
 
 // maxReport is more than the wrapper writes, and leaves most of a result to the command.
@@ -100,7 +101,8 @@ func (k *keeper) serveRepository(ctx context.Context, dir string, proxy *egress.
 	plan, err := json.Marshal(wrapper.Plan{
 		Git: k.Checkout.Git, URL: "http://" + proxy.Address().String() + gitPath, Seat: k.Ref.Seat, Dir: k.Home.Work, Tmp: k.Home.Tmp,
 		Start: k.Checkout.Push.Start, Branch: strings.TrimPrefix(k.Checkout.Push.Ref, "refs/heads/"),
-		Every: every, Resume: k.Checkout.Resume,
+		Base: cmp.Or(k.Checkout.Push.Base, repo.Base), Setup: k.Ref.Spec.Setup,
+		Every: every, Resume: k.Checkout.Resume, Pushed: k.Checkout.Push.Old != "", Subject: k.Checkout.Subject,
 	})
 	if err != nil {
 		return err
@@ -117,15 +119,30 @@ func (k *keeper) collect(dir string, s Status) Status {
 	if k.Checkout != nil && k.Checkout.finishTaking != nil {
 		k.Checkout.finishTaking()
 	}
-	if k.Checkout == nil || s.State != Exited {
+	if s.State != Exited {
 		return s
 	}
-	if _, err := os.Lstat(filepath.Join(k.Home.Tmp, wrapper.UnreadyFile)); err == nil && s.ExitCode != 0 { // another launch may do better
+
+	_, err := os.Lstat(filepath.Join(k.Home.Tmp, wrapper.UnreadyFile))
+	switch {
+	case err == nil && k.Checkout != nil && s.ExitCode != 0: // another launch may do better
 		return Status{State: Missing, Stderr: s.Stderr, Why: "the repository could not be cloned, and `tenure job logs` says why"}
+	case s.ExitCode != 0 && k.readFile(wrapper.SetupFile) != "":
+		return withFailedSetup(s)
+	case k.Checkout == nil:
+		return s
+	case k.Checkout.Push.Ref == "":
+		s.Discarded = k.readFile(wrapper.ChangedFile) != ""
+		return s
 	}
 
+	return k.collectWork(dir, s)
+}
+
+// collectWork is collect for a command whose work is to be pushed.
+func (k *keeper) collectWork(dir string, s Status) Status {
 	report, reported := k.readReport()
-	if k.Checkout.Push.Ref == "" || (!reported && s.ExitCode != 0) { // the command itself has failed
+	if !reported && s.ExitCode != 0 { // the command itself has failed
 		return s
 	}
 
@@ -159,6 +176,9 @@ func (k *keeper) readReport() (r wrapper.Report, found bool) {
 // first, because an open code block or comment in the command's text would swallow them.
 func withReport(s Status, r wrapper.Report) Status {
 	question := strings.TrimSpace(s.Question)
+	if r.Idle && question == "" && noreply.Alone(s.Stdout) { // notes would make the holder post it
+		return s
+	}
 	if question == "" && len(r.Notes)+len("\n\n")+len(strings.ToValidUTF8(s.Stdout, "\uFFFD")) > MaxResult {
 		r.Notes = strings.TrimSpace(r.Notes + "\n\nThe command's output was too long, so its beginning is missing.")
 	}

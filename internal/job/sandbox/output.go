@@ -40,6 +40,7 @@ func (r redactor) sanitize(s Status) Status {
 	}
 	out.ExitCode, out.Stdout = s.ExitCode, suffix(r.hide(s.Stdout), MaxResult)
 	out.Unpushed = s.Unpushed
+	out.Discarded = s.Discarded
 	if question := strings.TrimSpace(s.Question); s.ExitCode == 0 && question != "" {
 		// JSON takes up to six bytes per byte, so a full result and a full question might not fit one mail.
 		out.Question, out.Stdout = prefix(r.hide(question), MaxQuestion), suffix(out.Stdout, MaxLog)

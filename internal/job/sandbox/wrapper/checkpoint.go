@@ -29,7 +29,7 @@ const (
 )
 
 // A checkpoint is a manifest in one line of JSON, and then a pack. The pack has every object of the manifest that is neither in
-// the starting commit nor on the default branch, so no checkpoint needs an earlier one.
+// the starting commit nor on the base branch, so no checkpoint needs an earlier one.
 type manifest struct {
 	work
 	Start   string
@@ -124,7 +124,7 @@ func (c *collector) awaitGit() {
 func (c *collector) glance() string {
 	digest := sha256.New()
 	fmt.Fprint(digest, c.position())
-	for _, path := range c.list("ls-files", "-z", "--modified", "--others", "--exclude-standard") {
+	for _, path := range c.list(c.others("--modified")...) {
 		fmt.Fprintln(digest, path)
 		if info, err := os.Lstat(c.path(path)); err == nil {
 			fmt.Fprintln(digest, info.Mode(), info.Size(), info.ModTime())
@@ -165,7 +165,7 @@ func (c *collector) describe() manifest {
 	for _, dir := range c.repositories {
 		m.Omitted = append(m.Omitted, dir+"/.git")
 	}
-	m.Omitted = append(m.Omitted, c.ignored...)
+	m.Omitted = slices.DeleteFunc(append(m.Omitted, c.ignored...), c.plan.prepared.omits)
 	m.Omitted = m.Omitted[:min(len(m.Omitted), maxOmitted)]
 
 	return m
@@ -200,7 +200,7 @@ func (c *collector) writeTrees(x index) (staged, all string, files tree) {
 	size := 0
 	untracked := c.scan(c.git)
 	for _, path := range slices.Concat(untracked, c.list("diff-files", "-z", "--name-only", "--ignore-submodules")) {
-		if info, err := os.Lstat(c.path(path)); err == nil {
+		if info, err := os.Lstat(c.path(path)); err == nil && !c.isPrepared(path) {
 			size += int(info.Size())
 			c.weigh(path, int(info.Size()))
 		}

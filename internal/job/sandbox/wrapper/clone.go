@@ -46,18 +46,31 @@ func (p Plan) clone() error {
 
 	// git fetches each missing version of a file with a request of its own, so only those of large files are left out.
 	// Where Git LFS is installed, it would fail the checkout, because the proxy does not serve its objects.
-	g.run("clone", "--quiet", "--no-checkout", "--filter=blob:limit=1m", "--config", "lfs.fetchexclude=*",
-		"--config", "user.name="+p.Seat, "--config", "user.email="+email(p.Seat), "--", p.URL, ".")
+	args := []string{
+		"clone", "--quiet", "--no-checkout", "--filter=blob:limit=1m", "--config", "lfs.fetchexclude=*",
+		"--config", "user.name=" + p.Seat, "--config", "user.email=" + email(p.Seat),
+	}
+	if p.Base == "" {
+		g.run(append(args, "--", p.URL, ".")...)
+	} else {
+		g.run(append(args, "--branch="+p.Base, "--", p.URL, ".")...)
+		g.run("remote", "set-head", "--", "origin", p.Base) // agents' tools look there for the branch to compare with
+	}
 	g.run("checkout", "--quiet", "-B", cmp.Or(p.Branch, g.run("branch", "--show-current")), p.Start)
 
-	// A file can differ from its checkout, as when it was committed with CRLF before .gitattributes called it text. git
-	// looks at that only in files from the same second as its index. With a newer index, `git commit -a` leaves them alone.
+	// A file can differ from its checkout, as when it was committed with CRLF before .gitattributes called it text.
 	if g.run("diff-files", "--name-only") != "" {
-		<-time.After(time.Until(time.Now().Truncate(time.Second).Add(time.Second + clockLag)))
-		g.check(os.Chtimes(filepath.Join(p.Dir, ".git", "index"), time.Time{}, time.Now()))
+		g.check(p.outdateFiles())
 	}
 
 	return g.err()
+}
+
+// outdateFiles makes the index newer than the files. git reads a file whose time and size are in its index only if both are from
+// the same second. So `git commit -a` then leaves it alone.
+func (p Plan) outdateFiles() error {
+	<-time.After(time.Until(time.Now().Truncate(time.Second).Add(time.Second + clockLag)))
+	return os.Chtimes(filepath.Join(p.Dir, ".git", "index"), time.Time{}, time.Now())
 }
 
 // clockLag is how far the time stamps of files can be behind the clock.

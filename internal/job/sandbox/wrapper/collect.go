@@ -1,6 +1,7 @@
 package wrapper
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -9,6 +10,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -46,6 +48,8 @@ func (p Plan) tryCollecting() (f findings, _ error) {
 			c.pack(commit)
 		}
 
+		c.forgetPrepared()
+		c.proposal = !p.isForIssue()
 		c.unsaved = slices.DeleteFunc(slices.Clone(p.earlier.Omitted), func(path string) bool { return exists(c.path(path)) && !c.isEmptyFolder(path) })
 		f = c.findings
 	})
@@ -64,7 +68,7 @@ func (p Plan) withCollector(use func(*collector)) error {
 	// git must not look for another repository if the command has removed this one.
 	c := &collector{git: newGit(p).with("GIT_DIR="+filepath.Join(p.Dir, ".git"), "GIT_WORK_TREE="+p.Dir), plan: p, scratch: scratch}
 	c.known = []string{p.Start}
-	if base, found := c.succeeds("rev-parse", "--verify", "refs/remotes/origin/HEAD"); found {
+	if base, found := c.succeeds("rev-parse", "--verify", "refs/remotes/origin/"+cmp.Or(p.Base, "HEAD")); found {
 		c.known = append(c.known, base)
 	}
 	c.foreign = append(c.fetched(), "--remotes=origin")
@@ -98,6 +102,7 @@ func (c *collector) commit() string {
 	g := c.indexOf(files)
 	c.findMarkers(g, files, c.conflicted(x, parents))
 	c.findLFS(g, files)
+	c.prepared = slices.DeleteFunc(files.changes(c.bases...), func(path string) bool { return !c.isPrepared(path) })
 	if c.hasWork(parents[0], c.foreign...) {
 		c.added = slices.DeleteFunc(files.changes(committed), func(path string) bool {
 			_, resolved := x.conflicts[path]
@@ -115,8 +120,22 @@ func (c *collector) commit() string {
 	return commit
 }
 
+// isForIssue reports whether the branch is an issue's, and so ends with its number. Any other ends with the id of its job.
+func (p Plan) isForIssue() bool {
+	_, err := strconv.Atoi(path.Base(p.Branch))
+	return err == nil
+}
+
+func (p Plan) subject() string {
+	if p.isForIssue() {
+		return cmp.Or(p.Subject, "Work on issue #"+path.Base(p.Branch))
+	}
+
+	return cmp.Or(p.Subject, "Work of "+path.Base(p.Branch))
+}
+
 func (c *collector) commitTree(id string, parents []string) string {
-	args := []string{"commit-tree", "--no-gpg-sign", "-m", "Work on issue #" + path.Base(c.plan.Branch), id}
+	args := []string{"commit-tree", "--no-gpg-sign", "-m", c.plan.subject(), id}
 	for _, parent := range parents {
 		args = append(args, "-p", parent)
 	}
@@ -167,4 +186,8 @@ func (c *collector) state(name string) string {
 	}
 
 	return string(data)
+}
+
+func (c *collector) setState(name, text string) {
+	c.check(os.WriteFile(c.path(".git", name), []byte(text), 0o600))
 }

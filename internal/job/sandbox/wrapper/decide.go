@@ -38,6 +38,8 @@ func (e ending) source(start string) (_ branch, elsewhere bool) {
 
 // findings are the differences between the command's checkout and the commit for it. The lists have paths in the checkout.
 type findings struct {
+	proposal bool // the work is for no issue, so no comment can continue it
+
 	// Reasons to push nothing.
 	unfinished              string // an operation of git
 	conflicts, lfs          []string
@@ -48,6 +50,7 @@ type findings struct {
 	// What the commit has beside the command's own, or has in another form.
 	taken                       string // the side branch that has the work
 	added, repositories, marked []string
+	prepared                    []string // changes of the setup
 
 	// What it lacks.
 	dropped, submodules, worktrees, unreadable, ignored []string
@@ -59,6 +62,7 @@ type findings struct {
 type Report struct {
 	Refusal string // why nothing is to be pushed, as the end of a sentence; "" if the work is to be pushed
 	Notes   string // whole sentences
+	Idle    bool   // there is nothing to push, and the notes name at most files that git ignores
 }
 
 // Limits of a list of names, in bytes. A refusal has to fit a job's Why.
@@ -81,6 +85,8 @@ func (f findings) refusal() string {
 		return fmt.Sprintf("the command did not finish %s, and left a conflict in %s"+finish, f.unfinished, names(f.conflicts, maxRefused))
 	case f.unfinished != "":
 		return "the command did not finish " + f.unfinished + finish
+	case len(f.conflicts) > 0 && f.proposal:
+		return fmt.Sprintf("the command left a conflict in %s unresolved", names(f.conflicts, maxRefused))
 	case len(f.conflicts) > 0:
 		return fmt.Sprintf("the command left a conflict in %s unresolved. Write a comment to say how to resolve it. "+
 			"A binary or deleted file that is to stay as it is needs `git add`", names(f.conflicts, maxRefused))
@@ -102,7 +108,13 @@ func (f findings) report() Report {
 		return Report{Refusal: why}
 	}
 
-	var notes []string
+	notes := f.notes()
+	f.ignored = nil
+
+	return Report{Notes: strings.Join(notes, "\n\n"), Idle: f.bundleSize == 0 && len(f.notes()) == 0}
+}
+
+func (f findings) notes() (notes []string) {
 	if f.taken != "" {
 		notes = append(notes, "The commits were taken from the branch "+code(f.taken)+".")
 	}
@@ -113,6 +125,7 @@ func (f findings) report() Report {
 	}{
 		{"These files have new lines that look like conflict markers", f.marked},
 		{"Tenure committed what the command had left out of its own commits", f.added},
+		{"The command committed these changes, which `sandbox.setup` had made", f.prepared},
 		{"These folders had a `.git` of their own, and were taken as plain files without their history", f.repositories},
 		{"Uncommitted changes were left out, because they do not fit the branch that has the commits", f.dropped},
 		{"Files and commits inside these submodules were left out", f.submodules},
@@ -134,13 +147,13 @@ func (f findings) report() Report {
 		notes = append(notes, "The command made commits that are on no branch. They were left out.")
 	}
 	if f.adopted {
-		notes = append(notes, "The command ended on commits that it had fetched from the forge, away from the issue's branch. They were left out.")
+		notes = append(notes, "The command ended on commits that it had fetched from the forge, away from the branch that it was given. They were left out.")
 	}
 	if f.rewound {
 		notes = append(notes, "The command reset the branch to an older commit. That was not pushed, because a push can only add commits; `git revert` undoes one.")
 	}
 
-	return Report{Notes: strings.Join(notes, "\n\n")}
+	return notes
 }
 
 // names lists paths in about limit bytes. If they do not fit, it names their folders, and at last only counts the rest.

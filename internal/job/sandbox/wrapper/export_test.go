@@ -1,5 +1,10 @@
 package wrapper
 
+import (
+	"os"
+	"path/filepath"
+)
+
 var (
 	Code  = code
 	Names = names
@@ -46,4 +51,12 @@ func (s *saver) Failures() int          { return s.failures }
 func Decode(checkpoint []byte) (start string, pack []byte, err error) {
 	m, pack, err := decode(checkpoint)
 	return m.Start, pack, err
+}
+
+func (p Plan) IsChanged() bool   { return p.isChanged() }
+func (s *saver) Preface() string { return s.preface() }
+
+// WriteResume stores a checkpoint as the node does.
+func (p Plan) WriteResume(checkpoint []byte) error {
+	return os.WriteFile(filepath.Join(p.Tmp, ResumeFile), checkpoint, 0o600)
 }

@@ -109,7 +109,7 @@ func (g git) succeeds(args ...string) (output string, yes bool) {
 // tree returns the files of a commit.
 func (g git) tree(commit string) tree {
 	t := tree{}
-	for _, line := range g.list("ls-tree", "-r", "-z", commit) {
+	for _, line := range g.list("ls-tree", "-r", "-z", "--end-of-options", commit) {
 		about, path, _ := strings.Cut(line, "\t")
 		if f := strings.Fields(about); len(f) == 3 {
 			t[path] = entry{f[0], f[2]}

@@ -17,23 +17,37 @@ const continuing = "You are continuing work on this task that was interrupted. I
 
 // begin makes the checkout, with the work of the ResumeFile if there is one. The saver's plan is the one to go on with.
 func (p Plan) begin() (*saver, error) {
-	if err := p.prepare(); err != nil {
+	s := &saver{plan: p}
+	if err := s.startWork(); err != nil {
 		return nil, err
 	}
 
-	s := &saver{plan: p}
+	// The command may have broken the setup in an earlier round. And saved work must not be lost because a registry is down.
+	if s.broken != nil && !p.Pushed && !s.Restored {
+		return nil, s.broken
+	}
+
+	return s, os.RemoveAll(filepath.Join(p.Tmp, SetupFile))
+}
+
+func (s *saver) startWork() error {
+	if err := s.checkOut(); err != nil {
+		return err
+	}
+
+	p := s.plan
 	if p.Resume {
 		m, err := p.restore()
 		if err == nil {
 			s.Restored = true
 			s.saved = m.work
 			s.plan.earlier = m.memory
-			return s, nil
+			return nil
 		}
 
 		s.Afresh = "the checkpoint could not be restored: " + code(err.Error())
-		if err := errors.Join(os.RemoveAll(filepath.Join(p.Dir, ".git")), p.prepare()); err != nil {
-			return nil, err
+		if err := errors.Join(os.RemoveAll(filepath.Join(p.Dir, ".git")), s.checkOut()); err != nil {
+			return err
 		}
 	}
 
@@ -42,7 +56,7 @@ func (p Plan) begin() (*saver, error) {
 		s.saved = work{Head: p.Start, Current: p.Branch, Branches: map[string]string{p.Branch: p.Start}, Staged: files, Files: files}
 	}
 
-	return s, nil
+	return nil
 }
 
 func decode(checkpoint []byte) (m manifest, pack []byte, err error) {
@@ -52,7 +66,7 @@ func decode(checkpoint []byte) (m manifest, pack []byte, err error) {
 	return m, pack, err
 }
 
-// restore puts the work of the ResumeFile into a new checkout. It leaves alone the untracked files that are not in its way. After
+// restore puts the work of the ResumeFile into a new checkout. It leaves alone the setup's changes that are not in its way. After
 // an error the checkout is of no use.
 func (p Plan) restore() (manifest, error) {
 	path := filepath.Join(p.Tmp, ResumeFile)
@@ -73,6 +87,10 @@ func (p Plan) restore() (manifest, error) {
 	g := newGit(p)
 	g.reading(string(pack)).run("index-pack", "--stdin", "--fix-thin")
 	g.reading(strings.Join(m.commits(), "\n")+"\n").run("rev-list", "--quiet", "--stdin", "--not", "--remotes") // no parent is missing
+	if len(p.prepared.Files) > 0 {                                                                              // git would not write a file that hideChanged has flagged
+		start := g.tree(p.Start)
+		g.reset(start, g.tree(m.Files).changes(start))
+	}
 	g.run("read-tree", "--reset", "-u", "--end-of-options", m.Files)
 	g.run("read-tree", "--reset", "--end-of-options", m.Staged)
 	m.restoreRefs(g)

@@ -28,8 +28,9 @@ type Saving struct {
 type saver struct {
 	Saving
 	plan     Plan
-	saved    work // in the newest checkpoint, or what the launch began with: that must not replace an earlier launch's checkpoint
-	refused  work // the newest that encode has skipped, so that it is not packed again
+	broken   *setupError // nil unless the setup has failed
+	saved    work        // in the newest checkpoint, or what the launch began with: that must not replace an earlier launch's checkpoint
+	refused  work        // the newest that encode has skipped, so that it is not packed again
 	refusal  skip
 	failures int    // in a row
 	glanced  string // at the saved work; "" if a glance would not show every change

@@ -34,7 +34,7 @@ func (c *collector) snapshot(x index) tree {
 // scan makes the index of g ready for addAll, and returns the untracked files.
 func (c *collector) scan(g git) (untracked []string) {
 	g.run("update-index", "-q", "--ignore-submodules", "--refresh")
-	return c.enterRepositories(g, c.findings.worktrees)
+	return slices.DeleteFunc(c.enterRepositories(g, c.findings.worktrees), c.isPrepared)
 }
 
 // addAll adds the files of the checkout to the index of g, which has the tracked entries, and returns them.
@@ -51,11 +51,14 @@ func (c *collector) addAll(g git, tracked tree, fixed, untracked []string) tree 
 		c.check(errors.New("git does not allow the name " + match[1]))
 	}
 
-	c.ignored = slices.DeleteFunc(g.list("ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory"), func(path string) bool {
-		return c.isEmptyFolder(path) || c.isCache(path)
-	})
+	c.ignored = c.listIgnored(g)
 
 	return parseIndex(g.list("ls-files", "-z", "-t", "--stage")).tree
+}
+
+// listIgnored returns the ignored files and folders that are worth naming.
+func (c *collector) listIgnored(g git) []string {
+	return slices.DeleteFunc(g.list(c.others("--ignored", "--directory")...), func(path string) bool { return c.isEmptyFolder(path) || c.isCache(path) })
 }
 
 // worktrees returns and notes the repository's other checkouts. Those inside this one have relative paths.
@@ -80,7 +83,9 @@ func (c *collector) sortEntries(x index, worktrees []string) (tracked tree, fixe
 	for path, e := range x.tree {
 		info, err := os.Lstat(c.path(path))
 		switch {
-		case err != nil && x.sparse[path]:
+		case !e.isSubmodule() && e == c.bases[0][path] && c.isPrepared(path):
+			fixed = append(fixed, path)
+		case err != nil && x.sparse[path] && c.plan.prepared.Files[path] == stamp{}: // else the flag is that of hideChanged
 			fixed = append(fixed, path)
 		case err != nil || !info.IsDir():
 		case !e.isSubmodule() || slices.Contains(worktrees, path) || c.isInnerRepository(path):
@@ -133,7 +138,7 @@ func (c *collector) enterRepositories(g git, worktrees []string) []string {
 	for {
 		found := tree{}
 		var listing strings.Builder
-		warnings := g.pipe(&listing, "ls-files", "-z", "--others", "--exclude-standard")
+		warnings := g.pipe(&listing, c.others()...)
 		untracked := split(listing.String())
 		for _, path := range untracked {
 			dir, isRepository := strings.CutSuffix(path, "/")
@@ -186,31 +191,37 @@ type fingerprint struct {
 }
 
 func (c *collector) fingerprint(path string) fingerprint {
+	f, err := readFingerprint(path)
+	c.check(err)
+
+	return f
+}
+
+func readFingerprint(path string) (fingerprint, error) {
 	f, err := os.Open(path)
 	if err != nil {
-		c.check(err)
-		return fingerprint{}
+		return fingerprint{}, err
 	}
 	defer f.Close()
 
+	info, err := f.Stat()
+	if err != nil {
+		return fingerprint{}, err
+	}
 	digest := sha256.New()
 	_, err = io.Copy(digest, f)
-	c.check(err)
-	info, err := f.Stat()
-	c.check(err)
 
-	return fingerprint{string(digest.Sum(nil)), err == nil && info.Mode()&0o100 != 0}
+	return fingerprint{string(digest.Sum(nil)), info.Mode()&0o100 != 0}, err
 }
 
 // isCache reports whether a path is in a folder that only tools write to. To name those would lengthen nearly every reply.
 func (c *collector) isCache(file string) bool {
-	for dir := filepath.Dir(file); dir != "."; dir = filepath.Dir(dir) {
-		if name := filepath.Base(dir); name == "__pycache__" || name == "node_modules" || exists(c.path(dir, "CACHEDIR.TAG")) {
-			return true
-		}
-	}
+	return slices.ContainsFunc(folders(file), c.isCacheFolder)
+}
 
-	return false
+func (c *collector) isCacheFolder(dir string) bool {
+	name := filepath.Base(dir)
+	return name == "__pycache__" || name == "node_modules" || exists(c.path(dir, "CACHEDIR.TAG"))
 }
 
 func (c *collector) isEmptyFolder(path string) bool {

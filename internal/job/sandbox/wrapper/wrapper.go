@@ -24,6 +24,8 @@ import (
 // Files in the command's temporary directory.
 const (
 	UnreadyFile = "job-unready" // exists while the repository is being cloned
+	SetupFile   = "job-setup"   // is not empty from the start of the setup until that of the command
+	ChangedFile = "job-changed" // is not empty if the command has changed a checkout whose work is not to be pushed
 	ReportFile  = "job-report"  // has the Report, once the command has succeeded
 	BundleFile  = "job-bundle"  // has the commits that are to be pushed; it is empty if there are none
 
@@ -42,17 +44,22 @@ const (
 // A Plan says what to check out, and where the work goes.
 type Plan struct {
 	Git, URL string
-	Seat     string // the author of commits
-	Start    string // the commit that is checked out
-	Branch   string // "" if the work is not to be pushed
-	Dir, Tmp string // the checkout, and the command's temporary directory
+	Seat     string   // the author of commits
+	Start    string   // the commit that is checked out
+	Branch   string   // "" if the work is not to be pushed
+	Base     string   // the branch that replaces the default branch, or ""
+	Dir, Tmp string   // the checkout, and the command's temporary directory
+	Setup    []string // a program that runs in a new checkout
 
 	// Only with a Branch.
-	Every  time.Duration // between checkpoints; 0 for none
-	Resume bool          // there is a ResumeFile
+	Every   time.Duration // between checkpoints; 0 for none
+	Resume  bool          // there is a ResumeFile
+	Pushed  bool          // the forge has the branch already
+	Subject string        // of the commit for uncommitted work; "" for a neutral one
 
-	secrets []string
-	earlier memory
+	secrets  []string
+	earlier  memory
+	prepared prepared
 }
 
 // Main runs the wrapper with the arguments that follow Arg, and returns the command's exit code.
@@ -69,25 +76,31 @@ func Main(args []string) int {
 	}
 
 	s, err := p.begin()
+	if broken, ok := errors.AsType[*setupError](err); ok {
+		return broken.code
+	}
 	if err != nil {
 		return fail(err)
 	}
 
-	// The shell runs a script that has no #! line, and explains a command that cannot start.
-	cmd := exec.Command("sh", append([]string{"-c", `exec "$@"`, "tenure"}, args[1:]...)...) //nolint:noctx // the keeper ends the sandbox
 	if p.Branch == "" {
-		return fail(syscall.Exec(cmd.Path, cmd.Args, os.Environ()))
+		return s.plan.watch(shell(args[1:]))
 	}
 
-	return s.supervise(cmd)
+	return s.supervise(shell(args[1:]))
+}
+
+// shell returns a command for a program. The shell runs a script that has no #! line, and explains a program that cannot start.
+func shell(program []string) *exec.Cmd {
+	return exec.Command("sh", append([]string{"-c", `exec "$@"`, "tenure"}, program...)...) //nolint:noctx // the keeper ends the sandbox
 }
 
 // supervise runs a command whose work is to be pushed, and returns its exit code.
 func (s *saver) supervise(cmd *exec.Cmd) int {
 	p := s.plan
 	cmd.Stdin = os.Stdin
-	if s.Restored {
-		cmd.Stdin = io.MultiReader(strings.NewReader(continuing), os.Stdin)
+	if preface := s.preface(); preface != "" {
+		cmd.Stdin = io.MultiReader(strings.NewReader(preface), os.Stdin)
 		cmd.WaitDelay = time.Second // a process that the command leaves behind may hold its input open, and never read it
 	}
 
@@ -96,7 +109,7 @@ func (s *saver) supervise(cmd *exec.Cmd) int {
 		s.tell()
 		finishSaving = s.start()
 	}
-	if code := run(cmd); code != 0 {
+	if code := run(cmd, os.Stdout, os.Stderr); code != 0 {
 		return code // the saver ends with the process
 	}
 
@@ -110,9 +123,9 @@ func (s *saver) supervise(cmd *exec.Cmd) int {
 }
 
 // run returns the exit code of a command, as a shell would.
-func run(cmd *exec.Cmd) int {
-	cmd.Stdout = os.Stdout
-	cmd.Stderr = os.Stderr
+func run(cmd *exec.Cmd, stdout, stderr *os.File) int {
+	cmd.Stdout = stdout
+	cmd.Stderr = stderr
 
 	err := cmd.Run()
 	if cmd.ProcessState == nil {
@@ -134,6 +147,14 @@ func (p Plan) store(r Report) {
 	if err := p.create(ReportFile, func(w io.Writer) error { return json.NewEncoder(w).Encode(r) }); err != nil {
 		fail(err)
 	}
+}
+
+// mark makes a file in the temporary directory that is not empty.
+func (p Plan) mark(name string) error {
+	return p.create(name, func(w io.Writer) error {
+		_, err := fmt.Fprintln(w)
+		return err
+	})
 }
 
 // create writes a file in the temporary directory, in place of whatever the command has left there.
