@@ -179,7 +179,8 @@ func (p *poller) addWork(work map[int]*issueWork, jobs []*job.Record) {
 	}
 
 	for _, j := range jobs {
-		if w := of(j.Baggage.ReplyTo); j.Kind == events.JobSandbox {
+		w := of(j.Baggage.ReplyTo)
+		if j.Kind == events.JobSandbox {
 			w.jobs = append(w.jobs, j)
 		} else if j.Kind == events.JobConversation && job.Open(*j) {
 			w.why = "a person has taken over"

@@ -15,11 +15,8 @@ const KindStatus = "status"
 // sendStatus looks first, because the forge outlasts the record of an earlier post.
 func (ch *Channel) sendStatus(ctx context.Context, p channel.Post) (string, error) {
 	found, err := ch.findStatus(ctx, p)
-	if found != "" {
-		return found, nil
-	}
-	if err != nil {
-		return "", channel.NotSent(err)
+	if err != nil || found != "" {
+		return found, channel.NotSent(err)
 	}
 
 	c, err := ch.Forges.Of(ctx, *ch.settings(p))
