@@ -96,7 +96,7 @@ func Decide(j Record, d Decision, inFlight bool, now time.Time) (_ Record, chang
 		if j.Retried && (j.State != events.JobEnded || j.End == events.JobCompleted) {
 			return j, false, nil
 		}
-		return j, false, wrongState(j, "only a stuck job can be retried")
+		return j, false, wrongState(j, whyNoRetry(j))
 	default:
 		return j, false, refusal.New(refusal.BadArguments, "%q is not a decision about a job", d.Verb)
 	}
