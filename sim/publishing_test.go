@@ -26,15 +26,17 @@ var hardPublishings = []string{
 	"lost POST pulls", "late POST pulls", "lost answer to POST pulls",
 	"lost POST comments", "late POST comments", "lost answer to POST comments",
 	"killed holder", "frozen holder", "killed host", "publishing that changed hands", "publishing that was redone", "cancel of a publishing",
-	"proposal after a question",
+	"proposal after a question", "stop of a launch",
 }
 
 // TestSeedsPushOnlyRecordedCommits: a seat works on issues and other tasks, while requests to the forge and their answers are lost
-// or late, holders and hosts die or freeze, and people commit and cancel. No commit is lost, and no pull request or comment is doubled.
+// or late, holders and hosts die or freeze, and people commit, cancel and stop work. No commit is lost, no stopped work is pushed,
+// and no pull request or comment is doubled.
 func TestSeedsPushOnlyRecordedCommits(t *testing.T) {
 	playPlacers(t, []string{"push", "pull request", "proposal"}, hardPublishings, func(t *testing.T, fleet *placers) []string {
 		w := newPublishers(t, fleet)
 		w.planProposals()
+		w.planStops()
 
 		return w.play()
 	})
@@ -64,6 +66,7 @@ func (w *publishers) play() []string {
 
 	w.judgeForge()
 	w.judgeProposals()
+	w.judgeStopped()
 
 	return w.verdict()
 }
@@ -127,6 +130,7 @@ func commitsOf(p events.JobPush) events.JobPush {
 
 // judgeRecord takes in a job's record before the judge of launches does.
 func (w *publishers) judgeRecord(j job.Record) {
+	w.judgeStop(j)
 	w.pushes.Store(commitsOf(j.Push), true)
 	if j.Push.Pushed && !mirrortest.Contains(w.remote.Head(j.Push.Ref), j.Push.New) {
 		w.fault("%s claims a push that its branch lacks: %+v", j.ID(), j.Push)
@@ -148,6 +152,7 @@ func (w *publishers) judgeRecord(j job.Record) {
 func (w *publishers) judgePush(p events.JobPush) {
 	w.launches.saw("push")
 	w.pushed(p)
+	w.judgeStoppedPush(p)
 	if _, recorded := w.pushes.Load(commitsOf(p)); !recorded {
 		w.fault("a push was not recorded: %+v", p)
 	}

@@ -45,8 +45,10 @@ type publishers struct {
 	hub    *forgetest.GitHub
 	remote mirrortest.Remote
 	issues []*forgetest.Issue
-	tasks  []string             // the ids of other mail
 	pushed func(events.JobPush) // a world that builds on this one replaces it
+
+	tasks   []string                // the ids of other mail
+	stopped map[string]stoppedIssue // by conversation; it does not change once the fleet runs
 
 	pushes  sync.Map      // the events.JobPush that records have had, with only its branch and commits
 	kept    sync.Map      // the refs, by the commits that they have had
@@ -59,7 +61,7 @@ func newPublishers(t *testing.T, fleet *placers) *publishers {
 		t.Fatal(err)
 	}
 
-	w := &publishers{placers: fleet, hub: forgetest.NewGitHub(t), strikes: make(chan *process, 1)}
+	w := &publishers{placers: fleet, hub: forgetest.NewGitHub(t), strikes: make(chan *process, 1), stopped: map[string]stoppedIssue{}}
 	w.hub.PageSize = 100
 	w.run = w.work
 	w.recorded = w.judgeRecord
