@@ -329,7 +329,7 @@ func TestProposalNeedsTheKeyAtItsFirstLaunchAndAtItsPush(t *testing.T) {
 		for launch, want := range []string{j.Push.Ref, ""} {
 			j.Push = events.JobPush{}
 			j.Sandbox.Launch = launch
-			if a, err := r.issues.Assign(t.Context(), repo, j); a.Ref != want || err != nil {
+			if a, err := r.issues.Assign(t.Context(), repo, j); err != nil || a.Ref != want {
 				t.Errorf("after %d launches without a branch: got %q and %v, want %q", launch, a.Ref, err, want)
 			}
 		}

@@ -37,10 +37,13 @@ func (is *Issues) openingOf(ctx context.Context, repo events.RepositorySpec, j j
 	}
 
 	c, at, err := is.issueOf(ctx, repo, j)
+	if err != nil {
+		return nil, opening{}, err
+	}
 	at.round = 0
 	text := description(fmt.Sprintf("Closes #%d", at.issue), summary)
 
-	return c, opening{issue: at.issue, branch: branchOf(j, at), to: at.String(), text: text, id: at.id}, err
+	return c, opening{issue: at.issue, branch: branchOf(j, at), to: at.String(), text: text, id: at.id}, nil
 }
 
 // Propose implements jobhost.Issues.
@@ -68,9 +71,12 @@ func (is *Issues) Propose(ctx context.Context, repo events.RepositorySpec, j job
 
 		post.ID = o.id(ofPull, generation)
 		url, begunBefore, err := is.open(ctx, post)
+		if err != nil {
+			return "", err
+		}
 		outdated := begunBefore && o.issue != 0 // a proposal's is its job's own, even if it can no longer be found
-		if err != nil || (url != "" && !outdated) {
-			return url, err
+		if url != "" && !outdated {
+			return url, nil
 		}
 	}
 
