@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,6 +20,8 @@ import (
 
 const (
 	keepUnusedCache = 7 * 24 * time.Hour
+	// measureAtStart is how long the measuring of its cache may delay a launch.
+	measureAtStart = 2 * time.Second
 	// currentLink, in a role's folder, leads to the cache that new launches get.
 	currentLink = "current"
 	// npmCache is the one variable whose program reads it in any letter case.
@@ -40,6 +43,7 @@ var cacheFolders = map[string]string{
 //  5. A cache's time of modification is when a launch last began or ended.
 type caches struct {
 	dir, dataDir string
+	remove       func(dir string)
 	mu           sync.Mutex // held while a currentLink is read or changed, and until the flock that follows is taken
 }
 
@@ -177,22 +181,19 @@ func flock(dir string, how int) (*os.File, error) {
 	return f, nil
 }
 
-// trimCache follows the end of a launch. If its role's cache is too large, new launches get an empty one.
-func (l *Local) trimCache(ctx context.Context, ref Ref) {
+// retireFullCache gives the role's new launches an empty cache if the current one is too large. If ctx ends first, that one stays.
+func (l *Local) retireFullCache(ctx context.Context, ref Ref) {
 	user, err := user(ref.Spec)
 	if ref.Spec.Cache == 0 || err != nil {
 		return
 	}
 
-	role := l.caches.roleFolder(ref, user)
-	if cache := currentCache(role); cache != "" {
+	if cache := currentCache(l.caches.roleFolder(ref, user)); cache != "" {
 		tooLarge := measure(ctx, cache, ref.Spec.Cache)
 		if tooLarge != nil && ctx.Err() == nil && l.caches.retire(cache) {
 			l.Log.Warn("sandbox_cache_emptied", "seat", ref.Seat, "why", tooLarge)
 		}
 	}
-
-	l.sweepCaches(role)
 }
 
 // measure returns an error unless all that is in a cache is known to fit into limit bytes.
@@ -231,16 +232,29 @@ func (c *caches) retire(cache string) bool {
 	return currentCache(role) == cache && os.Remove(filepath.Join(role, currentLink)) == nil
 }
 
-// sweepCaches deletes the caches in these roles' folders that are not needed any more.
-func (l *Local) sweepCaches(roles ...string) {
-	for _, role := range roles {
-		for cache, lock := range l.caches.lockUnneeded(role) {
-			child.Remove(cache)
-			if _, err := os.Lstat(cache); !errors.Is(err, os.ErrNotExist) {
+// sweepCaches deletes the caches that are not needed any more. That can take minutes, so a node that stops does not wait for it.
+// The deletion then ends with the process, and the next sweep deletes the rest.
+func (l *Local) sweepCaches(ctx context.Context) {
+	unneeded := map[string]*os.File{}
+	for _, role := range foldersIn(l.CacheDir) {
+		maps.Copy(unneeded, l.caches.lockUnneeded(role))
+	}
+
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		for cache, lock := range unneeded {
+			l.caches.remove(cache)
+			if _, err := os.Lstat(cache); !errors.Is(err, os.ErrNotExist) && ctx.Err() == nil {
 				l.Log.Warn("sandbox_sweep_failed", "err", cache+" cannot be removed; remove it by hand")
 			}
 			_ = lock.Close()
 		}
+	}()
+
+	select {
+	case <-done:
+	case <-ctx.Done():
 	}
 }
 

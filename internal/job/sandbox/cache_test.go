@@ -1,6 +1,7 @@
 package sandbox_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -175,7 +176,7 @@ func TestFullCacheStaysForRunningLaunches(t *testing.T) {
 	}
 	eventually(t, "the end of the full cache", func() bool { return isGone(filepath.Join(old, "../../current")) })
 
-	sandbox.SweepCaches(n.Local)
+	sandbox.SweepCaches(n.Local, t.Context())
 	if got := output(t, n, cached(`ls "$JOB_CACHE"; echo new >"$JOB_CACHE/file"`)); got != "" {
 		t.Errorf("a new launch finds %q", got)
 	}
@@ -189,16 +190,6 @@ func TestFullCacheStaysForRunningLaunches(t *testing.T) {
 	if got := output(t, n, cached(`cat "$JOB_CACHE/file" `+outside+`/folder/file`)); got != "new\noutside" {
 		t.Errorf("afterwards: got %q", got)
 	}
-}
-
-func TestCacheThatFilledWithoutItsNodeIsEmptied(t *testing.T) {
-	dir := t.TempDir()
-	first := startNode(t, dir, true)
-	first.exit()
-
-	old := output(t, first, cached(overfill+`echo "$JOB_CACHE"`))
-	startNode(t, dir, true)
-	eventually(t, "the removal of the full cache", func() bool { return isGone(old) })
 }
 
 func TestCacheGoesAfterSevenDaysWithoutUse(t *testing.T) {
@@ -215,7 +206,7 @@ func TestCacheGoesAfterSevenDaysWithoutUse(t *testing.T) {
 		}
 	}
 	check := func(when string) {
-		sandbox.TrimCache(n.Local, t.Context(), ref)
+		sandbox.SweepCaches(n.Local, t.Context())
 		if isGone(cache + "/file") {
 			t.Fatal("the cache is gone", when)
 		}
@@ -236,7 +227,7 @@ func TestCacheGoesAfterSevenDaysWithoutUse(t *testing.T) {
 	next := startNode(t, dir, true)
 	eventually(t, "the sweep", func() bool { return isGone(filepath.Dir(cache)) })
 	eventually(t, "the removal of the role's folder", func() bool {
-		sandbox.SweepCaches(next.Local)
+		sandbox.SweepCaches(next.Local, t.Context())
 		return isGone(filepath.Join(cache, "../.."))
 	})
 }
@@ -281,4 +272,51 @@ func TestMeasureFollowsNoLinkAndDistrustsWhatItCannotRead(t *testing.T) {
 	if err := sandbox.Measure(t.Context(), dir+"/cache", 1e6); os.Geteuid() != 0 && !strings.Contains(fmt.Sprint(err), "cannot be measured") {
 		t.Errorf("with a closed folder: %v", err)
 	}
+}
+
+// A queued launch starts as soon as the one before has ended, so the node may not have measured the cache yet.
+func TestLaunchRightAfterAFullCacheGetsAnEmptyOne(t *testing.T) {
+	n := startNode(t, t.TempDir(), true)
+	n.exit() // so nothing is measured at a launch's end
+
+	full := output(t, n, cached(overfill+`echo "$JOB_CACHE"`))
+	if got := output(t, n, cached(`ls "$JOB_CACHE"`)); got != "" {
+		t.Errorf("the next launch finds %q", got)
+	}
+
+	eventually(t, "the removal of the full cache", func() bool {
+		sandbox.SweepCaches(n.Local, t.Context())
+		return isGone(full)
+	})
+}
+
+func TestNodeThatStopsLeavesADeletionToTheNext(t *testing.T) {
+	dir := t.TempDir()
+	n := startNode(t, dir, true)
+	n.exit()
+	full := output(t, n, cached(overfill+`echo "$JOB_CACHE"`))
+	output(t, n, cached("true"))
+
+	running, stop := context.WithCancel(t.Context())
+	slowDisk := make(chan struct{})
+	sandbox.RemoveCachesWith(n.Local, func(string) { stop(); <-slowDisk })
+	eventually(t, "a sweep that returns during its deletion", func() bool {
+		sandbox.SweepCaches(n.Local, running)
+		return running.Err() != nil
+	})
+	close(slowDisk)
+
+	next := startNode(t, dir, true)
+	eventually(t, "the removal of the full cache", func() bool {
+		sandbox.SweepCaches(next.Local, t.Context())
+		return isGone(full)
+	})
+}
+
+func TestCacheThatIsDeeperThanAPathIsEmptied(t *testing.T) {
+	n := startNode(t, t.TempDir(), true)
+	ref := cached(`echo "$JOB_CACHE"; cd "$JOB_CACHE"; mkfifo pipe; mkdir -p $(printf '%0200d/' $(seq 30))`)
+
+	deep := output(t, n, ref)
+	eventually(t, "the removal of the cache", func() bool { return isGone(filepath.Dir(deep)) })
 }

@@ -39,11 +39,11 @@ func StepLog(to io.Writer, secrets ...string) (add func(modelproxy.Step), closeL
 	return l.add, l.close
 }
 
-// What a node does by itself when a launch has ended, and every few minutes.
-var (
-	TrimCache   = (*Local).trimCache
-	SweepCaches = func(l *Local) { l.sweepCaches(foldersIn(l.CacheDir)...) }
-)
+// SweepCaches is what a node does by itself when a launch has ended, and every few minutes.
+var SweepCaches = (*Local).sweepCaches
+
+// RemoveCachesWith replaces the function that deletes a cache.
+func RemoveCachesWith(l *Local, remove func(string)) { l.caches.remove = remove }
 
 // Measure returns an error unless a folder fits into a size.
 var Measure = measure

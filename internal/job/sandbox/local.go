@@ -61,7 +61,10 @@ type launched struct {
 
 // NewLocal returns the local provider.
 func NewLocal(cfg LocalConfig) *Local {
-	return &Local{LocalConfig: cfg, launched: make(chan launched), closed: make(chan struct{}), caches: &caches{dir: cfg.CacheDir, dataDir: cfg.DataDir}}
+	return &Local{
+		LocalConfig: cfg, launched: make(chan launched), closed: make(chan struct{}),
+		caches: &caches{dir: cfg.CacheDir, dataDir: cfg.DataDir, remove: child.Remove},
+	}
 }
 
 func (l *Local) control(id string) string { return filepath.Join(l.Dir, id, controlDir) }
@@ -94,6 +97,12 @@ func (l *Local) Start(ctx context.Context, ref Ref, in Input) error {
 	if latest, err := l.latest(ref.ID); err != nil || latest.Launch >= ref.Launch {
 		return err
 	}
+
+	// The launch before this one may have ended a moment ago, or while the node was down.
+	measuring, cancel := context.WithTimeout(ctx, measureAtStart)
+	defer cancel()
+	l.retireFullCache(measuring, ref)
+
 	plan, err := l.prepare(ctx, ref, in)
 	if err != nil {
 		return &StartError{err.Error()}
@@ -231,14 +240,8 @@ func (l *Local) list() (ids []string) {
 // adopt watches a keeper that an earlier process started. The waiter finds those that have ended meanwhile.
 func (l *Local) adopt(ctx context.Context, id string) {
 	ref, err := l.latest(id)
-	if err != nil {
-		return
-	}
-
-	if _, running, _ := askKeeper(ctx, l.control(id), keeperRequest{}); running {
+	if _, running, _ := askKeeper(ctx, l.control(id), keeperRequest{}); err == nil && running {
 		l.watch(ctx, launched{ref: ref})
-	} else {
-		l.trimCache(ctx, ref)
 	}
 }
 
@@ -255,7 +258,8 @@ func (l *Local) watch(ctx context.Context, k launched) {
 		_, _ = k.process.Wait()
 	}
 
-	l.trimCache(ctx, k.ref) // last, because a large cache takes seconds to measure
+	l.retireFullCache(ctx, k.ref) // last, because a large cache takes seconds to measure
+	l.sweepCaches(ctx)
 }
 
 func (l *Local) sweepLoop(ctx context.Context) {
@@ -268,7 +272,7 @@ func (l *Local) sweepLoop(ctx context.Context) {
 			}
 		}
 
-		l.sweepCaches(foldersIn(l.CacheDir)...)
+		l.sweepCaches(ctx)
 		if !retry.Sleep(ctx, pause) {
 			return
 		}
