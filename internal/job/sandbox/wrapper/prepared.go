@@ -49,7 +49,7 @@ func (p Plan) hideSetup() (prepared, error) {
 		c.run("reflog", "expire", "--expire=all", "--all")
 
 		changed := c.list("diff-files", "-z", "--name-only")
-		for _, path := range slices.Concat(changed, c.excludeNew(&s)) {
+		for _, path := range slices.Concat(changed, c.excludeNew(&s, changed)) {
 			s.Files[path] = c.stamp(path, true)
 		}
 		c.hideChanged(changed)
@@ -79,8 +79,13 @@ func (p Plan) loadPrepared() (s prepared) {
 }
 
 // excludeNew makes git ignore the untracked files, and returns those that are not in s.Tools.
-func (c *collector) excludeNew(s *prepared) (files []string) {
+func (c *collector) excludeNew(s *prepared, changed []string) (files []string) {
 	s.Excluded = c.list("ls-files", "-z", "--others", "--exclude-standard", "--directory", "--no-empty-directory")
+	for _, path := range changed { // git does not list a folder that has replaced a file
+		if info, err := os.Lstat(c.path(path)); err == nil && info.IsDir() && !c.bases[0][path].isSubmodule() {
+			s.Excluded = append(s.Excluded, path+"/")
+		}
+	}
 	slices.Sort(s.Excluded)
 
 	for _, path := range c.list("ls-files", "-z", "--others", "--exclude-standard") {

@@ -68,7 +68,7 @@ var afterSetup = map[string]struct{ forge, setup, command, changes, note string 
 	"setup commits":  {setup: `echo 2 >lock; touch new; git add .; git commit -qm setup; git checkout -q --detach`, command: `git diff --quiet HEAD`},
 	"line ends":      {forge: crlf, setup: `printf 'y\r\n' >make.bat`, command: `touch a; commit`, changes: "A:a"},
 	"large":          {setup: `truncate -s 70M data lock`, command: `echo 2 >a; commit`, changes: "M:a"},
-	"a folder taken": {setup: `rm lock; mkdir lock; touch lock/x`, command: `echo 2 >a`, changes: "M:a"},
+	"a folder taken": {setup: `rm lock; mkdir lock; touch lock/x`, command: `echo 2 >a; commit`, changes: "M:a"},
 }
 
 func TestSetupsChangesAreLeftOut(t *testing.T) {
