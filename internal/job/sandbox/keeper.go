@@ -177,7 +177,7 @@ func (k *keeper) wait(ctx context.Context, command *child.Child) Status {
 
 	exit := command.Exit()
 	if exit.Code > 0 {
-		for _, line := range k.Advice {
+		for _, line := range k.advice(exit.Code, k.stdout.String(), k.stderr.String()) {
 			fmt.Fprintln(k.refusals, "tenure:", line)
 		}
 	}

@@ -109,10 +109,7 @@ func (l *Local) confine(plan *launchPlan) {
 	}
 
 	if spec := plan.Ref.Spec; spec.Strict {
-		var problems []string
-		c.Private, c.Shown, problems = l.Strict(spec.Read, c.Hidden)
-		plan.Advice = append([]string{"confine: strict hides the home folder and the node's working directory. " +
-			"If the command needs an interpreter, a package or another file from there, add its folder to sandbox.read."}, problems...)
+		c.Private, c.Shown, plan.Advice = l.Strict(spec.Read, c.Hidden)
 	}
 
 	// With a repository, the keeper starts a wrapper, which runs these two. If the command is missing, the keeper says so.

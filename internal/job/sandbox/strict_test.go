@@ -48,6 +48,11 @@ func TestStrictSandbox(t *testing.T) {
 	if s.ExitCode == 0 || !strings.Contains(s.Stderr, "add its folder to sandbox.read") || !strings.Contains(s.Stderr, "~/lbi, which this node cannot find") {
 		t.Errorf("without its package: %+v", s)
 	}
+
+	isolationtest.Write(t, dir, map[string]string{"home/lib/package": "echo 'API Error: 404 Not Found' >&2; exit 1"})
+	if s := run("~/lib"); s.ExitCode != 1 || strings.Contains(s.Stderr, "add its folder") {
+		t.Errorf("after a failure that misses no file: %+v", s)
+	}
 }
 
 func TestStrictCheckoutWithGitInTheHomeFolder(t *testing.T) {
