@@ -29,6 +29,8 @@ func commentText(p channel.Post, to address, repo events.RepositorySpec, ended j
 		text += "\n\nThe agent waits for an answer, which anybody with write access can give in " + aComment(repo) + "."
 	case ended.End == events.JobCompleted && ended.Sandbox.Launch > 0 && job.RunOf(ended).Failed: // other refusals have their own advice
 		text += "\n\nTo try again, write " + aComment(repo) + "."
+	case repo.Mention && ended.Push.Attachments && ended.End == events.JobCompleted: // its reply asks for a comment
+		text += "\n\nTo go on, write " + aComment(repo) + "."
 	}
 	if endsRound && !job.CalledOff(ended) {
 		text += fmt.Sprintf("\n\nThis was attempt %d of %d to fix the failed checks.", to.round, max(repo.CheckRounds, to.round))

@@ -285,7 +285,7 @@ func (p *poller) visitPull(ctx context.Context, t *thread, w *watch, began time.
 	w.ignores++
 
 	done, err := p.refuse(ctx, t)
-	if done {
+	if err == nil && done {
 		w.readWhole(t, began)
 	}
 

@@ -107,12 +107,17 @@ func (c *Client) history(ctx context.Context, issue int) ([]issueEvent, error) {
 // Labelling returns the newest labelling of an issue with a label, or the zero value.
 func (c *Client) Labelling(ctx context.Context, issue int, label string) (newest Labelling, _ error) {
 	history, err := c.history(ctx, issue)
+	if err != nil {
+		return newest, err
+	}
+
 	for _, l := range labellingsIn(history, label) {
 		if l.ID > newest.ID {
 			newest = l
 		}
 	}
-	return newest, err
+
+	return newest, nil
 }
 
 // All lists the issue's labellings with the label of l.
@@ -125,6 +130,7 @@ func labellingsIn(history []issueEvent, label string) (all []Labelling) {
 			all = append(all, Labelling{ID: e.ID, By: cmp.Or(e.Actor, e.User), At: e.At, label: label, history: history})
 		}
 	}
+
 	return all
 }
 
