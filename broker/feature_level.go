@@ -56,7 +56,7 @@ func (j *JetStream) create(ctx context.Context, s settings) error {
 	defer cancel()
 	js, err := jetstream.New(j.conn.nc)
 	if err != nil {
-		return fmt.Errorf("open stream %s: %w", s.name, err)
+		return fmt.Errorf("open stream %s: %w", s.described(), err)
 	}
 	return j.openStream(ctx, js, s, Config{Replicas: j.replicas})
 }

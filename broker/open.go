@@ -129,7 +129,7 @@ func (j *JetStream) openStream(ctx context.Context, js jetstream.JetStream, s se
 		metadata[metaTTL] = strconv.FormatInt(cfg.LeaseTTL.Milliseconds(), 10)
 	}
 	want := s.config(cfg.Replicas, metadata)
-	return j.retry(ctx, want.Name, func(ctx context.Context) error { return j.ensure(ctx, js, s, want) })
+	return j.retry(ctx, s.described(), func(ctx context.Context) error { return j.ensure(ctx, js, s, want) })
 }
 
 // retry repeats what opens a stream while that may help.

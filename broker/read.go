@@ -172,7 +172,7 @@ func (s *jsStream) infoOnce(ctx context.Context, send requester, req any) (strea
 		return i, err
 	}
 	if why := i.doubt(); why != "" {
-		return i, leaderlessError{fmt.Errorf("%w: stream %s: %s", events.ErrUnavailable, s.name, why)}
+		return i, leaderlessError{fmt.Errorf("%w: stream %s: %s", events.ErrUnavailable, s.described(), why)}
 	}
 	if s.stream == events.StreamFleet {
 		s.js.conn.leaderAnswers.Add(1)

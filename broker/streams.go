@@ -73,6 +73,15 @@ func allSettings(prefix string) []settings {
 	return all
 }
 
+// described returns the broker's name for the stream, with what the stream holds.
+func (s settings) described() string {
+	if s.stream == "" { // the only object store
+		return s.name + " (the bytes of shared files)"
+	}
+
+	return s.name + " (" + streams.Of(s.stream).Holds + ")"
+}
+
 // filter covers all of the stream's subjects.
 func (s settings) filter() string { return s.prefix + "." + s.token + ".>" }
 

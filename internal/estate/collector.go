@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 const (
@@ -52,7 +53,7 @@ func (s *Service) Collect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	stored, err := objects.List(ctx)
+	stored, err := objects.List(retry.Patient(ctx)) // in a new fleet, their stream may still be electing its leader
 	if err != nil {
 		return err
 	}

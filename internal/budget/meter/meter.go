@@ -123,7 +123,7 @@ func (m *Meter) Run(ctx context.Context) error {
 func (m *Meter) follow(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	info, err := m.end(ctx)
+	info, err := m.end(retry.Patient(ctx)) // in a new fleet, the stream may still be electing its leader
 	if err != nil {
 		return err
 	}

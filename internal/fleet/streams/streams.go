@@ -12,28 +12,29 @@ import (
 // Traits describes one stream.
 type Traits struct {
 	Name      events.Stream
-	Level     int  // the feature level from which it exists
-	Exported  bool // it holds events, so exports include it by default and it can be tailed
-	Projected bool // every node folds it into its views; it must exist at the base level
-	Compacted bool // a message may replace an earlier one of its subject
-	Searched  bool // an erasure reads it for a customer's messages
+	Holds     string // what is in it, for messages that name it
+	Level     int    // the feature level from which it exists
+	Exported  bool   // it holds events, so exports include it by default and it can be tailed
+	Projected bool   // every node folds it into its views; it must exist at the base level
+	Compacted bool   // a message may replace an earlier one of its subject
+	Searched  bool   // an erasure reads it for a customer's messages
 }
 
 // table is in the order of an export, which is released: add rows at the end. FLEET comes first, so that
 // every tenure is known before a record of another stream names it.
 var table = []Traits{
-	{Name: events.StreamFleet, Level: level.Base, Exported: true, Projected: true},
-	{Name: events.StreamCursor, Level: level.Base, Exported: true, Compacted: true},
-	{Name: events.StreamWork, Level: level.Base, Exported: true, Projected: true, Searched: true},
-	{Name: events.StreamDead, Level: level.Base, Exported: true, Projected: true, Searched: true},
-	{Name: events.StreamMail, Level: level.Base, Searched: true},
-	{Name: events.StreamMemories, Level: level.Base, Exported: true, Compacted: true, Searched: true},
-	{Name: events.StreamUsage, Level: level.Two, Exported: true},
-	{Name: events.StreamEstate, Level: level.Two, Exported: true},
-	{Name: events.StreamVectors, Level: level.Two, Compacted: true},
-	{Name: events.StreamTurns, Level: level.Three, Exported: true, Searched: true},
-	{Name: events.StreamBlobs, Level: level.Three, Compacted: true, Searched: true},
-	{Name: Chats, Level: level.Three, Compacted: true, Searched: true},
+	{Name: events.StreamFleet, Holds: "leases and the company", Level: level.Base, Exported: true, Projected: true},
+	{Name: events.StreamCursor, Holds: "how far seats have read their mail", Level: level.Base, Exported: true, Compacted: true},
+	{Name: events.StreamWork, Holds: "the completions of mail", Level: level.Base, Exported: true, Projected: true, Searched: true},
+	{Name: events.StreamDead, Holds: "parked mail", Level: level.Base, Exported: true, Projected: true, Searched: true},
+	{Name: events.StreamMail, Holds: "the seats' mail", Level: level.Base, Searched: true},
+	{Name: events.StreamMemories, Holds: "the seats' memories and jobs", Level: level.Base, Exported: true, Compacted: true, Searched: true},
+	{Name: events.StreamUsage, Holds: "what seats have spent", Level: level.Two, Exported: true},
+	{Name: events.StreamEstate, Holds: "shared tasks, pages and files", Level: level.Two, Exported: true},
+	{Name: events.StreamVectors, Holds: "embeddings for searches", Level: level.Two, Compacted: true},
+	{Name: events.StreamTurns, Holds: "the steps of turns", Level: level.Three, Exported: true, Searched: true},
+	{Name: events.StreamBlobs, Holds: "files of mail, sessions and checkpoints", Level: level.Three, Compacted: true, Searched: true},
+	{Name: Chats, Holds: "web chats", Level: level.Three, Compacted: true, Searched: true},
 }
 
 // Files is no stream of the broker. It names the last lines of a backup, which hold the bytes of the estate's files.
