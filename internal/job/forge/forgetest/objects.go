@@ -70,6 +70,14 @@ func showRepository(id int) object {
 		with(0, "forks forks_count open_issues open_issues_count size stargazers_count watchers watchers_count network_count subscribers_count")
 }
 
+func showBranch(name string) object {
+	details := object{"message": "", "comment_count": 0, "tree": object{"sha": "t0", "url": anyURL}, "url": anyURL}.with(nil, "author committer")
+	commit := object{"sha": "c0", "commit": details, "parents": []object{}}.node(1, "html comments").with(nil, "author committer")
+
+	return object{"name": name, "commit": commit, "protected": false, "protection": object{}, "protection_url": anyURL}.
+		with(object{}.with(anyURL, "html self"), "_links")
+}
+
 func showLabel(name string) object {
 	return object{"name": name, "color": "00aabb", "default": false, "description": ""}.node(1, "").with(nil, "archived_at archived_by")
 }

@@ -36,6 +36,7 @@ func (g *GitHub) routeAccess() {
 	g.get("/app", func(call) any { return showApp("app") })
 	g.get(inRepository, func(call) any { return showRepository(1) })
 	g.get(inRepository+"/installation", func(call) any { return showInstallation(g.Granted) })
+	g.get(inRepository+"/branches/{branch}", func(c call) any { return showBranch(c.PathValue("branch")) }) // each exists, unless Fail has it
 	g.get(inRepository+"/labels", func(c call) any { return page(g, c, g.Labels, showLabel) })
 	g.get(inRepository+"/collaborators/{username}/permission", func(c call) any {
 		return object{"user": nil}.with(cmp.Or(g.Rights[c.PathValue("username")], "read"), "permission role_name")
