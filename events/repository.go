@@ -39,11 +39,11 @@ func (r RepositorySpec) ProtectsWorkflows(folder string) bool {
 type JobPush struct {
 	Ref   string `json:"ref,omitempty"` // such as refs/heads/tenure/dev/12; "" without an issue, and then nothing is pushed
 	Old   string `json:"old,omitempty"` // the branch's head; "" if there was no branch
-	Start string `json:"start"`         // the commit that is checked out: Old, or else the head of the default branch
+	Start string `json:"start"`         // the commit that is checked out: Old, or else the head of the base branch
 	New   string `json:"new,omitempty"`
 
 	// From feature level 6, and stored with Ref.
-	Base        string `json:"base,omitempty"`        // the base branch of the pull request, if that is not the role's
+	Base        string `json:"base,omitempty"`        // the base branch of the pull request, if there is one; otherwise the role's counts
 	Attachments bool   `json:"attachments,omitempty"` // the task has attachments on the forge, which the command does not get
 
 	Due         bool   `json:"due,omitempty"`          // the command has succeeded, and the running job publishes its work
