@@ -58,12 +58,26 @@ func (x *Inboxes) Waiting(handle string) *WaitError {
 	return nil
 }
 
-// ready asks the Ready hook whether the seat may start something.
-func (w *Worker) ready(ctx context.Context, b *mailbox) bool {
-	if w.Ready == nil {
+// readinessOf returns the hook that admits an attempt. The reply of a run that is paid for does not wait for tokens or dollars. If
+// such an attempt asks for a launch after all, that is admitted by Ready.
+//
+// While the seat waits at a cap, it asks again every few seconds, and each time the results of its jobs go first.
+func (w *Worker) readinessOf(a *attempt) func(context.Context, string) error {
+	runner, tells := a.agent.Runner.(interface{ ResumesForFree() bool })
+	free := a.due != nil && tells && runner.ResumesForFree()
+	if free && w.readyForFree != nil {
+		return w.readyForFree
+	}
+
+	return w.Ready
+}
+
+// passes asks a hook such as Worker.Ready, which may be nil, whether the seat may start something.
+func (b *mailbox) passes(ctx context.Context, ready func(context.Context, string) error) bool {
+	if ready == nil {
 		return true
 	}
-	err := w.Ready(ctx, b.seat())
+	err := ready(ctx, b.seat())
 	if err != nil {
 		wait := &WaitError{Why: err.Error()}
 		errors.As(err, &wait)

@@ -121,7 +121,7 @@ func (w *Worker) control(ctx context.Context, b *mailbox, found batch) dispositi
 		}
 		return w.start(ctx, &attempt{box: b, batch: found, todo: []trigger{{seq, mail}}, due: due})
 	}
-	if v := w.admit(ctx, b); v != proceed {
+	if v := w.admit(ctx, b, w.Ready); v != proceed {
 		return v
 	}
 	return w.settleControl(ctx, b, seq, due.Launch(ctx))

@@ -29,6 +29,9 @@ const (
 func (w *Worker) Meter(m *meter.Meter) {
 	limits := &rateLimits{seats: map[string]*throttle{}, concurrency: m.Concurrency}
 	w.Ready = func(ctx context.Context, handle string) error { return waitForRoom(m.Admit(ctx, handle), false, false) }
+	w.readyForFree = func(ctx context.Context, handle string) error {
+		return waitForRoom(m.AdmitFree(ctx, handle), false, false)
+	}
 	w.Limits = append(w.Limits,
 		Limit{Name: LimitRateLimit, Reserve: limits.reserve},
 		Limit{Name: LimitBudget, Reserve: func(handle string, _ int) (func(), bool) { return m.Reserve(handle) }},

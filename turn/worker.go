@@ -143,6 +143,8 @@ type Worker struct {
 	Hooks turnhooks.Hooks
 
 	trace func(ctx context.Context, t *Turn, next func(context.Context) (Reply, error)) (Reply, error) // see Trace
+
+	readyForFree func(ctx context.Context, handle string) error // replaces Ready for an attempt that spends nothing; see Meter
 }
 
 // decode reads a message and completes its baggage.
@@ -236,8 +238,8 @@ func (w *Worker) handle(ctx context.Context, in *mailbox, b batch) disposition {
 }
 
 // admit returns proceed if the seat may start a turn or a launch.
-func (w *Worker) admit(ctx context.Context, in *mailbox) disposition {
-	if !w.ready(ctx, in) { // first, because it can take long
+func (w *Worker) admit(ctx context.Context, in *mailbox, ready func(context.Context, string) error) disposition {
+	if !in.passes(ctx, ready) { // first, because it can take long
 		return held
 	}
 	return w.mayStart(in)
@@ -266,7 +268,7 @@ func (w *Worker) start(ctx context.Context, a *attempt) disposition {
 		return w.awaitService(ctx, a, *wait)
 	}
 
-	if v := w.admit(ctx, a.box); v != proceed {
+	if v := w.admit(ctx, a.box, w.readinessOf(a)); v != proceed {
 		return v
 	}
 	if v := w.takeUp(ctx, a); v != proceed {

@@ -55,6 +55,9 @@ func (m *Meter) capped(seat string, applies func(budget.Cap) bool) bool {
 // Admit returns a *NoRoomError unless the seat may start an attempt or a launch.
 func (m *Meter) Admit(ctx context.Context, seat string) error { return m.check(ctx, seat, anyCap) }
 
+// AdmitFree is Admit for an attempt that can spend neither tokens nor dollars.
+func (m *Meter) AdmitFree(ctx context.Context, seat string) error { return m.check(ctx, seat, turnCap) }
+
 func (m *Meter) check(ctx context.Context, seat string, applies func(budget.Cap) bool) error {
 	if !m.capped(seat, applies) {
 		return nil
