@@ -5,6 +5,7 @@ type Assignment struct {
 	Ref         string // of the branch
 	Base        string // see events.JobPush
 	Attachments bool   // likewise
+	Unproposed  bool   // likewise
 
 	// These are not stored. The command reads Background and Notes before the job's brief.
 	Background string // the issue and its comments
