@@ -121,9 +121,12 @@ func (w *work) status(v View, id ID) (Status, error) {
 	case err != nil:
 	case !parked.IsZero() && (!found || c.At.Before(parked)):
 		s.note(outcome.Failed, parked)
-	case w.asking != nil && isOfJob(c, w.asking.ID()):
-		s.Asking = w.asking.ID()
-		s.note(outcome.Waiting, w.asking.Since)
+	case w.asking != nil:
+		var asks bool
+		if asks, err = stillAsks(v, id, c, w.asking.ID()); asks {
+			s.Asking = w.asking.ID()
+			s.note(outcome.Waiting, w.asking.Since)
+		}
 	}
 
 	return s, err
