@@ -370,6 +370,9 @@ func (o output) sent(r sendResult, handle string) error {
 			{"attempts", known(done.Attempts)},
 			{"reply", done.reply()},
 		}...)
+		if outcome.Discarded(json.RawMessage(done.Reply)) {
+			rows = append(rows, []string{"warning", outcome.ChangesDiscarded + " " + outcome.HowToKeepChanges})
+		}
 		if done.Why != nil {
 			rows = append(rows, []string{"why", plain.Text(*done.Why)})
 		}
