@@ -16,7 +16,7 @@ func commentText(p channel.Post, to address, repo events.RepositorySpec, ended j
 	if p.Kind == channel.KindApology {
 		p.Text = cmp.Or(aboutCancellation(ended, repo), p.Text)
 	}
-	text := defused(strings.ReplaceAll(terminalColours.ReplaceAllString(p.Text, ""), markerStart, "<!-- quoted:"))
+	text := defused(strings.ReplaceAll(terminalColours.ReplaceAllString(postText(p, ended), ""), markerStart, "<!-- quoted:"))
 	m := marker{seat: p.Seat, post: p.Key(), label: labelDigest(repo.Label), answers: answersOf(ended, to)}
 
 	endsRound := to.round > 0 && (p.Kind == channel.KindReply || p.Kind == channel.KindApology)

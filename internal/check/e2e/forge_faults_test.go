@@ -109,7 +109,7 @@ func (f *forgeFleet) beginThree(first int) (tasks []gatedTask) {
 
 func (f *forgeFleet) checkPublished(task gatedTask) {
 	pull := f.awaitPull(task.issue)
-	if pull.Title != task.name || pull.Body != fmt.Sprint("Closes #", task.issue) {
+	if pull.Title != task.name || pull.Body != fmt.Sprintf("Closes #%d\n\nDid %s.", task.issue, task.name) {
 		f.t.Errorf("%s has the pull request %+v", task.name, pull)
 	}
 	f.wantFile(branchOfIssue(task.issue), "work", task.name+"\n")

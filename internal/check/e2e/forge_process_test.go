@@ -39,7 +39,7 @@ func TestForgeOpensPullRequests(t *testing.T) {
 			t.Fatal(err)
 		}
 		delays = append(delays, opened.Sub(time.Unix(0, ended)))
-		f.awaitReply(f.awaitPull(issue).Number, 1, "Pushed "+f.head(issue))
+		f.awaitReply(f.awaitPull(issue).Number, 1, "Pushed "+f.head(issue)[:10]+" to")
 	}
 
 	f.finish()
@@ -69,7 +69,7 @@ func TestForgeContinuesOnOneBranch(t *testing.T) {
 		t.Helper()
 		f.awaitReply(pull, len(pushes)+1, parts...)
 		pushes = append(pushes, f.head(issue))
-		f.awaitReply(pull, len(pushes), "Pushed "+f.head(issue))
+		f.awaitReply(pull, len(pushes), "Pushed "+f.head(issue)[:10]+" to")
 	}
 	awaitPush()
 
