@@ -108,7 +108,8 @@ func (p *publisher) end(ctx context.Context, url, declined string) error {
 
 // needsRedo reports whether the work of a launch can never be pushed, while that of another launch could.
 func needsRedo(err error) bool {
-	return errors.Is(err, errBranchMoved) || errors.Is(err, sandbox.ErrBundleLost) || errors.Is(err, mirror.ErrStartLost) || errors.Is(err, mirror.ErrBehind)
+	outdated := errors.Is(err, errBranchMoved) || errors.Is(err, errBaseChanged) || errors.Is(err, mirror.ErrBehind)
+	return outdated || errors.Is(err, sandbox.ErrBundleLost) || errors.Is(err, mirror.ErrStartLost)
 }
 
 // setbacks are the failures that one tenure has had in publishing one launch.
@@ -219,6 +220,9 @@ func (p *publisher) updateBranch(ctx context.Context) error {
 func (p *publisher) pushBundle(ctx context.Context, branch mirror.Branch, bundle []byte) error {
 	if branch.Head != p.j.Push.Old {
 		return errBranchMoved
+	}
+	if err := p.checkStart(ctx); err != nil {
+		return err
 	}
 
 	staged, err := p.Repositories.Git.Stage(ctx, p.repo, p.j.Push, branch.Base, bundle)
