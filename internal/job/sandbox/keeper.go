@@ -139,6 +139,9 @@ func (k *keeper) start(ctx context.Context, dir string) (*child.Child, error) {
 		// The sandbox's id stands in for the data directory's, so a node's boot sweep spares these processes.
 		Mark: child.Mark{DataDir: k.Ref.ID, Incarnation: "keeper"}, Of: k.Ref.Seat, Epoch: uint64(k.Ref.Launch),
 	}
+	if err := k.addSetup(&program); err != nil {
+		return nil, err
+	}
 	if err := k.connect(ctx, dir, &program); err != nil {
 		return nil, err
 	}

@@ -116,6 +116,7 @@ func (l *Local) confine(plan *launchPlan) {
 	if command, err := exec.LookPath(plan.Ref.Spec.Command[0]); err == nil {
 		c.Shown = append(c.Shown, command)
 	}
+	c.Shown = append(c.Shown, setupFiles(plan.Ref.Spec.Setup)...)
 	if plan.Checkout != nil {
 		c.Shown = append(c.Shown, plan.Checkout.Git)
 	}
