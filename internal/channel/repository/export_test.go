@@ -9,7 +9,15 @@ var (
 	ParseAddress = parseAddress
 	LabelDigest  = labelDigest
 	CutMarker    = cutMarker
+	IsStatus     = isStatus
+	CostText     = costText
 	CommentText  = commentText
 	ChecksText   = checksText
 	IsStop       = isStop
 )
+
+// StatusText returns the comment of a seat whose work on team/shop#12 runs.
+func StatusText(seat, console string) string {
+	m := statusMarker{Seat: seat, State: stateRunning}
+	return statusText(m, address{repository: "team/shop", issue: 12}, "", nil, console)
+}
