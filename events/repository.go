@@ -34,10 +34,10 @@ func (r RepositorySpec) ProtectsWorkflows(folder string) bool {
 	return slices.ContainsFunc(r.Protect, func(p string) bool { return strings.TrimSuffix(strings.ToLower(p), "/workflows") == folder })
 }
 
-// JobPush is what one launch does to the branch of its issue. Ref, Old and Start are stored before the launch starts, and
+// JobPush is what one launch does to the branch of its issue or job. Ref, Old and Start are stored before the launch starts, and
 // New before it is pushed. Only another launch changes them.
 type JobPush struct {
-	Ref   string `json:"ref,omitempty"` // such as refs/heads/tenure/dev/12; "" without an issue, and then nothing is pushed
+	Ref   string `json:"ref,omitempty"` // such as refs/heads/tenure/dev/12; "" if nothing is to be pushed
 	Old   string `json:"old,omitempty"` // the branch's head; "" if there was no branch
 	Start string `json:"start"`         // the commit that is checked out: Old, or else the head of the base branch
 	New   string `json:"new,omitempty"`

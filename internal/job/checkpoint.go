@@ -14,7 +14,7 @@ const (
 	AfreshNone      = "no checkpoint had been saved"
 	AfreshGone      = "its checkpoint is gone or damaged"
 	AfreshOff       = "the role no longer has sandbox.checkpoint"
-	AfreshMoved     = "the issue's branch has moved since its checkpoint"
+	AfreshMoved     = "its branch has moved since its checkpoint"
 	AfreshRefused   = "its work could not be pushed, and the base branch has moved since"
 	AfreshStartLost = "the base branch no longer has the commit from which its work started"
 )

@@ -37,7 +37,7 @@ func (p *gitProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		p.other.ServeHTTP(w, r)
 		return
 	case !forGit || !slices.Contains(gitReads, r.Method+" "+rest):
-		http.Error(w, "tenure: a sandbox can only read the repository. Work on an issue is pushed when the command has ended.", http.StatusForbidden)
+		http.Error(w, "tenure: a sandbox can only read the repository. Only Tenure pushes, when the command has ended.", http.StatusForbidden)
 		return
 	}
 
