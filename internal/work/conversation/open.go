@@ -123,7 +123,7 @@ func (w *work) status(v View, id ID) (Status, error) {
 		s.note(outcome.Failed, parked)
 	case w.asking != nil:
 		var asks bool
-		if asks, err = stillAsks(v, id, c, w.asking.ID()); asks {
+		if asks, err = stillAsks(v, id, c, w.asking.ID()); err == nil && asks {
 			s.Asking = w.asking.ID()
 			s.note(outcome.Waiting, w.asking.Since)
 		}
