@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -81,21 +82,48 @@ func (is *Issues) proposalWanted(ctx context.Context, repo events.RepositorySpec
 }
 
 // proposalOf returns the opening of the pull request of a proposal. Its text has the title in the first line.
-func (is *Issues) proposalOf(repo events.RepositorySpec, j job.Record, summary string) opening {
+func (is *Issues) proposalOf(ctx context.Context, repo events.RepositorySpec, j job.Record, summary string) (opening, error) {
+	warnings, err := is.earlierWarnings(ctx, j)
+	if err != nil {
+		return opening{}, err
+	}
+
 	schedule := is.scheduleOf(j)
 	lead := fmt.Sprintf("The seat `%s` made these changes in `%s`", j.Handle, j.ID())
 	if schedule != "" {
 		lead += fmt.Sprintf(", for its schedule `%s`", schedule)
 	}
 	lead += ". It does not read the reviews, comments or checks of this pull request."
+	if j.Push.Old != "" && len(j.Exchanges) > 0 {
+		lead += fmt.Sprintf(" Some commits were pushed before the job asked a question. If files were left out of them or added, "+
+			"only `tenure job show %s` says so.", j.ID())
+	}
 
 	at := jobAddress{repository: forge.Name(repo), job: j.ID()}
 
 	return opening{
 		to: at.String(), branch: at.branch(j.Handle), id: at.id,
-		text: neutralTitle(j, schedule) + "\n" + description(lead, summary),
-	}
+		text: neutralTitle(j, schedule) + "\n" + description(lead, warnings+summary),
+	}, nil
 }
+
+// earlierWarnings returns the warnings about the commits that j has pushed before its questions, since whoever merges them has
+// seen no question. Each question begins with its warnings; the rest of it may be private.
+func (is *Issues) earlierWarnings(ctx context.Context, j job.Record) (string, error) {
+	var warnings strings.Builder
+	for _, x := range j.Exchanges {
+		question, err := is.Load(ctx, j, x.Question)
+		if err != nil {
+			return "", fmt.Errorf("read the job's question: %w", err)
+		}
+		warnings.Write(leadingWarnings.Find(question))
+	}
+
+	return warnings.String(), nil
+}
+
+// leadingWarnings matches the paragraphs of mirror.Review.Warning at the start of a text.
+var leadingWarnings = regexp.MustCompile(`^(Warning: commit.*:\n(- .*\n)+\n)+`)
 
 // scheduleOf returns the schedule that began j, or "". A sender chooses the id of her mail, which can so name any other.
 func (is *Issues) scheduleOf(j job.Record) string {

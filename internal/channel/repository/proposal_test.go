@@ -22,6 +22,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/forge"
 	"github.com/seat-tenure/tenure/internal/job/forge/forgetest"
+	"github.com/seat-tenure/tenure/internal/job/mirror"
 )
 
 // proposalJob returns a job whose work has been pushed.
@@ -262,6 +263,34 @@ func TestProposalSaysWhereItComesFrom(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestProposalHasTheWarningsAboutCommitsBeforeItsQuestions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j := proposalJob("a")
+		j.Push.Old = "c2"
+		for _, commit := range []string{"c1\nauthor Eve <e@example.org> 0\n\n    [skip ci]", "", "c2\nauthor Mal <m@example.org> 0\n\n    x"} {
+			var review mirror.Review
+			review.Add([]byte(commit))
+			question := strings.TrimSpace(review.Warning() + "\n\nMay I?\n\nWarning: commits are private:\n- private\n\nWell?")
+			j.Exchanges = append(j.Exchanges, events.JobExchange{Question: job.Text(question), Answer: job.Text("private")})
+		}
+
+		ps, hub := onGitHub(t)
+		if _, err := ps.propose(t.Context(), immortal, j); err != nil {
+			t.Fatal(err)
+		}
+
+		body := hub.Issues[0].Body
+		for _, want := range []string{"skip ci", "Eve <", "Mal <", "`tenure job show " + j.ID() + "`", "Updated."} {
+			if strings.Count(body, want) != 1 {
+				t.Errorf("want %q once in %q", want, body)
+			}
+		}
+		if strings.Contains(body, "private") || strings.Contains(body, "May I") || strings.Contains(body, "[skip ci]") {
+			t.Errorf("the description is %q", body)
+		}
+	})
 }
 
 func TestProposalsAddressTakesNoReply(t *testing.T) {

@@ -31,9 +31,14 @@ func (is *Issues) openingOf(ctx context.Context, repo events.RepositorySpec, j j
 	if err != nil {
 		return nil, opening{}, err
 	}
-	if isProposal(j) {
+	if job.IsProposal(j) {
+		o, err := is.proposalOf(ctx, repo, j, summary)
+		if err != nil {
+			return nil, o, err
+		}
 		c, err := is.Forges.Of(ctx, repo)
-		return c, is.proposalOf(repo, j, summary), err
+
+		return c, o, err
 	}
 
 	c, at, err := is.issueOf(ctx, repo, j)
