@@ -150,7 +150,7 @@ func TestProposalThatFailsNamesItsEarlierWork(t *testing.T) {
 				fail(d)
 				d.expectProposal("main+half", 0)
 				d.expectReply("t1", why)
-				d.expectReply("t1", "earlier work is on the branch `"+d.branch())
+				d.expectReply("t1", "has pushed stays on the branch `"+d.branch())
 			})
 		})
 	}

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -148,7 +149,6 @@ func Finish(j Record, e Exit, now time.Time) Record {
 		return Ask(j, e.Question, e.MailEnd, now)
 	}
 
-	e.Why += earlierWork(j)
 	j.Outcome, j.ExitCode, j.Result, j.Why = e.Outcome, e.Code, Text(e.Result), events.Shorten(e.Why, maxWhy)
 	return Ready(ReleaseSandbox(j), now)
 }
@@ -228,6 +228,10 @@ func End(j Record, end events.JobEnd, why string, now time.Time) Record {
 	if j.Spent && j.Outcome == "" {
 		j = Called(j, events.CallUnknown, nil, "")
 	}
+	if where := whereWorkIs(j, why); where != "" && end != events.JobCompleted {
+		why = strings.TrimSpace(why + "\n\n" + where)
+	}
+
 	j.State, j.Since, j.End, j.Failure = events.JobEnded, now, end, events.Shorten(why, maxWhy)
 	if endsQuietly(j) {
 		j.Post, j.Closed = "", len(j.Mail) == 0 // without mail, nobody waits for its end

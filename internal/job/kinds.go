@@ -2,6 +2,7 @@ package job
 
 import (
 	"encoding/json"
+	"strings"
 
 	"github.com/seat-tenure/tenure/events"
 )
@@ -62,6 +63,10 @@ func sameBrief(open, _ Record, text string) bool { return Equal(open.Brief, text
 
 func sandboxResult(j Record, load Loader) map[string]any {
 	output, silent := resultToPost(j, string(load(j.Result)))
+	if where := whereWorkIs(j, j.Why); where != "" && j.Outcome != events.JobDone {
+		output = strings.TrimSpace(where + "\n\n" + output)
+	}
+
 	result := map[string]any{"result": output}
 	for key, set := range map[string]bool{"silent": silent, "discarded": j.Discarded, "attachments": j.Push.Attachments} {
 		if set {

@@ -3,6 +3,7 @@ package job
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
@@ -45,7 +46,6 @@ func Proposed(j Record, declined string, now time.Time) Record {
 
 	switch {
 	case declined != "":
-		j.Why = events.Shorten(j.Why+earlierWork(j), maxWhy)
 	case j.Push.PullRequest == "": // the mail may have been a mere question
 		j.Why = ""
 	case j.Push.Pushed:
@@ -57,11 +57,14 @@ func Proposed(j Record, declined string, now time.Time) Record {
 	return j
 }
 
-// earlierWork returns what the reply of a failed proposal says about the work that its earlier launches have pushed, or "".
-func earlierWork(j Record) string {
-	if !IsProposal(j) || j.Push.Old == "" {
+// whereWorkIs returns the paragraph that names the branch of a proposal that has failed or was cancelled, since no pull request
+// may lead to it. It returns "" if nothing can have been pushed, or if why names the branch already.
+func whereWorkIs(j Record, why string) string {
+	branch := ProposalBranch(j.Handle, j.ID())
+	mayHavePushed := j.Push.Old != "" || j.Push.New != ""
+	if !IsProposal(j) || !mayHavePushed || strings.Contains(why, branch) {
 		return ""
 	}
 
-	return fmt.Sprintf("\n\nThe job's earlier work is on the branch `%s`.", ProposalBranch(j.Handle, j.ID()))
+	return fmt.Sprintf("What the job has pushed stays on the branch `%s`.", branch)
 }

@@ -53,7 +53,7 @@ func branchOf(j job.Record, at address) string {
 
 // Wanted implements jobhost.Issues.
 func (is *Issues) Wanted(ctx context.Context, repo events.RepositorySpec, j job.Record) error {
-	if isProposal(j) {
+	if job.IsProposal(j) {
 		return is.proposalWanted(ctx, repo, j)
 	}
 

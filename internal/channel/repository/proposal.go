@@ -22,19 +22,14 @@ import (
 
 const whyNotProposed = "the role no longer has `repository.propose`"
 
-// isProposal reports whether the work of j is to be pushed although it has no issue.
-func isProposal(j job.Record) bool { return job.IsProposal(j) }
-
 // assignProposal is Assign for mail that is not an issue's. A job that began without a branch never gets one: that would have
 // only a part of its work.
 func (is *Issues) assignProposal(ctx context.Context, repo events.RepositorySpec, j job.Record) (job.Assignment, error) {
-	branch := job.ProposalBranch(j.Handle, j.ID())
-	switch begins := repo.Propose && j.Sandbox.Launch == 0; {
-	case !begins && !isProposal(j):
+	begins := repo.Propose && j.Sandbox.Launch == 0
+	if !begins && !job.IsProposal(j) {
 		return job.Assignment{}, nil
-	case !repo.Propose && (j.Push.Pushed || j.Push.Old != ""):
-		return job.Assignment{}, decline(fmt.Sprintf("%s; the job's earlier work is on the branch `%s`", whyNotProposed, branch))
-	case !repo.Propose:
+	}
+	if !repo.Propose {
 		return job.Assignment{}, decline(whyNotProposed)
 	}
 
@@ -50,11 +45,11 @@ func (is *Issues) assignProposal(ctx context.Context, repo events.RepositorySpec
 	notes := fmt.Sprintf("If you change files, Tenure commits what you leave uncommitted, and opens a pull request into `%s`. "+
 		"Do not push, and do not open one yourself. Your final output becomes its description, which everybody who can see "+
 		"the repository can read. If you change nothing, your output is only the reply.", base)
-	if job.LastLaunchAsked(j) || j.Push.Old != "" {
-		notes += " This is a new checkout. What you changed before your question is committed in it."
+	if len(j.Exchanges) > 0 {
+		notes += " This is a new checkout. What you changed before your question is committed in it, unless somebody has deleted its branch."
 	}
 
-	return job.Assignment{Ref: refPrefix + branch, Notes: notes, Subject: neutralTitle(j, is.scheduleOf(j))}, nil
+	return job.Assignment{Ref: refPrefix + job.ProposalBranch(j.Handle, j.ID()), Notes: notes, Subject: neutralTitle(j, is.scheduleOf(j))}, nil
 }
 
 // proposalWanted is Wanted for a proposal. Before its push, it has a pull request only if a restore has brought its job back.
