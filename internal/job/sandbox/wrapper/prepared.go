@@ -40,13 +40,7 @@ func (p Plan) hideSetup() (prepared, error) {
 	err := p.withCollector(func(c *collector) {
 		c.bases = []tree{c.tree(p.Start)}
 		c.check(os.MkdirAll(c.path(".git", "info"), 0o700))
-
-		// What it has staged or committed becomes an uncommitted change.
-		if p.Branch != "" {
-			c.run("symbolic-ref", "HEAD", "refs/heads/"+p.Branch)
-		}
-		c.run("reset", "--quiet", p.Start, "--")
-		c.run("reflog", "expire", "--expire=all", "--all")
+		c.undoCommits()
 
 		changed := c.list("diff-files", "-z", "--name-only")
 		for _, path := range slices.Concat(changed, c.excludeNew(&s, changed)) {
@@ -66,6 +60,21 @@ func (p Plan) hideSetup() (prepared, error) {
 	})
 
 	return s, err
+}
+
+// undoCommits makes what the setup has staged or committed an uncommitted change. It removes the setup's other branches and its
+// stash, which would pass for the command's work.
+func (c *collector) undoCommits() {
+	if c.plan.Branch != "" {
+		c.run("symbolic-ref", "HEAD", "refs/heads/"+c.plan.Branch)
+	}
+	c.run("reset", "--quiet", c.plan.Start, "--")
+
+	for _, b := range c.branches() {
+		c.run("update-ref", "-d", "refs/heads/"+b.name)
+	}
+	c.run("stash", "clear")
+	c.run("reflog", "expire", "--expire=all", "--all")
 }
 
 // loadPrepared returns what hideSetup has stored. If the command has damaged that, the setup's changes count as the command's.

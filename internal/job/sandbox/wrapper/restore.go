@@ -87,9 +87,11 @@ func (p Plan) restore() (manifest, error) {
 	g := newGit(p)
 	g.reading(string(pack)).run("index-pack", "--stdin", "--fix-thin")
 	g.reading(strings.Join(m.commits(), "\n")+"\n").run("rev-list", "--quiet", "--stdin", "--not", "--remotes") // no parent is missing
-	if len(p.prepared.Files) > 0 {                                                                              // git would not write a file that hideChanged has flagged
+
+	// git would not write a file that hideChanged has hidden.
+	if len(p.prepared.Files) > 0 {
 		start := g.tree(p.Start)
-		g.reset(start, g.tree(m.Files).changes(start))
+		g.reset(start, slices.Concat(g.tree(m.Files).changes(start), g.tree(m.Staged).changes(start)))
 	}
 	g.run("read-tree", "--reset", "-u", "--end-of-options", m.Files)
 	g.run("read-tree", "--reset", "--end-of-options", m.Staged)
