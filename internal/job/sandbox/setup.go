@@ -29,7 +29,8 @@ func (k *keeper) addSetup(program *child.Program) error {
 	for i := range setup {
 		fmt.Fprintf(&words, ` "${%d}"`, i+2)
 	}
-	script := fmt.Sprintf(`echo >"$1" && (exec%s) </dev/null >&2 && : >"$1" && shift %d && exec "$@"`, &words, 1+len(setup))
+	logged := fmt.Sprintf(`(echo %q && (exec%s) && echo %q) </dev/null >&2`, wrapper.SetupBegins, &words, wrapper.SetupEnds)
+	script := fmt.Sprintf(`echo >"$1" && %s && : >"$1" && shift %d && exec "$@"`, logged, 1+len(setup))
 	shell := []string{"/bin/sh", "-c", script, "tenure", filepath.Join(k.Home.Tmp, wrapper.SetupFile)}
 	program.Command = slices.Concat(shell, setup, []string{command}, program.Command[1:])
 
@@ -56,8 +57,8 @@ func withFailedSetup(s Status) Status {
 	}
 
 	s.Why = why
-	if strings.TrimSpace(s.Stderr) != "" {
-		s.Stdout = "The end of the setup's output:\n\n" + wrapper.Quote(s.Stderr)
+	if output := strings.TrimPrefix(s.Stderr, wrapper.SetupBegins); strings.TrimSpace(output) != "" {
+		s.Stdout = "The end of the setup's output:\n\n" + wrapper.Quote(output)
 	}
 
 	return s

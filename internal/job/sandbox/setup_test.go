@@ -29,6 +29,27 @@ func (r *checkoutRig) launch(ref sandbox.Ref) sandbox.Status {
 	return pollUntil(r.T, r.node, ref, ended)
 }
 
+func setupLog(output string) string {
+	return "tenure: running sandbox.setup\n" + output + "tenure: sandbox.setup has succeeded\n"
+}
+
+func TestLogShowsASetupThatHangs(t *testing.T) {
+	r := newCheckoutRig(t)
+	plain := shell("echo ran")
+	plain.Spec.Setup = []string{"sh", "-c", "echo waiting; tail -f /dev/null"}
+
+	for _, ref := range []sandbox.Ref{plain, r.withSetup("echo ran", plain.Spec.Setup...)} {
+		start(t, r.node, ref, sandbox.Input{Push: r.push})
+		s := pollUntil(t, r.node, ref, func(s sandbox.Status) bool { return ended(s) || strings.Contains(s.Stderr, "waiting") })
+		if ended(s) || s.Stderr != "tenure: running sandbox.setup\nwaiting\n" {
+			t.Errorf("got %+v", s)
+		}
+		if err := r.node.Stop(t.Context(), ref); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
 func TestSetupRunsBeforeTheCommand(t *testing.T) {
 	r := newCheckoutRig(t)
 	const script = "#!/bin/sh\ncat; echo $JOB_SEAT ${JOB_SECRETS-none} >made; echo out; echo err >&2; tail -f /dev/null &"
@@ -43,7 +64,7 @@ func TestSetupRunsBeforeTheCommand(t *testing.T) {
 	for _, program := range []string{"./scripts/setup.sh", "prepare"} {
 		ref := r.withSetup("cat made -", program)
 		s := r.launch(ref)
-		if bundle, _ := r.bundle(ref); s.Stdout != "dev none\nthe brief" || s.Stderr != "out\nerr\n" || len(bundle) > 0 {
+		if bundle, _ := r.bundle(ref); s.Stdout != "dev none\nthe brief" || s.Stderr != setupLog("out\nerr\n") || len(bundle) > 0 {
 			t.Errorf("%s: got %+v", program, s)
 		}
 	}
@@ -74,7 +95,7 @@ func TestSetupWithoutARepository(t *testing.T) {
 	ref := shell("cat runs -; exit 3")
 	ref.Spec.Setup = []string{"sh", "-c", `cat; echo "$0" | tee -a runs`, "it's  $1"}
 
-	for _, log := range []string{"it's  $1\n", ""} {
+	for _, log := range []string{setupLog("it's  $1\n"), ""} {
 		start(t, n, ref, sandbox.Input{Stdin: "the brief"})
 		if s := pollUntil(t, n, ref, ended); s.Stdout != "it's  $1\nthe brief" || s.Stderr != log || s.Why != "" {
 			t.Errorf("launch %d: got %+v", ref.Launch, s)

@@ -19,6 +19,12 @@ const (
 	setupDrain = time.Second
 )
 
+// Lines of the log. They show that a launch was still in its setup when it was stopped or timed out.
+const (
+	SetupBegins = "tenure: running sandbox.setup"
+	SetupEnds   = "tenure: sandbox.setup has succeeded"
+)
+
 // A setupError says that the setup has ended with an exit code other than 0.
 type setupError struct {
 	code   int
@@ -68,6 +74,7 @@ func (p Plan) runSetup() (*setupError, error) {
 		_, _ = io.Copy(io.MultiWriter(&output, os.Stderr), r)
 	}()
 
+	fmt.Fprintln(os.Stderr, SetupBegins)
 	cmd := shell(p.Setup)
 	cmd.Dir = p.Dir
 	exit := run(cmd, w, w)
@@ -78,6 +85,7 @@ func (p Plan) runSetup() (*setupError, error) {
 	case <-time.After(setupDrain):
 	}
 	if exit == 0 {
+		fmt.Fprintln(os.Stderr, SetupEnds)
 		return nil, nil
 	}
 
