@@ -237,6 +237,7 @@ func Load(path string, env []string, flags map[string]string) (Config, Sources, 
 	}
 	l.readEnv(env)
 	l.readFlags(flags)
+	l.overrideSecretsDir()
 	l.expandPaths(env)
 	l.config.lowerWords()
 	l.problems = append(l.problems, validate(l.config, l.sources, l.bad)...)

@@ -192,6 +192,16 @@ func (l *loader) readFlags(flags map[string]string) {
 	}
 }
 
+// overrideSecretsDir lets a secrets.command from a flag or a variable replace the file's secrets.dir, which `tenure init`
+// may have written.
+func (l *loader) overrideSecretsDir() {
+	dir, command := l.sources["secrets.dir"], l.sources["secrets.command"]
+	if dir.kind == fromFile && command.kind > fromFile && len(l.config.Secrets.Command) > 0 {
+		l.config.Secrets.Dir = ""
+		l.sources["secrets.dir"] = command
+	}
+}
+
 func (l *loader) set(f field, from Source, name, text string) {
 	l.sources[f.path] = from
 	if message, fix := setFromText(f.at(&l.config), text); message != "" {
