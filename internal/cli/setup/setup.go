@@ -153,19 +153,31 @@ func render(c config.Config) []byte {
 
 			"node.id":       "never change it",
 			"data_dir":      "paths are relative to the working directory: run the node in this one",
-			"secrets.dir":   "one file for each secret, with mode 600",
 			"stream.listen": "unless require_secret is true, any client of this port can send mail to seats",
 		})
 		return b.Bytes()
 	}
+
+	var text []byte
+	if c.Secrets.Dir == secretsDir {
+		text = []byte(secretsDefault)
+		c.Secrets.Dir = ""
+	}
+
 	changed := slices.DeleteFunc(config.Paths(), func(path string) bool { return bytes.Equal(yaml(c, path), yaml(config.Default(), path)) })
-	text := yaml(c, append(changed, "node.id", "data_dir", "api.listen")...)
+	text = append(text, yaml(c, append(changed, "node.id", "data_dir", "api.listen")...)...)
 	if c.Archive.Store == "" && c.Backup.Store == "" {
 		text = append(text, storesExample...)
 	}
 
 	return text
 }
+
+// secretsDefault sets secrets.dir through a merge key, because scripts append a section "secrets" to the file. With a
+// plain key, the file would then have that section twice.
+const secretsDefault = `# The folder with one file for each secret. A section "secrets" of your own replaces this default.
+<<: {secrets: {dir: ` + secretsDir + `}}
+`
 
 // storesExample shows keys that a real fleet should set, but for which only its operator has values.
 const storesExample = `
