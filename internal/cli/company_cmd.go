@@ -218,7 +218,7 @@ whose turns will run differently. A role that passes from an agent to a person i
 REMOVED.
 
 The settings that change follow, with their old and new values. A role that is added or
-removed has several settings on each line, and its prompt is cut; -o json has it whole.
+removed has several settings on each line, and a long value that roles share is printed once.
 Values that may hold a credential are hidden.
 
 The command makes the same checks as "tenure company apply", but only warns of a seat that

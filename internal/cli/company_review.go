@@ -139,13 +139,14 @@ func printDiff(w io.Writer, review *model.ApplyReview) {
 	}
 
 	whole := wholeRoles(review.Changes)
+	printedBy := map[string]string{}
 	for _, change := range review.Changes {
 		role, _ := splitRole(change.Path)
 		switch ofRole := whole[role]; {
 		case ofRole == nil:
 			printChange(w, change)
 		case ofRole[0] == change:
-			printWholeRole(w, role, ofRole)
+			printWholeRole(w, role, ofRole, printedBy)
 		}
 	}
 

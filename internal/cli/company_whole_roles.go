@@ -15,7 +15,7 @@ import (
 // Widths in the summary of a role, in characters.
 const (
 	summaryWidth = 120
-	promptWidth  = 60
+	repeatWidth  = 60 // a longer value is printed only for the first role that has it
 )
 
 // rolePath splits the path of a setting into its role and its key within the role.
@@ -49,8 +49,9 @@ func splitRole(path string) (role, key string) {
 	return parts[1], parts[2]
 }
 
-// printWholeRole prints all settings of an added or removed role, several on a line. Only prompts are cut.
-func printWholeRole(w io.Writer, role string, changes []*model.SettingChange) {
+// printWholeRole prints all settings of an added or removed role, several on a line. Nothing is cut, since the end of a
+// prompt or a list matters as much as its start. printedBy has the role that each long setting was printed for.
+func printWholeRole(w io.Writer, role string, changes []*model.SettingChange, printedBy map[string]string) {
 	mark, what := "+", "added"
 	if changes[0].After == nil {
 		mark, what = "-", "removed"
@@ -64,7 +65,14 @@ func printWholeRole(w io.Writer, role string, changes []*model.SettingChange) {
 			continue
 		}
 
-		setting := plain.Text(key) + ": " + plain.Text(summedUp(key, cmp.Or(change.After, change.Before)))
+		value := strings.Join(valueLines(cmp.Or(change.After, change.Before)), " ")
+		setting := plain.Text(key) + ": " + plain.Text(value)
+		if first, printed := printedBy[setting]; printed {
+			setting = plain.Text(key) + " as in " + plain.Text(first)
+		} else if utf8.RuneCountInString(value) > repeatWidth {
+			printedBy[setting] = role
+		}
+
 		if last := len(lines) - 1; last >= 0 && utf8.RuneCountInString(lines[last]+mark+" ; "+setting) <= summaryWidth {
 			lines[last] += "; " + setting
 		} else {
@@ -75,14 +83,4 @@ func printWholeRole(w io.Writer, role string, changes []*model.SettingChange) {
 	for _, line := range lines {
 		fmt.Fprintln(w, mark, line)
 	}
-}
-
-// summedUp returns a value on one line. A list of hosts or of approvals stays whole, because its end matters as much as its start.
-func summedUp(key string, value *string) string {
-	text := []rune(strings.Join(valueLines(value), " "))
-	if len(text) <= promptWidth || !strings.HasSuffix(key, ".prompt") {
-		return string(text)
-	}
-
-	return string(text[:promptWidth]) + "…"
 }

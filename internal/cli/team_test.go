@@ -60,6 +60,9 @@ func TestADiffSumsUpWholeRoles(t *testing.T) {
 		{"path": "roles[web].runner.prompt", "after": "Test.\n" + strings.Repeat("ü", 100)},
 		{"path": "roles[web].sandbox.command", "after": "(hidden)"},
 		{"path": "roles[web].title", "after": "\x1b[2J"},
+		{"path": "roles[www].handle", "after": "www"},
+		{"path": "roles[www].runner.prompt", "after": "Test.\n" + strings.Repeat("ü", 100)},
+		{"path": "roles[www].sandbox.command", "after": "(hidden)"},
 	})
 	want := `
 roles[dev].sandbox.command
@@ -69,11 +72,14 @@ roles[dev].sandbox.setup
 roles[old] (removed)
 - runner.echo: (empty)
 roles[web] (added)
-+ concurrency: 30; runner.prompt: Test. ` + strings.Repeat("ü", 54) + `…
++ concurrency: 30
++ runner.prompt: Test. ` + strings.Repeat("ü", 100) + `
 + sandbox.command: (hidden); title: "\x1b[2J"
+roles[www] (added)
++ runner.prompt as in roles[web]; sandbox.command: (hidden)
 `
 
-	node := scriptedNode(t, fmt.Sprintf(`{"data":{"applyCompany":{"review":{"changeCount":9,"changes":%s}}}}`, changes))
+	node := scriptedNode(t, fmt.Sprintf(`{"data":{"applyCompany":{"review":{"changeCount":12,"changes":%s}}}}`, changes))
 	file := privateFile(t, t.TempDir()+"/company.yaml", "company: {name: Acme}\nroles: []")
 	if code, out, errs := runTenure(t, "--addr", node, "company", "diff", file); code != 0 || !strings.HasSuffix(out, want) {
 		t.Errorf("exit %d: %s\n%s", code, errs, out)
