@@ -142,7 +142,7 @@ func (c *cluster) wantLegalHistory() {
 	}
 }
 
-// awaitWork waits until the node has completed another turn. After any failure meanwhile sends no more work, so the test ends here,
+// awaitWork waits until the node has completed another turn. A test that has failed sends no more work, so it ends here
 // without blaming the node.
 func (n *node) awaitWork() {
 	n.t.Helper()
