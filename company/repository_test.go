@@ -36,7 +36,7 @@ func coderWith(was, is string) []byte { return []byte(strings.Replace(coder, was
 
 func TestRepositoryIsRead(t *testing.T) {
 	for _, c := range []struct{ was, is, want, warning string }{
-		{"", "", "URL:" + coderURL + " API:gitea Token:forge AppID: AppKey: Label:agent Poll:30000 CheckRounds:3 Protect:[.github .gitea .forgejo]} 2", ""},
+		{"", "", "URL:" + coderURL + " API:gitea Token:forge AppID: AppKey: Label:agent Poll:30000 CheckRounds:3 Protect:[.github .gitea .forgejo] Base: Mention:false Status:false Propose:false} 2", ""},
 		{"placement: any", "retries: 0", "} 0", ""},
 		{coderURL, "HTTPS://Git.Example/team/shop.git/ ", "URL:" + coderURL + " ", ""},
 		{coderURL, "https://a.example/git/team/shop/", "/git/team/shop ", ""},
