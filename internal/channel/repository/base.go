@@ -10,25 +10,28 @@ import (
 
 // readBase returns the base of the pull request, or "" if the role's counts, and what the command is told about its base.
 //
-// The work may bring in the protected files of its base, so a base counts only if a writer or the bot has chosen it. It is
-// returned even if it is the role's, which may change before the push while the pull request stays where it is.
-func (t *thread) readBase(ctx context.Context, c *forge.Client) (base, note string, err error) {
-	chosen := false
-	if t.pull.Base.Ref != "" {
-		if chosen, err = c.WriterChoseBase(ctx, t.pull); err != nil {
-			return "", "", err
-		}
+// The work may bring in the protected files of its base, so another base than the role's counts only if a writer or the bot has
+// chosen it. The base is returned even if it is the role's, which may change before the push while the pull request stays where it is.
+func (t *thread) readBase(ctx context.Context, c *forge.Client) (base, note string, _ error) {
+	ofRole, err := c.Base(ctx)
+	if err != nil {
+		return "", "", err
 	}
 
-	switch name := t.pull.Base.Ref; {
-	case !chosen:
-		name, err = c.Base(ctx)
-		return "", aboutBase(name), err
-	case strings.HasPrefix(name, "tenure/"): // an agent has written it, whose role may protect less
-		return "", aboutBase(name), nil
-	default:
-		return name, aboutBase(name), nil
+	ofPull := t.pull.Base.Ref
+	if ofPull == "" || ofPull == ofRole {
+		return ofPull, aboutBase(ofRole), nil
 	}
+
+	chosen, err := c.WriterChoseBase(ctx, t.pull)
+	switch {
+	case err != nil || !chosen:
+		return "", aboutBase(ofRole), err
+	case strings.HasPrefix(ofPull, "tenure/"): // an agent has written it, whose role may protect less
+		return "", aboutBase(ofPull), nil
+	}
+
+	return ofPull, aboutBase(ofPull), nil
 }
 
 // aboutBase tells the command its base. A name with a backquote gets double quotes.

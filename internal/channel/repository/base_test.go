@@ -34,6 +34,7 @@ func TestBaseIsThatOfAWritersPullRequest(t *testing.T) {
 		"both":              {ofRole: "develop", by: "bot", ofPull: "develop", stored: "develop", told: "`develop`"},
 		"a writer's":        {by: "ada", ofPull: "develop", stored: "develop", told: "`develop`"},
 		"a reader's":        {by: "eve", ofPull: "old", told: "`main`"},
+		"a reader's, usual": {by: "eve", ofPull: "main", stored: "main", told: "`main`"},
 		"an agent's branch": {by: "bot", ofPull: "tenure/ops/7", told: "`tenure/ops/7`"},
 		"a backquote":       {by: "bot", ofPull: "a`b", stored: "a`b", told: "\"a`b\","},
 	} {
