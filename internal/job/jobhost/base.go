@@ -7,7 +7,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
-var errBaseChanged = errors.New("repository.base changed while the command ran, and the new base lacks the commit from which that started")
+var errBaseChanged = errors.New("repository.base changed while the command ran, and the new base lacks the commit from which the command started")
 
 // checkStart fails if a new branch would carry the commits of the role's former base into a pull request for its present one.
 func (p *publisher) checkStart(ctx context.Context) error {

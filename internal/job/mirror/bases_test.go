@@ -99,3 +99,39 @@ func TestUnmatchedReadsTheBase(t *testing.T) {
 		t.Errorf("got %q and %v", got, err)
 	}
 }
+
+// A writer moves the pull request from main to develop, has develop merged into it, and moves it back.
+func TestProtectAfterThePullRequestHasMovedBack(t *testing.T) {
+	for script, declined := range map[string]bool{
+		"put b 1":              false,
+		"put .github/ci.yml 1": false, // as on main
+		"put .github/ci.yml 3": true,
+		"git checkout -q --detach origin/develop; put .github/ci.yml 3; git push -q origin HEAD:develop; " +
+			"git checkout -q tenure/dev/1; git merge -q --no-edit origin/develop": true,
+	} {
+		r := newRig(t)
+		r.branchOff("develop", "put .github/ci.yml 2")
+		head := r.sh("put a 1; git merge -q --no-edit origin/develop; git push -q origin HEAD; git rev-parse HEAD")
+		r.push = events.JobPush{Ref: ref, Old: head, Start: head, Base: "main"}
+
+		_, err := r.stage(script)
+		if got := errors.As(err, new(*job.DeclinedError)); got != declined || (err != nil && !got) {
+			t.Errorf("%s: got %v", script, err)
+		}
+	}
+}
+
+func TestWorkOutlivesABaseThatIsSquashedAndDeleted(t *testing.T) {
+	r := newRig(t)
+	r.branchOff("feature", "put .github/ci.yml 2; put b 1")
+	r.push.Base = "feature"
+	r.read() // as before the launch
+
+	staged := r.mustStage(`put a 1; git merge -q --no-edit origin/feature; git bundle create -q ../bundle HEAD ^origin/feature
+		git checkout -q main; git merge -q --squash origin/feature; save; git push -q origin main :feature`)
+	defer staged.Close()
+
+	if err := staged.Push(t.Context()); err != nil {
+		t.Error(err)
+	}
+}

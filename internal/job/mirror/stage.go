@@ -105,7 +105,7 @@ func (s *stage) unpack(ctx context.Context, bundle []byte) (err error) {
 		return decline("the commits have a file of %d MiB or more, which is too large. Leave it out, or have git ignore it", maxObjectMiB)
 	}
 	if exitCode(err) > 0 && !diskFailure.MatchString(err.Error()) {
-		return decline("the commits are malformed or too large: %v", err)
+		return decline("the commits are malformed or too large, or they build on a commit that the base branch has lost: %v", err)
 	}
 
 	return err
