@@ -133,7 +133,9 @@ func (t *thread) showsText() bool {
 func (t *thread) setRemarks(comments []note, reviews []forge.Review) {
 	t.size = len(comments) + len(reviews)
 	for _, c := range comments {
-		t.addRemark(ofComment, c, c.Body, !t.mention || forgetext.Mentions(c.Body, t.bot), isStop(c.Body, t.bot))
+		if t.trusts(c.User) { // or an outsider could keep the poller busy with parsing
+			t.addRemark(ofComment, c, c.Body, !t.mention || forgetext.Mentions(c.Body, t.bot), isStop(c.Body, t.bot))
+		}
 	}
 
 	for _, r := range reviews {

@@ -27,11 +27,16 @@ func IsMention(word, login string) bool {
 // that only follows a quoted one counts, although Markdown adds it to the quote.
 func Mentions(comment, login string) bool {
 	var spots []int
-	for _, m := range mention.FindAllStringSubmatchIndex(comment, -1) {
-		line := comment[strings.LastIndexByte(comment[:m[2]], '\n')+1:]
-		if IsMention(comment[m[2]:m[3]], login) && !quotedLine.MatchString(line) {
-			spots = append(spots, m[2])
+	start := 0
+	for line := range strings.Lines(comment) {
+		if !quotedLine.MatchString(line) {
+			for _, m := range mention.FindAllStringSubmatchIndex(line, -1) {
+				if IsMention(line[m[2]:m[3]], login) {
+					spots = append(spots, start+m[2])
+				}
+			}
 		}
+		start += len(line)
 	}
 
 	return len(spots) > 0 && (hasTooManyMarks(comment) || anyInProse(comment, spots))

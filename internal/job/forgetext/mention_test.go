@@ -78,3 +78,10 @@ func FuzzMentions(f *testing.F) {
 		}
 	})
 }
+
+func BenchmarkMentionsInALongLine(b *testing.B) {
+	comment := strings.Repeat("@a ", 20_000)
+	for b.Loop() {
+		forgetext.Mentions(comment, "bot")
+	}
+}
