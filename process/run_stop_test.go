@@ -62,6 +62,49 @@ func TestAStopEndsTheCommandOfAPausedSeatAndChargesIt(t *testing.T) {
 	})
 }
 
+func TestAStopEndsACommandAtACap(t *testing.T) {
+	atPublishingDesk(t, func(_ *testing.T, d *publishingDesk) {
+		d.revise("concurrency: 10", "concurrency: 10\n    budget: {turns: {day: 1}}")
+		d.Advance(10 * time.Second)
+		d.sayStop()
+
+		d.expectRunning()
+		d.expectComments(d.issue, "The command was stopped")
+		d.expectStopped()
+
+		d.hub.Comment(d.issue, "ada", "Add a test.")
+		d.Advance(time.Minute)
+		d.expectRunning() // so the cap was reached
+	})
+}
+
+func TestAnInstructionRightAfterAStopRunsOnce(t *testing.T) {
+	atPublishingDesk(t, func(t *testing.T, d *publishingDesk) {
+		stopped := d.jobs[firstIssue]
+		d.sayStop()
+		d.hub.Comment(d.issue, "ada", "Add a test.")
+		d.awaitJob(firstIssue)
+		d.Advance(time.Minute)
+		d.expectRunning("b:" + firstIssue)
+		d.expectComments(d.issue, "The command was stopped")
+
+		d.fix()
+		d.expectForge("main+fix", 1)
+		d.expectRunning()
+
+		var jobs int
+		_, err := jobhost.Reader{Store: d.Conn}.Scan(t.Context(), "dev", func(j job.Record) {
+			jobs++
+			if len(j.Mail) != 1 || j.Sandbox.Launch != 1 || job.CalledOff(j) != (j.ID() == stopped) {
+				t.Errorf("a job is %+v", j)
+			}
+		})
+		if err != nil || jobs != 2 {
+			t.Errorf("got %d jobs, and %v", jobs, err)
+		}
+	})
+}
+
 func TestASuccessorEndsTheCommandOfAClosedIssue(t *testing.T) {
 	atPublishingDesk(t, func(_ *testing.T, d *publishingDesk) {
 		d.node.twin.Kill()

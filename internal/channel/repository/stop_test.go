@@ -161,20 +161,122 @@ func TestDoubtEndsNothing(t *testing.T) {
 }
 
 func TestANewLabelInTheCompanyFileEndsNoCommand(t *testing.T) {
-	for why, end := range map[string]func(*rig, *forgetest.Issue){
-		"asked the agent to stop": func(r *rig, i *forgetest.Issue) { r.Comment(i, "ada", "@bot stop") },
-		"no longer has the label": func(r *rig, i *forgetest.Issue) { r.Change(i, func() { i.Labels = nil }) },
-	} {
-		playObeying(t, func(_ *testing.T, r *rig) {
-			issue, _, j := r.inReview()
-			r.run(j)
-			r.with(func() { r.repo.Label = "bug" })
-			r.runsOn()
+	playObeying(t, func(_ *testing.T, r *rig) {
+		issue, _, j := r.inReview()
+		r.run(j)
+		r.with(func() { r.repo.Label = "bug" })
+		r.runsOn()
 
-			end(r, issue)
-			r.calledOff(why)
-		})
-	}
+		r.Change(issue, func() { issue.Labels = append(issue.Labels, "bug") })
+		r.runsOn()
+	})
+}
+
+// requests counts those of ten minutes, once the poller has read all changes.
+func (r *rig) requests() (n int) {
+	r.pass(10 * time.Minute)
+	r.Do(func() { n = r.Counted + r.Unchanged })
+	r.pass(10 * time.Minute)
+	r.Do(func() { n = r.Counted + r.Unchanged - n })
+
+	return n
+}
+
+func TestRunningJobsTakeNoRequests(t *testing.T) {
+	playObeying(t, func(t *testing.T, r *rig) {
+		r.Do(func() { r.PageSize = 100 })
+		for range 30 {
+			r.labelled("ada", "ada")
+		}
+		idle := r.requests()
+
+		var jobs []*job.Record
+		for _, m := range locked(r, &r.sent) {
+			jobs = append(jobs, new(r.run(jobOf(m))))
+		}
+		r.with(func() { r.jobs = jobs })
+		if got := r.requests(); len(jobs) != 30 || got > idle {
+			t.Errorf("%d jobs take %d requests, and none take %d", len(jobs), got, idle)
+		}
+
+		r.with(func() { r.repo.Label = "bug" })
+		if got := r.requests(); got > idle {
+			t.Errorf("under a new label they take %d requests, want at most %d", got, idle)
+		}
+	})
+}
+
+func TestALabelThatIsBackByTheNextPollEndsNothing(t *testing.T) {
+	playObeying(t, func(t *testing.T, r *rig) {
+		issue, _, j := r.inReview()
+		j = r.run(j)
+		r.Change(issue, func() { issue.Labels = nil })
+		r.SetLabel(issue, "ada")
+
+		r.runsOn()
+		r.must(r.issues.Wanted(t.Context(), r.repo, j))
+		r.take("Greet")
+	})
+}
+
+func TestAnOutsidersPullRequestEndsNothing(t *testing.T) {
+	playObeying(t, func(t *testing.T, r *rig) {
+		r.labelled("ada", "ada")
+		j := r.run(jobOf(r.expect("Greet")...))
+		hers := r.Add(forgetest.Issue{By: "eve", Branch: "tenure/dev/1", SHA: "c0"})
+		r.Comment(hers, "eve", "@bot stop")
+		r.Review(hers, "eve", "CHANGES_REQUESTED", "@bot stop")
+		r.Review(hers, "eve", "COMMENTED", "", "@bot stop")
+		r.runsOn()
+		r.must(r.issues.Wanted(t.Context(), r.repo, j))
+
+		r.Change(hers, func() { hers.Closed = true })
+		r.runsOn()
+		r.must(r.issues.Wanted(t.Context(), r.repo, j))
+		r.take()
+	})
+}
+
+func TestAStopThatIsEditedIsTakenBack(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		issue := r.labelled("ada", "ada")
+		r.Comment(issue, "ada", "@bot stop")
+		waiting := jobOf(r.expect("Greet")...)
+		r.unassignable(waiting, "ada has asked")
+
+		r.Change(issue, func() { issue.Comments[0].Text = "@bot use tabs" })
+		r.expect("use tabs")
+		r.has(r.background(waiting), "Greet", "!stopped")
+	})
+}
+
+func TestARestoreRunsNothingThatWasStopped(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		issue := r.labelled("ada", "ada")
+		for _, text := range []string{"use tabs", "@bot stop"} {
+			r.Comment(issue, "ada", text)
+		}
+		r.expect("Greet", "use tabs")
+
+		r.with(func() { r.log = nil })
+		r.restart()
+		for _, m := range r.expect("Greet", "use tabs") {
+			r.unassignable(jobOf(m), "ada has asked")
+		}
+	})
+}
+
+func TestAStopKeepsOldTalkFromLaunchingOnceMentionIsOff(t *testing.T) {
+	play(t, func(_ *testing.T, r *rig) {
+		r.with(func() { r.repo.Mention = true })
+		issue, pull, _ := r.inReview()
+		r.Comment(pull, "ada", "LGTM")
+		r.Comment(issue, "ada", "@bot stop")
+		r.expect()
+
+		r.with(func() { r.repo.Mention = false })
+		r.unassignable(jobOf(r.expect("LGTM")...), "ada has asked")
+	})
 }
 
 func TestTalkDelaysNoStop(t *testing.T) {
@@ -318,18 +420,12 @@ func TestALabelOnAPersonsPullRequestIsRefusedOnce(t *testing.T) {
 			}
 		}
 
-		requests := func() (n int) {
-			r.Do(func() { n = r.Counted + r.Unchanged })
-			r.pass(10 * time.Minute)
-			r.Do(func() { n = r.Counted + r.Unchanged - n })
-			return n
-		}
 		r.Do(func() { r.PageSize = 100 })
-		with := requests()
+		with := r.requests()
 		for _, pull := range pulls {
 			r.Do(func() { pull.Labels = nil })
 		}
-		if without := requests(); with > without {
+		if without := r.requests(); with > without {
 			t.Errorf("the labels take %d more requests", with-without)
 		}
 	})

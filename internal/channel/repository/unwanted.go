@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/channel"
@@ -36,7 +37,7 @@ func (p *poller) endUnwanted(ctx context.Context) error {
 		}
 
 		at, ok := parseAddress(j.Baggage.ReplyTo)
-		if !ok || !at.isIn(*p.repo) || p.watches[at.issue].wants(mailOf(*j)) {
+		if !ok || !at.isIn(*p.repo) || p.watches[at.issue].wants(mailOf(*j)) || p.awaitsLabel(at, *j) {
 			continue
 		}
 		if err := end(ctx, at, *j); mustWait(err) {
@@ -80,27 +81,20 @@ func (p *poller) endQuestion(ctx context.Context, at address, j job.Record) erro
 	return err
 }
 
-// readFor reads the thread of a job that runs or is yet to be launched.
-//
-// A new label in the company file is nobody's wish to end a command, so that runs on while its issue has the old one. People can
-// set the new one until the push, which needs it.
+// readFor reads the thread of a job as the check before its push or its launch does.
 func (p *poller) readFor(ctx context.Context, at address, j job.Record) (*thread, error) {
-	if !job.Runs(j) {
-		return p.Records.readThread(ctx, p.client, p.seating, at)
+	if job.Runs(j) {
+		return p.Records.readLaunched(ctx, p.client, p.seating, at, j)
 	}
 
-	t, err := p.Records.readLaunched(ctx, p.client, p.seating, at, j)
-	if err != nil || t.Has(t.label) || j.Spec == nil {
-		return t, err
-	}
-	if then := j.Spec.Repository; then != nil && t.Has(then.Label) {
-		s := p.seating
-		s.label = then.Label
+	return p.Records.readThread(ctx, p.client, p.seating, at)
+}
 
-		return p.Records.readLaunched(ctx, p.client, s, at, j)
-	}
-
-	return t, nil
+// awaitsLabel reports whether the company file has changed the label since j was launched, and its issue lacks the new one. That
+// is nobody's wish to end the command. People can set the new label until the push, which needs it.
+func (p *poller) awaitsLabel(at address, j job.Record) bool {
+	launched := job.Runs(j) && j.Spec != nil && j.Spec.Repository != nil
+	return launched && p.watches[at.issue] == nil && !strings.EqualFold(j.Spec.Repository.Label, p.repo.Label)
 }
 
 // worksOn reports whether a stop on an issue could end a job.

@@ -83,7 +83,7 @@ func (h *Host) CallOff(ctx context.Context, epoch uint64, seen job.Record, why s
 
 	_, err := s.update(ctx, seen.Key, func(j job.Record) (job.Record, bool, error) {
 		ended, changed := job.CallOff(j, why, utcNow())
-		return ended, changed && len(j.Mail) == len(seen.Mail), nil
+		return ended, changed && !job.JoinedSince(seen, j), nil
 	})
 
 	return err
