@@ -69,7 +69,7 @@ func TestSilenceOnAnIssuePostsNothingAndEndsNoQuestion(t *testing.T) {
 			d.awaitJob(firstIssue)
 			d.Advance(10 * time.Second)
 			d.exit(firstIssue, sandbox.Status{Stdout: "NO_REPLY"})
-			d.expectReply(firstIssue, events.SilentReply)
+			d.expectReply(firstIssue, `{"outcome":"done","text":"","silent":true`)
 
 			if said := d.saidOn(2); len(said) != 1 || len(job.Owed(d.job(firstIssue))) > 0 {
 				t.Fatalf("the bot said %q, and the job owes %v", said, job.Owed(d.job(firstIssue)))
@@ -87,18 +87,21 @@ func TestSilenceOnAnIssuePostsNothingAndEndsNoQuestion(t *testing.T) {
 	})
 }
 
-func TestSilenceDoesNotHideANewPullRequest(t *testing.T) {
-	atPublishingDesk(t, func(t *testing.T, d *publishingDesk) {
+// The link is looked up in a conversation's last twenty turns, and each run has two.
+func TestSilentRunsKeepTheLinkToThePullRequest(t *testing.T) {
+	atPublishingDesk(t, func(_ *testing.T, d *publishingDesk) {
 		d.useQuietMachines()
-		d.cancel()
-		d.remote.Commit(firstBranch, "hers")
-		d.comment()
-		d.exit(firstIssue, sandbox.Status{Stdout: "NO_REPLY"})
-		d.expectForge("main+hers", 1)
+		d.fix()
+		d.expectForge("main+fix", 1)
 
-		if said := d.saidOn(2); len(said) != 1 || strings.Contains(said[0], "NO_REPLY") {
-			t.Errorf("the bot said %q", said)
+		for range 11 {
+			d.comment()
+			d.exit(firstIssue, sandbox.Status{Stdout: "NO_REPLY"})
+			d.expectReply(firstIssue, `"silent":true`)
 		}
+
+		d.Advance(time.Minute)
+		d.graphql(`{conversation(handle: "dev", conversation: "`+firstIssue+`") {pullRequestUrl}}`, `"pullRequestUrl":"http`)
 	})
 }
 

@@ -30,7 +30,5 @@ func resultToPost(j Record, result string) (_ string, silent bool) {
 		return result, false
 	}
 
-	changedForge := j.Push.Pushed || (j.Push.Unproposed && j.Push.PullRequest != "")
-
-	return WithoutNoReply(result), noreply.Alone(result) && j.Outcome == events.JobDone && !changedForge
+	return WithoutNoReply(result), noreply.Alone(result) && j.Outcome == events.JobDone && !j.Push.Pushed
 }

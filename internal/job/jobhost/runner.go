@@ -95,8 +95,8 @@ func replyToResult(data json.RawMessage) (turn.Reply, error) {
 		return turn.Reply{}, fmt.Errorf("read the job's result: %w", err)
 	}
 
-	if ended.Silent {
-		return turn.Reply{JSON: json.RawMessage(events.SilentReply)}, nil
+	if ended.Silent { // a conversation finds its pull request in its newest replies
+		return sandboxReply{Outcome: ended.Outcome, Silent: true, PullRequest: ended.PullRequest}.encode()
 	}
 
 	var note string // it stands before the output, which could hide it
@@ -111,6 +111,7 @@ func replyToResult(data json.RawMessage) (turn.Reply, error) {
 type sandboxReply struct {
 	Outcome     events.JobOutcome `json:"outcome"`
 	Text        string            `json:"text"`
+	Silent      bool              `json:"silent,omitempty"` // see events.IsSilent
 	PullRequest string            `json:"pull_request,omitempty"`
 	Discarded   bool              `json:"discarded,omitempty"` // see outcome.Discarded
 }
