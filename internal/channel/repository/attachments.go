@@ -35,5 +35,5 @@ func (t *thread) attachments(mail []string) (note string, inReply bool) {
 	}
 
 	return "The issue or its comments have attachments, such as screenshots or logs. They were not passed on to you. " +
-		"If you need one, do not guess what it has, but ask for that as text.", inReply
+		"If you need one, do not guess its content. Ask for it as text.", inReply
 }

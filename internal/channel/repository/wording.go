@@ -17,7 +17,7 @@ const (
 // postText returns the text of a post as the readers of an issue get it. ended is the job whose last word it is.
 func postText(p channel.Post, ended job.Record) string {
 	if !p.CapResets.IsZero() { // outsiders may read it, so it has no amounts
-		return fmt.Sprintf("%s\n\nA spending limit is reached. The work goes on once there is room: the limit resets at %s, or it can be raised.",
+		return fmt.Sprintf("%s\n\nA spending limit is reached. The work goes on when the limit resets at %s, or sooner if it is raised.",
 			p.Text, p.CapResets.UTC().Format("15:04 UTC on 2 January"))
 	}
 

@@ -5,9 +5,9 @@ import (
 	"github.com/seat-tenure/tenure/projections"
 )
 
-// stillAsks reports whether the question of a job is the last that a conversation's agent has said. last is its newest turn.
+// stillAsks reports whether a job's question is the last thing that the agent has said. last is the conversation's newest turn.
 //
-// People discuss a question among themselves, and the runs that they so start choose silence. Each of those has two turns.
+// While people discuss a question, each of their comments starts a run that may choose silence. Both turns of such a run are skipped.
 func stillAsks(v View, id ID, last projections.Completion, jobID string) (bool, error) {
 	if !events.IsSilent(last.Reply) {
 		return isOfJob(last, jobID), nil
