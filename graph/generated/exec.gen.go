@@ -11775,7 +11775,7 @@ type Load {
   waitsFor: String
   "Why the seat cannot read its e-mail, or else why its oldest post to a channel is being retried; for several seats, that of one. Null when neither is so."
   channelError: String
-  "Names the paths in repository.protect, other than the defaults, that match nothing on the default branch, or says why that is not known. The seat works all the same. Null for several seats, and until the holder has looked."
+  "Names the paths in repository.protect, other than the defaults, that match nothing on the base branch, or says why that is not known. The seat works all the same. Null for several seats, and until the holder has looked."
   repositoryNote: String
 }
 

@@ -25,7 +25,7 @@ type Pollers struct {
 	Source  string // of the mail
 	Log     *slog.Logger
 	Health  health.Reporter
-	// Unmatched returns the protected paths that match nothing on the default branch. It may be nil.
+	// Unmatched returns the protected paths that match nothing on the base branch. It may be nil.
 	Unmatched func(context.Context, events.RepositorySpec) ([]string, error)
 	// Titled reports whether mail may have its issue's title. EndQuestion and CallOff are those of jobhost.Host, and Post is
 	// that of channel.Router. Each may be nil.
