@@ -45,7 +45,6 @@ type JobPush struct {
 	// From feature level 6, and stored with Ref.
 	Base        string `json:"base,omitempty"`        // the base branch of the pull request, if there is one; otherwise the role's counts
 	Attachments bool   `json:"attachments,omitempty"` // the task has attachments on the forge, which the command does not get
-	Unproposed  bool   `json:"unproposed,omitempty"`  // the issue had no pull request at the launch, so PullRequest is new
 
 	Due         bool   `json:"due,omitempty"`          // the command has succeeded, and the running job publishes its work
 	Pushed      bool   `json:"pushed,omitempty"`       // the branch has had New

@@ -6,7 +6,6 @@ type Assignment struct {
 	Ref         string // of the branch
 	Base        string
 	Attachments bool
-	Unproposed  bool // likewise
 
 	// These are not stored. The command reads Background and Notes before the job's brief.
 	Background string // the issue and its comments

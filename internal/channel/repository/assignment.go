@@ -20,7 +20,7 @@ func (t *thread) assignment(ctx context.Context, c *forge.Client, mail []string)
 	notes := slices.DeleteFunc([]string{aboutBase, aboutAttachments, t.aboutSilence(mail)}, func(note string) bool { return note == "" })
 
 	return job.Assignment{
-		Ref: refPrefix + t.branch, Base: base, Attachments: attached, Unproposed: t.pull.Number == 0,
+		Ref: refPrefix + t.branch, Base: base, Attachments: attached,
 		Background: t.background(mail), Notes: strings.Join(notes, " "), Subject: t.subject(),
 	}, nil
 }

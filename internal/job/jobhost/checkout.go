@@ -124,7 +124,6 @@ func (p *placer) readCheckout(ctx context.Context, j job.Record, repo events.Rep
 	if p.Shell.Level() >= level.Six {
 		push.Base = assigned.Base
 		push.Attachments = assigned.Attachments
-		push.Unproposed = assigned.Unproposed
 	}
 
 	branch, err := p.Repositories.Git.Read(ctx, repo, push)
