@@ -42,7 +42,7 @@ func TestSecretsWhereInitSaysAreReadAndHidden(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got, err := secret.Vault(c.Secrets).Get(t.Context(), "forge"); got != "token" {
+			if got, err := secret.Vault(c.Secrets).Get(t.Context(), "forge"); err != nil || got != "token" {
 				t.Errorf("got %q, %v", got, err)
 			}
 
