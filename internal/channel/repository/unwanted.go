@@ -125,7 +125,7 @@ func (p *poller) refuse(ctx context.Context, t *thread) (done bool, _ error) {
 	// The outbox knows nothing of another handle's posts, nor of those that a restore has lost.
 	answered := slices.ContainsFunc(t.replies, func(r note) bool { return t.hasLabel(r.marker) && !r.At.Before(t.labelling.At) })
 	if !blocked && !answered {
-		post := channel.Post{Seat: p.seat, Kind: kindRefusal, ID: id, To: t.address.String(), Text: job.NotStartedReply + t.unwanted() + "."}
+		post := channel.Post{Seat: p.seat, Kind: kindRefusal, ID: id, To: p.addressOf(t.issue).String(), Text: job.NotStartedReply + t.unwanted() + "."}
 		post.Fence = func() error { return p.Fence(p.seat, p.epoch) }
 		if again, _ := p.Post(ctx, post); !again.IsZero() { // the outbox logs a post that it gives up
 			return false, nil
