@@ -1,6 +1,8 @@
 package process
 
 import (
+	"context"
+
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget/meter"
 	"github.com/seat-tenure/tenure/internal/channel"
@@ -9,9 +11,18 @@ import (
 
 // wireStatus returns what the pollers need to keep the status comments of issues.
 func (n *Node) wireStatus(channels *channel.Router, m *meter.Meter) repository.StatusDeps {
+	inboxes := newInboxReader(n)
+
 	return repository.StatusDeps{
 		Router: channels, Gauges: m.Gauges, Statements: m.Statements,
-		Cursor: func(handle string) (events.CursorSnapshot, bool) { return n.inboxes.Cursor(handle) }, // the inboxes are made later
+		Inbox: func(ctx context.Context, handle string, limit int) (oldest []events.Mail, complete bool) {
+			waiting, complete := inboxes.oldestMail(ctx, handle, limit)
+			for _, w := range waiting {
+				oldest = append(oldest, w.Mail)
+			}
+
+			return oldest, complete
+		},
 		Paused: func(handle string) bool {
 			paused, _ := scheduledFleet{n}.Paused(handle) // after an error, the comment gives no reason
 			return paused

@@ -43,8 +43,19 @@ type statusMarker struct {
 	Label  string    `json:"label"` // see labelDigest
 	State  workState `json:"state"`
 	Newest int64     `json:"newest,omitempty"` // when the newest job was created, in Unix milliseconds
-	Runs   []string  `json:"runs,omitempty"`   // the ids of the jobs that were launched, oldest first
+	Runs   []runCost `json:"runs,omitempty"`   // oldest first
 	Text   string    `json:"text,omitempty"`   // the textDigest of an outsider's issue that was unchanged since its labelling
+}
+
+// A runCost is the last that the ledger has said of a job that was launched. So a cost stays known while the ledger cannot be read,
+// and after it has forgotten the job.
+type runCost struct {
+	Job      string `json:"job"`
+	MicroUSD int64  `json:"micro_usd,omitempty"`
+	Tokens   int64  `json:"tokens,omitempty"`
+	Unpriced bool   `json:"unpriced,omitempty"`
+	Known    bool   `json:"known,omitempty"`
+	Exact    bool   `json:"exact,omitempty"`
 }
 
 var statusPattern = regexp.MustCompile(`^<!-- tenure:status (\{.*\}) -->$`)
@@ -98,10 +109,13 @@ func (t *thread) textUnchanged() bool {
 
 // issueWork is what a seat has to do for one issue, and has done.
 type issueWork struct {
-	jobs   []*job.Record // its runs, oldest first
-	mail   bool          // some waits, and has no job yet
-	wanted bool          // the issue still counts
-	why    string        // all new work on it has to wait; "" if no reason is known
+	jobs []*job.Record            // its runs, oldest first
+	uses map[string]budget.JobUse // by the job's id; empty if the ledger cannot be read
+
+	mail        bool   // some waits, and has no job yet
+	mailUnknown bool   // the inbox could not be read to its end
+	wanted      bool   // the issue still counts
+	why         string // all new work on it has to wait; "" if no reason is known
 }
 
 // deservesStatus reports whether an issue without a status comment is to get one. Work that has ended does only if the role had
@@ -117,15 +131,11 @@ func (w issueWork) deservesStatus() bool {
 // after returns the marker that follows the one that is shown.
 func (w issueWork) after(shown statusMarker) statusMarker {
 	next := shown
-	next.Runs = slices.Clone(shown.Runs)
+	next.Runs = w.costsAfter(shown.Runs)
 
 	var newest workState
-	all := map[workState]bool{stateQueued: w.mail}
+	all := map[workState]bool{stateQueued: w.mail || (w.mailUnknown && shown.State == stateQueued)}
 	for _, j := range w.jobs {
-		if j.Sandbox.Launch > 0 && !slices.Contains(next.Runs, j.ID()) {
-			next.Runs = append(next.Runs, j.ID())
-		}
-
 		// An old job can outlast the record of a newer one.
 		if created := j.Created.UnixMilli(); created >= shown.Newest || job.Open(*j) {
 			newest = stateOfJob(*j)
@@ -133,7 +143,6 @@ func (w issueWork) after(shown statusMarker) statusMarker {
 			next.Newest = max(next.Newest, created)
 		}
 	}
-	next.Runs = next.Runs[max(0, len(next.Runs)-maxStatusRuns):]
 
 	if newest == "" && (shown.State.final() || shown.State == stateWaiting) { // its record has expired
 		newest = shown.State
@@ -151,6 +160,30 @@ func (w issueWork) after(shown statusMarker) statusMarker {
 	}
 
 	return next
+}
+
+// costsAfter adds the new runs to those that are shown, and takes in what the ledger knows.
+func (w issueWork) costsAfter(shown []runCost) []runCost {
+	runs := slices.Clone(shown)
+	for _, j := range w.jobs[max(0, len(w.jobs)-maxStatusRuns):] {
+		if j.Sandbox.Launch == 0 {
+			continue
+		}
+		i := slices.IndexFunc(runs, func(r runCost) bool { return r.Job == j.ID() })
+		if i < 0 {
+			i = len(runs)
+			runs = append(runs, runCost{Job: j.ID()})
+		}
+
+		if u := w.uses[j.ID()]; u.Known {
+			runs[i] = runCost{
+				Job: j.ID(), MicroUSD: u.Used.MicroUSD, Tokens: u.Used.Tokens(), Unpriced: u.Used.Unpriced > 0,
+				Known: true, Exact: !u.Inexact && u.Launches >= j.Sandbox.Launch,
+			}
+		}
+	}
+
+	return runs[max(0, len(runs)-maxStatusRuns):]
 }
 
 func stateOfJob(j job.Record) workState {
@@ -181,8 +214,8 @@ func (w issueWork) whyQueued() string {
 	return w.why
 }
 
-// statusText returns a status comment. uses has what the ledger says of each of m.Runs, and console is company.url.
-func statusText(m statusMarker, at address, why string, uses []budget.JobUse, console string) string {
+// statusText returns a status comment. console is company.url.
+func statusText(m statusMarker, at address, why, console string) string {
 	text := fmt.Sprintf("The work of `%s` on this issue is **%s**", m.Seat, m.State)
 	if m.State == stateFailed {
 		text = fmt.Sprintf("The work of `%s` on this issue has **failed**", m.Seat)
@@ -192,8 +225,8 @@ func statusText(m statusMarker, at address, why string, uses []budget.JobUse, co
 	}
 	text += "."
 
-	if len(uses) > 0 {
-		text += " " + costText(uses)
+	if len(m.Runs) > 0 {
+		text += " " + costText(m.Runs)
 	}
 	if console != "" {
 		query := url.Values{"handle": {m.Seat}, "conversation": {at.conversation()}}
@@ -203,27 +236,30 @@ func statusText(m statusMarker, at address, why string, uses []budget.JobUse, co
 	return text + "\n\n" + m.String()
 }
 
-func costText(uses []budget.JobUse) string {
-	var sum budget.JobUse
-	for _, u := range uses {
-		u.Inexact = u.Inexact || !u.Known // as after a restore, or once the ledger has forgotten the run
-		sum = sum.Plus(u)
+func costText(costs []runCost) string {
+	sum := runCost{Exact: true}
+	for _, c := range costs {
+		sum.MicroUSD += c.MicroUSD
+		sum.Tokens += c.Tokens
+		sum.Unpriced = sum.Unpriced || c.Unpriced
+		sum.Known = sum.Known || c.Known
+		sum.Exact = sum.Exact && c.Exact
 	}
 
 	runs := "1 run"
-	if len(uses) > 1 {
-		runs = fmt.Sprintf("%d runs", len(uses))
+	if len(costs) > 1 {
+		runs = fmt.Sprintf("%d runs", len(costs))
 	}
-	amount := fmt.Sprintf("$%.2f", budget.USD.Float(sum.Used.MicroUSD))
+	amount := fmt.Sprintf("$%.2f", budget.USD.Float(sum.MicroUSD))
 	switch {
 	case !sum.Known:
 		return "The cost of " + runs + " is not known."
-	case sum.Used.Unpriced > 0:
-		amount = fmt.Sprintf("%d tokens", sum.Used.Tokens())
-	case amount == "$0.00" && sum.Used.MicroUSD > 0:
-		amount = "$" + budget.USD.Format(sum.Used.MicroUSD)
+	case sum.Unpriced:
+		amount = fmt.Sprintf("%d tokens", sum.Tokens)
+	case amount == "$0.00" && sum.MicroUSD > 0:
+		amount = "$" + budget.USD.Format(sum.MicroUSD)
 	}
-	if sum.Inexact {
+	if !sum.Exact {
 		amount = "at least " + amount
 	}
 

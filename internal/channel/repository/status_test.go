@@ -1,175 +1,22 @@
 package repository_test
 
 import (
-	"context"
 	"errors"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/channel"
-	"github.com/seat-tenure/tenure/internal/channel/channeltest"
 	"github.com/seat-tenure/tenure/internal/channel/repository"
 	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/job/forge"
 	"github.com/seat-tenure/tenure/internal/job/forge/forgetest"
 )
-
-// A statusRig is a rig whose role has repository.status. Its mail waits in the inbox until the test settles it.
-type statusRig struct {
-	*rig
-
-	// rig.mu guards these.
-	settled        uint64
-	paused, capped bool
-	uses           map[string]budget.JobUse // by job
-	usageErr       error
-}
-
-func newStatusRig(t *testing.T) *statusRig {
-	r := &statusRig{rig: newRig(t), uses: map[string]budget.JobUse{}}
-	r.repo.Status = true
-	r.status = func(router *channel.Router) repository.StatusDeps {
-		return repository.StatusDeps{
-			Router: router, Gauges: r.gauges, Statements: r.statements,
-			Paused: func(string) bool { return locked(r.rig, &r.paused) },
-			Cursor: func(string) (events.CursorSnapshot, bool) {
-				return events.CursorSnapshot{Read: locked(r.rig, &r.settled)}, true
-			},
-		}
-	}
-
-	return r
-}
-
-func playStatus(t *testing.T, test func(*testing.T, *statusRig)) {
-	synctest.Test(t, func(t *testing.T) {
-		r := newStatusRig(t)
-		r.restart()
-		synctest.Wait()
-		test(t, r)
-	})
-}
-
-func (r *statusRig) gauges(string) ([]budget.Gauge, error) {
-	if locked(r.rig, &r.capped) {
-		return []budget.Gauge{{}}, nil
-	}
-	return nil, nil
-}
-
-func (r *statusRig) statements(_ context.Context, q budget.Query) (all []budget.Statement, _ error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.usageErr != nil {
-		return nil, r.usageErr
-	}
-
-	for _, ref := range q.Jobs {
-		all = append(all, budget.Statement{Job: r.uses[ref.ID]})
-	}
-
-	return all, nil
-}
-
-// launch settles all mail, and returns a running job for m.
-func (r *statusRig) launch(m events.Mail) job.Record {
-	j := jobOf(m)
-	j.Key = events.RowKey(m.ID)
-	j.Created = time.Now()
-	j.Spec = r.role().Sandbox
-	j.Sandbox.Launch = 1
-
-	r.put(j)
-	r.with(func() { r.settled = uint64(len(r.log)) })
-
-	return j
-}
-
-func (r *statusRig) put(j job.Record) {
-	r.with(func() {
-		r.jobs = append(slices.DeleteFunc(slices.Clone(r.jobs), func(old *job.Record) bool { return old.Key == j.Key }), &j)
-	})
-}
-
-func (r *statusRig) end(j job.Record, outcome events.JobOutcome, end events.JobEnd) {
-	j.State = events.JobEnded
-	j.Outcome = outcome
-	j.End = end
-	r.put(j)
-}
-
-func (r *statusRig) charge(j job.Record, microUSD int64) {
-	r.with(func() {
-		r.uses[j.ID()] = budget.JobUse{Used: events.Usage{Input: 100, MicroUSD: microUSD}, Launches: 1, Known: true}
-	})
-}
-
-// running returns ada's issue, whose status says that its job runs.
-func (r *statusRig) running() (*forgetest.Issue, job.Record) {
-	r.t.Helper()
-	issue := r.labelled("ada", "ada")
-	j := r.launch(r.expect("Greet")[0])
-	r.shows(issue, "**running**")
-
-	return issue, j
-}
-
-func (r *statusRig) statusComments(i *forgetest.Issue) (texts []string) {
-	r.Do(func() {
-		for _, c := range i.Comments {
-			if repository.IsStatus(forge.Comment{User: forge.User{Login: c.By}, Body: c.Text}, "bot") {
-				texts = append(texts, c.Text)
-			}
-		}
-	})
-
-	return texts
-}
-
-// shows waits for a while. The issue must then have one status comment, with these parts.
-func (r *statusRig) shows(i *forgetest.Issue, parts ...string) {
-	r.t.Helper()
-	r.pass(3 * time.Minute)
-
-	texts := r.statusComments(i)
-	if len(texts) != 1 {
-		r.t.Fatalf("the issue has the status comments %q, want one", texts)
-	}
-	r.has(texts[0], parts...)
-}
-
-func (r *statusRig) lacksStatus(i *forgetest.Issue) {
-	r.t.Helper()
-	r.pass(10 * time.Minute)
-	if texts := r.statusComments(i); len(texts) != 0 {
-		r.t.Errorf("issue %d has the status comments %q, want none", i.Number, texts)
-	}
-}
-
-// counted returns how many requests use the hourly limit while a time passes, and how many of them are edits.
-func (r *statusRig) counted(d time.Duration) (requests, edits int) {
-	r.Do(func() {
-		r.Counted = 0
-		r.Edits = 0
-	})
-	r.pass(d)
-	r.Do(func() { requests, edits = r.Counted, r.Edits })
-
-	return requests, edits
-}
-
-func (r *statusRig) forgetPosts() {
-	r.stop()
-	r.journal = channeltest.Journal{}
-	r.restart()
-}
 
 func TestStatusFollowsTheWork(t *testing.T) {
 	playStatus(t, func(t *testing.T, r *statusRig) {
@@ -202,7 +49,7 @@ func TestStatusFollowsTheWork(t *testing.T) {
 		r.shows(issue, "**finished**", "2 runs is $1.25.")
 		r.with(func() {
 			r.jobs = nil
-			clear(r.uses)
+			r.ledger = budget.NewLedger(time.UTC)
 		})
 		r.forgetPosts()
 		r.shows(issue, "**finished**", "2 runs is $1.25.")
@@ -211,10 +58,72 @@ func TestStatusFollowsTheWork(t *testing.T) {
 		third := r.launch(r.expect("in Dutch")[0])
 		r.charge(third, 500_000)
 		r.end(third, events.JobTimeout, events.JobCompleted)
-		r.shows(issue, "has **failed**", "3 runs is at least $0.50.")
+		r.shows(issue, "has **failed**", "3 runs is $1.75.")
 		if _, edits := r.counted(time.Hour); edits != 0 {
 			t.Errorf("an issue without work got %d edits", edits)
 		}
+	})
+}
+
+func TestStatusCostIsCorrectedAndNeverForgotten(t *testing.T) {
+	playStatus(t, func(_ *testing.T, r *statusRig) {
+		issue, j := r.running()
+		r.chargeSoFar(j, 250_000)
+		r.shows(issue, "is at least $0.25.")
+
+		r.with(func() { r.usageErr = errors.New("no ledger") })
+		r.Change(issue, func() { issue.Closed = true })
+		r.end(j, events.JobDone, events.JobCompleted)
+		r.restart()
+		r.shows(issue, "**finished**", "is at least $0.25.")
+
+		r.with(func() { r.usageErr = nil })
+		r.charge(j, 200_000)
+		r.restart()
+		r.shows(issue, "**finished**", "is $0.20.")
+
+		r.with(func() { r.ledger = budget.NewLedger(time.UTC) }) // as after a restore
+		r.shows(issue, "**finished**", "is $0.20.")
+	})
+}
+
+func TestStatusCostLacksALaunch(t *testing.T) {
+	playStatus(t, func(_ *testing.T, r *statusRig) {
+		issue, j := r.running()
+		r.charge(j, 250_000)
+		j.Sandbox.Launch = 2
+		r.end(j, events.JobDone, events.JobCompleted)
+		r.shows(issue, "is at least $0.25.")
+	})
+}
+
+func TestStatusOfMoreRunsThanItCounts(t *testing.T) {
+	playStatus(t, func(t *testing.T, r *statusRig) {
+		issue, j := r.running()
+		for i := range 110 {
+			r.end(j, events.JobDone, events.JobCompleted)
+			r.charge(j, 10_000)
+			j.Key = events.RowKey(strconv.Itoa(i))
+			j.Created = j.Created.Add(time.Millisecond)
+		}
+
+		r.shows(issue, "100 runs is $1.00.")
+		if _, edits := r.counted(10 * time.Minute); edits != 0 {
+			t.Errorf("an issue without work got %d edits", edits)
+		}
+	})
+}
+
+func TestStatusWhileTheInboxCannotBeRead(t *testing.T) {
+	playStatus(t, func(_ *testing.T, r *statusRig) {
+		active, j := r.running()
+		queued := r.labelled("ada", "ada")
+		r.shows(queued, "**queued**")
+
+		r.with(func() { r.blind = true })
+		r.end(j, events.JobDone, events.JobCompleted)
+		r.shows(queued, "**queued**")
+		r.shows(active, "**finished**")
 	})
 }
 
@@ -456,8 +365,6 @@ func TestStatusFailuresStopNoWork(t *testing.T) {
 		r.Do(func() { clear(r.Fail) })
 		r.pass(10 * time.Minute)
 		r.shows(second, "**queued**")
-		r.shows(issue, "**finished**", "not known")
-		r.with(func() { r.usageErr = nil })
 		r.shows(issue, "**finished**", "$0.25")
 	})
 }

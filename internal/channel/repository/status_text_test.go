@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/repository"
 	"github.com/seat-tenure/tenure/internal/job"
@@ -13,18 +13,17 @@ import (
 )
 
 func TestStatusCost(t *testing.T) {
-	known := func(u events.Usage) budget.JobUse { return budget.JobUse{Used: u, Launches: 1, Known: true} }
-	priced := known(events.Usage{Input: 10, MicroUSD: 1_234_567})
+	priced := repository.RunCost{Tokens: 10, MicroUSD: 1_234_567, Known: true, Exact: true}
 
-	for want, uses := range map[string][]budget.JobUse{
+	for want, uses := range map[string][]repository.RunCost{
 		"1 run is not known":       {{}},
 		"1 run is $1.23":           {priced},
-		"1 run is $0.00":           {known(events.Usage{})},
-		"1 run is $0.000012":       {known(events.Usage{Input: 1, MicroUSD: 12})},
+		"1 run is $0.00":           {{Known: true, Exact: true}},
+		"1 run is $0.000012":       {{Tokens: 1, MicroUSD: 12, Known: true, Exact: true}},
 		"2 runs is at least $1.23": {priced, {}},
-		"2 runs is 40 tokens":      {priced, known(events.Usage{Input: 20, Output: 10, Unpriced: 30})},
-		"1 run is at least $0.50":  {{Used: events.Usage{MicroUSD: 500_000}, Known: true, Inexact: true}},
-		"2 runs is not known":      {{Launches: 1, Inexact: true}, {}},
+		"2 runs is 40 tokens":      {priced, {Tokens: 30, Unpriced: true, Known: true, Exact: true}},
+		"1 run is at least $0.50":  {{MicroUSD: 500_000, Known: true}},
+		"2 runs is not known":      {{}, {}},
 	} {
 		if got := repository.CostText(uses); got != "The cost of "+want+"." {
 			t.Errorf("got %q, want %q", got, want)
@@ -33,8 +32,13 @@ func TestStatusCost(t *testing.T) {
 }
 
 func TestStatusLink(t *testing.T) {
+	c, err := company.Parse("company.yaml", []byte(`{company: {name: Acme, url: "https://tenure.example/"}, roles: [{handle: dev, runner: {echo: {}}}]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+
 	const link = "(<https://tenure.example/#conversations?conversation=team%2Fshop%2312&handle=dev>)"
-	if text := repository.StatusText("dev", "https://tenure.example"); !strings.Contains(text, link) {
+	if text := repository.StatusText("dev", c.URL); !strings.Contains(text, link) {
 		t.Errorf("%q lacks %q", text, link)
 	}
 	if text := repository.StatusText("dev", ""); strings.Contains(text, "console") {
