@@ -99,6 +99,7 @@ func (c *cli) initFleet(dir string, f initFlags) (_ setup.Result, err error) {
 	if err != nil {
 		return setup.Result{}, err
 	}
+
 	return setup.Init(dir, servers, text, c.now(), acme.SecretNames()...)
 }
 
