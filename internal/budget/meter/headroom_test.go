@@ -91,3 +91,23 @@ func TestTheNewestCountOfALaunchStands(t *testing.T) {
 		})
 	}
 }
+
+func TestALaunchWithoutARequestCostsNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := startWith(t, level.Two, launching)
+		ref := budget.JobRef{Seat: "desk", ID: "job-" + events.RowKey("setup fails")}
+		launch := ref.ID + ".1.sb-a"
+		m.Launched(t.Context(), "desk", launch, "")
+		m.LaunchPolled(t.Context(), "desk", launch, "", budget.Count{})
+		m.LaunchCounted(t.Context(), "desk", launch, "", []byte(`{"version":0}`))
+		synctest.Wait()
+
+		got, err := m.Statements(t.Context(), budget.Query{Jobs: []budget.JobRef{ref}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if want := (budget.JobUse{Launches: 1, Known: true}); got[0].Job != want {
+			t.Errorf("got %+v, want %+v", got[0].Job, want)
+		}
+	})
+}
