@@ -112,6 +112,17 @@ func TestRunStartsAfreshAndSavesAtItsEnd(t *testing.T) {
 	}
 }
 
+func TestACommandThatFailsIsSavedOnceMore(t *testing.T) {
+	r := newCheckoutRig(t)
+	ref := r.saving(`touch new; exit 3`, time.Hour)
+	start(t, r.node, ref, sandbox.Input{Push: r.push})
+
+	s := pollUntil(t, r.node, ref, ended)
+	if state := r.checkpointState(ref); s.ExitCode != 3 || state.Number != 1 {
+		t.Errorf("got %+v and %+v", s, state)
+	}
+}
+
 func TestKeeperChecksWhatItTakes(t *testing.T) {
 	r := newCheckoutRig(t)
 	for script, want := range map[string]sandbox.CheckpointState{

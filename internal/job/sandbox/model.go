@@ -159,6 +159,7 @@ func addClaudeAliases(names map[string]string, models []string) {
 func (k *keeper) counted(s Status) Status {
 	if k.model != nil {
 		s.Usage, _ = json.Marshal(k.model.Count()) // numbers always encode
+		s.Exhausted = k.model.Exhausted()
 	}
 	return s
 }

@@ -64,7 +64,7 @@ func TestModelIsReachedInEachFormOfRequest(t *testing.T) {
 	n, ref := asking(t, `ask --noproxy ''; ask; ask --noproxy '' --proxytunnel; ask; echo '{}' >"$JOB_USAGE_FILE"
 cat /proc/[0-9]*/environ /proc/[0-9]*/cmdline | grep -c 'node-471[1]'`)
 	s := pollUntil(t, n, ref, ended)
-	if s.Stdout != "200 200 200 402 0\n" || !logHas("has used the room")(s) || !logHas("asked cheap in place of")(s) {
+	if s.Stdout != "200 200 200 402 0\n" || !s.Exhausted || !logHas("has used the room")(s) || !logHas("asked cheap in place of")(s) {
 		t.Errorf("got %+v", s)
 	}
 

@@ -101,6 +101,8 @@ type Status struct {
 	Unpushed bool `json:"unpushed,omitempty"`
 	// Discarded says that the command has changed a checkout whose work is not to be pushed.
 	Discarded bool `json:"discarded,omitempty"`
+	// Exhausted says that the model proxy has refused a request because the launch had used its room.
+	Exhausted bool `json:"exhausted,omitempty"`
 }
 
 // Event is what a Report reports.

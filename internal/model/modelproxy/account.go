@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	errExhausted = errors.New("this launch has used the room that its budget, or its sender's allowance, had at its start; raise that limit, or wait until it resets")
+	errExhausted = errors.New("this launch has used the room that was left in its budget, or in its sender's allowance; raise that limit, or wait until it resets")
 	errSealed    = errors.New("this launch is ending, or has had an answer that was too long to count")
 )
 
@@ -29,6 +29,7 @@ type account struct {
 	open      map[*request]struct{}
 	changed   chan struct{} // closed and replaced by wake
 	sealed    bool
+	exhausted bool // a request was refused for lack of room
 	version   int       // of the count
 	until     time.Time // see AdmitFor; zero for no limit
 }
@@ -77,6 +78,7 @@ func (a *account) tryAdmit(q *request) (again <-chan struct{}, _ error) {
 	case a.sealed:
 		return nil, errSealed
 	case a.room.Exhausted(a.settled.Total()):
+		a.exhausted = true
 		return nil, errExhausted
 	case a.room.Exhausted(a.total()), !a.until.IsZero() && time.Now().After(a.until):
 		return a.changed, nil
@@ -143,6 +145,14 @@ func (a *account) Count() budget.Count {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.count()
+}
+
+// Exhausted reports whether a request was refused because the launch had used its room.
+func (a *account) Exhausted() bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	return a.exhausted
 }
 
 // Seal refuses all further requests, so that Count covers every request that the launch will ever have made.

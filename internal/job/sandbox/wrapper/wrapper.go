@@ -110,7 +110,8 @@ func (s *saver) supervise(cmd *exec.Cmd) int {
 		finishSaving = s.start()
 	}
 	if code := run(cmd, os.Stdout, os.Stderr); code != 0 {
-		return code // the saver ends with the process
+		finishSaving() // if a cap has cut the command short, its retry continues from here
+		return code
 	}
 
 	// From here on no failure is the command's. The first report stands if the wrapper is killed. If the disk has no room for
