@@ -86,7 +86,7 @@ func (t *thread) unwanted() string {
 func (t *thread) whyCalledOff() string {
 	switch {
 	case t.State != forge.Open: // its pull request has not been read, and a merge closes both
-		return job.WhyCalledOff("the issue is closed", "reopen it and write "+t.aComment()+", or open a new issue if its pull request is closed")
+		return job.WhyCalledOff("the issue is closed", "open a new issue if its pull request is merged or closed, and otherwise reopen it and write "+t.aComment())
 	case !t.Has(t.label):
 		return job.WhyCalledOff(fmt.Sprintf("the issue no longer has the label %q", t.label), "set the label again")
 	case t.pull.Number == 0 || t.pull.State == forge.Open:
