@@ -52,7 +52,7 @@ func TestPublishingSaysThatWorkCameTooLate(t *testing.T) {
 }
 
 func TestPublishingRecallsARunThatCannotBeRepeated(t *testing.T) {
-	const closed = "the issue is closed. To take this work up again, reopen it and write a comment, or open a new issue if its pull request is closed."
+	const closed = "the issue is closed. To take this work up again, open a new issue if its pull request is merged or closed, and otherwise reopen it and write a comment."
 	for end, why := range map[string]string{"closed": closed, "moved": "the role no longer has this repository"} {
 		t.Run(end, func(t *testing.T) {
 			atPublishingDesk(t, func(_ *testing.T, d *publishingDesk) {
