@@ -190,6 +190,10 @@ func (f *forgeFleet) workOn(p teamProject) {
 	await(issue, "finished")
 
 	say("LGTM, thanks!")
+	for range 3 { // or it could share the next comment's job
+		f.trap(`^tenure GET .*/`+p.name+`/issues\?.*labels=`, nil).pass()
+	}
+
 	for round := 2; round <= 3; round++ {
 		say("@bot " + task(round))
 		await(pull, fmt.Sprintf("round %d passes", round))

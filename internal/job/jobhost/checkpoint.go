@@ -156,21 +156,20 @@ func (s *seat) publishAndCopy(ctx context.Context, j job.Record) error {
 	return s.publish(ctx, j)
 }
 
-// savedAtCap stores the last checkpoint of a launch that has run out of room, and reports whether a retry can continue from one. A
-// launch waits for a cap, but not for an allowance.
-func (s *seat) savedAtCap(ctx context.Context, j job.Record) bool {
+// waitsAtCap reports whether a launch that has run out of room is to be retried, and then stores its last checkpoint. A job waits
+// for a cap, but not for an allowance.
+func (s *seat) waitsAtCap(ctx context.Context, j job.Record) bool {
 	if s.Blobs == nil || s.Hosts == nil || !job.RetriesQuickly(j) {
 		return false
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
-	if room, err := s.Room(ctx, j); err == nil && room.Rationed {
-		return false
-	}
 	_ = (&copier{seat: s, j: j}).copy(ctx) // the older checkpoint stays, and the job says why
 
-	return !s.get(j.Key).Checkpoint.Saved.IsZero()
+	room, err := s.Room(ctx, j)
+
+	return err != nil || !room.Rationed // the placer asks again
 }
 
 // copy stores the launch's checkpoint if there is a new one, and records what its keeper says.

@@ -246,8 +246,11 @@ func (s *seat) exited(ctx context.Context, j job.Record, status sandbox.Status) 
 		exit.Outcome, exit.Why = events.JobFailed, cmp.Or(status.Why, fmt.Sprintf("the command exited with code %d", status.ExitCode))
 		if status.Unpushed {
 			exit.Code = new(0)
-		} else if status.Exhausted && s.savedAtCap(ctx, j) {
-			exit.Outcome = events.JobLost // so it is queued, and waits for the cap
+		} else if status.Exhausted {
+			exit.Why += ", after a spending limit was reached"
+			if s.waitsAtCap(ctx, j) {
+				exit.Outcome = events.JobLost // which queues it
+			}
 		}
 	} else if exit.Question != "" {
 		// Nobody polls during a question. If this fails, the next launch gets a new sandbox.
