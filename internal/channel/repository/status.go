@@ -175,7 +175,9 @@ func (w issueWork) costsAfter(shown []runCost) []runCost {
 			runs = append(runs, runCost{Job: j.ID()})
 		}
 
-		if u := w.uses[j.ID()]; u.Known {
+		u := w.uses[j.ID()]
+		restored := runs[i].Exact && (u.Used.Tokens() < runs[i].Tokens || u.Used.MicroUSD < runs[i].MicroUSD) // from before the run's end
+		if u.Known && !restored {
 			runs[i] = runCost{
 				Job: j.ID(), MicroUSD: u.Used.MicroUSD, Tokens: u.Used.Tokens(), Unpriced: u.Used.Unpriced > 0,
 				Known: true, Exact: !u.Inexact && u.Launches >= j.Sandbox.Launch,

@@ -84,6 +84,9 @@ func TestStatusCostIsCorrectedAndNeverForgotten(t *testing.T) {
 
 		r.with(func() { r.ledger = budget.NewLedger(time.UTC) }) // as after a restore
 		r.shows(issue, "**finished**", "is $0.20.")
+		r.chargeSoFar(j, 50_000) // as after one of a backup from during the run
+		r.restart()
+		r.shows(issue, "**finished**", "is $0.20.")
 	})
 }
 
