@@ -13934,7 +13934,7 @@ type Job {
   usage: JobUsage
   "How long all its launches have run, a lost one until that was noticed; null before the first, and if that was not recorded, as below feature level 6."
   ran: Duration
-  "How many of its launches were lost, or could not be pushed, and were retried."
+  "How many of its launches were lost, reached a cap or could not be pushed, and were retried."
   retries: Int!
   "Null unless sandbox.checkpoint applies to it."
   checkpoint: JobCheckpoint

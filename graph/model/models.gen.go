@@ -959,7 +959,7 @@ type Job struct {
 	Usage *JobUsage `json:"usage,omitempty"`
 	// How long all its launches have run, a lost one until that was noticed; null before the first, and if that was not recorded, as below feature level 6.
 	Ran *time.Duration `json:"ran,omitempty"`
-	// How many of its launches were lost, or could not be pushed, and were retried.
+	// How many of its launches were lost, reached a cap or could not be pushed, and were retried.
 	Retries int `json:"retries"`
 	// Null unless sandbox.checkpoint applies to it.
 	Checkpoint *JobCheckpoint `json:"checkpoint,omitempty"`

@@ -137,7 +137,7 @@ function JobCard({ job, refresh, standalone, watched = false }: { job: Job; refr
       {job.brief && !hasPrompt && <p class="verbatim">{job.brief}</p>}
       {job.kind === 'APPROVAL' && job.requester && <Fact label="Customer"><Who requester={job.requester} /></Fact>}
       {job.push && <Push push={job.push} />}
-      {job.retries > 0 && <Fact label="Retries">{count(job.retries, 'launch was', 'launches were')} lost or could not be pushed.</Fact>}
+      {job.retries > 0 && <Fact label="Retries">{count(job.retries, 'launch was', 'launches were')} lost or cut short by a cap, or could not be pushed.</Fact>}
       {job.checkpoint && <Checkpoint checkpoint={job.checkpoint} runs={job.state === 'RUNNING'} />}
       {job.rule && <Fact label="Rule"><p class="verbatim">{job.rule}</p></Fact>}
       {job.tool && <Fact label="Tool"><code>{job.tool}</code></Fact>}

@@ -91,7 +91,7 @@ function Items({ steps, live, retries }: { steps: TurnStep[]; live: number | nul
   const rows = useMemo(() => items.slice(from).flatMap((item, i) => {
     const launch = item.step.attempt
     const begins = launch !== (items[from + i - 1]?.step.attempt ?? 1)
-    const cause = retries >= launch - 1 ? ', after a launch was lost or its work could not be pushed' : ''
+    const cause = retries >= launch - 1 ? ', after a launch was lost, reached a cap or could not be pushed' : ''
     return [begins && <li key={`launch ${launch}`} class="mark">Launch {launch}: the command started again{cause}.</li>, <Row key={item.key} item={item} live={launch === live} />]
   }), [items, from, live, retries])
   return (
