@@ -135,7 +135,7 @@ func TestKeeperChecksWhatItTakes(t *testing.T) {
 		`echo '{"Skipped":"'$DB'"}' >job-saving`:                    {Skipped: secret.Hide("the-password-of-the-database")("the-password-of-the-database")},
 	} {
 		const say = `say() { echo '{"Digest":"'$(sha256sum <job-checkpoint | cut -c-64)'"}' >job-saving; }; `
-		ref := r.saving(say+`cd "$TMPDIR" || exit; `+script+"; exit 3", time.Hour)
+		ref := r.saving(say+`cd "$TMPDIR" || exit; `+script+"; kill -9 $PPID", time.Hour) // or the wrapper would have the last word
 		start(t, r.node, ref, sandbox.Input{Push: r.push})
 
 		s := pollUntil(t, r.node, ref, ended)
@@ -143,7 +143,7 @@ func TestKeeperChecksWhatItTakes(t *testing.T) {
 		taken := len(r.file(ref, sandbox.CheckpointFile)) > 0
 		state.Digest = ""
 		state.At = time.Time{}
-		if s.ExitCode != 3 || state != want || taken != (want.Number > 0) {
+		if s.ExitCode != 137 || state != want || taken != (want.Number > 0) {
 			t.Errorf("%s: got %+v and %+v", script, state, s)
 		}
 	}
