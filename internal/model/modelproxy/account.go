@@ -29,7 +29,7 @@ type account struct {
 	open      map[*request]struct{}
 	changed   chan struct{} // closed and replaced by wake
 	sealed    bool
-	exhausted bool // a request was refused for lack of room
+	exhausted bool      // a request was refused for lack of room
 	version   int       // of the count
 	until     time.Time // see AdmitFor; zero for no limit
 }
