@@ -113,7 +113,7 @@ func TestASuccessorEndsTheCommandOfAClosedIssue(t *testing.T) {
 		d.Until(func() bool { return job.CalledOff(d.job(firstIssue)) })
 
 		d.expectRunning()
-		d.expectComments(d.issue, "the issue is closed. To take this work up again, reopen it and write a comment")
+		d.expectComments(d.issue, "the issue is closed. To take this work up again, open a new issue if its pull request is merged or closed, and otherwise reopen it")
 		d.expectStopped()
 	})
 }
