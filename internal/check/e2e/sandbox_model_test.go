@@ -122,6 +122,7 @@ func TestSandboxModelIsChargedHoweverItEnds(t *testing.T) {
 		fleettest.Eventually(t, time.Minute, "it is refused", func() bool { return strings.Contains(s.must(nil, "job", "logs", id), "has used the room") })
 		s.must(nil, "job", "cancel", id)
 		s.wantCharged(t, 2)
+		awaitNoSandbox(t, s.running) // its keeper would write into the folder that the test removes
 	})
 	t.Run("timed out", func(t *testing.T) {
 		needsAgents(t) // only because it waits for the timeout
