@@ -77,7 +77,12 @@ func TestNoOtherFailureAtTheCapRunsAgain(t *testing.T) {
 				status := d.underACap()
 				arrange(d, &status)
 				d.exit(firstIssue, status)
-				d.expectReply(firstIssue, "exited with code 1")
+
+				want := "exited with code 1."
+				if status.Exhausted {
+					want = "exited with code 1, after a spending limit was reached."
+				}
+				d.expectReply(firstIssue, want)
 			})
 		})
 	}

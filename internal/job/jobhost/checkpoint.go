@@ -165,11 +165,12 @@ func (s *seat) waitsAtCap(ctx context.Context, j job.Record) bool {
 
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
+	if room, err := s.Room(ctx, j); err == nil && room.Rationed { // after an error, the placer asks again
+		return false
+	}
 	_ = (&copier{seat: s, j: j}).copy(ctx) // the older checkpoint stays, and the job says why
 
-	room, err := s.Room(ctx, j)
-
-	return err != nil || !room.Rationed // the placer asks again
+	return true
 }
 
 // copy stores the launch's checkpoint if there is a new one, and records what its keeper says.
