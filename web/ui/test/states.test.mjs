@@ -309,5 +309,5 @@ test('a job that waits for one of the slots says why, and does not seem to run',
   const job = { id: 'job-1', handle: 'dev', kind: 'SANDBOX', state: 'RUNNING', queued: true, why: 'waits for room: a: cordoned', exitCode: null, eventIds: [], created: at(0) }
   const page = await open(t, 'jobs?job=job-1', { 'job(id': { job } })
   await reads(page.locator('.job .badge'), ['queued'])
-  await reads(page.locator('.job .verbatim'), [job.why])
+  await reads(page.locator('.job .verbatim').first(), [job.why]) // the note on its steps follows
 })
