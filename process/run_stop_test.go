@@ -85,7 +85,7 @@ func TestAnInstructionRightAfterAStopRunsOnce(t *testing.T) {
 		d.hub.Comment(d.issue, "ada", "Add a test.")
 		d.awaitJob(firstIssue)
 		d.Advance(time.Minute)
-		d.expectRunning("b:" + firstIssue)
+		d.expectRunning(d.job(firstIssue).Sandbox.Node + ":" + firstIssue) // b, unless the stopped command still had its slot
 		d.expectComments(d.issue, "The command was stopped")
 
 		d.fix()
