@@ -78,6 +78,37 @@ func TestAStopEndsACommandAtACap(t *testing.T) {
 	})
 }
 
+func TestEarlierTalkStartsNothingOnceMentionIsOff(t *testing.T) {
+	atPublishingDesk(t, func(_ *testing.T, d *publishingDesk) {
+		d.fix()
+		d.expectForge("main+fix", 1)
+		d.revise("poll: 5s", "poll: 5s, mention: true")
+		d.hub.Comment(d.issue, "ada", "LGTM")
+		d.Advance(time.Minute)
+
+		for _, poll := range []string{"poll: 6s", "poll: 7s"} { // the second revision is no longer the one that has removed the key
+			d.revise("poll: 5s", poll)
+			d.Advance(time.Minute)
+			if d.hasOpenJob() {
+				d.t.Fatal("the comment has started a job")
+			}
+		}
+
+		d.hub.Comment(d.issue, "ada", "Add a test.")
+		d.Until(d.hasOpenJob)
+	})
+}
+
+func (d *publishingDesk) hasOpenJob() (open bool) {
+	d.t.Helper()
+	_, err := jobhost.Reader{Store: d.Conn}.Scan(d.t.Context(), "dev", func(j job.Record) { open = open || job.Open(j) })
+	if err != nil {
+		d.t.Fatal(err)
+	}
+
+	return open
+}
+
 func TestAnInstructionRightAfterAStopRunsOnce(t *testing.T) {
 	atPublishingDesk(t, func(t *testing.T, d *publishingDesk) {
 		stopped := d.jobs[firstIssue]

@@ -27,7 +27,8 @@ func (n *Node) wireRepositoryChannel(
 
 	pollers := &repository.Pollers{
 		Forges: forges, Company: n.company, Send: n.shell.Send, Fence: channels.Fence, Source: string(n.self), Log: n.Log, Health: report,
-		Titled: func() bool { return n.shell.Level() >= level.Six },
+		Revisions: scheduledFleet{n},
+		Titled:    func() bool { return n.shell.Level() >= level.Six },
 		EndQuestion: func(ctx context.Context, handle string, epoch uint64, key string) error {
 			return channels.EndQuestion(ctx, handle, epoch, key) // wireJobs sets it later
 		},

@@ -32,15 +32,16 @@ type poller struct {
 	unread  atomic.Pointer[string]
 
 	// Only run uses these.
-	had       history
-	repo      *events.RepositorySpec
-	seating   seating
-	client    *forge.Client
-	unchecked int // polls until the next forge.Clients.Check
-	watches   map[int]*watch
-	statuses  statuses
-	crowded   time.Time // when the open pull requests were last too many to list
-	refreshed time.Time // when a quiet thread last became due
+	had          history
+	repo         *events.RepositorySpec
+	seating      seating
+	client       *forge.Client
+	unchecked    int // polls until the next forge.Clients.Check
+	watches      map[int]*watch
+	statuses     statuses
+	mentionUntil time.Time // see readMentionUntil
+	crowded      time.Time // when the open pull requests were last too many to list
+	refreshed    time.Time // when a quiet thread last became due
 }
 
 func (p *poller) run(ctx context.Context) {
@@ -95,6 +96,10 @@ func (p *poller) connect(ctx context.Context) error {
 		return err
 	}
 	if client != p.client {
+		if p.mentionUntil, err = p.readMentionUntil(ctx); err != nil {
+			return err
+		}
+
 		p.client = client
 		p.unchecked = 0
 		for _, w := range p.watches {
@@ -240,7 +245,9 @@ func (p *poller) visit(ctx context.Context, at address, w *watch) (err error) {
 func (p *poller) readMail(ctx context.Context, at address, w *watch) (_ *thread, sent bool, _ error) {
 	began := time.Now()
 	w.read = time.Time{}
-	t, err := p.Records.readThread(ctx, p.client, p.seating, at)
+	s := p.seating
+	s.mentionUntil = p.mentionUntil
+	t, err := p.Records.readThread(ctx, p.client, s, at)
 	if err != nil {
 		return nil, false, err
 	}

@@ -34,6 +34,7 @@ type Pollers struct {
 	CallOff     func(ctx context.Context, epoch uint64, seen job.Record, why string) error
 	Post        func(context.Context, channel.Post) (again time.Time, failed error)
 	Status      StatusDeps
+	Revisions   channel.Revisions // it may be nil
 
 	mu    sync.Mutex // guards seats, and their fields
 	notes sync.Map   // of *string, by handle

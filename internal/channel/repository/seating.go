@@ -2,6 +2,7 @@ package repository
 
 import (
 	"strings"
+	"time"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
@@ -10,9 +11,10 @@ import (
 
 // A seating is a seat's place among those of the company that use its repository.
 type seating struct {
-	seat, label string
-	mention     bool              // a comment instructs only if it mentions the bot
-	colleagues  map[string]string // their labels, by handle
+	seat, label  string
+	mention      bool              // a comment instructs only if it mentions the bot
+	mentionUntil time.Time         // so does one from before this time; only the reading of mail sets it
+	colleagues   map[string]string // their labels, by handle
 }
 
 func seatingOf(c company.Company, seat string, repo events.RepositorySpec) seating {

@@ -134,7 +134,8 @@ func (t *thread) setRemarks(comments []note, reviews []forge.Review) {
 	t.size = len(comments) + len(reviews)
 	for _, c := range comments {
 		if t.trusts(c.User) { // or an outsider could keep the poller busy with parsing
-			t.addRemark(ofComment, c, c.Body, !t.mention || forgetext.Mentions(c.Body, t.bot), isStop(c.Body, t.bot))
+			needsMention := t.mention || c.At.Before(t.mentionUntil)
+			t.addRemark(ofComment, c, c.Body, !needsMention || forgetext.Mentions(c.Body, t.bot), isStop(c.Body, t.bot))
 		}
 	}
 
