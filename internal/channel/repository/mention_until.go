@@ -25,7 +25,7 @@ func (p *poller) readMentionUntil(ctx context.Context) (until time.Time, _ error
 		if errors.Is(err, events.ErrUnavailable) || ctx.Err() != nil {
 			return time.Time{}, fmt.Errorf("%w: %w", errFleet, errors.Join(err, ctx.Err()))
 		}
-		if err != nil { // a revision that is gone for good must not stop the seat
+		if err != nil { // a revision that this node cannot read must not stop the seat
 			break
 		}
 
