@@ -80,6 +80,10 @@ type ClusterSection struct {
 	Routes []string // every server of the cluster, this one too
 	// Leaders is gather, or elected to leave them where elections put them.
 	Leaders string
+
+	// While the cluster's secret is rotated, the server accepts one of these besides the secret of its routes.
+	NextSecret string // the routes will have it after the next step
+	OldSecret  string // the routes had it before the last step
 }
 
 // StreamTLSSection is what this node shows to servers and clients of the log, and whose
@@ -206,7 +210,7 @@ func (c Config) TTL() time.Duration {
 // Clustered says that the embedded server is one of several.
 func (c Config) Clustered() bool {
 	k := c.Stream.Cluster
-	return c.Stream.Type == StreamEmbedded && (k.Name != "" || k.Listen != "" || len(k.Routes) > 0)
+	return c.Stream.Type == StreamEmbedded && (k.Name+k.Listen+k.NextSecret+k.OldSecret != "" || len(k.Routes) > 0)
 }
 
 // lowerWords puts the values that are one of a few words into lower case.

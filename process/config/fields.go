@@ -17,7 +17,7 @@ type field struct {
 	path   string
 	at     func(*Config) any // a pointer to the value
 	usage  string
-	secret bool // holds URLs that may carry a password
+	secret bool // holds a password, or URLs that may carry one
 }
 
 // everyField is every value there is, in the node file's order. File,
@@ -37,6 +37,8 @@ var everyField = []field{
 	{path: "stream.cluster.name", at: func(c *Config) any { return &c.Stream.Cluster.Name }, usage: "name of the embedded cluster"},
 	{path: "stream.cluster.listen", at: func(c *Config) any { return &c.Stream.Cluster.Listen }, usage: "host:port for the cluster's other servers"},
 	{path: "stream.cluster.routes", at: func(c *Config) any { return &c.Stream.Cluster.Routes }, usage: "every server of the cluster, 3 or 5, this one too", secret: true},
+	{path: "stream.cluster.next_secret", at: func(c *Config) any { return &c.Stream.Cluster.NextSecret }, usage: "a secret to accept before the routes have it, during a rotation", secret: true},
+	{path: "stream.cluster.old_secret", at: func(c *Config) any { return &c.Stream.Cluster.OldSecret }, usage: "a secret to accept after the routes had it, during a rotation", secret: true},
 	{path: "stream.cluster.leaders", at: func(c *Config) any { return &c.Stream.Cluster.Leaders }, usage: "gather moves the streams' leaders to one server, elected leaves them where they are"},
 	{path: "stream.urls", at: func(c *Config) any { return &c.Stream.URLs }, usage: "URLs of an external server", secret: true},
 	{path: "stream.credentials", at: func(c *Config) any { return &c.Stream.Credentials }, usage: "credentials file for an external server"},

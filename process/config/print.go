@@ -130,6 +130,9 @@ func writeYAML(w io.Writer, fields []field, value func(field) string) error {
 func (f field) value(c *Config) any {
 	switch at := f.at(c).(type) {
 	case *string:
+		if f.secret && *at != "" {
+			return hidden
+		}
 		return *at
 	case *float64:
 		return *at

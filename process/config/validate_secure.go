@@ -66,6 +66,29 @@ func (k *check) secret() {
 	}
 }
 
+// secondSecret checks what a server accepts while the cluster's secret is rotated. The old secret may be a published
+// one, since a rotation is the way to be rid of it.
+func (k *check) secondSecret() {
+	const next, old, routes = "stream.cluster.next_secret", "stream.cluster.old_secret", "stream.cluster.routes"
+	cl := k.c.Stream.Cluster
+	_, first := cl.Secret()
+
+	path := next
+	if cl.NextSecret == "" {
+		path = old
+	}
+
+	switch {
+	case cl.NextSecret == "" && cl.OldSecret == "":
+	case cl.NextSecret != "" && cl.OldSecret != "":
+		k.refuse(next, "is set beside "+old, "finish one rotation before the next, by removing "+old, old)
+	case first == "":
+		k.refuse(path, "is set, and the routes have no secret", "remove it; to give a cluster its first secret, stop all its servers", routes)
+	case slices.Contains(published, cl.NextSecret):
+		k.refuse(next, "is the secret of a published example", "write a long secret of your own")
+	}
+}
+
 // streamTLS checks that there are certificates where a URL promises encryption.
 func (k *check) streamTLS() {
 	s := k.c.Stream

@@ -44,6 +44,8 @@ func (k *check) stream() {
 		k.unused("stream.cluster.name", s.Cluster.Name != "", "an embedded stream")
 		k.unused("stream.cluster.listen", s.Cluster.Listen != "", "an embedded stream")
 		k.unused("stream.cluster.routes", len(s.Cluster.Routes) > 0, "an embedded stream")
+		k.unused("stream.cluster.next_secret", s.Cluster.NextSecret != "", "an embedded stream")
+		k.unused("stream.cluster.old_secret", s.Cluster.OldSecret != "", "an embedded stream")
 		k.unused("stream.cluster.leaders", s.Cluster.Leaders == "elected", "an embedded stream")
 		k.urls()
 	}
@@ -85,10 +87,10 @@ func (k *check) cluster() {
 		k.refuse("node.id", "is left out in a cluster, whose servers must have names of their own", "write node.id, another one on each node", rests)
 	}
 	const routes = "stream.cluster.routes"
-	if n := len(cl.Routes); n != 3 && n != 5 {
+	if n := len(cl.Routes); n < 3 || n > 5 { // a fleet has four on its way from three to five
 		k.refuse(routes, fmt.Sprintf("names %d servers, and a cluster has 3 or 5", n), "name every server, this one too; further nodes connect as clients (stream.type: external)", rests)
 	} else if k.c.Stream.Replicas > n {
-		k.refuse("stream.replicas", fmt.Sprintf("%d copies on %d servers", k.c.Stream.Replicas, n), fmt.Sprintf("write %d", n), routes, rests)
+		k.refuse("stream.replicas", fmt.Sprintf("%d copies on %d servers", k.c.Stream.Replicas, n), "write 3", routes, rests)
 	}
 	for i, route := range cl.Routes {
 		if !validRoute(route) {
@@ -99,6 +101,7 @@ func (k *check) cluster() {
 		}
 	}
 	k.secret()
+	k.secondSecret()
 }
 
 func validRoute(route string) bool {
@@ -179,6 +182,9 @@ func loopbackHost(host string) bool {
 	return err == nil && addr.Unmap().IsLoopback()
 }
 
+// hidden is shown in the place of a secret.
+const hidden = "xxxxx"
+
 // redact hides what a URL carries as user and password. In a NATS URL a user
 // without a password is a token, so both go.
 func redact(raw string) string {
@@ -190,7 +196,7 @@ func redact(raw string) string {
 	if at < 0 {
 		return raw
 	}
-	rest = "xxxxx@" + rest[at+1:]
+	rest = hidden + rest[at:]
 	if hasScheme {
 		return scheme + "://" + rest
 	}
