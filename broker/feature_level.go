@@ -58,7 +58,16 @@ func (j *JetStream) create(ctx context.Context, s settings) error {
 	if err != nil {
 		return fmt.Errorf("open stream %s: %w", s.described(), err)
 	}
-	return j.openStream(ctx, js, s, Config{Replicas: j.replicas})
+	var cfg Config
+	err = j.retry(ctx, s.described(), func(ctx context.Context) (err error) {
+		cfg.Replicas, err = j.Replicas(ctx)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+
+	return j.openStream(ctx, js, s, cfg)
 }
 
 func (m *Memory) create(ctx context.Context, s settings) error {

@@ -36,7 +36,7 @@ func (s *Server) GatherLeaders(ctx context.Context, j *JetStream) error {
 		settled := len(groups) > 0 && slices.Equal(groups, before)
 		before = groups
 
-		if !settled || s.unfit(s.Name()) != "" || !s.mayLead(ctx, j, fleet) {
+		if !settled || s.Unfit(s.Name()) != "" || !s.mayLead(ctx, j, fleet) {
 			continue
 		}
 
@@ -106,8 +106,13 @@ func (s *Server) gatheredLeaders(j *JetStream) map[string]string {
 
 // mayLead reports whether all replicas of a stream keep up, and this server has one. A cluster that is recovering is left alone.
 func (s *Server) mayLead(ctx context.Context, j *JetStream, stream string) bool {
-	current, err := j.currentReplicas(ctx, stream)
-	return err == nil && len(current) >= j.replicas && slices.Contains(current, ServerID(s.Name()))
+	info, err := j.placement(ctx, stream)
+	if err != nil || info.scaling() {
+		return false
+	}
+	current := info.current()
+
+	return len(current) >= info.Config.Replicas && slices.Contains(current, ServerID(s.Name()))
 }
 
 // gather asks the leaders of the groups to step down for this server.

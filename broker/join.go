@@ -129,11 +129,13 @@ func (c ServerConfig) awaitJoin(ctx context.Context) error {
 			err = now.mayRestore(subjects.StreamName(events.StreamFleet))
 		}
 		if err == nil {
-			err = now.mayJoin(earlier, len(c.Cluster.Routes))
+			err = now.mayJoin(earlier, max(len(c.Cluster.Routes), now.replicas()))
 		}
 		switch {
-		case err == nil:
+		case err == nil && c.Cluster.Join == JoinToRestore:
 			return nil
+		case err == nil:
+			return c.admit(ctx, scout, now, subjects)
 		case !errors.Is(err, ErrServersMissing):
 			retry.Sleep(ctx, joinLinger)
 			return err

@@ -39,8 +39,8 @@ func (s *Server) yield(ctx context.Context) (groups int) {
 	return groups
 }
 
-// unfit returns why a server would give the lead up again, or "".
-func (s *Server) unfit(name string) string {
+// Unfit returns why a server would give the lead up again, or "".
+func (s *Server) Unfit(name string) string {
 	all := s.Vitals()
 	i := slices.IndexFunc(all, func(status vitals.Status) bool { return status.Server == name })
 	if i < 0 {
@@ -53,7 +53,7 @@ func (s *Server) unfit(name string) string {
 		return status.Problems[vitals.Damaged]
 	case status.Lacks != "":
 		return "has fewer messages in " + status.Lacks + " than another"
-	case status.MuchSlower(others, s.servers):
+	case status.MuchSlower(others, s.size()):
 		return fmt.Sprintf("has a much slower disk than the others: a flush takes %v", status.Flush.Round(time.Millisecond))
 	}
 
@@ -83,7 +83,7 @@ func (s *Server) Successor(ctx context.Context, j *JetStream, nameOrID string) (
 	}
 
 	name := members[i].Name
-	if why := s.unfit(name); why != "" {
+	if why := s.Unfit(name); why != "" {
 		return "", refusal.New(refusal.ServerUnfit, "server %s %s; choose another", name, why)
 	}
 

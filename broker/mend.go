@@ -147,7 +147,8 @@ func (s *Server) awaitCopies(ctx context.Context, streams []string) error {
 			return errors.Join(why, err)
 		}
 
-		why = cmp.Or(now.mayMend(earlier, streams, s.servers), s.requireAlike())
+		s.replicas.Store(int64(now.replicas()))
+		why = cmp.Or(now.mayMend(earlier, streams, s.size()), s.requireAlike())
 		earlier = now
 		unscanned := slices.DeleteFunc(now.members(), func(name string) bool { return whole[name] })
 		if why == nil && len(unscanned) == 0 {

@@ -48,7 +48,7 @@ func (o jsObjects) create(ctx context.Context) error {
 	err = j.retry(ctx, o.stream.name, func(ctx context.Context) error {
 		_, err := js.Stream(ctx, o.stream.name)
 		if errors.Is(err, jetstream.ErrStreamNotFound) {
-			_, err = js.CreateObjectStore(ctx, jetstream.ObjectStoreConfig{Bucket: o.bucket, Replicas: j.replicas})
+			err = o.createNew(ctx, js)
 		}
 		if api, ok := errors.AsType[*jetstream.APIError](err); ok && api.ErrorCode == codeNoPeers {
 			unplaced = api
@@ -63,10 +63,20 @@ func (o jsObjects) create(ctx context.Context) error {
 	case err == nil:
 		return nil
 	case unplaced != nil:
-		return fmt.Errorf("%w: the bucket for files does not exist yet, and creating it needs %d servers with room (%s); start the absent server, see `tenure server ls`",
-			events.ErrUnavailable, j.replicas, unplaced.Description)
+		return fmt.Errorf("%w: the bucket for files does not exist yet, and creating it needs all servers, each with room (%s); start the absent server, see `tenure server ls`",
+			events.ErrUnavailable, unplaced.Description)
 	}
 	return fmt.Errorf("%w: the bucket for files: %w", events.ErrUnavailable, err)
+}
+
+func (o jsObjects) createNew(ctx context.Context, js jetstream.JetStream) error {
+	replicas, err := o.stream.js.Replicas(ctx)
+	if err != nil {
+		return err
+	}
+	_, err = js.CreateObjectStore(ctx, jetstream.ObjectStoreConfig{Bucket: o.bucket, Replicas: replicas})
+
+	return err
 }
 
 // Put writes an object as nats.go does, but waits for each chunk: nats.go waits until its caller's deadline for

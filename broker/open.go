@@ -35,7 +35,7 @@ type JetStream struct {
 	streams  map[events.Stream]*jsStream
 	timeout  time.Duration
 	ttl      time.Duration
-	replicas int
+	replicas int // when the store was opened; see Replicas
 	known    floors
 	guard    restoreGuard
 	// clustered is whether several servers carry the log, or could: an operator may copy it to them at any time.
@@ -91,6 +91,8 @@ func (j *JetStream) open(ctx context.Context, cfg Config) error {
 	if err := j.mayFound(ctx, js, all[0].name, cfg); err != nil {
 		return err
 	}
+	cfg.Replicas = j.replicas
+
 	errs := make([]error, len(all))
 	var wg sync.WaitGroup
 	for i, s := range all {

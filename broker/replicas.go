@@ -35,19 +35,46 @@ func (j *JetStream) CurrentReplicas(ctx context.Context, st events.Stream) ([]st
 }
 
 func (j *JetStream) currentReplicas(ctx context.Context, name string) ([]string, error) {
-	var info struct{ Cluster server.ClusterInfo }
-	if err := j.ask(ctx, "STREAM.INFO."+name, struct{}{}, &info); err != nil {
+	info, err := j.placement(ctx, name)
+	if err != nil {
 		return nil, err
 	}
-	if info.Cluster.Leader == "" {
-		return nil, fmt.Errorf("%w: stream %s has no leader", events.ErrUnavailable, name)
+
+	return info.current(), nil
+}
+
+// A placement is what a stream's leader says of its replicas.
+type placement struct {
+	Config struct {
+		Replicas int `json:"num_replicas"`
 	}
-	ids := []string{ServerID(info.Cluster.Leader)}
-	for _, r := range info.Cluster.Replicas {
+	Cluster server.ClusterInfo
+}
+
+func (j *JetStream) placement(ctx context.Context, name string) (placement, error) {
+	var info placement
+	if err := j.ask(ctx, "STREAM.INFO."+name, struct{}{}, &info); err != nil {
+		return placement{}, err
+	}
+	if info.Cluster.Leader == "" {
+		return placement{}, fmt.Errorf("%w: stream %s has no leader", events.ErrUnavailable, name)
+	}
+
+	return info, nil
+}
+
+// current returns the ServerIDs of the servers that keep up.
+func (p placement) current() []string {
+	ids := []string{ServerID(p.Cluster.Leader)}
+	for _, r := range p.Cluster.Replicas {
 		heard := !r.Offline && !r.Pending && r.Active > 0 && r.Active <= maxReplicaSilence
 		if heard && (r.Current || r.Lag <= maxReplicaLag) && r.Peer != ids[0] {
 			ids = append(ids, r.Peer)
 		}
 	}
-	return ids, nil
+
+	return ids
 }
+
+// scaling reports whether NATS is still adding or dropping replicas.
+func (p placement) scaling() bool { return p.Cluster.Desired != nil }

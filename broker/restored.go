@@ -117,6 +117,9 @@ func (j *JetStream) checkRestored(ctx context.Context, js jetstream.JetStream, f
 		case have.CachedInfo().Config.Metadata[metaFormat] == formatRestoring:
 			return ErrRestoring
 		}
+		if replicas := have.CachedInfo().Config.Replicas; resizable(j.replicas, replicas) {
+			j.replicas = replicas
+		}
 		j.guard.opened, err = readRestoration(have.CachedInfo().Config.Metadata)
 		return err
 	})

@@ -85,6 +85,11 @@ type ClusterConfig struct {
 	Routes []string // nats-route://host:port of all, itself may be among them
 	// Join is how the server enters the cluster if its store is empty. Except for JoinAtOnce, Routes must name all servers.
 	Join JoinPolicy
+	// SecondSecret, unless "", is accepted wherever the cluster's secret is. The server never sends it.
+	SecondSecret string
+	// Admit, unless nil, is called before a server with an empty store becomes a new voter of a running fleet. It owns the
+	// connection, which reaches the fleet's streams. If it fails, so does StartServer. JoinAtOnce leaves it out.
+	Admit func(context.Context, *Conn) error
 }
 
 // Server is a NATS server in this process. It flushes every acknowledged write
@@ -96,7 +101,9 @@ type Server struct {
 	scheme string // of clients' URLs
 
 	systemSecret string // "" for a single server
-	servers      int    // of its cluster; 1 for a single server
+	servers      int    // that its routes name; 1 for a single server
+
+	replicas atomic.Int64 // of its streams, as last seen; see size
 
 	// The type is released as comparable, so sealing and panel are pointers.
 	store   damage.Store
@@ -163,7 +170,7 @@ func (c ServerConfig) start(ctx context.Context, scout bool) (*Server, error) {
 			return nil, err
 		}
 	}
-	ns, err := server.NewServer(opts)
+	ns, err := c.newServer(opts)
 	if err != nil {
 		return nil, fmt.Errorf("start the embedded broker: %w", err)
 	}

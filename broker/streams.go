@@ -143,6 +143,10 @@ func mismatch(have, want jetstream.StreamConfig) error {
 		}
 		return fmt.Sprintf("%s to %s", r.Source, r.Destination) // with the data, or without as older builds have it
 	}
+	if resizable(have.Replicas, want.Replicas) {
+		want.Replicas = have.Replicas
+	}
+
 	var errs []error
 	for _, f := range []struct {
 		name       string

@@ -24,6 +24,7 @@ type streamCopy struct {
 type serverReport struct {
 	joining bool // its store is empty, and it takes no part in elections yet
 	streams map[string]streamCopy
+	voters  []string // the ServerIDs of the cluster's members, as it knows them
 }
 
 // survey has the reports of the servers that answered, by name. It needs no leader, and does not take a leader's word:
@@ -76,6 +77,13 @@ func (v survey) add(reply server.ServerAPIJszResponse) {
 			}
 		}
 	}
+	if meta := reply.Data.Meta; meta != nil {
+		r.voters = append(r.voters, ServerID(reply.Server.Name))
+		for _, peer := range meta.Replicas {
+			r.voters = append(r.voters, peer.Peer)
+		}
+	}
+
 	if r.joining || !reply.Data.Disabled {
 		v[reply.Server.Name] = r
 	}

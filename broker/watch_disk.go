@@ -59,17 +59,17 @@ func (s *Server) watchDisk(ctx context.Context) error {
 
 	for retry.Sleep(ctx, statusEvery) {
 		own, others := s.panel.read()
-		problem, tooSlow := disk.Observe(own, others, s.servers, time.Now())
+		problem, tooSlow := disk.Observe(own, others, s.size(), time.Now())
 		s.report(vitals.SlowDisk, problem)
 
-		isFit := func(other vitals.Status) bool { return s.unfit(other.Server) == "" }
+		isFit := func(other vitals.Status) bool { return s.Unfit(other.Server) == "" }
 		unfit := tooSlow || own.Lacks != ""
 		if !unfit || !slices.ContainsFunc(others, isFit) || time.Now().Before(next) {
 			continue
 		}
 
 		if moved := s.yield(ctx); moved > 0 {
-			s.log.log.Warn("broker_lead_given_up", "server", s.Name(), "why", "it "+s.unfit(s.Name()), "moved", moved, "do", "check this machine's disk")
+			s.log.log.Warn("broker_lead_given_up", "server", s.Name(), "why", "it "+s.Unfit(s.Name()), "moved", moved, "do", "check this machine's disk")
 			next = time.Now().Add(pauses.next(time.Now()))
 		}
 	}

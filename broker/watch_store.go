@@ -195,11 +195,11 @@ func (s *Server) compare(ctx context.Context) error {
 			s.panel.settled = comparison.Settled()
 		})
 		s.report(vitals.Differs, comparison.Problem(time.Now()))
-		if stream, n := comparison.Lost(s.servers); stream != "" {
+		if stream, n := comparison.Lost(s.size()); stream != "" {
 			s.condemn(ctx, damage.Findings{{File: stream, What: fmt.Sprintf("it lacks %d messages that the other servers have", n)}})
 		}
 
-		if copying && comparison.Complete(s.servers) {
+		if copying && comparison.Complete(s.size()) {
 			copying = false
 			removing.Go(s.removeAside)
 		}
@@ -248,7 +248,7 @@ func (s *Server) forgetRemoved() {
 	})
 }
 
-// marks returns what this server has of each replicated stream.
+// marks returns what this server has of each replicated stream, and notes how many replicas they have.
 func (s *Server) marks() map[string]vitals.Mark {
 	before := s.applied()
 	info, err := s.ns.Jsz(&server.JSzOptions{Streams: true, Config: true, RaftGroups: true})
@@ -258,11 +258,13 @@ func (s *Server) marks() map[string]vitals.Mark {
 	after := s.applied()
 
 	marks := map[string]vitals.Mark{}
+	replicas := 0
 	for _, account := range info.AccountDetails {
 		for _, stream := range account.Streams {
-			if stream.Config == nil || stream.Config.Replicas < s.servers {
+			if stream.Config == nil || stream.Config.Replicas <= 1 {
 				continue
 			}
+			replicas = max(replicas, stream.Config.Replicas)
 
 			mark := vitals.Mark{Group: stream.RaftGroup, Last: stream.State.LastSeq, Messages: stream.State.Msgs}
 			if before[mark.Group] == after[mark.Group] {
@@ -274,6 +276,7 @@ func (s *Server) marks() map[string]vitals.Mark {
 			marks[stream.Name] = mark
 		}
 	}
+	s.replicas.Store(int64(replicas))
 
 	return marks
 }

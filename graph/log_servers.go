@@ -45,6 +45,20 @@ func (m mutationResolver) LeadLogServer(ctx context.Context, id string, dryRun *
 	return m.operate(ctx, asked(reason, dryRun), LeadLogServer{ID: id})
 }
 
+// ResizeLog takes a step towards an embedded cluster of so many servers.
+type ResizeLog struct{ Servers int }
+
+func (ResizeLog) operation() {}
+
+// ResizeLog takes the next step of a resize.
+func (m mutationResolver) ResizeLog(ctx context.Context, servers int, dryRun *bool, reason string) (model.OperationResult, error) {
+	if servers != 3 && servers != 5 {
+		return nil, model.Badf("servers", "write 3 or 5")
+	}
+
+	return m.operate(ctx, asked(reason, dryRun), ResizeLog{Servers: servers})
+}
+
 // DamagedLogServers has the embedded servers check their files.
 func (q queryResolver) DamagedLogServers(ctx context.Context) ([]*model.DamagedLogServer, error) {
 	if q.deps.LogServers == nil {

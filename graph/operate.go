@@ -158,6 +158,7 @@ func (m mutationResolver) carryOut(ctx context.Context, by Act, do func(context.
 		out.SagaID = &done.Saga
 	}
 	out.Copies, out.Turn, out.UnderWay = done.Copies, done.Turn, done.UnderWay
+	out.Resize = done.Resize
 	if by.DryRun {
 		err = m.deps.withReading(ctx, func(_ context.Context, r *reading) { out.DryRun = &model.DryRun{Would: done.Would, AsOf: r.asOf} })
 	}

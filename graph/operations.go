@@ -140,4 +140,5 @@ type Done struct {
 	Turn   *model.PausedTurn // that StopConversation found
 	// UnderWay is what the agent had begun in a conversation that Intervene has taken.
 	UnderWay []*model.UnderWay
+	Resize   *model.ResizeStep // that ResizeLog took
 }

@@ -59,7 +59,7 @@ var rootRules = map[string][]rule{
 		{filtered, 0, "cancelJob retryJob"},
 		{ofSeat, 0, `runSchedule moveSeat releaseSeat fenceSeat pauseSeat resumeSeat stopConversation replayParked dropParked
 			dropWaiting forgetMemory pinSkill teachSkill restoreSkill takeConversation returnConversation flagReply unflagReply`},
-		{ofCompany, 0, `drainNode cordonNode uncordonNode evictNode readmitNode removeLogServer leadLogServer upgradeFleet reanchor applyCompany
+		{ofCompany, 0, `drainNode cordonNode uncordonNode evictNode readmitNode removeLogServer resizeLog leadLogServer upgradeFleet reanchor applyCompany
 			runIntegration retireMailbox draftSkill addTask updateTask claimTask writePage syncPage deleteSyncedPage
 			deleteRecord erase blockSender unblockSender`},
 	},

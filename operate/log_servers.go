@@ -28,12 +28,15 @@ const (
 type LogServers struct {
 	Server  *broker.Server // nil unless this node hosts one
 	Store   *broker.JetStream
-	Wanted  int // replicas of each stream
+	Wanted  int // replicas of each stream by the node file; after a resize, Store tells another number
 	Current func(context.Context, events.Stream) (serverIDs []string, err error)
 	Level   func() int      // the fleet's feature level
 	Nodes   func() []string // the ids of the fleet's nodes
+	// CountVoters asks another node for its answer to Voters. It may be nil.
+	CountVoters func(ctx context.Context, node string) (model.LogReplicas, error)
 
-	polled atomic.Pointer[int]
+	polled  atomic.Pointer[int] // how many replicas were missing
+	resized atomic.Int64        // the number of replicas that Store last told, or 0
 }
 
 func (l *LogServers) embedded() error {
@@ -78,17 +81,13 @@ func (l *LogServers) List(ctx context.Context) ([]*model.LogServer, error) {
 	if len(members) == 1 {
 		return l.withHealth([]*model.LogServer{{ID: members[0].Name, Online: true, Current: new(true)}}), nil
 	}
-	names := map[string]string{}
-	for _, id := range l.Nodes() {
-		names[broker.ServerID(id)] = id
-	}
 	behind, err := l.Server.Behind(ctx)
 	if err != nil {
 		return nil, err
 	}
 	current, list := l.byStream(ctx), make([]*model.LogServer, len(members))
 	for i, m := range members {
-		list[i] = &model.LogServer{ID: cmp.Or(m.Name, names[m.ID], m.ID), Online: m.Online}
+		list[i] = &model.LogServer{ID: l.nameOf(m), Online: m.Online}
 		if !m.Online || slices.Contains(behind, m.ID) {
 			list[i].Current = new(false)
 		} else if current != nil {
@@ -99,6 +98,20 @@ func (l *LogServers) List(ctx context.Context) ([]*model.LogServer, error) {
 	slices.SortFunc(list, func(a, b *model.LogServer) int { return cmp.Compare(a.ID, b.ID) })
 
 	return l.withHealth(list), nil
+}
+
+// nameOf returns the id of a member's node, or NATS' hash of it if no node has that.
+func (l *LogServers) nameOf(m broker.Member) string {
+	if m.Name != "" {
+		return m.Name
+	}
+	for _, node := range l.Nodes() {
+		if broker.ServerID(node) == m.ID {
+			return node
+		}
+	}
+
+	return m.ID
 }
 
 // withHealth adds who leads, and what each server says of itself.
@@ -127,24 +140,59 @@ func (l *LogServers) withHealth(list []*model.LogServer) []*model.LogServer {
 	return list
 }
 
-// Replicas counts the current replicas of the stream that has the fewest. It returns nil if the log is not replicated.
+// Replicas counts the current replicas of the stream that has the fewest, and the voters. It returns nil if the log is not
+// replicated.
 func (l *LogServers) Replicas(ctx context.Context) *model.LogReplicas {
 	if l.Wanted <= 1 {
 		return nil
 	}
-	r := &model.LogReplicas{Wanted: l.Wanted}
+
+	r, servers := l.countReplicas(ctx)
+	if counted, err := l.countVoters(ctx, servers); err == nil {
+		r.Voters, r.VotersOnline = counted.Voters, counted.VotersOnline
+	}
+
+	return r
+}
+
+// countReplicas also returns the ServerIDs of the current replicas that it has counted.
+func (l *LogServers) countReplicas(ctx context.Context) (r *model.LogReplicas, servers []string) {
+	r = &model.LogReplicas{}
 	for _, ids := range l.byStream(ctx) {
 		if r.Current == nil || len(ids) < *r.Current {
-			r.Current = new(len(ids))
+			r.Current, servers = new(len(ids)), ids
 		}
 	}
-	return r
+
+	if r.Current != nil { // otherwise the log would not answer this either
+		l.askWanted(ctx)
+	}
+	r.Wanted = l.wanted()
+
+	return r, servers
+}
+
+// wanted returns how many replicas each stream should have, as of the last answer to askWanted.
+func (l *LogServers) wanted() int { return cmp.Or(int(l.resized.Load()), l.Wanted) }
+
+func (l *LogServers) askWanted(ctx context.Context) {
+	if l.Store == nil {
+		return
+	}
+	if n, err := l.Store.Replicas(ctx); err == nil {
+		l.resized.Store(int64(n))
+	}
 }
 
 // Run keeps Missing up to date, so that a scrape waits for no other machine. The log must be replicated.
 func (l *LogServers) Run(ctx context.Context) error {
 	for {
-		l.polled.Store(l.Replicas(ctx).Current)
+		var missing *int
+		if r, _ := l.countReplicas(ctx); r.Current != nil {
+			missing = new(max(0, r.Wanted-*r.Current))
+		}
+		l.polled.Store(missing)
+
 		if !retry.Sleep(ctx, replicasInterval) {
 			return context.Cause(ctx)
 		}
@@ -153,18 +201,28 @@ func (l *LogServers) Run(ctx context.Context) error {
 
 // Missing returns how many replicas were not current when Run last asked.
 func (l *LogServers) Missing() (n int, known bool) {
-	if current := l.polled.Load(); current != nil {
-		return max(0, l.Wanted-*current), true
+	if missing := l.polled.Load(); missing != nil {
+		return *missing, true
 	}
 	return 0, false
 }
 
 func (o *Operator) removeLogServer(ctx context.Context, by graph.Act, id string) error {
+	if err := o.LogServers.embedded(); err != nil {
+		return err
+	}
+	o.LogServers.askWanted(ctx)
+
+	return o.removeMember(ctx, by, id, o.LogServers.wanted())
+}
+
+// removeMember takes the vote from a dead server, unless fewer than so many are online.
+func (o *Operator) removeMember(ctx context.Context, by graph.Act, id string, replicas int) error {
 	members, err := o.LogServers.members(ctx)
 	if err != nil {
 		return err
 	}
-	member, err := broker.Removable(members, id, o.LogServers.Wanted)
+	member, err := broker.Removable(members, id, replicas)
 	if err != nil || commands.DryRuns(ctx) {
 		return err
 	}

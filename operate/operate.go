@@ -269,6 +269,8 @@ func (o *Operator) act(ctx context.Context, by graph.Act, op graph.Operation) (g
 		return o.retireMailbox(ctx, op, by)
 	case graph.RemoveLogServer:
 		return graph.Done{Position: o.Copy(events.StreamFleet).Position}, o.removeLogServer(ctx, by, op.ID)
+	case graph.ResizeLog:
+		return o.resizeLog(ctx, by, op.Servers)
 	case graph.LeadLogServer:
 		return graph.Done{Position: o.Copy(events.StreamFleet).Position}, o.leadLogServer(ctx, by, op.ID)
 	case graph.UpgradeFleet:

@@ -18,6 +18,9 @@ func (o *Operator) would(ctx context.Context, op graph.Operation) (string, error
 		return o.wouldNode(op.Node, "cordon %s and give up %s")
 	case graph.RemoveLogServer:
 		return "remove server " + op.ID + " from the cluster, and move its replicas to another", nil
+	case graph.ResizeLog:
+		cluster, err := o.LogServers.cluster()
+		return cluster.Outcome(), err
 	case graph.LeadLogServer:
 		return "make server " + op.ID + " the leader of the event log", nil
 	case graph.UpgradeFleet:

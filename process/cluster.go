@@ -1,16 +1,20 @@
 package process
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process/config"
+	"github.com/seat-tenure/tenure/roster"
 )
 
 // logFiles refuses certificates of the log that cannot be used.
@@ -27,7 +31,7 @@ func logFiles(s config.StreamSection) error {
 
 // clusterServer is how the embedded server joins the others.
 func clusterServer(k config.ClusterSection) *broker.ClusterConfig {
-	cluster := &broker.ClusterConfig{Name: k.Name, Listen: k.Listen, Join: broker.JoinWhenSafe}
+	cluster := &broker.ClusterConfig{Name: k.Name, Listen: k.Listen, Join: broker.JoinWhenSafe, SecondSecret: cmp.Or(k.NextSecret, k.OldSecret)}
 	for _, route := range k.Routes {
 		if !strings.Contains(route, "://") {
 			route = "nats-route://" + route
@@ -51,10 +55,35 @@ func (m *machine) openStreams(ctx context.Context, c *broker.Conn) (*broker.JetS
 		return nil, &exit.Error{Code: exit.BadConfig, Err: err}
 	case err != nil:
 		return nil, m.withoutQuorum(err)
-	case s.Replicas < servers:
+	case s.Replicas == 1 && servers > 1: // `tenure fleet` tells of three replicas on five servers
 		m.warnFewCopies(store.CopyCommand(ctx, m.server.ClientURL(), servers), servers, store.LeaseTTL())
 	}
 	return store, nil
+}
+
+// rehearseStart meets what the event log has against this node, and changes nothing. It owns c.
+func (m *machine) rehearseStart(ctx context.Context, c *broker.Conn) error {
+	s := m.Config.Stream
+	store, err := broker.Open(ctx, c, broker.Config{Prefix: s.Prefix, Replicas: s.Replicas, LeaseTTL: m.Config.TTL(), MustExist: true})
+	if err != nil {
+		return m.withoutQuorum(err)
+	}
+	defer store.Close()
+
+	self, err := m.Mint()
+	if err != nil {
+		return err
+	}
+	shell := commands.New(broker.NewLog(store), store.Subjects(), self)
+	keeper := roster.New(roster.Deps{Node: m.Config.Node.ID, Store: store, Shell: shell, Now: m.Now, Log: slog.New(slog.DiscardHandler)})
+	keeper.KeepApplied = m.Config.Company.KeepApplied
+
+	err = insist(commands.DryRun(ctx), func(ctx context.Context) error { return keeper.Start(ctx, m.Company) })
+	if errors.Is(err, commands.ErrDryRun) {
+		return nil
+	}
+
+	return err
 }
 
 // warnFewCopies says how to copy the log to the other servers, and what that means for a lease TTL

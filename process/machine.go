@@ -21,6 +21,7 @@ import (
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process/config"
+	"github.com/seat-tenure/tenure/roster"
 	"github.com/seat-tenure/tenure/secret"
 	"github.com/seat-tenure/tenure/watchdog"
 )
@@ -40,9 +41,9 @@ type machine struct {
 
 // open opens everything, or leaves nothing behind. The directory's lock comes before any store, and
 // the port before the log, since a port in use is the commonest failure.
-func open(ctx context.Context, cfg config.Config, log *slog.Logger) (*machine, error) {
+func open(ctx context.Context, cfg config.Config, doc *roster.Document, log *slog.Logger) (*machine, error) {
 	mint := func() (events.Incarnation, error) { return mintIncarnation(cfg.Node.ID) }
-	m := &machine{Given: Given{Config: cfg, Mint: mint, Log: log, Now: clock.System, Secrets: secret.Vault(cfg.Secrets)}, up: func() {}}
+	m := &machine{Given: Given{Config: cfg, Company: doc, Mint: mint, Log: log, Now: clock.System, Secrets: secret.Vault(cfg.Secrets)}, up: func() {}}
 	for _, step := range []func(context.Context) error{m.openArchive, m.checkBackups, m.openDir, m.refuseUnfinished, m.listen, m.listenForHooks, m.openGateway, m.openModels, m.openTracing, m.openLog, m.adoptRestore, m.openViews} {
 		if err := step(ctx); err != nil {
 			m.close()
@@ -165,7 +166,7 @@ func (m *machine) openLog(ctx context.Context) error {
 			}
 		}
 		server, err := broker.StartServer(ctx, m.serverConfig())
-		if errors.Is(err, broker.ErrOtherLog) || errors.Is(err, broker.ErrDamaged) {
+		if errors.Is(err, broker.ErrOtherLog) || errors.Is(err, broker.ErrDamaged) || errors.Is(err, broker.ErrNotAdmitted) {
 			return &exit.Error{Code: exit.BadConfig, Err: err}
 		}
 		if err != nil {
@@ -228,6 +229,7 @@ func (m *machine) serverConfig() broker.ServerConfig {
 	}
 	if m.Config.Clustered() {
 		s.Cluster = clusterServer(m.Config.Stream.Cluster)
+		s.Cluster.Admit = m.rehearseStart
 		// Further nodes connect with it, too. Without one only this process can be a node here.
 		_, s.Secret = m.Config.Stream.Cluster.Secret()
 	}

@@ -100,11 +100,10 @@ func Run(ctx context.Context, s Start) error {
 
 // boot opens and assembles a node. It leaves nothing behind when it fails.
 func boot(ctx context.Context, s Start, log *slog.Logger) (*machine, *Node, error) {
-	m, err := open(ctx, s.Config, log)
+	m, err := open(ctx, s.Config, s.Company, log)
 	if err != nil {
 		return nil, nil, err
 	}
-	m.Company = s.Company
 	if m.API != nil { // it serves them
 		m.Metrics = metrics.New(s.Version)
 	}

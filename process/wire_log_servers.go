@@ -5,6 +5,8 @@ import (
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/fleet/peer"
 	"github.com/seat-tenure/tenure/internal/fleet/replicas"
 	"github.com/seat-tenure/tenure/metrics"
 	"github.com/seat-tenure/tenure/operate"
@@ -21,7 +23,17 @@ func (n *Node) wireLogServers() module {
 			Server: n.server, Store: js, Wanted: n.Config.Stream.Replicas, Current: js.CurrentReplicas, Level: n.shell.Level, Nodes: n.nodeIDs,
 		}
 	}
+
+	voters := peer.Method[struct{}, model.LogReplicas]{
+		Name: "log-voters", Bus: n.bus, Self: n.self,
+		Handle: func(context.Context, struct{}) (model.LogReplicas, error) { return servers.Voters() },
+	}
+	servers.CountVoters = func(ctx context.Context, node string) (model.LogReplicas, error) {
+		return voters.Call(ctx, node, struct{}{})
+	}
+
 	m := module{
+		peers:    []func(){voters.Serve},
 		api:      func(d *graph.Deps) { d.LogServers, d.Ping = servers, n.ping },
 		operator: func(d *operate.Deps) { d.LogServers = servers },
 		metrics: func(s *metrics.State) {

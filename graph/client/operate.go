@@ -22,6 +22,15 @@ type Accepted struct {
 	Turn *PausedTurn `json:"turn,omitempty"`
 	// UnderWay is what the agent had begun when its conversation was taken.
 	UnderWay []UnderWay `json:"underWay,omitempty"`
+	// Resize is the step that resizeLog took.
+	Resize *ResizeStep `json:"resize,omitempty"`
+}
+
+// ResizeStep is a step towards another number of servers.
+type ResizeStep struct {
+	Done  bool   `json:"done"`
+	Waits bool   `json:"waits"`
+	Step  string `json:"step"`
 }
 
 // UnderWay is something that an agent began, and that may still have effects.
@@ -51,7 +60,7 @@ var argumentTypes = map[string]string{
 	"now": "Boolean", "stopTurn": "Boolean", "dryRun": "Boolean", "reason": "String!",
 	"name": "String!", "pinned": "Boolean", "summary": "String", "body": "String!", "text": "String!", "launch": "Int",
 	"kind": "String!", "op": "String", "from": "ID", "fromLog": "Boolean", "conversation": "String!", "changes": "String!",
-	"for": "String", "keepAgent": "Boolean",
+	"for": "String", "keepAgent": "Boolean", "servers": "Int!",
 }
 
 // DryRun says what a command would do.
@@ -76,6 +85,8 @@ func (cl *Client) Operate(ctx context.Context, act string, arguments map[string]
 		fields += " copies"
 	case "stopConversation":
 		fields, twice = fields+" turn { "+PausedTurnFields+" }", "which would end the conversation's next turn"
+	case "resizeLog":
+		fields += " resize { done waits step }"
 	case "takeConversation":
 		fields += " underWay { kind id text }"
 	case "replyToConversation":

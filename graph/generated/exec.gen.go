@@ -53,6 +53,7 @@ type ComplexityRoot struct {
 		Copies   func(childComplexity int) int
 		DryRun   func(childComplexity int) int
 		Position func(childComplexity int) int
+		Resize   func(childComplexity int) int
 		SagaID   func(childComplexity int) int
 		Turn     func(childComplexity int) int
 		UnderWay func(childComplexity int) int
@@ -830,8 +831,10 @@ type ComplexityRoot struct {
 	}
 
 	LogReplicas struct {
-		Current func(childComplexity int) int
-		Wanted  func(childComplexity int) int
+		Current      func(childComplexity int) int
+		Voters       func(childComplexity int) int
+		VotersOnline func(childComplexity int) int
+		Wanted       func(childComplexity int) int
 	}
 
 	LogServer struct {
@@ -987,6 +990,7 @@ type ComplexityRoot struct {
 		RemoveLogServer     func(childComplexity int, id string, dryRun *bool, reason string) int
 		ReplayParked        func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
 		ReplyToConversation func(childComplexity int, handle string, conversation string, text string, keepAgent *bool, id *string, dryRun *bool) int
+		ResizeLog           func(childComplexity int, servers int, dryRun *bool, reason string) int
 		RestoreSkill        func(childComplexity int, handle string, name string, dryRun *bool, reason string) int
 		ResumeSeat          func(childComplexity int, handle string, dryRun *bool, reason string) int
 		RetireMailbox       func(childComplexity int, handle string, now *bool, dryRun *bool, reason string) int
@@ -1353,6 +1357,12 @@ type ComplexityRoot struct {
 		Issuer  func(childComplexity int) int
 		Sender  func(childComplexity int) int
 		User    func(childComplexity int) int
+	}
+
+	ResizeStep struct {
+		Done  func(childComplexity int) int
+		Step  func(childComplexity int) int
+		Waits func(childComplexity int) int
 	}
 
 	Restore struct {
@@ -1834,6 +1844,7 @@ type MutationResolver interface {
 	ReturnConversation(ctx context.Context, handle string, conversation string, dryRun *bool) (model.OperationResult, error)
 	ReplyToConversation(ctx context.Context, handle string, conversation string, text string, keepAgent *bool, id *string, dryRun *bool) (model.OperationResult, error)
 	RemoveLogServer(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error)
+	ResizeLog(ctx context.Context, servers int, dryRun *bool, reason string) (model.OperationResult, error)
 	LeadLogServer(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error)
 	UpgradeFleet(ctx context.Context, dryRun *bool, reason *string) (model.OperationResult, error)
 	ApplyCompany(ctx context.Context, document string, expectedRevision *int, dryRun *bool, reason string) (*model.ApplyResult, error)
@@ -2023,6 +2034,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Accepted.Position(childComplexity), true
+	case "Accepted.resize":
+		if e.ComplexityRoot.Accepted.Resize == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Accepted.Resize(childComplexity), true
 	case "Accepted.sagaId":
 		if e.ComplexityRoot.Accepted.SagaID == nil {
 			break
@@ -5273,6 +5290,18 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.LogReplicas.Current(childComplexity), true
+	case "LogReplicas.voters":
+		if e.ComplexityRoot.LogReplicas.Voters == nil {
+			break
+		}
+
+		return e.ComplexityRoot.LogReplicas.Voters(childComplexity), true
+	case "LogReplicas.votersOnline":
+		if e.ComplexityRoot.LogReplicas.VotersOnline == nil {
+			break
+		}
+
+		return e.ComplexityRoot.LogReplicas.VotersOnline(childComplexity), true
 	case "LogReplicas.wanted":
 		if e.ComplexityRoot.LogReplicas.Wanted == nil {
 			break
@@ -6134,6 +6163,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Mutation.ReplyToConversation(childComplexity, args["handle"].(string), args["conversation"].(string), args["text"].(string), args["keepAgent"].(*bool), args["id"].(*string), args["dryRun"].(*bool)), true
+	case "Mutation.resizeLog":
+		if e.ComplexityRoot.Mutation.ResizeLog == nil {
+			break
+		}
+
+		args, err := ec.field_Mutation_resizeLog_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Mutation.ResizeLog(childComplexity, args["servers"].(int), args["dryRun"].(*bool), args["reason"].(string)), true
 	case "Mutation.restoreSkill":
 		if e.ComplexityRoot.Mutation.RestoreSkill == nil {
 			break
@@ -8163,6 +8203,25 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Requester.User(childComplexity), true
+
+	case "ResizeStep.done":
+		if e.ComplexityRoot.ResizeStep.Done == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ResizeStep.Done(childComplexity), true
+	case "ResizeStep.step":
+		if e.ComplexityRoot.ResizeStep.Step == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ResizeStep.Step(childComplexity), true
+	case "ResizeStep.waits":
+		if e.ComplexityRoot.ResizeStep.Waits == nil {
+			break
+		}
+
+		return e.ComplexityRoot.ResizeStep.Waits(childComplexity), true
 
 	case "Restore.backupAt":
 		if e.ComplexityRoot.Restore.BackupAt == nil {
@@ -11097,6 +11156,15 @@ type Mutation {
     "The reason, which the node logs: 1 to 500 bytes without line breaks."
     reason: String!
   ): OperationResult!
+  "Takes the next step towards an embedded cluster of 3 or 5 servers. Repeat it until Accepted.resize is done. Exactly so many servers must be online, and the others lose their vote. Refused with TOO_FEW_SERVERS, SERVER_ONLINE, NO_QUORUM, NEEDS_UPGRADE or NOT_EMBEDDED."
+  resizeLog(
+    "3 or 5."
+    servers: Int!
+    "Say what all steps would do, and change nothing."
+    dryRun: Boolean = false
+    "The reason, which the node logs: 1 to 500 bytes without line breaks."
+    reason: String!
+  ): OperationResult!
   "Makes an embedded server the leader of the event log, and returns once it is. Refused with UNKNOWN_SERVER, SERVER_UNFIT or NOT_EMBEDDED."
   leadLogServer(
     "Id of the server."
@@ -11727,6 +11795,18 @@ type Accepted {
   turn: PausedTurn
   "What the agent had begun in a conversation that a person has now; null if there is nothing, and for other operations."
   underWay: [UnderWay!]
+  "The step that resizeLog took; null for other operations, and for a dry run."
+  resize: ResizeStep
+}
+
+"A step towards another number of servers."
+type ResizeStep {
+  "Whether the cluster has the wanted size, and all its servers are current."
+  done: Boolean!
+  "Whether nothing was changed, because the next step has to wait."
+  waits: Boolean!
+  "What was done or is waited for, for people."
+  step: String!
 }
 
 "Something that an agent began before a person took its conversation."
@@ -11959,6 +12039,10 @@ type LogReplicas {
   wanted: Int!
   "How many keep up, of the stream that has the fewest; null while a stream has no leader."
   current: Int
+  "How many embedded servers have a vote, with a replica or without; null if no such server could tell."
+  voters: Int
+  "How many of them are online. The fleet stops unless that is more than half."
+  votersOnline: Int
 }
 
 "A cap that is exhausted, or a mail loop that was stopped."
@@ -16131,6 +16215,10 @@ func (ec *executionContext) childFields_LogReplicas(ctx context.Context, field g
 		return ec.fieldContext_LogReplicas_wanted(ctx, field)
 	case "current":
 		return ec.fieldContext_LogReplicas_current(ctx, field)
+	case "voters":
+		return ec.fieldContext_LogReplicas_voters(ctx, field)
+	case "votersOnline":
+		return ec.fieldContext_LogReplicas_votersOnline(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type LogReplicas", field.Name)
 }
@@ -16881,6 +16969,18 @@ func (ec *executionContext) childFields_Requester(ctx context.Context, field gra
 		return ec.fieldContext_Requester_issuer(ctx, field)
 	}
 	return nil, fmt.Errorf("no field named %q was found under type Requester", field.Name)
+}
+
+func (ec *executionContext) childFields_ResizeStep(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+	switch field.Name {
+	case "done":
+		return ec.fieldContext_ResizeStep_done(ctx, field)
+	case "waits":
+		return ec.fieldContext_ResizeStep_waits(ctx, field)
+	case "step":
+		return ec.fieldContext_ResizeStep_step(ctx, field)
+	}
+	return nil, fmt.Errorf("no field named %q was found under type ResizeStep", field.Name)
 }
 
 func (ec *executionContext) childFields_Restore(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
@@ -19190,6 +19290,36 @@ func (ec *executionContext) field_Mutation_replyToConversation_args(ctx context.
 		return nil, err
 	}
 	args["dryRun"] = arg5
+	return args, nil
+}
+
+func (ec *executionContext) field_Mutation_resizeLog_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "servers",
+		func(ctx context.Context, v any) (int, error) {
+			return ec.unmarshalNInt2int(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["servers"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "dryRun",
+		func(ctx context.Context, v any) (*bool, error) {
+			return ec.unmarshalOBoolean2ᚖbool(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["dryRun"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "reason",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["reason"] = arg2
 	return args, nil
 }
 
@@ -22213,6 +22343,38 @@ func (ec *executionContext) fieldContext_Accepted_underWay(_ context.Context, fi
 		IsResolver: false,
 		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
 			return ec.childFields_UnderWay(ctx, field)
+		},
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Accepted_resize(ctx context.Context, field graphql.CollectedField, obj *model.Accepted) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Accepted_resize(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Resize, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *model.ResizeStep) graphql.Marshaler {
+			return ec.marshalOResizeStep2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐResizeStep(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_Accepted_resize(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Accepted",
+		Field:      field,
+		IsMethod:   false,
+		IsResolver: false,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.childFields_ResizeStep(ctx, field)
 		},
 	}
 	return fc, nil
@@ -35068,6 +35230,52 @@ func (ec *executionContext) fieldContext_LogReplicas_current(_ context.Context, 
 	return graphql.NewScalarFieldContext("LogReplicas", field, false, false, "Int")
 }
 
+func (ec *executionContext) _LogReplicas_voters(ctx context.Context, field graphql.CollectedField, obj *model.LogReplicas) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_LogReplicas_voters(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Voters, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *int) graphql.Marshaler {
+			return ec.marshalOInt2ᚖint(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_LogReplicas_voters(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("LogReplicas", field, false, false, "Int")
+}
+
+func (ec *executionContext) _LogReplicas_votersOnline(ctx context.Context, field graphql.CollectedField, obj *model.LogReplicas) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_LogReplicas_votersOnline(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.VotersOnline, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v *int) graphql.Marshaler {
+			return ec.marshalOInt2ᚖint(ctx, selections, v)
+		},
+		true,
+		false,
+	)
+}
+func (ec *executionContext) fieldContext_LogReplicas_votersOnline(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("LogReplicas", field, false, false, "Int")
+}
+
 func (ec *executionContext) _LogServer_id(ctx context.Context, field graphql.CollectedField, obj *model.LogServer) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -37559,6 +37767,50 @@ func (ec *executionContext) fieldContext_Mutation_removeLogServer(ctx context.Co
 	}()
 	ctx = graphql.WithFieldContext(ctx, fc)
 	if fc.Args, err = ec.field_Mutation_removeLogServer_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Mutation_resizeLog(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Mutation_resizeLog(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Mutation().ResizeLog(ctx, fc.Args["servers"].(int), fc.Args["dryRun"].(*bool), fc.Args["reason"].(string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.OperationResult) graphql.Marshaler {
+			return ec.marshalNOperationResult2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐOperationResult(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Mutation_resizeLog(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Mutation",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return nil, errors.New("field of type OperationResult does not have child fields")
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Mutation_resizeLog_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
 		ec.Error(ctx, err)
 		return fc, err
 	}
@@ -46755,6 +47007,75 @@ func (ec *executionContext) fieldContext_Requester_issuer(_ context.Context, fie
 	return graphql.NewScalarFieldContext("Requester", field, false, false, "String")
 }
 
+func (ec *executionContext) _ResizeStep_done(ctx context.Context, field graphql.CollectedField, obj *model.ResizeStep) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ResizeStep_done(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Done, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ResizeStep_done(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ResizeStep", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _ResizeStep_waits(ctx context.Context, field graphql.CollectedField, obj *model.ResizeStep) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ResizeStep_waits(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Waits, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ResizeStep_waits(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ResizeStep", field, false, false, "Boolean")
+}
+
+func (ec *executionContext) _ResizeStep_step(ctx context.Context, field graphql.CollectedField, obj *model.ResizeStep) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_ResizeStep_step(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Step, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v string) graphql.Marshaler {
+			return ec.marshalNString2string(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_ResizeStep_step(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("ResizeStep", field, false, false, "String")
+}
+
 func (ec *executionContext) _Restore_backupAt(ctx context.Context, field graphql.CollectedField, obj *model.Restore) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -55400,6 +55721,11 @@ func (ec *executionContext) _Accepted(ctx context.Context, sel ast.SelectionSet,
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
+		case "resize":
+			out.Values[i] = ec._Accepted_resize(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -60388,6 +60714,16 @@ func (ec *executionContext) _LogReplicas(ctx context.Context, sel ast.SelectionS
 			if out.Values[i] == graphql.RequiredNull {
 				out.Invalids++
 			}
+		case "voters":
+			out.Values[i] = ec._LogReplicas_voters(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		case "votersOnline":
+			out.Values[i] = ec._LogReplicas_votersOnline(ctx, field, obj)
+			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
 		default:
 			panic("unknown field " + strconv.Quote(field.Name))
 		}
@@ -61287,6 +61623,13 @@ func (ec *executionContext) _Mutation(ctx context.Context, sel ast.SelectionSet)
 		case "removeLogServer":
 			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
 				return ec._Mutation_removeLogServer(ctx, field)
+			})
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "resizeLog":
+			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
+				return ec._Mutation_resizeLog(ctx, field)
 			})
 			if out.Values[i] == graphql.Null {
 				out.Invalids++
@@ -63845,6 +64188,49 @@ func (ec *executionContext) _Requester(ctx context.Context, sel ast.SelectionSet
 		case "issuer":
 			out.Values[i] = ec._Requester_issuer(ctx, field, obj)
 			if out.Values[i] == graphql.RequiredNull {
+				out.Invalids++
+			}
+		default:
+			panic("unknown field " + strconv.Quote(field.Name))
+		}
+	}
+	out.Dispatch(ctx)
+	if out.Invalids > 0 {
+		return graphql.Null
+	}
+
+	if n := len(deferred.Defers); n > 0 {
+		atomic.AddInt32(&ec.Deferred, int32(min(n, math.MaxInt32)))
+		ec.ProcessDeferredGroup(deferred)
+	}
+
+	return out
+}
+
+var resizeStepImplementors = []string{"ResizeStep"}
+
+func (ec *executionContext) _ResizeStep(ctx context.Context, sel ast.SelectionSet, obj *model.ResizeStep) graphql.Marshaler {
+	fields := graphql.CollectFields(ec.OperationContext, sel, resizeStepImplementors)
+
+	out := graphql.NewFieldSet(fields)
+	deferred := graphql.NewDeferredGroup(ctx)
+	for i, field := range fields {
+		switch field.Name {
+		case "__typename":
+			out.Values[i] = graphql.MarshalString("ResizeStep")
+		case "done":
+			out.Values[i] = ec._ResizeStep_done(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "waits":
+			out.Values[i] = ec._ResizeStep_waits(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "step":
+			out.Values[i] = ec._ResizeStep_step(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
 				out.Invalids++
 			}
 		default:
@@ -70794,6 +71180,13 @@ func (ec *executionContext) unmarshalORequesterInput2ᚖgithubᚗcomᚋseatᚑte
 	}
 	res, err := ec.unmarshalInputRequesterInput(ctx, v)
 	return &res, graphql.ErrorOnPath(ctx, err)
+}
+
+func (ec *executionContext) marshalOResizeStep2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐResizeStep(ctx context.Context, sel ast.SelectionSet, v *model.ResizeStep) graphql.Marshaler {
+	if v == nil {
+		return graphql.Null
+	}
+	return ec._ResizeStep(ctx, sel, v)
 }
 
 func (ec *executionContext) marshalORestore2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐRestore(ctx context.Context, sel ast.SelectionSet, v *model.Restore) graphql.Marshaler {

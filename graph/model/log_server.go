@@ -20,4 +20,14 @@ type DamagedLogServer struct {
 type LogReplicas struct {
 	Wanted  int  `json:"wanted"`
 	Current *int `json:"current"` // nil if unknown
+
+	Voters       *int `json:"voters,omitempty"` // nil if unknown, and with external servers
+	VotersOnline *int `json:"votersOnline,omitempty"`
+}
+
+// ResizeStep is a step towards another number of servers.
+type ResizeStep struct {
+	Done  bool   `json:"done"`
+	Waits bool   `json:"waits"`
+	Step  string `json:"step"`
 }

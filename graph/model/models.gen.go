@@ -38,6 +38,8 @@ type Accepted struct {
 	Turn *PausedTurn `json:"turn,omitempty"`
 	// What the agent had begun in a conversation that a person has now; null if there is nothing, and for other operations.
 	UnderWay []*UnderWay `json:"underWay,omitempty"`
+	// The step that resizeLog took; null for other operations, and for a dry run.
+	Resize *ResizeStep `json:"resize,omitempty"`
 }
 
 func (Accepted) IsOperationResult() {}

@@ -48,7 +48,7 @@ type loadedNode struct{ apiNode }
 
 func (n loadedNode) MarshalJSON() ([]byte, error) { return marshalModel(n, nodeFields+" load") }
 
-const fleetQuery = `query { fleet { ` + asOfFields + ` nodes { ` + nodeFields + ` ` + client.LoadFields + ` } ` + client.LoadFields + ` limitsReached { seats why } logReplicas { wanted current } seatCount heldCount leaseTtl level ` + alarmFields + ` ` + evidenceFields + ` ` + sandboxFields + ` } }`
+const fleetQuery = `query { fleet { ` + asOfFields + ` nodes { ` + nodeFields + ` ` + client.LoadFields + ` } ` + client.LoadFields + ` limitsReached { seats why } logReplicas { wanted current voters votersOnline } seatCount heldCount leaseTtl level ` + alarmFields + ` ` + evidenceFields + ` ` + sandboxFields + ` } }`
 
 // Asked alone: while one node may be alive or not, this part cannot be seen, and
 // must not take the rest of the fleet with it.

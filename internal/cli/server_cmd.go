@@ -42,7 +42,7 @@ name the leader, and each server with a damaged copy, a slow disk or a flapping 
 		Example: "  tenure server ls\n  tenure server ls -o json",
 		Args:    noArgs,
 		RunE:    c.listServers,
-	}, c.leadServerCommand(), remove)
+	}, c.leadServerCommand(), c.resizeServersCommand(), remove)
 }
 
 func (c *cli) leadServerCommand() *cobra.Command {
@@ -112,7 +112,7 @@ func serverNotes(servers []model.LogServer) (rows [][]string) {
 	return rows
 }
 
-// replicaRows returns the row of `tenure fleet` about a replicated event log.
+// replicaRows returns the rows of `tenure fleet` about a replicated event log.
 func replicaRows(r *model.LogReplicas) [][]string {
 	if r == nil {
 		return nil
@@ -121,5 +121,32 @@ func replicaRows(r *model.LogReplicas) [][]string {
 	if r.Current == nil || *r.Current < r.Wanted {
 		text += "; see `tenure server ls`"
 	}
-	return [][]string{{"replicas", text}}
+
+	rows := [][]string{{"replicas", text}}
+	if r.Voters != nil && r.VotersOnline != nil {
+		rows = append(rows, []string{"voters", voterText(*r.Voters, *r.VotersOnline, r.Wanted)})
+	}
+	if hasNoSpareServer(r) {
+		rows = append(rows, []string{"warning", "the loss of one more server can stop the fleet"})
+	}
+
+	return rows
+}
+
+func voterText(voters, online, replicas int) string {
+	text := fmt.Sprintf("%d of %d online", online, voters)
+	switch {
+	case online == 5 && replicas == 3:
+		return text + "; give each a replica with `tenure server resize 5`"
+	case online < voters && voters > replicas:
+		return text + "; start the others, or take the vote from dead ones with `tenure server remove`"
+	}
+
+	return text
+}
+
+// hasNoSpareServer reports whether the voters or a stream's replicas are known to have no more than a bare majority.
+func hasNoSpareServer(r *model.LogReplicas) bool {
+	bare := func(have *int, of int) bool { return have != nil && *have <= of/2+1 }
+	return bare(r.Current, r.Wanted) || (r.Voters != nil && bare(r.VotersOnline, *r.Voters))
 }

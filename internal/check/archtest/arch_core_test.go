@@ -23,7 +23,7 @@ var coreHelpers = []string{
 	"company", "company/strictyaml", "lines", "plain", "plain/exit", "reload",
 	"internal/erasure", "internal/work/requester",
 	"internal/fleet/follow", "internal/fleet/level", "internal/fleet/prune", "internal/fleet/settings",
-	"internal/fleet/streams", "internal/fleet/upgrade", "internal/fleet/damage", "internal/fleet/vitals",
+	"internal/fleet/streams", "internal/fleet/upgrade", "internal/fleet/damage", "internal/fleet/vitals", "internal/fleet/resize",
 	"internal/support/coalesce", "internal/support/plainjson", "internal/support/retry", "internal/support/shorten",
 	"internal/support/timing", "internal/support/units", "internal/support/durable", "internal/support/spool",
 }

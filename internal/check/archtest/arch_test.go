@@ -15,7 +15,7 @@ const module = "github.com/seat-tenure/tenure"
 // pure are the packages that decide and fold: values in, values out. Whatever
 // they are fed must give the same answer on every machine and for ever, since
 // who holds a seat is recomputed from the log by every reader.
-var pure = []string{"internal/support/noreply", "internal/work/mailid", "internal/fleet/vitals", "internal/work/mailcount", "internal/erasure", "internal/work/requester", "internal/support/plainjson", "internal/support/shorten", "internal/support/timing", "internal/work/outcome", "internal/budget/allowance", "internal/work/explain", "internal/support/identity", "internal/work/lane", "internal/estate/records", "internal/budget", "internal/job", "internal/fleet/level", "internal/fleet/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
+var pure = []string{"internal/fleet/resize", "internal/support/noreply", "internal/work/mailid", "internal/fleet/vitals", "internal/work/mailcount", "internal/erasure", "internal/work/requester", "internal/support/plainjson", "internal/support/shorten", "internal/support/timing", "internal/work/outcome", "internal/budget/allowance", "internal/work/explain", "internal/support/identity", "internal/work/lane", "internal/estate/records", "internal/budget", "internal/job", "internal/fleet/level", "internal/fleet/streams", "events", "refusal", "placement", "aggregates", "sagas", "projections"}
 
 // shell are the folders that may start goroutines and ask the clock.
 var shell = []string{
@@ -96,6 +96,7 @@ var folders = map[string]folderRule{
 	"internal/erasure":         {[]string{"events"}, "the views fold erasures and apply their masks, so it belongs to the core"},
 	"internal/erasure/finder":  {[]string{"internal/work/mailid", "internal/work/requester", "events", "internal/support/identity", "internal/job"}, "what belongs to a customer follows from the stored messages alone"},
 	"internal/fleet/damage":    {[]string{"internal/support/durable"}, "it reads a server's files, and knows no running server"},
+	"internal/fleet/resize":    {[]string{"refusal"}, "the next step of a resize follows from the cluster as it is"},
 	"internal/fleet/vitals":    {nil, "whether a server is sick follows from what the servers say"},
 	"internal/support/durable": {nil, "a file is made to outlast a loss of power in one way"},
 	"internal/fleet/follow":    {[]string{"events"}, "every reader catches up with a stream in one way"},
@@ -132,7 +133,7 @@ var folders = map[string]folderRule{
 		"the host calls it, and the packages of what a seat has implement it"},
 	"tool": {[]string{"events", "refusal"},
 		"every kind of runner offers the same tools, and whatever a seat has adds some"},
-	"broker":      {[]string{"internal/fleet/damage", "internal/fleet/vitals", "internal/support/spool", "events", "refusal", "clock", "reload"}, "everything NATS behind the vocabulary of events; it decides nothing"},
+	"broker":      {[]string{"internal/fleet/resize", "internal/fleet/damage", "internal/fleet/vitals", "internal/support/spool", "events", "refusal", "clock", "reload"}, "everything NATS behind the vocabulary of events; it decides nothing"},
 	"examples":    {nil, "files to copy, embedded in the binary"},
 	"badgerstore": {[]string{"events", "projections"}, "everything Badger behind the reader interfaces of projections"},
 	"handoff": {[]string{"events", "placement", "aggregates", "sagas", "commands", "watchdog"},
@@ -291,7 +292,7 @@ var folders = map[string]folderRule{
 		"a client knows the API and the events, and nothing that runs a node"},
 	"roster": {[]string{"internal/fleet/settings", "internal/fleet/upgrade", "events", "refusal", "aggregates", "sagas", "projections", "company", "clock", "commands", "broker", "badgerstore", "plain", "plain/exit"},
 		"every node registers its company's mailboxes, whatever runs there"},
-	"operate": {[]string{"internal/fleet/vitals", "internal/job/approval", "internal/backup", "internal/job", "internal/fleet/upgrade", "internal/fleet/peer", "events", "refusal", "aggregates", "sagas", "projections", "company", "clock", "commands", "broker", "badgerstore", "plain", "duty", "seat", "turn", "memory", "graph", "roster"},
+	"operate": {[]string{"internal/fleet/resize", "internal/fleet/vitals", "internal/job/approval", "internal/backup", "internal/job", "internal/fleet/upgrade", "internal/fleet/peer", "events", "refusal", "aggregates", "sagas", "projections", "company", "clock", "commands", "broker", "badgerstore", "plain", "duty", "seat", "turn", "memory", "graph", "roster"},
 		"an operator's act reaches a seat through the host that has it, from the API or from another node"},
 	"internal/rehearsal/cases": {[]string{"internal/channel/email", "events", "company", "plain", "tool", "turn", "internal/rehearsal", "internal/budget", "internal/estate/records", "internal/job", "internal/job/jobhost", "internal/model/toolresult", "internal/work/outcome"},
 		"it reads, plays and judges a file, and needs no fleet"},

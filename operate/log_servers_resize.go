@@ -1,0 +1,90 @@
+package operate
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/fleet/resize"
+)
+
+// resizeLog takes the next step towards a cluster of so many servers.
+func (o *Operator) resizeLog(ctx context.Context, by graph.Act, want int) (graph.Done, error) {
+	l := o.LogServers
+	cluster, err := l.cluster()
+	if err != nil {
+		return graph.Done{}, err
+	}
+	if err := cluster.Check(want); err != nil { // before the log is asked, which may lack the majority to answer
+		return graph.Done{}, err
+	}
+
+	// An older build cannot start once the streams have another number of replicas than its node file.
+	if err := o.Shell.Require(ctx, level.Six, "resizing the event log"); err != nil {
+		return graph.Done{}, err
+	}
+
+	step, err := l.nextStep(ctx, cluster, want)
+	if err != nil || commands.DryRuns(ctx) {
+		return graph.Done{}, err
+	}
+
+	switch step.Action {
+	case resize.Scale:
+		err = o.onServer(ctx, by, "server-resize", step.Target, func() error { return l.Store.Scale(ctx, step.Target, want) })
+	case resize.Remove:
+		err = o.removeMember(ctx, by, step.Target, want)
+	case resize.Done, resize.Wait:
+	}
+
+	taken := &model.ResizeStep{Done: step.Action == resize.Done, Waits: step.Action == resize.Wait, Step: step.Text}
+
+	return graph.Done{Position: o.Copy(events.StreamFleet).Position, Resize: taken}, err
+}
+
+// cluster returns the cluster without its streams.
+func (l *LogServers) cluster() (c resize.Cluster, _ error) {
+	if err := l.embedded(); err != nil {
+		return c, err
+	}
+	members, err := l.Server.Voters()
+	if err != nil {
+		return c, err
+	}
+
+	for _, m := range members {
+		c.Servers = append(c.Servers, resize.Server{Name: l.nameOf(m), Online: m.Online, Unfit: l.Server.Unfit(m.Name)})
+	}
+
+	return c, nil
+}
+
+// nextStep asks for the rest of what decides the next step.
+func (l *LogServers) nextStep(ctx context.Context, c resize.Cluster, want int) (resize.Step, error) {
+	var err error
+	if c.Streams, err = l.Store.Layout(ctx); err != nil {
+		return resize.Step{}, fmt.Errorf("%w; a stream needs a majority of the servers that have it, see `tenure server ls`", err)
+	}
+
+	step, err := c.Next(want)
+	if err != nil || step.Action != resize.Done {
+		return step, err
+	}
+
+	// This can take seconds, and matters only at the end.
+	behind, err := l.Server.Behind(ctx)
+	if err != nil {
+		return resize.Step{}, err
+	}
+	for i, s := range c.Servers {
+		c.Servers[i].Behind = slices.Contains(behind, broker.ServerID(s.Name))
+	}
+
+	return c.Next(want)
+}
