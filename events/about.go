@@ -17,10 +17,13 @@ func SeatIn(subject string) string {
 	return ""
 }
 
-// NodeIn returns the node whose presence a subject of FLEET is about; "" if it is about none.
+// NodeIn returns the node whose presence or removal a subject of FLEET is about; "" if it is about none.
 func NodeIn(subject string) string {
-	if t := fleetTokens(subject); t[0] == "lease" && t[1] == string(KindNode) {
+	switch t := fleetTokens(subject); {
+	case t[0] == "lease" && t[1] == string(KindNode):
 		return t[2]
+	case t[0] == "removal":
+		return t[1]
 	}
 	return ""
 }

@@ -56,6 +56,7 @@ var table = []row{
 	{"erasure-completed", 1, StreamFleet, atErasure, ErasureCompleted{}},
 	{"sender-blocked", 1, StreamFleet, atBlock, SenderBlocked{}},
 	{"sender-unblocked", 1, StreamFleet, atBlock, SenderUnblocked{}},
+	{"node-removed", 1, StreamFleet, atRemoval, NodeRemoved{}},
 
 	{"handoff-requested", 1, StreamFleet, atHandoff, HandoffRequested{}},
 	{"handoff-warmed", 1, StreamFleet, atHandoff, HandoffWarmed{}},

@@ -12,6 +12,17 @@ func report(rows Rows, e events.NodeReported) error {
 	return put(rows, keyNodes+n.ID, n)
 }
 
+// removeNode marks a node for good. A claim that lands later leaves the mark.
+func removeNode(rows Rows, r events.Recorded, e events.NodeRemoved) error {
+	n, _, err := get[Node](rows, keyNodes+e.Node)
+	if err != nil {
+		return err
+	}
+	n.ID, n.Removed = e.Node, &Removal{By: clip(e.By), Reason: clip(e.Reason), At: stamp(r)}
+
+	return put(rows, keyNodes+n.ID, n)
+}
+
 // pause begins a pause, or adds to the one in force that the turn was to stop:
 // it goes on from where it began, for whom it began (H3).
 func pause(rows Rows, r events.Recorded, e events.SeatPaused) error {

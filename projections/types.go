@@ -149,8 +149,17 @@ type Node struct {
 	Level int `json:"level,omitempty"`
 	// Answers is as in events.NodeFacts. Every release that reports it keeps seats' memories.
 	Answers bool `json:"answers,omitempty"`
+	// Removed is nil unless an operator has removed the node. It may still hold leases until it ends, or they lapse.
+	Removed *Removal `json:"removed,omitempty"`
 	Tenancy
 	SeatsHeld int `json:"-"` // seats whose tenure in force is an incarnation of this node
+}
+
+// Removal says who removed a node from the fleet.
+type Removal struct {
+	By     string    `json:"by"`
+	Reason string    `json:"reason"`
+	At     time.Time `json:"at"`
 }
 
 // Facts is what the node says of itself, as its newest claim or report has it.

@@ -1,0 +1,20 @@
+package events
+
+import "errors"
+
+const atRemoval = "fleet.removal.{Node}"
+
+// Removal is the subject of the event that removes a node. Nothing prunes it. node may be "*".
+func (s Subjects) Removal(node string) string { return s.at(atRemoval, node) }
+
+// NodeRemoved says that no process may run under this node id any more. An id has at most one, and nothing undoes it.
+type NodeRemoved struct {
+	Node   string `json:"-"`
+	By     string `json:"by"`
+	Reason string `json:"reason"`
+	Kept
+}
+
+func (e NodeRemoved) validate() error {
+	return errors.Join(present("by", e.By), present("reason", e.Reason))
+}
