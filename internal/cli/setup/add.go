@@ -1,15 +1,11 @@
 package setup
 
 import (
-	"crypto/tls"
+	"cmp"
 	"errors"
-	"net"
 	"net/url"
 	"os"
-	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/seat-tenure/tenure/plain/exit"
@@ -19,50 +15,136 @@ import (
 // Add writes the directory of a node without a replica, for the fleet that Init wrote into dir. The node gets the
 // settings of the first server whose directory is still there. No other file changes.
 func Add(dir string, added Server, now time.Time) (Result, error) {
-	f, err := load(dir, "")
+	d, err := load(dir)
 	if err != nil {
-		return Result{}, notAFleet(err)
+		return Result{}, err
 	}
-
-	all := append(slices.Clone(f.servers), added)
-	if err := errors.Join(checkDistinct(all), checkEmpty(filepath.Join(dir, added.ID)), checkAddressFree(dir, added)); err != nil {
+	if err := cmp.Or(d.checkNew(added), d.checkAddress(added, apiPort)); err != nil {
 		return Result{}, err
 	}
 
-	return f.write(dir, files{}, now, added)
+	return d.commitWith(added, "", now)
 }
 
-// checkAddressFree refuses the address of a node whose directory is in dir, since the list of servers lacks the nodes
-// that Add wrote. A node may listen on every interface, so its certificate says which host it has.
-func checkAddressFree(dir string, added Server) error {
-	entries, err := os.ReadDir(dir)
+// AddServer writes the directory of a fourth or fifth server, and gives all other nodes its address.
+func AddServer(dir string, added Server, now time.Time) (Result, error) {
+	d, err := load(dir)
 	if err != nil {
-		return err
+		return Result{}, err
 	}
 
-	for _, entry := range entries {
-		node := filepath.Join(dir, entry.Name())
-		c, _, err := config.Load(filepath.Join(node, nodeFile), nil, nil)
-		if err != nil { // most entries are not nodes
-			continue
+	if !d.lacksOnlyFolder(added) {
+		if err := cmp.Or(d.checkNew(added), d.checkAddress(added, routePort)); err != nil {
+			return Result{}, err
 		}
-		host, port, _ := net.SplitHostPort(c.API.Listen)
-		if c.Stream.Type != config.StreamExternal || port != strconv.Itoa(added.Port) {
-			continue
+		if len(d.servers) >= maxServers {
+			return Result{}, exit.Usagef("the fleet has five servers, and cannot have more; leave out --replica for a node that only runs seats")
 		}
-
-		pair, err := tls.LoadX509KeyPair(filepath.Join(node, certFile), filepath.Join(node, keyFile))
-		certified := err == nil && pair.Leaf.VerifyHostname(added.Host) == nil
-		if certified || host == added.ip().String() {
-			return exit.Usagef("the node %s already has the address %s; choose another host or port", entry.Name(), added.addr(apiPort))
+		if err := d.changeServer(Server{}, added); err != nil {
+			return Result{}, err
 		}
 	}
 
-	return nil
+	return d.commitWith(added, "", now)
 }
 
-func notAFleet(err error) error {
-	return exit.Usagef("%w; --add needs the directory that `tenure init --server` wrote", err)
+// Replace writes the directory of a server that takes the place of old in the fleet that Init wrote into dir. It also
+// updates that server's address in the other node files there.
+func Replace(dir, old string, added Server, now time.Time) (Result, error) {
+	d, err := load(dir)
+	if err != nil {
+		return Result{}, err
+	}
+
+	i := d.index(old)
+	switch {
+	case i < 0 && d.lacksOnlyFolder(added):
+		return d.commitWith(added, old, now)
+	case i < 0:
+		return Result{}, exit.Usagef("--replace: there is no server %q among %v", old, d.servers)
+	case added.ID == old:
+		return Result{}, exit.Usagef("--add: give the replacement an id other than %s; to move that server with its disk, use --renew --node %s", old, added)
+	}
+
+	remaining := slices.Delete(slices.Clone(d.servers), i, i+1)
+	if err := cmp.Or(d.checkNew(added), checkDistinct(append(remaining, added))); err != nil {
+		return Result{}, err
+	}
+	if err := d.changeServer(d.servers[i], added); err != nil {
+		return Result{}, err
+	}
+
+	return d.commitWith(added, old, now)
+}
+
+// lacksOnlyFolder recognizes a run that was interrupted before its last rename.
+func (d *directory) lacksOnlyFolder(added Server) bool {
+	return slices.Contains(d.servers, added) && checkEmpty(d.path(added.ID)) == nil
+}
+
+func (d *directory) checkNew(added Server) error {
+	n, exists := d.folders[added.ID]
+	if d.index(added.ID) >= 0 || (exists && n.config.Stream.Type == config.StreamExternal) {
+		return exit.Usagef("the fleet already has a node %s; choose another id, or give that node a new certificate or address with --renew --node %s", added.ID, added)
+	}
+
+	return checkEmpty(d.path(added.ID))
+}
+
+// checkAddress refuses an address that another node has. The node s uses its ports up to the offset last.
+func (d *directory) checkAddress(s Server, last int) error {
+	for _, n := range d.folders {
+		otherClient := n.ID != s.ID && n.config.Stream.Type == config.StreamExternal
+		overlaps := s.sameHost(n.Server) && s.Port <= n.Port && n.Port <= s.Port+last
+		if otherClient && overlaps {
+			return exit.Usagef("the node %s already has the address %s; choose another host or port", n.ID, n.addr(apiPort))
+		}
+	}
+	others := slices.DeleteFunc(slices.Clone(d.servers), func(other Server) bool { return other.ID == s.ID })
+
+	return checkDistinct(append(others, s))
+}
+
+// commitWith commits, with the folder of a new node as the last write. The node gets the settings of the preferred
+// server or, if its directory is gone, of the first that has one.
+func (d *directory) commitWith(added Server, preferred string, now time.Time) (Result, error) {
+	i := slices.IndexFunc(d.servers, func(s Server) bool { return d.folders[s.ID].ID != "" })
+	first := d.folders[preferred]
+	if i >= 0 {
+		first = d.folders[d.servers[i].ID]
+	}
+	source := first
+	if d.folders[preferred].config.Clustered() {
+		source = d.folders[preferred]
+	}
+	if first.ID == "" || first.err != nil {
+		return Result{}, cmp.Or(first.err, exit.Usagef("no server's %s is left in %s; copy one back from its machine", nodeFile, d.dir))
+	}
+
+	// The folder of a replaced server may have missed a step of a rotation.
+	cluster := first.config.Stream.Cluster
+	f := fleet{servers: d.servers, base: source.config, secret: url.UserPassword(cluster.Secret())}
+	f.base.Stream.Cluster.NextSecret, f.base.Stream.Cluster.OldSecret = cluster.NextSecret, cluster.OldSecret
+	f.base.Stream.Replicas = replicasFor(len(d.servers))
+	f.storeKeys = storeKeys(d.path(source.ID), f.base)
+
+	var errs [3]error
+	f.authority, errs[0] = d.readAuthority()
+	f.company, errs[1] = os.ReadFile(d.path(source.ID, companyFile))
+	f.tokens, errs[2] = os.ReadFile(d.path(source.ID, tokensFile))
+	if err := errors.Join(errs[:]...); err != nil {
+		return Result{}, exit.Usagef("%w; a new node needs that file", err)
+	}
+
+	content, err := f.folder(added, now)
+	if err != nil {
+		return Result{}, err
+	}
+	d.writes = append(d.writes, write{path: d.path(added.ID), content: content})
+	d.result.Nodes = []Node{added.node(d.dir, "https://")}
+	d.result.SecretsDir, d.result.Servers = f.base.Secrets.Dir, len(d.servers)
+
+	return d.commit()
 }
 
 // clientStream returns how a node without a replica reaches the servers.
@@ -79,24 +161,4 @@ func (f fleet) clientStream() config.StreamSection {
 	}
 
 	return stream
-}
-
-// redirectClients returns, as pending files, the node files that Add wrote, with added in the place of old.
-func redirectClients(dir string, old, added Server) (files, error) {
-	oldURL := regexp.MustCompile("@" + regexp.QuoteMeta(old.addr(clientPort)) + `\b`)
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		return nil, err
-	}
-
-	out := files{}
-	for _, entry := range entries {
-		name := filepath.Join(entry.Name(), nodeFile)
-		text, err := os.ReadFile(filepath.Join(dir, name))
-		if err == nil && oldURL.Match(text) { // most entries are not nodes
-			out[name+pending] = oldURL.ReplaceAllLiteral(text, []byte("@"+added.addr(clientPort)))
-		}
-	}
-
-	return out, nil
 }

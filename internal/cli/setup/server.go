@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -32,12 +33,14 @@ type Server struct {
 var hostName = regexp.MustCompile(`^([a-z0-9]([a-z0-9_-]{0,61}[a-z0-9])?\.)*[0-9]*[a-z]([a-z0-9_-]{0,61}[a-z0-9])?$`)
 
 // ParseServer parses ID=HOST[:PORT]. An IPv6 address needs brackets only before a port.
-func ParseServer(text string) (Server, error) {
+func ParseServer(text string) (Server, error) { return parseServer(text, defaultPort) }
+
+func parseServer(text string, portIfNone int) (Server, error) {
 	id, addr, ok := strings.Cut(text, "=")
 	if !ok {
 		return Server{}, exit.Usagef("%q is not ID=HOST[:PORT]; write one such as node-1=10.0.0.1", text)
 	}
-	s := Server{ID: strings.TrimSpace(id), Host: strings.ToLower(strings.TrimSpace(addr)), Port: defaultPort}
+	s := Server{ID: strings.TrimSpace(id), Host: strings.ToLower(strings.TrimSpace(addr)), Port: portIfNone}
 	if err := events.ValidHandle(s.ID); err != nil {
 		return Server{}, exit.Usagef("the id in %q: %w", text, err)
 	}
@@ -74,6 +77,14 @@ func (s Server) ip() net.IP {
 	return net.ParseIP(s.Host)
 }
 
+func (s Server) sameHost(other Server) bool {
+	return s.Host == other.Host || (s.ip() != nil && s.ip().Equal(other.ip()))
+}
+
+func (s Server) node(dir, scheme string) Node {
+	return Node{ID: s.ID, Config: filepath.Join(dir, s.ID, nodeFile), API: scheme + s.addr(apiPort)}
+}
+
 // listen returns the address to bind. A public address may be translated, and a machine often resolves its own name
 // to loopback, so for these it is every interface.
 func (s Server) listen(offset int) string {
@@ -88,11 +99,10 @@ func (s Server) listen(offset int) string {
 func checkDistinct(servers []Server) error {
 	for i, b := range servers {
 		for _, a := range servers[:i] {
-			sameHost := a.Host == b.Host || a.ip() != nil && a.ip().Equal(b.ip())
 			switch {
 			case a.ID == b.ID:
 				return exit.Usagef("two servers have the id %s; give each its own", a.ID)
-			case sameHost && max(a.Port-b.Port, b.Port-a.Port) <= routePort:
+			case a.sameHost(b) && max(a.Port-b.Port, b.Port-a.Port) <= routePort:
 				return exit.Usagef("%s and %s overlap: each server uses its port and the next two", a, b)
 			}
 		}

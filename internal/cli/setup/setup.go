@@ -1,5 +1,6 @@
 // Package setup writes the files of a new fleet: node files, tokens, and certificates from an authority of its own.
-// It checks everything before it writes, and removes what it wrote if it fails.
+// It also changes those files later, and keeps the operator's edits. It checks everything before it writes. Init
+// removes what it wrote if it fails, and a later change that was interrupted is finished by repeating it.
 package setup
 
 import (
@@ -43,6 +44,13 @@ type Result struct {
 	// secrets are missing.
 	SecretsDir string   `json:"secretsDir,omitempty"`
 	Secrets    []string `json:"-"` // the names that Init was given
+
+	// The rest is set only by changes to a fleet that exists.
+	Changed  []string `json:"changed,omitempty"`  // the files and new folders that were written
+	Removed  string   `json:"removed,omitempty"`  // the new name of a removed node's folder
+	Servers  int      `json:"servers,omitempty"`  // how many there are after a node was added or removed
+	Step     int      `json:"step,omitempty"`     // of a rotation, from 1 to 3
+	Warnings []string `json:"warnings,omitempty"` // what is left for the operator to change
 }
 
 // Node is a node whose directory was written.
@@ -196,22 +204,36 @@ const storesExample = `
 func (f fleet) write(dir string, out files, now time.Time, nodes ...Server) (Result, error) {
 	result := Result{TokenFile: filepath.Join(dir, adminFile), SecretsDir: f.base.Secrets.Dir, Secrets: f.secrets}
 	for _, s := range nodes {
-		own, scheme := files{nodeFile: render(f.config(s)), companyFile: f.company, tokensFile: f.tokens}, "http://"
-		if len(f.servers) > 0 {
-			pair, err := issue(f.authority, s, now)
-			if err != nil {
-				return Result{}, err
-			}
-			own[caFile], own[certFile], own[keyFile] = f.authority.cert, pair.cert, pair.key
-			scheme, result.CAFile = "https://", new(filepath.Join(dir, caFile))
+		own, err := f.folder(s, now)
+		if err != nil {
+			return Result{}, err
 		}
-		maps.Copy(own, f.storeKeys)
 		for name, content := range own {
 			out[filepath.Join(s.ID, name)] = content
 		}
-		result.Nodes = append(result.Nodes, Node{ID: s.ID, Config: filepath.Join(dir, s.ID, nodeFile), API: scheme + s.addr(apiPort)})
+
+		scheme := "http://"
+		if len(f.servers) > 0 {
+			scheme, result.CAFile = "https://", new(filepath.Join(dir, caFile))
+		}
+		result.Nodes = append(result.Nodes, s.node(dir, scheme))
 	}
 	return result, out.create(dir)
+}
+
+// folder returns the files of a new node.
+func (f fleet) folder(s Server, now time.Time) (files, error) {
+	own := files{nodeFile: render(f.config(s)), companyFile: f.company, tokensFile: f.tokens}
+	if len(f.servers) > 0 {
+		pair, err := issue(f.authority, s, now)
+		if err != nil {
+			return nil, err
+		}
+		own[caFile], own[certFile], own[keyFile] = f.authority.cert, pair.cert, pair.key
+	}
+	maps.Copy(own, f.storeKeys)
+
+	return own, nil
 }
 
 // create writes all files or none, and overwrites none.
