@@ -276,7 +276,7 @@ trial-archive: build ## 1,000 approved calls through kills, a freeze and an outa
 	@$(ARCHIVE_TRIAL) -run '^TestInAFolder$$' $(ARGS) | $(QUIET) | tools/expect '^--- PASS'
 
 # Each part is a target interop-NAME. They take too long for `make ci`.
-INTEROP := adapters agents model-key frameworks service acp archive damage forges webhooks openapi prometheus proxies containers howto portable web install race
+INTEROP := adapters agents model-key frameworks service acp archive damage hosts forges webhooks openapi prometheus proxies containers howto portable web install race
 
 .PHONY: interop
 interop: ## slow trials against outside programs, outside CI; ONLY=part,part chooses
@@ -309,6 +309,11 @@ interop-archive: build
 interop-damage: build releases
 	@go test -count=1 -v -timeout $(TEST_TIMEOUT) ./internal/check/damagetrial -tenure $(CURDIR)/bin/tenure \
 		-release $(CURDIR)/.cache/compat/1d0bff9f/tenure $(ARGS) | $(QUIET) | tools/expect '^--- PASS'
+
+.PHONY: interop-hosts
+interop-hosts: build
+	@go test -count=1 -v -timeout $(TEST_TIMEOUT) ./internal/check/hosttrial -tenure $(CURDIR)/bin/tenure $(ARGS) \
+		| $(QUIET) | tools/expect '^--- PASS: Test(AFleet|Resize)'
 
 .PHONY: interop-forges
 interop-forges:

@@ -1,0 +1,252 @@
+package hosttrial_test
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+var expiresIn = flag.Duration("expiry", 75*time.Second, "when the first certificates expire; the fleet must start and renew them before")
+
+const (
+	expiryAlarm  = `(?i)certificate`
+	noSpareAlarm = `the loss of one more server can stop the fleet`
+)
+
+// TestAFleetChangesUnderMail takes one fleet through all jobs, each from the state that the one before has left.
+func TestAFleetChangesUnderMail(t *testing.T) {
+	isolated(t, func(f *fleet) {
+		expiry := time.Now().UTC().Add(*expiresIn)
+		f.found(expiry.AddDate(-5, 0, 0), "e")
+
+		f.job("renew", func() { f.renew(expiry) })
+		f.job("pass the old expiry", func() { f.passExpiry(expiry) })
+		f.job("move a server", f.move)
+		f.job("grow", f.grow)
+
+		var lost []string
+		f.job("lose two", func() { lost = f.loseTwo() })
+		f.job("bring them back", func() { f.bringBack(lost) })
+		f.job("shrink", f.shrink)
+		f.job("stop one of three", f.stopOne)
+		f.job("remove a node", f.removeNode)
+
+		// Until the rotation, another id is all that e's files need. So their refusal afterwards is the rotation's work.
+		f.init("--add", "f="+addresses["f"])
+		f.copyFiles("f")
+		f.start("f")
+		f.getsIn("e", "before")
+		f.job("rotate the secret", f.rotate)
+		f.job("refuse old files", f.refuseOldFiles)
+
+		f.finish()
+	})
+}
+
+func (f *fleet) renew(expiry time.Time) {
+	f.awaitOutput(expiryAlarm, "fleet")
+	for _, id := range f.running() {
+		if got := f.firstExpiry(id); got.Sub(expiry).Abs() > time.Second {
+			f.T.Errorf("the metric of %s says %v, want %v", id, got, expiry)
+		}
+	}
+
+	f.init("--renew")
+	f.roll("a", "b", "c")
+	if time.Now().After(expiry) {
+		f.T.Fatal("the certificates have expired before the renewal was done; on a slow machine, raise -expiry")
+	}
+
+	for _, id := range f.running() {
+		if got := f.firstExpiry(id); got.Before(expiry.AddDate(4, 0, 0)) {
+			f.T.Errorf("after the renewal, the metric of %s says %v", id, got)
+		}
+	}
+	f.awaitNoWarning(expiryAlarm)
+}
+
+var expiryMetric = regexp.MustCompile(`(?m)^tenure_certificate_expiry\S* (\S+)$`)
+
+// firstExpiry returns the earliest expiry among a node's metrics.
+func (f *fleet) firstExpiry(id string) time.Time {
+	_, page, err := f.hosts[id].api.Get(f.T.Context(), "/metrics")
+	f.Check(err)
+
+	var all []float64
+	for _, match := range expiryMetric.FindAllSubmatch(page, -1) {
+		seconds, err := strconv.ParseFloat(string(match[1]), 64)
+		f.Check(err)
+		all = append(all, seconds)
+	}
+	if len(all) == 0 {
+		f.T.Fatalf("%s has no metric %s", id, expiryMetric)
+	}
+
+	return time.Unix(int64(slices.Min(all)), 0)
+}
+
+func (f *fleet) awaitNoWarning(pattern string) {
+	f.T.Helper()
+	f.await(fmt.Sprintf("`tenure fleet` no longer prints %q", pattern), func() error {
+		out, err := f.tenure("fleet")
+		if err == nil && regexp.MustCompile(pattern).MatchString(out) {
+			return errors.New(out)
+		}
+
+		return err
+	})
+}
+
+// passExpiry restarts two nodes afterwards, because an open connection never checks its certificate again.
+func (f *fleet) passExpiry(expiry time.Time) {
+	f.await("the old certificates have expired", func() error {
+		if time.Since(expiry) < time.Second {
+			return errors.New("it is too early")
+		}
+
+		return nil
+	})
+
+	for _, id := range []string{"a", "e"} {
+		f.stop(id)
+		f.start(id)
+		f.awaitServers("a", "b", "c")
+	}
+}
+
+func (f *fleet) move() {
+	const address = "10.0.0.33"
+	f.init("--renew", "--node", "c="+address)
+	f.stop("c")
+	f.setAddress("c", address)
+	f.copyFiles("c")
+	f.start("c")
+	f.awaitServers("a", "b", "c")
+
+	f.copyFiles("a", "b", "e") // for their next start
+}
+
+func (f *fleet) grow() {
+	f.addServers("d", "g")
+	f.must("server", "resize", "5")
+	f.awaitServers(five...)
+	f.awaitReplicas(five...)
+}
+
+// loseTwo kills the leader and another of the first servers.
+func (f *fleet) loseTwo() []string {
+	f.awaitNoWarning(noSpareAlarm)
+	leader := f.awaitServers(five...)
+	if leader == "d" || leader == "g" {
+		leader = "a"
+		f.must("server", "lead", leader)
+	}
+
+	lost := []string{leader, without([]string{"a", "b", "c"}, leader)[0]}
+	f.kill(lost...)
+	f.awaitMail()
+	f.awaitOutput(`(?s)voters +3 of 5 online.*`+noSpareAlarm, "fleet")
+
+	return lost
+}
+
+// bringBack starts servers whose files still name three routes and three replicas.
+func (f *fleet) bringBack(lost []string) {
+	f.start(lost...)
+	f.awaitServers(five...)
+	f.awaitReplicas(five...)
+	f.awaitNoWarning(noSpareAlarm)
+}
+
+func (f *fleet) shrink() {
+	if out, err := f.tenure("server", "resize", "3"); err == nil || !strings.Contains(out, "SERVER_ONLINE") {
+		f.T.Fatalf("while five servers run, `resize 3` gives %v: %s", err, out)
+	}
+
+	f.stop(leaving...)
+	f.must("server", "resize", "3")
+	f.awaitServers(staying...)
+	f.awaitReplicas(staying...)
+
+	for _, id := range leaving {
+		f.init("--remove", id)
+	}
+	f.copyFiles(f.running()...) // for their next start
+}
+
+// stopOne would stop the fleet if a server that has left still had a vote.
+func (f *fleet) stopOne() {
+	leader := f.awaitServers(staying...)
+	f.stop(leader)
+	f.awaitMail()
+	f.start(leader)
+	f.awaitServers(staying...)
+}
+
+func (f *fleet) removeNode() {
+	f.stop("e")
+	f.must("node", "remove", "e", "--reason", "a trial")
+
+	again := f.launch("e")
+	f.Check(again.Wait(limit))
+	if again.ExitCode() != doNotRestart {
+		f.T.Fatalf("the removed node has ended with %d, want %d", again.ExitCode(), doNotRestart)
+	}
+
+	f.init("--remove", "e")
+}
+
+func (f *fleet) rotate() {
+	for range 3 {
+		f.init("--rotate-secret")
+		f.roll(staying...)
+	}
+}
+
+// underNewID returns the flags that start a host's old files as a new node.
+func underNewID(id string) []string { return []string{"--node-id", id, "--data-dir", "data-" + id} }
+
+func (f *fleet) getsIn(id, newID string) {
+	f.launch(id, underNewID(newID)...)
+	f.hosts[id].wanted = true
+	f.awaitReady()
+	f.stop(id)
+}
+
+// refuseOldFiles starts the removed node and a former server, each with the files that it was left with.
+func (f *fleet) refuseOldFiles() {
+	f.staysOut("e", underNewID("after")...)
+	f.staysOut("a", underNewID("former")...)
+	f.staysOut("g")
+
+	f.awaitServers(staying...)
+	f.awaitOutput(`voters +3 of 3 online`, "fleet")
+}
+
+var secretRefused = regexp.MustCompile(`(?i)authorization violation`)
+
+// staysOut waits for the fleet's refusal of the secret, since a node may fail to start for many other reasons.
+func (f *fleet) staysOut(id string, flags ...string) {
+	f.T.Helper()
+	earlier := len(f.logOf(id))
+	node := f.launch(id, flags...)
+	defer node.Kill()
+
+	f.await("the secret of "+id+" is refused", func() error {
+		log := f.logOf(id)[earlier:]
+		if strings.Contains(log, "msg=node_started") {
+			f.T.Fatalf("the old files of %s have got in", id)
+		}
+		if !secretRefused.MatchString(log) {
+			return errors.New("it has logged no refusal")
+		}
+
+		return nil
+	})
+}
