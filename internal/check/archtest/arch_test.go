@@ -116,6 +116,7 @@ var folders = map[string]folderRule{
 		"an auditor's questions are answered from the archive alone"},
 	"internal/check/archivetrial": {nil, "it tries the archive from outside, and has only tests"},
 	"internal/check/damagetrial":  {nil, "it damages the event log's files from outside, and has only tests"},
+	"internal/check/hosttrial":    {nil, "it changes a fleet's servers from outside, and has only tests"},
 	"internal/check/servicetrial": {nil, "it tries an agent as a service from outside, and has only tests"},
 	"internal/backup": {[]string{"internal/job/lost", "internal/erasure/finder", "internal/archive", "internal/fleet/objects", "internal/fleet/fleetstate", "knowledge", "events", "refusal", "aggregates", "audit", "broker", "internal/job", "internal/fleet/peer", "internal/channel", "internal/support/spool", "internal/fleet/blob", "internal/agent/session"},
 		"a backup is taken and restored from the log alone, with or without a node"},
