@@ -61,8 +61,7 @@ func (j *JetStream) Layout(ctx context.Context) (all []resize.Stream, _ error) {
 	return all, nil
 }
 
-// Scale sets the number of a stream's replicas. NATS then copies it to further servers, which vote once they have caught
-// up. Or it drops replicas one at a time, those of offline servers first.
+// Scale sets the number of a stream's replicas. NATS then copies it to further servers, which vote once they have caught up.
 func (j *JetStream) Scale(ctx context.Context, stream string, replicas int) error {
 	var info struct{ Config map[string]json.RawMessage } // so that every other setting goes back as it came
 	if err := j.ask(ctx, "STREAM.INFO."+stream, struct{}{}, &info); err != nil {

@@ -158,6 +158,11 @@ func TestStreamsFollowAResize(t *testing.T) {
 		s.Shutdown()
 	}
 	awaitVoters(t, b.Server(0), 5, 3)
+	for _, s := range added {
+		if err := b.Server(0).RemoveMember(t.Context(), broker.Member{ID: broker.ServerID(s.Name())}); err != nil {
+			t.Fatal(err)
+		}
+	}
 	scaleAll(t, store, 3)
 
 	b.DeleteStream(t, "CREWLET_DEAD")

@@ -64,7 +64,7 @@ func (c Cluster) Check(want int) error {
 		return refusal.New(refusal.TooFewServers, "%d servers must be online, and %d are; start %d of %s", want, len(online), want-len(online), list(offline))
 	case len(online) < want:
 		return refusal.New(refusal.TooFewServers, "%d servers must be online, and only %s are; write the files of new ones with "+
-			"`tenure init DIR --add ID=HOST --replica`, and start them", want, list(online))
+			"`tenure init DIR --add ID=HOST --replica`, and start them. One that was removed gets its vote back only after five minutes", want, list(online))
 	case len(online) > want:
 		return refusal.New(refusal.ServerOnline, "%s are online, and %d are to stay; first stop the %d that you want to remove",
 			list(online), want, len(online)-want)
@@ -75,26 +75,27 @@ func (c Cluster) Check(want int) error {
 
 // Next returns the next step towards a cluster of so many servers, or the refusal to take one.
 //
-// It scales one stream at a time, so that only one is being copied. A server loses its vote only when no stream needs it
-// for its number of replicas.
+// The offline servers go first. Otherwise NATS would choose which replicas to drop, and would wait for ever for a reader
+// that was left on a stopped server. Then it scales one stream at a time, so that only one is being copied.
 func (c Cluster) Next(want int) (Step, error) {
 	if err := c.Check(want); err != nil {
 		return Step{}, err
 	}
+	if i := slices.IndexFunc(c.Streams, func(s Stream) bool { return s.Replicas == 1 }); i >= 0 {
+		return Step{}, refusal.New(refusal.TooFewServers, "%s has a single copy, which this command does not scale; see log_has_few_copies in a server's log", c.Streams[i].Name)
+	}
+
+	if _, offline := c.names(); len(offline) > 0 {
+		return c.change(Step{Remove, offline[0], "server " + offline[0] + " leaves the cluster"}), nil
+	}
 
 	for _, s := range c.Streams {
 		switch {
-		case s.Replicas == 1:
-			return Step{}, refusal.New(refusal.TooFewServers, "%s has a single copy, which this command does not scale; see log_has_few_copies in a server's log", s.Name)
 		case s.Replicas != want:
 			return c.change(Step{Scale, s.Name, fmt.Sprintf("%s goes from %d replicas to %d", s.Name, s.Replicas, want)}), nil
 		case s.Scaling:
 			return waitFor("%s to have %d replicas", s.Name, want), nil
 		}
-	}
-
-	if _, offline := c.names(); len(offline) > 0 {
-		return c.change(Step{Remove, offline[0], "server " + offline[0] + " loses its vote"}), nil
 	}
 
 	return c.finish(want), nil

@@ -57,8 +57,8 @@ func TestWaits(t *testing.T) {
 		says    string
 	}{
 		{"abcd-e-", resize.Stream{Replicas: 5, Current: 3}, unfit, "server b, which has a damaged copy"},
-		{"abcd-e-", resize.Stream{Replicas: 3, Current: 3}, unfit, "server b, which has a damaged copy"},
-		{"abcd-e-", resize.Stream{Name: "MAIL", Replicas: 3, Current: 3, Scaling: true}, nil, "MAIL to have 3 replicas"},
+		{"abc", resize.Stream{Replicas: 5, Current: 3}, unfit, "server b, which has a damaged copy"},
+		{"abc", resize.Stream{Name: "MAIL", Replicas: 3, Current: 3, Scaling: true}, nil, "MAIL to have 3 replicas"},
 		{"abc", resize.Stream{Name: "MAIL", Replicas: 3, Current: 2}, nil, "replicas of MAIL to be current"},
 		{"abc", resize.Stream{Replicas: 3, Current: 3}, func(c *resize.Cluster) { c.Servers[2].Behind = true }, "server c to catch up"},
 	} {

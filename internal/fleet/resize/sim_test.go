@@ -96,8 +96,8 @@ func (w *world) take(t *testing.T, step resize.Step, want int) {
 	if !w.works() {
 		t.Fatalf("%+v has cost a majority: %v", step, w.voters)
 	}
-	if slices.ContainsFunc(w.streams, func(s *stream) bool { return s.replicas > len(w.voters) }) {
-		t.Fatalf("after %+v, a stream has more replicas than there are servers", step)
+	if step.Action == resize.Scale && len(w.online(w.names())) < len(w.voters) {
+		t.Fatalf("%+v leaves it to NATS to keep away from the offline servers: %v", step, w.voters)
 	}
 }
 
