@@ -271,7 +271,7 @@ var folders = map[string]folderRule{
 		"every folder may import it, so that systems are told apart in one way"},
 	"internal/fleet/restart": {[]string{"events"},
 		"whether a predecessor is dead is decided from its data directory alone"},
-	"internal/cli/setup": {[]string{"events", "plain", "plain/exit", "process/config"},
+	"internal/cli/setup": {[]string{"company", "internal/support/durable", "events", "plain", "plain/exit", "process/config"},
 		"writing a fleet's files starts no node"},
 	"cmd/node/client": {[]string{"graph/client", "process/statedir"}, "a deprecated import path only forwards"},
 	"cmd/node/demo":   {nil, "the demo's agents know what every program on a seat knows: the protocol"},
