@@ -1,11 +1,15 @@
 package broker
 
 import (
+	"bytes"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
+	"slices"
+	"time"
 
 	"github.com/seat-tenure/tenure/reload"
 )
@@ -19,14 +23,14 @@ type Certificates struct {
 
 // Check says whether the files can be used.
 func (c Certificates) Check() error {
-	_, err := c.config(slog.New(slog.DiscardHandler))
+	_, err := c.Load(slog.New(slog.DiscardHandler))
 	return err
 }
 
 // CheckMutual says whether the files can be used by a server of a cluster. It shows its
 // certificate to the others as a server and as a client.
 func (c Certificates) CheckMutual() error {
-	cfg, err := c.config(slog.New(slog.DiscardHandler))
+	cfg, err := c.Load(slog.New(slog.DiscardHandler))
 	if err != nil || cfg.GetCertificate == nil {
 		return err
 	}
@@ -42,14 +46,40 @@ func (c Certificates) CheckMutual() error {
 	}
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
 		if _, err := pair.Leaf.Verify(x509.VerifyOptions{Roots: cfg.RootCAs, Intermediates: between, KeyUsages: []x509.ExtKeyUsage{usage}}); err != nil {
-			return fmt.Errorf("stream.tls.cert: the other servers of the cluster would refuse %s: %w; have it issued for server and client authentication, by an authority in stream.tls.ca", c.Cert, err)
+			return c.refusal(pair, err)
 		}
 	}
 	return nil
 }
 
-// config reads the files. A renewed certificate is taken up by itself; another CA is not.
-func (c Certificates) config(log *slog.Logger) (*tls.Config, error) {
+// refusal explains why a server's pair did not verify.
+func (c Certificates) refusal(pair *tls.Certificate, err error) error {
+	// The reason x509.Expired also stands for a certificate that is not valid yet.
+	invalid, ok := errors.AsType[x509.CertificateInvalidError](err)
+	if !ok || invalid.Reason != x509.Expired || time.Now().Before(invalid.Cert.NotBefore) {
+		return fmt.Errorf("stream.tls.cert: the other servers of the cluster would refuse %s: %w; have it issued for server and client authentication, by an authority in stream.tls.ca", c.Cert, err)
+	}
+
+	file := "stream.tls.ca: " + c.CA
+	if slices.ContainsFunc(pair.Certificate, func(der []byte) bool { return bytes.Equal(der, invalid.Cert.Raw) }) {
+		file = "stream.tls.cert: " + c.Cert
+	}
+
+	return fmt.Errorf("%s expired on %s, so the servers of the cluster would refuse each other; renew it with `tenure init DIR --renew` or at its issuer, then copy the new files to this node",
+		file, invalid.Cert.NotAfter.UTC().Format("2006-01-02 15:04 MST"))
+}
+
+// config returns a copy of what was loaded, or reads the files if that is nil.
+func (c Certificates) config(loaded *tls.Config, log *slog.Logger) (*tls.Config, error) {
+	if loaded != nil {
+		return loaded.Clone(), nil
+	}
+
+	return c.Load(log)
+}
+
+// Load reads the files. A renewed certificate is taken up by itself; another CA is not.
+func (c Certificates) Load(log *slog.Logger) (*tls.Config, error) {
 	cfg := &tls.Config{MinVersion: tls.VersionTLS12}
 	if c.CA != "" {
 		text, err := os.ReadFile(c.CA)

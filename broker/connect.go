@@ -2,6 +2,7 @@ package broker
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -47,7 +48,9 @@ type ConnectConfig struct {
 	// Certificates, unless they are the zero value, make the connection encrypted
 	// whatever the URLs say.
 	Certificates Certificates
-	Log          *slog.Logger
+	// Loaded, unless nil, is what Certificates.Load has returned. The files are then not read anew.
+	Loaded *tls.Config
+	Log    *slog.Logger
 }
 
 // Conn is one connection to a broker. It reconnects for ever and keeps no
@@ -181,7 +184,7 @@ func (c *Conn) options(cfg ConnectConfig) (string, []nats.Option, error) {
 		return "", opts, nil
 	}
 	if cfg.Certificates != (Certificates{}) {
-		secure, err := cfg.Certificates.config(log)
+		secure, err := cfg.Certificates.config(cfg.Loaded, log)
 		if err != nil {
 			return "", nil, err
 		}

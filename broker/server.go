@@ -3,6 +3,7 @@ package broker
 import (
 	"context"
 	"crypto/rand"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -64,6 +65,8 @@ type ServerConfig struct {
 	// Certificates encrypt both listeners, unless they are the zero value. Servers of a
 	// cluster show them to each other; clients need none.
 	Certificates Certificates
+	// Loaded, unless nil, is what Certificates.Load has returned. The files are then not read anew.
+	Loaded *tls.Config
 	// Cluster is nil for a single server.
 	Cluster *ClusterConfig
 	Log     *slog.Logger
@@ -285,7 +288,7 @@ func (c ServerConfig) encrypt(opts *server.Options) error {
 	if c.Certificates == (Certificates{}) {
 		return nil
 	}
-	cfg, err := c.Certificates.config(c.Log)
+	cfg, err := c.Certificates.config(c.Loaded, c.Log)
 	if err != nil {
 		return err
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/archive/archiver"
 	"github.com/seat-tenure/tenure/internal/estate"
+	"github.com/seat-tenure/tenure/internal/fleet/certs"
 	"github.com/seat-tenure/tenure/internal/job/mirror"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/support/tracing"
@@ -103,6 +104,7 @@ type Given struct {
 	Predecessors []events.Incarnation
 
 	server        *broker.Server // nil on an external broker
+	certificates  certs.Set
 	tracer        tracing.Tracer
 	spoolDir      string // for backups
 	usageSnapshot string // a file; "" for none

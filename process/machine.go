@@ -2,6 +2,7 @@ package process
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -37,6 +38,8 @@ type machine struct {
 	closers []func() // in the order in which they were opened
 	renew   []func() // each reads a file again that may have been renewed
 	up      func()   // leaves the API's port to the node
+
+	streamTLS *tls.Config // see loadStreamTLS; nil before it
 }
 
 // open opens everything, or leaves nothing behind. The directory's lock comes before any store, and
@@ -158,6 +161,10 @@ func (m *machine) openLog(ctx context.Context) error {
 	if err := logFiles(m.Config.Stream); err != nil {
 		return err
 	}
+	if err := m.loadStreamTLS(); err != nil {
+		return err
+	}
+
 	if m.Config.Stream.Type == config.StreamEmbedded {
 		if k := m.Config.Stream.Cluster; m.Config.Clustered() {
 			m.Log.Info("broker_cluster_joining", "cluster", k.Name, "listen", k.Listen, "servers", len(k.Routes), "needed", len(k.Routes)/2+1)
@@ -213,7 +220,7 @@ func (m *machine) toBroker(name string) broker.ConnectConfig {
 	s := m.Config.Stream
 	return broker.ConnectConfig{
 		Name: name, Server: m.server, URLs: s.URLs, Credentials: s.Credentials, Certificates: broker.Certificates(s.TLS),
-		Prefix: s.Prefix, Log: m.Log,
+		Loaded: m.streamTLS, Prefix: s.Prefix, Log: m.Log,
 	}
 }
 
@@ -224,7 +231,7 @@ func (m *machine) serverConfig() broker.ServerConfig {
 	s := broker.ServerConfig{
 		Name: m.Config.Node.ID, StoreDir: filepath.Join(m.Config.DataDir, "jetstream"),
 		Prefix: m.Config.Stream.Prefix, Listen: m.Config.Stream.Listen, Log: m.Log,
-		Certificates: broker.Certificates(m.Config.Stream.TLS), RequireSecret: m.Config.Stream.RequireSecret,
+		Certificates: broker.Certificates(m.Config.Stream.TLS), Loaded: m.streamTLS, RequireSecret: m.Config.Stream.RequireSecret,
 		AcceptDamage: m.Config.Stream.AcceptDamage,
 	}
 	if m.Config.Clustered() {

@@ -26,6 +26,8 @@ const (
 	LogServer  Kind = "log_server" // an embedded server of the event log
 	Mail       Kind = "mail"       // that waits for a seat in the event log; the status lists the positions of lost mail
 	Duty       Kind = "duty"       // that one node does for the fleet, such as backups
+
+	Certificate Kind = "certificate" // that a node uses, and that expires soon; the name is its key in the node file
 )
 
 // Statuses of failures without a status of HTTP.
