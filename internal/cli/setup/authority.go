@@ -82,9 +82,12 @@ func extend(authority keyPair, now time.Time) (tls.Certificate, error) {
 		cert.NotAfter = end
 	}
 	text, err := sign(&cert, cert.PublicKey, signer)
+	if err != nil {
+		return signer, err
+	}
 	signer.Leaf = firstCertificate(text)
 
-	return signer, err
+	return signer, nil
 }
 
 // withAuthority replaces the earlier certificates of an authority in a PEM file, and keeps all else.

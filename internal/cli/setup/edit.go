@@ -13,7 +13,7 @@ import (
 // values holds all that a YAML file says, by key, such as stream.cluster.routes. A single value is a list of one.
 type values map[string][]string
 
-// valuesOf returns nil for text that is not YAML.
+// valuesOf returns nil for text that is not YAML, or has a key twice.
 func valuesOf(text string) values {
 	root, report, ok := strictyaml.Parse("", []byte(text), len(text))
 	if !ok || report.Err() != nil {
@@ -21,10 +21,16 @@ func valuesOf(text string) values {
 	}
 
 	all := values{}
+	seen := map[string]bool{}
 	root.EachScalar(func(at strictyaml.Place, value string) {
 		key, _, _ := strings.Cut(at.Path(), "[")
 		all[key] = append(all[key], value)
+		ok = ok && !seen[at.Path()]
+		seen[at.Path()] = true
 	})
+	if !ok {
+		return nil
+	}
 
 	return all
 }

@@ -73,9 +73,12 @@ func (d *directory) index(id string) int {
 // loadNodeFile leaves a leading ~ in paths, since it stands for a home on another machine.
 func loadNodeFile(path string) (config.Config, error) {
 	c, _, err := config.Load(path, []string{"HOME=~"}, nil)
+	if err != nil {
+		return config.Config{}, err
+	}
 	c.File = ""
 
-	return c, err
+	return c, nil
 }
 
 func (d *directory) readFolder(id string) folder {

@@ -54,7 +54,8 @@ func redirect(c config.Config, from, to Server) (_ config.Config, found bool) {
 	index := func(s Server) int {
 		return slices.IndexFunc(*links, func(text string) bool { return strings.EqualFold(parseLink(text).addr, s.addr(offset)) })
 	}
-	i, done := index(from), index(to) >= 0
+	i := index(from)
+	done := index(to) >= 0
 
 	switch {
 	case from.addr(offset) == to.addr(offset):
@@ -161,8 +162,8 @@ func Remove(dir, id string) (Result, error) {
 		return Result{}, err
 	}
 
+	d.result.Servers = len(d.servers)
 	result, err := d.commit()
-	result.Servers = len(d.servers)
 	if err != nil || !hasFolder {
 		return result, err
 	}

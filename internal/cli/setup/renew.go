@@ -123,25 +123,32 @@ func (d *directory) renewCertificate(s Server, signer tls.Certificate, now time.
 	}
 
 	key, err := os.ReadFile(keyPath)
-	if errors.Is(err, fs.ErrNotExist) {
+	keyIsNew := errors.Is(err, fs.ErrNotExist)
+	if keyIsNew {
 		key, err = newKey()
-		d.put(keyPath, key)
 	}
 	if err != nil {
 		return err
 	}
+	if keyIsNew {
+		d.put(keyPath, key)
+	}
+
 	public := publicKey(keyPair{text, key})
 	if public == nil {
 		return exit.Usagef("%s has no key that can be read; delete it to get a new one", keyPath)
 	}
 
 	cert, err := sign(nodeCertificate(s, old, now), public, signer)
+	if err != nil {
+		return err
+	}
 	if old != nil { // the operator may keep more in the file
 		cert, _ = withAuthority(bytes.Replace(text, certificateBlock.Find(text), cert, 1), signer.Leaf)
 	}
 	d.put(certPath, cert)
 
-	return err
+	return nil
 }
 
 // publicKey returns nil unless the key belongs to the certificate, or has the format that init writes.

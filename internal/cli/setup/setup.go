@@ -214,7 +214,8 @@ func (f fleet) write(dir string, out files, now time.Time, nodes ...Server) (Res
 
 		scheme := "http://"
 		if len(f.servers) > 0 {
-			scheme, result.CAFile = "https://", new(filepath.Join(dir, caFile))
+			scheme = "https://"
+			result.CAFile = new(filepath.Join(dir, caFile))
 		}
 		result.Nodes = append(result.Nodes, s.node(dir, scheme))
 	}

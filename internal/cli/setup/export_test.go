@@ -1,0 +1,6 @@
+package setup
+
+var (
+	SetKey   = setKey
+	ValuesOf = valuesOf
+)
