@@ -23,6 +23,10 @@ func (n *Node) newAlarms() *alarm.Board {
 		Cell:   fleetstate.Cell[alarm.State]{Broker: n.Store, Name: "alarms", Gate: n.gate.Pass},
 		Shared: func() bool { return n.shell.Level() >= level.Three },
 		Removed: func(k alarm.Key) bool {
+			if k.Node != "" && n.wasRemoved(k.Node) {
+				return true
+			}
+
 			c, known := n.roster.Current()
 			return known && n.roster.Converged() && alarm.Removed(c, k) // a node that is behind may not know it yet
 		},

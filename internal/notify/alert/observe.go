@@ -158,7 +158,7 @@ func listedSeats(r projections.Reader) (all []projections.Seat, _ error) {
 func (s Sources) lost(nodes []projections.Node) map[string]Finding {
 	found := map[string]Finding{}
 	for _, n := range nodes {
-		if n.Holder == nil {
+		if n.Holder == nil || n.Removed != nil {
 			continue
 		}
 		if l := s.Liveness(n.Holder.Owner); l != events.Live {
