@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/fleet/alarm"
+	"github.com/seat-tenure/tenure/internal/fleet/certs"
 	"github.com/seat-tenure/tenure/internal/fleet/vitals"
 	"github.com/seat-tenure/tenure/metrics"
 	"github.com/seat-tenure/tenure/placement"
@@ -56,6 +57,7 @@ func whole() *metrics.Set {
 	m.Turns().Started("dev", 1, time.Second)
 	m.ReadLoads(func() []string { return []string{"dev"} }, func(string) (turn.Load, bool) { return turn.Load{Counted: true}, true })
 	m.ReadServers(func() []vitals.Status { return []vitals.Status{{Server: "a", Flush: time.Millisecond}} })
+	m.ReadCertificates(func() []certs.Expiry { return []certs.Expiry{{Key: certs.StreamCA, At: time.Unix(2e9, 0)}} })
 	m.ReadAlarms(func() ([]alarm.Alarm, bool) { return nil, true })
 
 	m.ReadSandboxes(func() bool { return true }, func() int { return 3 }, func() (total, used int, known bool) { return 2, 2, true })

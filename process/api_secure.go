@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/fleet/certs"
 	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
@@ -105,6 +106,7 @@ func (m *machine) secure() error {
 	}
 	if pair != nil {
 		m.renew = append(m.renew, pair.Again)
+		m.certificates.Add(certs.APICert, api.TLS.Cert, certs.ChainOf(pair.Get))
 		m.API.TLS = true
 		m.API.Listener = tls.NewListener(m.API.Listener, &tls.Config{
 			GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return pair.Get(), nil },

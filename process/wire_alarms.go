@@ -38,6 +38,7 @@ func (n *Node) wireAlarms(board *alarm.Board, jobs *jobhost.Host, notices *notif
 	board.Calls = jobs.FailedCalls
 	board.Tell = notices.TellApprover
 	n.Metrics.ReadAlarms(board.Recent)
+	n.Metrics.ReadCertificates(n.certificates.List)
 
 	probes := alarm.Probes{
 		Board: board, StoreStopped: n.StoreStopped, Unread: &n.unreadSecrets,
@@ -48,8 +49,10 @@ func (n *Node) wireAlarms(board *alarm.Board, jobs *jobhost.Host, notices *notif
 		probes.FreeBytes = func() (uint64, error) { return spool.Free(n.Config.DataDir) }
 	}
 
+	watchCertificates := func(ctx context.Context) error { return board.WatchCertificates(ctx, n.certificates.List) }
+
 	return module{
-		loops:      []task{board.Run, probes.WatchDisk, probes.WatchSecrets, n.archiveVacancy(board).Watch},
+		loops:      []task{board.Run, probes.WatchDisk, probes.WatchSecrets, watchCertificates, n.archiveVacancy(board).Watch},
 		aroundTick: board.WatchDuty,
 		worker:     workerHooks{health: board.Report},
 		api:        func(d *graph.Deps) { d.Hooks.Alarms = board },

@@ -7,6 +7,7 @@ import (
 	"net"
 
 	"github.com/seat-tenure/tenure/internal/channel/hook"
+	"github.com/seat-tenure/tenure/internal/fleet/certs"
 	"github.com/seat-tenure/tenure/internal/fleet/posture"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process/config"
@@ -61,6 +62,7 @@ func (m *machine) listenForHooks(ctx context.Context) error {
 	m.Hooks, m.closers = l, append(m.closers, func() { _ = l.Close() })
 	if pair != nil {
 		m.renew = append(m.renew, pair.Again)
+		m.certificates.Add(certs.HooksCert, cfg.TLS.Cert, certs.ChainOf(pair.Get))
 		m.Hooks = tls.NewListener(l, &tls.Config{
 			GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return pair.Get(), nil },
 			MinVersion:     tls.VersionTLS12,

@@ -162,11 +162,26 @@ groups:
           summary: 'Mail was set aside in the last hour, because its turns failed or it cannot be read.'
 
       - alert: TenureAlarm
-        expr: max by (job, kind) (tenure_alarms) > 0
+        expr: max by (job, kind) (tenure_alarms{kind!="certificate"}) > 0
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: 'The fleet has {{ $value }} alarms of the kind {{ $labels.kind }}. See `tenure fleet`.'
+
+      # The fleet's alarm also covers the nodes that serve no metrics.
+      - alert: TenureCertificateExpires
+        expr: max by (job) (tenure_alarms{kind="certificate"}) > 0
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value }} certificates expire within 30 days. See `tenure fleet`.'
+
+      - alert: TenureCertificateLastWeek
+        expr: tenure_certificate_expiry_timestamp_seconds - time() < 7 * 86400
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: 'The certificate in {{ $labels.key }} of {{ $labels.instance }} expires within a week, or has expired.'
 
       - alert: TenureSeatFails
         expr: sum by (job, seat) (increase(tenure_seat_turns_failed_total[3h])) > 3

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -49,7 +50,8 @@ func configCheckCommand() *cobra.Command {
 			"of tokens and certificates. The last lines say what seats can have on this machine: a\n" +
 			"user of their own, limits, confinement.\n\n" +
 			"It warns if the company file names secrets that this node does not have. It reads no\n" +
-			"secret, and does not run secrets.command.",
+			"secret, and does not run secrets.command. It also warns of a certificate that expires\n" +
+			"within 30 days.",
 		Example: "  tenure config check --config node.yaml\n  tenure config check --config node.yaml --company team.yaml",
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -66,6 +68,7 @@ func configCheckCommand() *cobra.Command {
 			}
 
 			warnings := fewCopies(cfg.Stream) + idleStores(cfg) + missingSecrets(cfg.Secrets.Dir) + lackingSecrets(cfg.Secrets, file, acme.SecretNames())
+			warnings += expiringCertificates(cfg, time.Now())
 			_, err = fmt.Fprintf(cmd.OutOrStdout(), "the configuration is fine: %d of %d values set, the others default\n%s%s", sources.Given(), len(sources), warnings, abilities())
 
 			return err

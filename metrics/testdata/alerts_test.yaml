@@ -38,3 +38,21 @@ tests:
     promql_expr_test:
       - {expr: ALERTS, eval_time: 85m, exp_samples: []}
       - {expr: ALERTS, eval_time: 130m, exp_samples: []}
+
+  - name: a certificate warns first, and is critical in its last week
+    interval: 1m
+    input_series:
+      - {series: 'tenure_alarms{kind="certificate"}', values: 1x120 0x60}
+      # The first has one week left after an hour, and is renewed after two.
+      - {series: 'tenure_certificate_expiry_timestamp_seconds{key="stream.tls.ca"}', values: 608400x120 99000000x60}
+      - {series: 'tenure_certificate_expiry_timestamp_seconds{key="api.tls.cert"}', values: 99000000x180}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 55m
+        exp_samples:
+          - {labels: '{alertname="TenureCertificateExpires"}', value: 1}
+      - expr: count by (alertname, key) (ALERTS{severity="critical", alertstate="firing"})
+        eval_time: 65m
+        exp_samples:
+          - {labels: '{alertname="TenureCertificateLastWeek", key="stream.tls.ca"}', value: 1}
+      - {expr: ALERTS, eval_time: 130m, exp_samples: []}

@@ -16,7 +16,7 @@ const ApprovedCall health.Kind = "approved_call"
 // Kinds lists the kinds of alarms.
 var Kinds = []health.Kind{
 	health.Provider, health.Server, health.Service, health.Mailbox, health.Channel, health.Secret, health.Disk, health.Repository,
-	health.LogServer, health.Mail, health.Duty, ApprovedCall,
+	health.LogServer, health.Mail, health.Duty, health.Certificate, ApprovedCall,
 }
 
 // An Alarm is what people are shown.
@@ -98,6 +98,8 @@ func (a Alarm) Text() string {
 	case health.Duty:
 		name, _, _ := strings.Cut(a.Name, "/")
 		return "the duty " + name + " " + a.Status
+	case health.Certificate:
+		return "its certificate in " + a.Name + " " + a.Status
 	case ApprovedCall:
 		if a.Call.Unknown {
 			return fmt.Sprintf("it is not known whether the call of %s that %s approved was made", a.Name, a.Call.Approver)
