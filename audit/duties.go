@@ -17,6 +17,7 @@ type duties struct {
 	retiring map[string]bool // mailboxes that are being deleted
 	erasures map[string]bool // whether each has been completed
 	blocks   map[string]bool // whether each sender is blocked, by digest
+	removed  map[string]bool // the ids of removed nodes
 	pass     uint64          // of the object collector
 }
 
@@ -131,4 +132,13 @@ func (a *Auditor) blockChanged(rec events.Recorded, digest string, blocked bool)
 		a.violation(nobody, RuleBlock, "a %s of %s does not change whether the sender is blocked", events.Name(rec.Event), digest)
 	}
 	a.duties.blocks[digest] = blocked
+}
+
+// nodeRemoved checks that an id is removed only once. Its node may still write afterwards, until it has read the event and
+// handed over its seats, and no bound holds for that.
+func (a *Auditor) nodeRemoved(e events.NodeRemoved) {
+	if a.duties.removed[e.Node] {
+		a.violation(nobody, RuleRemoval, "node %s was removed twice", e.Node)
+	}
+	a.duties.removed[e.Node] = true
 }

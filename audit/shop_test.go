@@ -182,4 +182,5 @@ var erasureRequest = events.ErasureRequested{ID: "e1", Kind: events.EraseSender,
 var (
 	senderBlocked   = events.SenderBlocked{Digest: events.RowKey("keyed"), By: "ops"}
 	senderUnblocked = events.SenderUnblocked{Digest: events.RowKey("keyed"), By: "ops"}
+	nodeRemoved     = events.NodeRemoved{Node: "a", By: "ops", Reason: "decommissioned"}
 )

@@ -32,6 +32,11 @@ func (m mutationResolver) UncordonNode(ctx context.Context, id string, dryRun *b
 	return m.onNode(ctx, id, asked(reason, dryRun), CordonNode{id, false})
 }
 
+// RemoveNode refuses a node's id from now on.
+func (m mutationResolver) RemoveNode(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error) {
+	return m.onNode(ctx, id, asked(reason, dryRun), RemoveNode{id})
+}
+
 // MoveSeat hands a seat over to a node.
 func (m mutationResolver) MoveSeat(ctx context.Context, handle, to string, dryRun *bool, reason string) (model.OperationResult, error) {
 	if err := token("to", to); err != nil {

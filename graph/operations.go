@@ -46,6 +46,8 @@ type (
 		Node string
 		On   bool
 	}
+	// RemoveNode refuses the node's id from now on.
+	RemoveNode struct{ Node string }
 )
 
 // Operations on seats.
@@ -114,6 +116,7 @@ type (
 
 func (DrainNode) operation()     {}
 func (CordonNode) operation()    {}
+func (RemoveNode) operation()    {}
 func (MoveSeat) operation()      {}
 func (ReleaseSeat) operation()   {}
 func (FenceSeat) operation()     {}

@@ -180,6 +180,9 @@ func (p *pastFleet) readNodes(ctx context.Context, now projections.Reader) error
 			continue
 		}
 		n.SeatsHeld = held[n.ID]
+		if known.Removed != nil && known.Removed.Position <= p.asOf.Position {
+			n.Removed = known.Removed
+		}
 		p.fleet.Nodes = append(p.fleet.Nodes, n)
 	}
 	return p.judge(ctx, now)

@@ -61,7 +61,7 @@ var rootRules = map[string][]rule{
 			dropWaiting forgetMemory pinSkill teachSkill restoreSkill takeConversation returnConversation flagReply unflagReply`},
 		{ofCompany, 0, `drainNode cordonNode uncordonNode evictNode readmitNode removeLogServer resizeLog leadLogServer upgradeFleet reanchor applyCompany
 			runIntegration retireMailbox draftSkill addTask updateTask claimTask writePage syncPage deleteSyncedPage
-			deleteRecord erase blockSender unblockSender`},
+			deleteRecord removeNode erase blockSender unblockSender`},
 	},
 }
 

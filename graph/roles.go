@@ -83,6 +83,7 @@ var needs = map[string]TokenRole{
 
 	"approveChangedJob": RoleOperate,
 	"removeLogServer":   RoleAdmin,
+	"removeNode":        RoleAdmin,
 	"resizeLog":         RoleAdmin,
 	"leadLogServer":     RoleOperate,
 	"stopConversation":  RoleOperate,

@@ -42,7 +42,10 @@ func (r *reading) readRoster() (roster, error) {
 	known.failing, known.silent = r.deps.Host.Failing(), r.deps.Host.Silent()
 	known.refused = r.deps.Host.Refusals()
 	for _, n := range fleet.Nodes {
-		if n.Holder != nil { // else it took leave
+		if n.Holder == nil { // it took leave
+			continue
+		}
+		if n.Removed == nil || r.liveness(n.Holder.Owner) == events.Live { // nobody misses a removed node
 			known.nodes = append(known.nodes, n)
 		}
 	}

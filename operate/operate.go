@@ -108,6 +108,7 @@ type busArgs struct {
 	Mail     []uint64      `json:"mail,omitempty"` // positions in MAIL
 	Job      *job.Decision `json:"job,omitempty"`
 
+	Node         string            `json:"node,omitempty"` // that is removed
 	Conversation string            `json:"conversation,omitempty"`
 	Intervention *job.Intervention `json:"intervention,omitempty"`
 }
@@ -195,6 +196,9 @@ func (o *Operator) here(ctx context.Context, name string, do work, by graph.Act,
 	if a.Handle != "" {
 		args = append(args, "seat", a.Handle)
 	}
+	if a.Node != "" {
+		args = append(args, "node", a.Node)
+	}
 	if a.Intervention != nil {
 		args = append(args, "verb", a.Intervention.Verb)
 	}
@@ -277,6 +281,8 @@ func (o *Operator) act(ctx context.Context, by graph.Act, op graph.Operation) (g
 		return o.here(ctx, "fleet-upgrade", o.upgradeFleet, by, busArgs{})
 	case graph.DrainNode:
 		return o.onNode(ctx, op.Node, cmdDrain, by, busArgs{Deadline: events.MillisOf(op.Deadline)})
+	case graph.RemoveNode:
+		return o.removeNode(ctx, by, op.Node)
 	case graph.CordonNode:
 		name := cmdUncordon
 		if op.On {

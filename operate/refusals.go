@@ -36,6 +36,8 @@ func (o *Operator) present(id string) (events.Incarnation, error) {
 	switch {
 	case err != nil:
 		return "", err
+	case known.Removed != nil:
+		return "", refusal.New(refusal.DepartedNode, "node %q was removed from the fleet by %s", id, known.Removed.By)
 	case found && known.Holder == nil:
 		return "", refusal.New(refusal.DepartedNode, "node %q has taken leave; start it again to give it anything to do", id)
 	case found && o.Lapsed(known.Holder.Owner):

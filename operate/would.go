@@ -16,6 +16,8 @@ func (o *Operator) would(ctx context.Context, op graph.Operation) (string, error
 	switch op := op.(type) {
 	case graph.DrainNode:
 		return o.wouldNode(op.Node, "cordon %s and give up %s")
+	case graph.RemoveNode:
+		return o.wouldRemoveNode(op.Node)
 	case graph.RemoveLogServer:
 		return "remove server " + op.ID + " from the cluster, and move its replicas to another", nil
 	case graph.ResizeLog:

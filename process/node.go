@@ -80,6 +80,9 @@ func (n *Node) join(ctx context.Context) (err error) {
 	if n.self, err = n.Mint(); err != nil {
 		return err
 	}
+	if err := insist(ctx, n.refuseIfRemoved); err != nil { // before its first write, which may be a stale company file
+		return err
+	}
 	if err := n.markLog(ctx); err != nil {
 		return err
 	}

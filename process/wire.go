@@ -55,7 +55,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 	// Seat parts, tools, checks, steps of duties, and the wrappers and limits of a turn take effect in this order.
 	return modules{
 		n.wireBriefing(channels),
-		n.wireLevel(), postureModule, n.wireTokens(), n.wireTokenFiles(), n.wireLogServers(), n.wireServerHealth(alarms),
+		n.wireLevel(), n.wireNodeRemoval(), postureModule, n.wireTokens(), n.wireTokenFiles(), n.wireLogServers(), n.wireServerHealth(alarms),
 		backupsModule, n.wireArchive(), n.wireMasking(), n.wireRetention(),
 		allowancesModule, blocksModule, flagsModule, n.wireRequesters(),
 		n.wireHooks(secrets, posture),

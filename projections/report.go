@@ -18,7 +18,7 @@ func removeNode(rows Rows, r events.Recorded, e events.NodeRemoved) error {
 	if err != nil {
 		return err
 	}
-	n.ID, n.Removed = e.Node, &Removal{By: clip(e.By), Reason: clip(e.Reason), At: stamp(r)}
+	n.ID, n.Removed = e.Node, &Removal{By: clip(e.By), Position: r.Seq}
 
 	return put(rows, keyNodes+n.ID, n)
 }

@@ -157,9 +157,8 @@ type Node struct {
 
 // Removal says who removed a node from the fleet.
 type Removal struct {
-	By     string    `json:"by"`
-	Reason string    `json:"reason"`
-	At     time.Time `json:"at"`
+	By       string `json:"by"`
+	Position uint64 `json:"position"`
 }
 
 // Facts is what the node says of itself, as its newest claim or report has it.

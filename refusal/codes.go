@@ -7,6 +7,8 @@ type Code string
 const (
 	UnknownNode  Code = "UNKNOWN_NODE"  // the log has never had the node
 	DepartedNode Code = "DEPARTED_NODE" // the node has left, or is dead
+	OwnNode      Code = "OWN_NODE"      // a node cannot be asked to remove itself
+	HostsReplica Code = "HOSTS_REPLICA" // the event log needs the node's server
 
 	UnknownSeat   Code = "UNKNOWN_SEAT"   // the company has no agent there
 	NotHeld       Code = "NOT_HELD"       // no node holds the seat, or another one than the command names

@@ -988,6 +988,7 @@ type ComplexityRoot struct {
 		RehearseUserMessage func(childComplexity int, handle string, user string, text string, earlier []*model.RehearsedExchange, draft *model.Draft, liveReads *bool, id string) int
 		ReleaseSeat         func(childComplexity int, handle string, dryRun *bool, reason string) int
 		RemoveLogServer     func(childComplexity int, id string, dryRun *bool, reason string) int
+		RemoveNode          func(childComplexity int, id string, dryRun *bool, reason string) int
 		ReplayParked        func(childComplexity int, handle string, positions []model.Position, dryRun *bool, reason string) int
 		ReplyToConversation func(childComplexity int, handle string, conversation string, text string, keepAgent *bool, id *string, dryRun *bool) int
 		ResizeLog           func(childComplexity int, servers int, dryRun *bool, reason string) int
@@ -1844,6 +1845,7 @@ type MutationResolver interface {
 	ReturnConversation(ctx context.Context, handle string, conversation string, dryRun *bool) (model.OperationResult, error)
 	ReplyToConversation(ctx context.Context, handle string, conversation string, text string, keepAgent *bool, id *string, dryRun *bool) (model.OperationResult, error)
 	RemoveLogServer(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error)
+	RemoveNode(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error)
 	ResizeLog(ctx context.Context, servers int, dryRun *bool, reason string) (model.OperationResult, error)
 	LeadLogServer(ctx context.Context, id string, dryRun *bool, reason string) (model.OperationResult, error)
 	UpgradeFleet(ctx context.Context, dryRun *bool, reason *string) (model.OperationResult, error)
@@ -6141,6 +6143,17 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Mutation.RemoveLogServer(childComplexity, args["id"].(string), args["dryRun"].(*bool), args["reason"].(string)), true
+	case "Mutation.removeNode":
+		if e.ComplexityRoot.Mutation.RemoveNode == nil {
+			break
+		}
+
+		args, err := ec.field_Mutation_removeNode_args(ctx, rawArgs)
+		if err != nil {
+			return 0, false
+		}
+
+		return e.ComplexityRoot.Mutation.RemoveNode(childComplexity, args["id"].(string), args["dryRun"].(*bool), args["reason"].(string)), true
 	case "Mutation.replayParked":
 		if e.ComplexityRoot.Mutation.ReplayParked == nil {
 			break
@@ -11154,6 +11167,15 @@ type Mutation {
     "Say what it would do, and change nothing."
     dryRun: Boolean = false
     "The reason, which the node logs: 1 to 500 bytes without line breaks."
+    reason: String!
+  ): OperationResult!
+  "Refuses a node's id from now on. If the node runs, it hands over its seats and ends. Its machine keeps its credentials. Repeating it changes nothing. Refused with UNKNOWN_NODE, HOSTS_REPLICA, OWN_NODE or NEEDS_UPGRADE."
+  removeNode(
+    "Stable id of the node."
+    id: ID!
+    "Say what would be done, and change nothing."
+    dryRun: Boolean = false
+    "The reason, which the event log keeps: 1 to 500 bytes without line breaks."
     reason: String!
   ): OperationResult!
   "Takes the next step towards an embedded cluster of 3 or 5 servers. Repeat it until Accepted.resize is done. Exactly so many servers must be online, and the others lose their vote. Refused with TOO_FEW_SERVERS, SERVER_ONLINE, NO_QUORUM, NEEDS_UPGRADE or NOT_EMBEDDED."
@@ -19172,6 +19194,36 @@ func (ec *executionContext) field_Mutation_releaseSeat_args(ctx context.Context,
 }
 
 func (ec *executionContext) field_Mutation_removeLogServer_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
+	var err error
+	args := map[string]any{}
+	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "id",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNID2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["id"] = arg0
+	arg1, err := graphql.ProcessArgField(ctx, rawArgs, "dryRun",
+		func(ctx context.Context, v any) (*bool, error) {
+			return ec.unmarshalOBoolean2ᚖbool(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["dryRun"] = arg1
+	arg2, err := graphql.ProcessArgField(ctx, rawArgs, "reason",
+		func(ctx context.Context, v any) (string, error) {
+			return ec.unmarshalNString2string(ctx, v)
+		})
+	if err != nil {
+		return nil, err
+	}
+	args["reason"] = arg2
+	return args, nil
+}
+
+func (ec *executionContext) field_Mutation_removeNode_args(ctx context.Context, rawArgs map[string]any) (map[string]any, error) {
 	var err error
 	args := map[string]any{}
 	arg0, err := graphql.ProcessArgField(ctx, rawArgs, "id",
@@ -37767,6 +37819,50 @@ func (ec *executionContext) fieldContext_Mutation_removeLogServer(ctx context.Co
 	}()
 	ctx = graphql.WithFieldContext(ctx, fc)
 	if fc.Args, err = ec.field_Mutation_removeLogServer_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
+		ec.Error(ctx, err)
+		return fc, err
+	}
+	return fc, nil
+}
+
+func (ec *executionContext) _Mutation_removeNode(ctx context.Context, field graphql.CollectedField) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Mutation_removeNode(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			fc := graphql.GetFieldContext(ctx)
+			return ec.Resolvers.Mutation().RemoveNode(ctx, fc.Args["id"].(string), fc.Args["dryRun"].(*bool), fc.Args["reason"].(string))
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v model.OperationResult) graphql.Marshaler {
+			return ec.marshalNOperationResult2githubᚗcomᚋseatᚑtenureᚋtenureᚋgraphᚋmodelᚐOperationResult(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Mutation_removeNode(ctx context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	fc = &graphql.FieldContext{
+		Object:     "Mutation",
+		Field:      field,
+		IsMethod:   true,
+		IsResolver: true,
+		Child: func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return nil, errors.New("field of type OperationResult does not have child fields")
+		},
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = ec.Recover(ctx, r)
+			ec.Error(ctx, err)
+		}
+	}()
+	ctx = graphql.WithFieldContext(ctx, fc)
+	if fc.Args, err = ec.field_Mutation_removeNode_args(ctx, field.ArgumentMap(ec.Variables)); err != nil {
 		ec.Error(ctx, err)
 		return fc, err
 	}
@@ -61623,6 +61719,13 @@ func (ec *executionContext) _Mutation(ctx context.Context, sel ast.SelectionSet)
 		case "removeLogServer":
 			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
 				return ec._Mutation_removeLogServer(ctx, field)
+			})
+			if out.Values[i] == graphql.Null {
+				out.Invalids++
+			}
+		case "removeNode":
+			out.Values[i] = ec.OperationContext.RootResolverMiddleware(innerCtx, func(ctx context.Context) (res graphql.Marshaler) {
+				return ec._Mutation_removeNode(ctx, field)
 			})
 			if out.Values[i] == graphql.Null {
 				out.Invalids++

@@ -11,10 +11,10 @@ import (
 func (c *cli) nodeCommand() *cobra.Command {
 	return group(&cobra.Command{
 		Use:     "node",
-		Short:   "nodes of the fleet: see them, empty them",
+		Short:   "nodes of the fleet: see them, empty them, remove them",
 		Long:    "A node is a process of this program. Its id stays the same when it restarts; each\nrun is called an incarnation.",
 		Example: "  tenure node ls\n  tenure node drain node-1 --reason 'kernel update'",
-	}, c.nodeListCommand(), c.nodeDrainCommand(), c.nodeCordonCommand(), c.nodeUncordonCommand())
+	}, c.nodeListCommand(), c.nodeDrainCommand(), c.nodeCordonCommand(), c.nodeUncordonCommand(), c.nodeRemoveCommand())
 }
 
 const nodesQuery = `query { fleet { ` + asOfFields + ` nodes { ` + nodeFields + ` } } }`
@@ -29,8 +29,8 @@ func (c *cli) nodeListCommand() *cobra.Command {
 		Use:   "ls",
 		Short: "all nodes and their state",
 		Long: `Lists the nodes of the fleet. Nodes that were stopped are left out; a node that died is
-listed as LAPSED until it is started again. UNKNOWN means that the node that you ask cannot
-tell yet. A node that has not renewed its leases for a heartbeat is called
+listed as LAPSED until it is started again or removed. UNKNOWN means that the node that you
+ask cannot tell yet. A node that has not renewed its leases for a heartbeat is called
 silent; the state then says when its seats will move, unless it renews.`,
 		Example: "  tenure node ls\n  tenure node ls -o jsonl | jq -r 'select(.state==\"LAPSED\").id'",
 		Args:    noArgs,

@@ -28,7 +28,7 @@ var otherQueries = []string{
 	"conversation take s c --for p", "conversation return s c", "conversation reply s c --text t --keep-agent",
 	"conversation flag s m --note n", "conversation unflag s m", "conversation ls --flagged", "rehearse s --company c.yaml --flagged",
 	"company apply c.yaml --reason r", "company diff c.yaml", "erase --sender s --reason r", "erase --conversation c --dry-run",
-	"estate evict n --reason r", "estate readmit n --reason r", "file get p", "file rm p --reason r", "fleet seen disk/a", "fleet upgrade",
+	"estate evict n --reason r", "estate readmit n --reason r", "file get p", "file rm p --reason r", "fleet seen disk/a", "fleet upgrade", "node remove n --reason r",
 	"inbox drop s 1 --reason r", "inbox drop s --waiting --all --reason r", "inbox ls s", "inbox parked s 1", "inbox peek s", "inbox replay s --all --reason r",
 	"integration run k", "job answer j yes", "job approve j", "job cancel j", "job deny j", "job ls --kind conversation", "job retry j", "mailbox retire s --now --reason r",
 	"memory draft k --like s", "memory forget s r --reason r", "memory ls", "memory pin s k --reason r", "memory restore s k --reason r",

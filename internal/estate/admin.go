@@ -56,7 +56,8 @@ func (s *Service) survey(ctx context.Context, nodes []string) []records.CopyStat
 	return all
 }
 
-// registered returns the data nodes that have a record at the leader, and whether each is evicted.
+// registered returns the data nodes that have a record at the leader, and whether each is evicted. It leaves out those
+// that were removed from the fleet.
 func (s *Service) registered(ctx context.Context) (evicted map[string]bool, err error) {
 	filter := s.Store.Subjects().EstateRecords(events.EstateNode)
 	subjects, err := s.stream().Subjects(ctx, filter)
@@ -69,7 +70,7 @@ func (s *Service) registered(ctx context.Context) (evicted map[string]bool, err 
 		if err != nil {
 			return nil, err
 		}
-		if records.Exists(node) {
+		if records.Exists(node) && (s.Removed == nil || !s.Removed(node.ID)) {
 			evicted[node.ID] = node.Evicted
 		}
 	}

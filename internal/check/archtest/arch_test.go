@@ -21,7 +21,7 @@ var pure = []string{"internal/fleet/resize", "internal/support/noreply", "intern
 var shell = []string{
 	"internal/estate", "internal/fleet/blob", "internal/channel/callback",
 	"internal/agent/service", "internal/agent/session", "internal/fleet/review", "internal/fleet/alarm", "internal/work/jobinfo",
-	"internal/fleet/posture", "internal/channel/integration", "internal/job/asktimeout", "internal/agent/preflight", "internal/fleet/replicas",
+	"internal/fleet/posture", "internal/channel/integration", "internal/job/asktimeout", "internal/agent/preflight", "internal/fleet/replicas", "internal/fleet/removed",
 	"internal/fleet/upgrade", "internal/backup", "internal/fleet/follow", "internal/archive", "internal/archive/archiver", "internal/fleet/objects",
 	"internal/job/sandbox", "internal/job/sandbox/wrapper", "internal/job/mirror", "internal/agent/isolation", "internal/job/jobhost", "internal/support/platform",
 	"internal/channel/hook", "internal/channel/schedule", "internal/channel/slack", "internal/channel",
