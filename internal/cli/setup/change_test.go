@@ -217,7 +217,8 @@ func TestRotation(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	f.replace("e/node.yaml", "urls: [", "urls: ['wss://node:"+f.secret()+"@proxy/log', 'nats://mine:own@other', ")
-	before, old := f.files(), f.secret()
+	before := f.files()
+	old := f.secret()
 
 	first := f.run("rotate")
 	fresh := f.config("a").Stream.Cluster.NextSecret
@@ -342,7 +343,8 @@ func TestFilesAgreeAfterAnyChanges(t *testing.T) {
 
 			for i := range 12 {
 				list := servers(t, f.files()["servers.txt"])
-				one, added := list[random.IntN(len(list))].ID, fmt.Sprintf("n%d=10.1.0.%d", i, i+1)
+				one := list[random.IntN(len(list))].ID
+				added := fmt.Sprintf("n%d=10.1.0.%d", i, i+1)
 				commands := []string{"rotate", "rotate", "add " + added, "replace " + one + " " + added, fmt.Sprintf("renew %s=h%d:%d", one, i, 9000+i)}
 				if len(list) < 5 {
 					commands = append(commands, "replica "+added, "replica "+added)

@@ -60,7 +60,8 @@ func TestRenewAfterExpiry(t *testing.T) {
 }
 
 func TestRenewKeepsWhatIsTheOperators(t *testing.T) {
-	f, other := newFleet(t), newFleet(t).files()
+	f := newFleet(t)
+	other := newFleet(t).files()
 	theirs := "# ours\n" + other["ca.pem"]
 	f.write("ca.pem", theirs+f.files()["ca.pem"])
 	f.write("a/ca.pem", f.files()["a/ca.pem"]+theirs)
