@@ -67,6 +67,7 @@ func TestRenewKeepsWhatIsTheOperators(t *testing.T) {
 	f.write("a/ca.pem", f.files()["a/ca.pem"]+theirs)
 	f.write("b/node.pem", other["b/node.pem"])
 	f.write("b/ca.pem", theirs)
+
 	check(t, os.Chmod(filepath.Join(f.dir, "a/node.pem"), 0o644))
 	check(t, os.Remove(filepath.Join(f.dir, "c/node.key")))
 	check(t, os.Remove(filepath.Join(f.dir, "e/ca.pem")))
