@@ -82,3 +82,19 @@ func TestTheAlarmOfACertificate(t *testing.T) {
 		f.shows(b, "")
 	})
 }
+
+func TestARenewalEndsTheAlarmOfACertificateWithoutARestart(t *testing.T) {
+	inFleet(t, func(f *fleet) {
+		var yearsLeft atomic.Int64
+		start := time.Now()
+		b := f.board("a")
+		go b.WatchCertificates(f.t.Context(), func() []certs.Expiry {
+			return []certs.Expiry{{Key: certs.APICert, At: start.AddDate(int(yearsLeft.Load()), 0, 1)}}
+		})
+		f.shows(b, "its certificate in api.tls.cert expires on 2000-01-02 00:00 UTC; renew it with `tenure init DIR --renew` or at its issuer, then copy it to the node")
+
+		yearsLeft.Store(5)
+		f.Advance(10 * time.Second)
+		f.shows(b, "")
+	})
+}
