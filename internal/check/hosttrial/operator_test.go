@@ -23,7 +23,7 @@ var sharedText = strings.Repeat("A line of the shared file.\n", 20_000)
 // Only here is the program bypassed, because no flag backdates the certificates.
 func (f *fleet) found(issued time.Time, nodes ...string) {
 	var servers []setup.Server
-	for _, id := range []string{"a", "b", "c"} {
+	for _, id := range three {
 		server, err := setup.ParseServer(id + "=" + addresses[id])
 		f.Check(err)
 		servers = append(servers, server)
@@ -34,11 +34,11 @@ func (f *fleet) found(issued time.Time, nodes ...string) {
 		f.init("--add", id+"="+addresses[id])
 	}
 
-	all := append([]string{"a", "b", "c"}, nodes...)
+	all := slices.Concat(three, nodes)
 	f.connect()
 	f.copyFiles(all...)
 	f.start(all...)
-	f.awaitServers("a", "b", "c")
+	f.awaitServers(three...)
 
 	f.Write("shared.txt", sharedText)
 	f.awaitOutput("", "file", "put", "shared.txt", "--file", "shared.txt", "--op", "first")
@@ -128,10 +128,10 @@ func (f *fleet) awaitServers(ids ...string) (leader string) {
 	return leader
 }
 
-// roll copies the files to every running node and restarts it. The next one follows when all servers are current.
-func (f *fleet) roll(servers ...string) {
+// roll copies the files to each server and further node, and restarts it. The next one follows when all servers are current.
+func (f *fleet) roll(servers []string, nodes ...string) {
 	f.T.Helper()
-	for _, id := range f.running() {
+	for _, id := range slices.Concat(servers, nodes) {
 		f.copyFiles(id)
 		f.stop(id)
 		f.start(id)

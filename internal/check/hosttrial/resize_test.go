@@ -15,6 +15,7 @@ import (
 
 // Of the five servers, one of the first three and one of the added two leave.
 var (
+	three   = []string{"a", "b", "c"}
 	five    = []string{"a", "b", "c", "d", "g"}
 	leaving = []string{"a", "g"}
 	staying = []string{"b", "c", "d"}
@@ -76,10 +77,13 @@ func (f *fleet) follower(servers []string, n int) string {
 // interruptCommand kills `tenure server resize` when it has told of its first change.
 func (f *fleet) interruptCommand(at, size string) {
 	command := launcher.Run(f.T, f.command(at, "server", "resize", size), 10)
-	line, err := command.AwaitLine(0, limit, func(line string) bool { return strings.Contains(line, "replicas to "+size) })
+	line, err := command.AwaitLine(0, limit, func(line string) bool { return !strings.HasPrefix(line, "waiting") })
 	f.Check(err)
 
 	command.Kill()
+	if strings.HasPrefix(line, "tenure:") {
+		f.T.Fatal(line)
+	}
 	f.T.Logf("the command at %s was killed after: %s", at, line)
 }
 

@@ -15,7 +15,7 @@ import (
 var expiresIn = flag.Duration("expiry", 75*time.Second, "when the first certificates expire; the fleet must start and renew them before")
 
 const (
-	expiryAlarm  = `(?i)certificate`
+	expiryAlarm  = `certificate`
 	noSpareAlarm = `the loss of one more server can stop the fleet`
 )
 
@@ -58,7 +58,7 @@ func (f *fleet) renew(expiry time.Time) {
 	}
 
 	f.init("--renew")
-	f.roll("a", "b", "c")
+	f.roll(three, "e")
 	if time.Now().After(expiry) {
 		f.T.Fatal("the certificates have expired before the renewal was done; on a slow machine, raise -expiry")
 	}
@@ -116,7 +116,7 @@ func (f *fleet) passExpiry(expiry time.Time) {
 	for _, id := range []string{"a", "e"} {
 		f.stop(id)
 		f.start(id)
-		f.awaitServers("a", "b", "c")
+		f.awaitServers(three...)
 	}
 }
 
@@ -127,7 +127,7 @@ func (f *fleet) move() {
 	f.setAddress("c", address)
 	f.copyFiles("c")
 	f.start("c")
-	f.awaitServers("a", "b", "c")
+	f.awaitServers(three...)
 
 	f.copyFiles("a", "b", "e") // for their next start
 }
@@ -148,7 +148,7 @@ func (f *fleet) loseTwo() []string {
 		f.must("server", "lead", leader)
 	}
 
-	lost := []string{leader, without([]string{"a", "b", "c"}, leader)[0]}
+	lost := []string{leader, without(three, leader)[0]}
 	f.kill(lost...)
 	f.awaitMail()
 	f.awaitOutput(`(?s)voters +3 of 5 online.*`+noSpareAlarm, "fleet")
@@ -203,9 +203,9 @@ func (f *fleet) removeNode() {
 }
 
 func (f *fleet) rotate() {
-	for range 3 {
+	for _, nodes := range [][]string{nil, {"f"}, nil} { // only the second step concerns a node without a replica
 		f.init("--rotate-secret")
-		f.roll(staying...)
+		f.roll(staying, nodes...)
 	}
 }
 
