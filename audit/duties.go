@@ -134,11 +134,18 @@ func (a *Auditor) blockChanged(rec events.Recorded, digest string, blocked bool)
 	a.duties.blocks[digest] = blocked
 }
 
-// nodeRemoved checks that an id is removed only once. Its node may still write afterwards, until it has read the event and
-// handed over its seats, and no bound holds for that.
-func (a *Auditor) nodeRemoved(e events.NodeRemoved) {
+// judgeRemoval is judgeFleet for the removal of a node, of which an id has only one. The node may still write afterwards,
+// until it has read the event and handed over its seats, and no bound holds for that.
+func (a *Auditor) judgeRemoval(rec events.Recorded) bool {
+	e, ok := rec.Event.(events.NodeRemoved)
+	if !ok {
+		return false
+	}
+
 	if a.duties.removed[e.Node] {
 		a.violation(nobody, RuleRemoval, "node %s was removed twice", e.Node)
 	}
 	a.duties.removed[e.Node] = true
+
+	return true
 }

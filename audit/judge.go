@@ -62,14 +62,12 @@ func (a *Auditor) judgeFleet(rec events.Recorded) bool {
 		a.blockChanged(rec, e.Digest, true)
 	case events.SenderUnblocked:
 		a.blockChanged(rec, e.Digest, false)
-	case events.NodeRemoved:
-		a.nodeRemoved(e)
 	case events.EstateAnchored:
 		a.anchored(e)
 	case events.ObjectsCollected:
 		a.collected(e)
 	default:
-		return a.judgeArchived(rec)
+		return a.judgeRemoval(rec) || a.judgeArchived(rec)
 	}
 
 	return true

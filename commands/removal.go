@@ -26,9 +26,12 @@ func (s *Shell) RemoveNode(ctx context.Context, e events.NodeRemoved) (position 
 			return err
 		}
 		stored, err := s.log.Append(ctx, events.StreamFleet, w)
+		if err != nil {
+			return err
+		}
 		position = stored.Seq
 
-		return err
+		return nil
 	})
 
 	return position, err

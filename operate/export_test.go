@@ -42,3 +42,6 @@ func (o *Operator) InterveneWithNothing(ctx context.Context) error {
 	_, err := o.interveneHere(ctx, graph.Act{}, busArgs{})
 	return err
 }
+
+// RefuseReplicaHost is the part of a node's removal that asks the servers.
+var RefuseReplicaHost = (*LogServers).refuseReplicaHost

@@ -38,7 +38,7 @@ func (o *Operator) wouldRemoveNode(id string) (would string, err error) {
 	would = "refuse node " + id + " for good; if it runs, it hands over its seats and ends"
 	err = o.Views.View(func(r projections.View) error {
 		known, _, err := r.Node(id)
-		if known.Removed != nil {
+		if err == nil && known.Removed != nil {
 			would = fmt.Sprintf("change nothing: %s has removed node %s already", known.Removed.By, id)
 		}
 

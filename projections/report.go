@@ -18,7 +18,8 @@ func removeNode(rows Rows, r events.Recorded, e events.NodeRemoved) error {
 	if err != nil {
 		return err
 	}
-	n.ID, n.Removed = e.Node, &Removal{By: clip(e.By), Position: r.Seq}
+	n.ID = e.Node
+	n.Removed = &Removal{By: clip(e.By), Position: r.Seq}
 
 	return put(rows, keyNodes+n.ID, n)
 }

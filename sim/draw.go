@@ -82,6 +82,9 @@ func Draw(seed uint64) Script {
 	if seed%3 == 2 && seed%5 != 3 { // the archive needs the newest feature level from the start
 		s.Steps = append(s.Steps, d.archive(s)...)
 	}
+	if seed%6 == 1 && seed%5 != 3 { // so does a removal
+		s.Steps = append(s.Steps, d.expulsion()...)
+	}
 	slices.SortStableFunc(s.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 
 	return s

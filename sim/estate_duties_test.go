@@ -58,6 +58,25 @@ func TestEstateRetentionWaitsForASilentNode(t *testing.T) {
 	})
 }
 
+func TestEstateRetentionDoesNotWaitForARemovedNode(t *testing.T) {
+	inOffice(t, 1, func(t *testing.T, o *office) {
+		o.start("ab")
+		for version := range 3 {
+			o.do("b", onPage(records.Put, "p", version))
+		}
+		o.check(o.nodes["b"].Stop())
+		o.revise("1h", "1s")
+		o.await("b holds the floor", func() bool {
+			a, err := o.at("a").Anchor(t.Context())
+			return err == nil && a.Node == "b"
+		})
+
+		_, err := o.nodes["a"].Up().Operator().Operate(t.Context(), byScript, graph.RemoveNode{Node: "b"})
+		o.check(err)
+		o.await("the old versions are purged", func() bool { return o.versionsKept("p") == 1 })
+	})
+}
+
 func TestEstatePageRecreatedDuringItsPurgeStays(t *testing.T) {
 	inOffice(t, 1, func(t *testing.T, o *office) {
 		o.change = func(g *node.Given) { g.Config.Node.Roles = []string{"data"} }

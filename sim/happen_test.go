@@ -29,6 +29,8 @@ func (w *world) happen(s sim.Step) {
 		w.builds.old[s.Node] = s.How == "old"
 	case sim.Upgrade:
 		w.upgrade()
+	case sim.Expel:
+		w.ask(s.Do, graph.RemoveNode{Node: s.Node})
 	case sim.Join:
 		if p == nil || !p.running() {
 			w.boot(s.Node)

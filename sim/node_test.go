@@ -23,6 +23,8 @@ type process struct {
 	w   *world
 	old bool // it runs the previous release
 
+	afterRemoval bool // its node had been removed when it began to start
+
 	gate *gate // shut while it stands still
 	wire *wire
 	log  *ears
@@ -56,7 +58,7 @@ const pruneEvery = 20 * time.Second
 // boot starts a process of that node id.
 func (w *world) boot(id string) {
 	p := &process{
-		w: w, old: w.builds.old[id], gate: &gate{}, trouble: map[sim.Verb][]trouble{},
+		w: w, old: w.builds.old[id], afterRemoval: w.isExpelled(id), gate: &gate{}, trouble: map[sim.Verb][]trouble{},
 		pauses: pauses{since: map[string]time.Time{}, free: map[string]time.Time{}},
 	}
 	nodetest.Start(w.ctx, w.f, id, func(n *nodetest.Node, g *node.Given) {

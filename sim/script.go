@@ -86,6 +86,8 @@ const (
 	// seat has to raise mail_gone meanwhile.
 	Hide Verb = "hide"
 
+	Expel Verb = "expel" // an operator removes node from the fleet
+
 	Lease Verb = "lease" // a revision gives seat a lease_ttl of for, or without for the fleet's
 
 	Write Verb = "write" // a customer writes times mails to seat, in a conversation; how=guest: its second customer does
@@ -101,7 +103,7 @@ const (
 )
 
 var verbs = []Verb{
-	Unreadable, Concurrency, Cap, Burst, Interrupt, Runs, Lease, Write, Take, Reply, Outage, Erase, Archive, Hide,
+	Unreadable, Concurrency, Cap, Burst, Interrupt, Runs, Lease, Write, Take, Reply, Outage, Erase, Archive, Hide, Expel,
 	Crash, Stop, Cut, Slow, Lose, Late, Busy, Stale, Behind, Foreign, Wall, Join, Leave, Build, Upgrade, Move,
 	Release, Fence, Pause, Drop, Lull, Cordon, Drain, Remove, Place, Up, Down, Holds, Turns,
 }

@@ -173,7 +173,7 @@ func (s *sum) missing() (all []string) {
 		seen["taking that met a running turn"], seen["escalation that nobody answered"] = taken.Stopping, taken.Lapsed
 		seen["taking that met a move"], seen["taking that met a kill"] = taken.Moved, taken.Orphaned
 		seen["mail that a person answered"], seen["turn on mail that was kept"] = taken.Answered, taken.Resent
-		for _, verb := range []sim.Verb{sim.Take, sim.Reply, sim.Erase, sim.Upgrade, sim.Move, sim.Release, sim.Fence, sim.Pause, sim.Drop, sim.Cordon, sim.Drain, sim.Interrupt} {
+		for _, verb := range []sim.Verb{sim.Take, sim.Reply, sim.Erase, sim.Upgrade, sim.Move, sim.Release, sim.Fence, sim.Pause, sim.Drop, sim.Cordon, sim.Drain, sim.Interrupt, sim.Expel} {
 			seen[string(verb)+" that a node accepted"] = s.granted[verb]
 		}
 	}

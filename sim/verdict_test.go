@@ -13,11 +13,7 @@ import (
 func (w *world) verdict() []string {
 	var leaving sync.WaitGroup
 	for _, p := range w.all {
-		leaving.Go(func() {
-			if err := p.Stop(); err != nil && p.Up() != nil && !p.dead.Load() {
-				w.fault("%s ended with %v", p.Self, err)
-			}
-		})
+		leaving.Go(func() { w.checkEnd(p, p.Stop()) })
 	}
 	leaving.Wait()
 

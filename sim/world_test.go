@@ -1,6 +1,7 @@
 package sim_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -65,6 +66,7 @@ type world struct {
 	people        people
 	archiving     archiving
 	erased        sync.Map // has the positions that nodes have erased
+	expelled      sync.Map // has the ids of removed nodes
 	hidden        sync.Map // has the positions that MAIL's leader skips, and whether a node has called each gone
 	flushes       []func() // each tells the judges what has landed in one stream; set before the first node starts
 
@@ -222,6 +224,9 @@ func (w *world) landed(st events.Stream, batch []events.Message) {
 		if e, is := r.Event.(events.CompanyApplied); is {
 			w.revised(e)
 		}
+		if e, is := r.Event.(events.NodeRemoved); is {
+			w.expelled.Store(e.Node, true)
+		}
 		w.checkLevel(r)
 		w.triggers.logged(r.Event)
 		w.service.logged(r.Event, time.Now())
@@ -363,7 +368,11 @@ func (w *world) rest() {
 	var worked time.Duration
 	for {
 		for _, id := range slices.Sorted(maps.Keys(w.nodes)) {
-			if !w.nodes[id].running() {
+			switch {
+			case w.nodes[id].running():
+			case w.isExpelled(id):
+				delete(w.nodes, id)
+			default:
 				w.boot(id)
 			}
 		}
@@ -414,7 +423,7 @@ func (w *world) unheld() string {
 
 // unsettled says what the fleet still has to do.
 func (w *world) unsettled() string {
-	if why := w.unheld(); why != "" {
+	if why := cmp.Or(w.unheld(), w.lingering()); why != "" {
 		return why
 	}
 	if id, _ := w.checkTriggers(); id != "" {

@@ -52,7 +52,7 @@ func TestRecordTheShop(t *testing.T) {
 		defer close(f.recorded)
 		f.start(nodeIDs...)
 		f.apply("we open", intern, temp)
-		for _, act := range []func(){f.syncHelp, f.refundThroughAKill, f.serveCustomers, f.stepIn, f.fixTheCart, f.workInTheOffice, f.parkMail, f.moveSeats, f.retireSeats, f.closeForEaster, f.erase, f.blockSpammers, f.leaveTaken, f.leaveWorkOpen} {
+		for _, act := range []func(){f.syncHelp, f.refundThroughAKill, f.serveCustomers, f.stepIn, f.fixTheCart, f.workInTheOffice, f.parkMail, f.moveSeats, f.retireSeats, f.closeForEaster, f.erase, f.blockSpammers, f.removeANode, f.leaveTaken, f.leaveWorkOpen} {
 			act()
 		}
 		asked := f.other(nil)
@@ -409,6 +409,15 @@ func (f *fleet) blockSpammers() {
 	if err != nil || strings.Contains(string(answer), `"errors"`) {
 		f.t.Fatalf("block: %s %v", answer, err)
 	}
+}
+
+// removeANode removes a node that was started by mistake.
+func (f *fleet) removeANode() {
+	f.start("node-5")
+	f.do(`removeNode(id: "node-5", reason: "a colleague's laptop")`)
+	<-f.nodes["node-5"].Ended()
+	delete(f.nodes, "node-5")
+	f.Advance(30 * time.Second)
 }
 
 // leaveWorkOpen leaves what an export has only while it lasts: cursors in each state, calls under way, a job that waits.

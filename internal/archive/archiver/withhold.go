@@ -50,6 +50,9 @@ func withoutTexts(e events.Event) events.Event {
 	case events.LeaseFenced:
 		hide(&e.Reason)
 		return e
+	case events.NodeRemoved:
+		hide(&e.Reason)
+		return e
 	case events.SeatPaused:
 		hide(&e.Reason)
 		return e

@@ -1,0 +1,224 @@
+package process_test
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/internal/fleet/alarm"
+	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
+	"github.com/seat-tenure/tenure/internal/fleet/removed"
+	"github.com/seat-tenure/tenure/internal/support/health"
+	"github.com/seat-tenure/tenure/plain/exit"
+	"github.com/seat-tenure/tenure/process"
+	"github.com/seat-tenure/tenure/process/fleettest"
+	"github.com/seat-tenure/tenure/process/nodetest"
+	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/seat/seattest"
+)
+
+func (h *hosted) removeNode(t *testing.T, id string) (client.Accepted, error) {
+	return h.client(t).Operate(t.Context(), "removeNode", map[string]any{"id": id, "reason": "decommissioned"})
+}
+
+func (h *hosted) mustRemoveNode(t *testing.T, id string) (position string) {
+	t.Helper()
+	done, err := h.removeNode(t, id)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	return done.Position
+}
+
+// wantNodeStates checks the fleet's nodes, written as "[{a READY} {b LAPSED}]".
+func (h *hosted) wantNodeStates(t *testing.T, arguments, want string) {
+	t.Helper()
+	synctest.Wait()
+	got, err := client.Ask[struct {
+		Fleet struct{ Nodes []struct{ ID, State string } }
+	}](t.Context(), h.client(t), `{ fleet`+arguments+` { nodes { id state } } }`, nil)
+	if err != nil || fmt.Sprint(got.Fleet.Nodes) != want {
+		t.Errorf("the nodes are %v (%v), want %s", got.Fleet.Nodes, err, want)
+	}
+}
+
+// startDoomed starts a node that need not end well.
+func startDoomed(t *testing.T, f *seattest.Fleet, id string, doc []byte) *nodetest.Node {
+	n := nodetest.Start(t.Context(), f, id, func(_ *nodetest.Node, g *process.Given) { g.Company = document(doc) })
+	t.Cleanup(func() { _ = n.Stop() })
+
+	return n
+}
+
+// wantEndAsRemoved checks that a node ends by itself within that time.
+func wantEndAsRemoved(t *testing.T, n *nodetest.Node, within time.Duration) {
+	t.Helper()
+	select {
+	case <-n.Ended():
+	case <-time.After(within):
+		t.Fatalf("%s still runs:\n%s", n.Self, n.Log)
+	}
+
+	err := n.Stop()
+	ended, ok := errors.AsType[*exit.Error](err)
+	if !ok || ended.Code != exit.BadConfig || !errors.Is(err, removed.ErrRemoved) {
+		t.Fatalf("%s ended with %v", n.Self, err)
+	}
+	if text := err.Error(); !strings.Contains(text, "decommissioned") || !strings.Contains(text, "another node.id") {
+		t.Errorf("%s said: %s", n.Self, text)
+	}
+}
+
+// withDoomedNode plays on the nodes a and b, which hold two seats each.
+func withDoomedNode(t *testing.T, play func(t *testing.T, f *seattest.Fleet, a *hosted, b *nodetest.Node)) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := newFleet(t)
+		a := boot(t, f, "a", fleettest.Echoes(4, ""), nil)
+		b := startDoomed(t, f, "b", nil)
+		f.Until(func() bool { return a.held() == 2 && len(b.Held()) == 2 })
+		f.Advance(f.TTL / 9)
+		if err := a.upgradeFleet(t); err != nil {
+			t.Fatal(err)
+		}
+
+		play(t, f, a, b)
+	})
+}
+
+func TestRemovedNodeHandsOverAndStaysOut(t *testing.T) {
+	withDoomedNode(t, func(t *testing.T, f *seattest.Fleet, a *hosted, b *nodetest.Node) {
+		if dry, err := a.client(t).Would(t.Context(), "removeNode", map[string]any{"id": "b", "reason": "r"}); err != nil || !strings.Contains(dry.Would, "refuse node b") {
+			t.Fatalf("dry run: %+v, %v", dry, err)
+		}
+		if err := removed.Check(t.Context(), f.Conn, "b"); err != nil {
+			t.Fatalf("after the dry run: %v", err)
+		}
+
+		first := a.mustRemoveNode(t, "b")
+		wantEndAsRemoved(t, b, f.TTL/3)
+		if took := f.Until(func() bool { return a.held() == 4 }); took > f.TTL/3 {
+			t.Errorf("the seats moved only after %v, as if they had lapsed", took)
+		}
+		if again := a.mustRemoveNode(t, "b"); again != first {
+			t.Errorf("repeated at %s, first at %s", again, first)
+		}
+
+		// Its machine comes back with a company file that the fleet has never had.
+		back := startDoomed(t, f, "b", fleettest.Echoes(1, ""))
+		wantEndAsRemoved(t, back, time.Second)
+		for _, r := range f.History(events.StreamFleet) {
+			if r.Meta.Source == back.Self {
+				t.Errorf("the refused process wrote %s", events.Name(r.Event))
+			}
+		}
+	})
+}
+
+func TestRemovedNodeEndsAfterFaults(t *testing.T) {
+	t.Run("it was cut off", func(t *testing.T) {
+		withDoomedNode(t, func(t *testing.T, f *seattest.Fleet, a *hosted, b *nodetest.Node) {
+			b.Conn.Faults.CutOff(true)
+			a.mustRemoveNode(t, "b")
+			f.Advance(3 * f.TTL)
+			b.Conn.Faults.CutOff(false)
+			wantEndAsRemoved(t, b, f.TTL)
+		})
+	})
+	t.Run("its view stalls", func(t *testing.T) {
+		withDoomedNode(t, func(t *testing.T, f *seattest.Fleet, a *hosted, b *nodetest.Node) {
+			b.Conn.Faults.Deafen(true)
+			a.mustRemoveNode(t, "b")
+			wantEndAsRemoved(t, b, 8*time.Minute) // it cannot follow its handoffs, so the stop takes as long as one may
+		})
+	})
+	t.Run("its start races with the removal", func(t *testing.T) {
+		withDoomedNode(t, func(t *testing.T, f *seattest.Fleet, a *hosted, b *nodetest.Node) {
+			_ = b.Stop()
+			again := nodetest.Start(t.Context(), f, "b", func(n *nodetest.Node, _ *process.Given) { n.Conn.Faults.Delay(100 * time.Millisecond) })
+			f.Advance(250 * time.Millisecond)
+			if again.Up() != nil {
+				t.Fatal("the start was over before the removal")
+			}
+			a.mustRemoveNode(t, "b")
+			wantEndAsRemoved(t, again, f.TTL/2)
+		})
+	})
+}
+
+func TestRemovedNodeIsNotMissed(t *testing.T) {
+	withDoomedNode(t, func(t *testing.T, f *seattest.Fleet, a *hosted, b *nodetest.Node) {
+		b.Kill()
+		f.Advance(2 * f.TTL)
+		a.wantNodeStates(t, "", "[{a READY} {b LAPSED}]")
+
+		alarms := fleetstate.Cell[alarm.State]{Broker: f.Conn, Name: "alarms"}
+		failure := func(node string) alarm.Failure {
+			return alarm.Failure{Key: alarm.Key{Kind: health.Disk, Node: node}, Last: time.Now()}
+		}
+		if err := alarms.Swap(t.Context(), alarm.State{Failures: []alarm.Failure{failure("b"), failure("c")}}, 0); err != nil {
+			t.Fatal(err)
+		}
+
+		position := a.mustRemoveNode(t, "b")
+		a.wantNodeStates(t, "", "[{a READY}]")
+		a.wantNodeStates(t, `(at: {position: "`+position+`"})`, "[{a READY}]")
+
+		f.Advance(2 * alarm.Interval)
+		if state, _, err := alarms.Load(t.Context()); err != nil || len(state.Failures) != 1 || state.Failures[0].Node != "c" {
+			t.Errorf("the alarms are %+v, %v", state.Failures, err)
+		}
+
+		// A new node builds its view from the event log.
+		c := boot(t, f, "c", nil, nil)
+		f.Advance(2 * f.TTL)
+		c.wantNodeStates(t, "", "[{a READY} {c READY}]")
+	})
+}
+
+func TestAlertOfALostNodeEndsWithItsRemoval(t *testing.T) {
+	inAlarmedShop(t, "", "", func(t *testing.T, s *alarmedShop) {
+		a := s.start("a")
+		s.within(time.Minute)
+		b := s.start("b")
+		s.within(time.Minute)
+
+		a.twin.Kill()
+		s.within(3*time.Minute, "Alert: lost node Lost nodes: a.")
+		b.mustRemoveNode(t, "a")
+		s.within(8*time.Minute, "Resolved: lost node")
+	})
+}
+
+func TestNodeRemovalRefusals(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := levelOneFleet(t)
+		a := boot(t, f, "a", nil, nil)
+		awaitShares(t, time.Minute, []*hosted{a, boot(t, f, "node-b", nil, nil)}, 1, 1)
+		refused := func(id string, code refusal.Code, words string) {
+			t.Helper()
+			if _, err := a.removeNode(t, id); !refusal.Is(err, code) || !strings.Contains(err.Error(), words) {
+				t.Errorf("remove %s: %v, want %s", id, err, code)
+			}
+		}
+
+		refused("node-b", refusal.NeedsUpgrade, "removing a node")
+		if err := a.upgradeFleet(t); err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		refused("nodeb", refusal.UnknownNode, "node-b")
+		refused("a", refusal.OwnNode, "--addr")
+
+		if written := f.History(events.StreamFleet, f.Subjects.Removal("*")); len(written) > 0 {
+			t.Errorf("a refusal wrote %+v", written)
+		}
+	})
+}
