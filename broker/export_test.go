@@ -260,3 +260,5 @@ func (c ServerConfig) StartUnchecked(ctx context.Context) (*Server, error) {
 	c.Log = slog.New(slog.DiscardHandler)
 	return c.start(ctx, false)
 }
+
+var Advertise = advertise

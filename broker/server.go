@@ -295,10 +295,20 @@ func (c ServerConfig) encrypt(opts *server.Options) error {
 	if c.Listen != "" {
 		opts.TLSConfig = cfg
 	}
-	if c.Cluster != nil {
-		opts.Cluster.TLSConfig = mutual(cfg)
+	if c.Cluster == nil {
+		return nil
 	}
-	return nil
+
+	opts.Cluster.TLSConfig = mutual(cfg)
+	if cfg.GetCertificate == nil {
+		return nil
+	}
+	pair, err := cfg.GetCertificate(nil)
+	if err == nil {
+		advertise(opts, pair.Leaf)
+	}
+
+	return err
 }
 
 // A server closes its route to one that has not answered for 3 to 4 s, just before the earliest
