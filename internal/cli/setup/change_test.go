@@ -213,6 +213,23 @@ func TestRefusedChangesWriteNothing(t *testing.T) {
 	}
 }
 
+// A node file that does not load keeps no dead server from being replaced. A rotation names the folder that it leaves out.
+func TestFoldersThatAreLeftOut(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t)
+	f.replace("e/node.yaml", "urls:", "url:")
+	r, err := f.do("replace c d=10.0.0.4")
+	if err != nil || len(r.Warnings) != 1 || !strings.Contains(r.Warnings[0], "e/node.yaml does not load") {
+		t.Fatalf("got %q, %v", r.Warnings, err)
+	}
+
+	f.run("remove e")
+	r, err = f.do("rotate")
+	if err != nil || len(r.Warnings) != 1 || !strings.Contains(r.Warnings[0], "--remove c") {
+		t.Errorf("got %q, %v", r.Warnings, err)
+	}
+}
+
 func TestRotation(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)

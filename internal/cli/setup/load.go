@@ -117,8 +117,8 @@ func hostOf(listen string, cert *x509.Certificate) string {
 	return names[i]
 }
 
-// members returns the folders of the listed servers and of the nodes without a replica. A node file that does not load
-// is an error, since its node might be cut off by a change that it missed.
+// members returns the folders of the listed servers and of the nodes without a replica. Those whose node file does
+// not load are in the error instead.
 func (d *directory) members(except string) (members []folder, err error) {
 	for _, id := range slices.Sorted(maps.Keys(d.folders)) {
 		if id == except {
@@ -126,7 +126,8 @@ func (d *directory) members(except string) (members []folder, err error) {
 		}
 		n := d.folders[id]
 		err = errors.Join(err, n.err)
-		if d.index(id) >= 0 || n.config.Stream.Type == config.StreamExternal {
+		isMember := d.index(id) >= 0 || n.config.Stream.Type == config.StreamExternal
+		if isMember && n.err == nil {
 			members = append(members, n)
 		}
 	}

@@ -109,8 +109,8 @@ func (d *directory) changeServer(from, to Server) error {
 		leaving = ""
 	}
 	members, err := d.members(leaving)
-	if err != nil {
-		return err
+	if err != nil { // a node works on with its old routes, and a dead server must be replaceable
+		d.warnf("%v; change that file's routes or URLs yourself", err)
 	}
 
 	switch i := d.index(from.ID); {

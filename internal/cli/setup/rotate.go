@@ -103,6 +103,12 @@ func Rotate(dir string) (Result, error) {
 		return Result{}, exit.Usagef("%s is empty; write a line ID=HOST:PORT for each server", d.path(serversFile))
 	}
 
+	for _, id := range slices.Sorted(maps.Keys(d.folders)) {
+		if d.index(id) < 0 && d.folders[id].config.Clustered() {
+			d.warnf("%s is not in %s, and does not get the new secret; if that server is gone, use --remove %[1]s", id, serversFile)
+		}
+	}
+
 	r := nextRotation(servers, members, rand.Text())
 	d.result.Step = r.step
 	for _, n := range members {
