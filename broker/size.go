@@ -72,7 +72,11 @@ func (j *JetStream) Scale(ctx context.Context, stream string, replicas int) erro
 	}
 
 	info.Config[fieldReplicas] = fmt.Append(nil, replicas)
-	if err := j.ask(ctx, "STREAM.UPDATE."+stream, info.Config, &struct{}{}); err != nil {
+	err := j.ask(ctx, "STREAM.UPDATE."+stream, info.Config, &struct{}{})
+	if refused, ok := errors.AsType[*RefusedError](err); ok { // it may pass: NATS places nothing on a server that has only just started
+		return fmt.Errorf("%w: %s cannot have %d replicas now: %s; check that each server's disk has room", events.ErrUnavailable, stream, replicas, refused.Why)
+	}
+	if err != nil {
 		return errors.Join(events.ErrUnknown, err)
 	}
 

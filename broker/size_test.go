@@ -23,7 +23,8 @@ func newcomer(t *testing.T, b *natstest.Brokers, name string) broker.ServerConfi
 	t.Helper()
 	cfg := b.ServerConfig(0)
 	cfg.Name, cfg.StoreDir, cfg.Listen = name, t.TempDir(), ""
-	cfg.Cluster.Listen, cfg.Cluster.Join = natstest.FreePorts(t, 1)[0], broker.JoinWhenSafe
+	cfg.Cluster.Listen = natstest.FreePorts(t, 1)[0]
+	cfg.Cluster.Join = broker.JoinWhenSafe
 	cfg.Cluster.Routes = []string{cfg.Cluster.Routes[0], cfg.Cluster.Routes[1], "nats-route://" + cfg.Cluster.Listen}
 
 	return cfg
@@ -44,9 +45,12 @@ func awaitVoters(t *testing.T, s *broker.Server, voters, online int) {
 	t.Helper()
 	poll.UntilNil(t, enough, 50*time.Millisecond, "the voters", func() error {
 		members, err := s.Voters()
+		if err != nil {
+			return err
+		}
 		running := slices.DeleteFunc(slices.Clone(members), func(m broker.Member) bool { return !m.Online })
-		if err != nil || len(members) != voters || len(running) != online {
-			return fmt.Errorf("got %+v, %w", members, err)
+		if len(members) != voters || len(running) != online {
+			return fmt.Errorf("got %+v", members)
 		}
 
 		return nil
@@ -133,6 +137,10 @@ func scaleAll(t *testing.T, store *broker.JetStream, replicas int) (all []resize
 func TestStreamsFollowAResize(t *testing.T) {
 	t.Parallel()
 	b, store := markedFleet(t)
+	if err := store.Scale(t.Context(), "CREWLET_FLEET", 5); errors.Is(err, events.ErrUnknown) || !strings.Contains(fmt.Sprint(err), "no suitable peers") {
+		t.Errorf("five replicas on three servers: %v", err)
+	}
+
 	var added []*broker.Server
 	for _, name := range []string{"n4", "n5"} {
 		cfg := newcomer(t, b, name)
@@ -168,7 +176,7 @@ func TestStreamsFollowAResize(t *testing.T) {
 	b.DeleteStream(t, "CREWLET_DEAD")
 	stale := b.Config()
 	stale.Replicas = 5
-	if n, err := b.StoreWith(1, stale).Replicas(t.Context()); n != 3 || err != nil {
+	if n, err := b.StoreWith(1, stale).Replicas(t.Context()); err != nil || n != 3 {
 		t.Errorf("a store with five replicas in its settings has %d: %v", n, err)
 	}
 }

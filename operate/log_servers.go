@@ -160,7 +160,8 @@ func (l *LogServers) countReplicas(ctx context.Context) (r *model.LogReplicas, s
 	r = &model.LogReplicas{}
 	for _, ids := range l.byStream(ctx) {
 		if r.Current == nil || len(ids) < *r.Current {
-			r.Current, servers = new(len(ids)), ids
+			servers = ids
+			r.Current = new(len(ids))
 		}
 	}
 

@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/removed"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/roster"
@@ -78,7 +79,13 @@ func (m *machine) rehearseStart(ctx context.Context, c *broker.Conn) error {
 	keeper := roster.New(roster.Deps{Node: m.Config.Node.ID, Store: store, Shell: shell, Now: m.Now, Log: slog.New(slog.DiscardHandler)})
 	keeper.KeepApplied = m.Config.Company.KeepApplied
 
-	err = insist(commands.DryRun(ctx), func(ctx context.Context) error { return keeper.Start(ctx, m.Company) })
+	err = insist(commands.DryRun(ctx), func(ctx context.Context) error {
+		if err := removed.Check(ctx, store, m.Config.Node.ID); err != nil {
+			return finalIfRemoved(err)
+		}
+
+		return keeper.Start(ctx, m.Company)
+	})
 	if errors.Is(err, commands.ErrDryRun) {
 		return nil
 	}

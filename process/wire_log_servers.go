@@ -7,6 +7,7 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/fleet/peer"
+	"github.com/seat-tenure/tenure/internal/fleet/removed"
 	"github.com/seat-tenure/tenure/internal/fleet/replicas"
 	"github.com/seat-tenure/tenure/metrics"
 	"github.com/seat-tenure/tenure/operate"
@@ -45,6 +46,9 @@ func (n *Node) wireLogServers() module {
 	}
 	if n.Config.Clustered() {
 		m.loops = append(m.loops, n.twin.await, func(ctx context.Context) error { return replicas.Watch(ctx, n.Store, n.nodeIDs, n.Log) })
+	}
+	if n.server != nil && n.Config.Clustered() {
+		m.loops = append(m.loops, func(ctx context.Context) error { return removed.DismissVoters(ctx, n.server, n.Store, n.Log) })
 	}
 	if ok && n.gathersLeaders() {
 		m.loops = append(m.loops, func(ctx context.Context) error { return n.server.GatherLeaders(ctx, js) })

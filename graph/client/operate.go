@@ -23,11 +23,11 @@ type Accepted struct {
 	// UnderWay is what the agent had begun when its conversation was taken.
 	UnderWay []UnderWay `json:"underWay,omitempty"`
 	// Resize is the step that resizeLog took.
-	Resize *ResizeStep `json:"resize,omitempty"`
+	Resize *Resizing `json:"resize,omitempty"`
 }
 
-// ResizeStep is a step towards another number of servers.
-type ResizeStep struct {
+// Resizing is a step towards another number of servers.
+type Resizing struct {
 	Done  bool   `json:"done"`
 	Waits bool   `json:"waits"`
 	Step  string `json:"step"`

@@ -104,7 +104,7 @@ func takeResizeSteps(ctx context.Context, cl *client.Client, arguments map[strin
 
 		switch {
 		case passes:
-			got.Resize = &client.ResizeStep{Waits: true, Step: "waiting for the event log to answer"}
+			got.Resize = &client.Resizing{Waits: true, Step: "waiting for the event log to answer"}
 		case err != nil:
 			return got, err
 		case got.Resize == nil:

@@ -1,0 +1,32 @@
+package removed
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/internal/support/retry"
+)
+
+const dismissEvery = 2 * time.Second
+
+// DismissVoters takes the vote from the offline servers of removed nodes, until ctx ends. A server that returns with its old
+// disk has a vote again before its node can read that it was removed. Every server runs this, and a repeat does no harm.
+func DismissVoters(ctx context.Context, server *broker.Server, store broker.Store, log *slog.Logger) error {
+	for retry.Sleep(ctx, dismissEvery) {
+		voters, _ := server.Voters() // without them, there is nothing to do until the next round
+		for _, v := range voters {
+			if v.Online || v.Name == "" || !errors.Is(Check(ctx, store, v.Name), ErrRemoved) {
+				continue
+			}
+
+			if server.RemoveMember(ctx, v) == nil {
+				log.Info("removed_server_dismissed", "server", v.Name)
+			}
+		}
+	}
+
+	return context.Cause(ctx)
+}
