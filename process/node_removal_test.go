@@ -1,6 +1,7 @@
 package process_test
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/internal/backup"
 	"github.com/seat-tenure/tenure/internal/fleet/alarm"
 	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
 	"github.com/seat-tenure/tenure/internal/fleet/removed"
@@ -142,6 +144,7 @@ func TestRemovedNodeEndsAfterFaults(t *testing.T) {
 		withDoomedNode(t, func(t *testing.T, f *seattest.Fleet, a *hosted, b *nodetest.Node) {
 			_ = b.Stop()
 			again := nodetest.Start(t.Context(), f, "b", func(n *nodetest.Node, _ *process.Given) { n.Conn.Faults.Delay(100 * time.Millisecond) })
+			t.Cleanup(func() { _ = again.Stop() })
 			f.Advance(250 * time.Millisecond)
 			if again.Up() != nil {
 				t.Fatal("the start was over before the removal")
@@ -179,6 +182,32 @@ func TestRemovedNodeIsNotMissed(t *testing.T) {
 		c := boot(t, f, "c", nil, nil)
 		f.Advance(2 * f.TTL)
 		c.wantNodeStates(t, "", "[{a READY} {c READY}]")
+	})
+}
+
+func TestRemovalSurvivesARestore(t *testing.T) {
+	withDoomedNode(t, func(t *testing.T, f *seattest.Fleet, a *hosted, b *nodetest.Node) {
+		a.mustRemoveNode(t, "b")
+		wantEndAsRemoved(t, b, f.TTL)
+		var file bytes.Buffer
+		if err := a.Backup(t.Context(), &file, "ops"); err != nil {
+			t.Fatal(err)
+		}
+
+		verified, err := backup.Verify(bytes.NewReader(file.Bytes()))
+		if err != nil {
+			t.Fatal(err)
+		}
+		plan, err := verified.Plan(seattest.Prefix, "ops", 0, time.Now())
+		if err != nil {
+			t.Fatal(err)
+		}
+		restored := newFleet(t)
+		if err := plan.Load(t.Context(), &file, restored.Conn, ""); err != nil {
+			t.Fatal(err)
+		}
+
+		wantEndAsRemoved(t, startDoomed(t, restored, "b", nil), time.Second)
 	})
 }
 
