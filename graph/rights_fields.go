@@ -10,7 +10,7 @@ var closedFields = map[string]string{
 // openFields are shown to whoever may see their parent, by type. List a field here only if it says nothing of another
 // seat, token or person. Types that no narrow caller can reach need no entry.
 var openFields = map[string]string{
-	"Accepted":               "position sagaId dryRun copies turn underWay",
+	"Accepted":               "position sagaId dryRun copies turn underWay resize",
 	"Alarm":                  "id kind handle node name status since text link",
 	"AsOf":                   "answeredBy position cursor asOf lag copy",
 	"Attempt":                "run handle eventIds conversation sender number epoch node began stepCount outcome took error usage",
@@ -109,6 +109,7 @@ var openFields = map[string]string{
 	"RecalledRow":          "row matched weak",
 	"RecurringWork":        "asOf works",
 	"Refused":              "code message",
+	"ResizeStep":           "done waits step",
 	"Requester":            "sender channel user issuer",
 	"Saga": `id kind step handle from to fromOwner toOwner reason by startedAt startedPosition deadline endedAt
 		outcome cause darkFor`,

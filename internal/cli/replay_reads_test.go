@@ -50,7 +50,7 @@ var (
 		"integration run", "job answer", "job approve", "job cancel", "job deny", "job retry", "mailbox retire", "mcp", "memory draft",
 		"memory forget", "memory pin", "memory restore", "memory teach", "node cordon", "node drain", "node remove", "node uncordon", "open", "page put", "ready",
 		"page rm", "page sync", "provider check", "rehearse", "replay", "retention reanchor", "run", "schedule next", "schedule run", "seat fence", "seat move",
-		"seat pause", "seat release", "seat resume", "seat stop", "send", "sender block", "sender unblock", "server lead", "server remove", "slack manifest", "task add", "task claim",
+		"seat pause", "seat release", "seat resume", "seat stop", "send", "sender block", "sender unblock", "server lead", "server remove", "server resize", "slack manifest", "task add", "task claim",
 		"task rm", "task update", "version",
 	}
 )

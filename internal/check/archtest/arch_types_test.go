@@ -13,7 +13,7 @@ import (
 var sharedTypeNames = map[string][]string{
 	"one thing, as each layer has it": {
 		"AsOf", "BeforeHistoryError", "Bounds", "Claim", "Company", "Duty", "Fleet", "Hit", "Lease", "Limits", "Load", "Mailbox", "MailboxState",
-		"Mailboxes", "Memories", "Node", "Page", "Retirement", "Seat", "Tenure", "TranscriptEntry",
+		"Mailboxes", "Memories", "Node", "Page", "ResizeStep", "Retirement", "Seat", "Tenure", "TranscriptEntry",
 	},
 	"a word that the package's name completes": {"API", "Code", "Config", "Deps", "Document", "Error", "Request", "Runner", "Source", "View", "Writer"},
 }
