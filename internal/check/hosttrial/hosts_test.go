@@ -115,10 +115,11 @@ func (f *fleet) connect() {
 	}
 }
 
-// copyFiles copies each host's folder in fleet/ to it, as scp would.
+// copyFiles copies each host's folder in fleet/ to it. A running node reads some of the files again, so each is
+// renamed into place, as rsync does.
 func (f *fleet) copyFiles(ids ...string) {
 	for _, id := range ids {
-		f.sh(`cp -rp fleet/$1/* $1/`, id)
+		f.sh(`for file in fleet/$1/*; do cp -p $file $1/copy; mv $1/copy $1/${file##*/}; done`, id)
 	}
 }
 
@@ -221,7 +222,7 @@ func (f *fleet) logOf(id string) string {
 }
 
 // routine matches lines of a healthy node. A server checks its first routes to addresses against a peer's name.
-var routine = regexp.MustCompile(`level=INFO|isolation_incomplete|wanted to match b.fleet.test|tls: bad certificate`)
+var routine = regexp.MustCompile(`level=(INFO|DEBUG)|isolation_incomplete|wanted to match b.fleet.test|tls: bad certificate`)
 
 // showWarnings shows each host's last lines, apart from the routine ones, if the test has failed.
 func (f *fleet) showWarnings() {

@@ -235,7 +235,7 @@ var secretRefused = regexp.MustCompile(`(?i)authorization violation`)
 func (f *fleet) staysOut(id string, flags ...string) {
 	f.T.Helper()
 	earlier := len(f.logOf(id))
-	node := f.launch(id, flags...)
+	node := f.launch(id, append(flags, "--logging-level", "debug")...) // other levels limit the lines about connections
 	defer node.Kill()
 
 	f.await("the secret of "+id+" is refused", func() error {
