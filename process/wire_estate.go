@@ -65,7 +65,7 @@ func (n *Node) wireEstate(posture *posture.Monitor, meter *meter.Meter, backups 
 		AdmitMail: func(ctx context.Context, m events.Mail) error {
 			return meter.Guard(func(context.Context, events.Mail) error { return nil })(ctx, m)
 		},
-		Retired: n.mailboxRetired, RetiredAt: n.retiredAt, Peers: n.dataPeers, Removed: n.wasRemoved, Changed: func() { n.host.Wake() },
+		Retired: n.mailboxRetired, RetiredAt: n.retiredAt, Peers: n.dataPeers, Changed: func() { n.host.Wake() },
 	}
 	if slices.Contains(cfg.Node.Roles, roleData) {
 		deps.OpenDisk = n.openEstate

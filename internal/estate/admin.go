@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/internal/fleet/removed"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
 )
@@ -70,7 +71,7 @@ func (s *Service) registered(ctx context.Context) (evicted map[string]bool, err 
 		if err != nil {
 			return nil, err
 		}
-		if records.Exists(node) && (s.Removed == nil || !s.Removed(node.ID)) {
+		if records.Exists(node) && !errors.Is(removed.Check(ctx, s.Store, node.ID), removed.ErrRemoved) { // in doubt it counts
 			evicted[node.ID] = node.Evicted
 		}
 	}

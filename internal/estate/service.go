@@ -70,8 +70,6 @@ type Deps struct {
 	RetiredAt func(handle string) time.Time
 	// Peers lists the other live data nodes, with the state that their presence reports.
 	Peers func() ([]records.CopyStatus, error)
-	// Removed, if not nil, reports whether a node was removed from the fleet.
-	Removed func(node string) bool
 	// AdmitMail counts mail towards the loop limit of its chain, or refuses it.
 	AdmitMail func(context.Context, events.Mail) error
 	// Changed is called when the state of the node's copy changes. It must not block.

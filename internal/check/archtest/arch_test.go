@@ -228,7 +228,7 @@ var folders = map[string]folderRule{
 		"the API reads views and sends commands; broker, store and host come as interfaces"},
 	"internal/estate/records": {[]string{"events", "refusal"},
 		"the rules of tasks, pages and files are pure, and the same for tools, API and command line"},
-	"internal/estate": {[]string{"events", "refusal", "projections", "company", "commands", "broker", "badgerstore", "tool", "recall", "openai", "knowledge", "plain", "internal/fleet/peer", "internal/estate/records"},
+	"internal/estate": {[]string{"internal/fleet/removed", "events", "refusal", "projections", "company", "commands", "broker", "badgerstore", "tool", "recall", "openai", "knowledge", "plain", "internal/fleet/peer", "internal/estate/records"},
 		"it keeps a copy of the shared records and routes calls; it knows no seat's lease or turn"},
 	"internal/fleet/posture": {[]string{"events"},
 		"a posture is decided from revision numbers alone"},
