@@ -141,7 +141,7 @@ func (c ServerConfig) awaitJoin(ctx context.Context) error {
 			return err
 		case time.Now().After(end):
 			return fmt.Errorf("the log did not start in time: %w. An empty server needs a majority of the servers in stream.cluster.routes, and all of them for the fleet's first start; "+
-				"start them together, and check that they reach each other and that each has a node.id of its own", err)
+				"start them together, and check that they reach each other, that they have the same secret, and that each has a node.id of its own", err)
 		case !retry.Sleep(ctx, joinPoll):
 			return context.Cause(ctx)
 		}

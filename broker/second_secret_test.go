@@ -1,8 +1,10 @@
 package broker_test
 
 import (
+	"bytes"
 	"errors"
 	"io"
+	"log/slog"
 	"net"
 	"strings"
 	"testing"
@@ -118,4 +120,27 @@ func TestClusterWorksDuringARotation(t *testing.T) {
 		t.Cleanup(nc.Close)
 	}
 	t.Error("one sender too many was let in")
+}
+
+// A server that has missed a rotation tries again and again. The notices of those tries leave room for the reason.
+func TestRefusedRouteIsLogged(t *testing.T) {
+	t.Parallel()
+	const tries = 8
+	route := natstest.FreePorts(t, 1)[0]
+	var log bytes.Buffer
+	s, err := broker.StartServer(t.Context(), broker.ServerConfig{
+		Name: "a", StoreDir: t.TempDir(), Prefix: "p", Log: slog.New(slog.NewTextHandler(&log, nil)),
+		Cluster: &broker.ClusterConfig{Name: "acme", Listen: route, Routes: []string{"nats-route://node:new@" + route}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for range tries {
+		routeAdmits(t, route, "node", "old")
+	}
+	s.Shutdown()
+	if got := strings.Count(log.String(), "authentication error"); got != tries {
+		t.Errorf("%d of %d refusals are logged:\n%s", got, tries, &log)
+	}
 }

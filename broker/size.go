@@ -72,12 +72,11 @@ func (j *JetStream) Scale(ctx context.Context, stream string, replicas int) erro
 	}
 
 	info.Config[fieldReplicas] = fmt.Append(nil, replicas)
-	err := j.ask(ctx, "STREAM.UPDATE."+stream, info.Config, &struct{}{})
-	if refused, ok := errors.AsType[*RefusedError](err); ok { // it may pass: NATS places nothing on a server that has only just started
-		return fmt.Errorf("%w: %s cannot have %d replicas now: %s; check that each server's disk has room", events.ErrUnavailable, stream, replicas, refused.Why)
-	}
-	if err != nil {
+	switch err := j.ask(ctx, "STREAM.UPDATE."+stream, info.Config, &struct{}{}); {
+	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		return errors.Join(events.ErrUnknown, err)
+	case err != nil: // it may pass: NATS places nothing on a server that has only just started
+		return fmt.Errorf("%s cannot have %d replicas now: %w; check that each server's disk has room", stream, replicas, err)
 	}
 
 	return nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"log/slog"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -228,7 +229,7 @@ func (o *Operator) removeMember(ctx context.Context, by graph.Act, id string, re
 		return err
 	}
 
-	return o.onServer(ctx, by, "server-remove", id, func() error { return o.LogServers.Server.RemoveMember(ctx, member) })
+	return o.onServer(ctx, by, "server-remove", slog.String("server", id), func() error { return o.LogServers.Server.RemoveMember(ctx, member) })
 }
 
 func (o *Operator) leadLogServer(ctx context.Context, by graph.Act, id string) error {
@@ -241,16 +242,16 @@ func (o *Operator) leadLogServer(ctx context.Context, by graph.Act, id string) e
 		return err
 	}
 
-	return o.onServer(ctx, by, "server-lead", id, func() error { return l.Server.MoveLead(ctx, l.Store, name) })
+	return o.onServer(ctx, by, "server-lead", slog.String("server", id), func() error { return l.Server.MoveLead(ctx, l.Store, name) })
 }
 
-// onServer carries out a command about a server, and logs it.
-func (o *Operator) onServer(ctx context.Context, by graph.Act, command, id string, do func() error) error {
+// onServer carries out a command about a server or a stream, and logs it.
+func (o *Operator) onServer(ctx context.Context, by graph.Act, command string, target slog.Attr, do func() error) error {
 	if err := inTime(ctx); err != nil {
 		return err
 	}
 
-	args := []any{"command", command, "actor", by.Actor, "reason", by.Reason, "server", id}
+	args := []any{"command", command, "actor", by.Actor, "reason", by.Reason, target}
 	err := do()
 	if err != nil {
 		args = append(args, "err", err)

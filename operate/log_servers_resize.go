@@ -3,6 +3,7 @@ package operate
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"slices"
 
 	"github.com/seat-tenure/tenure/broker"
@@ -37,7 +38,7 @@ func (o *Operator) resizeLog(ctx context.Context, by graph.Act, want int) (graph
 
 	switch step.Action {
 	case resize.Scale:
-		err = o.onServer(ctx, by, "server-resize", step.Target, func() error { return l.Store.Scale(ctx, step.Target, want) })
+		err = o.onServer(ctx, by, "server-resize", slog.String("stream", step.Target), func() error { return l.Store.Scale(ctx, step.Target, want) })
 	case resize.Remove:
 		err = o.removeMember(ctx, by, step.Target, want)
 	case resize.Done, resize.Wait:

@@ -110,6 +110,6 @@ func (m *machine) withoutQuorum(err error) error {
 		return err
 	}
 	servers := len(m.Config.Stream.Cluster.Routes)
-	return fmt.Errorf("the log did not start in time: it needs %d of the %d servers in stream.cluster.routes, and all of them for the fleet's first start; start them together, and check that they reach each other and that each has the node.id of its first start: a new node.id adds a server, and does not replace a lost one",
+	return fmt.Errorf("the log did not start in time: it needs %d of the %d servers in stream.cluster.routes, and all of them for the fleet's first start; start them together, and check that they reach each other, that they have the same secret, and that each has the node.id of its first start: a new node.id adds a server, and does not replace a lost one",
 		servers/2+1, servers)
 }

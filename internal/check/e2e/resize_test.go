@@ -65,7 +65,7 @@ func TestResize(t *testing.T) {
 // refusedWithoutAVote starts a new server with the file of another company.
 func refusedWithoutAVote(r *serversRun, dir string) {
 	r.t.Helper()
-	other := fileOf(r.t, "other.yaml", "company: {name: Other}\nroles: [{handle: a, runner: echo}]\n")
+	other := fileOf(r.t, "other.yaml", "company: {name: Other}\nroles: [{handle: a, runner: {echo: {}}}]\n")
 	said, err := r.try("cd " + dir + " && tenure run --config node.yaml --company " + other)
 	if err == nil || !strings.Contains(said, `is for company "Other"`) {
 		r.t.Errorf("got %v: %s", err, said)
