@@ -265,6 +265,7 @@ func TestPrintHidesSecrets(t *testing.T) {
 	c := config.Default()
 	c.Stream.URLs = []string{"nats://user:hunter2@nats-1:4222", "tls://hunter2@nats-2", "ws://nats-3:80"}
 	c.Stream.Cluster.Routes = []string{"user:hunter2@a:6222", "nats-route://user:hun@ter2@b:6222"}
+	c.Stream.Cluster.NextSecret, c.Stream.Cluster.OldSecret = "hunter3", "hunter1"
 	for _, format := range []string{"text", "json", "yaml"} {
 		for _, sources := range []config.Sources{nil, {}} {
 			var out bytes.Buffer

@@ -84,6 +84,8 @@ func (k *check) secondSecret() {
 		k.refuse(next, "is set beside "+old, "finish one rotation before the next, by removing "+old, old)
 	case first == "":
 		k.refuse(path, "is set, and the routes have no secret", "remove it; to give a cluster its first secret, stop all its servers", routes)
+	case cl.NextSecret+cl.OldSecret == hidden:
+		k.refuse(path, "is what `tenure config print` shows in the place of a secret", "write the secret itself")
 	case slices.Contains(published, cl.NextSecret):
 		k.refuse(next, "is the secret of a published example", "write a long secret of your own")
 	}

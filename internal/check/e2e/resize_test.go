@@ -3,6 +3,7 @@ package e2e_test
 import (
 	"net/netip"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -34,7 +35,8 @@ func TestResize(t *testing.T) {
 
 	for _, b := range blocksOf("../../../docs/howto/resize.md") {
 		if strings.HasPrefix(b.text, "cd fleet/d") {
-			refusedWithoutAVote(r, "fleet/d")
+			other := fileOf(t, "other.yaml", "company: {name: Other}\nroles: [{handle: a, runner: {echo: {}}}]\n")
+			refusedWithoutAVote(r, "fleet/d", other, `is for company "Other"`)
 		}
 
 		if b.text == "tenure server resize 3\n" {
@@ -57,18 +59,24 @@ func TestResize(t *testing.T) {
 		}
 	}
 
+	r.sh("tenure node remove d --reason retired")
+	refusedWithoutAVote(r, "fleet/d.removed-1", "company.yaml", "was removed")
+
 	r.nodes["fleet/c"].Kill()
 	answers("without-one")
 	r.sh("tenure audit")
 }
 
-// refusedWithoutAVote starts a new server with the file of another company.
-func refusedWithoutAVote(r *serversRun, dir string) {
+// refusedWithoutAVote starts a server with an empty store, which must end before it has any part in the cluster.
+func refusedWithoutAVote(r *serversRun, dir, company, why string) {
 	r.t.Helper()
-	other := fileOf(r.t, "other.yaml", "company: {name: Other}\nroles: [{handle: a, runner: {echo: {}}}]\n")
-	said, err := r.try("cd " + dir + " && tenure run --config node.yaml --company " + other)
-	if err == nil || !strings.Contains(said, `is for company "Other"`) {
+	data := r.t.TempDir()
+	said, err := r.try("cd " + dir + " && tenure run --config node.yaml --data-dir " + data + " --company " + company)
+	if err == nil || !strings.Contains(said, why) {
 		r.t.Errorf("got %v: %s", err, said)
+	}
+	if raft, _ := filepath.Glob(data + "/jetstream/*/*/_js_"); len(raft) > 0 {
+		r.t.Errorf("the refused server has %s", raft)
 	}
 
 	r.until("tenure fleet", "…\nvoters  3 of 3 online\n…")
