@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/check/launcher"
-	"github.com/seat-tenure/tenure/refusal"
 )
 
 // Of the five servers, one of the first three and one of the added two leave.
@@ -54,10 +53,13 @@ func (f *fleet) resizeWithKills(servers []string) {
 		} else if done := f.takeStep(asked, len(servers)); done {
 			break
 		}
-		f.kill(asked)
-		f.start(asked)
+
+		// After its third crash a node is ready only when its old lease has ended. The next step needs only its server.
+		f.hosts[asked].Kill()
+		f.launch(asked)
 	}
 
+	f.awaitReady()
 	f.must("server", "resize", size)
 	f.awaitServers(servers...)
 	f.awaitReplicas(servers...)
@@ -76,6 +78,7 @@ func (f *fleet) follower(servers []string, n int) string {
 
 // interruptCommand kills `tenure server resize` when it has told of its first change.
 func (f *fleet) interruptCommand(at, size string) {
+	f.awaitReady()
 	command := launcher.Run(f.T, f.command(at, "server", "resize", size), 10)
 	line, err := command.AwaitLine(0, limit, func(line string) bool { return !strings.HasPrefix(line, "waiting") })
 	f.Check(err)
@@ -87,14 +90,11 @@ func (f *fleet) interruptCommand(at, size string) {
 	f.T.Logf("the command at %s was killed after: %s", at, line)
 }
 
-// takeStep asks until the node has changed something, or says that nothing is left to do. Like the command, it gives
-// up at a refusal.
+// takeStep asks until the node has changed something, or says that nothing is left to do. It is refused until the
+// server that was killed before is back.
 func (f *fleet) takeStep(at string, size int) (done bool) {
 	f.await(at+" has taken a step", func() error {
 		got, err := f.hosts[at].api.Operate(f.T.Context(), "resizeLog", map[string]any{"servers": size, "reason": "a trial"})
-		if _, refused := errors.AsType[*refusal.Error](err); refused {
-			f.T.Fatal(err)
-		}
 		if err != nil {
 			return err
 		}

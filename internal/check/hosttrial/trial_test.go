@@ -219,20 +219,19 @@ func (f *fleet) getsIn(id, newID string) {
 	f.stop(id)
 }
 
-// refuseOldFiles starts the removed node and a former server, each with the files that it was left with.
+// refuseOldFiles starts the removed node and the former servers, each with the files that it was left with.
 func (f *fleet) refuseOldFiles() {
-	f.staysOut("e", underNewID("after")...)
-	f.staysOut("a", underNewID("former")...)
-	f.staysOut("g")
+	f.staysOut("e", []string{"connect to the broker"}, underNewID("after")...) // it has tried every server by then
+	f.staysOut("a", []string{"10.0.0.2:", "10.0.0.33:"}, underNewID("former")...)
+	f.staysOut("g", []string{"10.0.0.2:", "10.0.0.33:", "10.0.0.4:"})
 
 	f.awaitServers(staying...)
 	f.awaitOutput(`voters +3 of 3 online`, "fleet")
 }
 
-var secretRefused = regexp.MustCompile(`(?i)authorization violation`)
-
-// staysOut waits for the fleet's refusal of the secret, since a node may fail to start for many other reasons.
-func (f *fleet) staysOut(id string, flags ...string) {
+// staysOut waits until the node has logged a refusal of its secret for each of its attempts, since it may fail to start
+// for many other reasons.
+func (f *fleet) staysOut(id string, attempts []string, flags ...string) {
 	f.T.Helper()
 	earlier := len(f.logOf(id))
 	node := f.launch(id, append(flags, "--logging-level", "debug")...) // other levels limit the lines about connections
@@ -243,8 +242,10 @@ func (f *fleet) staysOut(id string, flags ...string) {
 		if strings.Contains(log, "msg=node_started") {
 			f.T.Fatalf("the old files of %s have got in", id)
 		}
-		if !secretRefused.MatchString(log) {
-			return errors.New("it has logged no refusal")
+		for _, attempt := range attempts {
+			if !regexp.MustCompile(regexp.QuoteMeta(attempt) + ".*Authorization Violation").MatchString(log) {
+				return fmt.Errorf("it has logged no refusal for %q", attempt)
+			}
 		}
 
 		return nil
