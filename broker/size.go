@@ -55,7 +55,14 @@ func (j *JetStream) Layout(ctx context.Context) (all []resize.Stream, _ error) {
 			return nil, err
 		}
 
-		all = append(all, resize.Stream{Name: name, Replicas: info.Config.Replicas, Current: len(info.current()), Scaling: info.scaling()})
+		hosts := []string{ServerID(info.Cluster.Leader)}
+		for _, r := range info.Cluster.Replicas {
+			hosts = append(hosts, r.Peer)
+		}
+
+		all = append(all, resize.Stream{
+			Name: name, Replicas: info.Config.Replicas, Current: len(info.current()), Scaling: info.scaling(), Hosts: hosts,
+		})
 	}
 
 	return all, nil

@@ -32,6 +32,8 @@ type Stream struct {
 	Replicas int  // how many it is set to have
 	Current  int  // how many keep up
 	Scaling  bool // NATS is still adding or dropping replicas
+
+	Hosts []string // the ServerIDs of the servers that have a replica, online or not
 }
 
 // Action is the kind of a step.
