@@ -9,7 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/plain/exit"
 )
 
-// Every answer names the credentials, and nobody is asked for a confirmation.
+// Every answer names the credentials. Only a person at a terminal is asked first.
 func TestNodeRemoveNamesTheCredentials(t *testing.T) {
 	const accepted = `{"data":{"done":{"__typename":"Accepted","position":"7","dryRun":{"would":"refuse node e"}}}}`
 	for _, flags := range []string{"--reason r", "--dry-run", "--reason r --yes -o json", "--dry-run -o json"} {
@@ -20,13 +20,18 @@ func TestNodeRemoveNamesTheCredentials(t *testing.T) {
 
 		var out, errs bytes.Buffer
 		args := append([]string{"--addr", node.server.URL, "node", "remove", "e"}, strings.Fields(flags)...)
-		if code := c.run(t.Context(), args, strings.NewReader(""), &out, &errs); code != exit.Fine {
+		if code := c.run(t.Context(), args, strings.NewReader("y\n"), &out, &errs); code != exit.Fine {
 			t.Fatalf("%s: exit %d: %s", flags, code, errs.String())
 		}
 
+		if asked := strings.Contains(errs.String(), "for good? [y/N]"); asked != (flags == "--reason r") {
+			t.Errorf("%s: asked for a confirmation: %v", flags, asked)
+		}
+
+		said := out.String() + errs.String()
 		for _, want := range []string{"init DIR --remove e", "--rotate-secret", "api.tokens", "wipe"} {
-			if !strings.Contains(out.String(), want) {
-				t.Errorf("%s: no %q in\n%s", flags, want, out.String())
+			if !strings.Contains(said, want) {
+				t.Errorf("%s: no %q in\n%s", flags, want, said)
 			}
 		}
 		if json.Valid(out.Bytes()) != strings.HasSuffix(flags, "json") {
