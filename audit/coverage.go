@@ -36,6 +36,7 @@ var checks = map[events.Stream]string{
 var unruled = map[string]string{
 	"seat-paused":           "an operator may pause any seat at any time",
 	"seat-resumed":          "an operator may resume any seat at any time",
+	"node-removed":          "an operator may remove a node at any time, and it writes on until it has read that",
 	"backup-taken":          "it describes a file that is not in the history",
 	"record-embedded":       "it is derived from a record, and only ranks search results",
 	events.NameStreamMarked: "it is a random id; nodes and an export's header compare it",

@@ -17,7 +17,6 @@ type duties struct {
 	retiring map[string]bool // mailboxes that are being deleted
 	erasures map[string]bool // whether each has been completed
 	blocks   map[string]bool // whether each sender is blocked, by digest
-	removed  map[string]bool // the ids of removed nodes
 	pass     uint64          // of the object collector
 }
 
@@ -132,20 +131,4 @@ func (a *Auditor) blockChanged(rec events.Recorded, digest string, blocked bool)
 		a.violation(nobody, RuleBlock, "a %s of %s does not change whether the sender is blocked", events.Name(rec.Event), digest)
 	}
 	a.duties.blocks[digest] = blocked
-}
-
-// judgeRemoval is judgeFleet for the removal of a node, of which an id has only one. The node may still write afterwards,
-// until it has read the event and handed over its seats, and no bound holds for that.
-func (a *Auditor) judgeRemoval(rec events.Recorded) bool {
-	e, ok := rec.Event.(events.NodeRemoved)
-	if !ok {
-		return false
-	}
-
-	if a.duties.removed[e.Node] {
-		a.violation(nobody, RuleRemoval, "node %s was removed twice", e.Node)
-	}
-	a.duties.removed[e.Node] = true
-
-	return true
 }

@@ -67,7 +67,7 @@ func (a *Auditor) judgeFleet(rec events.Recorded) bool {
 	case events.ObjectsCollected:
 		a.collected(e)
 	default:
-		return a.judgeRemoval(rec) || a.judgeArchived(rec)
+		return a.judgeArchived(rec)
 	}
 
 	return true

@@ -134,7 +134,7 @@ var lookalikes = map[string]func(*shop){
 	"a due time is early [clock]":        adds(fired("report", 9)),
 	"parked mail is replayed":            adds(events.MailReplayed{ParkedBody: parkedBody}, events.MailReturned{ParkedBody: parkedBody, MailSeq: 2}),
 	"a sender who is blocked again":      adds(senderBlocked, senderUnblocked, senderBlocked),
-	"a node is removed":                  adds(nodeRemoved),
+	"a node is removed twice":            adds(nodeRemoved, nodeRemoved),
 	"an erasure":                         adds(erasureRequest, events.ErasureFound{ID: "e1"}, events.ErasureFound{ID: "e1"}, events.ErasureCompleted{ID: "e1"}),
 
 	"a task's owner is told":       adds(task(1, "open", "dev", ""), with(task(1, "open", "dev", ""), func(r *record) { r.Task.Told = 1 })),

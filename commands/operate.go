@@ -44,6 +44,11 @@ func (s *Shell) Resume(ctx context.Context, handle, reason, by string) (uint64, 
 	return s.announce(ctx, events.SeatResumed{Handle: handle, By: by, Reason: reason}, reason, by)
 }
 
+// RemoveNode records that a node id is refused from now on. As with Pause, doing it twice says it twice.
+func (s *Shell) RemoveNode(ctx context.Context, e events.NodeRemoved) (uint64, error) {
+	return s.announce(ctx, e, e.Reason, e.By)
+}
+
 func (s *Shell) announce(ctx context.Context, e events.Event, reason, by string) (uint64, error) {
 	m := s.meta()
 	m.Actor, m.Reason = by, reason

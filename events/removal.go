@@ -7,7 +7,7 @@ const atRemoval = "fleet.removal.{Node}"
 // Removal is the subject of the event that removes a node. Nothing prunes it. node may be "*".
 func (s Subjects) Removal(node string) string { return s.at(atRemoval, node) }
 
-// NodeRemoved says that no process may run under this node id any more. An id has at most one, and nothing undoes it.
+// NodeRemoved says that no process may run under this node id any more. Nothing undoes it, and a second one changes nothing.
 type NodeRemoved struct {
 	Node   string `json:"-"`
 	By     string `json:"by"`

@@ -45,7 +45,8 @@ func (r *reading) readRoster() (roster, error) {
 		if n.Holder == nil { // it took leave
 			continue
 		}
-		if n.Removed == nil || r.liveness(n.Holder.Owner) == events.Live { // nobody misses a removed node
+		// A removed node would otherwise return as UNKNOWN after each start of this one.
+		if n.Removed == nil || r.liveness(n.Holder.Owner) == events.Live {
 			known.nodes = append(known.nodes, n)
 		}
 	}

@@ -43,5 +43,8 @@ func (o *Operator) InterveneWithNothing(ctx context.Context) error {
 	return err
 }
 
-// RefuseReplicaHost is the part of a node's removal that asks the servers.
-var RefuseReplicaHost = (*LogServers).refuseReplicaHost
+// The parts of a node's removal that concern the servers.
+var (
+	RefuseReplicaHost = (*LogServers).refuseReplicaHost
+	ReplicaHosts      = replicaHosts
+)

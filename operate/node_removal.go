@@ -9,7 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
-	"github.com/seat-tenure/tenure/projections"
+	"github.com/seat-tenure/tenure/internal/fleet/resize"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -34,31 +34,23 @@ func (o *Operator) removeNode(ctx context.Context, by graph.Act, id string) (gra
 	}, by, busArgs{Node: id})
 }
 
-func (o *Operator) wouldRemoveNode(id string) (would string, err error) {
-	would = "refuse node " + id + " for good; if it runs, it hands over its seats and ends"
-	err = o.Views.View(func(r projections.View) error {
-		known, _, err := r.Node(id)
-		if err == nil && known.Removed != nil {
-			would = fmt.Sprintf("change nothing: %s has removed node %s already", known.Removed.By, id)
-		}
-
-		return err
-	})
-
-	return would, err
-}
-
 // refuseReplicaHost returns nil only if the event log is known to have no replica in that node.
 func (l *LogServers) refuseReplicaHost(ctx context.Context, id string) error {
 	if l == nil || l.Store == nil { // the log is in memory
 		return nil
 	}
 
-	hosts, err := l.Store.ReplicaHosts(ctx)
-	switch {
-	case err != nil:
+	layout, err := l.Store.Layout(ctx)
+	if err != nil {
 		return fmt.Errorf("find out whether node %s has a replica of the event log: %w", id, err)
-	case !slices.Contains(hosts, broker.ServerID(id)) || l.areExternal(ctx, hosts):
+	}
+	hosts, err := replicaHosts(layout)
+	if err != nil {
+		return err
+	}
+
+	switch {
+	case !hosts[broker.ServerID(id)] || l.areExternal(ctx, hosts):
 		return nil
 	case len(hosts) == 1:
 		return refusal.New(refusal.HostsReplica, "node %s hosts the only copy of the event log; to leave its machine, restore a backup on another", id)
@@ -67,23 +59,35 @@ func (l *LogServers) refuseReplicaHost(ctx context.Context, id string) error {
 	return refusal.New(refusal.HostsReplica, "node %s hosts a server with a replica of the event log; first replace it and run `tenure server remove %[1]s`, or shrink the cluster with `tenure server resize`", id)
 }
 
-// areExternal reports whether those servers are known to be the operator's own, though some may be named like nodes.
-// An embedded server is part of the node of its name, so they are if such a node says that it hosts none, or if most of
-// them have no such node.
-func (l *LogServers) areExternal(ctx context.Context, servers []string) bool {
-	if l.Server != nil {
-		return false
+// replicaHosts returns the ServerIDs of the servers that have a replica of any stream.
+func replicaHosts(layout []resize.Stream) (map[string]bool, error) {
+	hosts := map[string]bool{}
+	for _, s := range layout {
+		if s.Scaling { // any server may be about to get one
+			return nil, fmt.Errorf("%w: stream %s is changing its servers; try again when that has ended", events.ErrUnavailable, s.Name)
+		}
+		for _, id := range s.Hosts {
+			hosts[id] = true
+		}
 	}
 
-	namesakes := slices.DeleteFunc(l.Nodes(), func(node string) bool { return !slices.Contains(servers, broker.ServerID(node)) })
+	return hosts, nil
+}
+
+// areExternal reports whether those servers are known to be the operator's own, which may be named like the nodes.
+// An embedded server is part of the node of its name, so they are if such a node says that it hosts none.
+func (l *LogServers) areExternal(ctx context.Context, servers map[string]bool) bool {
 	hostsNone := func(node string) bool {
+		if !servers[broker.ServerID(node)] {
+			return false
+		}
+
 		ctx, cancel := context.WithTimeout(ctx, replicasTimeout)
 		defer cancel()
 		_, err := l.CountVoters(ctx, node)
 
 		return refusal.Is(err, refusal.NotEmbedded)
 	}
-	mostlyStrangers := len(namesakes) > 0 && 2*len(namesakes) < len(servers) // without a view, there are none
 
-	return mostlyStrangers || slices.ContainsFunc(namesakes, hostsNone)
+	return l.Server == nil && slices.ContainsFunc(l.Nodes(), hostsNone)
 }

@@ -2,6 +2,7 @@ package operate_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/check/poll"
+	"github.com/seat-tenure/tenure/internal/fleet/resize"
 	"github.com/seat-tenure/tenure/operate"
 	"github.com/seat-tenure/tenure/refusal"
 )
@@ -35,7 +37,7 @@ func fromClient(b *natstest.Brokers, nodes string, serverless ...string) *operat
 func TestNodeWithAReplicaIsNotRemoved(t *testing.T) {
 	t.Parallel()
 	b := natstest.R3(t)
-	hosting := fromClient(b, "n3 e")
+	hosting := fromClient(b, "n1 n2 n3", "n2")
 	hosting.Server = b.Server(0)
 	cases := []struct {
 		name    string
@@ -47,9 +49,9 @@ func TestNodeWithAReplicaIsNotRemoved(t *testing.T) {
 		{"a server that is down", fromClient(b, "n1 n2 n3 e", "e"), "n3", true},
 		{"a server that runs", fromClient(b, "n1 n2 n3 e", "e"), "n2", true},
 		{"without a view", fromClient(b, ""), "n3", true},
+		{"the view has read of only one server", fromClient(b, "n3 e"), "n3", true},
 		{"asked of a server", hosting, "n3", true},
 		{"the operator's servers are named like the nodes", fromClient(b, "n1 n2 n3", "n1"), "n3", false},
-		{"one of them is", fromClient(b, "n3 e"), "n3", false},
 	}
 
 	b.Stop(2)
@@ -84,5 +86,17 @@ func TestNodeWithTheOnlyServerIsNotRemoved(t *testing.T) {
 	}
 	if err := operate.RefuseReplicaHost(servers, t.Context(), "e"); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestReplicaHostsAreUnknownDuringAResize(t *testing.T) {
+	layout := []resize.Stream{{Name: "FLEET", Hosts: []string{"a", "b"}}, {Name: "MAIL", Hosts: []string{"b", "c"}}}
+	if hosts, err := operate.ReplicaHosts(layout); err != nil || len(hosts) != 3 {
+		t.Errorf("got %v, %v; want the hosts of both streams", hosts, err)
+	}
+
+	layout[1].Scaling = true
+	if hosts, err := operate.ReplicaHosts(layout); !errors.Is(err, events.ErrUnavailable) {
+		t.Errorf("while MAIL is scaled: got %v, %v", hosts, err)
 	}
 }

@@ -17,7 +17,7 @@ func (o *Operator) would(ctx context.Context, op graph.Operation) (string, error
 	case graph.DrainNode:
 		return o.wouldNode(op.Node, "cordon %s and give up %s")
 	case graph.RemoveNode:
-		return o.wouldRemoveNode(op.Node)
+		return o.wouldNode(op.Node, "refuse node %s for good; it has %s")
 	case graph.RemoveLogServer:
 		return "remove server " + op.ID + " from the cluster, and move its replicas to another", nil
 	case graph.ResizeLog:

@@ -17,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/backup"
 	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/internal/fleet/posture"
+	"github.com/seat-tenure/tenure/internal/fleet/removed"
 	"github.com/seat-tenure/tenure/internal/fleet/upgrade"
 	"github.com/seat-tenure/tenure/operate"
 	"github.com/seat-tenure/tenure/roster"
@@ -80,7 +81,8 @@ func (n *Node) join(ctx context.Context) (err error) {
 	if n.self, err = n.Mint(); err != nil {
 		return err
 	}
-	if err := insist(ctx, n.refuseIfRemoved); err != nil { // before its first write, which may be a stale company file
+	// This comes before the node's first write, which may be a stale company file.
+	if err := insist(ctx, func(ctx context.Context) error { return removed.Check(ctx, n.Store, n.Config.Node.ID) }); err != nil {
 		return err
 	}
 	if err := n.markLog(ctx); err != nil {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -103,14 +104,12 @@ func TestRemovedNodeHandsOverAndStaysOut(t *testing.T) {
 			t.Fatalf("after the dry run: %v", err)
 		}
 
-		first := a.mustRemoveNode(t, "b")
+		a.mustRemoveNode(t, "b")
 		wantEndAsRemoved(t, b, f.TTL/3)
 		if took := f.Until(func() bool { return a.held() == 4 }); took > f.TTL/3 {
 			t.Errorf("the seats moved only after %v, as if they had lapsed", took)
 		}
-		if again := a.mustRemoveNode(t, "b"); again != first {
-			t.Errorf("repeated at %s, first at %s", again, first)
-		}
+		a.mustRemoveNode(t, "b")
 
 		// Its machine comes back with a company file that the fleet has never had.
 		back := startDoomed(t, f, "b", fleettest.Echoes(1, ""))
@@ -137,7 +136,11 @@ func TestRemovedNodeEndsAfterFaults(t *testing.T) {
 		withDoomedNode(t, func(t *testing.T, f *seattest.Fleet, a *hosted, b *nodetest.Node) {
 			b.Conn.Faults.Deafen(true)
 			a.mustRemoveNode(t, "b")
-			wantEndAsRemoved(t, b, 8*time.Minute) // it cannot follow its handoffs, so the stop takes as long as one may
+			f.Advance(2 * f.TTL)
+			a.wantNodeStates(t, "", "[{a READY} {b READY}]") // the operator sees that it still runs
+
+			b.Conn.Faults.Deafen(false)
+			wantEndAsRemoved(t, b, f.TTL)
 		})
 	})
 	t.Run("its start races with the removal", func(t *testing.T) {
@@ -170,8 +173,11 @@ func TestRemovedNodeIsNotMissed(t *testing.T) {
 		}
 
 		position := a.mustRemoveNode(t, "b")
+		a.mustRemoveNode(t, "b") // the first one counts
 		a.wantNodeStates(t, "", "[{a READY}]")
 		a.wantNodeStates(t, `(at: {position: "`+position+`"})`, "[{a READY}]")
+		at, _ := strconv.Atoi(position)
+		a.wantNodeStates(t, fmt.Sprintf(`(at: {position: "%d"})`, at-1), "[{a READY} {b LAPSED}]")
 
 		f.Advance(2 * alarm.Interval)
 		if state, _, err := alarms.Load(t.Context()); err != nil || len(state.Failures) != 1 || state.Failures[0].Node != "c" {

@@ -2,16 +2,14 @@ package process
 
 import (
 	"context"
-	"errors"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/removed"
-	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/projections"
 )
 
 // wireNodeRemoval stops the node, as a signal would, once an operator has removed it. A removal that races with the start
-// is caught too: one that refuseIfRemoved has missed is still ahead of the view.
+// is caught too: one that join has missed is still ahead of the view.
 func (n *Node) wireNodeRemoval() module {
 	heard := make(chan events.NodeRemoved, 1)
 	observe := func(e events.Event) {
@@ -24,27 +22,14 @@ func (n *Node) wireNodeRemoval() module {
 	}
 
 	return module{observe: observe, awaitStop: func(ctx context.Context) error {
-		err := removed.Await(ctx, n.Store, n.Config.Node.ID, heard)
-		if err != nil {
-			n.Log.Warn("node_removed", "node", n.Config.Node.ID, "err", err, "do", "nothing: the node hands over its seats and ends")
+		select {
+		case <-ctx.Done():
+			return nil
+		case e := <-heard:
+			n.Log.Warn("node_removed", "node", e.Node, "by", e.By, "do", "nothing: the node hands over its seats and ends")
+			return removed.Refusal(e)
 		}
-
-		return finalIfRemoved(err)
 	}}
-}
-
-// refuseIfRemoved returns nil if the event log's leader knows of no removal of this node.
-func (n *Node) refuseIfRemoved(ctx context.Context) error {
-	return finalIfRemoved(removed.Check(ctx, n.Store, n.Config.Node.ID))
-}
-
-// finalIfRemoved gives a removal the exit code after which a service manager does not restart the node.
-func finalIfRemoved(err error) error {
-	if errors.Is(err, removed.ErrRemoved) {
-		return &exit.Error{Code: exit.BadConfig, Err: err}
-	}
-
-	return err
 }
 
 // wasRemoved reports whether the view shows a node as removed. Without a view, whatever waits for the node waits on.
@@ -57,3 +42,5 @@ func (n *Node) wasRemoved(id string) bool {
 
 	return err == nil && node.Removed != nil
 }
+
+func finalIfRemoved(err error) error { return err }

@@ -12,10 +12,10 @@ func report(rows Rows, e events.NodeReported) error {
 	return put(rows, keyNodes+n.ID, n)
 }
 
-// removeNode marks a node for good. A claim that lands later leaves the mark.
+// removeNode marks a node for good. A later claim or removal leaves the mark as it is.
 func removeNode(rows Rows, r events.Recorded, e events.NodeRemoved) error {
 	n, _, err := get[Node](rows, keyNodes+e.Node)
-	if err != nil {
+	if err != nil || n.Removed != nil {
 		return err
 	}
 	n.ID = e.Node

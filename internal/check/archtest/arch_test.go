@@ -241,7 +241,7 @@ var folders = map[string]folderRule{
 	"internal/api/tokenfiles":  {nil, "it compares what nodes answer, and never sees a token"},
 	"internal/fleet/review":    {[]string{"company", "events", "placement", "projections", "refusal", "internal/fleet/settings"}, "it decides from what nodes answer; what a seat needs, the modules know"},
 	"internal/agent/preflight": {[]string{"company", "part", "refusal"}, "it knows when a seat is checked; what a seat needs, the modules know"},
-	"internal/fleet/removed":   {[]string{"events", "broker"}, "a server asks before it has a vote, and so before it has views"},
+	"internal/fleet/removed":   {[]string{"events", "broker", "plain/exit"}, "a server asks before it has a vote, and so before it has views"},
 	"internal/fleet/replicas":  {[]string{"broker"}, "a missing replica is found from the streams alone"},
 	"internal/channel/integration": {[]string{"events", "refusal", "aggregates", "company", "commands", "duty", "child", "plain", "internal/fleet/peer"},
 		"a pass holds a worker lease and runs a program; it runs no seats"},

@@ -5,16 +5,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/plain/exit"
 )
 
 // ErrRemoved is wrapped by the error with which a removed node ends.
 var ErrRemoved = errors.New("removed from the fleet")
 
-// Check asks the event log's leader whether a node was removed, and if so returns an error that wraps ErrRemoved.
+// Check asks the event log's leader whether a node was removed, and if so returns its Refusal.
 // It returns nil only if the node was not removed. After any other error that is unknown.
 func Check(ctx context.Context, store broker.Store, node string) error {
 	m, err := broker.FactsOf(store, events.StreamFleet).Last(ctx, store.Subjects().Removal(node))
@@ -35,27 +35,11 @@ func Check(ctx context.Context, store broker.Store, node string) error {
 		return fmt.Errorf("%s has an event that is no removal", m.Subject)
 	}
 
-	return refuse(e)
+	return Refusal(e)
 }
 
-// Await returns an error that wraps ErrRemoved once the node is removed, or nil when ctx ends. heard passes on the
-// removal that the node's view has read. Since a view can stall, Await also asks the leader once in each lease TTL.
-func Await(ctx context.Context, store broker.Store, node string, heard <-chan events.NodeRemoved) error {
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case e := <-heard:
-			return refuse(e)
-		case <-time.After(store.LeaseTTL()):
-			if err := Check(ctx, store, node); errors.Is(err, ErrRemoved) { // heartbeats report a log that does not answer
-				return err
-			}
-		}
-	}
-}
-
-func refuse(e events.NodeRemoved) error {
-	return fmt.Errorf("node %s was %w by %s (%q); to use this machine again, give it another node.id and an empty data_dir",
-		e.Node, ErrRemoved, e.By, e.Reason)
+// Refusal returns the error with which a removed node ends. Its exit code keeps a service manager from restarting the node.
+func Refusal(e events.NodeRemoved) error {
+	const text = "node %s was %w by %s (%q); to use this machine again, give it another node.id and an empty data_dir"
+	return &exit.Error{Code: exit.BadConfig, Err: fmt.Errorf(text, e.Node, ErrRemoved, e.By, e.Reason)}
 }
