@@ -81,7 +81,7 @@ func (m *machine) rehearseStart(ctx context.Context, c *broker.Conn) error {
 
 	err = insist(commands.DryRun(ctx), func(ctx context.Context) error {
 		if err := removed.Check(ctx, store, m.Config.Node.ID); err != nil {
-			return finalIfRemoved(err)
+			return err
 		}
 
 		return keeper.Start(ctx, m.Company)

@@ -42,5 +42,3 @@ func (n *Node) wasRemoved(id string) bool {
 
 	return err == nil && node.Removed != nil
 }
-
-func finalIfRemoved(err error) error { return err }
