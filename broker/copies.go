@@ -31,6 +31,9 @@ func (j *JetStream) mayFound(ctx context.Context, js jetstream.JetStream, first 
 		}
 		return err
 	})
+	if err == nil && !founded && cfg.Servers%2 == 0 {
+		return fmt.Errorf("stream.cluster.routes: %w: a new fleet has 3 or 5 servers, and not %d", ErrFewCopies, cfg.Servers)
+	}
 	if err == nil && !founded {
 		return fmt.Errorf("stream.replicas: %w, but %d on %d servers: the loss of %d could stop the fleet; write %d on each",
 			ErrFewCopies, cfg.Replicas, cfg.Servers, cfg.Replicas/2+1, cfg.Servers)

@@ -526,6 +526,10 @@ func whyMendWaits(t *testing.T, cfg broker.ServerConfig) string {
 }
 
 func TestMayMend(t *testing.T) {
+	if err := broker.SurveyOf("new 7 7 none none", 3).MayMend([]string{"S"}, 5); err != nil {
+		t.Errorf("a stream that a resize has not reached yet: %v", err)
+	}
+
 	for _, c := range []struct {
 		servers string
 		streams []string

@@ -237,8 +237,13 @@ func (v survey) mayMend(earlier survey, streams []string, servers int) error {
 			_, has := v[name].streams[stream]
 			return !has
 		}
-		if having := slices.DeleteFunc(slices.Clone(members), lacks); len(having) <= servers/2 {
-			return fmt.Errorf("%d other servers must have %s, and it is on [%s]; if that lasts, restore a backup", servers/2+1, stream, strings.Join(having, ", "))
+		having := slices.DeleteFunc(slices.Clone(members), lacks)
+		replicas := 0 // during a resize, some streams have three and some five
+		for _, name := range having {
+			replicas = max(replicas, v[name].streams[stream].replicas)
+		}
+		if needed := max(3, replicas)/2 + 1; len(having) < needed {
+			return fmt.Errorf("%d other servers must have %s, and it is on [%s]; if that lasts, restore a backup", needed, stream, strings.Join(having, ", "))
 		}
 	}
 

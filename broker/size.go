@@ -11,14 +11,13 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/resize"
-	"github.com/seat-tenure/tenure/internal/fleet/vitals"
 )
 
 // A running fleet changes between three and five replicas, and its node files follow later or never. So the number that
 // counts is that of the streams.
 
 // resizable reports whether a log can go from one number of replicas to the other while its nodes run.
-func resizable(from, to int) bool { return from > 1 && to > 1 }
+func resizable(from, to int) bool { return (from == 3 && to == 5) || (from == 5 && to == 3) }
 
 // Replicas returns how many replicas the fleet's streams should have now. That is FLEET's number, which a resize changes first.
 func (j *JetStream) Replicas(ctx context.Context) (int, error) {
@@ -104,11 +103,6 @@ func (s *Server) Voters() ([]Member, error) {
 	for _, route := range routes.Routes {
 		if i := findMember(members, route.RemoteName); i >= 0 {
 			members[i].Name, members[i].Online = route.RemoteName, true
-		}
-	}
-	for _, status := range s.Vitals() {
-		if i := findMember(members, status.Server); i >= 0 && status.Has(vitals.Damaged) { // it keeps its routes, and does not vote
-			members[i].Online = false
 		}
 	}
 

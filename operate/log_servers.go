@@ -225,7 +225,10 @@ func (o *Operator) removeMember(ctx context.Context, by graph.Act, id string, re
 		return err
 	}
 	member, err := broker.Removable(members, id, replicas)
-	if err != nil || commands.DryRuns(ctx) {
+	if err != nil {
+		return err
+	}
+	if err := o.LogServers.awaitMajorities(ctx, members); err != nil || commands.DryRuns(ctx) {
 		return err
 	}
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"time"
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/commands"
@@ -13,7 +14,11 @@ import (
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/fleet/resize"
+	"github.com/seat-tenure/tenure/internal/fleet/vitals"
 )
+
+// scanTimeout leaves a step time to be answered before a client gives up.
+const scanTimeout = 20 * time.Second
 
 // resizeLog takes the next step towards a cluster of so many servers.
 func (o *Operator) resizeLog(ctx context.Context, by graph.Act, want int) (graph.Done, error) {
@@ -73,19 +78,42 @@ func (l *LogServers) nextStep(ctx context.Context, c resize.Cluster, want int) (
 		return resize.Step{}, fmt.Errorf("%w; a stream needs a majority of the servers that have it, see `tenure server ls`", err)
 	}
 
+	// Two more questions can take seconds each. One matters only at the beginning, and the other only at the end.
 	step, err := c.Next(want)
-	if err != nil || step.Action != resize.Done {
-		return step, err
+	beginsToGrow := step.Action == resize.Scale && c.Streams[0].Replicas < want
+	switch {
+	case beginsToGrow && !commands.DryRuns(ctx):
+		l.markDamaged(ctx, c.Servers)
+	case err == nil && step.Action == resize.Done:
+		err = l.markBehind(ctx, c.Servers)
 	}
-
-	// This can take seconds, and matters only at the end.
-	behind, err := l.Server.Behind(ctx)
 	if err != nil {
 		return resize.Step{}, err
 	}
-	for i, s := range c.Servers {
-		c.Servers[i].Behind = slices.Contains(behind, broker.ServerID(s.Name))
-	}
 
 	return c.Next(want)
+}
+
+// markDamaged has the servers scan their files, since a catch-up passes over a record that its source cannot read. What a
+// large store cannot scan in time is left to its scrub.
+func (l *LogServers) markDamaged(ctx context.Context, servers []resize.Server) {
+	ctx, cancel := context.WithTimeout(ctx, scanTimeout)
+	defer cancel()
+
+	statuses, _ := l.Server.Inspect(ctx)
+	for _, status := range statuses {
+		i := slices.IndexFunc(servers, func(s resize.Server) bool { return s.Name == status.Server })
+		if i >= 0 && status.Has(vitals.Damaged) {
+			servers[i].Unfit = status.Problems[vitals.Damaged]
+		}
+	}
+}
+
+func (l *LogServers) markBehind(ctx context.Context, servers []resize.Server) error {
+	behind, err := l.Server.Behind(ctx)
+	for i, s := range servers {
+		servers[i].Behind = slices.Contains(behind, broker.ServerID(s.Name))
+	}
+
+	return err
 }

@@ -21,15 +21,51 @@ import (
 
 const enough = time.Minute
 
+func operatorOf(b *natstest.Brokers, store *broker.JetStream) *operate.Operator {
+	return &operate.Operator{Deps: operate.Deps{
+		Shell: commands.New(broker.NewLog(store), store.Subjects(), "n1:00000001"), Now: clock.System,
+		LogServers: &operate.LogServers{Server: b.Server(0), Store: store, Wanted: 3, Nodes: func() []string { return nil }},
+	}}
+}
+
+// awaitVoters waits until the cluster has these voters beside its first three.
+func awaitVoters(t *testing.T, b *natstest.Brokers, extra ...string) {
+	t.Helper()
+	poll.Until(t, enough, 50*time.Millisecond, "the voters", func() bool {
+		voters, _ := b.Server(0).Voters()
+		lacks := func(name string) bool {
+			return !slices.ContainsFunc(voters, func(m broker.Member) bool { return m.Name == name })
+		}
+
+		return len(voters) == 3+len(extra) && !slices.ContainsFunc(extra, lacks)
+	})
+}
+
+// addVoters starts servers without a replica.
+func addVoters(t *testing.T, b *natstest.Brokers, names ...string) (added []*broker.Server) {
+	t.Helper()
+	for _, name := range names {
+		cfg := b.ServerConfig(0)
+		cfg.Name, cfg.StoreDir, cfg.Listen = name, t.TempDir(), ""
+		cfg.Cluster.Listen = natstest.FreePorts(t, 1)[0]
+		s, err := broker.StartServer(t.Context(), cfg)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(s.Shutdown)
+		added = append(added, s)
+	}
+	awaitVoters(t, b, names...)
+
+	return added
+}
+
 // With an older build in the fleet, a resize would keep that node from starting again.
 func TestResizeNeedsLevelSix(t *testing.T) {
 	t.Parallel()
 	b := natstest.R3(t)
 	store := b.Store(0)
-	o := &operate.Operator{Deps: operate.Deps{
-		Shell: commands.New(broker.NewLog(store), store.Subjects(), "n1:00000001"), Now: clock.System,
-		LogServers: &operate.LogServers{Server: b.Server(0), Store: store, Wanted: 3, Nodes: func() []string { return nil }},
-	}}
+	o := operatorOf(b, store)
 	dryRun := func() error {
 		_, err := o.Operate(t.Context(), graph.Act{DryRun: true}, graph.ResizeLog{Servers: 3})
 		return err
@@ -48,31 +84,7 @@ func TestServerOfARemovedNodeLosesItsVote(t *testing.T) {
 	b := natstest.R3(t)
 	store := b.Store(0)
 	leveltest.Raise(t, store)
-	awaitVoters := func(want ...string) {
-		poll.Until(t, enough, 50*time.Millisecond, "the voters", func() bool {
-			voters, _ := b.Server(0).Voters()
-			lacks := func(name string) bool {
-				return !slices.ContainsFunc(voters, func(m broker.Member) bool { return m.Name == name })
-			}
-
-			return len(voters) == len(want) && !slices.ContainsFunc(want, lacks)
-		})
-	}
-
-	var extra []*broker.Server
-	for _, name := range []string{"kept", "gone"} {
-		cfg := b.ServerConfig(0)
-		cfg.Name, cfg.StoreDir, cfg.Listen = name, t.TempDir(), ""
-		cfg.Cluster.Listen = natstest.FreePorts(t, 1)[0]
-		s, err := broker.StartServer(t.Context(), cfg)
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(s.Shutdown)
-		extra = append(extra, s)
-	}
-	awaitVoters("n1", "n2", "n3", "kept", "gone")
-	for _, s := range extra {
+	for _, s := range addVoters(t, b, "kept", "gone") {
 		s.Shutdown()
 	}
 
@@ -84,5 +96,20 @@ func TestServerOfARemovedNodeLosesItsVote(t *testing.T) {
 	ended := make(chan error)
 	go func() { ended <- removed.DismissVoters(t.Context(), b.Server(0), store, slog.New(slog.DiscardHandler)) }()
 	t.Cleanup(func() { <-ended })
-	awaitVoters("n1", "n2", "n3", "kept")
+	awaitVoters(t, b, "kept")
+}
+
+// Two voters without a replica make a majority with the one server that is left. That server may lack acknowledged writes.
+func TestNoRemovalWhileAStreamHasNoMajority(t *testing.T) {
+	t.Parallel()
+	b := natstest.R3(t)
+	store := b.Store(0)
+	addVoters(t, b, "n4", "n5")
+	b.Stop(1)
+	b.Stop(2)
+
+	_, err := operatorOf(b, store).Operate(t.Context(), graph.Act{DryRun: true}, graph.RemoveLogServer{ID: "n2"})
+	if !refusal.Is(err, refusal.NoQuorum) {
+		t.Errorf("got %v", err)
+	}
 }

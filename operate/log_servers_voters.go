@@ -3,9 +3,14 @@ package operate
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/fleet/resize"
+	"github.com/seat-tenure/tenure/internal/fleet/vitals"
+	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/refusal"
 )
 
 // Voters counts the voters of this node's server. The other fields of the result are zero.
@@ -20,6 +25,11 @@ func (l *LogServers) Voters() (model.LogReplicas, error) {
 
 	voters := len(members)
 	online := slices.DeleteFunc(members, func(m broker.Member) bool { return !m.Online })
+	for _, status := range l.Server.Vitals() {
+		if status.Has(vitals.Damaged) { // it keeps its routes, and does not vote
+			online = slices.DeleteFunc(online, func(m broker.Member) bool { return m.Name == status.Server })
+		}
+	}
 
 	return model.LogReplicas{Voters: &voters, VotersOnline: new(len(online))}, nil
 }
@@ -39,4 +49,36 @@ func (l *LogServers) countVoters(ctx context.Context, servers []string) (model.L
 	}
 
 	return l.Voters()
+}
+
+// majorityTimeout outlasts the election that the loss of a server may have caused.
+const majorityTimeout = 15 * time.Second
+
+// awaitMajorities returns once most of each stream's replicas are online and current. Voters without a replica can be a
+// majority of the cluster while a stream has none. NATS would then go on from whichever copy a removal leaves, even one that
+// lacks acknowledged writes.
+func (l *LogServers) awaitMajorities(ctx context.Context, members []broker.Member) error {
+	ctx, cancel := context.WithTimeout(ctx, majorityTimeout)
+	defer cancel()
+
+	lacksMajority := func(s resize.Stream) bool {
+		online := 0
+		for _, m := range members {
+			if m.Online && slices.Contains(s.Hosts, m.ID) {
+				online++
+			}
+		}
+
+		return min(online, s.Current) <= len(s.Hosts)/2
+	}
+
+	for {
+		layout, err := l.Store.Layout(ctx)
+		if err == nil && !slices.ContainsFunc(layout, lacksMajority) {
+			return nil
+		}
+		if !retry.Sleep(ctx, time.Second) {
+			return refusal.New(refusal.NoQuorum, "most servers that have a replica of the event log must run, or a removal could lose writes; start them, or restore a backup")
+		}
+	}
 }

@@ -59,10 +59,15 @@ func (m *machine) openStreams(ctx context.Context, c *broker.Conn) (*broker.JetS
 	case s.Replicas == 1 && servers > 1: // `tenure fleet` tells of three replicas on five servers
 		m.warnFewCopies(store.CopyCommand(ctx, m.server.ClientURL(), servers), servers, store.LeaseTTL())
 	}
+
+	if replicas, err := store.Replicas(ctx); err == nil && replicas != s.Replicas {
+		m.Log.Warn("log_replicas_adopted", "fleet", replicas, "file", s.Replicas, "do", "nothing during a resize; else write the fleet's number into stream.replicas")
+	}
+
 	return store, nil
 }
 
-// rehearseStart meets what the event log has against this node, and changes nothing. It owns c.
+// rehearseStart meets what the event log has against this node, and writes no event. It owns c.
 func (m *machine) rehearseStart(ctx context.Context, c *broker.Conn) error {
 	s := m.Config.Stream
 	store, err := broker.Open(ctx, c, broker.Config{Prefix: s.Prefix, Replicas: s.Replicas, LeaseTTL: m.Config.TTL(), MustExist: true})

@@ -86,6 +86,9 @@ func fewCopies(s config.StreamSection) string {
 	if s.Replicas >= servers {
 		return ""
 	}
+	if servers == 4 {
+		return "stream.cluster.routes names 4 servers: this is right only while a fleet grows to five or shrinks to three\n"
+	}
 	return fmt.Sprintf("stream.replicas is %d on %d servers: this is right only if the log of the fleet already has %d; for a new fleet, write %d\n", s.Replicas, servers, s.Replicas, servers)
 }
 
