@@ -16,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/removed"
 	"github.com/seat-tenure/tenure/operate"
+	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -24,6 +25,7 @@ const enough = time.Minute
 func operatorOf(b *natstest.Brokers, store *broker.JetStream) *operate.Operator {
 	return &operate.Operator{Deps: operate.Deps{
 		Shell: commands.New(broker.NewLog(store), store.Subjects(), "n1:00000001"), Now: clock.System,
+		Copy:       func(events.Stream) projections.Copy { return projections.Copy{} },
 		LogServers: &operate.LogServers{Server: b.Server(0), Store: store, Wanted: 3, Nodes: func() []string { return nil }},
 	}}
 }
