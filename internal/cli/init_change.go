@@ -3,8 +3,6 @@ package cli
 import (
 	"fmt"
 	"io"
-	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -16,7 +14,15 @@ import (
 const (
 	copyTheRest = "Copy the other nodes' changed node.yaml to them too. They need no restart: it applies at their next start.\n"
 	restartEach = "Restart them one at a time. After each, wait until `tenure server ls` shows all servers current.\n"
+	goOn        = "Then run this command again. Running the next step before ALL of them were restarted can stop the fleet.\n"
 )
+
+// rotationSteps says, by step, what is true after its restarts, and what the operator does then.
+var rotationSteps = map[int]struct{ meaning, then string }{
+	1: {"the servers accept the new secret too", goOn},
+	2: {"all nodes use the new secret", "Programs that send mail with the secret need the new one before step 3. It is the password in a server's routes.\n" + goOn},
+	3: {"the servers refuse the old secret", "After the last restart, the rotation is complete.\n"},
+}
 
 // initChange runs the flags of init that write no new node.
 func (c *cli) initChange(cmd *cobra.Command, dir string, f initFlags) (err error) {
@@ -39,6 +45,9 @@ func (c *cli) initChange(cmd *cobra.Command, dir string, f initFlags) (err error
 	}
 	printChanged(cmd.OutOrStdout(), cmd.ErrOrStderr(), r)
 	fmt.Fprint(cmd.ErrOrStderr(), "\n", afterChange(r, f))
+	if r.Servers > 0 { // only a change of the servers concerns the other nodes
+		fmt.Fprint(cmd.ErrOrStderr(), copyTheRest)
+	}
 
 	return nil
 }
@@ -65,37 +74,15 @@ func afterChange(r setup.Result, f initFlags) string {
 
 	switch {
 	case f.rotate:
-		return afterRotation(r, nodes)
+		step := rotationSteps[r.Step]
+		return fmt.Sprintf("This is step %d of 3: %s.\nCopy node.yaml to each of these nodes: %s.\n", r.Step, step.meaning, nodes) + restartEach + step.then
 	case strings.Contains(f.node, "="):
-		return fmt.Sprintf("Stop %s, copy its changed files to it, and start it at the new address. Its API is then %s.\n", nodes, r.Nodes[0].API) +
-			ifOthersChanged(r)
+		return fmt.Sprintf("Stop %s, copy its changed files to it, and start it at the new address. Its API is then %s.\n", nodes, r.Nodes[0].API)
 	case f.renew:
 		return "Copy the changed files of these nodes to their machines: " + nodes + ".\n" + restartEach +
 			"Replace your other copies of ca.pem too, such as those for SSL_CERT_FILE and Prometheus.\n"
 	}
 
 	return "This does not change the running fleet. `tenure server resize 3` shrinks it from five servers,\n" +
-		"and `tenure node remove " + f.remove + "` refuses the node from then on.\n" + ifOthersChanged(r)
-}
-
-// ifOthersChanged recognizes a change of the servers, which alone concerns the other nodes.
-func ifOthersChanged(r setup.Result) string {
-	if !slices.ContainsFunc(r.Changed, func(path string) bool { return filepath.Base(path) == "servers.txt" }) {
-		return ""
-	}
-	return copyTheRest
-}
-
-func afterRotation(r setup.Result, nodes string) string {
-	meaning := []string{1: "the servers accept the new secret too", 2: "all nodes use the new secret", 3: "the servers refuse the old secret"}
-	text := fmt.Sprintf("This is step %d of 3: %s.\nCopy node.yaml to each of these nodes: %s.\n%s", r.Step, meaning[r.Step], nodes, restartEach)
-	if r.Step == 3 {
-		return text + "After the last restart, the rotation is complete.\n"
-	}
-	if r.Step == 2 {
-		text += "Programs that send mail with the secret need the new one before step 3.\n" +
-			"It is the password in the routes or URLs of " + plain.Text(r.Nodes[0].Config) + ".\n"
-	}
-
-	return text + "Then run this command again. Running the next step before ALL of them were restarted can stop the fleet.\n"
+		"and `tenure node remove " + f.remove + "` refuses the node from then on.\n"
 }

@@ -139,14 +139,11 @@ func (c *cli) initAdded(dir string, f initFlags) (setup.Result, error) {
 	if err != nil {
 		return setup.Result{}, err
 	}
-	if f.replica {
-		return setup.AddServer(dir, added, c.now())
-	}
-	if f.replace == "" {
-		return setup.Add(dir, added, c.now())
+	if f.replica || f.replace != "" {
+		return setup.AddServer(dir, f.replace, added, c.now())
 	}
 
-	return setup.Replace(dir, f.replace, added, c.now())
+	return setup.Add(dir, added, c.now())
 }
 
 func (c *cli) printInit(cmd *cobra.Command, r setup.Result, f initFlags) error {

@@ -46,9 +46,9 @@ func (f testFleet) do(command string) (setup.Result, error) {
 	case "add":
 		return setup.Add(f.dir, f.server(words[1]), now)
 	case "replica":
-		return setup.AddServer(f.dir, f.server(words[1]), now)
+		return setup.AddServer(f.dir, "", f.server(words[1]), now)
 	case "replace":
-		return setup.Replace(f.dir, words[1], f.server(words[2]), now)
+		return setup.AddServer(f.dir, words[1], f.server(words[2]), now)
 	case "remove":
 		return setup.Remove(f.dir, words[1])
 	case "renew":
@@ -187,13 +187,17 @@ func TestRefusedChangesWriteNothing(t *testing.T) {
 		{commands("replica d=d,replica f=f"), "replica g=g", "five servers"},
 		{gone("servers.txt"), "renew", "single node"},
 		{gone("ca.key"), "replica d=d", "ca.key"},
-		{gone("c/node.yaml"), "rotate", "lock that server out"},
-		{func(f testFleet) { f.run("add g=g"); gone("g/node.pem")(f) }, "renew", "--node g=HOST"},
+		{gone("c/node.yaml"), "rotate", "c/node.yaml is missing"},
+		{gone("c/node.yaml"), "renew", "c/node.yaml is missing"},
+		{gone("e/ca.pem"), "renew", "copy that file back"},
+		{commands("replace c d=d"), "renew c", "no longer a server"},
+		{commands("replica d=d"), "replica d=d", "not empty"},
+		{func(f testFleet) { f.write("servers.txt", "") }, "rotate", "is empty"},
+		{func(f testFleet) { f.run("add g=g"); gone("g/node.pem")(f) }, "renew", "g/node.pem"},
 		{underAnotherAuthority, "renew", "another authority has issued"},
 		{garbage("ca.key"), "renew", "not the key"},
 		{garbage("c/node.pem"), "renew", "has no certificate"},
-		{garbage("c/node.key"), "renew", "has no key"},
-		{garbage("e/node.yaml"), "rotate", "e/node.yaml does not load"},
+		{garbage("e/node.yaml"), "rotate", "e/node.yaml is missing or does not load"},
 		{func(f testFleet) { f.replace("e/node.yaml", f.secret(), "stale") }, "rotate", "e/node.yaml do not fit"},
 		{func(f testFleet) {
 			f.replace("c/node.yaml", "name: tenure", "name: tenure\n    next_secret: mine")
@@ -219,11 +223,11 @@ func TestFoldersThatAreLeftOut(t *testing.T) {
 	f := newFleet(t)
 	f.replace("e/node.yaml", "urls:", "url:")
 	r, err := f.do("replace c d=10.0.0.4")
-	if err != nil || len(r.Warnings) != 1 || !strings.Contains(r.Warnings[0], "e/node.yaml does not load") {
+	if err != nil || len(r.Warnings) != 1 || !strings.Contains(r.Warnings[0], "e/node.yaml is missing or does not load") {
 		t.Fatalf("got %q, %v", r.Warnings, err)
 	}
 
-	f.run("remove e")
+	f.run("renew a,remove e")
 	r, err = f.do("rotate")
 	if err != nil || len(r.Warnings) != 1 || !strings.Contains(r.Warnings[0], "--remove c") {
 		t.Errorf("got %q, %v", r.Warnings, err)
@@ -381,4 +385,15 @@ func TestFilesAgreeAfterAnyChanges(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestANewNodeTakesThePlaceOfAnEmptyFolderAndOfHalfAnEarlierRun(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t)
+	check(t, os.Mkdir(filepath.Join(f.dir, "g"), 0o700))
+	check(t, os.Mkdir(filepath.Join(f.dir, "g.tenure-tmp"), 0o700))
+	f.write("g.tenure-tmp/node.key", "half")
+
+	f.run("add g=g")
+	f.wantAgreement()
 }

@@ -2,10 +2,9 @@ package setup
 
 import (
 	"cmp"
-	"crypto/x509"
 	"errors"
+	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,18 +17,19 @@ import (
 
 // folder is a node's directory, as it is on the disk.
 type folder struct {
-	Server // a node without a replica may have no known Host
-	config config.Config
-	err    error // why its node file does not load
+	Server
+	config  config.Config
+	err     error // if its node file is missing or does not load
+	retired bool  // a server that is no longer listed, whose files are left alone
 }
 
-// directory is a fleet's directory, and the change that is being prepared for it. Nothing is written before commit.
+// directory is a fleet's directory, and the change that is being staged in it.
 type directory struct {
 	dir     string
 	servers []Server
-	folders map[string]folder // by id, those of replaced servers too
+	folders []folder // one for each listed server, and then the others
 
-	writes []write
+	staged []string // the paths whose new content waits beside them
 	result Result
 }
 
@@ -40,21 +40,25 @@ func load(dir string) (*directory, error) {
 		return nil, exit.Usagef("%w; this needs the directory that `tenure init --server` wrote. A single node has no certificates and no cluster", err)
 	}
 
-	d := &directory{dir: dir, folders: map[string]folder{}}
+	d := &directory{dir: dir}
 	d.result = Result{Nodes: []Node{}, TokenFile: d.path(adminFile), CAFile: new(d.path(caFile))}
 	for line := range strings.FieldsSeq(strings.TrimPrefix(string(list), "\ufeff")) {
 		s, err := ParseServer(line)
 		if err != nil {
 			return nil, exit.Usagef("%s: %w", d.path(serversFile), err)
 		}
-		d.servers = append(d.servers, s)
+		d.servers, d.folders = append(d.servers, s), append(d.folders, d.readFolder(s))
+	}
+	if len(d.servers) == 0 {
+		return nil, exit.Usagef("%s is empty; write a line ID=HOST:PORT for each server", d.path(serversFile))
 	}
 
 	for _, entry := range entries {
 		id := entry.Name()
 		_, err := os.Lstat(d.path(id, nodeFile))
-		if events.ValidHandle(id) == nil && (err == nil || errors.Is(err, fs.ErrPermission)) {
-			d.folders[id] = d.readFolder(id)
+		isNode := events.ValidHandle(id) == nil && (err == nil || errors.Is(err, fs.ErrPermission))
+		if isNode && d.index(id) < 0 {
+			d.folders = append(d.folders, d.readUnlisted(id))
 		}
 	}
 
@@ -70,74 +74,74 @@ func (d *directory) index(id string) int {
 	return slices.IndexFunc(d.servers, func(s Server) bool { return s.ID == id })
 }
 
+func (d *directory) warnf(format string, args ...any) {
+	d.result.Warnings = append(d.result.Warnings, fmt.Sprintf(format, args...))
+}
+
+// members returns the listed servers and the nodes without a replica.
+func (d *directory) members() []folder {
+	return slices.DeleteFunc(slices.Clone(d.folders), func(n folder) bool { return n.retired })
+}
+
+func (d *directory) find(id string) (folder, error) {
+	var ids []string
+	for _, n := range d.folders {
+		if n.ID == id {
+			return n, nil
+		}
+		ids = append(ids, n.ID)
+	}
+
+	return folder{}, exit.Usagef("there is no node %q among %s", id, strings.Join(ids, ", "))
+}
+
+// read returns files of a node or, without an id, of the fleet.
+func (d *directory) read(id string, names ...string) (_ files, err error) {
+	found := files{}
+	for _, name := range names {
+		if found[name], err = os.ReadFile(d.path(id, name)); err != nil {
+			return nil, exit.Usagef("%w; copy that file back from a machine or a backup", err)
+		}
+	}
+
+	return found, nil
+}
+
 // loadNodeFile leaves a leading ~ in paths, since it stands for a home on another machine.
 func loadNodeFile(path string) (config.Config, error) {
 	c, _, err := config.Load(path, []string{"HOME=~"}, nil)
-	if err != nil {
-		return config.Config{}, err
-	}
 	c.File = ""
 
-	return c, nil
+	return c, err
 }
 
-func (d *directory) readFolder(id string) folder {
-	file := d.path(id, nodeFile)
+func (d *directory) readFolder(s Server) folder {
+	file := d.path(s.ID, nodeFile)
 	c, err := loadNodeFile(file)
 	if err != nil { // its text may quote a line with the secret
-		return folder{Server: Server{ID: id}, err: exit.Usagef("%s does not load; `tenure config check --config %[1]s` says why", file)}
-	}
-	if i := d.index(id); i >= 0 {
-		return folder{Server: d.servers[i], config: c}
+		err = exit.Usagef("%s is missing or does not load; copy it back from its machine, or see what `tenure config check --config %[1]s` says", file)
 	}
 
-	text, _ := os.ReadFile(d.path(id, certFile)) // without it, the host may stay unknown
-	host, port, _ := config.SplitListen(c.API.Listen)
-
-	return folder{Server: Server{ID: id, Host: hostOf(host, firstCertificate(text)), Port: port}, config: c}
+	return folder{Server: s, config: c, err: err}
 }
 
-// hostOf returns the host of a node that is not in the list of servers, or "". A node may listen on every interface,
-// so its certificate has the last word.
-func hostOf(listen string, cert *x509.Certificate) string {
-	bound, _ := ParseServer("node=" + listen)
-	if cert == nil || cert.VerifyHostname(bound.Host) == nil {
-		return bound.Host
+// readUnlisted takes a node's address from its files. It may listen on every interface, so its certificate has the
+// last word.
+func (d *directory) readUnlisted(id string) folder {
+	n := d.readFolder(Server{ID: id})
+	n.retired = n.err == nil && n.config.Stream.Type != config.StreamExternal
+	n.Host, n.Port, _ = config.SplitListen(n.config.API.Listen) // it is valid if the file loads
+
+	text, _ := os.ReadFile(d.path(id, certFile)) // a renewal says that it is missing
+	switch cert := firstCertificate(text); {
+	case cert == nil || cert.VerifyHostname(n.Host) == nil:
+	case len(cert.DNSNames) > 0:
+		n.Host = cert.DNSNames[0]
+	case len(cert.IPAddresses) > 0:
+		n.Host = cert.IPAddresses[0].String()
 	}
 
-	names := slices.Concat(cert.Subject.Locality, cert.DNSNames)
-	for _, ip := range cert.IPAddresses {
-		names = append(names, ip.String())
-	}
-	i := slices.IndexFunc(names, func(name string) bool { return cert.VerifyHostname(name) == nil })
-	if i < 0 {
-		return bound.Host
-	}
-
-	return names[i]
-}
-
-// members returns the folders of the listed servers and of the nodes without a replica. Those whose node file does
-// not load are in the error instead.
-func (d *directory) members(except string) (members []folder, err error) {
-	for _, id := range slices.Sorted(maps.Keys(d.folders)) {
-		if id == except {
-			continue
-		}
-		n := d.folders[id]
-		err = errors.Join(err, n.err)
-		isMember := d.index(id) >= 0 || n.config.Stream.Type == config.StreamExternal
-		if isMember && n.err == nil {
-			members = append(members, n)
-		}
-	}
-	for _, s := range d.servers {
-		if _, there := d.folders[s.ID]; !there && s.ID != except {
-			d.warnf("%s is missing, so the files of the server %s were not changed", d.path(s.ID, nodeFile), s.ID)
-		}
-	}
-
-	return members, err
+	return n
 }
 
 // storeKeys reads the archive's key and the buckets' credentials, if they are in a node's directory. The operator may

@@ -2,9 +2,9 @@ package setup
 
 import (
 	"fmt"
-	"maps"
 	"net"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -54,12 +54,9 @@ func redirect(c config.Config, from, to Server) (_ config.Config, found bool) {
 	index := func(s Server) int {
 		return slices.IndexFunc(*links, func(text string) bool { return strings.EqualFold(parseLink(text).addr, s.addr(offset)) })
 	}
-	i := index(from)
-	done := index(to) >= 0
 
-	switch {
-	case from.addr(offset) == to.addr(offset):
-	case i >= 0 && (to.ID == "" || done):
+	switch i, done := index(from), index(to) >= 0; {
+	case i >= 0 && to.ID == "":
 		*links = slices.Delete(*links, i, i+1)
 	case i >= 0:
 		changed := parseLink((*links)[i])
@@ -77,42 +74,36 @@ func redirect(c config.Config, from, to Server) (_ config.Config, found bool) {
 
 // rebind returns the settings of a node that moves. Only what is bound to its old address or ports changes.
 func rebind(c config.Config, from, to Server) config.Config {
-	newHost, _, _ := net.SplitHostPort(to.listen(apiPort))
-	listeners := []*string{apiPort: &c.API.Listen, clientPort: &c.Stream.Listen, routePort: &c.Stream.Cluster.Listen}
-	if !from.ip().IsLoopback() { // hooks on loopback are behind a proxy, which moves with them
-		listeners = append(listeners, &c.Hooks.Listen)
+	move := func(listen string, oldPort, newPort int) string {
+		host, port, err := config.SplitListen(listen)
+		if err != nil { // it is not set
+			return listen
+		}
+		if from.sameHost(Server{Host: host}) && from.Host != to.Host {
+			host, _, _ = net.SplitHostPort(to.listen(apiPort))
+		}
+		if port == oldPort {
+			port = newPort
+		}
+		return net.JoinHostPort(host, strconv.Itoa(port))
 	}
 
-	for offset, listen := range listeners {
-		host, port, err := config.SplitListen(*listen)
-		if err != nil { // it is not set
-			continue
-		}
-		if host != "" && from.sameHost(Server{Host: host}) && from.Host != to.Host {
-			host = newHost
-			// As in a new fleet, other machines must not be able to send mail anonymously.
-			c.Stream.RequireSecret = c.Stream.RequireSecret || (offset == clientPort && from.ip().IsLoopback() && !to.ip().IsLoopback())
-		}
-		if offset <= routePort && port == from.Port+offset {
-			port = to.Port + offset
-		}
-		*listen = net.JoinHostPort(host, strconv.Itoa(port))
+	for offset, listen := range []*string{apiPort: &c.API.Listen, clientPort: &c.Stream.Listen, routePort: &c.Stream.Cluster.Listen} {
+		*listen = move(*listen, from.Port+offset, to.Port+offset)
+	}
+
+	switch {
+	case !from.ip().IsLoopback(): // hooks on loopback are behind a proxy, which moves with them
+		c.Hooks.Listen = move(c.Hooks.Listen, 0, 0)
+	case c.Clustered() && !to.ip().IsLoopback(): // as in a new fleet, other machines must not send mail anonymously
+		c.Stream.RequireSecret = true
 	}
 
 	return c
 }
 
-// changeServer prepares the node files, and then the list of servers, for the change that redirect describes.
+// changeServer stages the node files, and then the list of servers, for the change that redirect describes.
 func (d *directory) changeServer(from, to Server) error {
-	leaving := from.ID
-	if from.ID == to.ID {
-		leaving = ""
-	}
-	members, err := d.members(leaving)
-	if err != nil { // a node works on with its old routes, and a dead server must be replaceable
-		d.warnf("%v; change that file's routes or URLs yourself", err)
-	}
-
 	switch i := d.index(from.ID); {
 	case i < 0:
 		d.servers = append(d.servers, to)
@@ -121,8 +112,17 @@ func (d *directory) changeServer(from, to Server) error {
 	default:
 		d.servers[i] = to
 	}
+	d.result.Servers = len(d.servers)
 
-	for _, n := range members {
+	for _, n := range d.members() {
+		if leaves := n.ID == from.ID && n.ID != to.ID; leaves {
+			continue
+		}
+		if n.err != nil { // a node works on with its old routes, and a dead server must be replaceable
+			d.warnf("%v. Its routes or URLs were not changed", n.err)
+			continue
+		}
+
 		want, found := redirect(n.config, from, to)
 		if !found {
 			d.warnf("%s has no route or URL with the old address of %s; if it reaches that server in another way, change that yourself", d.path(n.ID, nodeFile), from)
@@ -137,42 +137,36 @@ func (d *directory) changeServer(from, to Server) error {
 			return err
 		}
 	}
-	d.put(d.path(serversFile), fleet{servers: d.servers}.list())
 
-	return nil
+	return d.stageFile(d.path(serversFile), fleet{servers: d.servers}.list())
 }
 
 // Remove takes a node out of the files in dir. Its folder may have the operator's own files, so it is only renamed.
 func Remove(dir, id string) (Result, error) {
-	d, err := load(dir)
-	if err != nil {
-		return Result{}, err
-	}
+	result, err := change(dir, func(d *directory) error {
+		n, err := d.find(id)
+		switch {
+		case d.index(id) < 0:
+			return err
+		case len(d.servers) <= minServers:
+			return exit.Usagef("a fleet needs three servers; to put another in the place of %s, use --add ID=HOST --replace %[1]s", id)
+		}
 
-	_, hasFolder := d.folders[id]
-	switch i := d.index(id); {
-	case i >= 0 && len(d.servers) <= minServers:
-		err = exit.Usagef("a fleet needs three servers; to put another in the place of %s, use --add ID=HOST --replace %[1]s", id)
-	case i >= 0:
-		err = d.changeServer(d.servers[i], Server{})
-	case !hasFolder:
-		err = exit.Usagef("--remove: there is no node %q among %s", id, strings.Join(slices.Sorted(maps.Keys(d.folders)), ", "))
-	}
-	if err != nil {
-		return Result{}, err
-	}
-
-	d.result.Servers = len(d.servers)
-	result, err := d.commit()
-	if err != nil || !hasFolder {
+		return d.changeServer(n.Server, Server{})
+	})
+	path := filepath.Join(dir, id)
+	if err != nil || !exists(path) {
 		return result, err
 	}
-	for n := 1; result.Removed == ""; n++ {
-		name := d.path(fmt.Sprint(id, ".removed-", n)) // no id has a dot
-		if _, err := os.Lstat(name); err != nil {
-			result.Removed = name
-		}
+
+	for n := 1; result.Removed == "" || exists(result.Removed); n++ {
+		result.Removed = fmt.Sprint(path, ".removed-", n) // no id has a dot
 	}
 
-	return result, rename(d.path(id), result.Removed)
+	return result, rename(path, result.Removed)
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
 }

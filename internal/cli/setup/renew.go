@@ -3,14 +3,7 @@ package setup
 import (
 	"bytes"
 	"cmp"
-	"crypto"
 	"crypto/tls"
-	"crypto/x509"
-	"encoding/pem"
-	"errors"
-	"io/fs"
-	"os"
-	"slices"
 	"strings"
 	"time"
 
@@ -18,150 +11,109 @@ import (
 )
 
 // Renew extends the authority, and writes new certificates for all nodes or, if node is ID[=HOST[:PORT]], for that one.
-// A host moves the node. Keys and names stay, so old and new files work together in any combination.
+// A host moves the node. All keys stay, so old and new files work together in any combination.
 func Renew(dir, node string, now time.Time) (Result, error) {
-	d, err := load(dir)
-	if err != nil {
-		return Result{}, err
-	}
-	nodes, err := d.members("")
-	if err == nil && node != "" {
-		nodes, err = d.choose(nodes, node)
-	}
-	if err != nil {
-		return Result{}, err
-	}
-
-	authority, err := d.readAuthority()
-	if err != nil {
-		return Result{}, exit.Usagef("%w; --renew needs the fleet's authority", err)
-	}
-	signer, err := extend(authority, now)
-	if err != nil {
-		return Result{}, err
-	}
-	trusted, _ := withAuthority(authority.cert, signer.Leaf)
-	d.put(d.path(caFile), trusted)
-
-	for _, n := range nodes {
-		if err := cmp.Or(d.renewTrust(n.ID, signer.Leaf, trusted), d.renewCertificate(n.Server, signer, now)); err != nil {
-			return Result{}, err
+	return change(dir, func(d *directory) error {
+		nodes := d.members()
+		if node != "" {
+			n, err := d.choose(node)
+			if err != nil {
+				return err
+			}
+			nodes = []folder{n}
 		}
-		d.result.Nodes = append(d.result.Nodes, n.node(dir, "https://"))
-	}
 
-	return d.commit()
-}
+		signer, extended, err := d.extendAuthority(now)
+		if err != nil {
+			return err
+		}
+		for _, n := range nodes {
+			if err := d.renewNode(n, signer, extended, now); err != nil {
+				return err
+			}
+			d.result.Nodes = append(d.result.Nodes, n.node(dir, "https://"))
+		}
 
-// choose returns the one node that text names. If text has a host, it prepares the move.
-func (d *directory) choose(members []folder, text string) ([]folder, error) {
-	id, _, moves := strings.Cut(text, "=")
-	var ids []string
-	for _, n := range members {
-		ids = append(ids, n.ID)
-	}
-	i := slices.Index(ids, strings.TrimSpace(id))
-	if i < 0 {
-		return nil, exit.Usagef("--node: %s has no files of a node %q; its nodes are %s", d.dir, id, strings.Join(ids, ", "))
-	}
-
-	n := members[i]
-	d.result.Warnings = nil // they are about other nodes
-	if !moves {
-		return []folder{n}, nil
-	}
-	to, err := parseServer(text, cmp.Or(n.Port, defaultPort))
-	if err != nil {
-		return nil, err
-	}
-
-	if d.index(n.ID) >= 0 {
-		err = cmp.Or(d.checkAddress(to, routePort), d.changeServer(n.Server, to))
-	} else {
-		err = cmp.Or(d.checkAddress(to, apiPort), d.edit(n, rebind(n.config, n.Server, to)))
-	}
-	n.Server = to
-
-	return []folder{n}, err
-}
-
-// renewTrust puts the extended authority into a node's ca.pem. A node without that file gets the fleet's.
-func (d *directory) renewTrust(id string, authority *x509.Certificate, fleetsFile []byte) error {
-	path := d.path(id, caFile)
-	text, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		text = fleetsFile
-	} else if err != nil {
-		return err
-	}
-
-	if text, found := withAuthority(text, authority); found {
-		d.put(path, text)
-	} else {
-		d.warnf("%s does not have the fleet's authority, and was not changed", path)
-	}
-
-	return nil
-}
-
-func (d *directory) renewCertificate(s Server, signer tls.Certificate, now time.Time) error {
-	certPath, keyPath := d.path(s.ID, certFile), d.path(s.ID, keyFile)
-	text, err := os.ReadFile(certPath)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-
-	old := firstCertificate(text)
-	switch {
-	case old == nil && len(text) > 0:
-		return exit.Usagef("%s has no certificate; delete it to get a new one", certPath)
-	case old != nil && old.CheckSignatureFrom(signer.Leaf) != nil:
-		d.warnf("%s is from another authority, and was not changed; get a new certificate for %s from there", certPath, s.Host)
 		return nil
-	case s.Host == "":
-		return exit.Usagef("no certificate says which host the node %s has; run --renew --node %[1]s=HOST first", s.ID)
-	}
-
-	key, err := os.ReadFile(keyPath)
-	keyIsNew := errors.Is(err, fs.ErrNotExist)
-	if keyIsNew {
-		key, err = newKey()
-	}
-	if err != nil {
-		return err
-	}
-	if keyIsNew {
-		d.put(keyPath, key)
-	}
-
-	public := publicKey(keyPair{text, key})
-	if public == nil {
-		return exit.Usagef("%s has no key that can be read; delete it to get a new one", keyPath)
-	}
-
-	cert, err := sign(nodeCertificate(s, old, now), public, signer)
-	if err != nil {
-		return err
-	}
-	if old != nil { // the operator may keep more in the file
-		cert, _ = withAuthority(bytes.Replace(text, certificateBlock.Find(text), cert, 1), signer.Leaf)
-	}
-	d.put(certPath, cert)
-
-	return nil
+	})
 }
 
-// publicKey returns nil unless the key belongs to the certificate, or has the format that init writes.
-func publicKey(pair keyPair) crypto.PublicKey {
-	if parsed, err := tls.X509KeyPair(pair.cert, pair.key); err == nil {
-		return parsed.Leaf.PublicKey
-	}
-	if block, _ := pem.Decode(pair.key); block != nil {
-		key, _ := x509.ParsePKCS8PrivateKey(block.Bytes) // nil after an error
-		if signer, ok := key.(crypto.Signer); ok {
-			return signer.Public()
-		}
+// choose returns the one node that text names. If text has a host, it stages the move.
+func (d *directory) choose(text string) (folder, error) {
+	id, _, moves := strings.Cut(text, "=")
+	n, err := d.find(strings.TrimSpace(id))
+	switch {
+	case err != nil || n.err != nil:
+		return n, cmp.Or(err, n.err)
+	case n.retired:
+		return n, exit.Usagef("--node: %s is not in %s, so it is no longer a server of the fleet", n.ID, serversFile)
+	case !moves:
+		return n, nil
 	}
 
-	return nil
+	from := n.Server
+	if n.Server, err = parseServer(text, cmp.Or(from.Port, defaultPort)); err != nil {
+		return n, err
+	}
+
+	// What is staged in spite of a refusal is discarded.
+	if d.index(n.ID) < 0 {
+		return n, cmp.Or(d.checkAddress(n.Server, apiPort), d.edit(n, rebind(n.config, from, n.Server)))
+	}
+
+	return n, cmp.Or(d.checkAddress(n.Server, routePort), d.changeServer(from, n.Server))
+}
+
+// extendAuthority stages the fleet's ca.pem, and returns the authority's new certificate.
+func (d *directory) extendAuthority(now time.Time) (signer *tls.Certificate, extended []byte, err error) {
+	have, err := d.read("", caFile, caKeyFile)
+	if err != nil {
+		return nil, nil, err
+	}
+	if signer, err = (keyPair{have[caFile], have[caKeyFile]}).signer(); err != nil {
+		return nil, nil, err
+	}
+	if signer.Leaf.CheckSignatureFrom(signer.Leaf) != nil {
+		return nil, nil, exit.Usagef("another authority has issued the one in %s; get new certificates from there", caFile)
+	}
+
+	if extended, err = sign(*signer.Leaf, signer, now); err != nil {
+		return nil, nil, err
+	}
+
+	return signer, extended, d.stageFile(d.path(caFile), withRenewed(have[caFile], extended))
+}
+
+// renewNode stages a node's ca.pem and node.pem. It needs no node.key, which may be on the node's machine alone.
+func (d *directory) renewNode(n folder, signer *tls.Certificate, authority []byte, now time.Time) error {
+	caPath, certPath := d.path(n.ID, caFile), d.path(n.ID, certFile)
+	have, err := d.read(n.ID, caFile, certFile)
+	if err := cmp.Or(n.err, err); err != nil {
+		return err
+	}
+
+	if trusted := withRenewed(have[caFile], authority); bytes.Equal(trusted, have[caFile]) {
+		d.warnf("%s does not have the fleet's authority, and was not changed", caPath)
+	} else if err := d.stageFile(caPath, trusted); err != nil {
+		return err
+	}
+
+	cert := firstCertificate(have[certFile])
+	switch {
+	case cert == nil:
+		return exit.Usagef("%s has no certificate; copy it back from the node's machine", certPath)
+	case cert.CheckSignatureFrom(signer.Leaf) != nil:
+		d.warnf("%s is from another authority, and was not changed; get a new certificate for %s from there", certPath, n.Host)
+		return nil
+	case cert.VerifyHostname(n.Host) != nil: // the node moves
+		setHost(cert, n.Server)
+	}
+
+	renewed, err := sign(*cert, signer, now)
+	if err != nil {
+		return err
+	}
+	chain := withRenewed(have[certFile], authority) // the operator may have appended the authority
+
+	return d.stageFile(certPath, withRenewed(chain, renewed))
 }

@@ -69,6 +69,7 @@ func TestRenewKeepsWhatIsTheOperators(t *testing.T) {
 	f.write("b/ca.pem", theirs)
 
 	check(t, os.Chmod(filepath.Join(f.dir, "a/node.pem"), 0o644))
+	key := f.files()["c/node.key"] // it may be on the node's machine alone
 	check(t, os.Remove(filepath.Join(f.dir, "c/node.key")))
 	check(t, os.Remove(filepath.Join(f.dir, "e/ca.pem")))
 	check(t, os.Symlink("../ca.pem", filepath.Join(f.dir, "e/ca.pem")))
@@ -88,7 +89,7 @@ func TestRenewKeepsWhatIsTheOperators(t *testing.T) {
 	}
 	_, err := os.Readlink(filepath.Join(f.dir, "e/ca.pem"))
 	check(t, err)
-	check(t, verify(all["c/node.pem"], all["c/node.key"], all["e/ca.pem"], "10.0.0.3", at))
+	check(t, verify(all["c/node.pem"], key, all["e/ca.pem"], "10.0.0.3", at))
 }
 
 func TestMove(t *testing.T) {
@@ -114,9 +115,7 @@ func TestMove(t *testing.T) {
 	if len(result.Warnings) != 1 || !strings.Contains(result.Warnings[0], "b/node.yaml") {
 		t.Errorf("got %q, want a warning about the proxy", result.Warnings)
 	}
-	for _, host := range []string{"10.0.0.3", "10.0.0.33"} {
-		check(t, verify(all["c/node.pem"], all["c/node.key"], all["a/ca.pem"], host, now))
-	}
+	check(t, verify(all["c/node.pem"], all["c/node.key"], all["a/ca.pem"], "10.0.0.33", now))
 }
 
 func TestAServerThatLeavesLoopbackRequiresTheSecret(t *testing.T) {
@@ -130,7 +129,7 @@ func TestAServerThatLeavesLoopbackRequiresTheSecret(t *testing.T) {
 	}
 }
 
-// A certificate keeps its old names, but they are free for other nodes.
+// Its old addresses are free for other nodes.
 func TestAMovedNodeWithoutAReplicaHasOneAddress(t *testing.T) {
 	f := newFleet(t)
 	f.renew("e=e.example:9000", now)
@@ -141,4 +140,15 @@ func TestAMovedNodeWithoutAReplicaHasOneAddress(t *testing.T) {
 
 	f.refuses("already has the address", func() (setup.Result, error) { return setup.Add(f.dir, f.server("g=192.0.2.5:9000"), now) })
 	f.must(setup.Add(f.dir, f.server("g=e.example:9000"), now))
+}
+
+// A node.pem may have the authority appended, which must not keep its old date.
+func TestRenewReachesAnAuthorityInTheNodesChain(t *testing.T) {
+	f := newFleet(t)
+	f.write("a/node.pem", f.files()["a/node.pem"]+f.files()["ca.pem"])
+
+	f.renew("a", now.AddDate(1, 0, 0))
+	if all := f.files(); !strings.HasSuffix(all["a/node.pem"], all["ca.pem"]) || all["a/node.pem"] == all["ca.pem"] {
+		t.Errorf("got %s", all["a/node.pem"])
+	}
 }

@@ -2,8 +2,8 @@ package setup
 
 import (
 	"crypto/rand"
-	"maps"
 	"net/url"
+	"reflect"
 	"slices"
 
 	"github.com/seat-tenure/tenure/plain/exit"
@@ -30,11 +30,12 @@ func (r rotation) after(step int) secrets {
 }
 
 // nextRotation returns the first step that not all nodes have taken. A new rotation leads to the secret fresh.
-func nextRotation(servers []config.ClusterSection, nodes []folder, fresh string) rotation {
-	user, used := servers[0].Secret()
+// The first of the nodes is a server.
+func nextRotation(nodes []folder, fresh string) rotation {
+	user, used := nodes[0].config.Stream.Cluster.Secret()
 	r := rotation{step: 1, user: user, from: used, to: fresh}
-	for _, cluster := range servers {
-		switch has := secretsOf(cluster); {
+	for _, n := range nodes {
+		switch has := secretsOf(n.config.Stream.Cluster); {
 		case has.old != "":
 			r = rotation{2, user, has.old, has.used}
 		case has.next != "" && r.step == 1:
@@ -44,7 +45,7 @@ func nextRotation(servers []config.ClusterSection, nodes []folder, fresh string)
 
 	lags := func(n folder) bool {
 		want, fits := r.apply(n.config)
-		return fits && !maps.EqualFunc(owned(want), owned(n.config), slices.Equal)
+		return fits && !reflect.DeepEqual(want, n.config)
 	}
 	if !slices.ContainsFunc(nodes, lags) {
 		r.step++
@@ -81,48 +82,34 @@ func (r rotation) apply(c config.Config) (_ config.Config, fits bool) {
 
 // Rotate takes the next of the three steps that change the cluster's secret, or finishes one that was interrupted.
 // The result's Nodes are all that must be restarted for the step, also those whose files an interrupted run wrote.
-func Rotate(dir string) (Result, error) {
-	d, err := load(dir)
-	if err != nil {
-		return Result{}, err
-	}
-	members, err := d.members("")
-	if err != nil {
-		return Result{}, err
-	}
+func Rotate(dir string) (Result, error) { return change(dir, (*directory).rotate) }
 
-	var servers []config.ClusterSection
-	for _, s := range d.servers {
-		cluster := d.folders[s.ID].config.Stream.Cluster
-		if secretsOf(cluster).used == "" {
-			return Result{}, exit.Usagef("%s is missing or has no secret in its routes, so a rotation would lock that server out; copy the file back from its machine", d.path(s.ID, nodeFile))
-		}
-		servers = append(servers, cluster)
-	}
-	if len(servers) == 0 {
-		return Result{}, exit.Usagef("%s is empty; write a line ID=HOST:PORT for each server", d.path(serversFile))
-	}
-
-	for _, id := range slices.Sorted(maps.Keys(d.folders)) {
-		if d.index(id) < 0 && d.folders[id].config.Clustered() {
-			d.warnf("%s is not in %s, and does not get the new secret; if that server is gone, use --remove %[1]s", id, serversFile)
+func (d *directory) rotate() error {
+	for _, n := range d.folders {
+		switch {
+		case n.err != nil: // the rotation would lock that node out
+			return n.err
+		case n.retired:
+			d.warnf("%s is not in %s, and does not get the new secret; if that server is gone, use --remove %[1]s", n.ID, serversFile)
+		case d.index(n.ID) >= 0 && secretsOf(n.config.Stream.Cluster).used == "":
+			return exit.Usagef("%s has no secret in its routes; copy the file back from its machine", d.path(n.ID, nodeFile))
 		}
 	}
 
-	r := nextRotation(servers, members, rand.Text())
+	r := nextRotation(d.members(), rand.Text())
 	d.result.Step = r.step
-	for _, n := range members {
+	for _, n := range d.members() {
 		want, fits := r.apply(n.config)
 		if !fits {
-			return Result{}, exit.Usagef("the secrets in %s do not fit those of the other nodes, so no file was changed; copy the node files back from their machines", d.path(n.ID, nodeFile))
+			return exit.Usagef("the secrets in %s do not fit those of the other nodes, so no file was changed; copy the node files back from their machines", d.path(n.ID, nodeFile))
 		}
 		if err := d.edit(n, want); err != nil {
-			return Result{}, err
+			return err
 		}
 		if want.Clustered() || r.step == 2 {
-			d.result.Nodes = append(d.result.Nodes, n.node(dir, "https://"))
+			d.result.Nodes = append(d.result.Nodes, n.node(d.dir, "https://"))
 		}
 	}
 
-	return d.commit()
+	return nil
 }

@@ -48,7 +48,7 @@ type Result struct {
 	// The rest is set only by changes to a fleet that exists.
 	Changed  []string `json:"changed,omitempty"`  // the files and new folders that were written
 	Removed  string   `json:"removed,omitempty"`  // the new name of a removed node's folder
-	Servers  int      `json:"servers,omitempty"`  // how many there are after a node was added or removed
+	Servers  int      `json:"servers,omitempty"`  // how many there are, after a node was added or a server has changed
 	Step     int      `json:"step,omitempty"`     // of a rotation, from 1 to 3
 	Warnings []string `json:"warnings,omitempty"` // what is left for the operator to change
 }

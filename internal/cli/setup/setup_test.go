@@ -86,13 +86,13 @@ func TestInitAndReplace(t *testing.T) {
 		t.Errorf("an occupied directory: got %v", err)
 	}
 	for added, old := range map[string]string{"f=new": "nobody", "007=new": "007", "true=new": "007", "f=h:8441": "007"} {
-		if _, err := setup.Replace(dir, old, servers(t, added)[0], now); exit.CodeOf(err) != exit.Usage {
+		if _, err := setup.AddServer(dir, old, servers(t, added)[0], now); exit.CodeOf(err) != exit.Usage {
 			t.Errorf("%s for %s: got %v", added, old, err)
 		}
 	}
 	for _, added := range servers(t, "f=new g=newer") {
 		check(t, os.RemoveAll(filepath.Join(dir, all[0].ID)))
-		_, err = setup.Replace(dir, all[0].ID, added, now)
+		_, err = setup.AddServer(dir, all[0].ID, added, now)
 		check(t, err)
 		all[0] = added
 	}
@@ -144,7 +144,7 @@ func TestStoresExampleLoads(t *testing.T) {
 	edited = strings.Replace(edited, "age1...", identity.Recipient().String(), 1)
 	check(t, os.WriteFile(file, []byte(edited), 0o600))
 	check(t, os.WriteFile(filepath.Join(dir, "a", "archive.key"), []byte("key"), 0o600))
-	result, err = setup.Replace(dir, "a", servers(t, "d=k")[0], now)
+	result, err = setup.AddServer(dir, "a", servers(t, "d=k")[0], now)
 	check(t, err)
 
 	if key, err := os.ReadFile(filepath.Join(dir, "d", "archive.key")); string(key) != "key" {
@@ -176,7 +176,7 @@ func TestAddWritesANodeWithoutAReplica(t *testing.T) {
 		}
 	}
 
-	_, err = setup.Replace(dir, "c", servers(t, "e=l")[0], now)
+	_, err = setup.AddServer(dir, "c", servers(t, "e=l")[0], now)
 	check(t, err)
 	server, _, err := config.Load(made.Nodes[0].Config, nil, nil)
 	check(t, err)
