@@ -50,7 +50,8 @@ func (d *directory) enlist(added Server, old string) (err error) {
 	case added.ID == old:
 		return exit.Usagef("--add: give the replacement an id other than %s; to move that server with its disk, use --renew --node %s", old, added)
 	default:
-		leaving, err = d.servers[i], checkDistinct(append(d.serversBut(old), added))
+		leaving = d.servers[i]
+		err = checkDistinct(append(d.serversBut(old), added))
 	}
 	if err := cmp.Or(d.checkID(added), err); err != nil {
 		return err
@@ -122,6 +123,10 @@ func (d *directory) fleetLike(preferred string) (fleet, error) {
 
 	shared, err := d.read("", caFile, caKeyFile)
 	own, ownErr := d.read(source.ID, companyFile, tokensFile)
+	if err := cmp.Or(err, ownErr); err != nil {
+		return fleet{}, err
+	}
+
 	f := fleet{
 		servers: d.servers, base: source.config, secret: url.UserPassword(source.config.Stream.Cluster.Secret()),
 		authority: keyPair{shared[caFile], shared[caKeyFile]}, company: own[companyFile], tokens: own[tokensFile],
@@ -129,7 +134,7 @@ func (d *directory) fleetLike(preferred string) (fleet, error) {
 	}
 	f.base.Stream.Replicas = replicasFor(len(d.servers))
 
-	return f, cmp.Or(err, ownErr)
+	return f, nil
 }
 
 // clientStream returns how a node without a replica reaches the servers.

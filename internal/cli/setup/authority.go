@@ -80,7 +80,8 @@ func newKeyPair(cert *x509.Certificate, signer *tls.Certificate, now time.Time) 
 		signer = &tls.Certificate{Leaf: cert, PrivateKey: key}
 	}
 
-	cert.PublicKey, cert.BasicConstraintsValid = key.Public(), true
+	cert.PublicKey = key.Public()
+	cert.BasicConstraintsValid = true
 	cert.NotBefore = now.Add(-time.Hour) // a server's clock may be behind
 	certPEM, err := sign(*cert, signer, now)
 	keyDER, keyErr := x509.MarshalPKCS8PrivateKey(key)

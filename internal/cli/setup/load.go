@@ -110,9 +110,12 @@ func (d *directory) read(id string, names ...string) (_ files, err error) {
 // loadNodeFile leaves a leading ~ in paths, since it stands for a home on another machine.
 func loadNodeFile(path string) (config.Config, error) {
 	c, _, err := config.Load(path, []string{"HOME=~"}, nil)
+	if err != nil {
+		return config.Config{}, err
+	}
 	c.File = ""
 
-	return c, err
+	return c, nil
 }
 
 func (d *directory) readFolder(s Server) folder {
