@@ -22,7 +22,9 @@ import (
 func newcomer(t *testing.T, b *natstest.Brokers, name string) broker.ServerConfig {
 	t.Helper()
 	cfg := b.ServerConfig(0)
-	cfg.Name, cfg.StoreDir, cfg.Listen = name, t.TempDir(), ""
+	cfg.Name = name
+	cfg.StoreDir = t.TempDir()
+	cfg.Listen = ""
 	cfg.Cluster.Listen = natstest.FreePorts(t, 1)[0]
 	cfg.Cluster.Join = broker.JoinWhenSafe
 	cfg.Cluster.Routes = []string{cfg.Cluster.Routes[0], cfg.Cluster.Routes[1], "nats-route://" + cfg.Cluster.Listen}

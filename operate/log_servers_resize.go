@@ -78,17 +78,23 @@ func (l *LogServers) nextStep(ctx context.Context, c resize.Cluster, want int) (
 		return resize.Step{}, fmt.Errorf("%w; a stream needs a majority of the servers that have it, see `tenure server ls`", err)
 	}
 
-	// Two more questions can take seconds each. One matters only at the beginning, and the other only at the end.
 	step, err := c.Next(want)
-	beginsToGrow := step.Action == resize.Scale && c.Streams[0].Replicas < want
-	switch {
-	case beginsToGrow && !commands.DryRuns(ctx):
-		l.markDamaged(ctx, c.Servers)
-	case err == nil && step.Action == resize.Done:
-		err = l.markBehind(ctx, c.Servers)
+	if err != nil || commands.DryRuns(ctx) {
+		return step, err
 	}
-	if err != nil {
-		return resize.Step{}, err
+
+	// Two more questions can take seconds each. One matters only at the beginning, and the other only at the end.
+	if step.Action == resize.Scale && c.Streams[0].Replicas < want {
+		l.markDamaged(ctx, c.Servers)
+	}
+	if step.Action == resize.Done {
+		behind, err := l.Server.Behind(ctx)
+		if err != nil {
+			return resize.Step{}, err
+		}
+		for i, s := range c.Servers {
+			c.Servers[i].Behind = slices.Contains(behind, broker.ServerID(s.Name))
+		}
 	}
 
 	return c.Next(want)
@@ -107,13 +113,4 @@ func (l *LogServers) markDamaged(ctx context.Context, servers []resize.Server) {
 			servers[i].Unfit = status.Problems[vitals.Damaged]
 		}
 	}
-}
-
-func (l *LogServers) markBehind(ctx context.Context, servers []resize.Server) error {
-	behind, err := l.Server.Behind(ctx)
-	for i, s := range servers {
-		servers[i].Behind = slices.Contains(behind, broker.ServerID(s.Name))
-	}
-
-	return err
 }

@@ -48,7 +48,9 @@ func addVoters(t *testing.T, b *natstest.Brokers, names ...string) (added []*bro
 	t.Helper()
 	for _, name := range names {
 		cfg := b.ServerConfig(0)
-		cfg.Name, cfg.StoreDir, cfg.Listen = name, t.TempDir(), ""
+		cfg.Name = name
+		cfg.StoreDir = t.TempDir()
+		cfg.Listen = ""
 		cfg.Cluster.Listen = natstest.FreePorts(t, 1)[0]
 		s, err := broker.StartServer(t.Context(), cfg)
 		if err != nil {
