@@ -262,3 +262,5 @@ func (c ServerConfig) StartUnchecked(ctx context.Context) (*Server, error) {
 }
 
 var Advertise = advertise
+
+func (s *Server) Rotation() string { return s.rotation() }

@@ -1,27 +1,60 @@
 package broker
 
 import (
+	"cmp"
 	"crypto/subtle"
 	"slices"
+	"strings"
 
 	"github.com/nats-io/nats-server/v2/server"
+
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
+
+// secondUser is the name under which a server knows the clients that gave its second secret.
+const secondUser = NodeUser + "@second"
 
 // newServer returns a server with these options. NATS knows one password for each user, so a server with a second secret
 // checks all credentials itself. Without one, NATS does.
 func (c ServerConfig) newServer(opts *server.Options) (*server.Server, error) {
-	if c.Cluster == nil || c.Cluster.SecondSecret == "" {
+	if c.Cluster == nil || c.Cluster.NextSecret+c.Cluster.OldSecret == "" {
 		return server.NewServer(opts)
 	}
 
-	clients := &clientCheck{users: opts.Users, anonymous: opts.NoAuthUser, second: c.Cluster.SecondSecret}
+	second := cmp.Or(c.Cluster.NextSecret, c.Cluster.OldSecret)
+	clients := &clientCheck{users: opts.Users, anonymous: opts.NoAuthUser, second: second}
 	opts.CustomClientAuthentication = clients
-	opts.CustomRouterAuthentication = routeCheck{user: opts.Cluster.Username, first: opts.Cluster.Password, second: c.Cluster.SecondSecret}
+	opts.CustomRouterAuthentication = routeCheck{user: opts.Cluster.Username, first: opts.Cluster.Password, second: second}
 
 	var err error
 	clients.ns, err = server.NewServer(opts)
 
 	return clients.ns, err
+}
+
+// rotation says where the server stands in a rotation of the secret, or returns "". Only that shows a forgotten restart,
+// before the next step locks a node out or the last one leaves the old secret working.
+func (s *Server) rotation() string {
+	switch {
+	case s.cluster.NextSecret != "":
+		return "is at step 1 of rotating the secret"
+	case s.cluster.OldSecret == "":
+		return ""
+	}
+
+	const text = "is at step 2 of rotating the secret, and still accepts the old one"
+	conns, err := s.ns.Connz(&server.ConnzOptions{User: secondUser, Username: true})
+	if err != nil || len(conns.Conns) == 0 {
+		return text
+	}
+
+	var clients []string
+	for _, conn := range conns.Conns {
+		clients = append(clients, cmp.Or(conn.Name, conn.IP))
+	}
+	slices.Sort(clients)
+
+	return text + " from " + shorten.Bytes(strings.Join(slices.Compact(clients), ", "), 200, "…")
 }
 
 func sameSecret(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
@@ -55,8 +88,10 @@ func (k *clientCheck) Check(client server.ClientAuthentication) bool {
 	}
 	user := *k.users[i]
 
-	proven := sameSecret(given.Password, user.Password) || (name == NodeUser && sameSecret(given.Password, k.second))
-	if !proven || (name == systemUser && !inProcess(client)) {
+	switch {
+	case name == NodeUser && sameSecret(given.Password, k.second):
+		user.Username = secondUser
+	case !sameSecret(given.Password, user.Password), name == systemUser && !inProcess(client):
 		return false
 	}
 

@@ -2,6 +2,7 @@ package broker_test
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
 	"log/slog"
@@ -22,7 +23,10 @@ import (
 func setSecrets(b *natstest.Brokers, i int, used, accepted string) {
 	b.Change(i, func(c *broker.ServerConfig) {
 		cluster := *c.Cluster
-		cluster.SecondSecret, cluster.Routes = accepted, nil
+		cluster.NextSecret, cluster.OldSecret, cluster.Routes = accepted, "", nil
+		if accepted == "old" {
+			cluster.NextSecret, cluster.OldSecret = "", accepted
+		}
 		for j := range b.Len() {
 			cluster.Routes = append(cluster.Routes, "nats-route://node:"+used+"@"+b.Route(j))
 		}
@@ -87,7 +91,7 @@ func TestServerAcceptsItsTwoSecrets(t *testing.T) {
 		}
 	}
 
-	b.Change(0, func(c *broker.ServerConfig) { c.RequireSecret, c.Cluster.SecondSecret = true, "next" })
+	b.Change(0, func(c *broker.ServerConfig) { c.RequireSecret, c.Cluster.NextSecret = true, "next" })
 	if clientAdmitted(t, b.Server(0).ClientURL(), "", "") {
 		t.Error("a client without a secret is admitted in spite of RequireSecret")
 	}
@@ -120,6 +124,26 @@ func TestClusterWorksDuringARotation(t *testing.T) {
 		t.Cleanup(nc.Close)
 	}
 	t.Error("one sender too many was let in")
+}
+
+// A server tells its step, and in step 2 whom the next one would lock out.
+func TestServerTellsOfARotation(t *testing.T) {
+	t.Parallel()
+	b := natstest.R3(t)
+	for _, c := range []struct{ used, accepted, want string }{
+		{"old", "new", "is at step 1 of rotating the secret"},
+		{"new", "old", "is at step 2 of rotating the secret, and still accepts the old one from has-old"},
+		{"new", "", ""},
+	} {
+		setSecrets(b, 0, c.used, c.accepted)
+		for _, secret := range []string{c.used, cmp.Or(c.accepted, c.used)} {
+			dial(t, b.Server(0).ClientURL(), nats.UserInfo("node", secret), nats.Name("has-"+secret), nats.NoReconnect())
+		}
+
+		if got := b.Server(0).Rotation(); got != c.want {
+			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
 }
 
 // A server that has missed a rotation tries again and again. The notices of those tries leave room for the reason.

@@ -88,8 +88,8 @@ type ClusterConfig struct {
 	Routes []string // nats-route://host:port of all, itself may be among them
 	// Join is how the server enters the cluster if its store is empty. Except for JoinAtOnce, Routes must name all servers.
 	Join JoinPolicy
-	// SecondSecret, unless "", is accepted wherever the cluster's secret is. The server never sends it.
-	SecondSecret string
+	// During a rotation, one of these is accepted wherever the cluster's secret is. The server never sends it.
+	NextSecret, OldSecret string
 	// Admit, unless nil, is called before a server with an empty store becomes a new voter of a running fleet. It owns the
 	// connection, which reaches the fleet's streams. If it fails, so does StartServer. JoinAtOnce leaves it out.
 	Admit func(context.Context, *Conn) error
@@ -106,7 +106,8 @@ type Server struct {
 	systemSecret string // "" for a single server
 	servers      int    // that its routes name; 1 for a single server
 
-	replicas atomic.Int64 // of its streams, as last seen; see size
+	cluster  *ClusterConfig // nil for a single server
+	replicas atomic.Int64   // of its streams, as last seen; see size
 
 	// The type is released as comparable, so sealing and panel are pointers.
 	store   damage.Store
@@ -184,6 +185,7 @@ func (c ServerConfig) start(ctx context.Context, scout bool) (*Server, error) {
 	ns.SetLoggerV2(log, false, false, false)
 	s := &Server{ns: ns, log: log, secret: opts.Users[0].Password, scheme: "nats://", systemSecret: systemSecret, servers: 1}
 	if c.Cluster != nil {
+		s.cluster = c.Cluster
 		s.servers = max(2, len(c.Cluster.Routes))
 	}
 	s.store = damage.Store(c.StoreDir)

@@ -181,7 +181,9 @@ func (s *Server) compare(ctx context.Context) error {
 
 	for retry.Sleep(ctx, statusEvery) {
 		marks := s.marks()
+		rotation := s.rotation()
 		s.panel.change(func() {
+			s.panel.own.Rotation = rotation
 			s.panel.own.Marks = marks
 			s.panel.own.Round++
 			s.panel.own.Crashed = s.panel.own.Crashed && time.Since(started) < crashedFor

@@ -1,7 +1,6 @@
 package process
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,7 +31,7 @@ func logFiles(s config.StreamSection) error {
 
 // clusterServer is how the embedded server joins the others.
 func clusterServer(k config.ClusterSection) *broker.ClusterConfig {
-	cluster := &broker.ClusterConfig{Name: k.Name, Listen: k.Listen, Join: broker.JoinWhenSafe, SecondSecret: cmp.Or(k.NextSecret, k.OldSecret)}
+	cluster := &broker.ClusterConfig{Name: k.Name, Listen: k.Listen, Join: broker.JoinWhenSafe, NextSecret: k.NextSecret, OldSecret: k.OldSecret}
 	for _, route := range k.Routes {
 		if !strings.Contains(route, "://") {
 			route = "nats-route://" + route

@@ -12043,7 +12043,7 @@ type LogServer {
   current: Boolean
   "Whether it leads the stream FLEET; null for a single server, and while this node knows no leader."
   leads: Boolean
-  "What it says is wrong with it, such as a damaged copy or a slow disk; null if it says nothing."
+  "What it says is wrong with it, such as a damaged copy, a slow disk or an unfinished rotation of the secret; null if it says nothing."
   problem: String
 }
 

@@ -36,6 +36,8 @@ type Status struct {
 	Round   uint64          `json:"round,omitempty"` // grows each time that Marks are taken
 	// Lacks names a stream of which some other server has more messages. It may be the other that is wrong.
 	Lacks string `json:"lacks,omitempty"`
+	// Rotation is a sentence like those of Problems, while the server accepts a second secret. It raises no alarm.
+	Rotation string `json:"rotation,omitempty"`
 	// Problems have a sentence each, whose subject is the server. They have nothing that a customer wrote.
 	Problems map[Kind]string `json:"problems,omitempty"`
 }
@@ -63,6 +65,9 @@ func (s Status) Summary() string {
 		if s.Has(kind) {
 			texts = append(texts, s.Problems[kind])
 		}
+	}
+	if s.Rotation != "" {
+		texts = append(texts, s.Rotation)
 	}
 
 	return strings.Join(texts, ", and ")
