@@ -135,7 +135,7 @@ func Removable(members []Member, name string, replicas int) (Member, error) {
 	case online <= len(members)/2:
 		return Member{}, refusal.New(refusal.NoQuorum, "only %d of %d servers are online, and a removal needs a majority; start the others, or restore a backup", online, len(members))
 	case online < replicas:
-		return Member{}, refusal.New(refusal.TooFewServers, "%d servers are online, and the event log has %d replicas; start a replacement first (`tenure init --add`)", online, replicas)
+		return Member{}, refusal.New(refusal.TooFewServers, "%d servers are online, and the event log has %d replicas; start a replacement first (`tenure init --add`), or shrink five servers with `tenure server resize 3`", online, replicas)
 	default:
 		return members[i], nil
 	}

@@ -130,10 +130,16 @@ func (l *LogServers) withHealth(list []*model.LogServer) []*model.LogServer {
 		if leader != "" {
 			s.Leads = new(s.ID == leader)
 		}
-		if problem := statuses[s.ID].Summary(); problem != "" {
+		status := statuses[s.ID]
+		problem := status.Summary()
+		storesNothing := status.Round > 0 && len(status.Marks) == 0
+		if problem == "" && storesNothing && l.Wanted > 1 && len(list) > l.wanted() {
+			problem = "has a vote but no replica, until `tenure server resize` or `tenure server remove` gives it one"
+		}
+		if problem != "" {
 			s.Problem = &problem
 		}
-		if statuses[s.ID].Has(vitals.Damaged) {
+		if status.Has(vitals.Damaged) {
 			s.Current = new(false)
 		}
 	}

@@ -85,7 +85,7 @@ func (m *machine) restore(ctx context.Context, plan *backup.Plan, file io.Reader
 	if plan == nil {
 		waiting("for the server that has the file")
 	} else if m.Config.Clustered() {
-		waiting("for `tenure backup restore --join` on the other servers")
+		waiting(fmt.Sprintf("for `tenure backup restore --join` on the other servers: stream.cluster.routes names %d in all", len(m.Config.Stream.Cluster.Routes)))
 	}
 	conn, err := m.connectOffline(ctx, !m.Config.Clustered())
 	if err != nil {

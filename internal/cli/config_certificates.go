@@ -4,7 +4,9 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/fleet/certs"
@@ -12,9 +14,9 @@ import (
 	"github.com/seat-tenure/tenure/process/config"
 )
 
-// expiringCertificates warns of the certificates that a node would have an alarm for. It passes over files that cannot
+// certificateWarnings warns of the certificates that a node would have an alarm for, or that miss its address. It passes over files that cannot
 // be read, which process.CheckFiles has refused.
-func expiringCertificates(cfg config.Config, now time.Time) (warnings string) {
+func certificateWarnings(cfg config.Config, now time.Time) (warnings string) {
 	var set certs.Set
 	add := func(key, certFile, keyFile string) certs.Chain {
 		pair, err := tls.LoadX509KeyPair(certFile, keyFile)
@@ -41,5 +43,20 @@ func expiringCertificates(cfg config.Config, now time.Time) (warnings string) {
 		warnings += fmt.Sprintf("warning: %s: %s %s; %s\n", e.Key, plain.Text(e.File), e.Text(now), e.Advice())
 	}
 
-	return warnings
+	return warnings + uncoveredRoutes(cfg.Stream, own())
+}
+
+// uncoveredRoutes warns of a server whose certificate is for none of its routes, as after a move. It still joins, since it
+// dials the others itself.
+func uncoveredRoutes(s config.StreamSection, chain []*x509.Certificate) string {
+	covered := func(route string) bool {
+		u, err := url.Parse("//" + route[strings.LastIndexAny(route, "@/")+1:])
+		return err != nil || chain[0].VerifyHostname(u.Hostname()) == nil
+	}
+	if len(chain) == 0 || len(s.Cluster.Routes) == 0 || slices.ContainsFunc(s.Cluster.Routes, covered) {
+		return ""
+	}
+
+	return fmt.Sprintf("warning: stream.tls.cert: %s is for no host in stream.cluster.routes, so others cannot connect to this server; "+
+		"copy the certificate that `tenure init DIR --renew --node ID=HOST` wrote\n", plain.Text(s.TLS.Cert))
 }

@@ -68,7 +68,7 @@ func configCheckCommand() *cobra.Command {
 			}
 
 			warnings := fewCopies(cfg.Stream) + idleStores(cfg) + missingSecrets(cfg.Secrets.Dir) + lackingSecrets(cfg.Secrets, file, acme.SecretNames())
-			warnings += expiringCertificates(cfg, time.Now())
+			warnings += certificateWarnings(cfg, time.Now())
 			_, err = fmt.Fprintf(cmd.OutOrStdout(), "the configuration is fine: %d of %d values set, the others default\n%s%s", sources.Given(), len(sources), warnings, abilities())
 
 			return err

@@ -14,14 +14,14 @@ import (
 const (
 	copyTheRest = "Copy the other nodes' changed node.yaml to them too. They need no restart: it applies at their next start.\n"
 	restartEach = "Restart them one at a time. After each, wait until `tenure server ls` shows all servers current.\n"
-	goOn        = "Then run this command again. Running the next step before ALL of them were restarted can stop the fleet.\n"
+	goOn        = "Run this command again once `tenure server ls` shows each server at this step. Doing so earlier can stop the fleet.\n"
 )
 
 // rotationSteps says, by step, what is true after its restarts, and what the operator does then.
 var rotationSteps = map[int]struct{ meaning, then string }{
 	1: {"the servers accept the new secret too", goOn},
 	2: {"all nodes use the new secret", "Programs that send mail with the secret need the new one before step 3. It is the password in a server's routes.\n" + goOn},
-	3: {"the servers refuse the old secret", "After the last restart, the rotation is complete.\n"},
+	3: {"the servers refuse the old secret", "The rotation is complete when `tenure server ls` no longer mentions it.\n"},
 }
 
 // initChange runs the flags of init that write no new node.
@@ -80,9 +80,9 @@ func afterChange(r setup.Result, f initFlags) string {
 		return fmt.Sprintf("Stop %s, copy its changed files to it, and start it at the new address. Its API is then %s.\n", nodes, r.Nodes[0].API)
 	case f.renew:
 		return "Copy the changed files of these nodes to their machines: " + nodes + ".\n" + restartEach +
+			"If the old certificates have expired already, restart all without waiting.\n" +
 			"Replace your other copies of ca.pem too, such as those for SSL_CERT_FILE and Prometheus.\n"
 	}
 
-	return "This does not change the running fleet. `tenure server resize 3` shrinks it from five servers,\n" +
-		"and `tenure node remove " + f.remove + "` refuses the node from then on.\n"
+	return "This does not change the running fleet. If you have not done so, refuse the node with `tenure node remove " + f.remove + "`.\n"
 }

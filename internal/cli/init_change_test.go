@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/seat-tenure/tenure/internal/cli/clitest"
 	"github.com/seat-tenure/tenure/process/config"
 )
 
@@ -20,6 +21,7 @@ func TestInitSaysWhatToDoNext(t *testing.T) {
 		{"--add e=e --replica", 0, "Add a fifth"},
 		{"--add f=f --replica", 0, "tenure server resize 5"},
 		{"--remove f", 0, "does not change the running fleet"},
+		{"--remove f", 0, "removed already"},
 		{"--rotate-secret", 0, "step 1 of 3"},
 		{"--rotate-secret", 0, "Programs that send mail"},
 		{"--rotate-secret -o json", 0, `"step": 3`},
@@ -47,5 +49,22 @@ func TestInitSaysWhatToDoNext(t *testing.T) {
 				t.Errorf("%s printed a secret", c.flags)
 			}
 		}
+	}
+}
+
+func TestConfigCheckNoticesTheCertificateOfAnOldAddress(t *testing.T) {
+	initWithSecret(t)
+	old := clitest.ReadFile(t, "fleet/c/node.pem")
+	runTenure(t, "init", "fleet", "--renew", "--node", "c=127.0.0.3")
+	runTenure(t, "init", "fleet", "--renew", "--node", "a=127.0.0.4")
+	runTenure(t, "init", "fleet", "--renew", "--node", "b=127.0.0.5")
+	t.Chdir("fleet/c")
+
+	for _, wantWarning := range []bool{false, true} {
+		code, out, errs := runTenure(t, "config", "check", "--config", "node.yaml")
+		if code != 0 || strings.Contains(out, "is for no host") != wantWarning {
+			t.Errorf("exit %d: %s%s", code, out, errs)
+		}
+		clitest.WriteFile(t, "node.pem", old)
 	}
 }

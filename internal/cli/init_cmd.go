@@ -180,7 +180,7 @@ func (c *cli) printInit(cmd *cobra.Command, r setup.Result, f initFlags) error {
 		fmt.Fprintf(w, "Then run `tenure server remove %s`, and give the other nodes their updated node.yaml.\n", f.replace)
 	}
 	if f.replica {
-		fmt.Fprint(w, "Start both new servers, and then run `tenure server resize 5`.\n"+copyTheRest)
+		fmt.Fprint(w, "When both new servers run, use `tenure server resize 5`.\n"+copyTheRest)
 	}
 	if f.add != "" {
 		return nil

@@ -38,7 +38,8 @@ NO_QUORUM (restore a backup instead), NOT_EMBEDDED (ask a node that hosts a serv
 		Short: "list the servers, and whether each is online and current",
 		Long: `A server is online if it answers the node that you ask within two seconds, and current if it
 keeps up with every stream. That is unknown while a stream has no leader. Lines below the table
-name the leader, and each server with a damaged copy, a slow disk or a flapping link.`,
+name the leader, and each server with a damaged copy, a slow disk, a flapping link or no replica.
+During a rotation of the secret they give each server's step, and who still uses the old secret.`,
 		Example: "  tenure server ls\n  tenure server ls -o json",
 		Args:    noArgs,
 		RunE:    c.listServers,
@@ -126,7 +127,10 @@ func replicaRows(r *model.LogReplicas) [][]string {
 	if r.Voters != nil && r.VotersOnline != nil {
 		rows = append(rows, []string{"voters", voterText(*r.Voters, *r.VotersOnline, r.Wanted)})
 	}
-	if hasNoSpareServer(r) {
+	switch {
+	case r.Voters != nil && r.VotersOnline != nil && *r.VotersOnline <= *r.Voters/2:
+		rows = append(rows, []string{"warning", "the fleet has lost its majority; start the other servers"})
+	case hasNoSpareServer(r):
 		rows = append(rows, []string{"warning", "the loss of one more server can stop the fleet"})
 	}
 

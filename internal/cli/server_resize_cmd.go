@@ -79,6 +79,9 @@ func (c *cli) resizeServers(cmd *cobra.Command, a *act, servers int, timeout tim
 	}
 
 	last, err := takeResizeSteps(cmd.Context(), cl, arguments, timeout, cmd.ErrOrStderr())
+	if err != nil && cmd.Context().Err() != nil {
+		fmt.Fprintln(cmd.ErrOrStderr(), "the resize may be half done; run the command again to finish it")
+	}
 	if err != nil {
 		return err
 	}

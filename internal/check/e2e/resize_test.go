@@ -39,6 +39,10 @@ func TestResize(t *testing.T) {
 			refusedWithoutAVote(r, "fleet/d", other, `is for company "Other"`)
 		}
 
+		if b.text == "tenure server resize 5\n" {
+			r.until("tenure server ls", "…\nproblem  d has a vote but no replica…\nproblem  g has a vote but no replica…")
+		}
+
 		if b.text == "tenure server resize 3\n" {
 			r.until("tenure server resize 3", "…(SERVER_ONLINE)")
 			r.nodes["fleet/b"].Kill()

@@ -146,6 +146,9 @@ func Remove(dir, id string) (Result, error) {
 	result, err := change(dir, func(d *directory) error {
 		n, err := d.find(id)
 		switch {
+		case err != nil && id != "" && exists(d.path(id+".removed-1")):
+			d.warnf("%s was removed already", id)
+			return nil
 		case d.index(id) < 0:
 			return err
 		case len(d.servers) <= minServers:

@@ -63,10 +63,10 @@ func (c Cluster) Check(want int) error {
 		return refusal.New(refusal.NoQuorum, "only %d of %d servers are online, and a resize needs a majority; start some of %s",
 			len(online), len(c.Servers), list(offline))
 	case len(online) < want && len(c.Servers) >= want:
-		return refusal.New(refusal.TooFewServers, "%d servers must be online, and %d are; start %d of %s", want, len(online), want-len(online), list(offline))
+		return refusal.New(refusal.TooFewServers, "%d servers must be online, and %d are; start the missing ones (offline: %s), and repeat the command", want, len(online), list(offline))
 	case len(online) < want:
 		return refusal.New(refusal.TooFewServers, "%d servers must be online, and only %s are; write the files of new ones with "+
-			"`tenure init DIR --add ID=HOST --replica`, and start them. One that was removed gets its vote back only after five minutes", want, list(online))
+			"`tenure init DIR --add ID=HOST --replica`, and start them. One that was removed can take five minutes to get its vote back", want, list(online))
 	case len(online) > want:
 		return refusal.New(refusal.ServerOnline, "%s are online, and %d are to stay; first stop the %d that you want to remove",
 			list(online), want, len(online)-want)
