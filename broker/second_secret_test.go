@@ -34,8 +34,8 @@ func setSecrets(b *natstest.Brokers, i int, used, accepted string) {
 	})
 }
 
-// routeAdmits reports whether the server at addr takes a route with these credentials.
-func routeAdmits(t *testing.T, addr, user, secret string) bool {
+// exchange sends operations that must end in an error, and returns all that the server has said.
+func exchange(t *testing.T, addr, operations string) string {
 	t.Helper()
 	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", addr)
 	if err != nil {
@@ -45,15 +45,23 @@ func routeAdmits(t *testing.T, addr, user, secret string) bool {
 	_ = conn.SetDeadline(time.Now().Add(enough))
 
 	// The unknown operation ends a connection that was admitted.
-	if _, err := io.WriteString(conn, `CONNECT {"cluster":"acme","user":"`+user+`","pass":"`+secret+`"}`+"\r\nBYE\r\n"); err != nil {
+	if _, err := io.WriteString(conn, operations+"BYE\r\n"); err != nil {
 		t.Fatal(err)
 	}
-	said, err := io.ReadAll(conn)
+	said, _ := io.ReadAll(conn) // the server may reset the connection
 	if !strings.Contains(string(said), "-ERR") {
-		t.Fatalf("got %q, %v", said, err)
+		t.Fatalf("got %q", said)
 	}
 
-	return !strings.Contains(string(said), "Authorization Violation")
+	return string(said)
+}
+
+// routeAdmits reports whether the server at addr takes a route with these credentials.
+func routeAdmits(t *testing.T, addr, user, secret string) bool {
+	t.Helper()
+	said := exchange(t, addr, `CONNECT {"cluster":"acme","user":"`+user+`","pass":"`+secret+`"}`+"\r\n")
+
+	return !strings.Contains(said, "Authorization Violation")
 }
 
 func clientAdmitted(t *testing.T, url, user, secret string) bool {
@@ -116,14 +124,26 @@ func TestClusterWorksDuringARotation(t *testing.T) {
 	})
 	sendersReachMailOnly(t, b.Server(0).ClientURL(), b.Server(0).NodeURL(), store)
 
+	full := false
 	for range broker.MaxSenders + 1 {
 		nc, err := nats.Connect(b.Server(0).ClientURL(), nats.NoReconnect())
 		if err != nil {
-			return
+			full = true
+			break
 		}
 		t.Cleanup(nc.Close)
 	}
-	t.Error("one sender too many was let in")
+	if !full {
+		t.Fatal("one sender too many was let in")
+	}
+
+	// A sender for whom there is no room has no account, so what it has sent along must go nowhere.
+	node := dial(t, b.Server(0).NodeURL())
+	sub := hear(t, node, "for.nodes")
+	exchange(t, strings.TrimPrefix(b.Server(0).ClientURL(), "nats://"), "CONNECT {}\r\nPUB for.nodes 0\r\n\r\n")
+	if got := heard(t, node, sub); len(got) > 0 {
+		t.Errorf("a refused sender reached %v", got)
+	}
 }
 
 // A server tells its step, and in step 2 whom the next one would lock out.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -192,7 +191,6 @@ func (s *Server) compare(ctx context.Context) error {
 		s.forgetRemoved()
 
 		own, others := s.panel.read()
-		others = slices.DeleteFunc(others, func(o vitals.Status) bool { return len(o.Marks) == 0 }) // such as a voter without a replica
 		comparison.Observe(own, others, time.Now())
 		s.panel.change(func() {
 			s.panel.own.Lacks = comparison.Lacks()

@@ -36,7 +36,7 @@ func (o *Operator) resizeLog(ctx context.Context, by graph.Act, want int) (graph
 		return graph.Done{}, err
 	}
 
-	step, err := l.nextStep(ctx, cluster, want)
+	step, err := o.nextResizeStep(ctx, cluster, want)
 	if err != nil || commands.DryRuns(ctx) {
 		return graph.Done{}, err
 	}
@@ -71,8 +71,9 @@ func (l *LogServers) cluster() (c resize.Cluster, _ error) {
 	return c, nil
 }
 
-// nextStep asks for the rest of what decides the next step.
-func (l *LogServers) nextStep(ctx context.Context, c resize.Cluster, want int) (resize.Step, error) {
+// nextResizeStep asks for the rest of what decides the next step.
+func (o *Operator) nextResizeStep(ctx context.Context, c resize.Cluster, want int) (resize.Step, error) {
+	l := o.LogServers
 	var err error
 	if c.Streams, err = l.Store.Layout(ctx); err != nil {
 		return resize.Step{}, fmt.Errorf("%w; a stream needs a majority of the servers that have it, see `tenure server ls`", err)
@@ -85,7 +86,7 @@ func (l *LogServers) nextStep(ctx context.Context, c resize.Cluster, want int) (
 
 	// Two more questions can take seconds each. One matters only at the beginning, and the other only at the end.
 	if step.Action == resize.Scale && c.Streams[0].Replicas < want {
-		l.markDamaged(ctx, c.Servers)
+		o.scanServers(ctx, c.Servers)
 	}
 	if step.Action == resize.Done {
 		behind, err := l.Server.Behind(ctx)
@@ -100,13 +101,18 @@ func (l *LogServers) nextStep(ctx context.Context, c resize.Cluster, want int) (
 	return c.Next(want)
 }
 
-// markDamaged has the servers scan their files, since a catch-up passes over a record that its source cannot read. What a
+// scanServers has the servers check their files, since a catch-up passes over a record that its source cannot read. What a
 // large store cannot scan in time is left to its scrub.
-func (l *LogServers) markDamaged(ctx context.Context, servers []resize.Server) {
+func (o *Operator) scanServers(ctx context.Context, servers []resize.Server) {
 	ctx, cancel := context.WithTimeout(ctx, scanTimeout)
 	defer cancel()
 
-	statuses, _ := l.Server.Inspect(ctx)
+	statuses, err := o.LogServers.Server.Inspect(ctx)
+	if err != nil {
+		o.Log.Warn("broker_scrub_failed", "err", err, "do", "nothing, if the event log is large; else correct what err names")
+		statuses = o.LogServers.Server.Vitals() // one server's failure must not hide what another has found
+	}
+
 	for _, status := range statuses {
 		i := slices.IndexFunc(servers, func(s resize.Server) bool { return s.Name == status.Server })
 		if i >= 0 && status.Has(vitals.Damaged) {

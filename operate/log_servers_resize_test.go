@@ -1,8 +1,12 @@
 package operate_test
 
 import (
+	"bytes"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -24,7 +28,7 @@ const enough = time.Minute
 
 func operatorOf(b *natstest.Brokers, store *broker.JetStream) *operate.Operator {
 	return &operate.Operator{Deps: operate.Deps{
-		Shell: commands.New(broker.NewLog(store), store.Subjects(), "n1:00000001"), Now: clock.System,
+		Shell: commands.New(broker.NewLog(store), store.Subjects(), "n1:00000001"), Now: clock.System, Log: slog.New(slog.DiscardHandler),
 		Copy:       func(events.Stream) projections.Copy { return projections.Copy{} },
 		LogServers: &operate.LogServers{Server: b.Server(0), Store: store, Wanted: 3, Nodes: func() []string { return nil }},
 	}}
@@ -115,5 +119,32 @@ func TestNoRemovalWhileAStreamHasNoMajority(t *testing.T) {
 	_, err := operatorOf(b, store).Operate(t.Context(), graph.Act{DryRun: true}, graph.RemoveLogServer{ID: "n2"})
 	if !refusal.Is(err, refusal.NoQuorum) {
 		t.Errorf("got %v", err)
+	}
+}
+
+// A record that its source cannot read would be missing on both new servers.
+func TestNoGrowthFromADamagedCopy(t *testing.T) {
+	t.Parallel()
+	b := natstest.R3(t)
+	store := b.Store(0)
+	leveltest.Raise(t, store)
+	addVoters(t, b, "n4", "n5")
+	for _, text := range []string{"zebra", "after it"} {
+		b.Publish(t, "crewlet.agent.ada.inbox", []byte(text))
+	}
+
+	block := filepath.Join(b.ServerConfig(0).StoreDir, "jetstream/$G/streams/CREWLET_MAIL/msgs/1.blk")
+	var stored []byte
+	poll.Until(t, enough, 50*time.Millisecond, "the mail is on the disk", func() bool {
+		stored, _ = os.ReadFile(block)
+		return bytes.Contains(stored, []byte("after it"))
+	})
+	if err := os.WriteFile(block, bytes.Replace(stored, []byte("zebra"), []byte("cobra"), 1), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	done, err := operatorOf(b, store).Operate(t.Context(), graph.Act{}, graph.ResizeLog{Servers: 5})
+	if err != nil || !done.Resize.Waits || !strings.Contains(done.Resize.Step, "n1, which has a damaged copy") {
+		t.Errorf("got %+v, %v", done.Resize, err)
 	}
 }

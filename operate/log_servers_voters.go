@@ -2,6 +2,7 @@ package operate
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -61,7 +62,23 @@ func (l *LogServers) awaitMajorities(ctx context.Context, members []broker.Membe
 	ctx, cancel := context.WithTimeout(ctx, majorityTimeout)
 	defer cancel()
 
-	lacksMajority := func(s resize.Stream) bool {
+	for {
+		layout, err := l.Store.Layout(ctx)
+		if err == nil {
+			err = checkMajorities(layout, members)
+		}
+		if err == nil {
+			return nil
+		}
+
+		if !retry.Sleep(ctx, time.Second) {
+			return refusal.New(refusal.NoQuorum, "a removal could lose writes now (%v); start the servers that have the event log, and wait until `tenure server ls` shows them current", err)
+		}
+	}
+}
+
+func checkMajorities(layout []resize.Stream, members []broker.Member) error {
+	for _, s := range layout {
 		online := 0
 		for _, m := range members {
 			if m.Online && slices.Contains(s.Hosts, m.ID) {
@@ -69,16 +86,10 @@ func (l *LogServers) awaitMajorities(ctx context.Context, members []broker.Membe
 			}
 		}
 
-		return min(online, s.Current) <= len(s.Hosts)/2
+		if ready := min(online, s.Current); ready <= len(s.Hosts)/2 {
+			return fmt.Errorf("only %d of the %d replicas of %s are online and current", ready, len(s.Hosts), s.Name)
+		}
 	}
 
-	for {
-		layout, err := l.Store.Layout(ctx)
-		if err == nil && !slices.ContainsFunc(layout, lacksMajority) {
-			return nil
-		}
-		if !retry.Sleep(ctx, time.Second) {
-			return refusal.New(refusal.NoQuorum, "most servers that have a replica of the event log must run, or a removal could lose writes; start them, or restore a backup")
-		}
-	}
+	return nil
 }

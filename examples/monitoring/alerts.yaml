@@ -168,7 +168,7 @@ groups:
         annotations:
           summary: 'The fleet has {{ $value }} alarms of the kind {{ $labels.kind }}. See `tenure fleet`.'
 
-      # The fleet's alarm also covers the nodes that serve no metrics.
+      # The fleet's alarm also covers the nodes that serve no metrics. For those, this warning is the only alert.
       - alert: TenureCertificateExpires
         expr: max by (job) (tenure_alarms{kind="certificate"}) > 0
         for: 30s

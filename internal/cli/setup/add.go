@@ -132,7 +132,9 @@ func (d *directory) fleetLike(preferred string) (fleet, error) {
 		authority: keyPair{shared[caFile], shared[caKeyFile]}, company: own[companyFile], tokens: own[tokensFile],
 		storeKeys: storeKeys(d.path(source.ID), source.config),
 	}
-	f.base.Stream.Replicas = replicasFor(len(d.servers))
+	if f.base.Stream.Replicas > 1 { // the first release could found a cluster with one
+		f.base.Stream.Replicas = replicasFor(len(d.servers))
+	}
 
 	return f, nil
 }

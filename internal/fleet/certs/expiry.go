@@ -48,7 +48,7 @@ func (e Expiry) Advice() string {
 	case e.NeedsRestart:
 		return "the file is renewed already, so restart this node"
 	case e.Key == StreamCA:
-		return renew + ", then copy it to the node before a restart"
+		return renew + ", then copy it to the node and restart that"
 	}
 
 	return renew + ", then copy it to the node"

@@ -69,6 +69,10 @@ func (c *Comparison) Observe(own Status, others []Status, now time.Time) {
 	c.witnesses = map[string]*witness{}
 
 	for _, o := range others {
+		if len(o.Marks) == 0 { // it has nothing to compare, as a voter without a replica
+			continue
+		}
+
 		w := before[o.Server]
 		if w == nil || w.newest().Run != o.Run {
 			w = &witness{gaps: map[string]gap{}}
@@ -154,18 +158,14 @@ func (c *Comparison) Lacks() string {
 }
 
 // Settled reports whether the comparison has had time for each server that has streams, and there is one.
-func (c *Comparison) Settled() (settled bool) {
+func (c *Comparison) Settled() bool {
 	for _, w := range c.witnesses {
-		if len(w.newest().Marks) == 0 {
-			continue
-		}
 		if w.rounds < firstVerdict {
 			return false
 		}
-		settled = true
 	}
 
-	return settled
+	return len(c.witnesses) > 0
 }
 
 // gaps returns one for each witness, in the order of their names.
@@ -202,9 +202,6 @@ func (c *Comparison) Complete(servers int) bool {
 
 	own := c.own[history-1].Marks
 	for _, w := range c.witnesses {
-		if len(w.recent[0].Marks) == 0 {
-			return false
-		}
 
 		for stream, theirs := range w.recent[0].Marks {
 			mark, has := own[stream]

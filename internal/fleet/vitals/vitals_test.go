@@ -45,7 +45,7 @@ func TestComparison(t *testing.T) {
 	} {
 		var comparison vitals.Comparison
 		for round := range 10 {
-			var others []vitals.Status
+			others := []vitals.Status{{Server: "without-a-replica", Run: "1", Round: uint64(round)}}
 			for i, mark := range c.others {
 				s := having(string(rune('b'+i)), round, mark)
 				s.Crashed = c.crashed
