@@ -49,7 +49,7 @@ type ConnectConfig struct {
 	// whatever the URLs say.
 	Certificates Certificates
 	// Loaded, unless nil, is what Certificates.Load has returned. The files are then not read anew.
-	Loaded *tls.Config
+	Loaded *tls.Config `json:"-"`
 	Log    *slog.Logger
 }
 

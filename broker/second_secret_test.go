@@ -126,7 +126,7 @@ func TestClusterWorksDuringARotation(t *testing.T) {
 
 	full := false
 	for range broker.MaxSenders + 1 {
-		nc, err := nats.Connect(b.Server(0).ClientURL(), nats.NoReconnect())
+		nc, err := nats.Connect(b.Server(0).ClientURL(), nats.NoReconnect(), nats.IgnoreDiscoveredServers())
 		if err != nil {
 			full = true
 			break

@@ -66,7 +66,7 @@ type ServerConfig struct {
 	// cluster show them to each other; clients need none.
 	Certificates Certificates
 	// Loaded, unless nil, is what Certificates.Load has returned. The files are then not read anew.
-	Loaded *tls.Config
+	Loaded *tls.Config `json:"-"`
 	// Cluster is nil for a single server.
 	Cluster *ClusterConfig
 	Log     *slog.Logger
@@ -92,7 +92,7 @@ type ClusterConfig struct {
 	NextSecret, OldSecret string
 	// Admit, unless nil, is called before a server with an empty store becomes a new voter of a running fleet. It owns the
 	// connection, which reaches the fleet's streams. If it fails, so does StartServer. JoinAtOnce leaves it out.
-	Admit func(context.Context, *Conn) error
+	Admit func(context.Context, *Conn) error `json:"-"`
 }
 
 // Server is a NATS server in this process. It flushes every acknowledged write

@@ -61,7 +61,7 @@ func TestNodeWithAReplicaIsNotRemoved(t *testing.T) {
 			switch {
 			case err == nil && c.refused:
 				t.Fatalf("%s: not refused", c.name)
-			case err != nil && !(c.refused && refusal.Is(err, refusal.HostsReplica)):
+			case err != nil && (!c.refused || !refusal.Is(err, refusal.HostsReplica)):
 				return fmt.Errorf("got %w", err)
 			}
 

@@ -39,6 +39,7 @@ type Stream struct {
 // Action is the kind of a step.
 type Action int
 
+// The actions.
 const (
 	Done   Action = iota // the cluster has the wanted size
 	Wait                 // ask again
