@@ -41,7 +41,7 @@ type host struct {
 
 	id      string
 	address atomic.Pointer[string]
-	api     *client.Client
+	api     atomic.Pointer[client.Client]
 	wanted  bool // its supervisor keeps it running
 }
 
@@ -50,6 +50,8 @@ type fleet struct {
 	trialsite.Site
 	hosts map[string]*host // never changes
 	mail  *mail
+
+	hasKilled bool // the present job has killed a node, so others may stall
 }
 
 // newFleet makes the network and the hosts, which have no files yet.
@@ -94,15 +96,15 @@ func (f *fleet) setAddress(id, address string) {
 	f.hosts[id].address.Store(&address)
 }
 
-// connect gives each host its client. A client has no setting for an authority, so TLS is added where it dials. Each new
-// connection goes to the host's present address, and trusts the operator's present file.
+// connect gives each host a client with the admin's present token. A client has no setting for an authority, so TLS is added
+// where it dials. Each new connection goes to the host's present address, and trusts the operator's present file.
 func (f *fleet) connect() {
 	token, err := os.ReadFile(f.Path("fleet/admin.token"))
 	f.Check(err)
 
 	for _, h := range f.hosts {
-		h.api = f.Client(h.id+":8420", strings.TrimSpace(string(token)))
-		h.api.Dial = func(ctx context.Context, network, _ string) (net.Conn, error) {
+		api := f.Client(h.id+":8420", strings.TrimSpace(string(token)))
+		api.Dial = func(ctx context.Context, network, _ string) (net.Conn, error) {
 			authority, err := os.ReadFile(f.Path("fleet/ca.pem"))
 			if err != nil {
 				return nil, err
@@ -112,6 +114,7 @@ func (f *fleet) connect() {
 
 			return dialer.DialContext(ctx, network, *h.address.Load()+":8420")
 		}
+		h.api.Store(api)
 	}
 }
 
@@ -156,7 +159,7 @@ func (f *fleet) awaitReady() {
 	f.T.Helper()
 	f.await(strings.Join(f.running(), ", ")+" are ready", func() error {
 		for _, id := range f.running() {
-			if !f.hosts[id].api.Ready(f.T.Context()) {
+			if !f.hosts[id].api.Load().Ready(f.T.Context()) {
 				return fmt.Errorf("%s is not ready", id)
 			}
 		}
@@ -177,6 +180,7 @@ func (f *fleet) stop(ids ...string) {
 }
 
 func (f *fleet) kill(ids ...string) {
+	f.hasKilled = true
 	for _, id := range ids {
 		f.hosts[id].wanted = false
 		f.hosts[id].Kill()
@@ -195,14 +199,14 @@ func (f *fleet) running() (ids []string) {
 	return ids
 }
 
-// await waits until the check passes. Meanwhile it restarts the nodes that ask for it. Any other end fails the test.
+// await waits until the check passes. After a kill it restarts the nodes that ask for it. Any other end fails the test.
 func (f *fleet) await(what string, check func() error) {
 	f.T.Helper()
 	f.Until(what, func() error {
 		for _, id := range f.running() {
 			switch h := f.hosts[id]; {
 			case !h.Ended():
-			case h.ExitCode() == restartMe:
+			case h.ExitCode() == restartMe && f.hasKilled:
 				f.T.Logf("%s has ended with %d, and is started again", id, restartMe)
 				f.launch(id)
 			default:

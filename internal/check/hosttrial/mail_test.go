@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"testing"
 	"time"
 
 	"github.com/seat-tenure/tenure/graph/client"
@@ -61,7 +62,7 @@ func (f *fleet) keepSending() *mail {
 func (m *mail) sendTo(ctx context.Context, seat string, hosts []*host) {
 	for n := 0; retry.Sleep(ctx, mailEvery); n++ {
 		l := letter{id: fmt.Sprint(seat, "-", n), seat: seat, firstAttempt: time.Now()}
-		for i := n; l.send(ctx, hosts[i%len(hosts)].api) != nil; i++ {
+		for i := n; l.send(ctx, hosts[i%len(hosts)].api.Load()) != nil; i++ {
 			if !retry.Sleep(ctx, attemptPause) {
 				return
 			}
@@ -84,9 +85,9 @@ func (l letter) send(ctx context.Context, api *client.Client) error {
 }
 
 // firstRuns returns when each mail first began a turn that ran to its end.
-func (f *fleet) firstRuns() map[string]time.Time {
+func firstRuns(turns []turn) map[string]time.Time {
 	ran := map[string]time.Time{}
-	for _, t := range slices.Backward(f.turns()) {
+	for _, t := range slices.Backward(turns) {
 		for _, e := range t.Events {
 			ran[e.ID] = t.Began
 		}
@@ -100,7 +101,7 @@ func (f *fleet) awaitMail() {
 	f.T.Helper()
 	since := time.Now()
 	f.await("mail goes on", func() error {
-		ran := f.firstRuns()
+		ran := firstRuns(f.turns())
 		letters := f.mail.letters()
 		for _, seat := range seats {
 			served := func(l letter) bool { return l.seat == seat && l.firstAttempt.After(since) && !ran[l.id].IsZero() }
@@ -119,9 +120,10 @@ func (f *fleet) job(name string, do func()) {
 	began := time.Now()
 	do()
 	f.awaitMail()
+	f.hasKilled = false
 
 	var longest time.Duration
-	ran := f.firstRuns()
+	ran := firstRuns(f.turns())
 	for _, l := range f.mail.letters() {
 		if ran[l.id].After(began) {
 			longest = max(longest, ran[l.id].Sub(l.firstAttempt))
@@ -134,16 +136,28 @@ func (f *fleet) job(name string, do func()) {
 func (f *fleet) checkMail() {
 	f.mail.stop()
 	letters := f.mail.letters()
-	f.await(fmt.Sprintf("all %d acknowledged mails have run", len(letters)), func() error {
-		ran := f.firstRuns()
-		if i := slices.IndexFunc(letters, func(l letter) bool { return ran[l.id].IsZero() }); i >= 0 {
-			return fmt.Errorf("%+v has not", letters[i])
-		}
-
-		return nil
-	})
+	f.await(fmt.Sprintf("all %d acknowledged mails have run", len(letters)), func() error { return checkAllRan(letters, f.turns()) })
 
 	if err := checkEpochs(f.turns()); err != nil {
 		f.T.Error(err)
+	}
+}
+
+func checkAllRan(acknowledged []letter, turns []turn) error {
+	ran := firstRuns(turns)
+	if i := slices.IndexFunc(acknowledged, func(l letter) bool { return ran[l.id].IsZero() }); i >= 0 {
+		return fmt.Errorf("%+v has not run", acknowledged[i])
+	}
+
+	return nil
+}
+
+func TestCheckAllRanCanFail(t *testing.T) {
+	turns := []turn{{Events: []struct{ ID string }{{"sent"}}, Began: time.Unix(1, 0)}}
+	if err := checkAllRan([]letter{{id: "sent"}}, turns); err != nil {
+		t.Error(err)
+	}
+	if checkAllRan([]letter{{id: "sent"}, {id: "never sent"}}, turns) == nil {
+		t.Error("a lost mail has passed")
 	}
 }

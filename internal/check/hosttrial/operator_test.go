@@ -110,7 +110,7 @@ func (f *fleet) awaitServers(ids ...string) (leader string) {
 	}
 
 	f.await(strings.Join(ids, ", ")+" are current", func() error {
-		got, err := client.Ask[struct{ LogServers []server }](f.T.Context(), f.hosts[ids[0]].api, `{ logServers { id current leads } }`, nil)
+		got, err := client.Ask[struct{ LogServers []server }](f.T.Context(), f.hosts[ids[0]].api.Load(), `{ logServers { id current leads } }`, nil)
 		if err != nil {
 			return err
 		}
@@ -128,10 +128,10 @@ func (f *fleet) awaitServers(ids ...string) (leader string) {
 	return leader
 }
 
-// roll copies the files to each server and further node, and restarts it. The next one follows when all servers are current.
-func (f *fleet) roll(servers []string, nodes ...string) {
+// roll copies the files to each host, and restarts its node. The next one follows when all servers are current.
+func (f *fleet) roll(ids, servers []string) {
 	f.T.Helper()
-	for _, id := range slices.Concat(servers, nodes) {
+	for _, id := range ids {
 		f.copyFiles(id)
 		f.stop(id)
 		f.start(id)
@@ -149,7 +149,7 @@ func (f *fleet) addServers(ids ...string) {
 }
 
 // awaitReplicas checks the servers' disks, not their word: each has every stream, set to as many replicas as they are.
-func (f *fleet) awaitReplicas(servers ...string) {
+func (f *fleet) awaitReplicas(servers ...string) (streams int) {
 	f.T.Helper()
 	f.await(fmt.Sprintf("every stream has %d replicas", len(servers)), func() error {
 		copies := map[string]int{}
@@ -176,10 +176,13 @@ func (f *fleet) awaitReplicas(servers ...string) {
 				return fmt.Errorf("%s is on %d servers", name, n)
 			}
 		}
-		if len(copies) == 0 {
+		streams = len(copies)
+		if streams == 0 {
 			return errors.New("no stream was found")
 		}
 
 		return nil
 	})
+
+	return streams
 }

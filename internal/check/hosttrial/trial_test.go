@@ -1,6 +1,7 @@
 package hosttrial_test
 
 import (
+	"crypto/rand"
 	"errors"
 	"flag"
 	"fmt"
@@ -10,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/seat-tenure/tenure/graph/client"
 )
 
 var expiresIn = flag.Duration("expiry", 75*time.Second, "when the first certificates expire; the fleet must start and renew them before")
@@ -43,6 +46,7 @@ func TestAFleetChangesUnderMail(t *testing.T) {
 		f.start("f")
 		f.getsIn("e", "before")
 		f.job("rotate the secret", f.rotate)
+		f.job("replace the token", f.replaceToken)
 		f.job("refuse old files", f.refuseOldFiles)
 
 		f.finish()
@@ -58,7 +62,7 @@ func (f *fleet) renew(expiry time.Time) {
 	}
 
 	f.init("--renew")
-	f.roll(three, "e")
+	f.roll(f.running(), three)
 	if time.Now().After(expiry) {
 		f.T.Fatal("the certificates have expired before the renewal was done; on a slow machine, raise -expiry")
 	}
@@ -68,14 +72,14 @@ func (f *fleet) renew(expiry time.Time) {
 			f.T.Errorf("after the renewal, the metric of %s says %v", id, got)
 		}
 	}
-	f.awaitNoWarning(expiryAlarm)
+	f.awaitNoWarning(expiryAlarm, "fleet")
 }
 
 var expiryMetric = regexp.MustCompile(`(?m)^tenure_certificate_expiry\S* (\S+)$`)
 
 // firstExpiry returns the earliest expiry among a node's metrics.
 func (f *fleet) firstExpiry(id string) time.Time {
-	_, page, err := f.hosts[id].api.Get(f.T.Context(), "/metrics")
+	_, page, err := f.hosts[id].api.Load().Get(f.T.Context(), "/metrics")
 	f.Check(err)
 
 	var all []float64
@@ -91,10 +95,10 @@ func (f *fleet) firstExpiry(id string) time.Time {
 	return time.Unix(int64(slices.Min(all)), 0)
 }
 
-func (f *fleet) awaitNoWarning(pattern string) {
+func (f *fleet) awaitNoWarning(pattern string, args ...string) {
 	f.T.Helper()
-	f.await(fmt.Sprintf("`tenure fleet` no longer prints %q", pattern), func() error {
-		out, err := f.tenure("fleet")
+	f.await(fmt.Sprintf("`tenure %s` no longer prints %q", strings.Join(args, " "), pattern), func() error {
+		out, err := f.tenure(args...)
 		if err == nil && regexp.MustCompile(pattern).MatchString(out) {
 			return errors.New(out)
 		}
@@ -141,7 +145,7 @@ func (f *fleet) grow() {
 
 // loseTwo kills the leader and another of the first servers.
 func (f *fleet) loseTwo() []string {
-	f.awaitNoWarning(noSpareAlarm)
+	f.awaitNoWarning(noSpareAlarm, "fleet")
 	leader := f.awaitServers(five...)
 	if leader == "d" || leader == "g" {
 		leader = "a"
@@ -161,7 +165,7 @@ func (f *fleet) bringBack(lost []string) {
 	f.start(lost...)
 	f.awaitServers(five...)
 	f.awaitReplicas(five...)
-	f.awaitNoWarning(noSpareAlarm)
+	f.awaitNoWarning(noSpareAlarm, "fleet")
 }
 
 func (f *fleet) shrink() {
@@ -190,22 +194,75 @@ func (f *fleet) stopOne() {
 }
 
 func (f *fleet) removeNode() {
-	f.stop("e")
+	earlier := len(f.logOf("e"))
 	f.must("node", "remove", "e", "--reason", "a trial")
+	f.hosts["e"].wanted = false
+	f.endsAsRemoved("e", earlier)
 
-	again := f.launch("e")
-	f.Check(again.Wait(limit))
-	if again.ExitCode() != doNotRestart {
-		f.T.Fatalf("the removed node has ended with %d, want %d", again.ExitCode(), doNotRestart)
-	}
+	earlier = len(f.logOf("e"))
+	f.launch("e")
+	f.endsAsRemoved("e", earlier)
 
 	f.init("--remove", "e")
 }
 
+// endsAsRemoved also reads the log after its earlier bytes, since any bad configuration has the same exit code.
+func (f *fleet) endsAsRemoved(id string, earlier int) {
+	f.T.Helper()
+	h := f.hosts[id]
+	f.Check(h.Wait(limit))
+	if log := f.logOf(id)[earlier:]; h.ExitCode() != doNotRestart || !strings.Contains(log, "was removed from the fleet") {
+		f.T.Fatalf("%s has ended with %d, want %d and word of its removal:\n%s", id, h.ExitCode(), doNotRestart, log)
+	}
+}
+
 func (f *fleet) rotate() {
-	for _, nodes := range [][]string{nil, {"f"}, nil} { // only the second step concerns a node without a replica
-		f.init("--rotate-secret")
-		f.roll(staying, nodes...)
+	f.init("--rotate-secret")
+	f.roll(staying, staying)
+	f.awaitEachServer("is at step 1 of rotating the secret")
+
+	f.init("--rotate-secret")
+	f.roll(staying, staying)
+	f.awaitOutput(`(?m)still accepts the old one from (.*, )?f(,|$)`, "server", "ls")
+	f.roll([]string{"f"}, staying) // only this step concerns a node without a replica
+	f.awaitEachServer("is at step 2 of rotating the secret, and still accepts the old one")
+
+	f.init("--rotate-secret")
+	f.roll(staying, staying)
+	f.awaitNoWarning("rotating", "server", "ls")
+}
+
+// awaitEachServer waits until each server's line in `tenure server ls` ends with the problem.
+func (f *fleet) awaitEachServer(problem string) {
+	f.T.Helper()
+	for _, id := range staying {
+		f.awaitOutput("(?m)^problem +"+id+" .*"+problem+"$", "server", "ls")
+	}
+}
+
+// replaceToken retires the admin's token, which the removed node still has, without a restart or a pause in the mail.
+func (f *fleet) replaceToken() {
+	old := map[string]*client.Client{}
+	token := rand.Text()
+	for _, id := range f.running() {
+		old[id] = f.hosts[id].api.Load()
+		f.sh(`echo "admin:$2 admin" >>fleet/$1/tokens`, id, token)
+	}
+	f.copyFiles(f.running()...)
+	f.Write("fleet/admin.token", token+"\n")
+	f.connect()
+
+	for _, id := range f.running() {
+		f.sh(`sed -i "/$2/d" fleet/$1/tokens`, id, old[id].Token)
+		f.copyFiles(id)
+		f.await(id+" accepts only the new token", func() error {
+			l := letter{id: "token-" + id, seat: seats[0]}
+			if err := l.send(f.T.Context(), old[id]); err == nil || !strings.Contains(err.Error(), "does not accept the token") {
+				return errors.Join(errors.New("the old one is not refused"), err)
+			}
+
+			return l.send(f.T.Context(), f.hosts[id].api.Load())
+		})
 	}
 }
 
