@@ -264,3 +264,9 @@ func (c ServerConfig) StartUnchecked(ctx context.Context) (*Server, error) {
 var Advertise = advertise
 
 func (s *Server) Rotation() string { return s.rotation() }
+
+// AdmitsSender checks a client as a server does that has a second secret.
+func (s *Server) AdmitsSender(client server.ClientAuthentication) bool {
+	sender := &server.User{Username: clientUser, Account: server.NewAccount("SENDERS")}
+	return (&clientCheck{ns: s.ns, users: []*server.User{sender}, second: "second"}).Check(client)
+}

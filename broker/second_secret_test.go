@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 
 	"github.com/seat-tenure/tenure/broker"
@@ -34,8 +35,8 @@ func setSecrets(b *natstest.Brokers, i int, used, accepted string) {
 	})
 }
 
-// exchange sends operations that must end in an error, and returns all that the server has said.
-func exchange(t *testing.T, addr, operations string) string {
+// routeAdmits reports whether the server at addr takes a route with these credentials.
+func routeAdmits(t *testing.T, addr, user, secret string) bool {
 	t.Helper()
 	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", addr)
 	if err != nil {
@@ -45,7 +46,7 @@ func exchange(t *testing.T, addr, operations string) string {
 	_ = conn.SetDeadline(time.Now().Add(enough))
 
 	// The unknown operation ends a connection that was admitted.
-	if _, err := io.WriteString(conn, operations+"BYE\r\n"); err != nil {
+	if _, err := io.WriteString(conn, `CONNECT {"cluster":"acme","user":"`+user+`","pass":"`+secret+`"}`+"\r\nBYE\r\n"); err != nil {
 		t.Fatal(err)
 	}
 	said, _ := io.ReadAll(conn) // the server may reset the connection
@@ -53,15 +54,7 @@ func exchange(t *testing.T, addr, operations string) string {
 		t.Fatalf("got %q", said)
 	}
 
-	return string(said)
-}
-
-// routeAdmits reports whether the server at addr takes a route with these credentials.
-func routeAdmits(t *testing.T, addr, user, secret string) bool {
-	t.Helper()
-	said := exchange(t, addr, `CONNECT {"cluster":"acme","user":"`+user+`","pass":"`+secret+`"}`+"\r\n")
-
-	return !strings.Contains(said, "Authorization Violation")
+	return !strings.Contains(string(said), "Authorization Violation")
 }
 
 func clientAdmitted(t *testing.T, url, user, secret string) bool {
@@ -124,25 +117,27 @@ func TestClusterWorksDuringARotation(t *testing.T) {
 	})
 	sendersReachMailOnly(t, b.Server(0).ClientURL(), b.Server(0).NodeURL(), store)
 
-	full := false
 	for range broker.MaxSenders + 1 {
 		nc, err := nats.Connect(b.Server(0).ClientURL(), nats.NoReconnect(), nats.IgnoreDiscoveredServers())
 		if err != nil {
-			full = true
-			break
+			return
 		}
 		t.Cleanup(nc.Close)
 	}
-	if !full {
-		t.Fatal("one sender too many was let in")
-	}
+	t.Error("one sender too many was let in")
+}
 
-	// A sender for whom there is no room has no account, so what it has sent along must go nowhere.
-	node := dial(t, b.Server(0).NodeURL())
-	sub := hear(t, node, "for.nodes")
-	exchange(t, strings.TrimPrefix(b.Server(0).ClientURL(), "nats://"), "CONNECT {}\r\nPUB for.nodes 0\r\n\r\n")
-	if got := heard(t, node, sub); len(got) > 0 {
-		t.Errorf("a refused sender reached %v", got)
+// An unregistered client is one for which NATS has found no room in its account.
+type unregistered struct{ server.ClientAuthentication }
+
+func (unregistered) GetOpts() *server.ClientOpts { return &server.ClientOpts{Username: "client"} }
+func (unregistered) RegisterUser(*server.User)   {}
+
+// NATS would go on with what such a client has sent along, in the nodes' account and without any limit on its rights.
+func TestSenderWithoutRoomIsRefused(t *testing.T) {
+	t.Parallel()
+	if natstest.R1(t).Server(0).AdmitsSender(unregistered{}) {
+		t.Error("it was admitted")
 	}
 }
 
