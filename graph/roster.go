@@ -45,8 +45,8 @@ func (r *reading) readRoster() (roster, error) {
 		if n.Holder == nil { // it took leave
 			continue
 		}
-		// A removed node would otherwise return as UNKNOWN after each start of this one.
-		if n.Removed == nil || r.liveness(n.Holder.Owner) == events.Live {
+		// A dead node looks alive for one TTL after each start of this one, so a removed one goes by its seats.
+		if n.Removed == nil || n.SeatsHeld > 0 {
 			known.nodes = append(known.nodes, n)
 		}
 	}

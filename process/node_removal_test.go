@@ -191,6 +191,24 @@ func TestRemovedNodeIsNotMissed(t *testing.T) {
 	})
 }
 
+// For one TTL after its start, a node cannot prove that another is dead. Of a removed one it needs no proof.
+func TestNewNodeDoesNotCountOnARemovedOne(t *testing.T) {
+	withDoomedNode(t, func(t *testing.T, f *seattest.Fleet, a *hosted, b *nodetest.Node) {
+		b.Kill()
+		f.Advance(2 * f.TTL)
+		a.mustRemoveNode(t, "b")
+
+		c := boot(t, f, "c", nil, nil)
+		f.Advance(f.TTL / 2)
+		c.wantNodeStates(t, "", "[{a READY} {c READY}]")
+
+		c.stop()
+		if log := c.logs.String(); !strings.Contains(log, "to=a:") || strings.Contains(log, "to=b:") {
+			t.Error("it has not offered its seats to a alone")
+		}
+	})
+}
+
 func TestRemovalSurvivesARestore(t *testing.T) {
 	withDoomedNode(t, func(t *testing.T, f *seattest.Fleet, a *hosted, b *nodetest.Node) {
 		a.mustRemoveNode(t, "b")

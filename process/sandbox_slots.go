@@ -47,6 +47,8 @@ func (n *Node) sandboxHosts(where events.SandboxPlacement) (hosts []sandbox.Cand
 
 func closedToSandboxes(node projections.Node) string {
 	switch {
+	case node.Removed != nil:
+		return "removed"
 	case node.Draining:
 		return "draining"
 	case node.Cordoned:

@@ -55,8 +55,10 @@ func (s *Sighting) Look(ctx context.Context) (Sight, error) {
 	sight.latency = time.Since(asked)
 	for i := range sight.Presences {
 		// A node below the fleet's level can run no seat. It must get no share, and leaves no question unanswered.
-		if f := &sight.Presences[i].Facts; level.Reported(f.Level) < sight.level {
-			f.Withdrawn, f.Answers = true, true
+		// Nor must a removed one, which looks alive for one TTL to each node that starts.
+		p := &sight.Presences[i]
+		if level.Reported(p.Facts.Level) < sight.level || sight.removed[p.Owner.NodeID()] {
+			p.Facts.Withdrawn, p.Facts.Answers = true, true
 		}
 	}
 	return sight, err
@@ -83,6 +85,9 @@ func (s *Sighting) look(r projections.Reader) (Sight, error) {
 	}
 	sight.CompanyKnown, sight.level = known, newest.Level
 	if sight.Older, err = olderNodes(r, s.Protocol); err != nil {
+		return Sight{}, err
+	}
+	if sight.removed, err = removedNodes(r); err != nil {
 		return Sight{}, err
 	}
 	if err := s.seats.update(r); err != nil {
@@ -127,6 +132,22 @@ func OlderLeases(r projections.Reader, protocol int) ([]Older, error) {
 		older = appendOlder(older, protocol, events.SeatLease(seat.Handle), seat.Holder)
 	})
 	return older, err
+}
+
+func removedNodes(r projections.Reader) (map[string]bool, error) {
+	fleet, err := r.Fleet()
+	if err != nil {
+		return nil, err
+	}
+
+	ids := map[string]bool{}
+	for _, n := range fleet.Nodes {
+		if n.Removed != nil {
+			ids[n.ID] = true
+		}
+	}
+
+	return ids, nil
 }
 
 func olderNodes(r projections.Reader, protocol int) ([]Older, error) {

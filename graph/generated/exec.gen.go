@@ -11985,7 +11985,7 @@ type Sandboxes {
 type SandboxHost {
   "The node's id."
   node: ID!
-  "Why it takes no new sandbox: draining, cordoned or withdrawn. Otherwise null."
+  "Why it takes no new sandbox: removed, draining, cordoned or withdrawn. Otherwise null."
   closed: String
   "How many slots it has; null if it does not answer."
   slots: Int

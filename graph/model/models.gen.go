@@ -1835,7 +1835,7 @@ type SagaEdge struct {
 type SandboxHost struct {
 	// The node's id.
 	Node string `json:"node"`
-	// Why it takes no new sandbox: draining, cordoned or withdrawn. Otherwise null.
+	// Why it takes no new sandbox: removed, draining, cordoned or withdrawn. Otherwise null.
 	Closed *string `json:"closed,omitempty"`
 	// How many slots it has; null if it does not answer.
 	Slots *int `json:"slots,omitempty"`
