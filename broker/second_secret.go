@@ -8,6 +8,7 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 
+	"github.com/seat-tenure/tenure/internal/fleet/vitals"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
@@ -37,7 +38,7 @@ func (c ServerConfig) newServer(opts *server.Options) (*server.Server, error) {
 func (s *Server) rotation() string {
 	switch {
 	case s.cluster.NextSecret != "":
-		return "is at step 1 of rotating the secret"
+		return vitals.FirstStep
 	case s.cluster.OldSecret == "":
 		return ""
 	}

@@ -122,8 +122,10 @@ func (l *LogServers) withHealth(list []*model.LogServer) []*model.LogServer {
 		leader = l.Server.FleetLeader(l.Store.Subjects())
 	}
 	statuses := map[string]vitals.Status{}
+	rotationBegun := false
 	for _, status := range l.Server.Vitals() {
 		statuses[status.Server] = status
+		rotationBegun = rotationBegun || status.Rotation == vitals.FirstStep
 	}
 
 	for _, s := range list {
@@ -131,6 +133,10 @@ func (l *LogServers) withHealth(list []*model.LogServer) []*model.LogServer {
 			s.Leads = new(s.ID == leader)
 		}
 		status := statuses[s.ID]
+		if rotationBegun && status.Round > 0 && status.Rotation == "" {
+			status.Rotation = "has not been restarted for step 1 of rotating the secret"
+		}
+
 		problem := status.Summary()
 		storesNothing := status.Round > 0 && len(status.Marks) == 0
 		if problem == "" && storesNothing && l.Wanted > 1 && len(list) > l.wanted() {

@@ -27,12 +27,12 @@ func (o *Operator) resizeLog(ctx context.Context, by graph.Act, want int) (graph
 	if err != nil {
 		return graph.Done{}, err
 	}
-	if err := cluster.Check(want); err != nil { // before the log is asked, which may lack the majority to answer
-		return graph.Done{}, err
-	}
 
 	// An older build cannot start once the streams have another number of replicas than its node file.
 	if err := o.Shell.Require(ctx, level.Six, "resizing the event log"); err != nil {
+		return graph.Done{}, err
+	}
+	if err := cluster.Check(want); err != nil { // before the streams are asked, which may lack the majority to answer
 		return graph.Done{}, err
 	}
 

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/check/poll"
+	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/removed"
 	"github.com/seat-tenure/tenure/operate"
@@ -147,4 +149,29 @@ func TestNoGrowthFromADamagedCopy(t *testing.T) {
 	if err != nil || !done.Resize.Waits || !strings.Contains(done.Resize.Step, "n1, which has a damaged copy") {
 		t.Errorf("got %+v, %v", done.Resize, err)
 	}
+}
+
+// The server that was forgotten is the one to name, and not only those that are right.
+func TestListNamesTheServerThatMissedStepOne(t *testing.T) {
+	t.Parallel()
+	b := natstest.R3(t)
+	b.Change(1, func(c *broker.ServerConfig) {
+		c.Cluster = new(*c.Cluster)
+		c.Cluster.NextSecret = "next"
+	})
+	store := b.Store(0)
+
+	var watching sync.WaitGroup
+	t.Cleanup(watching.Wait)
+	for i := range 2 {
+		watching.Go(func() { _ = b.Server(i).Watch(t.Context(), store.Subjects()) })
+	}
+
+	servers := operatorOf(b, store).LogServers
+	servers.Current = store.CurrentReplicas
+	servers.Level = func() int { return level.Base }
+	poll.Until(t, enough, 200*time.Millisecond, "n1 is named", func() bool {
+		list, _ := servers.List(t.Context())
+		return len(list) > 0 && list[0].Problem != nil && strings.Contains(*list[0].Problem, "not been restarted for step 1")
+	})
 }

@@ -42,7 +42,7 @@ func (l *LogServers) refuseReplicaHost(ctx context.Context, id string) error {
 
 	layout, err := l.Store.Layout(ctx)
 	if err != nil {
-		return fmt.Errorf("find out whether node %s has a replica of the event log: %w", id, err)
+		return fmt.Errorf("it is not known whether node %s has a replica of the event log (%w); try again in a moment", id, err)
 	}
 	hosts, err := replicaHosts(layout)
 	if err != nil {
