@@ -133,28 +133,31 @@ func (s *Server) inspectSelf(ctx context.Context, why inspection) (vitals.Status
 }
 
 // Inspect has this server and all that it hears scan their files now. It returns their statuses, in which a single
-// server also counts a loss that its operator has accepted as damage.
+// server also counts a loss that its operator has accepted as damage. With an error, the servers that failed
+// have the status that was known before.
 func (s *Server) Inspect(ctx context.Context) ([]vitals.Status, error) {
 	all := s.Vitals()
 	var g errgroup.Group
 	for i, known := range all {
 		g.Go(func() (err error) {
+			status := known
 			switch {
 			case known.Has(vitals.Damaged):
 			case i == 0:
-				all[i], err = s.inspectSelf(ctx, forAudit)
+				status, err = s.inspectSelf(ctx, forAudit)
 			default:
-				all[i], err = s.inspect(ctx, known.Server, forAudit)
+				status, err = s.inspect(ctx, known.Server, forAudit)
 			}
 			if err != nil {
 				return fmt.Errorf("%w: server %s has not checked its copy: %w", events.ErrUnavailable, known.Server, err)
 			}
+			all[i] = status
 
 			return nil
 		})
 	}
 	if err := g.Wait(); err != nil {
-		return nil, err
+		return all, err
 	}
 
 	if loss, ever := s.store.Accepted(); ever {

@@ -45,8 +45,8 @@ func (r *reading) readRoster() (roster, error) {
 		if n.Holder == nil { // it took leave
 			continue
 		}
-		// A dead node looks alive for one TTL after each start of this one, so a removed one goes by its seats.
-		if n.Removed == nil || n.SeatsHeld > 0 {
+		// A dead node looks alive for one TTL after each start of this one, so a removed one must have seats too.
+		if n.Removed == nil || (n.SeatsHeld > 0 && r.liveness(n.Holder.Owner) == events.Live) {
 			known.nodes = append(known.nodes, n)
 		}
 	}
@@ -96,7 +96,9 @@ func (r *reading) placing(known roster, seats []projections.Seat, unknownLives b
 	}
 	for _, n := range known.nodes {
 		if h.Alive(n.Holder.Owner) {
-			h.Nodes[n.Holder.Owner] = n.Facts()
+			facts := n.Facts()
+			facts.Withdrawn = facts.Withdrawn || n.Removed != nil // as the nodes' sweeps have it
+			h.Nodes[n.Holder.Owner] = facts
 		}
 	}
 	v := h.View()

@@ -134,7 +134,7 @@ func (l *LogServers) withHealth(list []*model.LogServer) []*model.LogServer {
 		}
 		status := statuses[s.ID]
 		if rotationBegun && status.Round > 0 && status.Rotation == "" {
-			status.Rotation = "has not been restarted for step 1 of rotating the secret"
+			status.Rotation = "accepts only one secret, while another server is at step 1"
 		}
 
 		problem := status.Summary()

@@ -110,7 +110,6 @@ func (o *Operator) scanServers(ctx context.Context, servers []resize.Server) {
 	statuses, err := o.LogServers.Server.Inspect(ctx)
 	if err != nil {
 		o.Log.Warn("broker_scrub_failed", "err", err, "do", "nothing, if the event log is large; else correct what err names")
-		statuses = o.LogServers.Server.Vitals() // one server's failure must not hide what another has found
 	}
 
 	for _, status := range statuses {

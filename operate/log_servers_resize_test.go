@@ -172,6 +172,6 @@ func TestListNamesTheServerThatMissedStepOne(t *testing.T) {
 	servers.Level = func() int { return level.Base }
 	poll.Until(t, enough, 200*time.Millisecond, "n1 is named", func() bool {
 		list, _ := servers.List(t.Context())
-		return len(list) > 0 && list[0].Problem != nil && strings.Contains(*list[0].Problem, "not been restarted for step 1")
+		return len(list) > 0 && list[0].Problem != nil && strings.Contains(*list[0].Problem, "accepts only one secret")
 	})
 }

@@ -203,7 +203,7 @@ func TestNewNodeDoesNotCountOnARemovedOne(t *testing.T) {
 		c.wantNodeStates(t, "", "[{a READY} {c READY}]")
 
 		c.stop()
-		if log := c.logs.String(); !strings.Contains(log, "to=a:") || strings.Contains(log, "to=b:") {
+		if c.logs.Count("to=a:") == 0 || c.logs.Count("to=b:") > 0 {
 			t.Error("it has not offered its seats to a alone")
 		}
 	})

@@ -48,7 +48,7 @@ type Sight struct {
 
 	latency time.Duration                        // of the log, when it was asked for the presences
 	level   int                                  // the fleet's feature level
-	removed map[string]bool                      // the ids of the nodes that an operator has removed
+	removed map[string]bool                      // by id, whether an operator has removed the node
 	unseen  map[events.Incarnation]time.Duration // see Host.Unseen
 }
 

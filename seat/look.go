@@ -84,12 +84,17 @@ func (s *Sighting) look(r projections.Reader) (Sight, error) {
 		return Sight{}, err
 	}
 	sight.CompanyKnown, sight.level = known, newest.Level
-	if sight.Older, err = olderNodes(r, s.Protocol); err != nil {
+
+	fleet, err := r.Fleet()
+	if err != nil {
 		return Sight{}, err
 	}
-	if sight.removed, err = removedNodes(r); err != nil {
-		return Sight{}, err
+	sight.removed = map[string]bool{}
+	for _, n := range fleet.Nodes {
+		sight.Older = appendOlder(sight.Older, s.Protocol, events.NodeLease(n.ID), n.Holder)
+		sight.removed[n.ID] = n.Removed != nil
 	}
+
 	if err := s.seats.update(r); err != nil {
 		return Sight{}, err
 	}
@@ -132,22 +137,6 @@ func OlderLeases(r projections.Reader, protocol int) ([]Older, error) {
 		older = appendOlder(older, protocol, events.SeatLease(seat.Handle), seat.Holder)
 	})
 	return older, err
-}
-
-func removedNodes(r projections.Reader) (map[string]bool, error) {
-	fleet, err := r.Fleet()
-	if err != nil {
-		return nil, err
-	}
-
-	ids := map[string]bool{}
-	for _, n := range fleet.Nodes {
-		if n.Removed != nil {
-			ids[n.ID] = true
-		}
-	}
-
-	return ids, nil
 }
 
 func olderNodes(r projections.Reader, protocol int) ([]Older, error) {

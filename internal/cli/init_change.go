@@ -21,7 +21,7 @@ const (
 var rotationSteps = map[int]struct{ meaning, then string }{
 	1: {"the servers accept the new secret too", goOn},
 	2: {"all nodes use the new secret", "Programs that send mail with the secret need the new one before step 3. It is the password in a server's routes.\n" + goOn},
-	3: {"the servers refuse the old secret", "The rotation is complete when `tenure server ls` no longer mentions it.\n"},
+	3: {"the servers refuse the old secret", "The rotation is complete when `tenure server ls` shows all servers online, and none mentions it.\n"},
 }
 
 // initChange runs the flags of init that write no new node.

@@ -129,7 +129,7 @@ func replicaRows(r *model.LogReplicas) [][]string {
 	}
 	switch {
 	case r.Voters != nil && r.VotersOnline != nil && *r.VotersOnline <= *r.Voters/2:
-		rows = append(rows, []string{"warning", "the fleet has lost its majority; start the other servers"})
+		rows = append(rows, []string{"warning", "the server that was asked reaches no majority; start the others, or check its network"})
 	case hasNoSpareServer(r):
 		rows = append(rows, []string{"warning", "the loss of one more server can stop the fleet"})
 	}

@@ -55,7 +55,7 @@ func TestFleetWarnsOfTheNextLoss(t *testing.T) {
 		{3, 3, 4, 4, false, ""},
 		{3, 3, 5, 5, false, "server resize 5"},
 		{2, 3, 4, 5, true, "server remove"},
-		{2, 3, 2, 4, false, "has lost its majority"},
+		{2, 3, 2, 4, false, "reaches no majority"},
 		{4, 5, 4, 5, false, ""},
 		{3, 5, 3, 5, true, ""},
 	} {

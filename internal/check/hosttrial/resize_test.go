@@ -79,7 +79,8 @@ func (f *fleet) resizeWithKills(servers []string, removals int) {
 	f.awaitReady()
 	f.must("server", "resize", size)
 	f.awaitServers(servers...)
-	if want := f.awaitReplicas(servers...) + removals; len(killedAfter) < want {
+	const unanswered = 2 // steps that may take effect although their answer is lost, just after a kill
+	if want := f.awaitReplicas(servers...) + removals - unanswered; len(killedAfter) < want {
 		f.T.Errorf("a node was killed after %d steps, want %d", len(killedAfter), want)
 	}
 	if !killedLeader {

@@ -130,7 +130,7 @@ func (d *directory) changeServer(from, to Server) error {
 		if n.ID == from.ID {
 			want = rebind(want, from, to)
 		}
-		if from.ID == "" || to.ID == "" {
+		if resizes := from.ID == "" || to.ID == ""; resizes && want.Stream.Replicas > 1 {
 			want.Stream.Replicas = replicasFor(len(d.servers))
 		}
 		if err := d.edit(n, want); err != nil {
