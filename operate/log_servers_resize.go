@@ -15,16 +15,20 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/fleet/resize"
 	"github.com/seat-tenure/tenure/internal/fleet/vitals"
+	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
-// scanTimeout leaves a step time to be answered before a client gives up.
-const scanTimeout = 20 * time.Second
+// Together, the timeouts leave a step time to be answered before a client gives up.
+const (
+	settleTimeout = 6 * time.Second
+	settlePause   = 100 * time.Millisecond
+	scanTimeout   = 20 * time.Second
+)
 
 // resizeLog takes the next step towards a cluster of so many servers.
 func (o *Operator) resizeLog(ctx context.Context, by graph.Act, want int) (graph.Done, error) {
 	l := o.LogServers
-	cluster, err := l.cluster()
-	if err != nil {
+	if err := l.embedded(); err != nil {
 		return graph.Done{}, err
 	}
 
@@ -32,7 +36,8 @@ func (o *Operator) resizeLog(ctx context.Context, by graph.Act, want int) (graph
 	if err := o.Shell.Require(ctx, level.Six, "resizing the event log"); err != nil {
 		return graph.Done{}, err
 	}
-	if err := cluster.Check(want); err != nil { // before the streams are asked, which may lack the majority to answer
+	cluster, err := l.awaitServers(ctx, want) // before the streams are asked, which may lack the majority to answer
+	if err != nil {
 		return graph.Done{}, err
 	}
 
@@ -52,6 +57,23 @@ func (o *Operator) resizeLog(ctx context.Context, by graph.Act, want int) (graph
 	taken := &model.ResizeStep{Done: step.Action == resize.Done, Waits: step.Action == resize.Wait, Step: step.Text}
 
 	return graph.Done{Position: o.Copy(events.StreamFleet).Position, Resize: taken}, err
+}
+
+// awaitServers returns the cluster once so many servers are online, or else the refusal. A node is ready a moment before its
+// server has a vote, and a machine that was switched off keeps its routes for some seconds.
+func (l *LogServers) awaitServers(ctx context.Context, want int) (resize.Cluster, error) {
+	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
+	defer cancel()
+
+	for {
+		c, err := l.cluster()
+		if err == nil {
+			err = c.Check(want)
+		}
+		if err == nil || !retry.Sleep(ctx, settlePause) {
+			return c, err
+		}
+	}
 }
 
 // cluster returns the cluster without its streams.

@@ -49,8 +49,16 @@ func awaitVoters(t *testing.T, b *natstest.Brokers, extra ...string) {
 	})
 }
 
-// addVoters starts servers without a replica.
-func addVoters(t *testing.T, b *natstest.Brokers, names ...string) (added []*broker.Server) {
+// addVoters returns once new servers have a vote, and no replica.
+func addVoters(t *testing.T, b *natstest.Brokers, names ...string) []*broker.Server {
+	t.Helper()
+	added := startVoters(t, b, names...)
+	awaitVoters(t, b, names...)
+
+	return added
+}
+
+func startVoters(t *testing.T, b *natstest.Brokers, names ...string) (added []*broker.Server) {
 	t.Helper()
 	for _, name := range names {
 		cfg := b.ServerConfig(0)
@@ -65,7 +73,6 @@ func addVoters(t *testing.T, b *natstest.Brokers, names ...string) (added []*bro
 		t.Cleanup(s.Shutdown)
 		added = append(added, s)
 	}
-	awaitVoters(t, b, names...)
 
 	return added
 }
@@ -174,4 +181,19 @@ func TestListNamesTheServerThatMissedStepOne(t *testing.T) {
 		list, _ := servers.List(t.Context())
 		return len(list) > 0 && list[0].Problem != nil && strings.Contains(*list[0].Problem, "accepts only one secret")
 	})
+}
+
+// A script that starts two servers may ask before they have their votes.
+func TestResizeWaitsForServersThatAreJoining(t *testing.T) {
+	t.Parallel()
+	b := natstest.R3(t)
+	store := b.Store(0)
+	leveltest.Raise(t, store)
+	awaitVoters(t, b)
+	startVoters(t, b, "n4", "n5")
+
+	_, err := operatorOf(b, store).Operate(t.Context(), graph.Act{DryRun: true}, graph.ResizeLog{Servers: 5})
+	if err != nil {
+		t.Error(err)
+	}
 }
