@@ -41,7 +41,11 @@ func succeed(t *testing.T, err error) {
 func storeMail(t *testing.T, b *natstest.Brokers, store *broker.JetStream) {
 	t.Helper()
 	for i := range mailCount {
-		_, err := store.Stream(events.StreamMail).Append(t.Context(), write(adasInbox, fmt.Sprint("mail-", i+1), nil))
+		var err error
+		poll.Until(t, enough, 50*time.Millisecond, "a leader takes the mail", func() bool { // a new stream's may not listen yet
+			_, err = store.Stream(events.StreamMail).Append(t.Context(), write(adasInbox, fmt.Sprint("mail-", i+1), nil))
+			return !errors.Is(err, events.ErrUnavailable)
+		})
 		succeed(t, err)
 	}
 	awaitCurrent(t, b)
