@@ -94,7 +94,7 @@ func (r *Keeper) Share() (at, of int, err error) {
 // Take puts a revision that the node's view has read in force.
 func (r *Keeper) Take(e events.CompanyApplied) {
 	r.Shell.Observe(e)
-	if err := r.set(e); err != nil {
+	if err := r.set(e, Read); err != nil {
 		r.Log.Error("company_unreadable", "revision", e.Revision, "err", err,
 			"do", "run a build at least as new as the one that applied it")
 		return
@@ -114,18 +114,18 @@ func (r *Keeper) Retry() {
 	r.mu.RLock()
 	failed := r.failed
 	r.mu.RUnlock()
-	if r.set(failed) == nil {
+	if r.set(failed, Read) == nil {
 		r.look()
 	}
 }
 
 // set puts a revision in force unless that or a newer one is already: a node reads the same
 // revision at its start and again from its view.
-func (r *Keeper) set(e events.CompanyApplied) error {
+func (r *Keeper) set(e events.CompanyApplied, read func(events.CompanyApplied) (company.Company, error)) error {
 	if _, has := r.Current(); has && e.Revision <= r.Applied() {
 		return nil
 	}
-	c, err := Read(e)
+	c, err := read(e)
 	if err == nil && r.Accept != nil {
 		err = r.Accept(e.Revision)
 	}

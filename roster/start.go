@@ -23,11 +23,14 @@ import (
 // Start applies the document that the start brings, if the log has never had it, and then reads
 // the log's newest revision, which counts.
 func (r *Keeper) Start(ctx context.Context, doc *Document) error {
+	var brought parsed
 	if doc != nil {
-		if err := r.bring(ctx, doc); err != nil {
+		var err error
+		if brought, err = r.bring(ctx, doc); err != nil {
 			return err
 		}
 	}
+
 	newest, found, err := r.Shell.Company(ctx)
 	if err != nil {
 		return err
@@ -36,18 +39,32 @@ func (r *Keeper) Start(ctx context.Context, doc *Document) error {
 		r.Log.Warn("company_missing", "do", "apply one with `tenure company apply`, or start a node with --company FILE; until then there are no seats")
 		return nil
 	}
-	if err := r.set(newest.Event.(events.CompanyApplied)); err != nil {
+	if err := r.set(newest.Event.(events.CompanyApplied), brought.read); err != nil {
 		return fmt.Errorf("this build cannot read the company in force; run a build at least as new as the one that applied it: %w", err)
 	}
 	return nil
 }
 
+// parsed is a document that a start has parsed already. The zero value is none.
+type parsed struct {
+	digest  string
+	company company.Company
+}
+
+// read is Read, but does not parse the same document again: with thousands of roles, that is much of a start.
+func (p parsed) read(e events.CompanyApplied) (company.Company, error) {
+	if p.digest != "" && p.digest == e.Digest {
+		return p.company, nil
+	}
+	return Read(e)
+}
+
 // bring makes the start's document the newest revision. If others apply a revision
 // meanwhile, it judges the document again.
-func (r *Keeper) bring(ctx context.Context, doc *Document) error {
-	_, next, err := Pack(doc.Name, doc.Text)
+func (r *Keeper) bring(ctx context.Context, doc *Document) (parsed, error) {
+	c, next, err := Pack(doc.Name, doc.Text)
 	if err != nil {
-		return r.refuseUnlessApplied(ctx, doc, err)
+		return parsed{}, r.refuseUnlessApplied(ctx, doc, err)
 	}
 	for range bringTries {
 		err = r.bringOnce(ctx, doc, next)
@@ -57,9 +74,10 @@ func (r *Keeper) bring(ctx context.Context, doc *Document) error {
 	}
 	var other *aggregates.OtherCompanyError
 	if errors.As(err, &other) {
-		return &exit.Error{Code: exit.BadConfig, Err: &wrongCompanyError{doc.Name, other}}
+		return parsed{}, &exit.Error{Code: exit.BadConfig, Err: &wrongCompanyError{doc.Name, other}}
 	}
-	return err
+
+	return parsed{next.Digest, c}, err
 }
 
 // refuseUnlessApplied lets a node restart with a file that an earlier build applied and this one refuses.
