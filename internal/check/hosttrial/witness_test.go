@@ -73,7 +73,7 @@ func runAgent(witness string) error {
 		if err := json.NewEncoder(file).Encode(t); err != nil {
 			return err
 		}
-		fmt.Println(`{"type":"done","reply":"ok"}`)
+		fmt.Fprintln(os.Stdout, `{"type":"done","reply":"ok"}`)
 	}
 }
 
