@@ -491,10 +491,13 @@ golden: ## rewrite the golden files, then show what changed: commit only what yo
 	tools/golden
 	@git --no-pager diff --stat -- '*testdata*'
 
+# gqlgen's code parses the schema whenever the program starts. sed makes it wait until a server needs the schema.
 .PHONY: generate
 generate: $(GQLGEN) ## GraphQL code from schema.graphql
 ifneq ($(GQLGEN_CONFIG),)
 	cd $(dir $(GQLGEN_CONFIG)) && $(GQLGEN) generate
+	sed -i -E -e 's|^\t"sync/atomic"$$|\t"sync"\n&|' -e 's/^(\t+(return )?parsedSchema)(,?)$$/\1()\3/' \
+		-e 's/^(var parsedSchema =) (.*)/\1 sync.OnceValue(func() *ast.Schema { return \2 })/' graph/generated/exec.gen.go
 else
 	@echo 'generate: no graph/gqlgen.yml, nothing to generate'
 endif

@@ -1,11 +1,11 @@
 package audit
 
 import (
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // completionsStay is the least time after which a completion has expired, and its mail may run again.
@@ -92,7 +92,7 @@ func (a *Auditor) noTenure(rec events.Recorded, name events.Lease, rule Rule, fo
 }
 
 // proxyCount matches the attempt under which the model proxy of a launch is charged.
-var proxyCount = regexp.MustCompile(`^job-\w+\.\d+\.sb-\w+\.usage$`)
+var proxyCount = lazy.Regexp(`^job-\w+\.\d+\.sb-\w+\.usage$`)
 
 // charged judges an attempt's totals: a holder of the seat wrote them all, and a number has one total.
 func (a *Auditor) charged(rec events.Recorded, e events.UsageCharged) {

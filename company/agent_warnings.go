@@ -1,16 +1,16 @@
 package company
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // fileMention matches what Claude Code takes for a file, where it looks more like one than like a person.
-var fileMention = regexp.MustCompile(`(?:^|\s)(@[\w~.-]*[./][\w./-]*\w)`)
+var fileMention = lazy.Regexp(`(?:^|\s)(@[\w~.-]*[./][\w./-]*\w)`)
 
 // warnAgent reports what a role asks of Claude Code or Codex, and nodes turn off. n is where the role was read.
 func (r Role) warnAgent(n strictyaml.Place) {

@@ -1,19 +1,19 @@
 package company
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 var (
 	// dotted matches an amount such as 500.000, whose dot separates thousands in much of the world.
-	dotted = regexp.MustCompile(`^(?i)[$ ]*([1-9]\d{0,2})\.(\d{3})[$ ]*(?:usd)? *$`)
+	dotted = lazy.Regexp(`^(?i)[$ ]*([1-9]\d{0,2})\.(\d{3})[$ ]*(?:usd)? *$`)
 	// stringOrWord matches the names and numbers of an expression, and its strings and comments as a whole.
-	stringOrWord = regexp.MustCompile(`"(\\.|[^"\\])*"|'(\\.|[^'\\])*'|//.*|[\w.]+`)
+	stringOrWord = lazy.Regexp(`"(\\.|[^"\\])*"|'(\\.|[^'\\])*'|//.*|[\w.]+`)
 	// counted matches the paths of amounts that are whole numbers.
-	counted = regexp.MustCompile(`^(company|roles\[\d+\])\.(budget\.(tokens|turns)\.\w+|loop_limit)$`)
+	counted = lazy.Regexp(`^(company|roles\[\d+\])\.(budget\.(tokens|turns)\.\w+|loop_limit)$`)
 )
 
 // refuseDottedCounts refuses a count such as 500.000, which would be read as 500. Nobody writes 500 like that.

@@ -6,13 +6,13 @@ import (
 	"net"
 	"net/mail"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/maildomain"
 	"github.com/seat-tenure/tenure/internal/support/units"
 )
@@ -157,8 +157,8 @@ func readInbound(a *EmailAccount, account strictyaml.Place, fields strictyaml.Ma
 }
 
 var (
-	domainPattern  = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$`)
-	mailboxPattern = regexp.MustCompile(`^[!#-'*+./-9=?^-~-]{1,64}$`)
+	domainPattern  = lazy.Regexp(`^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$`)
+	mailboxPattern = lazy.Regexp(`^[!#-'*+./-9=?^-~-]{1,64}$`)
 )
 
 func validEmail(address string) bool {

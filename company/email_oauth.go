@@ -3,9 +3,9 @@ package company
 import (
 	"net/netip"
 	"net/url"
-	"regexp"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // readEmailLogin reads an account's password or its oauth.
@@ -42,7 +42,7 @@ func readEmailLogin(a *EmailAccount, fields strictyaml.Map) {
 }
 
 // exampleID matches what stands for an id in the manual's examples.
-var exampleID = regexp.MustCompile(`(^|/)((TENANT|APPLICATION|CLIENT)_ID)(/|$)`)
+var exampleID = lazy.Regexp(`(^|/)((TENANT|APPLICATION|CLIENT)_ID)(/|$)`)
 
 func warnOfExampleID(n strictyaml.Place, text string) {
 	if m := exampleID.FindStringSubmatch(text); m != nil {

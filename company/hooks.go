@@ -3,12 +3,12 @@ package company
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // Limits of hooks.
@@ -42,7 +42,7 @@ type Hook struct {
 	PostTo       string              // the Slack channel that gets the reply; "" for none
 }
 
-var templatePath = regexp.MustCompile(`\{[^{}]*\}`)
+var templatePath = lazy.Regexp(`\{[^{}]*\}`)
 
 // ConversationOf fills in the template. It returns "" if lookup does not find a path.
 func (h Hook) ConversationOf(lookup func(path string) (string, bool)) string {
@@ -152,7 +152,7 @@ func readTemplate(n strictyaml.Place) string {
 	return text
 }
 
-var bracketIndex = regexp.MustCompile(`\[(\d+|\*)\]`)
+var bracketIndex = lazy.Regexp(`\[(\d+|\*)\]`)
 
 // checkPath refuses paths that would silently match nothing.
 func checkPath(path string) error {

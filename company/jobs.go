@@ -3,13 +3,13 @@ package company
 import (
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // Defaults and limit of a sandbox's times.
@@ -26,7 +26,7 @@ const (
 // jobVariables are set by the node for each launch.
 var jobVariables = []string{"JOB_ID", "JOB_SEAT", "JOB_LAUNCH", "JOB_QUESTION_FILE", "JOB_USAGE_FILE", "JOB_ANSWER", "JOB_RESEEDED"}
 
-var slackUserID = regexp.MustCompile(`^[A-Z0-9]{2,32}$`)
+var slackUserID = lazy.Regexp(`^[A-Z0-9]{2,32}$`)
 
 // NeedsApproval reports whether a person must approve each call of the tool.
 func (r Role) NeedsApproval(tool string) bool {

@@ -2,7 +2,6 @@ package company
 
 import (
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/internal/agent/runners"
 	"github.com/seat-tenure/tenure/internal/budget"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 const (
@@ -151,7 +151,7 @@ var ownOptions = map[string]string{
 }
 
 // numericOption matches the paths of the usual options that are numbers.
-var numericOption = regexp.MustCompile(`(_tokens|_penalty|\.(temperature|top_p|top_k|seed))$`)
+var numericOption = lazy.Regexp(`(_tokens|_penalty|\.(temperature|top_p|top_k|seed))$`)
 
 func readOptions(n strictyaml.Place) json.RawMessage {
 	names, values, ok := n.Entries(MaxArgs)

@@ -3,12 +3,12 @@ package company
 import (
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/units"
 )
 
@@ -123,7 +123,7 @@ func readSize(n strictyaml.Place, least, most float64, what, such string) int64 
 }
 
 // originalSize matches the sizes of feature level 1.
-var originalSize = regexp.MustCompile(`(?s)^(.*)([KMG]i?B)$`)
+var originalSize = lazy.Regexp(`(?s)^(.*)([KMG]i?B)$`)
 
 func readSecrets(n strictyaml.Place) map[string]string {
 	names, values, ok := n.Entries(MaxEnv)
@@ -145,9 +145,9 @@ func readSecrets(n strictyaml.Place) map[string]string {
 }
 
 var (
-	secretName   = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,62}$`)
-	userName     = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,31}$`)
-	variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+	secretName   = lazy.Regexp(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,62}$`)
+	userName     = lazy.Regexp(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,31}$`)
+	variableName = lazy.Regexp(`^[A-Za-z_][A-Za-z0-9_]*$`)
 )
 
 func readEnv(n strictyaml.Place, secrets map[string]string) map[string]string {

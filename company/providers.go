@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // The protocols that a provider can speak.
@@ -146,7 +146,7 @@ func readAPI(n strictyaml.Place) string {
 }
 
 // credentialName matches the names of headers and of query parameters that carry a key.
-var credentialName = regexp.MustCompile(`(?i)(^|[-_])(authorization|auth|key|apikey|token|secret)$`)
+var credentialName = lazy.Regexp(`(?i)(^|[-_])(authorization|auth|key|apikey|token|secret)$`)
 
 // readProviderURL never quotes what may have a credential.
 func readProviderURL(n strictyaml.Place) string {
@@ -173,7 +173,7 @@ func hasCredential(u *url.URL) bool {
 }
 
 // literalKey matches the keys of well-known providers, and others that are too random for a name.
-var literalKey = regexp.MustCompile(`^(sk-(ant|proj|or|svcacct)-.{16}|AIza.{30})|^(sk|gsk|xai|hf|pplx|nvapi)[-_].*[A-Za-z0-9]{16}|[A-Za-z0-9]{32}`)
+var literalKey = lazy.Regexp(`^(sk-(ant|proj|or|svcacct)-.{16}|AIza.{30})|^(sk|gsk|xai|hf|pplx|nvapi)[-_].*[A-Za-z0-9]{16}|[A-Za-z0-9]{32}`)
 
 // readKeyName reads the name of a secret. It never quotes the text, which may be the key itself.
 func readKeyName(n strictyaml.Place) string {
@@ -191,7 +191,7 @@ func readKeyName(n strictyaml.Place) string {
 	return name
 }
 
-var headerName = regexp.MustCompile("^[A-Za-z0-9!#$%&'*+.^_`|~-]+$")
+var headerName = lazy.Regexp("^[A-Za-z0-9!#$%&'*+.^_`|~-]+$")
 
 // readHeaders reads the headers of a provider or a service. named completes the hint about a secret's name.
 func readHeaders(n strictyaml.Place, named string) map[string]string {

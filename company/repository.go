@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/runners"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // Defaults and limits of a role's repository.
@@ -31,11 +31,11 @@ var workflowFolders = []string{".github", ".gitea", ".forgejo"}
 
 var (
 	// forgeToken matches the tokens of GitHub and Gitea, which could pass for the name of a secret.
-	forgeToken = regexp.MustCompile(`^(gh[pousr]_[A-Za-z0-9]{20}|github_pat_\w{20}|[0-9a-f]{40}$)`)
+	forgeToken = lazy.Regexp(`^(gh[pousr]_[A-Za-z0-9]{20}|github_pat_\w{20}|[0-9a-f]{40}$)`)
 	// appID matches a GitHub App's number and its client id.
-	appID = regexp.MustCompile(`^([1-9]\d{0,17}|Iv[A-Za-z0-9.]{8,30})$`)
+	appID = lazy.Regexp(`^([1-9]\d{0,17}|Iv[A-Za-z0-9.]{8,30})$`)
 	// notInRepository matches a home folder, a variable, an address, a drive, and git's own folder.
-	notInRepository = regexp.MustCompile(`(?i)^(~|\$|[a-z][a-z0-9+.-]*:/|[^/]+@[^/]+:|(www\.)?github\.com/)|(^|/)\.git(/|$)`)
+	notInRepository = lazy.Regexp(`(?i)^(~|\$|[a-z][a-z0-9+.-]*:/|[^/]+@[^/]+:|(www\.)?github\.com/)|(^|/)\.git(/|$)`)
 )
 
 // Only people with write access start work, so the channel is not open to strangers.

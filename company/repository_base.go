@@ -1,17 +1,17 @@
 package company
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 var (
 	// notABranch matches what `git check-ref-format --branch` refuses, apart from control characters, and git's other name for HEAD.
-	notABranch = regexp.MustCompile(`^(HEAD|@)$|^[-/]|[/.]$|(^|/)\.|\.lock(/|$)|//|\.\.|@\{|[ ~^:?*\[\\]`)
+	notABranch = lazy.Regexp(`^(HEAD|@)$|^[-/]|[/.]$|(^|/)\.|\.lock(/|$)|//|\.\.|@\{|[ ~^:?*\[\\]`)
 	// refLead matches what a clone puts before the name of a branch.
-	refLead = regexp.MustCompile(`^(refs/heads/|((refs/)?remotes/)?origin/)+`)
+	refLead = lazy.Regexp(`^(refs/heads/|((refs/)?remotes/)?origin/)+`)
 )
 
 // readBase keeps a name such as 1.10 as it is written.

@@ -2,11 +2,11 @@ package company
 
 import (
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // The values of repository.api.
@@ -21,9 +21,9 @@ const (
 )
 
 var (
-	sshAddress = regexp.MustCompile(`^((git\+)?ssh://|git://|[\w.-]+@[\w.-]+:)`)
+	sshAddress = lazy.Regexp(`^((git\+)?ssh://|git://|[\w.-]+@[\w.-]+:)`)
 	// repositoryPath matches /OWNER/NAME, perhaps after the folders under which a forge is served.
-	repositoryPath = regexp.MustCompile(`^(/[\w.~-]+)*(/[\w.-]{1,100}){2}$`)
+	repositoryPath = lazy.Regexp(`^(/[\w.~-]+)*(/[\w.-]{1,100}){2}$`)
 	// forgePages follow OWNER/NAME in the addresses that people copy from Gitea.
 	forgePages = []string{
 		"actions", "activity", "blob", "branches", "commit", "commits", "compare", "issues", "labels", "milestones", "packages",

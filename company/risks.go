@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // A Risk is a way in which an agent could get around an approval, a budget or its isolation.
@@ -137,7 +138,7 @@ func (r Role) dirRisks(programs map[string][]ownedProgram) []Risk {
 	return nil
 }
 
-var script = regexp.MustCompile(`\.(sh|bash|py|[cm]?[jt]s|rb|pl|php|jar)$`)
+var script = lazy.Regexp(`\.(sh|bash|py|[cm]?[jt]s|rb|pl|php|jar)$`)
 
 type ownedProgram struct {
 	owner string

@@ -3,15 +3,15 @@ package company
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // secretPattern matches ${secret:NAME}.
-var secretPattern = regexp.MustCompile(`\$\{secret:([^}]*)\}`)
+var secretPattern = lazy.Regexp(`\$\{secret:([^}]*)\}`)
 
 // secretsIn returns the NAME of each ${secret:NAME} in text.
 func secretsIn(text string) []string {
@@ -44,7 +44,7 @@ func readSecretName(n strictyaml.Place) (string, bool) {
 }
 
 // channelSecret matches the paths at which a role's channels name a secret on the nodes.
-var channelSecret = regexp.MustCompile(`\.(token|app_token|signing_secret|password|secret|key)$`)
+var channelSecret = lazy.Regexp(`\.(token|app_token|signing_secret|password|secret|key)$`)
 
 // refuseRenamedSecrets refuses ${secret:NAME} in a role's channels if the role's secrets give NAME another name on the
 // nodes. The same text would mean one secret there, and another in the role's env.
@@ -101,7 +101,7 @@ func checkSecrets(n strictyaml.Place, text string, secrets map[string]string) {
 }
 
 // literal matches where a runner's texts reach its program as they are.
-var literal = regexp.MustCompile(`^roles\[\d+\]\.runner\.(exec|args|cli)\b`)
+var literal = lazy.Regexp(`^roles\[\d+\]\.runner\.(exec|args|cli)\b`)
 
 // refuseSecrets refuses secrets where a program would get their names in place of their values.
 func refuseSecrets(root strictyaml.Place) {

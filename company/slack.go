@@ -1,10 +1,10 @@
 package company
 
 import (
-	"regexp"
 	"slices"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 const maxAllowed = 1024
@@ -31,7 +31,7 @@ func (a *SlackApp) Allows(user, channel string) bool {
 }
 
 // slackIDPattern matches ids, and not names such as #general: events and the history API know only ids.
-var slackIDPattern = regexp.MustCompile(`^[A-Z][A-Z0-9_]{1,63}$`)
+var slackIDPattern = lazy.Regexp(`^[A-Z][A-Z0-9_]{1,63}$`)
 
 // readTriggersOf reads the keys of a role that bring it work.
 func readTriggersOf(role *Role, fields strictyaml.Map) {
@@ -77,7 +77,7 @@ func readSlack(n strictyaml.Place) *SlackApp {
 }
 
 // secretValuePattern matches well-known forms of secrets, which people paste where the name belongs.
-var secretValuePattern = regexp.MustCompile(`^(xox[a-z]-\d|xapp-\d-|whsec_.{24})`)
+var secretValuePattern = lazy.Regexp(`^(xox[a-z]-\d|xapp-\d-|whsec_.{24})`)
 
 // requireSecretName reads the name of a secret. It does not quote a bad one, which may be the secret itself.
 func requireSecretName(fields strictyaml.Map, key string) string {

@@ -2,13 +2,13 @@ package company
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/internal/agent/runners"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // strict is the value of confine that also hides the home folder and the node's working directory.
@@ -37,7 +37,7 @@ func (r *Role) readStrict(role strictyaml.Map) {
 	}
 }
 
-var homeVariable = regexp.MustCompile(`^\$(HOME|\{HOME\})(/|$)`)
+var homeVariable = lazy.Regexp(`^\$(HOME|\{HOME\})(/|$)`)
 
 // readShown reads sandbox.read, and returns nil without that key. The node that hosts a sandbox replaces the ~ of a path.
 func readShown(sandbox strictyaml.Map) []string {

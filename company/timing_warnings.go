@@ -2,18 +2,18 @@ package company
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/internal/agent/runners"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // standardTimes maps the zones that never have daylight saving time to the place that people mean by them.
 var standardTimes = map[string]string{"EST": "America/New_York", "MST": "America/Denver", "GMT": "Europe/London"}
 
-var invertedZone = regexp.MustCompile(`^Etc/GMT([+-])([1-9]\d?)$`)
+var invertedZone = lazy.Regexp(`^Etc/GMT([+-])([1-9]\d?)$`)
 
 func warnOfZone(n strictyaml.Place, name string) {
 	if place, fixed := standardTimes[name]; fixed {

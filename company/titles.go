@@ -1,17 +1,17 @@
 package company
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // maxApprovalTitle bounds the text of an ApprovalTitle, in bytes.
 const maxApprovalTitle = 200
 
 // titleArgument matches {amount}, and {order.id} for a member of an argument.
-var titleArgument = regexp.MustCompile(`\{[\w-]+(\.[\w-]+)*\}`)
+var titleArgument = lazy.Regexp(`\{[\w-]+(\.[\w-]+)*\}`)
 
 // An ApprovalTitle words the requests to approve calls of a tool.
 type ApprovalTitle struct {

@@ -1,25 +1,25 @@
 package company
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // This file finds entries that can never match in lists of tools and senders. They look like rules, and do nothing.
 
 var (
-	approvePath = regexp.MustCompile(`^roles\[\d+\]\.approve(\[\d+\])?$`)
+	approvePath = lazy.Regexp(`^roles\[\d+\]\.approve(\[\d+\])?$`)
 	// approvable matches a name under which agents can be offered a tool, or its beginning and a *.
-	approvable = regexp.MustCompile(`^[\w-]{0,64}\*?$`)
+	approvable = lazy.Regexp(`^[\w-]{0,64}\*?$`)
 	// plainPattern matches entries of tools that have only characters which stay when a tool is offered.
-	plainPattern = regexp.MustCompile(`^[\w*-]+$`)
+	plainPattern = lazy.Regexp(`^[\w*-]+$`)
 	// hashed matches the end of a name that was shortened, or made distinct from another.
-	hashed = regexp.MustCompile(`_[0-9a-f]{8}$`)
+	hashed = lazy.Regexp(`_[0-9a-f]{8}$`)
 	// toolName matches the names that MCP recommends for tools, with the * of a pattern.
-	toolName = regexp.MustCompile(`^[\w*][\w*./:-]*$`)
+	toolName = lazy.Regexp(`^[\w*][\w*./:-]*$`)
 )
 
 // impossibleTool reports whether an entry of approve is meant for a server's tool, and is no name that a tool can have.

@@ -1,10 +1,10 @@
 package company
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // Warnings returns what a document may say but probably does not mean.
@@ -45,12 +45,12 @@ func placesAt(n strictyaml.Place, path ...string) (found []strictyaml.Place) {
 var (
 	// expanded matches the paths of values in which people expect substitution.
 	// Arguments are left out, since they are often shell scripts.
-	expanded = regexp.MustCompile(`\.(env|headers)\.|\.(url|dir)$`)
+	expanded = lazy.Regexp(`\.(env|headers)\.|\.(url|dir)$`)
 	// passedOn matches the paths of programs, their arguments and their environment.
-	passedOn    = regexp.MustCompile(`\.(exec|command|args|sandbox\.setup)\b|\.env\.`)
-	inOperation = regexp.MustCompile(`^servers\.[^.]+\.operations\b`)
+	passedOn    = lazy.Regexp(`\.(exec|command|args|sandbox\.setup)\b|\.env\.`)
+	inOperation = lazy.Regexp(`^servers\.[^.]+\.operations\b`)
 	// placeholder matches the ways of shells, Compose, editors and CI systems to name a variable.
-	placeholder = regexp.MustCompile(`\$?\{\{[^{}]*\}\}|\$\{[^}]*\}?|\$?\{?\bsecrets?:[\w.-]+\}|\$secrets?:[\w.-]+|\$\(\w+\)|\$[A-Z_][A-Z0-9_]+`)
+	placeholder = lazy.Regexp(`\$?\{\{[^{}]*\}\}|\$\{[^}]*\}?|\$?\{?\bsecrets?:[\w.-]+\}|\$secrets?:[\w.-]+|\$\(\w+\)|\$[A-Z_][A-Z0-9_]+`)
 )
 
 func warnOfPlaceholders(n strictyaml.Place, text string) {

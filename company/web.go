@@ -3,12 +3,12 @@ package company
 import (
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/units"
 )
 
@@ -94,7 +94,7 @@ func (w *WebChat) read(fields strictyaml.Map) {
 }
 
 // originHost matches a host as it may stand in a header: a name in ASCII or an IP address, and a port.
-var originHost = regexp.MustCompile(`^([a-z0-9_]([a-z0-9_.-]*[a-z0-9])?|\[[0-9a-f:]+\])(:[1-9]\d{0,4})?$`)
+var originHost = lazy.Regexp(`^([a-z0-9_]([a-z0-9_.-]*[a-z0-9])?|\[[0-9a-f:]+\])(:[1-9]\d{0,4})?$`)
 
 // readOrigin returns an origin as browsers send it: in lower case, without a slash or the scheme's own port.
 func readOrigin(n strictyaml.Place) string {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"sync/atomic"
@@ -17,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/internal/work/conversation"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
@@ -50,7 +50,7 @@ func attachmentsOf(m events.Mail) []*model.Attachment {
 	return out
 }
 
-var isDigest = regexp.MustCompile(`^[0-9a-f]{64}$`).MatchString
+var isDigest = lazy.Regexp(`^[0-9a-f]{64}$`).MatchString
 
 // addMessages gives turns their mail, as far as that is recorded.
 func (q queryResolver) addMessages(ctx context.Context, turns []*model.TurnEdge, completions []projections.Completion) error {

@@ -5,12 +5,12 @@ import (
 	"context"
 	"encoding/json"
 	"net/url"
-	"regexp"
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/work/conversation"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
@@ -20,7 +20,7 @@ import (
 const pullRequestTurns = 20
 
 // issueKey matches the conversation of an issue, OWNER/NAME#N.
-var issueKey = regexp.MustCompile(`^([^/#]+/[^/#]+)#([1-9]\d*)$`)
+var issueKey = lazy.Regexp(`^([^/#]+/[^/#]+)#([1-9]\d*)$`)
 
 // whyOf returns the API's why of a job. Every client shows that, so no run that has lost its changes looks like a plain success.
 func whyOf(j job.Record) string {

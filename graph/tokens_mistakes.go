@@ -3,10 +3,10 @@ package graph
 import (
 	"errors"
 	"fmt"
-	"regexp"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // A token may have any character but a blank, so a line with the wrong punctuation still has a token: a longer one than
@@ -23,14 +23,14 @@ const (
 
 var (
 	// joinedRole matches a role at the end of a token, after a character that no encoding has there.
-	joinedRole = regexp.MustCompile(`(?i)[:,;|=#(\["']` + roleWord + `[)\]"']?([:,;|]seats[=:].*|[,;])?$`)
+	joinedRole = lazy.Regexp(`(?i)[:,;|=#(\["']` + roleWord + `[)\]"']?([:,;|]seats[=:].*|[,;])?$`)
 	// quotedToken matches an encoded token in quotes, or a name and a token together in quotes.
-	quotedToken = regexp.MustCompile("^([\\w-]+[:=])?[\"'`“„‘<]([\\w-]+:)?" + encodedToken + "[\"'`”“’>][,;]?$")
+	quotedToken = lazy.Regexp("^([\\w-]+[:=])?[\"'`“„‘<]([\\w-]+:)?" + encodedToken + "[\"'`”“’>][,;]?$")
 
 	// These may also match a token that is meant as it is.
-	roleInToken     = regexp.MustCompile(`(?i)^` + roleWord + `[:,;|=]|[^a-z0-9]` + roleWord + `$`)
-	nameInToken     = regexp.MustCompile(`^[\w-]+[=,;|][\w+/.-]{16,}=*$`)
-	punctuatedToken = regexp.MustCompile(`^(".*"|'.*'|` + encodedToken + `[,;:])$`)
+	roleInToken     = lazy.Regexp(`(?i)^` + roleWord + `[:,;|=]|[^a-z0-9]` + roleWord + `$`)
+	nameInToken     = lazy.Regexp(`^[\w-]+[=,;|][\w+/.-]{16,}=*$`)
+	punctuatedToken = lazy.Regexp(`^(".*"|'.*'|` + encodedToken + `[,;:])$`)
 )
 
 // checkTokenForm refuses the first word of a line if it has a role or quotes in it.

@@ -3,8 +3,9 @@ package openai
 import (
 	"errors"
 	"net/http"
-	"regexp"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // ErrDeclined matches the error of an answer that the model or a content filter withheld.
@@ -19,11 +20,11 @@ var ErrNoRepeat = errors.New("the request is not to be repeated")
 // How providers say that a filter has refused a request.
 var (
 	// filterKind matches the codes that mean nothing else.
-	filterKind = regexp.MustCompile(`content_filter\b|(content|cyber|bio|misalignment)_policy`)
+	filterKind = lazy.Regexp(`content_filter\b|(content|cyber|bio|misalignment)_policy`)
 	// policyKind also matches codes that, beside 403, may be about the account.
-	policyKind = regexp.MustCompile(`invalid_prompt|content_filter|_policy`)
+	policyKind = lazy.Regexp(`invalid_prompt|content_filter|_policy`)
 	// filterMessage is for Anthropic and LiteLLM, which have no code. Only the beginning counts, for the rest may quote the mail.
-	filterMessage = regexp.MustCompile(`^(Output blocked by content filtering policy|(litellm\.BadRequestError: )?litellm\.ContentPolicyViolationError)`)
+	filterMessage = lazy.Regexp(`^(Output blocked by content filtering policy|(litellm\.BadRequestError: )?litellm\.ContentPolicyViolationError)`)
 )
 
 // declined reports whether a filter has refused the request for what it says.

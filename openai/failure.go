@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/model/answer"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // ErrContextLength matches the error of a request that is too large for the model. A shorter one may succeed.
@@ -33,7 +33,7 @@ var ErrKeyRefused = errors.New("the endpoint refuses the key")
 var ErrUnexplained = errors.New("the request has failed for no known reason")
 
 // contextLength matches how providers describe a request that is too large. Few of them send OpenAI's error code.
-var contextLength = regexp.MustCompile(`(?i)context[ _](length|window|size|limit)|(prompt|input|request|string)( is)?[ _]too[ _](long|large)|` +
+var contextLength = lazy.Regexp(`(?i)context[ _](length|window|size|limit)|(prompt|input|request|string)( is)?[ _]too[ _](long|large)|` +
 	`too many (input )?tokens|reduce the length|maximum (prompt|model) length|input (token count|length|tokens).*exceed|model token limit`)
 
 // classed is an error that also matches class, without having its text.
@@ -119,16 +119,16 @@ func (f failure) text() string { return f.Kind + " " + f.Detail + " " + f.Messag
 
 // statusOfKind has the HTTP status of errors that arrive within a stream, where they have none. The first match counts.
 var statusOfKind = []struct {
-	kind   *regexp.Regexp
+	kind   *lazy.Pattern
 	status int
 }{
-	{regexp.MustCompile(`rate_limit|too_many_requests`), http.StatusTooManyRequests},
-	{regexp.MustCompile(`authentication_error|invalid_api_key`), http.StatusUnauthorized},
-	{regexp.MustCompile(`permission_error`), http.StatusForbidden},
-	{regexp.MustCompile(`not_found_error|model_not_found`), http.StatusNotFound},
-	{regexp.MustCompile(`request_too_large`), http.StatusRequestEntityTooLarge},
-	{regexp.MustCompile(`server_error|overloaded`), http.StatusServiceUnavailable},
-	{regexp.MustCompile(`invalid_request|image|` + policyKind.String()), http.StatusBadRequest},
+	{lazy.Regexp(`rate_limit|too_many_requests`), http.StatusTooManyRequests},
+	{lazy.Regexp(`authentication_error|invalid_api_key`), http.StatusUnauthorized},
+	{lazy.Regexp(`permission_error`), http.StatusForbidden},
+	{lazy.Regexp(`not_found_error|model_not_found`), http.StatusNotFound},
+	{lazy.Regexp(`request_too_large`), http.StatusRequestEntityTooLarge},
+	{lazy.Regexp(`server_error|overloaded`), http.StatusServiceUnavailable},
+	{lazy.Regexp(`invalid_request|image|` + policyKind.String()), http.StatusBadRequest},
 }
 
 func (f failure) status() int {
@@ -141,7 +141,7 @@ func (f failure) status() int {
 }
 
 // tryAgain matches how OpenAI names the wait within a stream, where there is no header for it.
-var tryAgain = regexp.MustCompile(`try again in ((?:[\d.]+(?:ms|s|m|h))+)`)
+var tryAgain = lazy.Regexp(`try again in ((?:[\d.]+(?:ms|s|m|h))+)`)
 
 func (f failure) wait() (d time.Duration) {
 	if match := tryAgain.FindStringSubmatch(f.Message); match != nil {
@@ -152,8 +152,8 @@ func (f failure) wait() (d time.Duration) {
 
 // How providers say that the account cannot pay. A message counts only by its beginning, for it may quote the mail.
 var (
-	creditKind    = regexp.MustCompile(`insufficient_quota|billing_error|billing_hard_limit|enforced_spend_limit_reached|budget_exceeded`)
-	creditMessage = regexp.MustCompile(`^(Your credit balance is too low|You have reached your specified (workspace )?API usage limits)`)
+	creditKind    = lazy.Regexp(`insufficient_quota|billing_error|billing_hard_limit|enforced_spend_limit_reached|budget_exceeded`)
+	creditMessage = lazy.Regexp(`^(Your credit balance is too low|You have reached your specified (workspace )?API usage limits)`)
 )
 
 // outOfCredit reports whether every request fails until somebody pays, which is no fault of this one.
@@ -163,9 +163,9 @@ func (f failure) outOfCredit() bool {
 
 // How Anthropic, Gemini, xAI and LiteLLM refuse a key with the status 400. Here too, only a message's beginning counts.
 var (
-	keyKind          = regexp.MustCompile(`(?i)authentication_error|auth_error|invalid_api_key|api_key_invalid|expired_key`)
-	keyMessage       = regexp.MustCompile(`(?i)^(API key (not valid|expired)|Please pass a valid API key|(Incorrect|Invalid) API key|(litellm\.)?Authentication ?Error)`)
-	workspaceMessage = regexp.MustCompile(`^(anthropic-workspace-id |This API key is not scoped to a workspace)`)
+	keyKind          = lazy.Regexp(`(?i)authentication_error|auth_error|invalid_api_key|api_key_invalid|expired_key`)
+	keyMessage       = lazy.Regexp(`(?i)^(API key (not valid|expired)|Please pass a valid API key|(Incorrect|Invalid) API key|(litellm\.)?Authentication ?Error)`)
+	workspaceMessage = lazy.Regexp(`^(anthropic-workspace-id |This API key is not scoped to a workspace)`)
 )
 
 // refusesKey reports whether every request fails until somebody corrects the key.
@@ -254,7 +254,7 @@ func (e *Endpoint) refused(f failure, after time.Duration) error {
 }
 
 // secretHeader matches the names of headers whose values no error may repeat.
-var secretHeader = regexp.MustCompile(`(?i)auth|key|token|secret`)
+var secretHeader = lazy.Regexp(`(?i)auth|key|token|secret`)
 
 // describe repeats only the endpoint's own message, for the rest may repeat the texts.
 func (e *Endpoint) describe(f failure) string {

@@ -7,16 +7,17 @@ import (
 	_ "image/gif" // for image.DecodeConfig, as are the next two
 	_ "image/jpeg"
 	_ "image/png"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // How endpoints say that they refuse one image, and not images as such.
 var (
-	imageTooWide  = regexp.MustCompile(`(?i)dimension|pixels|resolution`)
-	imageTooLarge = regexp.MustCompile(`(?i)exceed|too (large|big)`)
-	imageDamaged  = regexp.MustCompile(`(?i)(not|unable to) (process|load|decode|identify)|(unsupported|valid)[ _]image|corrupt|truncated`)
+	imageTooWide  = lazy.Regexp(`(?i)dimension|pixels|resolution`)
+	imageTooLarge = lazy.Regexp(`(?i)exceed|too (large|big)`)
+	imageDamaged  = lazy.Regexp(`(?i)(not|unable to) (process|load|decode|identify)|(unsupported|valid)[ _]image|corrupt|truncated`)
 )
 
 const (

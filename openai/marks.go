@@ -2,11 +2,12 @@ package openai
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"time"
 
 	lru "github.com/hashicorp/golang-lru/v2"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // markField is the cache mark of OpenAI's protocols. The option of that name replaces the mark, and is not sent itself.
@@ -14,7 +15,7 @@ const markField = "prompt_cache_breakpoint"
 
 // needsMarks matches the names of GPT-5.6 and later, also with a gateway's prefix. These models cache a part of a request
 // only if it is marked. Earlier ones refuse marks, and Azure's gpt-35-turbo is one of those.
-var needsMarks = regexp.MustCompile(`(?i)\bgpt-(5\.([6-9]|\d\d)|[6-9](\.\d+)?)($|[-_:@])`)
+var needsMarks = lazy.Regexp(`(?i)\bgpt-(5\.([6-9]|\d\d)|[6-9](\.\d+)?)($|[-_:@])`)
 
 // cacheMark returns the mark for c's requests in OpenAI's protocols, or nil for none.
 func (c *Chat) cacheMark() any {

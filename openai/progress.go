@@ -2,10 +2,11 @@ package openai
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // progress counts the events that bring an answer forward. A gateway whose model hangs keeps the stream open with events
@@ -34,7 +35,7 @@ func (p *progress) note(written bool, stage ...any) {
 }
 
 // writtenField matches the fields that hold what a model writes. Each provider has its own for reasoning.
-var writtenField = regexp.MustCompile(`content|text|refusal|reasoning|think|thought|summary|signature|function|calls|arguments|json|^data$`)
+var writtenField = lazy.Regexp(`content|text|refusal|reasoning|think|thought|summary|signature|function|calls|arguments|json|^data$`)
 
 // hasWriting reports whether a delta has visible text, reasoning or arguments.
 func hasWriting(delta any) bool {

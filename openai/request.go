@@ -4,9 +4,10 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // A request is what a protocol encodes. Its messages have nothing that another model wrote for itself.
@@ -73,8 +74,8 @@ func (c *Chat) origin() string {
 
 // What every protocol accepts.
 var (
-	portableID  = regexp.MustCompile(`^[\w-]{1,40}$`)
-	notInAName  = regexp.MustCompile(`[^\w-]`)
+	portableID  = lazy.Regexp(`^[\w-]{1,40}$`)
+	notInAName  = lazy.Regexp(`[^\w-]`)
 	imageFormat = []string{"image/png", "image/jpeg", "image/gif", "image/webp"}
 )
 

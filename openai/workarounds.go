@@ -2,10 +2,11 @@ package openai
 
 import (
 	"errors"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 const (
@@ -51,32 +52,32 @@ func workaroundsIn(said []ChatMessage, identity string) workarounds {
 }
 
 var (
-	aboutImages = regexp.MustCompile(`(?i)image|vision|multi-?modal`)
-	aboutPDFs   = regexp.MustCompile(`(?i)pdf|\bfile\b|content.*\btype`)
-	aboutSchema = regexp.MustCompile(`(?i)schema|grammar|function[._]parameters`)
+	aboutImages = lazy.Regexp(`(?i)image|vision|multi-?modal`)
+	aboutPDFs   = lazy.Regexp(`(?i)pdf|\bfile\b|content.*\btype`)
+	aboutSchema = lazy.Regexp(`(?i)schema|grammar|function[._]parameters`)
 	// A mark also changes the form of the prompt, which is the first message.
-	aboutPrompt = regexp.MustCompile(`(?i)\b(developer|instructions|(messages|input)\W+0)\b`)
+	aboutPrompt = lazy.Regexp(`(?i)\b(developer|instructions|(messages|input)\W+0)\b`)
 	// Anthropic binds thinking to all that precedes it, so it refuses the blocks behind any change, but takes new ones.
-	aboutThinking = regexp.MustCompile("Invalid .?signature.? in .?thinking")
-	toolIndex     = regexp.MustCompile(`(?:tools\[0\]\.function_declarations|\btools)[\[.](\d+)`)
+	aboutThinking = lazy.Regexp("Invalid .?signature.? in .?thinking")
+	toolIndex     = lazy.Regexp(`(?:tools\[0\]\.function_declarations|\btools)[\[.](\d+)`)
 )
 
 // remedyTable has the workarounds for refusals that say what is wrong. Those with anyStatus also come as a 404 or 500.
 var remedyTable = []struct {
-	refusal   *regexp.Regexp
+	refusal   *lazy.Pattern
 	anyStatus bool
 	apply     func(*workarounds)
 }{
-	{regexp.MustCompile(`(?i)reasoning[_ ]content`), false, func(w *workarounds) { w.fillReasoning = true }},
-	{regexp.MustCompile(`(?i)thought[_ ]?signature`), false, func(w *workarounds) { w.fillSignatures = true }},
+	{lazy.Regexp(`(?i)reasoning[_ ]content`), false, func(w *workarounds) { w.fillReasoning = true }},
+	{lazy.Regexp(`(?i)thought[_ ]?signature`), false, func(w *workarounds) { w.fillSignatures = true }},
 	// Other makers' models that speak Anthropic's protocol may demand their thinking, wherever it is.
-	{regexp.MustCompile(`(?i)thinking|reasoning`), false, func(w *workarounds) { w.keepMoved = true }},
+	{lazy.Regexp(`(?i)thinking|reasoning`), false, func(w *workarounds) { w.keepMoved = true }},
 	// Anthropic cannot begin to think in the middle of a run of calls.
-	{regexp.MustCompile(`(?i)expected .?thinking|start with a thinking`), false, func(w *workarounds) { w.plain, w.noThinking = true, true }},
-	{regexp.MustCompile(`Item with id`), true, func(w *workarounds) { w.plain = true }},
-	{regexp.MustCompile(`stream_options|include_usage|cache_control|Encrypted content is not supported|['"](include|store)['"]`), false, func(w *workarounds) { w.noExtras = true }},
-	{regexp.MustCompile(`(?i)\bstream(ing)?\b`), false, func(w *workarounds) { w.noStream = true }},
-	{regexp.MustCompile(`max_tokens`), false, func(w *workarounds) { w.shortAnswer = true }},
+	{lazy.Regexp(`(?i)expected .?thinking|start with a thinking`), false, func(w *workarounds) { w.plain, w.noThinking = true, true }},
+	{lazy.Regexp(`Item with id`), true, func(w *workarounds) { w.plain = true }},
+	{lazy.Regexp(`stream_options|include_usage|cache_control|Encrypted content is not supported|['"](include|store)['"]`), false, func(w *workarounds) { w.noExtras = true }},
+	{lazy.Regexp(`(?i)\bstream(ing)?\b`), false, func(w *workarounds) { w.noStream = true }},
+	{lazy.Regexp(`max_tokens`), false, func(w *workarounds) { w.shortAnswer = true }},
 }
 
 // remedies returns what may be tried after err, the most promising first.

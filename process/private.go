@@ -7,14 +7,14 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"regexp"
 	"syscall"
 
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/plain"
 )
 
 // ours matches the entries of a data directory that a node makes, or `dev` for its nodes.
-var ours = regexp.MustCompile(`^(ID(\.new)?|LOCK|RUNS(\.new)?|RESTORING|RESTORED(\.new)?|token(\.new)?|started|badger|conversations|estate|usage\.snapshot|jetstream|pid|addr|node\.yaml|fleet\.json|company\.yaml|node-\d+)$`)
+var ours = lazy.Regexp(`^(ID(\.new)?|LOCK|RUNS(\.new)?|RESTORING|RESTORED(\.new)?|token(\.new)?|started|badger|conversations|estate|usage\.snapshot|jetstream|pid|addr|node\.yaml|fleet\.json|company\.yaml|node-\d+)$`)
 
 // seatsDir is where the data directory has a folder for each seat whose programs need one.
 const seatsDir = "seats"

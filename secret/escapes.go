@@ -3,11 +3,12 @@ package secret
 import (
 	"html"
 	"iter"
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // An escaping is a way to spell characters. They are undone one at a time, because a secret may itself have what
@@ -143,7 +144,7 @@ func readPercent(text string) (plain string, size int) {
 // maxEntity is more than the length of any named character of HTML.
 const maxEntity = 40
 
-var entity = regexp.MustCompile(`^&(#[0-9]+;?|#[xX][0-9a-fA-F]+;?|[a-zA-Z0-9]+;)`)
+var entity = lazy.Regexp(`^&(#[0-9]+;?|#[xX][0-9a-fA-F]+;?|[a-zA-Z0-9]+;)`)
 
 func readEntity(text string) (plain string, size int) {
 	written := entity.FindString(text[:min(len(text), maxEntity)])

@@ -3,10 +3,11 @@ package secret
 import (
 	"encoding/base64"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // minUserToken is the length from which the user of an HTTP URL is taken for a token, as in https://TOKEN@host.
@@ -14,9 +15,9 @@ const minUserToken = 20
 
 var (
 	// namedPart matches a credential in a query, a connection string or JSON.
-	namedPart = regexp.MustCompile(`(?i)(?:password|passwd|pwd|secret|token|signature|(?:api|access|account|private|secret)[_-]?key|[?&](?:key|sig|pass))"?\s*[=:]\s*(?:"((?:[^"\\]|\\.)*)"|'([^']*)'|([^\s&;]+))`)
+	namedPart = lazy.Regexp(`(?i)(?:password|passwd|pwd|secret|token|signature|(?:api|access|account|private|secret)[_-]?key|[?&](?:key|sig|pass))"?\s*[=:]\s*(?:"((?:[^"\\]|\\.)*)"|'([^']*)'|([^\s&;]+))`)
 	// authorization matches the value of the HTTP header.
-	authorization = regexp.MustCompile(`(?i)\b(?:bearer|basic|token) +(\S+)$`)
+	authorization = lazy.Regexp(`(?i)\b(?:bearer|basic|token) +(\S+)$`)
 	// stockPasswords are everyday words in output and in tools' descriptions, and protect nothing.
 	stockPasswords = []string{"password", "postgres", "changeme"}
 )

@@ -1,10 +1,11 @@
 package secret
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 const (
@@ -86,4 +87,4 @@ func beginsWebEscape(text string) bool {
 	return (text[0] == '%' || text[0] == '&') && webEscape.MatchString(text)
 }
 
-var webEscape = regexp.MustCompile(`^(%([[:xdigit:]]{2}|[[:xdigit:]]?$)|&(#|\w*(;|$)))`)
+var webEscape = lazy.Regexp(`^(%([[:xdigit:]]{2}|[[:xdigit:]]?$)|&(#|\w*(;|$)))`)

@@ -6,12 +6,14 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // maxName is the length of the longest tool name that models accept.
 const maxName = 64
 
-var notInNames = regexp.MustCompile(`[^a-zA-Z0-9_-]`)
+var notInNames = lazy.Regexp(`[^a-zA-Z0-9_-]`)
 
 // offeredNames maps the names of a server's tools to distinct names that models accept. A name that is valid stays.
 // In others, '_' replaces what is invalid, and a hash of the original resolves a collision or shortens the name. The

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"regexp"
 	"strings"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/acp"
 	"github.com/seat-tenure/tenure/internal/agent/session"
 	"github.com/seat-tenure/tenure/internal/budget"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 )
@@ -142,7 +142,7 @@ func (r *acpRun) Stray(line []byte) (lostText bool) {
 }
 
 // outerID matches the edges of an object that has an id before or after all the objects in it.
-var outerID = regexp.MustCompile(`^\s*\{[^{\n]*"id"\s*:|"id"\s*:[^}\n]*\}\s*$`)
+var outerID = lazy.Regexp(`^\s*\{[^{\n]*"id"\s*:|"id"\s*:[^}\n]*\}\s*$`)
 
 // charge counts what the agent has reported, and notes what usage.explain needs. The agent must have ended.
 func (r *acpRun) charge(result acp.Result, failure error) {

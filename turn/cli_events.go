@@ -3,12 +3,12 @@ package turn
 import (
 	"encoding/json"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/budget"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // agentEvent is what one line of an agent's output says about usage and limits.
@@ -114,8 +114,8 @@ func claudeEvent(line []byte) (e agentEvent) {
 
 // Codex reports a limit in prose alone.
 var (
-	codexLimit = regexp.MustCompile(`(?i)(usage|rate)[ _]limit|status:? (402|429)|quota exceeded|out of credits`)
-	codexReset = regexp.MustCompile(`(?i)try again at (?:(\w{3} \d+)\w*(, \d{4}) )?(\d+:\d\d [AP]M)`)
+	codexLimit = lazy.Regexp(`(?i)(usage|rate)[ _]limit|status:? (402|429)|quota exceeded|out of credits`)
+	codexReset = lazy.Regexp(`(?i)try again at (?:(\w{3} \d+)\w*(, \d{4}) )?(\d+:\d\d [AP]M)`)
 )
 
 func codexEvent(line []byte) (e agentEvent) {

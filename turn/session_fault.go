@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // The attempts from which a new session is tried after a failure that does not name the session. A new session that
@@ -20,9 +20,9 @@ const (
 
 var (
 	// sessionRejected matches the errors of an agent that cannot load a session, and of a model that will never accept it.
-	sessionRejected = regexp.MustCompile(`(?i)no conversation found|failed to resume|thread/resume|prompt is too long|context[ _](window|length)|invalid_request_error|(status|API Error):? 4(00|13)\b`)
+	sessionRejected = lazy.Regexp(`(?i)no conversation found|failed to resume|thread/resume|prompt is too long|context[ _](window|length)|invalid_request_error|(status|API Error):? 4(00|13)\b`)
 	// providerAway matches those of an agent that does not reach its model, or is not let in.
-	providerAway = regexp.MustCompile(`(?i)` + strings.Join([]string{
+	providerAway = lazy.Regexp(`(?i)` + strings.Join([]string{
 		`(status|code|HTTP|Error)\W{0,3}(40[138]|5\d\d)\b`, `\((40[138]|5\d\d)\)`,
 		`overloaded|high demand|at capacity|unavailable|bad gateway|internal server error`,
 		`connection (error|failed|refused|reset|closed)|unable to connect|network error|fetch failed|error sending request|stream disconnected|timed out`,

@@ -3,9 +3,9 @@ package turn
 import (
 	"context"
 	"encoding/json"
-	"regexp"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/noreply"
 )
 
@@ -17,8 +17,8 @@ const silenceOffered = " If the message needs no answer from you, as when it is 
 // These match the word as the first or the last of an answer, with any quotes or Markdown around it. Models add their
 // reasons although they are told not to, and no customer should get those. Other spellings count only as the whole answer.
 var (
-	noReplyFirst = regexp.MustCompile(`^[^\pL\pN]*NO\\?_REPLY[^\pL\pN\s]*[\s–—(]`)
-	noReplyLast  = regexp.MustCompile(`(^|[\s.,:!?。，–—])[^\pL\pN]*NO\\?_REPLY[^\pL\pN]*$`)
+	noReplyFirst = lazy.Regexp(`^[^\pL\pN]*NO\\?_REPLY[^\pL\pN\s]*[\s–—(]`)
+	noReplyLast  = lazy.Regexp(`(^|[\s.,:!?。，–—])[^\pL\pN]*NO\\?_REPLY[^\pL\pN]*$`)
 )
 
 // OfferSilence runs the agent of a briefed turn, and lets it choose to send nothing. The reply is then events.SilentReply.

@@ -3,13 +3,14 @@ package strictyaml
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"github.com/goccy/go-yaml/token"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // lookalike is a character that looks like a space or like nothing, and is a
@@ -59,12 +60,12 @@ func (r *ProblemReport) likelyCauses() (causes Problems) {
 const quoteFix = `put the whole text in quotes, or write | after the key and the text indented below it`
 
 // needsQuotes matches a line whose unquoted value has a colon, or begins with a character that YAML reserves.
-var needsQuotes = regexp.MustCompile(`^[ -]*[\w-]+: +([^"'{\[&|>#\s][^#]*:(\s|$)|[@%*` + "`" + `]|(".*"|'.*'|\[[^\]]*\]) *\pL)`)
+var needsQuotes = lazy.Regexp(`^[ -]*[\w-]+: +([^"'{\[&|>#\s][^#]*:(\s|$)|[@%*` + "`" + `]|(".*"|'.*'|\[[^\]]*\]) *\pL)`)
 
 // The scanner drops a tab between two unquoted words. After a tab within double quotes, it skips what follows the closing quote.
 var (
-	innerTab  = regexp.MustCompile(`\S *\t[ \t]*\S`)
-	quotedTab = regexp.MustCompile(`^[^"]*("(\\.|[^"\\])*"[^"]*)*"(\\.|[^"\\])*\t.*"`)
+	innerTab  = lazy.Regexp(`\S *\t[ \t]*\S`)
+	quotedTab = lazy.Regexp(`^[^"]*("(\\.|[^"\\])*"[^"]*)*"(\\.|[^"\\])*\t.*"`)
 )
 
 const tabFix = `replace the tab with a space, or write \t for it within double quotes`

@@ -3,13 +3,13 @@ package strictyaml
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
 
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/internal/support/units"
 )
@@ -94,7 +94,7 @@ func (v *value) unquotedFix() string {
 	return "write it in quotes: " + Quote(text)
 }
 
-var decimal = regexp.MustCompile(`^-?\d+(\.\d+)?$`)
+var decimal = lazy.Regexp(`^-?\d+(\.\d+)?$`)
 
 // quotedNumber reports whether n is a number in quotes, as templates write them.
 func (n Place) quotedNumber() bool {

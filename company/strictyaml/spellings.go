@@ -2,13 +2,13 @@ package strictyaml
 
 import (
 	"errors"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
 
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/units"
 )
 
@@ -16,7 +16,7 @@ import (
 // because nodes of earlier releases read the same document.
 
 // octal matches what some YAML readers take for a number of another base, such as 010.
-var octal = regexp.MustCompile(`^[-+]?0[\d_]`)
+var octal = lazy.Regexp(`^[-+]?0[\d_]`)
 
 // Int reads a whole number such as 45, 2,000 or 32k.
 func (n Place) Int() (int, bool) {

@@ -7,8 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"regexp"
 
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -33,7 +33,7 @@ type APIError struct {
 }
 
 // codeFirst matches a refusal of the estate. Its code is moved to the end, where other refusals have theirs.
-var codeFirst = regexp.MustCompile(`^([A-Z_]{4,}): (.*)$`)
+var codeFirst = lazy.Regexp(`^([A-Z_]{4,}): (.*)$`)
 
 func (e *APIError) Error() string {
 	said := plain.Text(e.Message)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/vektah/gqlparser/v2/parser"
 
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -76,7 +76,7 @@ type gap struct {
 }
 
 // gapMessage matches what released nodes say of an unknown field, argument, type, input field or enum value.
-var gapMessage = regexp.MustCompile(`^(?:(?:Cannot query field|Unknown argument|Unknown type) "(\w+)"|(?:Field|Value) "(\w+)" (?:is not defined|does not exist)|([A-Z_0-9]+) is not a valid [A-Z]\w+$)`)
+var gapMessage = lazy.Regexp(`^(?:(?:Cannot query field|Unknown argument|Unknown type) "(\w+)"|(?:Field|Value) "(\w+)" (?:is not defined|does not exist)|([A-Z_0-9]+) is not a valid [A-Z]\w+$)`)
 
 // gapsIn lists what an older node says that it lacks. From a node that is as new as this client, the same
 // errors mean that the query is wrong.
@@ -138,7 +138,7 @@ func prune(query string, variables map[string]any, gaps []gap) (pruned string, n
 	return format(doc), p.needed
 }
 
-var variableUse = regexp.MustCompile(`\$\w+`)
+var variableUse = lazy.Regexp(`\$\w+`)
 
 func format(doc *ast.QueryDocument) string {
 	var b strings.Builder

@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"strconv"
 
 	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/internal/fleet/objects"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // Damage says that an archive is not as it was written. An error of the store is never a Damage, because it says
@@ -31,7 +31,7 @@ func (d *Damage) Error() string {
 // Name returns the name of a segment in its store.
 func Name(chapter string, number uint64) string { return fmt.Sprintf("%s/%010d.seg", chapter, number) }
 
-var segmentName = regexp.MustCompile(`^([\w-]+)/(\d{10})\.seg$`)
+var segmentName = lazy.Regexp(`^([\w-]+)/(\d{10})\.seg$`)
 
 // Listed is a segment's file in a listing.
 type Listed struct {

@@ -3,11 +3,11 @@ package archive
 import (
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/internal/fleet/objects"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // Unread is a link, folder or file that looks like a part of an archive, and that readers pass over. The format allows
@@ -31,7 +31,7 @@ func (u Unread) String() string {
 }
 
 // resemblance finds what is left of a segment's or a chapter's name after it was copied, packed or renamed.
-var resemblance = regexp.MustCompile(`(?i)\.seg(\b|_)|\b000\d{7}\b|\d{8}T\d{6}Z-[0-9a-f]{8}`)
+var resemblance = lazy.Regexp(`(?i)\.seg(\b|_)|\b000\d{7}\b|\d{8}T\d{6}Z-[0-9a-f]{8}`)
 
 // findUnread picks from the entries of a sorted listing that are no segments. It names a folder once for all that it has.
 func findUnread(others []objects.Object, chapters map[string][]Listed) (unread []Unread) {

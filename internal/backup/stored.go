@@ -1,11 +1,11 @@
 package backup
 
 import (
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/fleet/objects"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 const (
@@ -29,7 +29,7 @@ type inventory struct {
 }
 
 // storedStamp finds what is left of a backup's name after it was copied, packed or renamed.
-var storedStamp = regexp.MustCompile(`\d{8}T\d{6}\.\d{3}Z-`)
+var storedStamp = lazy.Regexp(`\d{8}T\d{6}\.\d{3}Z-`)
 
 // takeInventory reads a sorted listing. It passes over backups from the future, which a wrong clock has named: they
 // would put off the next backup, and displace newer ones.

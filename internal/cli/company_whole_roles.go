@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"regexp"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/plain"
 )
 
@@ -19,7 +19,7 @@ const (
 )
 
 // rolePath splits the path of a setting into its role and its key within the role.
-var rolePath = regexp.MustCompile(`^(roles\[[^\]]+\])\.(.+)$`)
+var rolePath = lazy.Regexp(`^(roles\[[^\]]+\])\.(.+)$`)
 
 // wholeRoles returns the changes of each role that a file adds or removes, by the role's path.
 func wholeRoles(changes []*model.SettingChange) map[string][]*model.SettingChange {

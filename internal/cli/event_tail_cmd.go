@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
@@ -236,7 +236,7 @@ func about(subject string) (text, seat string) {
 var gzipped = []string{"document", "roster"}
 
 // digests are values that would fill the line. Their beginning tells them apart.
-var digests = regexp.MustCompile(`\b([0-9a-f]{8})[0-9a-f]{56}\b`)
+var digests = lazy.Regexp(`\b([0-9a-f]{8})[0-9a-f]{56}\b`)
 
 // detail is what an event says, in one line: its values by name.
 func detail(data []byte) string {

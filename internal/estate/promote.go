@@ -3,11 +3,11 @@ package estate
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/knowledge"
 	"github.com/seat-tenure/tenure/refusal"
@@ -89,7 +89,7 @@ func (s *Service) shareable(ctx context.Context, memories Memories, shared knowl
 	return first, seats
 }
 
-var notInSlug = regexp.MustCompile(`[^a-z0-9_]+`)
+var notInSlug = lazy.Regexp(`[^a-z0-9_]+`)
 
 // skillPath names a skill's page. A name that a path cannot spell ends in a digest.
 func skillPath(name string) string {

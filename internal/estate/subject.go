@@ -2,12 +2,12 @@ package estate
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/recall"
 )
@@ -53,7 +53,7 @@ func earlierOf(turns []records.Exchange) []records.Exchange {
 }
 
 // fieldLabel matches what the memory writes before each field of a mail, except before its text.
-var fieldLabel = regexp.MustCompile(`^[a-z_][\w.\[\]]*: `)
+var fieldLabel = lazy.Regexp(`^[a-z_][\w.\[\]]*: `)
 
 // withoutFields is wordsOf for a mail as the memory keeps it.
 func withoutFields(remembered string) string {

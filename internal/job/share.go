@@ -1,11 +1,11 @@
 package job
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/budget/allowance"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // Anybody can be a visitor of a web chat, so visitors must not fill a seat's open jobs.
@@ -20,7 +20,7 @@ const (
 )
 
 // visitorPattern is strict, because callers of the API may name senders of their own web:NAME.
-var visitorPattern = regexp.MustCompile(`^web:[^:]+:(visitor|user):`)
+var visitorPattern = lazy.Regexp(`^web:[^:]+:(visitor|user):`)
 
 // Visitor returns the web chat's visitor for whom work is done, or "". The scope tells on a seat that was asked.
 func Visitor(b events.Baggage) string {

@@ -5,13 +5,13 @@ import (
 	"context"
 	"fmt"
 	"net/url"
-	"regexp"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/approval"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 )
 
@@ -95,7 +95,7 @@ func (s *Service) viewOfTaking(ctx context.Context, c company.Company, explainer
 }
 
 // plainKey matches the keys of conversations that a shell takes as one word, and a command as no flag.
-var plainKey = regexp.MustCompile(`^\w[\w:.@/+=-]{0,199}$`)
+var plainKey = lazy.Regexp(`^\w[\w:.@/+=-]{0,199}$`)
 
 // conversationFields is fields for a conversation. Our link comes first, and is the only one.
 func conversationFields(v View, n int) (all []channel.Field) {

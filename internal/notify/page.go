@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"html/template"
 	"net/http"
-	"regexp"
 	"strings"
 	"time"
 
@@ -18,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/links"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/visible"
 	"github.com/seat-tenure/tenure/refusal"
 )
@@ -49,7 +49,7 @@ var (
 	pagePolicy  = "default-src 'none'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'; style-src 'sha256-" +
 		base64.StdEncoding.EncodeToString(styleDigest[:]) + "'"
 
-	notASCII = regexp.MustCompile(`[^\n -~]+(?: [^\n -~]+)*`)
+	notASCII = lazy.Regexp(`[^\n -~]+(?: [^\n -~]+)*`)
 )
 
 // marked marks all that is not ASCII, since it may be a look-alike, and keeps its direction to itself.

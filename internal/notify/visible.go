@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/visible"
 )
 
@@ -29,7 +29,7 @@ func lines(text string) string {
 }
 
 // linkable matches a word that mail programs may let the reader click: one with a scheme, a host's name or its address.
-var linkable = regexp.MustCompile(`\S*(://|[.．｡]\pL[\pL\pM\d-]|\w。[A-Za-z]|\d\.\d+\.\d+\.\d)\S*`)
+var linkable = lazy.Regexp(`\S*(://|[.．｡]\pL[\pL\pM\d-]|\w。[A-Za-z]|\d\.\d+\.\d+\.\d)\S*`)
 
 var brackets = strings.NewReplacer("://", "[:]//", ".", "[.]", "。", "[.]", "．", "[.]", "｡", "[.]")
 
@@ -37,7 +37,7 @@ var brackets = strings.NewReplacer("://", "[:]//", ".", "[.]", "。", "[.]", "�
 func unlinked(text string) string { return linkable.ReplaceAllStringFunc(text, brackets.Replace) }
 
 // plainMail matches a word that is one e-mail address, and so leads to no page.
-var plainMail = regexp.MustCompile(`^[(<"]?(email:)?[\w.+'-]+@[\w-]+(\.[\w-]+)+[)>"',.;:!?]*$`)
+var plainMail = lazy.Regexp(`^[(<"]?(email:)?[\w.+'-]+@[\w-]+(\.[\w-]+)+[)>"',.;:!?]*$`)
 
 // unlinkedButMail is unlinked, except for e-mail addresses: an approver compares those with a call's arguments.
 func unlinkedButMail(text string) string {
@@ -98,7 +98,7 @@ func argumentRows(args []byte) (rows []argumentRow) {
 }
 
 // ambiguous matches the strings that could pass for other values. The console has the same rule.
-var ambiguous = regexp.MustCompile(`(?i)^$|^[\s"[{]|\s$|^(true|false|null|-?[\d.]+(e[-+]?\d+)?)$`)
+var ambiguous = lazy.Regexp(`(?i)^$|^[\s"[{]|\s$|^(true|false|null|-?[\d.]+(e[-+]?\d+)?)$`)
 
 // plainString shows a string without quotes, unless it is ambiguous then.
 func plainString(text string) string {

@@ -2,16 +2,16 @@ package config
 
 import (
 	"os"
-	"regexp"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 var (
 	// namesFile matches the keys whose values are paths.
-	namesFile  = regexp.MustCompile(`[._](dir|file|cert|key|ca|credentials|tokens|hide|read_only|store)$`)
-	homePrefix = regexp.MustCompile(`^(~|\$HOME|\$\{HOME\})(/|$)`)
+	namesFile  = lazy.Regexp(`[._](dir|file|cert|key|ca|credentials|tokens|hide|read_only|store)$`)
+	homePrefix = lazy.Regexp(`^(~|\$HOME|\$\{HOME\})(/|$)`)
 )
 
 // ExpandHome replaces a leading ~ or $HOME in path. It reports false if path

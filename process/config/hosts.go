@@ -3,13 +3,13 @@ package config
 import (
 	"net/netip"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
 	"golang.org/x/net/idna"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // PublicHosts returns the names under which a proxy may serve the API: those of api.hosts, and that of the company's
@@ -23,7 +23,7 @@ func (c Config) PublicHosts(companyURL string) (names []string) {
 	return names
 }
 
-var dnsName = regexp.MustCompile(`^[\w-]+(\.[\w-]+)*$`)
+var dnsName = lazy.Regexp(`^[\w-]+(\.[\w-]+)*$`)
 
 // parseHost returns the name or address in NAME, NAME:PORT or a URL, as a browser sends it.
 func parseHost(text string) (name string, ok bool) {

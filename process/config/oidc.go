@@ -2,9 +2,9 @@ package config
 
 import (
 	"net/url"
-	"regexp"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // OIDCSection names the OpenID Connect provider through which people sign in: all three texts, or none.
@@ -16,7 +16,7 @@ type OIDCSection struct {
 
 // openIssuer matches well-known issuers at which anybody can open an account. The id is that of Microsoft's tenant for
 // personal accounts.
-var openIssuer = regexp.MustCompile(`(?i)^https://(accounts\.google\.com|gitlab\.com|[^/]+/(common|organizations|consumers|9188040d-6c67-4c5b-b112-36a304b66dad))(/|$)`)
+var openIssuer = lazy.Regexp(`(?i)^https://(accounts\.google\.com|gitlab\.com|[^/]+/(common|organizations|consumers|9188040d-6c67-4c5b-b112-36a304b66dad))(/|$)`)
 
 func (k *check) oidc() {
 	o := k.c.API.OIDC

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // Print writes every effective value, and where each came from unless
@@ -194,7 +194,7 @@ func yamlValue(v any) string {
 
 // plainYAML matches text that every YAML reader takes as text without quotes: a word or
 // a path.
-var plainYAML = regexp.MustCompile(`^(\.{0,2}/|[A-Za-z])[A-Za-z0-9./_-]*$`)
+var plainYAML = lazy.Regexp(`^(\.{0,2}/|[A-Za-z])[A-Za-z0-9./_-]*$`)
 
 func yamlText(s string) string {
 	reserved := []string{"true", "false", "null", "yes", "no", "on", "off", "y", "n"}

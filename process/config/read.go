@@ -7,11 +7,11 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // sourceKind says which of the four places a value came from.
@@ -93,7 +93,7 @@ func (l *loader) readFile(path string) {
 
 // onlyComments matches a file whose every line is commented out. One with
 // nothing in it stays an error: it may have been truncated.
-var onlyComments = regexp.MustCompile(`^\x{feff}?(---\s)?(\s*#[^\r\n]*)+\s*$`)
+var onlyComments = lazy.Regexp(`^\x{feff}?(---\s)?(\s*#[^\r\n]*)+\s*$`)
 
 // readLimited reads one byte more than is allowed, so that Parse sees that a
 // file is too long without it being held whole.

@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
-	"regexp"
 	"syscall"
 	"time"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/graph/client"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/lines"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
@@ -110,9 +110,9 @@ func runFleet(ctx context.Context, f fleetStart, stdout, stderr io.Writer) error
 
 // What the supervisor reads in the nodes' logs. An agent's output is in them too, further on in a line.
 var (
-	servingLine  = regexp.MustCompile(`^time=\S+ level=INFO msg=node_started .*api=(\S+)`)
-	hooksLine    = regexp.MustCompile(`^time=\S+ level=INFO msg=hooks_listening .*addr=(\S+)`)
-	returnedLine = regexp.MustCompile(`^time=\S+ level=INFO msg=node_seats_returned `)
+	servingLine  = lazy.Regexp(`^time=\S+ level=INFO msg=node_started .*api=(\S+)`)
+	hooksLine    = lazy.Regexp(`^time=\S+ level=INFO msg=hooks_listening .*addr=(\S+)`)
+	returnedLine = lazy.Regexp(`^time=\S+ level=INFO msg=node_seats_returned `)
 )
 
 // start starts every node and waits until all are ready; at the first that is

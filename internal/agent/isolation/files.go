@@ -6,13 +6,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/fleet/objects"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/process/config"
 	"github.com/seat-tenure/tenure/process/statedir"
 )
@@ -65,7 +65,7 @@ func folderOf(store string) string {
 }
 
 // rotated matches what logrotate appends to the name of a log.
-var rotated = regexp.MustCompile(`^[.-]\d`)
+var rotated = lazy.Regexp(`^[.-]\d`)
 
 // dataDirsBeside returns the data directories that lie beside this one. Each may host a replica of all mail.
 func dataDirsBeside(dataDir string) (dirs []string) {
@@ -112,7 +112,7 @@ var (
 	// nodeFiles are the secrets in one of these folders.
 	nodeFiles = []string{"node.yaml", "tokens", "node.key"}
 	// devNode matches a node's folder under `tenure dev --nodes`, which writes devFiles beside it.
-	devNode  = regexp.MustCompile(`^node-\d+$`)
+	devNode  = lazy.Regexp(`^node-\d+$`)
 	devFiles = []string{"fleet.json"}
 )
 
@@ -148,7 +148,7 @@ func fleetFiles(c config.Config) (files []string) {
 }
 
 // interpreter matches the names of programs that run or print a file, wherever they are installed.
-var interpreter = regexp.MustCompile(`^(env|sh|bash|dash|zsh|busybox|cat|python[\d.]*|uv|node|deno|bun|ruby|perl|php|java)$`)
+var interpreter = lazy.Regexp(`^(env|sh|bash|dash|zsh|busybox|cat|python[\d.]*|uv|node|deno|bun|ruby|perl|php|java)$`)
 
 // commandFiles returns the program of secrets.command and the files that its arguments name. It leaves out interpreters
 // and the system's programs: they hold no secret, and agents need them.

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/internal/agent/rest"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
@@ -24,7 +24,7 @@ type argument struct {
 }
 
 // mayBeKey matches the name and description of a credential that the document does not declare as one.
-var mayBeKey = regexp.MustCompile(`(?i)^((api|access|auth)[_-]?(key|token):|(key|token):.*\b(api|access|auth\w*) (key|token))`)
+var mayBeKey = lazy.Regexp(`(?i)^((api|access|auth)[_-]?(key|token):|(key|token):.*\b(api|access|auth\w*) (key|token))`)
 
 func (b *builder) add(a argument) error {
 	if a.name == "" || rest.Reserved(a.place, a.name) {
@@ -171,7 +171,7 @@ func oneValue(first, later object) object {
 var (
 	// comparisons keeps Date< and Date> apart.
 	comparisons    = strings.NewReplacer("<=", "_lte", ">=", "_gte", "<", "_lt", ">", "_gt", "!", "_not")
-	notInArguments = regexp.MustCompile(`[^A-Za-z0-9]+`)
+	notInArguments = lazy.Regexp(`[^A-Za-z0-9]+`)
 )
 
 // portableName returns a name that all models accept.

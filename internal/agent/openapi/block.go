@@ -6,7 +6,6 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -14,6 +13,7 @@ import (
 	"golang.org/x/net/http/httpguts"
 
 	"github.com/seat-tenure/tenure/internal/agent/rest"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
@@ -97,7 +97,7 @@ func headersFor(server string, credentials []Credential) string {
 }
 
 // unreadable matches the characters that JSON leaves as they are, and YAML refuses or takes for line breaks.
-var unreadable = regexp.MustCompile(`[\x{7f}-\x{9f}\x{feff}\x{fffe}\x{ffff}]`)
+var unreadable = lazy.Regexp(`[\x{7f}-\x{9f}\x{feff}\x{fffe}\x{ffff}]`)
 
 func escapeRune(encoded []byte) []byte { return fmt.Appendf(nil, `\u%04x`, bytes.Runes(encoded)[0]) }
 
@@ -111,7 +111,7 @@ func text(value string) *yaml.Node {
 
 // plainText matches texts that every parser of YAML reads as they stand, apart from the words of keywords.
 var (
-	plainText = regexp.MustCompile(`^[A-Za-z/][\w ./-]*[\w.]$`)
+	plainText = lazy.Regexp(`^[A-Za-z/][\w ./-]*[\w.]$`)
 	keywords  = []string{"true", "false", "yes", "no", "on", "off", "null", "nan", "inf"}
 )
 

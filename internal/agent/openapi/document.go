@@ -9,8 +9,9 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // A Document is an OpenAPI document whose operations have not been looked at yet. It is not safe for concurrent use.
@@ -29,7 +30,7 @@ type Document struct {
 	heirs    map[identity][]string // see heirsOf
 }
 
-var knownVersion = regexp.MustCompile(`^([23]$|(2\.0|3\.[012])\b)`) // without quotes, YAML makes a number of 3.0
+var knownVersion = lazy.Regexp(`^([23]$|(2\.0|3\.[012])\b)`) // without quotes, YAML makes a number of 3.0
 
 // Parse reads a document in JSON or YAML.
 func Parse(data []byte) (*Document, error) {

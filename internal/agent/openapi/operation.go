@@ -3,12 +3,12 @@ package openapi
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/rest"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
@@ -25,7 +25,7 @@ func (i *Import) note(format string, args ...any) {
 	i.Notes = append(i.Notes, fmt.Sprintf(format, args...))
 }
 
-var notInNames = regexp.MustCompile(`[^A-Za-z0-9_-]+`)
+var notInNames = lazy.Regexp(`[^A-Za-z0-9_-]+`)
 
 // Name returns the name of the operation's tool on a server.
 func (e Entry) Name(server string) string {
@@ -151,7 +151,7 @@ func describe(op object) string {
 	return shorten.FitBytes(strings.TrimSpace(summary+"\n"+more), maxDescription)
 }
 
-var urlVariable = regexp.MustCompile(`\{[^{}]*\}`)
+var urlVariable = lazy.Regexp(`\{[^{}]*\}`)
 
 // addURLs takes the first server's address, with the defaults of its variables.
 func (b *builder) addURLs(item, op object) {

@@ -2,16 +2,16 @@ package rest
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"github.com/seat-tenure/tenure/internal/support/expr"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // portableName is Anthropic's pattern for the arguments of a tool. It does not apply to the fields within them.
-var portableName = regexp.MustCompile(`^[A-Za-z0-9_.-]{1,64}$`)
+var portableName = lazy.Regexp(`^[A-Za-z0-9_.-]{1,64}$`)
 
 // Portable reports whether all model protocols accept an argument of that name.
 func Portable(argument string) bool { return portableName.MatchString(argument) }

@@ -10,11 +10,12 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
 	"golang.org/x/net/http/httpguts"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // MaxOperations is how many operations a server can have, which is as many tools as a seat can have.
@@ -98,7 +99,7 @@ func (o Operation) Answers(method string) bool {
 // MaxName returns how long the name of a server's operation can be.
 func MaxName(server string) int { return maxToolName - len(server+"__") }
 
-var validName = regexp.MustCompile(`^[A-Za-z0-9_-]+$`)
+var validName = lazy.Regexp(`^[A-Za-z0-9_-]+$`)
 
 // ValidName reports whether agents can be offered the operation under this very name.
 func ValidName(server, name string) bool {
@@ -216,14 +217,14 @@ func (e *Endpoint) hasBody() bool {
 	return e.ContentType != "" || len(e.placed[InBody])+len(e.placed[WholeBody]) > 0
 }
 
-var jsonType = regexp.MustCompile(`^application/([\w.-]+\+)?json$`)
+var jsonType = lazy.Regexp(`^application/([\w.-]+\+)?json$`)
 
 // IsJSON reports whether a media type without parameters is JSON.
 func IsJSON(media string) bool { return jsonType.MatchString(media) }
 
 // reservedHeader matches the headers that frame a request or say who makes it, and those by which proxies and
 // frameworks route it to another method, path or host.
-var reservedHeader = regexp.MustCompile(`^(host|connection|keep-alive|upgrade|expect|te|trailer|transfer-encoding|accept-encoding` +
+var reservedHeader = lazy.Regexp(`^(host|connection|keep-alive|upgrade|expect|te|trailer|transfer-encoding|accept-encoding` +
 	`|content-(length|type|encoding)|authorization|proxy-.*|cookie|idempotency-key|traceparent|forwarded|x-forwarded-.*` +
 	`|x-(http-)?method(-override)?|x-(original|rewrite)-ur[il])$`)
 

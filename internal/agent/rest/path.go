@@ -8,11 +8,13 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 const maxPath = 2 << 10 // bytes of an operation's path
 
-var placeholder = regexp.MustCompile(`\{([^{}/]+)\}`)
+var placeholder = lazy.Regexp(`\{([^{}/]+)\}`)
 
 // PathArguments returns the names of the arguments in an operation's path.
 func PathArguments(path string) (names []string) {
@@ -89,8 +91,8 @@ func (e *Endpoint) expand(args map[string]any, others []string) (string, error) 
 }
 
 var (
-	slashRun      = regexp.MustCompile(`[/\\]+`)
-	pathParameter = regexp.MustCompile(`;[^/]*`)
+	slashRun      = lazy.Regexp(`[/\\]+`)
+	pathParameter = lazy.Regexp(`;[^/]*`)
 )
 
 // mayReach reports whether some server would route a decoded path of the operation to one of the other paths, or a
@@ -155,7 +157,7 @@ func fill(path string, value func(name string) string) string {
 	return b.String()
 }
 
-var notInPaths = regexp.MustCompile(`[^\w.~!$&'()*+,;=:@%/-]`)
+var notInPaths = lazy.Regexp(`[^\w.~!$&'()*+,;=:@%/-]`)
 
 // escape leaves only letters, digits and -._~ as they are. url.PathEscape would leave the colon of /jobs/7:cancel.
 func escape(value string) string { return strings.ReplaceAll(url.QueryEscape(value), "+", "%20") }

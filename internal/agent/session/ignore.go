@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // ignoreRule is one line of a .gitignore.
@@ -51,7 +53,7 @@ func (rules ignoreRules) ignores(name string, isDir bool) bool {
 }
 
 // globPiece matches an escaped character, a bracket expression, stars, or any other character.
-var globPiece = regexp.MustCompile(`(?s)\\.|\[[!^]?\]?(?:\[:\w+:\]|\\.|[^\]])*\]|\*+|.`)
+var globPiece = lazy.Regexp(`(?s)\\.|\[[!^]?\]?(?:\[:\w+:\]|\\.|[^\]])*\]|\*+|.`)
 
 // compileGlob returns nil for a malformed pattern.
 func compileGlob(glob string) *regexp.Regexp {

@@ -2,7 +2,6 @@ package email
 
 import (
 	"net/mail"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -10,17 +9,18 @@ import (
 	"github.com/emersion/go-message/textproto"
 
 	"github.com/seat-tenure/tenure/internal/support/charsets"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // maxAddresses is how many are read of To, of Cc, and of Reply-To.
 const maxAddresses = 20
 
 var (
-	addressPattern = regexp.MustCompile(`^[^\s\pZ\pC"(),:;<>@\[\\\]]+@[^\s\pZ\pC"(),:;<>@\[\\\]]+$`)
+	addressPattern = lazy.Regexp(`^[^\s\pZ\pC"(),:;<>@\[\\\]]+@[^\s\pZ\pC"(),:;<>@\[\\\]]+$`)
 	// looseSender matches the unquoted commas and dots of real clients' names, but no second address.
-	looseSender = regexp.MustCompile(`^([^<>@]*)<([^<>]+)>$`)
+	looseSender = lazy.Regexp(`^([^<>@]*)<([^<>]+)>$`)
 	// looseAddress finds the addresses in a field that is malformed.
-	looseAddress = regexp.MustCompile(`[^\s"(),:;<>@]+@[^\s"(),:;<>@]+`)
+	looseAddress = lazy.Regexp(`[^\s"(),:;<>@]+@[^\s"(),:;<>@]+`)
 )
 
 // senderOf returns the address and name in From. With several, a server's verdict could be about another than ours.

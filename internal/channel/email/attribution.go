@@ -1,8 +1,9 @@
 package email
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // wroteWords are the verbs in "On DATE, NAME wrote:".
@@ -11,23 +12,23 @@ const wroteWords = `wrote|writes|schrieb|a écrit|escribió|escreveu|ha scritto|
 	`написал|написала|написав|написа|пишет|пише|έγραψε|כתב|كتب|เขียนว่า`
 
 var (
-	wrotePattern = regexp.MustCompile(`(^|[\s>])(` + wroteWords + `)([\s:(/-]|$)|写道|寫道|書きました|のメール|작성`)
+	wrotePattern = lazy.Regexp(`(^|[\s>])(` + wroteWords + `)([\s:(/-]|$)|写道|寫道|書きました|のメール|작성`)
 	// nameWrote tells "Ada wrote" and "schrieb Ada" from a customer's "I wrote" and "your colleague wrote".
-	nameWrote     = regexp.MustCompile(`[\p{Lu}@]\S+ (` + wroteWords + `)\W*$|(` + wroteWords + `) "?\p{Lu}\S+( \p{Lu}\S*)*:$`)
-	onlyNameWrote = regexp.MustCompile(`^("?\p{Lu}\S+ ){1,4}(` + wroteWords + `) ?:$`)
+	nameWrote     = lazy.Regexp(`[\p{Lu}@]\S+ (` + wroteWords + `)\W*$|(` + wroteWords + `) "?\p{Lu}\S+( \p{Lu}\S*)*:$`)
+	onlyNameWrote = lazy.Regexp(`^("?\p{Lu}\S+ ){1,4}(` + wroteWords + `) ?:$`)
 	// onlyAddressWrote matches a name and an address with nothing but the verb.
-	onlyAddressWrote = regexp.MustCompile(`^(\S*[^\s.] ((["\p{Lu}]\S*|via) ){0,5})?\S+@\S+ (` + wroteWords + `) ?:$`)
-	datePattern      = regexp.MustCompile(`(^|\D)(19|20)\d\d(\D|$)|\d[/.-]\d\d?[/.-]\d\d`)
-	timePattern      = regexp.MustCompile(`\d(:|\.|h| h )\d\d([^\d./-]|$)`)
-	someAddress      = regexp.MustCompile(`[\w.+-]@[\w-]+\.\w`)
+	onlyAddressWrote = lazy.Regexp(`^(\S*[^\s.] ((["\p{Lu}]\S*|via) ){0,5})?\S+@\S+ (` + wroteWords + `) ?:$`)
+	datePattern      = lazy.Regexp(`(^|\D)(19|20)\d\d(\D|$)|\d[/.-]\d\d?[/.-]\d\d`)
+	timePattern      = lazy.Regexp(`\d(:|\.|h| h )\d\d([^\d./-]|$)`)
+	someAddress      = lazy.Regexp(`[\w.+-]@[\w-]+\.\w`)
 	// ownWords matches signs that the sender wrote some of a line: a pronoun before the verb, many words before the date
 	// or address, or words before an attribution that a client has joined to them.
-	ownWords = regexp.MustCompile(`\b(?i:i|you|we|he|she|they|ich|sie|er) (` + wroteWords + `)|^([^\s\d<]+ ){7}|` +
+	ownWords = lazy.Regexp(`\b(?i:i|you|we|he|she|they|ich|sie|er) (` + wroteWords + `)|^([^\s\d<]+ ){7}|` +
 		`^[^\d<]*([!?]|[^-\s] ?\b(On|Am|Le|El|Il|Op|Em|Den) [^<]{0,20}\d)`)
 	// youWrote is the one attribution that clients write with a pronoun.
-	youWrote = regexp.MustCompile(`^(On|At) .{0,30}\d.{0,4} you wrote:$`)
+	youWrote = lazy.Regexp(`^(On|At) .{0,30}\d.{0,4} you wrote:$`)
 	// dateThenSender matches a form that has no verb, and may have no colon: "2026/1/5 Ada <ada@a.example>".
-	dateThenSender = regexp.MustCompile(`^\d{4}[/年-]\d\d?[/月-]\d.*<[^<>]+@[^<>]+> ?:?$`)
+	dateThenSender = lazy.Regexp(`^\d{4}[/年-]\d\d?[/月-]\d.*<[^<>]+@[^<>]+> ?:?$`)
 )
 
 // attribution returns how many of the last lines introduce an earlier message. marked says whether its lines begin with

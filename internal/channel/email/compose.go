@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"errors"
 	"io"
-	"regexp"
 	"strings"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
@@ -23,7 +23,7 @@ const (
 )
 
 // ownID matches the Message-IDs that seats write: the thread, the post, and the account's domain.
-var ownID = regexp.MustCompile(`^([0-9a-f]{24})\.[0-9a-f]{24}\.tenure@`)
+var ownID = lazy.Regexp(`^([0-9a-f]{24})\.[0-9a-f]{24}\.tenure@`)
 
 // A route has all that a reply needs. It travels as the mail's reply address, so it outlasts jobs and nodes:
 //
@@ -34,7 +34,7 @@ type route struct {
 	to, thread, parent, root, subject string
 }
 
-var routePattern = regexp.MustCompile(`^` + scheme + `:(\S+) ([0-9a-f]{24}) <([!-;=?-~]*)> <([!-;=?-~]*)>(?: (.*))?$`)
+var routePattern = lazy.Regexp(`^` + scheme + `:(\S+) ([0-9a-f]{24}) <([!-;=?-~]*)> <([!-;=?-~]*)>(?: (.*))?$`)
 
 // replyAddress returns the route to a message's sender. If it is too long, the subject is cut, but not below what
 // a list of messages shows, for which the root gives way.

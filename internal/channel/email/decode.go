@@ -7,11 +7,11 @@ import (
 	"io"
 	"mime/quotedprintable"
 	"net/url"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/seat-tenure/tenure/internal/support/charsets"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // decodeTransfer undoes a Content-Transfer-Encoding, as far as that is possible.
@@ -49,7 +49,7 @@ func decodeBase64(body []byte) []byte {
 }
 
 var (
-	parameterPattern = regexp.MustCompile(`;\s*([\w*.-]+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|([^;]*))`)
+	parameterPattern = lazy.Regexp(`;\s*([\w*.-]+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|([^;]*))`)
 	unquote          = strings.NewReplacer(`\"`, `"`, `\\`, `\`)
 )
 

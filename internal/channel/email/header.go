@@ -9,7 +9,6 @@ import (
 	"bytes"
 	"cmp"
 	"net/mail"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"github.com/emersion/go-message/textproto"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
@@ -53,7 +53,7 @@ type Heading struct {
 	form       *form // that wrote for From, as forAccount has found; nil if she wrote herself
 }
 
-var idPattern = regexp.MustCompile(`<([!-;=?-~]+)>`)
+var idPattern = lazy.Regexp(`<([!-;=?-~]+)>`)
 
 // ParseHeading reads the header of a message. raw needs only the header and the first 4 KiB of the body.
 func ParseHeading(raw []byte) Heading {

@@ -1,21 +1,22 @@
 package email
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // maxMatched is how much of a line the patterns read, which bounds their time.
 const maxMatched = 10 << 10
 
 var (
-	forwardRule = regexp.MustCompile(`(?i)^(-{2,}.*(forward|weitergeleitet|transféré|reenviad|encaminhad|inoltrat|doorgestuurd|vidarebefordr|videresend|välitet|` +
+	forwardRule = lazy.Regexp(`(?i)^(-{2,}.*(forward|weitergeleitet|transféré|reenviad|encaminhad|inoltrat|doorgestuurd|vidarebefordr|videresend|välitet|` +
 		`przekazan|přeposlan|пересыла|переслан|перенаправ|iletilen|转发|轉寄|転送|전달).*--|` +
 		`(begin forwarded|anfang der weitergeleiteten|début du message (réexpédié|transféré)|inicio del mensaje reenviado|inizio messaggio inoltrato|begin doorgestuurd).*:)$`)
 	// pointsBelow matches what a sender says who has written her answers into the earlier message.
-	pointsBelow = regexp.MustCompile(`(?i)\b(below|inline|in-line|in (red|blue|green|bold|caps|capitals)|unten|im text|ci-dessous|en rouge|abajo|abaixo|` +
+	pointsBelow = lazy.Regexp(`(?i)\b(below|inline|in-line|in (red|blue|green|bold|caps|capitals)|unten|im text|ci-dessous|en rouge|abajo|abaixo|` +
 		`qui sotto|hieronder|nedan|nedenfor|poniżej|in rot|en rojo|in rosso|in het rood)\b|ниже|インライン|下記|下面|如下|아래`)
 )
 

@@ -1,9 +1,10 @@
 package email
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // Outlook and others repeat the header of the earlier message in the sender's language.
@@ -49,8 +50,8 @@ func labelOf(line string) (_ label, isField bool) {
 }
 
 var (
-	rulePattern  = regexp.MustCompile(`^(_{8,}|-{3,}[\pL ]*-{3,})$`)
-	originalRule = regexp.MustCompile(`(?i)^\*?-{2,} ?(original message|reply message|ursprüngliche nachricht|original-?nachricht|message d.origine|message original|` +
+	rulePattern  = lazy.Regexp(`^(_{8,}|-{3,}[\pL ]*-{3,})$`)
+	originalRule = lazy.Regexp(`(?i)^\*?-{2,} ?(original message|reply message|ursprüngliche nachricht|original-?nachricht|message d.origine|message original|` +
 		`mensaje original|mensagem original|messaggio originale|oorspronkelijk bericht|ursprungligt meddelande|originalmeddelande|oprindelig meddelelse|` +
 		`opprinnelig melding|alkuperäinen viesti|oryginalna wiadomość|wiadomość oryginalna|původní zpráva|исходное сообщение|原始邮件|原始郵件|元のメッセージ|원본 메시지) ?-{2,}\*?$`)
 )

@@ -6,10 +6,12 @@ import (
 	"strings"
 
 	"github.com/emersion/go-smtp"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // anyAddress also matches the address to which a server has rewritten the recipient's.
-var anyAddress = regexp.MustCompile(`[^\s<>]+@[^\s<>]+`)
+var anyAddress = lazy.Regexp(`[^\s<>]+@[^\s<>]+`)
 
 // withoutRecipient removes addresses and the subject from a server's response within err. Servers quote them, and the
 // error goes to the node log, which outlives an erasure.

@@ -1,6 +1,6 @@
 package email
 
-import "regexp"
+import "github.com/seat-tenure/tenure/internal/support/lazy"
 
 // replyPrefixes lacks VS, which marks a reply in Finnish but a forward in Norwegian and Danish. It also lacks Ref,
 // which people type before the number of an order.
@@ -8,9 +8,9 @@ const replyPrefixes = `re|r|aw|sv|svar|antw|antwort|odp|res|rif|rép|vá|ynt|atb
 
 var (
 	// subjectTags matches what gateways and ticket systems put before a subject, such as [EXTERNAL] or ***SPAM***.
-	subjectTags  = regexp.MustCompile(`(?i)^((\[[^\]:]*\]|\*+[^*:]*\*+|(ext|extern|external|spam):)\s*)+`)
-	replySubject = regexp.MustCompile(`(?i)^(` + replyPrefixes + `)\s*(\[\d+\]|\(\d+\)|\^\d+)?\s*[:：]`)
-	otherSubject = regexp.MustCompile(`(?i)^\[?[\pL\pM.]{1,20}( [\pL\pM.]{1,10})?\s*(\[\d+\])?[:：]|\(fwd\)$`)
+	subjectTags  = lazy.Regexp(`(?i)^((\[[^\]:]*\]|\*+[^*:]*\*+|(ext|extern|external|spam):)\s*)+`)
+	replySubject = lazy.Regexp(`(?i)^(` + replyPrefixes + `)\s*(\[\d+\]|\(\d+\)|\^\d+)?\s*[:：]`)
+	otherSubject = lazy.Regexp(`(?i)^\[?[\pL\pM.]{1,20}( [\pL\pM.]{1,10})?\s*(\[\d+\])?[:：]|\(fwd\)$`)
 )
 
 // isReply reports whether a message is a reply and no forward. Both refer to earlier messages, and every language has

@@ -2,11 +2,12 @@ package email
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/emersion/go-message/textproto"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // Verdict is what the topmost Authentication-Results fields say (RFC 8601). A result that they lack is "".
@@ -19,9 +20,9 @@ type Verdict struct {
 }
 
 var (
-	resultPattern     = regexp.MustCompile(`^\s*(spf|dkim|dmarc)\s*=\s*([a-z]{1,16})(\s|$)`)
-	headerFromPattern = regexp.MustCompile(`\sheader\.from=(\S+)`)
-	serverPattern     = regexp.MustCompile(`^\s*([a-z0-9._-]{1,253})(\s+\d+)?\s*$`)
+	resultPattern     = lazy.Regexp(`^\s*(spf|dkim|dmarc)\s*=\s*([a-z]{1,16})(\s|$)`)
+	headerFromPattern = lazy.Regexp(`\sheader\.from=(\S+)`)
+	serverPattern     = lazy.Regexp(`^\s*([a-z0-9._-]{1,253})(\s+\d+)?\s*$`)
 )
 
 // splitServers are the domains whose servers write a field for each method, always, and above their own Received.

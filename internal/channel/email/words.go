@@ -4,13 +4,13 @@ import (
 	"encoding/hex"
 	"io"
 	"mime"
-	"regexp"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/emersion/go-message/textproto"
 
 	"github.com/seat-tenure/tenure/internal/support/charsets"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // words decodes the names in addresses for package mail. What it leaves encoded, decodeWords can read.
@@ -22,8 +22,8 @@ var words = &mime.WordDecoder{CharsetReader: func(charset string, r io.Reader) (
 var (
 	// encodedWord matches the charset, encoding and text of a word. A language may follow the charset (RFC 2231), and
 	// the last word may be cut off.
-	encodedWord = regexp.MustCompile(`(?s)=\?([^?*\s]*)(?:\*[\w-]*)?\?([bBqQ])\?(.*?)(?:\?=|\??$)`)
-	escapedByte = regexp.MustCompile(`=[[:xdigit:]]{2}`)
+	encodedWord = lazy.Regexp(`(?s)=\?([^?*\s]*)(?:\*[\w-]*)?\?([bBqQ])\?(.*?)(?:\?=|\??$)`)
+	escapedByte = lazy.Regexp(`=[[:xdigit:]]{2}`)
 )
 
 // decodeWords decodes the text of a field, with its encoded words (RFC 2047). Package mime leaves a word encoded if it
@@ -52,7 +52,7 @@ func decodeWords(field string) string {
 	return out.String() + charsets.Decode(pending, charset) + field[end:]
 }
 
-var charsetParameter = regexp.MustCompile(`(?i)\bcharset\s*=\s*"?([\w-]+)`)
+var charsetParameter = lazy.Regexp(`(?i)\bcharset\s*=\s*"?([\w-]+)`)
 
 // bodyCharset returns the first character set that a message or its first parts declare, or "".
 func bodyCharset(fields textproto.Header, body []byte) string {

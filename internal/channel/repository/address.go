@@ -9,7 +9,6 @@ package repository
 import (
 	"fmt"
 	"path"
-	"regexp"
 	"strconv"
 	"strings"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/forge"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 const (
@@ -31,7 +31,7 @@ type address struct {
 	round      int // of failed checks; 0 if a person asked
 }
 
-var addressPattern = regexp.MustCompile(`^repository:([\w.-]+/[\w.-]+)#([1-9]\d{0,8})(?:/round/([1-9]\d{0,8}))?$`)
+var addressPattern = lazy.Regexp(`^repository:([\w.-]+/[\w.-]+)#([1-9]\d{0,8})(?:/round/([1-9]\d{0,8}))?$`)
 
 func parseAddress(to string) (a address, ok bool) {
 	m := addressPattern.FindStringSubmatch(to)
@@ -71,7 +71,7 @@ func (a address) isIn(repo events.RepositorySpec) bool {
 // A jobAddress is that of the pull request for a job without an issue, such as repository:team/shop/job-KEY. It takes no comment.
 type jobAddress struct{ repository, job string }
 
-var jobAddressPattern = regexp.MustCompile(`^repository:([\w.-]+/[\w.-]+)/(job-\w+)$`)
+var jobAddressPattern = lazy.Regexp(`^repository:([\w.-]+/[\w.-]+)/(job-\w+)$`)
 
 func parseJobAddress(to string) (a jobAddress, ok bool) {
 	m := jobAddressPattern.FindStringSubmatch(to)
@@ -126,7 +126,7 @@ func (a address) eventOf(id string) string {
 	return strings.Replace(event, ofBareLabel+"/", ofLabel+"/", 1)
 }
 
-var eventPattern = regexp.MustCompile(`^[a-z-]{1,10}/\w{1,64}$`)
+var eventPattern = lazy.Regexp(`^[a-z-]{1,10}/\w{1,64}$`)
 
 // repositoryOf returns nil for a role without one.
 func repositoryOf(role company.Role) *events.RepositorySpec {
@@ -153,8 +153,8 @@ func labelDigest(label string) string { return events.Digest(strings.ToLower(lab
 const markerStart = "<!-- tenure:"
 
 var (
-	markerPattern  = regexp.MustCompile(`^<!-- tenure:([^\s:]+):([0-9a-f]+):(\d{1,9}) -->$`)
-	answersPattern = regexp.MustCompile(`^<!-- tenure:answers ([0-9a-f]{16}) ([\w/ -]*)-->$`)
+	markerPattern  = lazy.Regexp(`^<!-- tenure:([^\s:]+):([0-9a-f]+):(\d{1,9}) -->$`)
+	answersPattern = lazy.Regexp(`^<!-- tenure:answers ([0-9a-f]{16}) ([\w/ -]*)-->$`)
 )
 
 func (m marker) String() string {
@@ -181,7 +181,7 @@ func cutMarker(body string) (string, marker) {
 }
 
 // cutLastLine removes the last line of a text if it matches.
-func cutLastLine(text string, pattern *regexp.Regexp) (rest string, match []string) {
+func cutLastLine(text string, pattern *lazy.Pattern) (rest string, match []string) {
 	start := strings.LastIndexByte(text, '\n') + 1
 	if match = pattern.FindStringSubmatch(text[start:]); match == nil {
 		return text, nil

@@ -1,14 +1,14 @@
 package repository
 
 import (
-	"regexp"
 	"slices"
 
 	"github.com/seat-tenure/tenure/internal/job/forge"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // attachmentLink matches the address of an uploaded file, whether it stands alone, in Markdown or in an img tag.
-var attachmentLink = regexp.MustCompile(`(?i)(?:^|[^\w-])attachments/[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}` + // Gitea
+var attachmentLink = lazy.Regexp(`(?i)(?:^|[^\w-])attachments/[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}` + // Gitea
 	`|/user-attachments/(?:assets|files)/\w|user-images\.githubusercontent\.com/\d` + // GitHub
 	`|//github\.com/[\w.-]+/[\w.-]+/(?:assets|files)/\d+/` + // GitHub's older uploads
 	`|/user/\d+/files/[\da-f]{8}-`) // GitHub Enterprise Server

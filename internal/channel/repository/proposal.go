@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -15,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/forge"
 	"github.com/seat-tenure/tenure/internal/job/forgetext"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // A proposal is the pull request of a job without an issue. Its task and its sender may be private, and the repository public,
@@ -118,7 +118,7 @@ func (is *Issues) earlierWarnings(ctx context.Context, j job.Record) (string, er
 }
 
 // leadingWarnings matches the paragraphs of mirror.Review.Warning at the start of a text.
-var leadingWarnings = regexp.MustCompile(`^(Warning: commit.*:\n(- .*\n)+\n)+`)
+var leadingWarnings = lazy.Regexp(`^(Warning: commit.*:\n(- .*\n)+\n)+`)
 
 // scheduleOf returns the schedule that began j, or "". A sender chooses the id of her mail, which can so name any other.
 func (is *Issues) scheduleOf(j job.Record) string {

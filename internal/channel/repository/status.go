@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/forge"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // This file decides what an issue's status comment says. It has only fixed words and figures, because everybody who can see the
@@ -58,7 +58,7 @@ type runCost struct {
 	Exact    bool   `json:"exact,omitempty"`
 }
 
-var statusPattern = regexp.MustCompile(`^<!-- tenure:status (\{.*\}) -->$`)
+var statusPattern = lazy.Regexp(`^<!-- tenure:status (\{.*\}) -->$`)
 
 func (m statusMarker) String() string {
 	data, _ := json.Marshal(m) // it cannot fail, and escapes ">"

@@ -3,12 +3,12 @@ package repository
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"github.com/seat-tenure/tenure/internal/job/forge"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/internal/support/visible"
 )
@@ -163,7 +163,7 @@ func withoutHidden(text string) string {
 	}, strings.ToValidUTF8(text, ""))
 }
 
-var terminalColours = regexp.MustCompile(`\x1b\[[0-9;]*[A-Za-z]`)
+var terminalColours = lazy.Regexp(`\x1b\[[0-9;]*[A-Za-z]`)
 
 // checksText describes failed checks. logs has parts of their logs, by their index.
 func checksText(commit string, failures []forge.Failure, pending []string, logs map[int]string) string {

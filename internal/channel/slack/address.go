@@ -7,17 +7,17 @@ package slack
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
 
 	"github.com/seat-tenure/tenure/internal/channel"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // An Address names a channel, or with TS a message and the thread that it starts. Its text is the form of mail ids,
 // conversations and reply addresses.
 type Address struct{ Channel, TS string }
 
-var addressPattern = regexp.MustCompile(`^slack:(\w{1,64})(?::(\d{1,20}\.\d{1,20}))?$`)
+var addressPattern = lazy.Regexp(`^slack:(\w{1,64})(?::(\d{1,20}\.\d{1,20}))?$`)
 
 // ParseAddress reads slack:CHANNEL or slack:CHANNEL:TS.
 func ParseAddress(s string) (Address, bool) {

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"regexp"
 	"sync"
 	"time"
 
@@ -19,6 +18,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/hook"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // eventTimeout leaves time to respond: Slack waits for 3 s.
@@ -75,7 +75,7 @@ type mailData struct {
 	ThreadTS string `json:"thread_ts"`
 }
 
-var userPattern = regexp.MustCompile(`^\w{1,64}$`)
+var userPattern = lazy.Regexp(`^\w{1,64}$`)
 
 func (e *Events) parse(role company.Role, body []byte) (hook.Accepted, error) {
 	handle, app := role.Handle, role.Slack

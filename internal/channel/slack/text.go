@@ -1,9 +1,10 @@
 package slack
 
 import (
-	"regexp"
 	"strings"
 	"unicode/utf16"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 const (
@@ -17,14 +18,14 @@ const (
 
 // Mentions that notify many people: Slack's own form, also behind Markdown's escapes, and the one that people type.
 var (
-	encodedBroadcast = regexp.MustCompile(`(?i)(<|&lt;|&#\w+;)((?:\\?!|&#?\w+;)\s*(?:channel|here|everyone|group|subteam))`)
-	typedBroadcast   = regexp.MustCompile(`(?i)((?:^|[^a-z0-9])@)(channel|here|everyone)`)
+	encodedBroadcast = lazy.Regexp(`(?i)(<|&lt;|&#\w+;)((?:\\?!|&#?\w+;)\s*(?:channel|here|everyone|group|subteam))`)
+	typedBroadcast   = lazy.Regexp(`(?i)((?:^|[^a-z0-9])@)(channel|here|everyone)`)
 )
 
 // quiet breaks up broadcast mentions with a zero-width space, because agents repeat what strangers write. Escaping
 // every < would garble code.
 func quiet(text string) string {
-	for _, mention := range []*regexp.Regexp{encodedBroadcast, typedBroadcast} {
+	for _, mention := range []*lazy.Pattern{encodedBroadcast, typedBroadcast} {
 		text = mention.ReplaceAllString(text, "${1}\u200b${2}")
 	}
 	return text
@@ -78,7 +79,7 @@ func fitting(text string, margin int) string {
 	return text
 }
 
-var fencePattern = regexp.MustCompile("^\\s*(```+|~~~+)([^`]*)$")
+var fencePattern = lazy.Regexp("^\\s*(```+|~~~+)([^`]*)$")
 
 // openFence returns the first line and the fence of the code block in which text ends, or "".
 func openFence(text string) (opening, fence string) {

@@ -7,7 +7,6 @@ import (
 	"io"
 	"mime"
 	"net/http"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/budget/allowance"
 	"github.com/seat-tenure/tenure/internal/channel/hook"
 	"github.com/seat-tenure/tenure/internal/support/inbound"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/texts"
 )
 
@@ -28,7 +28,7 @@ const (
 
 var errTooLong = errors.New("the text is too long")
 
-var idPattern = regexp.MustCompile(`^[\w-]{1,48}$`)
+var idPattern = lazy.Regexp(`^[\w-]{1,48}$`)
 
 // mailData is what the agent reads.
 type mailData struct {

@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
 	"github.com/seat-tenure/tenure/internal/support/identity"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/units"
 )
 
@@ -81,7 +81,7 @@ type pass struct {
 
 const passPrefix = "v1."
 
-var passPattern = regexp.MustCompile(`^v1\.(\d{1,6})\.([A-Z2-7]{26})\.[\w-]{43}$`)
+var passPattern = lazy.Regexp(`^v1\.(\d{1,6})\.([A-Z2-7]{26})\.[\w-]{43}$`)
 
 func dayOf(t time.Time) int64 { return t.Unix() / (24 * 60 * 60) }
 

@@ -25,7 +25,7 @@ var coreHelpers = []string{
 	"internal/fleet/follow", "internal/fleet/level", "internal/fleet/prune", "internal/fleet/settings",
 	"internal/fleet/streams", "internal/fleet/upgrade", "internal/fleet/damage", "internal/fleet/vitals", "internal/fleet/resize",
 	"internal/support/coalesce", "internal/support/plainjson", "internal/support/retry", "internal/support/shorten",
-	"internal/support/timing", "internal/support/units", "internal/support/durable", "internal/support/spool",
+	"internal/support/timing", "internal/support/units", "internal/support/durable", "internal/support/spool", "internal/support/lazy",
 }
 
 // companyHelpers check the sections of the company file. The core may reach them only through package company.

@@ -53,6 +53,18 @@ var violations = map[string]struct {
 			"graph/b.go":                      `package graph; func f() { for range n { g(s[:9], strings.ToValidUTF8(s, "")) } }`,
 		},
 	},
+	"patterns": {
+		broken: map[string]string{
+			"graph/a.go": `package graph; import "regexp"; var a = regexp.MustCompile("a")`,
+			"graph/b.go": `package graph; import "regexp"; var b = []rule{{regexp.MustCompile("b").MatchString}}`,
+			"graph/c.go": `package graph; import "regexp"; func init() { c, _ = regexp.Compile("c") }`,
+		},
+		fine: map[string]string{
+			"graph/a.go":      `package graph; import "regexp"; func f(s string) { regexp.MustCompile(s) }`,
+			"graph/a_test.go": `package graph_test; import "regexp"; var a = regexp.MustCompile("a")`,
+			"bench/a.go":      `package main; import "regexp"; var a = regexp.MustCompile("a")`,
+		},
+	},
 	"channels": {
 		broken: map[string]string{"process/wire_briefing.go": `package process; import "github.com/seat-tenure/tenure/internal/channel/slack"`},
 		fine:   map[string]string{"process/wire_slack.go": `package process; import "github.com/seat-tenure/tenure/internal/channel/slack"`},

@@ -51,7 +51,7 @@ type folderRule struct {
 const everything = "*"
 
 // anywhere are the folders that every other may import: tables, parsers and small helpers that keep no state of their own.
-var anywhere = []string{"internal/support/noreply", "internal/support/coalesce", "internal/support/health", "internal/support/texts", "internal/support/plainjson", "internal/support/shorten", "internal/support/timing", "internal/fleet/follow", "internal/fleet/prune", "internal/budget/allowance", "internal/support/inbound", "internal/support/maildomain", "internal/erasure", "internal/work/steps", "internal/work/preview", "internal/agent/runners", "internal/model/modeltext", "internal/support/platform", "internal/support/retry", "internal/support/units", "internal/fleet/level", "internal/fleet/streams"}
+var anywhere = []string{"internal/support/lazy", "internal/support/noreply", "internal/support/coalesce", "internal/support/health", "internal/support/texts", "internal/support/plainjson", "internal/support/shorten", "internal/support/timing", "internal/fleet/follow", "internal/fleet/prune", "internal/budget/allowance", "internal/support/inbound", "internal/support/maildomain", "internal/erasure", "internal/work/steps", "internal/work/preview", "internal/agent/runners", "internal/model/modeltext", "internal/support/platform", "internal/support/retry", "internal/support/units", "internal/fleet/level", "internal/fleet/streams"}
 
 // folders is the table of design §8. A folder that is not in it may not exist;
 // a row whose folder does not exist yet says where it will stand.
@@ -279,6 +279,7 @@ var folders = map[string]folderRule{
 	"cmd/node/dev": {[]string{"broker", "company", "examples", "lines", "graph/client", "process/config", "plain/exit", "plain", "roster", "process", "process/statedir"},
 		"a fleet on one machine is nodes that are started, and nothing that a user could not start"},
 	"internal/support/plainjson":  {nil, "every folder may import it, so that JSON is left unescaped, and decoded quickly, in one way"},
+	"internal/support/lazy":       {nil, "every folder may import it, so that no pattern is compiled when the program starts"},
 	"internal/support/noreply":    {nil, "every folder may import it, so that all channels know the same word"},
 	"internal/support/shorten":    {nil, "every folder may import it, so that no text is cut inside a character"},
 	"internal/support/timing":     {nil, "every folder may import it, so that pauses grow in one way"},
@@ -416,6 +417,7 @@ var checks = map[string]func(tree) []string{
 	"reading up":   checkReadingUp,
 	"channels":     checkChannels,
 	"copies":       checkCopies,
+	"patterns":     checkPatterns,
 	"borrowing":    checkBorrowing,
 	"runner kinds": checkRunnerKinds,
 	"third party":  checkThirdParty,

@@ -15,6 +15,7 @@ var quick = []func(*testing.T){
 	TestDocsCheckCanFail,
 	TestCLIAgainstARealNode,
 	TestBadStarts,
+	TestInitialisersAllocateLittle,
 	TestAPIAsksForTokens,
 	TestThreeSignals,
 	TestFleetLosesANode,

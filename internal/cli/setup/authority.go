@@ -11,9 +11,9 @@ import (
 	"crypto/x509/pkix"
 	"encoding/pem"
 	"net"
-	"regexp"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
 
@@ -101,7 +101,7 @@ func sign(cert x509.Certificate, signer *tls.Certificate, now time.Time) ([]byte
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), err
 }
 
-var certificateBlock = regexp.MustCompile(`(?s)-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----(\r?\n)?`)
+var certificateBlock = lazy.Regexp(`(?s)-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----(\r?\n)?`)
 
 // firstCertificate returns nil if the text has none that can be read.
 func firstCertificate(text []byte) *x509.Certificate {

@@ -5,11 +5,11 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/plain/exit"
 	"github.com/seat-tenure/tenure/process/config"
 )
@@ -27,7 +27,7 @@ func replicasFor(servers int) int {
 // link is a route or a URL, in parts that keep the operator's spelling.
 type link struct{ scheme, login, addr, rest string }
 
-var linkParts = regexp.MustCompile(`(?s)^([\w+-]+://)?(.*@)?([^/]*)(.*)$`)
+var linkParts = lazy.Regexp(`(?s)^([\w+-]+://)?(.*@)?([^/]*)(.*)$`)
 
 func parseLink(text string) link {
 	parts := linkParts.FindStringSubmatch(text)

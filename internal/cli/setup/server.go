@@ -5,11 +5,11 @@ import (
 	"net"
 	"net/netip"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
 
@@ -30,7 +30,7 @@ type Server struct {
 }
 
 // hostName does not match a name whose last label is a number: that is a mistyped address.
-var hostName = regexp.MustCompile(`^([a-z0-9]([a-z0-9_-]{0,61}[a-z0-9])?\.)*[0-9]*[a-z]([a-z0-9_-]{0,61}[a-z0-9])?$`)
+var hostName = lazy.Regexp(`^([a-z0-9]([a-z0-9_-]{0,61}[a-z0-9])?\.)*[0-9]*[a-z]([a-z0-9_-]{0,61}[a-z0-9])?$`)
 
 // ParseServer parses ID=HOST[:PORT]. An IPv6 address needs brackets only before a port.
 func ParseServer(text string) (Server, error) { return parseServer(text, defaultPort) }

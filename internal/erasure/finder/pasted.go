@@ -3,21 +3,22 @@ package finder
 import (
 	"errors"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
 	"golang.org/x/net/idna"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 var (
 	// ofOtherChannel matches a sender such as web:shop:user:ada@example.org, or the handle @ada:example.org.
-	ofOtherChannel = regexp.MustCompile(`^([^\s"<(\[,;]*:\S|@[^.\s]*(@|$))`)
+	ofOtherChannel = lazy.Regexp(`^([^\s"<(\[,;]*:\S|@[^.\s]*(@|$))`)
 	// exactSender matches a sender such as email:ada@example.org. However odd the address is, mail can have it.
-	exactSender = regexp.MustCompile(`^email:[^\s\pZ\pC"(),:;<>@\[\\\]]+@[^\s\pZ\pC"(),:;<>@\[\\\]]+$`)
-	mailScheme  = regexp.MustCompile(`(?i)^(email|from):`)
-	mailtoLink  = regexp.MustCompile(`(?i)mailto:([^\s?<>()"]*)[^\s<>()"]*`)
-	mailAddress = regexp.MustCompile(`[^\pZ\pC"“”(),:;<>@\[\]]*@[^\pZ\pC"“”(),:;<>@\[\]]*`)
+	exactSender = lazy.Regexp(`^email:[^\s\pZ\pC"(),:;<>@\[\\\]]+@[^\s\pZ\pC"(),:;<>@\[\\\]]+$`)
+	mailScheme  = lazy.Regexp(`(?i)^(email|from):`)
+	mailtoLink  = lazy.Regexp(`(?i)mailto:([^\s?<>()"]*)[^\s<>()"]*`)
+	mailAddress = lazy.Regexp(`[^\pZ\pC"“”(),:;<>@\[\]]*@[^\pZ\pC"“”(),:;<>@\[\]]*`)
 )
 
 // PastedSender returns the e-mail address in what a person has copied, such as "Ada <ada@example.org>,". Other senders lose only a

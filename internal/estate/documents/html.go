@@ -3,7 +3,6 @@ package documents
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -14,6 +13,7 @@ import (
 	"golang.org/x/net/html"
 
 	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // Limits of a document in HTML.
@@ -59,9 +59,9 @@ func (r *reading) readHTML(source string, isXML bool) error {
 }
 
 var (
-	serverInclude   = regexp.MustCompile(`<!--\s*#include.*`)
-	blockComment    = regexp.MustCompile(`(?s)\{%-?\s*comment\b.*?(endcomment\s*-?%\}|$)|\{\{-?\s*/\*.*?(\*/\s*-?\}\}|$)`)
-	templateComment = regexp.MustCompile(`\{(#|%|\{-?\s*/\*).*`)
+	serverInclude   = lazy.Regexp(`<!--\s*#include.*`)
+	blockComment    = lazy.Regexp(`(?s)\{%-?\s*comment\b.*?(endcomment\s*-?%\}|$)|\{\{-?\s*/\*.*?(\*/\s*-?\}\}|$)`)
+	templateComment = lazy.Regexp(`\{(#|%|\{-?\s*/\*).*`)
 )
 
 // withoutBlockComments removes the comments of a template before they are parsed, since they may have tags in them.
@@ -179,7 +179,7 @@ func nameByRoles(page *html.Node) {
 
 var (
 	// blockMark matches what begins a heading or a block of code in Markdown.
-	blockMark = regexp.MustCompile("^(\\s*)(#+\\s|~~~|```)")
+	blockMark = lazy.Regexp("^(\\s*)(#+\\s|~~~|```)")
 	// entities undoes what the converter escapes for a browser. Models and the console read a page as it stands.
 	entities = strings.NewReplacer("&lt;", "<", "&gt;", ">")
 )

@@ -1,13 +1,14 @@
 package documents
 
 import (
-	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"github.com/JohannesKaufmann/dom"
 	"golang.org/x/net/html"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // A parting is what styles put between two texts.
@@ -78,8 +79,8 @@ func (b boxes) parting(n *html.Node, l look, p parting) parting {
 }
 
 var (
-	loneSign   = regexp.MustCompile(`^(\s*[-+−\p{Sc}]|[.,@])$`)
-	attachment = regexp.MustCompile(`^[.,%@]`)
+	loneSign   = lazy.Regexp(`^(\s*[-+−\p{Sc}]|[.,@])$`)
+	attachment = lazy.Regexp(`^[.,%@]`)
 )
 
 // separateTexts puts a space before the second of two texts if a person would see them apart. It reports a guess.

@@ -1,19 +1,20 @@
 package documents
 
 import (
-	"regexp"
 	"strings"
 
 	"golang.org/x/net/html"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 var (
-	inkDeclaration    = regexp.MustCompile(`(?:^|[\s;])color\s*:\s*([^;!]+)`)
-	groundDeclaration = regexp.MustCompile(`(?:^|[\s;])background(?:-color)?\s*:\s*([^;!]+)`)
-	groundPicture     = regexp.MustCompile(`background(-image)?\s*:[^;]*(url|gradient)\(`)
-	clipsToText       = regexp.MustCompile(`background-clip\s*:\s*text`)
-	firstValue        = regexp.MustCompile(`^[^\s(]+(\([^)]*\))?`)
-	noAlpha           = regexp.MustCompile(`^rgba?\((\s*\d+[\s,/]+){3}0\s*\)$`)
+	inkDeclaration    = lazy.Regexp(`(?:^|[\s;])color\s*:\s*([^;!]+)`)
+	groundDeclaration = lazy.Regexp(`(?:^|[\s;])background(?:-color)?\s*:\s*([^;!]+)`)
+	groundPicture     = lazy.Regexp(`background(-image)?\s*:[^;]*(url|gradient)\(`)
+	clipsToText       = lazy.Regexp(`background-clip\s*:\s*text`)
+	firstValue        = lazy.Regexp(`^[^\s(]+(\([^)]*\))?`)
+	noAlpha           = lazy.Regexp(`^rgba?\((\s*\d+[\s,/]+){3}0\s*\)$`)
 )
 
 // parsePaint reads the colours of some declarations.
@@ -38,7 +39,7 @@ func parsePaint(style string) paint {
 	return p
 }
 
-func lastColour(declaration *regexp.Regexp, style string) (value string) {
+func lastColour(declaration *lazy.Pattern, style string) (value string) {
 	for _, m := range declaration.FindAllStringSubmatch(style, -1) {
 		value = firstValue.FindString(m[1])
 	}

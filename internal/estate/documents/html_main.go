@@ -2,18 +2,19 @@ package documents
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/JohannesKaufmann/dom"
 	"golang.org/x/net/html"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 const outsideMain = "text outside its <main> was left out"
 
 // furniture matches the usual names of what stands on every page of a site.
-var furniture = regexp.MustCompile(`(?i)(^|\s)(site-|page-)?(header|footer|logo)(\s|$)`)
+var furniture = lazy.Regexp(`(?i)(^|\s)(site-|page-)?(header|footer|logo)(\s|$)`)
 
 // contentOf returns the page's visible main elements, or all of it if it has none. It reports prose that it leaves out.
 func contentOf(page *html.Node, styles sheet, r *reading) *html.Node {

@@ -2,26 +2,27 @@ package documents
 
 import (
 	"iter"
-	"regexp"
 	"strings"
 
 	"github.com/JohannesKaufmann/dom"
 	"golang.org/x/net/html"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 var (
 	// onScreens matches the start of a block whose rules hold on any screen.
-	onScreens     = regexp.MustCompile(`@(media\s+(only\s+)?(screen|all)\s*|(layer|supports)[^{};]*)\{`)
-	pseudoElement = regexp.MustCompile(`::?(before|after|marker)$`)
+	onScreens     = lazy.Regexp(`@(media\s+(only\s+)?(screen|all)\s*|(layer|supports)[^{};]*)\{`)
+	pseudoElement = lazy.Regexp(`::?(before|after|marker)$`)
 	// notAlways matches comments, and rules for some media only.
-	notAlways = regexp.MustCompile(`(?s)/\*.*?(?:\*/|$)|@[^{};]*\{(?:[^{}]*\{[^{}]*\})+[^{}]*\}`)
+	notAlways = lazy.Regexp(`(?s)/\*.*?(?:\*/|$)|@[^{};]*\{(?:[^{}]*\{[^{}]*\})+[^{}]*\}`)
 	// subject matches the end of a selector, as selectorsOf spells it.
-	subject = regexp.MustCompile(`[\pL\w-]*[.#]?[\pL\w-]+$`)
+	subject = lazy.Regexp(`[\pL\w-]*[.#]?[\pL\w-]+$`)
 	// narrowing matches what picks some of a subject's elements, whatever the reader does.
-	narrowing  = regexp.MustCompile(`(:(nth-|first-|last-|only-|not)[\w-]*(\([^()]*\))?|\[[^\[\]]*\])+$`)
-	leadingTag = regexp.MustCompile(`(^|[\s>+~])\w+`)
+	narrowing  = lazy.Regexp(`(:(nth-|first-|last-|only-|not)[\w-]*(\([^()]*\))?|\[[^\[\]]*\])+$`)
+	leadingTag = lazy.Regexp(`(^|[\s>+~])\w+`)
 	// byAttribute matches the end of a selector that picks by an attribute, with the bracket and the name.
-	byAttribute = regexp.MustCompile(`(\[[\w-]+)[^\[\]]*\]$`)
+	byAttribute = lazy.Regexp(`(\[[\w-]+)[^\[\]]*\]$`)
 )
 
 // rulesOf returns the selectors and the body of each rule of a page's own style sheets that holds on any screen.

@@ -2,12 +2,13 @@ package documents
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/JohannesKaufmann/dom"
 	"golang.org/x/net/html"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // A look is a set of the styles that change what text means.
@@ -51,21 +52,21 @@ func inAnyOrder(a, b string) string {
 }
 
 var (
-	declarations = map[look]*regexp.Regexp{
-		struckOut:   regexp.MustCompile(`text-decoration[^;]*line-through`),
-		notStruck:   regexp.MustCompile(`text-decoration[^;]*(none|underline)`),
-		generated:   regexp.MustCompile(`(^|[\s;])content\s*:[^;]*(counter|attr\(|["'][^"'\\;]*[\pL\pN\pS][^"';]*["']|\\27|\\20ac)`),
-		decimal:     regexp.MustCompile(`list-style[^;]*decimal`),
-		lowerAlpha:  regexp.MustCompile(`list-style[^;]*lower-(alpha|latin)`),
-		upperAlpha:  regexp.MustCompile(`list-style[^;]*upper-(alpha|latin)`),
-		lowerRoman:  regexp.MustCompile(`list-style[^;]*lower-roman`),
-		upperRoman:  regexp.MustCompile(`list-style[^;]*upper-roman`),
-		faded:       regexp.MustCompile(strings.Join([]string{vanishing, offScreen, inAnyOrder(fixedHeight, clipping), `line-clamp`}, "|")),
-		crossing:    regexp.MustCompile(inAnyOrder(halfwayDown, thinLine)),
-		ownLine:     regexp.MustCompile(`display\s*:\s*(block|flex|grid|list-item|table)`),
-		container:   regexp.MustCompile(`display\s*:\s*(inline-)?(flex|grid)`),
-		superscript: regexp.MustCompile(`vertical-align\s*:\s*super`),
-		concealed:   regexp.MustCompile(`display\s*:\s*none|(^|[\s;])visibility\s*:\s*hidden`),
+	declarations = map[look]*lazy.Pattern{
+		struckOut:   lazy.Regexp(`text-decoration[^;]*line-through`),
+		notStruck:   lazy.Regexp(`text-decoration[^;]*(none|underline)`),
+		generated:   lazy.Regexp(`(^|[\s;])content\s*:[^;]*(counter|attr\(|["'][^"'\\;]*[\pL\pN\pS][^"';]*["']|\\27|\\20ac)`),
+		decimal:     lazy.Regexp(`list-style[^;]*decimal`),
+		lowerAlpha:  lazy.Regexp(`list-style[^;]*lower-(alpha|latin)`),
+		upperAlpha:  lazy.Regexp(`list-style[^;]*upper-(alpha|latin)`),
+		lowerRoman:  lazy.Regexp(`list-style[^;]*lower-roman`),
+		upperRoman:  lazy.Regexp(`list-style[^;]*upper-roman`),
+		faded:       lazy.Regexp(strings.Join([]string{vanishing, offScreen, inAnyOrder(fixedHeight, clipping), `line-clamp`}, "|")),
+		crossing:    lazy.Regexp(inAnyOrder(halfwayDown, thinLine)),
+		ownLine:     lazy.Regexp(`display\s*:\s*(block|flex|grid|list-item|table)`),
+		container:   lazy.Regexp(`display\s*:\s*(inline-)?(flex|grid)`),
+		superscript: lazy.Regexp(`vertical-align\s*:\s*super`),
+		concealed:   lazy.Regexp(`display\s*:\s*none|(^|[\s;])visibility\s*:\s*hidden`),
 	}
 )
 

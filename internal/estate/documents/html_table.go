@@ -3,7 +3,6 @@ package documents
 import (
 	"bytes"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +11,8 @@ import (
 	"github.com/JohannesKaufmann/html-to-markdown/v2/converter"
 	"github.com/JohannesKaufmann/html-to-markdown/v2/marker"
 	"golang.org/x/net/html"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 const (
@@ -128,7 +129,7 @@ func heightOf(cell *html.Node, rows []*html.Node) int {
 	return height
 }
 
-var leadingNumber = regexp.MustCompile(`^\+?\d{1,9}`)
+var leadingNumber = lazy.Regexp(`^\+?\d{1,9}`)
 
 func spanOf(cell *html.Node, key string) int {
 	n, err := strconv.Atoi(leadingNumber.FindString(attribute(cell, key)))
@@ -183,7 +184,7 @@ func headerRows(rows []*html.Node) int {
 	return body
 }
 
-var cellBreaks = regexp.MustCompile(`\s*[\n` + string(marker.MarkerCodeBlockNewline) + `]+`)
+var cellBreaks = lazy.Regexp(`\s*[\n` + string(marker.MarkerCodeBlockNewline) + `]+`)
 
 func cellText(ctx converter.Context, cell *html.Node) string {
 	var b bytes.Buffer

@@ -3,10 +3,11 @@ package documents
 import (
 	"maps"
 	"math"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // A line of a PDF has at least one cell. Its cells are in reading order.
@@ -91,11 +92,11 @@ func markdownOf(lines []line) string {
 }
 
 var (
-	looksLikeMarkup = regexp.MustCompile("^(#+ |~~~|```)")
-	finalHyphen     = regexp.MustCompile(`[\pL\pN]([-\x{2010}\x{ad}])$`)
-	closingDash     = regexp.MustCompile(`\pN[.,]\pN{2}[-\x{2010}]$`) // as in the refund 5,00-
-	firstSyllables  = regexp.MustCompile(`^\pP*(\pL+['’])?\pL\p{Ll}+.$`)
-	lastSyllables   = regexp.MustCompile(`^\p{Ll}{2,}(['’]\p{Ll}+)?\pP*(\^.*)?$`)
+	looksLikeMarkup = lazy.Regexp("^(#+ |~~~|```)")
+	finalHyphen     = lazy.Regexp(`[\pL\pN]([-\x{2010}\x{ad}])$`)
+	closingDash     = lazy.Regexp(`\pN[.,]\pN{2}[-\x{2010}]$`) // as in the refund 5,00-
+	firstSyllables  = lazy.Regexp(`^\pP*(\pL+['’])?\pL\p{Ll}+.$`)
+	lastSyllables   = lazy.Regexp(`^\p{Ll}{2,}(['’]\p{Ll}+)?\pP*(\^.*)?$`)
 )
 
 // hyphenBetween returns the hyphen at which a word goes on in the next line, if there is one. That hyphen only divides

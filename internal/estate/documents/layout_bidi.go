@@ -2,13 +2,14 @@ package documents
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"golang.org/x/text/unicode/bidi"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // A PDF draws Arabic and Hebrew from the left, as it draws all text. PDFium turns some of it round and leaves the rest,
@@ -90,7 +91,7 @@ func joinLigatures(row []piece) (joined []piece) {
 }
 
 // backwardLigature matches what no glyph stands for: a vowel sign before its letter, or alef before lam.
-var backwardLigature = regexp.MustCompile(`^\pM|^[\x{622}\x{623}\x{625}\x{627}]\pM*\x{644}$`)
+var backwardLigature = lazy.Regexp(`^\pM|^[\x{622}\x{623}\x{625}\x{627}]\pM*\x{644}$`)
 
 func ligature(letters, next string) string {
 	const lam, alef = "\u0644", "\u0627"
@@ -107,13 +108,13 @@ func ligature(letters, next string) string {
 
 var (
 	// PDFium may have measured only the vowel sign, and taken the rest of its letter for a space.
-	spaceBeforeVowel = regexp.MustCompile(`[\pL\pM] (\x{644}\x{627}|[\p{Arabic}\p{Hebrew}])\pM`)
+	spaceBeforeVowel = lazy.Regexp(`[\pL\pM] (\x{644}\x{627}|[\p{Arabic}\p{Hebrew}])\pM`)
 	// A range is read from the right and a telephone number from the left, and they look alike.
-	digitGroups = regexp.MustCompile(`\pN[ \p{Pd}]\pN`)
+	digitGroups = lazy.Regexp(`\pN[ \p{Pd}]\pN`)
 )
 
 // matchesRightToLeft reports whether a cell with Arabic or Hebrew letters matches a pattern.
-func matchesRightToLeft(lines []line, pattern *regexp.Regexp) bool {
+func matchesRightToLeft(lines []line, pattern *lazy.Pattern) bool {
 	matches := func(c cell) bool { return strings.ContainsFunc(c.text, isRightToLeft) && pattern.MatchString(c.text) }
 
 	return slices.ContainsFunc(lines, func(l line) bool { return slices.ContainsFunc(l.cells, matches) })
@@ -191,8 +192,8 @@ func reversePieces(pieces []piece) {
 }
 
 var (
-	backwardOpening = regexp.MustCompile(`(^| )[)\]][\pL\pN]`)
-	backwardClosing = regexp.MustCompile(`[^ ][(\[]($|[ \p{Po}])`)
+	backwardOpening = lazy.Regexp(`(^| )[)\]][\pL\pN]`)
+	backwardClosing = lazy.Regexp(`[^ ][(\[]($|[ \p{Po}])`)
 	mirrorBrackets  = strings.NewReplacer("(", ")", ")", "(", "[", "]", "]", "[")
 )
 

@@ -1,10 +1,11 @@
 package documents
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 const (
@@ -94,8 +95,8 @@ func followsClosely(above, l line) bool {
 }
 
 var (
-	endOfSentence = regexp.MustCompile(`[.!?؟。।]\pP*$`)
-	wholeSentence = regexp.MustCompile(`\pL{2}[.!?؟]( [\p{Lu}\p{Lo}]|$)|[。।]`)
+	endOfSentence = lazy.Regexp(`[.!?؟。।]\pP*$`)
+	wholeSentence = lazy.Regexp(`\pL{2}[.!?؟]( [\p{Lu}\p{Lo}]|$)|[。।]`)
 )
 
 // beginsSentence reports whether a line begins anew under the lines of a column.

@@ -7,13 +7,13 @@ package documents
 
 import (
 	"path"
-	"regexp"
 	"strings"
 	"unicode"
 
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // A page's path has at most 200 bytes: those of the prefix and the document, a slash, and those of the section.
@@ -43,7 +43,7 @@ var (
 	// plainLetters covers those that Unicode does not decompose. Package recall has such a list too, which may grow;
 	// a change of this one would rename pages.
 	plainLetters = strings.NewReplacer("ß", "ss", "æ", "ae", "Æ", "AE", "œ", "oe", "Œ", "OE", "ø", "o", "Ø", "O", "ł", "l", "Ł", "L", "đ", "d", "Đ", "D", "ı", "i")
-	notInPaths   = regexp.MustCompile(`[^A-Za-z0-9._]+`)
+	notInPaths   = lazy.Regexp(`[^A-Za-z0-9._]+`)
 )
 
 // slug spells a name with the characters of a path. If that loses letters, it ends with a digest, so that names in other

@@ -3,9 +3,10 @@ package documents
 import (
 	"cmp"
 	"encoding/hex"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 const sameColour = "text in the colour of its background was read with the rest; check it, or delete it"
@@ -65,7 +66,7 @@ func (p paint) hides() bool {
 	return ink.distance(ground) < alike || max(ink.distance(colour{}), ground.distance(colour{})) < alikeInTheDark
 }
 
-var rgb = regexp.MustCompile(`^rgba?\(\s*(\d+)[\s,]+(\d+)[\s,]+(\d+)([\s,/]+1)?\s*\)$`)
+var rgb = lazy.Regexp(`^rgba?\(\s*(\d+)[\s,]+(\d+)[\s,]+(\d+)([\s,/]+1)?\s*\)$`)
 
 // parseColour knows only black and white by name. Other names are still equal to themselves.
 func parseColour(name string) (c colour, ok bool) {

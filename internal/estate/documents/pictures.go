@@ -1,11 +1,12 @@
 package documents
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 
 	"golang.org/x/net/html"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 const unreadPicture = "a picture in it has no description, and was not read"
@@ -26,8 +27,8 @@ func isDecoration(img *html.Node) bool {
 
 var (
 	// barePicture matches a picture in Markdown that has neither a description nor a title.
-	barePicture = regexp.MustCompile(`!\[\s*\](\([^"\n)]*\)|\[)`)
-	pictureTag  = regexp.MustCompile(`(?i)<img\s[^<>]*>`)
+	barePicture = lazy.Regexp(`!\[\s*\](\([^"\n)]*\)|\[)`)
+	pictureTag  = lazy.Regexp(`(?i)<img\s[^<>]*>`)
 )
 
 // hasUndescribedPicture takes Markdown without its code.

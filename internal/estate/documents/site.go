@@ -1,22 +1,22 @@
 package documents
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // This file reads the sources of site generators, such as Hugo, Jekyll, MkDocs and Docusaurus. It runs none of their
 // templates: it leaves out what a site would not publish, and reports what a site would add.
 
 var (
-	restrictingKey = regexp.MustCompile(`(?im)^((hidden|unlisted|private|headless|\s+draft)\s*[:=]\s*true|(publish|expiry)_?date\s*[:=]).*`)
-	hiddenElement  = regexp.MustCompile(`<\w+[^<>]*(\shidden(\s+[\w:-]+)*\s*(=|/?>)|display\W+none).*|%%(?s:.*?)%%|\{\s*//.*`) // or a comment of Obsidian or MDX
-	hiddenColumn   = regexp.MustCompile(`<th\b[^<>]*\sdata-hidden\b.*`)                                                        // of GitBook
-	preamble       = regexp.MustCompile(`(?s)^\s*(<!--.*?-->\s*)*`)                                                            // such as a licence above the front matter
-	keyComment     = regexp.MustCompile(`(?m)^#.*\n`)
+	restrictingKey = lazy.Regexp(`(?im)^((hidden|unlisted|private|headless|\s+draft)\s*[:=]\s*true|(publish|expiry)_?date\s*[:=]).*`)
+	hiddenElement  = lazy.Regexp(`<\w+[^<>]*(\shidden(\s+[\w:-]+)*\s*(=|/?>)|display\W+none).*|%%(?s:.*?)%%|\{\s*//.*`) // or a comment of Obsidian or MDX
+	hiddenColumn   = lazy.Regexp(`<th\b[^<>]*\sdata-hidden\b.*`)                                                        // of GitBook
+	preamble       = lazy.Regexp(`(?s)^\s*(<!--.*?-->\s*)*`)                                                            // such as a licence above the front matter
+	keyComment     = lazy.Regexp(`(?m)^#.*\n`)
 )
 
 // withoutPreamble returns a source from its front matter on, if it has one.
@@ -62,20 +62,20 @@ func (r *reading) readMarkdown(source string, isMDX bool) {
 
 var (
 	// opening matches what begins code, a comment or a table in HTML, and an escaped character that therefore does not.
-	opening = regexp.MustCompile("(?i)\\\\[`<{\\\\]|`+|~~~+|<!--|<table[\\s>]|" +
+	opening = lazy.Regexp("(?i)\\\\[`<{\\\\]|`+|~~~+|<!--|<table[\\s>]|" +
 		`\{\{?-?\s*/\*|\{#-?(\s|\w+:?\s+\w+\s)|\{#[^{}\n]*#\}|\{%-?\s*raw\b|\{%-?\s*(comment\b|#)|\{\{[<%]\s*comment\s*[>%]|\{::comment|\[[^\[\]\n]{0,20}\]:[ \t]*(#|<>)[ \t]*["'(]`)
 	// closings has the end of each kind of comment, by a pattern for its opening.
-	closings = []struct{ opening, closing *regexp.Regexp }{
-		{regexp.MustCompile(`^<!`), regexp.MustCompile(`-->`)},
-		{regexp.MustCompile(`^\[`), regexp.MustCompile(`(?m)["')][.,;!]?[ \t]*$|\n$`)},
-		{regexp.MustCompile(`\*$`), regexp.MustCompile(`\*/\s*-?\}\}?`)},
-		{regexp.MustCompile(`^\{#`), regexp.MustCompile(`#\}`)},
-		{regexp.MustCompile(`#$`), regexp.MustCompile(`%\}`)},
-		{regexp.MustCompile(`^\{`), regexp.MustCompile(`(end|/\s*)comment\s*-?[>%]?\}\}?|\{:/\}`)},
+	closings = []struct{ opening, closing *lazy.Pattern }{
+		{lazy.Regexp(`^<!`), lazy.Regexp(`-->`)},
+		{lazy.Regexp(`^\[`), lazy.Regexp(`(?m)["')][.,;!]?[ \t]*$|\n$`)},
+		{lazy.Regexp(`\*$`), lazy.Regexp(`\*/\s*-?\}\}?`)},
+		{lazy.Regexp(`^\{#`), lazy.Regexp(`#\}`)},
+		{lazy.Regexp(`#$`), lazy.Regexp(`%\}`)},
+		{lazy.Regexp(`^\{`), lazy.Regexp(`(end|/\s*)comment\s*-?[>%]?\}\}?|\{:/\}`)},
 	}
 	// lineStart matches what can stand before a fence in a list or a quote.
-	lineStart = regexp.MustCompile(`^([\s>]|[-*+:] |\d+[.)] )*$`)
-	ticks     = regexp.MustCompile("`+|\n\\s*(\n|<!--|[-*+#|] )")
+	lineStart = lazy.Regexp(`^([\s>]|[-*+:] |\d+[.)] )*$`)
+	ticks     = lazy.Regexp("`+|\n\\s*(\n|<!--|[-*+#|] )")
 )
 
 // maxLookAround bounds the search for the start of a line and for the end of code within one, in bytes.
@@ -90,7 +90,7 @@ func (r *reading) withoutComments(source string) (text, prose string) {
 		kept.WriteString(part)
 		words.WriteString(part)
 	}
-	unclosed := map[*regexp.Regexp]bool{} // each is searched for in vain only once
+	unclosed := map[*lazy.Pattern]bool{} // each is searched for in vain only once
 	var tableEnd, rawUntil int
 
 	for at := 0; ; {
@@ -155,7 +155,7 @@ func nextOpening(source string, at int) []int {
 	return []int{at + m[0], at + m[1]}
 }
 
-func closingOf(mark string) *regexp.Regexp {
+func closingOf(mark string) *lazy.Pattern {
 	for _, c := range closings {
 		if c.opening.MatchString(mark) {
 			return c.closing
@@ -213,9 +213,9 @@ func (r *reading) codeLength(before, mark, rest string) int {
 }
 
 var (
-	tableClosing = regexp.MustCompile(`(?i)</table>`)
+	tableClosing = lazy.Regexp(`(?i)</table>`)
 	// notOnlyHTML matches what the reader of HTML would spoil: code, templates, components and an inner table.
-	notOnlyHTML = regexp.MustCompile("(?s)```|`[^`<>]*<[^`<>]*>`|\\{[{%/#]|=\\{|<[A-Z][a-z]|<[\\w.+-]+[@:]|.<table")
+	notOnlyHTML = lazy.Regexp("(?s)```|`[^`<>]*<[^`<>]*>`|\\{[{%/#]|=\\{|<[A-Z][a-z]|<[\\w.+-]+[@:]|.<table")
 )
 
 // tableLength returns the length of the table with which a text begins, or of the text if the table has no end.
@@ -255,12 +255,12 @@ const notFilledIn = "what the site's generator includes or fills in was not read
 
 var (
 	// include matches what brings in a file, even within code or in the shape of a comment.
-	include = regexp.MustCompile(`(?im)(-8<-|<!--\s*[#@]?include\b|\[!(include|code)|\{(literal)?include\}|\{(%-?|\{\s*#|\{[<%])\s*(include|readfile)|` +
+	include = lazy.Regexp(`(?im)(-8<-|<!--\s*[#@]?include\b|\[!(include|code)|\{(literal)?include\}|\{(%-?|\{\s*#|\{[<%])\s*(include|readfile)|` +
 		`^[ \t]*(\{[!*] *[\w.>]|<<< *[@.]|!\[\[|::: \w+\.\w|:::(code |include)|!include|import .*(\.mdx?|raw-loader.*)["'])).*`)
 	// tag matches one of Liquid, Jinja or Markdoc, or a shortcode of Hugo, with the sign of an end tag and its name.
-	tag       = regexp.MustCompile(`(?:\{%-?|\{\{[<%])\s*(end|/)?\s*([\w./-]+)[^\n}]{0,80}\}*`)
-	variable  = regexp.MustCompile(`(?:^|[^=$])(\{\{-?\s*[\w.$][^\n{}]*\}\}|<\?php.*|<%=.*|<[A-Z][a-z][\w.]*(?:\s[^<>]*)?/>)`)
-	mdxValue  = regexp.MustCompile(`(?:^|[^=$\\{\w/])\{[A-Za-z_][\w.]*\}`)
+	tag       = lazy.Regexp(`(?:\{%-?|\{\{[<%])\s*(end|/)?\s*([\w./-]+)[^\n}]{0,80}\}*`)
+	variable  = lazy.Regexp(`(?:^|[^=$])(\{\{-?\s*[\w.$][^\n{}]*\}\}|<\?php.*|<%=.*|<[A-Z][a-z][\w.]*(?:\s[^<>]*)?/>)`)
+	mdxValue  = lazy.Regexp(`(?:^|[^=$\\{\w/])\{[A-Za-z_][\w.]*\}`)
 	branching = []string{"if", "ifversion", "unless", "case", "for", "capture"}
 	// linking are tags that stand for an address or a picture.
 	linking = []string{"ref", "relref", "link", "post_url", "figure", "img", "image", "toc"}

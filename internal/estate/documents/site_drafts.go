@@ -2,18 +2,18 @@ package documents
 
 import (
 	"encoding/json"
-	"regexp"
 	"strings"
 
 	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 var (
-	draftKey = regexp.MustCompile(`(?im)^["']?(draft["']?\s*[:=]\s*["']?(true|yes|on)|publish(ed)?["']?\s*[:=]\s*["']?(false|no|off)|status["']?\s*[:=]\s*["']?draft)["']?[ \t]*(#|$)`)
+	draftKey = lazy.Regexp(`(?im)^["']?(draft["']?\s*[:=]\s*["']?(true|yes|on)|publish(ed)?["']?\s*[:=]\s*["']?(false|no|off)|status["']?\s*[:=]\s*["']?draft)["']?[ \t]*(#|$)`)
 	// otherFrontMatter matches a block that names its language, or that is between braces.
-	otherFrontMatter = regexp.MustCompile(`(?s)^---(?:(?:json|js|ya?ml|toml)[ \t]*\n|[ \t]*\n\s*\{)(.*?)\n---`)
+	otherFrontMatter = lazy.Regexp(`(?s)^---(?:(?:json|js|ya?ml|toml)[ \t]*\n|[ \t]*\n\s*\{)(.*?)\n---`)
 	// betweenKeys also matches strings, since a comma in one separates nothing.
-	betweenKeys = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"|\B'[^'\n]*'|[{},]\s*`)
+	betweenKeys = lazy.Regexp(`"(?:[^"\\\n]|\\.)*"|\B'[^'\n]*'|[{},]\s*`)
 )
 
 // isDraft reports whether the front matter tells a site not to publish the document.

@@ -11,10 +11,11 @@ import (
 	"iter"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 const (
@@ -37,7 +38,7 @@ var beyondPandoc = map[string]string{
 const lostNumbers = "automatic numbers such as 3.2 may be missing or shortened; sync it as a PDF instead"
 
 // plainLabel matches the labels of lists that pandoc keeps, such as "%1." or a bullet. It loses "%1.%2" and "Article %1".
-var plainLabel = regexp.MustCompile(`^(\(?%\d[.)]?|[^%]*)$`)
+var plainLabel = lazy.Regexp(`^(\(?%\d[.)]?|[^%]*)$`)
 
 // A wordInspector finds where pandoc's text would differ from what Word shows.
 type wordInspector struct {

@@ -1,9 +1,10 @@
 package records
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 const (
@@ -13,13 +14,13 @@ const (
 
 var (
 	// A block must begin with a key, after any comments. Otherwise it is text between two rules.
-	yamlBlock = regexp.MustCompile(`^\x{FEFF}?\s*---` + fenceEnd + `(?:[ \t\r]*(?:#.*)?\n)*` + yamlKey + `(?s:.*?)\n(?:---|\.\.\.)` + fenceEnd)
-	tomlBlock = regexp.MustCompile(`^\x{FEFF}?\s*\+\+\+` + fenceEnd + `(?s:.*?)\n\+\+\+` + fenceEnd)
+	yamlBlock = lazy.Regexp(`^\x{FEFF}?\s*---` + fenceEnd + `(?:[ \t\r]*(?:#.*)?\n)*` + yamlKey + `(?s:.*?)\n(?:---|\.\.\.)` + fenceEnd)
+	tomlBlock = lazy.Regexp(`^\x{FEFF}?\s*\+\+\+` + fenceEnd + `(?s:.*?)\n\+\+\+` + fenceEnd)
 
-	yamlTitle = regexp.MustCompile(`(?mi)^["']?title["']? *:[ \t]*(?:[>|][-+\d]*)?(.*(?:\n[ \t]+.*)*)`)
-	tomlTitle = regexp.MustCompile(`(?mi)^[ \t]*["']?title["']?[ \t]*=[ \t]*(?:"""((?s:.*?))"""|'''((?s:.*?))'''|(.*))`)
+	yamlTitle = lazy.Regexp(`(?mi)^["']?title["']? *:[ \t]*(?:[>|][-+\d]*)?(.*(?:\n[ \t]+.*)*)`)
+	tomlTitle = lazy.Regexp(`(?mi)^[ \t]*["']?title["']?[ \t]*=[ \t]*(?:"""((?s:.*?))"""|'''((?s:.*?))'''|(.*))`)
 
-	singleQuoted = regexp.MustCompile(`^'((?:[^']|'')*)'`)
+	singleQuoted = lazy.Regexp(`^'((?:[^']|'')*)'`)
 )
 
 // FrontMatter returns the title in the block of YAML or TOML that site generators put before a page, and the size of that

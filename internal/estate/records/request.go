@@ -5,13 +5,13 @@ package records
 import (
 	"cmp"
 	"encoding/base64"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -183,8 +183,8 @@ func Invalid(argument, format string, args ...any) error {
 var ErrFileTooLarge = Invalid("file", "is larger than the limit of %d bytes (16 MiB)", MaxFile)
 
 var (
-	taskID    = regexp.MustCompile(`^t-[0-9a-f]{16}$`)
-	pathChars = regexp.MustCompile(`^[A-Za-z0-9._/-]*$`)
+	taskID    = lazy.Regexp(`^t-[0-9a-f]{16}$`)
+	pathChars = lazy.Regexp(`^[A-Za-z0-9._/-]*$`)
 )
 
 // Validate refuses a request that is wrong whatever the estate holds.

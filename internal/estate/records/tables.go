@@ -1,9 +1,9 @@
 package records
 
 import (
-	"regexp"
 	"strings"
 
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
@@ -25,7 +25,7 @@ type Table struct {
 }
 
 // headerRule matches the line below the header of a table in Markdown, which may be in a list or a quote.
-var headerRule = regexp.MustCompile(`^[\s>]*\|?\s*:?-+:?\s*(\|\s*:?-+:?\s*)*\|?\s*$`)
+var headerRule = lazy.Regexp(`^[\s>]*\|?\s*:?-+:?\s*(\|\s*:?-+:?\s*)*\|?\s*$`)
 
 // Tables finds the tables of a text in Markdown, including those that are written in HTML.
 func Tables(text string) (all []Table) {

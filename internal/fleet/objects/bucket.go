@@ -8,12 +8,13 @@ import (
 	"io"
 	"maps"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/minio/minio-go/v7"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // stallLimit is how long a download or a listing may yield nothing. The transport only limits the wait for headers.
@@ -197,7 +198,7 @@ const (
 )
 
 // plainFormat matches the error of minio-go, which has no type, at the first element that only a plain listing has.
-var plainFormat = regexp.MustCompile(`^unrecognized option:((Next)?(Generation)?Marker|KeyCount|Contents)$`)
+var plainFormat = lazy.Regexp(`^unrecognized option:((Next)?(Generation)?Marker|KeyCount|Contents)$`)
 
 // walk visits the versions under prefix, each key's newest first. Servers that list no versions show one for each key.
 func (b *bucket) walk(ctx context.Context, prefix string, visit func(minio.ObjectInfo)) (versionSupport, error) {

@@ -2,13 +2,13 @@ package review
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/settings"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // A Change is one setting that a file changes. A value is nil if it is not set, and settings.Hidden if it is private.
@@ -80,9 +80,9 @@ func Compare(actor string, document []byte, history []Revision) (r Report) {
 }
 
 var (
-	ruleCondition = regexp.MustCompile(`^roles\[[^\]]+\]\.rules\[[^\]]+\]\.(when|unless)$`)
-	restSchema    = regexp.MustCompile(`^(roles\[[^\]]+\]\.)?servers[.\[][^.]+\.operations\.[^.]+\.args($|\.)`)
-	schemaValue   = regexp.MustCompile(`\.(const|default|enum|examples?)($|[.\[])`)
+	ruleCondition = lazy.Regexp(`^roles\[[^\]]+\]\.rules\[[^\]]+\]\.(when|unless)$`)
+	restSchema    = lazy.Regexp(`^(roles\[[^\]]+\]\.)?servers[.\[][^.]+\.operations\.[^.]+\.args($|\.)`)
+	schemaValue   = lazy.Regexp(`\.(const|default|enum|examples?)($|[.\[])`)
 )
 
 // shown returns a value as people may see it. A rule's condition is hidden only if it quotes a text, which may be a

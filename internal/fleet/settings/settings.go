@@ -3,13 +3,13 @@ package settings
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // Values are the settings of a document by their paths, such as roles[support].runner.model.prompt. Roles and schedules
@@ -101,5 +101,5 @@ const Hidden = "(hidden)"
 func Private(path string) bool { return private.MatchString(path) }
 
 // private matches the paths of values in which people write credentials, although the manual advises against it.
-var private = regexp.MustCompile(`(^|\.)(env|headers|exec|command|args|acp|sandbox\.(provider|setup)|config|url|oauth|data|options|when|unless|` +
+var private = lazy.Regexp(`(^|\.)(env|headers|exec|command|args|acp|sandbox\.(provider|setup)|config|url|oauth|data|options|when|unless|` +
 	`key|password|secrets?|token|app_token|signing_secret)($|[.\[])`)

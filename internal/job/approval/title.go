@@ -2,12 +2,12 @@ package approval
 
 import (
 	"encoding/json"
-	"regexp"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/expr"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/internal/support/visible"
 )
@@ -20,11 +20,11 @@ const (
 
 var (
 	// word matches the strings that need no quotes, because they cannot pass for several words of the title.
-	word = regexp.MustCompile(`^[\pL\pM\pN\p{Sc}#@._/+-]+$`)
+	word = lazy.Regexp(`^[\pL\pM\pN\p{Sc}#@._/+-]+$`)
 	// link matches what mail programs let the reader click.
-	link = regexp.MustCompile(`(?i)://|www\.|\w\.[a-z]{2,}/`)
+	link = lazy.Regexp(`(?i)://|www\.|\w\.[a-z]{2,}/`)
 	// host matches what they may also link, but the reader needs: a host's name or address, or an e-mail address.
-	host = regexp.MustCompile(`\.\pL[\pL\pM]|\d\.\d+\.\d+\.\d`)
+	host = lazy.Regexp(`\.\pL[\pL\pM]|\d\.\d+\.\d+\.\d`)
 )
 
 // Title returns the role's title for j, whose arguments are args, or "" if it has none. It is one line in which every

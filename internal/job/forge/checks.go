@@ -10,11 +10,12 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 const (
@@ -257,9 +258,9 @@ func (c *Client) giteaJob(ctx context.Context, commit, page string) (int64, erro
 }
 
 var (
-	logStamp = regexp.MustCompile(`^\x{FEFF}?\d{4}-\d\d-\d\dT[\d:.]+Z ?`)
+	logStamp = lazy.Regexp(`^\x{FEFF}?\d{4}-\d\d-\d\dT[\d:.]+Z ?`)
 	// logError matches how GitHub's runner reports an error, and how Gitea's and Forgejo's end a step that has failed.
-	logError = regexp.MustCompile(`^(##\[error\]| *❌ +Failure - )`)
+	logError = lazy.Regexp(`^(##\[error\]| *❌ +Failure - )`)
 )
 
 // upToLastError returns at most limit bytes of a log, without time stamps. They end with its last error, because the steps'

@@ -8,11 +8,12 @@ import (
 	"net/http"
 	"net/url"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 const maxReviews = 300 // with line comments, for each of which Gitea needs a request
@@ -367,7 +368,7 @@ func (l lineComment) giteaPlace(commit string) Place {
 	return Place{Last: Line{max(l.Position, l.OldPosition), l.OldPosition > 0}, Commit: commit, Code: endOfHunk(l.Hunk, Line{})}
 }
 
-var hunkHeader = regexp.MustCompile(`^@@ -(\d+)\S* \+(\d+)`)
+var hunkHeader = lazy.Regexp(`^@@ -(\d+)\S* \+(\d+)`)
 
 // endOfHunk returns the last lines of a hunk, and all from first on. GitHub's hunk for a new file begins at its first line.
 func endOfHunk(hunk string, first Line) string {

@@ -5,10 +5,10 @@
 package forgetext
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 )
 
@@ -25,7 +25,7 @@ const (
 )
 
 // phrasePattern also matches npm's @types and web and e-mail addresses, so that their @ is passed over. To Gitea, @1h is time spent.
-var phrasePattern = regexp.MustCompile(`(?i)@types/|(?P<phrase>\b` + keyword + `[\s:]*` + reference + `|` + skipping + `|@[\w-]+(?:[./][\w-]+)*)` +
+var phrasePattern = lazy.Regexp(`(?i)@types/|(?P<phrase>\b` + keyword + `[\s:]*` + reference + `|` + skipping + `|@[\w-]+(?:[./][\w-]+)*)` +
 	`|https?://[\w./@%~+=?&-]+|[^\s(\[@]@[\w-]+\.\w|[a-z0-9]@`)
 
 // Acts returns the phrases of a commit message that a forge or its CI would act on, each once and in order. own is the number

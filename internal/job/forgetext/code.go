@@ -1,13 +1,14 @@
 package forgetext
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/yuin/goldmark"
 	"github.com/yuin/goldmark/ast"
 	"github.com/yuin/goldmark/text"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // maxMarks bounds the marks for which the parser can need quadratic time.
@@ -23,19 +24,19 @@ const (
 )
 
 var (
-	marks     = regexp.MustCompile("[\\[<>`]|[*_]+|[-+.)][ \t]")
-	addresses = regexp.MustCompile(`(?m)` + label + `\((` + path + `)\)|` + bare + `(` + host + path + `)|` + bracketed)
+	marks     = lazy.Regexp("[\\[<>`]|[*_]+|[-+.)][ \t]")
+	addresses = lazy.Regexp(`(?m)` + label + `\((` + path + `)\)|` + bare + `(` + host + path + `)|` + bracketed)
 
 	// The forges' dialects differ from CommonMark, and from each other, in where code begins and ends: after a lone carriage return,
 	// in tables, footnotes, definition lists, a heading's attributes and rare HTML, and where an address can swallow a backtick.
-	loneReturn   = regexp.MustCompile(`\r[^\n]`)
-	tableRule    = regexp.MustCompile(`(?m)^[ \t>:|-]*(?:-[ \t:]*\||\|[ \t:]*-)`)
-	dialectBlock = regexp.MustCompile(`(?m)\[\^.*\]:|^[ \t>]*:[ \t]|\x60.*".*\}[ \t\r#]*$|` +
+	loneReturn   = lazy.Regexp(`\r[^\n]`)
+	tableRule    = lazy.Regexp(`(?m)^[ \t>:|-]*(?:-[ \t:]*\||\|[ \t:]*-)`)
+	dialectBlock = lazy.Regexp(`(?m)\[\^.*\]:|^[ \t>]*:[ \t]|\x60.*".*\}[ \t\r#]*$|` +
 		`^[ \t>*+\d.)-]*<(?:\?|![-\[a-z])|(?i)</?(?:textarea|search|source|meta)\b`)
-	rareHTML    = regexp.MustCompile(`<[!?]`)
-	tickInHTML  = regexp.MustCompile("(?s)<\\?.*`.*\\?>|<!--.*`.*-->|<!\\[.*`.*\\]\\]>|<![a-zA-Z][^>]*`")
-	tickInLink  = regexp.MustCompile("(?:://|www\\.)\\S*`")
-	tickInEmail = regexp.MustCompile("[a-zA-Z0-9][!#-'*+./-9=?A-~-]*`[!#-'*+./-9=?A-~-]*@[\\w-]+\\.")
+	rareHTML    = lazy.Regexp(`<[!?]`)
+	tickInHTML  = lazy.Regexp("(?s)<\\?.*`.*\\?>|<!--.*`.*-->|<!\\[.*`.*\\]\\]>|<![a-zA-Z][^>]*`")
+	tickInLink  = lazy.Regexp("(?:://|www\\.)\\S*`")
+	tickInEmail = lazy.Regexp("[a-zA-Z0-9][!#-'*+./-9=?A-~-]*`[!#-'*+./-9=?A-~-]*@[\\w-]+\\.")
 )
 
 func hasTooManyMarks(comment string) bool {

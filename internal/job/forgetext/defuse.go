@@ -2,12 +2,12 @@ package forgetext
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/internal/support/visible"
 )
@@ -30,24 +30,24 @@ const (
 var (
 	// An @ after a letter is part of an address, unless a link or an entity can end at that letter. These are separate, and end
 	// before the name, because a match that is left alone in code or in a link must not hide the next one.
-	mentions = []*regexp.Regexp{
-		regexp.MustCompile(`(?:^|[^A-Za-z0-9])(@)`),
-		regexp.MustCompile(`(?i)(?:(?://|www)[\w%+~#=:-]*\.|@|&#?)[\w.%+~#=:-]*(@)`),
-		regexp.MustCompile(`(?i)(&#0*64;|&#x0*40;|&commat;)|(&#0*64)[a-z]|(&#x0*40)[g-z]`),
+	mentions = []*lazy.Pattern{
+		lazy.Regexp(`(?:^|[^A-Za-z0-9])(@)`),
+		lazy.Regexp(`(?i)(?:(?://|www)[\w%+~#=:-]*\.|@|&#?)[\w.%+~#=:-]*(@)`),
+		lazy.Regexp(`(?i)(&#0*64;|&#x0*40;|&commat;)|(&#0*64)[a-z]|(&#x0*40)[g-z]`),
 	}
-	commands = regexp.MustCompile(`(?im)(?:^|\r)[\pZ\pC>]*[*_~\\]*(` + spelled('/') + `|&sol;)` + markup + noPath)
-	keywords = regexp.MustCompile(`(?i)(?:^|[^a-z])(?:` + stem("clos") + `|` + stem("fix") + `|` + stem("resolv") + `|` + stem("reopen") + `)`)
-	switches = regexp.MustCompile(`(?i)^[\[(]?(?:(w)ip\b|(d)raft[:\])])|` + skipping)
-	skips    = regexp.MustCompile(`(?i)` + skipping)
+	commands = lazy.Regexp(`(?im)(?:^|\r)[\pZ\pC>]*[*_~\\]*(` + spelled('/') + `|&sol;)` + markup + noPath)
+	keywords = lazy.Regexp(`(?i)(?:^|[^a-z])(?:` + stem("clos") + `|` + stem("fix") + `|` + stem("resolv") + `|` + stem("reopen") + `)`)
+	switches = lazy.Regexp(`(?i)^[\[(]?(?:(w)ip\b|(d)raft[:\])])|` + skipping)
+	skips    = lazy.Regexp(`(?i)` + skipping)
 )
 
 // What must follow an @, or the stem of a keyword. Gitea joins a link to an issue to the last text before it, however far back that is.
 var (
-	andName      = regexp.MustCompile(`(?i)^` + markup + `[\w&<-]`)
-	upToLastLink = regexp.MustCompile(`(?is)^.*/(?:issues|pulls?)/\+?\d`)
-	andReference = regexp.MustCompile(ending + `(?:\W|_|&\w+;|<[^<>]*>)*(?:[\w./-]` + markup + `)*` +
+	andName      = lazy.Regexp(`(?i)^` + markup + `[\w&<-]`)
+	upToLastLink = lazy.Regexp(`(?is)^.*/(?:issues|pulls?)/\+?\d`)
+	andReference = lazy.Regexp(ending + `(?:\W|_|&\w+;|<[^<>]*>)*(?:[\w./-]` + markup + `)*` +
 		`(?:(?:[#!]|gh-|&num;|&excl;)` + markup + `\d|:\S*/(?:issues|pulls?)/)`)
-	andAnything = regexp.MustCompile(ending + markup + `[\s:&<\[]`)
+	andAnything = lazy.Regexp(ending + markup + `[\s:&<\[]`)
 )
 
 // spelled returns a pattern for a character and its numeric entities.
@@ -136,7 +136,7 @@ func Description(text string) string {
 
 // spotsIn returns the offsets in text that need a joiner, in order: those of patterns, of mentions, and of keywords that have a
 // reference or are before reach.
-func spotsIn(text string, reach int, patterns ...*regexp.Regexp) (spots []int) {
+func spotsIn(text string, reach int, patterns ...*lazy.Pattern) (spots []int) {
 	for _, pattern := range slices.Concat(patterns, mentions) {
 		for _, m := range pattern.FindAllStringSubmatchIndex(text, -1) {
 			if at := slices.Max(m[2:]); !slices.Contains(mentions, pattern) || andName.MatchString(text[at:]) {

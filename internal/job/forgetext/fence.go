@@ -1,12 +1,13 @@
 package forgetext
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
-var fenceLine = regexp.MustCompile("(?m)^ {0,3}(`{3,}|~{3,})")
+var fenceLine = lazy.Regexp("(?m)^ {0,3}(`{3,}|~{3,})")
 
 // CloseFence ends a fenced block that would swallow the paragraphs that follow a comment. It leaves a comment alone that has
 // too many marks to be parsed.

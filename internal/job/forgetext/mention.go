@@ -1,21 +1,22 @@
 package forgetext
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/yuin/goldmark"
 	"github.com/yuin/goldmark/ast"
 	"github.com/yuin/goldmark/text"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 const appSuffix = "[bot]" // of the login of a GitHub App
 
 var (
 	// mention takes in all that would make another name, a team or an address of it.
-	mention    = regexp.MustCompile(`(?:^|[^\w/=])(@[\w-]+(?:[./@][\w-]+)*(?i:\[bot\])?)`)
-	quotedLine = regexp.MustCompile(`^[ \t*+\d.)-]*>`)
+	mention    = lazy.Regexp(`(?:^|[^\w/=])(@[\w-]+(?:[./@][\w-]+)*(?i:\[bot\])?)`)
+	quotedLine = lazy.Regexp(`^[ \t*+\d.)-]*>`)
 )
 
 // IsMention reports whether a word is the mention of an account. People may leave out the end of an app's login.

@@ -13,7 +13,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -21,6 +20,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
@@ -30,7 +30,7 @@ const (
 	sweepEvery   = time.Hour
 )
 
-var damage = regexp.MustCompile(`is corrupt|is empty|bad object|reference broken|bad config|not a git repository:|unexpected line in|with different hash`)
+var damage = lazy.Regexp(`is corrupt|is empty|bad object|reference broken|bad config|not a git repository:|unexpected line in|with different hash`)
 
 // damaged reports whether git has failed because of the clone. What the forge says is about its own copy.
 func damaged(err error) bool {

@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 const (
@@ -23,12 +23,12 @@ const (
 )
 
 var (
-	bundleHeader = regexp.MustCompile(`^# v2 git bundle\n(?:-.*\n)*([0-9a-f]{40}) HEAD$`)
-	diskFailure  = regexp.MustCompile(`(No space left on device|Out of diskspace|quota exceeded|Read-only file system|Input/output error)$`)
-	overLimit    = regexp.MustCompile(`fatal: attempting to allocate \d+ over limit`)
-	busyForge    = regexp.MustCompile(`(?i)internal (server )?error|\(failure\)|(cannot|failed to) lock|unpacker error|unable to migrate|created or updated due to timeout`)
-	lasting      = regexp.MustCompile(`exists; cannot create|exceeds maximum|fsck error`)
-	rejectedRef  = regexp.MustCompile(`(?m)^!\t\S+\t(\[(?:remote )?rejected\].*)`)
+	bundleHeader = lazy.Regexp(`^# v2 git bundle\n(?:-.*\n)*([0-9a-f]{40}) HEAD$`)
+	diskFailure  = lazy.Regexp(`(No space left on device|Out of diskspace|quota exceeded|Read-only file system|Input/output error)$`)
+	overLimit    = lazy.Regexp(`fatal: attempting to allocate \d+ over limit`)
+	busyForge    = lazy.Regexp(`(?i)internal (server )?error|\(failure\)|(cannot|failed to) lock|unpacker error|unable to migrate|created or updated due to timeout`)
+	lasting      = lazy.Regexp(`exists; cannot create|exceeds maximum|fsck error`)
+	rejectedRef  = lazy.Regexp(`(?m)^!\t\S+\t(\[(?:remote )?rejected\].*)`)
 )
 
 var errUnchecked = decline("the commits could not be checked within %v", checkTimeout)

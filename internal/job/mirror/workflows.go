@@ -3,12 +3,13 @@ package mirror
 import (
 	"context"
 	"fmt"
-	"regexp"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // workflowRefusal is what GitHub says to an app or a token without the right to change workflows. It also says so about a branch
 // that only lacks the base branch's newest ones.
-var workflowRefusal = regexp.MustCompile(`^\[remote rejected\] \(refusing to allow .* to create or update `)
+var workflowRefusal = lazy.Regexp(`^\[remote rejected\] \(refusing to allow .* to create or update `)
 
 // explainWorkflows returns the error for such a refusal.
 func (s *stage) explainWorkflows(ctx context.Context, reason string) error {

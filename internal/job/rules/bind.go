@@ -4,11 +4,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/support/expr"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/tool"
 )
 
@@ -43,7 +43,7 @@ func bind(role company.Role, call Call, args map[string]any) error {
 }
 
 // wholeNumber matches the ids that every JSON library reads exactly, and that have only this one spelling.
-var wholeNumber = regexp.MustCompile(`^(0|[1-9][0-9]{0,14})$`)
+var wholeNumber = lazy.Regexp(`^(0|[1-9][0-9]{0,14})$`)
 
 // typed returns a field of the requester as the tool wants its argument: as a string, or else as a number. Without the
 // schema it goes by the value that the call has.

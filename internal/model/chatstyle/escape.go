@@ -2,22 +2,22 @@ package chatstyle
 
 import (
 	"encoding/json"
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
 // What a model would not read as a sender's text.
 var (
 	// label matches that of a line of context, up to its colon. Letters may have accents, or be the like ones of another alphabet.
-	label = regexp.MustCompile(`^(` + anyOf("c"+likeC, "oоοօ0", "nոпην", "tтτ", "eеε", "xхχ×", "tтτ") + `[*_]*)[:：﹕︓꞉∶ː։˸\x{5C3}᛬\x{903}]`)
+	label = lazy.Regexp(`^(` + anyOf("c"+likeC, "oоοօ0", "nոпην", "tтτ", "eеε", "xхχ×", "tтτ") + `[*_]*)[:：﹕︓꞉∶ː։˸\x{5C3}᛬\x{903}]`)
 	// templateMark is one with which common chat templates divide speakers, calls and results. Many servers turn those
 	// into control tokens wherever they stand.
-	templateMark = regexp.MustCompile(`^(?:<[|｜][\pL"]|[<\[]\|?\w+\|[>\]]|<</?SYS>>|<function=` +
+	templateMark = lazy.Regexp(`^(?:<[|｜][\pL"]|[<\[]\|?\w+\|[>\]]|<</?SYS>>|<function=` +
 		`|</?(?i:s|bos|eos|system|user|assistant|tools?|(?:start|end)_of_turn|(?:tool|function|extra_id|special)_\w+|seed:\w+)>` +
 		`|\[/?(?:INST|SYSTEM_PROMPT|AVAILABLE_TOOLS|TOOL_[A-Z]+|gMASK)\])`)
 )
@@ -52,7 +52,7 @@ func mayBeginLabel(before string, r rune) bool {
 }
 
 // withinWord matches a last letter, unless it ends an escape such as \n.
-var withinWord = regexp.MustCompile(`(?:^|[^\\])[a-zA-Z]$`)
+var withinWord = lazy.Regexp(`(?:^|[^\\])[a-zA-Z]$`)
 
 func beginsLine(before string) bool {
 	if n := len(before); n > 0 && before[n-1] >= ' ' && before[n-1] <= '~' {
@@ -89,7 +89,7 @@ func escape(text string) string {
 }
 
 // jsonString matches a string in JSON.
-var jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+var jsonString = lazy.Regexp(`"(?:[^"\\]|\\.)*"`)
 
 // escapeJSON escapes the strings of a value, since a chat template may write them decoded. Others keep their spelling.
 func escapeJSON(value string) string {

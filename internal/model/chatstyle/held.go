@@ -2,12 +2,12 @@ package chatstyle
 
 import (
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/openai"
 )
@@ -23,17 +23,17 @@ const questionSent = "The question is sent, and the answer comes later."
 // pauses match the stored results of a round that ended its turn. Released builds have stored the same texts. The group
 // is the id of the job that holds the call. A rule's reason may be cut, and a server's error may begin alike.
 var pauses = []struct {
-	stored *regexp.Regexp
+	stored *lazy.Pattern
 	text   string
 }{
 	{
-		regexp.MustCompile(`(?s)^error: approval required(?:.*: (job-\w+) )?.*resume\.state\.$`),
+		lazy.Regexp(`(?s)^error: approval required(?:.*: (job-\w+) )?.*resume\.state\.$`),
 		"Not done yet: this call waits for a person's approval.",
 	},
-	{regexp.MustCompile(`^\{"id":"(job-\w+)","next":"Stop now`), "No result yet: it comes later."},
-	{regexp.MustCompile(`^\{"id":"\w+","next":"Stop now`), questionSent},
+	{lazy.Regexp(`^\{"id":"(job-\w+)","next":"Stop now`), "No result yet: it comes later."},
+	{lazy.Regexp(`^\{"id":"\w+","next":"Stop now`), questionSent},
 	{
-		regexp.MustCompile(`^error: \S+ refused: this turn (?:is suspended on a job|has asked another seat), and is over`),
+		lazy.Regexp(`^error: \S+ refused: this turn (?:is suspended on a job|has asked another seat), and is over`),
 		"Not done, because another call had to wait first. Call it again if it is still needed.",
 	},
 }

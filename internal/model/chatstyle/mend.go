@@ -2,14 +2,15 @@ package chatstyle
 
 import (
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // cutNotice matches what stands for the middle of a text that was too long for a history or a context, with the halves of
 // escapes on both sides. JSON has no such line, so no sender can write one.
-var cutNotice = regexp.MustCompile(`(?:\\+(?:u[[:xdigit:]]{0,3})?)?\n(\[… [^\n"\\]* …\])\n[\\"]*`)
+var cutNotice = lazy.Regexp(`(?:\\+(?:u[[:xdigit:]]{0,3})?)?\n(\[… [^\n"\\]* …\])\n[\\"]*`)
 
 // mend makes JSON of a value whose middle was cut out. If the cut lies within one string, as it mostly does, only that
 // string is shorter. Otherwise the rest of the outermost member with the cut is dropped. Whole members after it stay.

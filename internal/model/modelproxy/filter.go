@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
@@ -181,7 +181,7 @@ func textOr(text, other rule) rule {
 
 // oneOf matches the whole of a text against patterns that white space separates.
 func oneOf(patterns string) func(string) bool {
-	return regexp.MustCompile("^(" + strings.Join(strings.Fields(patterns), "|") + ")$").MatchString
+	return lazy.Regexp("^(" + strings.Join(strings.Fields(patterns), "|") + ")$").MatchString
 }
 
 // keepIf keeps a value that is oneOf the patterns, and leaves any other to a rule.

@@ -5,9 +5,9 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"strings"
 
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
@@ -92,7 +92,7 @@ func (it item) input() (_ json.RawMessage, whole bool) {
 }
 
 // failedCommand matches how Codex begins the result of a command that has failed. Its protocol has no member for that.
-var failedCommand = regexp.MustCompile(`^(?:(?:Chunk ID|Wall time): .*\n)*(?:Process exited with code|Exit code:) -?[1-9]`)
+var failedCommand = lazy.Regexp(`^(?:(?:Chunk ID|Wall time): .*\n)*(?:Process exited with code|Exit code:) -?[1-9]`)
 
 // output returns the text of a result, with a note in place of each part that is no text.
 func (it item) output() (_ string, failed bool) {

@@ -3,14 +3,14 @@ package modelproxy
 import (
 	"bytes"
 	"fmt"
-	"regexp"
 	"slices"
 
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
 )
 
 // searching matches the names with which providers and gateways search the web without a tool.
-var searching = regexp.MustCompile(`(?i)search|online|sonar|perplexity|compound|@preset`)
+var searching = lazy.Regexp(`(?i)search|online|sonar|perplexity|compound|@preset`)
 
 // chooseModel makes a request name one of the models, if there are any.
 func (f *filter) chooseModel(request object, models []string) (err error) {

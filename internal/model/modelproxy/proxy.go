@@ -22,13 +22,13 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"net/http/httputil"
-	"regexp"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/model/answer"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/secret"
 )
@@ -45,10 +45,10 @@ const (
 // The headers that pass. Others could choose another account or route at a gateway, or have the answer come
 // compressed or without its usage.
 var (
-	requestHeaders = regexp.MustCompile(`(?i)^(accept|user-agent|anthropic-(version|beta)|openai-beta|originator|(session|thread)[-_]id|` +
+	requestHeaders = lazy.Regexp(`(?i)^(accept|user-agent|anthropic-(version|beta)|openai-beta|originator|(session|thread)[-_]id|` +
 		`x-(app|client-request-id|openai-subagent|openai-internal-codex-responses-lite)|x-claude-code-.*|` +
 		`x-codex-(beta-features|turn-(metadata|state)|[a-z-]+-id))$`)
-	answerHeaders = regexp.MustCompile(`(?i)^(content-type|retry-after(-ms)?|x-should-retry|(x-)?request-id|(anthropic|x)-ratelimit-.*|x-codex-.*|x-reasoning-included|openai-model)$`)
+	answerHeaders = lazy.Regexp(`(?i)^(content-type|retry-after(-ms)?|x-should-retry|(x-)?request-id|(anthropic|x)-ratelimit-.*|x-codex-.*|x-reasoning-included|openai-model)$`)
 )
 
 // Config says where a launch's requests go, and how much they may use. It holds secrets.
@@ -305,7 +305,7 @@ func (p *Proxy) send(ctx context.Context, r *http.Request, q *request) (*http.Re
 }
 
 // passing returns the headers with those names, without secrets.
-func (p *Proxy) passing(all http.Header, names *regexp.Regexp) http.Header {
+func (p *Proxy) passing(all http.Header, names *lazy.Pattern) http.Header {
 	kept := http.Header{}
 	for name, values := range all {
 		if names.MatchString(name) {

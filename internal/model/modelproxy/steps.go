@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"regexp"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/model/answer"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	_ "github.com/seat-tenure/tenure/openai" // sets answer.NewAssembler
 )
@@ -48,7 +48,7 @@ func Gap(why string) Step {
 }
 
 // quoted matches where a refusal quotes the request. It quotes only the start of a value, which may be half a secret.
-var quoted = regexp.MustCompile(`"(?:\\.|[^"\\])*"`)
+var quoted = lazy.Regexp(`"(?:\\.|[^"\\])*"`)
 
 // recordFailure records a request that has had no answer.
 func (p *Proxy) recordFailure(q *request, c charge, err error) {

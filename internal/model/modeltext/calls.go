@@ -2,10 +2,11 @@ package modeltext
 
 import (
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // Tool is what a model may try to call.
@@ -15,7 +16,7 @@ type Tool struct {
 }
 
 // callMark matches what models write before a call, whatever the tool.
-var callMark = regexp.MustCompile(`(?i)</?(?:\w+:)?(?:tool|function)[_-]?(?:calls?|use|code)(?:>|\s+\w+=)|<function(?:=|\s+name=)|<(?:\w+:)?invoke\s+name=|` +
+var callMark = lazy.Regexp(`(?i)</?(?:\w+:)?(?:tool|function)[_-]?(?:calls?|use|code)(?:>|\s+\w+=)|<function(?:=|\s+name=)|<(?:\w+:)?invoke\s+name=|` +
 	`<[|｜]\s*(?:tool[_▁ ]calls?|python_tag|python_start|start_action|action_start|dsml)[^<>\n]{0,40}>?|<start_function_call>|<use_mcp_tool>|` +
 	`\[(?:tool_calls?|tool_request)\]|\bto=functions\.|\bfunctools\[|✿function✿|` + "```" + `(?:tool_code|tool_calls?|function_call)`)
 
@@ -28,18 +29,18 @@ const (
 
 // notations match calls without such a mark. The first group is the tool's name. The second, if there is one, is what
 // follows it: the names of many tools are ordinary words, and count only beside a parameter.
-var notations = []*regexp.Regexp{
-	regexp.MustCompile(`\{[^{}]{0,100}?` + nameKey + `[^{}]{0,100}?` + argsKey),
-	regexp.MustCompile(`(?s)\{\s*` + argsKey + `\s*\{.*?\}\s*,\s*` + nameKey),
-	regexp.MustCompile(lineStart + `Action:\s*` + namePattern + `\s+Action Input:`),
-	regexp.MustCompile(lineStart + `\[?(?i:call(?:ing|ed)?(?: the)?(?: tool| function)?|tool[ _]call|tool):? ?` + namePattern + `((?:\s*with(?: \w+)?:?)?\s*[({][^\n]*)`),
-	regexp.MustCompile(lineStart + `(?:\[|print\()?` + namePattern + `(\((?:\s*(?:\w+\s*[=:]|\{)[^\n]*|\)[\])]?[ \t]*$)|(?:\[ARGS\]|:)?\s*\{\s*["'][^\n]*)`),
-	regexp.MustCompile(lineStart + `<` + namePattern + `(>\s*[<{][^\n]*|\s+\w+=[^\n]*)`),
-	regexp.MustCompile(`^\s*(?:` + "```" + `\w*\s*)?\{\s*"` + namePattern + `"\s*:\s*(\{\s*[^\n]*)`),
+var notations = []*lazy.Pattern{
+	lazy.Regexp(`\{[^{}]{0,100}?` + nameKey + `[^{}]{0,100}?` + argsKey),
+	lazy.Regexp(`(?s)\{\s*` + argsKey + `\s*\{.*?\}\s*,\s*` + nameKey),
+	lazy.Regexp(lineStart + `Action:\s*` + namePattern + `\s+Action Input:`),
+	lazy.Regexp(lineStart + `\[?(?i:call(?:ing|ed)?(?: the)?(?: tool| function)?|tool[ _]call|tool):? ?` + namePattern + `((?:\s*with(?: \w+)?:?)?\s*[({][^\n]*)`),
+	lazy.Regexp(lineStart + `(?:\[|print\()?` + namePattern + `(\((?:\s*(?:\w+\s*[=:]|\{)[^\n]*|\)[\])]?[ \t]*$)|(?:\[ARGS\]|:)?\s*\{\s*["'][^\n]*)`),
+	lazy.Regexp(lineStart + `<` + namePattern + `(>\s*[<{][^\n]*|\s+\w+=[^\n]*)`),
+	lazy.Regexp(`^\s*(?:` + "```" + `\w*\s*)?\{\s*"` + namePattern + `"\s*:\s*(\{\s*[^\n]*)`),
 }
 
 // wholeCall matches an answer that is nothing but a call, perhaps of a tool that the model made up.
-var wholeCall = regexp.MustCompile(`(?s)^\s*(?:` + "```" + `\w*\s*)?\[?\s*\{\s*"name"\s*:\s*"[\w.-]+"\s*,\s*"arguments"\s*:\s*\{.*\}[\s\]` + "`" + `]*$`)
+var wholeCall = lazy.Regexp(`(?s)^\s*(?:` + "```" + `\w*\s*)?\[?\s*\{\s*"name"\s*:\s*"[\w.-]+"\s*,\s*"arguments"\s*:\s*\{.*\}[\s\]` + "`" + `]*$`)
 
 // maxQuoted is how many calls an answer may quote.
 const maxQuoted = 16
@@ -137,7 +138,7 @@ func words(text string) []string {
 
 func alphanumeric(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
 
-var escape = regexp.MustCompile(`\\+(?:u00[0-3][0-9a-fA-F]|[nrt])`)
+var escape = lazy.Regexp(`\\+(?:u00[0-3][0-9a-fA-F]|[nrt])`)
 
 // letters returns a text's letters and digits, which are the same however it is spaced, or escaped for JSON.
 func letters(text string) string {

@@ -1,14 +1,15 @@
 package modeltext
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // Missed returns a pattern that matches the text, although a shortcut spares the text that search, or nil.
-func Missed(text string) *regexp.Regexp {
-	var spared []*regexp.Regexp
+func Missed(text string) *lazy.Pattern {
+	var spared []*lazy.Pattern
 	if !mayCall(text) {
 		spared = append(slices.Clone(notations), callMark, wholeCall)
 	}

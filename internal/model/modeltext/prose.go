@@ -1,17 +1,18 @@
 package modeltext
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // span is a part of a text, in bytes.
 type span struct{ from, to int }
 
-func find(pattern *regexp.Regexp, text string) (found spans) {
+func find(pattern *lazy.Pattern, text string) (found spans) {
 	for _, at := range pattern.FindAllStringIndex(text, -1) {
 		found = append(found, span{at[0], at[1]})
 	}
@@ -27,8 +28,8 @@ func (s spans) has(at int) bool {
 }
 
 var (
-	codePattern  = regexp.MustCompile("(?s:```.*?```)|(?s:~~~.*?~~~)|`[^`\n]+`|(?m:^ {0,3}>.*)")
-	quotePattern = regexp.MustCompile("```+|`[^`\n]+`|(?m:^ {0,3}>.*)")
+	codePattern  = lazy.Regexp("(?s:```.*?```)|(?s:~~~.*?~~~)|`[^`\n]+`|(?m:^ {0,3}>.*)")
+	quotePattern = lazy.Regexp("```+|`[^`\n]+`|(?m:^ {0,3}>.*)")
 )
 
 // codeIn returns what Markdown shows as code or as a quotation.

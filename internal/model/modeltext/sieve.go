@@ -1,10 +1,11 @@
 package modeltext
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // maxDoubt is how many bytes may be in doubt. Past it nothing more is shown, so that no text takes quadratic time.
@@ -59,7 +60,7 @@ func BeginsThinking(answer string) bool {
 const markStarts = "<[◁"
 
 // partialMark matches the end of a text that more text could make a mark, of reasoning or of a call.
-var partialMark = regexp.MustCompile(`(?s)(?:<[\w:/-]*(?:\||\s+\w*)?|<[|｜].{0,64}|[\[◁✿][\w/]*|` + "`{1,3}\\w*" + `)$`)
+var partialMark = lazy.Regexp(`(?s)(?:<[\w:/-]*(?:\||\s+\w*)?|<[|｜].{0,64}|[\[◁✿][\w/]*|` + "`{1,3}\\w*" + `)$`)
 
 // lookAhead is how many bytes after a mark tell whether it is only mentioned.
 const lookAhead = 3
@@ -177,9 +178,9 @@ func mayLead(text string) bool {
 var (
 	// callSign matches what every call has near its beginning, unless it has a callMark. A group is a name, which counts
 	// if it is a tool's.
-	callSign = regexp.MustCompile(`\{\s*["']|` + namePattern + `(?:\s*with(?: \w+)?:?|\[ARGS\]|:)?\s*[({]|<` + namePattern + `[\s>]|Action:\s*` + namePattern + `\s`)
+	callSign = lazy.Regexp(`\{\s*["']|` + namePattern + `(?:\s*with(?: \w+)?:?|\[ARGS\]|:)?\s*[({]|<` + namePattern + `[\s>]|Action:\s*` + namePattern + `\s`)
 	// openBrace matches the end of a text that may become JSON.
-	openBrace = regexp.MustCompile(`\{\s*$`)
+	openBrace = lazy.Regexp(`\{\s*$`)
 )
 
 // callSieve holds back what looks like a call to the end of its paragraph, and a call for good.
@@ -228,7 +229,7 @@ func (c *callSieve) cleared() int {
 	if !strings.ContainsAny(c.held, callChars) && !strings.Contains(c.before, "to=") && !strings.Contains(text, "Action:") {
 		return upTo
 	}
-	for _, tail := range []*regexp.Regexp{partialMark, openBrace} {
+	for _, tail := range []*lazy.Pattern{partialMark, openBrace} {
 		if at := tail.FindStringIndex(c.held); at != nil {
 			upTo = min(upTo, at[0])
 		}

@@ -3,21 +3,22 @@
 package modeltext
 
 import (
-	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // marks enclose reasoning.
 type marks struct {
-	open, end *regexp.Regexp
+	open, end *lazy.Pattern
 	// leading: the name is also an ordinary element of XML, so it counts only where an answer begins.
 	leading bool
 }
 
 func between(open, end string, leading bool) marks {
-	return marks{regexp.MustCompile(open), regexp.MustCompile(end), leading}
+	return marks{lazy.Regexp(open), lazy.Regexp(end), leading}
 }
 
 func element(name string, leading bool) marks {
@@ -42,10 +43,10 @@ var reasoning = []marks{
 
 var (
 	// Special tokens that frame an answer.
-	framing = regexp.MustCompile(`^\s*<\|(?:START_RESPONSE|START_TEXT|begin_of_solution|content)\|>|` +
+	framing = lazy.Regexp(`^\s*<\|(?:START_RESPONSE|START_TEXT|begin_of_solution|content)\|>|` +
 		`(?:\s*(?:<\|(?:END_RESPONSE|END_TEXT|end_of_solution|im_end|eot_id|endoftext|return|end)\|>|<end_of_turn>|<｜end▁of▁sentence｜>|\[END FINAL RESPONSE\]))+\s*$`)
 	// Elements that do so after reasoning.
-	wrapping = regexp.MustCompile(`(?s)^<(?:answer|response|final)>(.*)</(?:answer|response|final)>$`)
+	wrapping = lazy.Regexp(`(?s)^<(?:answer|response|final)>(.*)</(?:answer|response|final)>$`)
 )
 
 // WithoutThoughts returns the text without the model's reasoning. Reasoning that does not end takes the rest of the text

@@ -2,12 +2,12 @@ package promptpatch
 
 import (
 	"cmp"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // A place is a document that is cut around a prompt. head + the new value + comment + tail is the patched document.
@@ -27,14 +27,14 @@ const (
 
 var (
 	// promptKey matches all that looks like the key, also in texts and comments. Its group is the word.
-	promptKey = regexp.MustCompile(`[\s{,"'](prompt)["']?\s*:`)
+	promptKey = lazy.Regexp(`[\s{,"'](prompt)["']?\s*:`)
 	// beforeValue matches from the key's word to its value.
-	beforeValue = regexp.MustCompile(`^prompt["']?\s*:` + gap + `(?:&\S+` + gap + `)?`)
+	beforeValue = lazy.Regexp(`^prompt["']?\s*:` + gap + `(?:&\S+` + gap + `)?`)
 	// delimited matches a value whose end its own syntax shows: one in quotes, or an alias.
-	delimited   = regexp.MustCompile(`^(?s:"(?:[^"\\]|\\.)*"|'(?:[^']|'')*'|\*[^\s,}]+)`)
-	blockHeader = regexp.MustCompile(`^[|>][-+1-9]*`)
+	delimited   = lazy.Regexp(`^(?s:"(?:[^"\\]|\\.)*"|'(?:[^']|'')*'|\*[^\s,}]+)`)
+	blockHeader = lazy.Regexp(`^[|>][-+1-9]*`)
 	// inBraces matches what follows a value in a map within {}.
-	inBraces = regexp.MustCompile(`^` + gap + `[,}]`)
+	inBraces = lazy.Regexp(`^` + gap + `[,}]`)
 )
 
 // findPrompt cuts the document around the prompt of the role at that index. old is that prompt as it is parsed.

@@ -7,9 +7,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"regexp"
 	"slices"
 
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/plainjson"
 	"github.com/seat-tenure/tenure/openai"
 )
@@ -20,7 +20,7 @@ const (
 	maxImage  = 10 << 20 // bytes of base64
 )
 
-var dataURL = regexp.MustCompile(`(data:[\w.+\\/-]+;base64,)(?:[A-Za-z0-9+=]|\\?/){256,}`)
+var dataURL = lazy.Regexp(`(data:[\w.+\\/-]+;base64,)(?:[A-Za-z0-9+=]|\\?/){256,}`)
 
 // SplitBinary takes the images out of a tool's result, and replaces them and all other sounds and files with a note. As
 // base64 they would fill the context and tell the model nothing.

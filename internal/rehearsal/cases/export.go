@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +18,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/model/toolresult"
 	"github.com/seat-tenure/tenure/internal/rehearsal"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
@@ -234,7 +234,7 @@ func stoppedBy(call events.TurnStep) Verdict {
 // quote returns a text on one line, with all that is not printable escaped. YAML has each of Go's escapes.
 func quote(text string) string { return strconv.Quote(strings.ToValidUTF8(text, "\ufffd")) }
 
-var jsonToken = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|[,:]|\s+`)
+var jsonToken = lazy.Regexp(`"(?:[^"\\]|\\.)*"|[,:]|\s+`)
 
 // flow respells valid JSON as one line of YAML.
 func flow(value json.RawMessage) string {

@@ -10,9 +10,10 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
-var serverTool = regexp.MustCompile(`^[\w-]+__[\w-]+$`)
+var serverTool = lazy.Regexp(`^[\w-]+__[\w-]+$`)
 
 func (p *parser) readTools(n strictyaml.Place) {
 	names, values, _ := n.Entries(maxList)

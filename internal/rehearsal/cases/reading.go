@@ -3,17 +3,17 @@ package cases
 import (
 	"cmp"
 	"html"
-	"regexp"
 	"strings"
 	"unicode"
 
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/seat-tenure/tenure/internal/channel/email/markdown"
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // tag matches those that markdown.Render writes. It escapes any other angle bracket.
-var tag = regexp.MustCompile(`<[^>]*>`)
+var tag = lazy.Regexp(`<[^>]*>`)
 
 // readings returns the forms in which a reply is searched: as it is written, and as a customer sees its Markdown.
 func readings(reply string) []string {

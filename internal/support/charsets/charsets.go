@@ -4,7 +4,6 @@ package charsets
 import (
 	"bytes"
 	"encoding/base64"
-	"regexp"
 	"strings"
 	"unicode/utf8"
 
@@ -14,6 +13,8 @@ import (
 	"golang.org/x/text/encoding/ianaindex"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // ToUTF8 decodes text by its label. Text without a usable label is UTF-8 if it can be, and Windows-1252 otherwise.
@@ -29,11 +30,11 @@ func ToUTF8(data []byte, charset string) string {
 	return strings.ToValidUTF8(string(text), "\ufffd")
 }
 
-var htmlComment = regexp.MustCompile(`(?s)<!--.*?-->`)
+var htmlComment = lazy.Regexp(`(?s)<!--.*?-->`)
 
-var ownLabels = []*regexp.Regexp{
-	regexp.MustCompile(`(?i)<meta[^>]+charset\s*=\s*["']?([\w-]+)`),
-	regexp.MustCompile(`^\s*<\?xml[^>]+encoding\s*=\s*["']([\w-]+)`),
+var ownLabels = []*lazy.Pattern{
+	lazy.Regexp(`(?i)<meta[^>]+charset\s*=\s*["']?([\w-]+)`),
+	lazy.Regexp(`^\s*<\?xml[^>]+encoding\s*=\s*["']([\w-]+)`),
 }
 
 // OfHTML returns the label that a page, or a document in XML, gives itself, or "".
@@ -68,7 +69,7 @@ var aliases = map[string]string{
 
 var (
 	punctuation = strings.NewReplacer("-", "", "_", "", " ", "", `"`, "", "'", "")
-	codePage    = regexp.MustCompile(`^x?(cp|ms|windows|win|ibm)`)
+	codePage    = lazy.Regexp(`^x?(cp|ms|windows|win|ibm)`)
 )
 
 // encodingOf returns nil for an unknown label. Labels mean what they mean to browsers, since clients label
@@ -127,7 +128,7 @@ func Decode(data []byte, label string) string {
 }
 
 // usualInUTF8 matches characters whose bytes make no sense in Windows-1252. Those of „Spaß“ are valid UTF-8 by chance.
-var usualInUTF8 = regexp.MustCompile(`[\x{a0}-\x{17f}\x{400}-\x{4ff}\x{2010}-\x{27bf}\x{1f300}-\x{1faff}]`)
+var usualInUTF8 = lazy.Regexp(`[\x{a0}-\x{17f}\x{400}-\x{4ff}\x{2010}-\x{27bf}\x{1f300}-\x{1faff}]`)
 
 // decodeMixed reads as Windows-1252 each byte that is no UTF-8. Gateways add their footers without converting them.
 func decodeMixed(data []byte) string {
@@ -200,8 +201,8 @@ func guessCharset(data []byte) (charset string) {
 }
 
 var (
-	greekOrRussianWord = regexp.MustCompile(`[ά-ώа-я]{2,}`)
-	asciiWord          = regexp.MustCompile(`^[A-Za-z]+[.,!?]?$`)
+	greekOrRussianWord = lazy.Regexp(`[ά-ώа-я]{2,}`)
+	asciiWord          = lazy.Regexp(`^[A-Za-z]+[.,!?]?$`)
 )
 
 // hasOwnWords reports whether text has several Greek or Russian words, and fewer Latin ones in their lines. A list of
@@ -245,7 +246,7 @@ func frequentShare(text, frequent string) float64 {
 	return float64(hits) / float64(all)
 }
 
-var utf7Run = regexp.MustCompile(`\+[A-Za-z0-9+/]*-?`)
+var utf7Run = lazy.Regexp(`\+[A-Za-z0-9+/]*-?`)
 
 // decodeUTF7 decodes RFC 2152, which x/text lacks.
 func decodeUTF7(data []byte) string {

@@ -4,11 +4,12 @@ package cron
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 	"time"
 
 	gocron "github.com/netresearch/go-cron"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // ErrNever is returned by Parse for a valid expression that matches no date, such as 30 February.
@@ -20,7 +21,7 @@ var parser = gocron.MustNewParser(gocron.Minute | gocron.Hour | gocron.Dom | goc
 
 // listItem is crontab's syntax. The library reads "*-5" as "*" and "," as nothing, and answers L and # with the names
 // of its options.
-var listItem = regexp.MustCompile(`^([*?]|` + value + `(-` + value + `)?)(/\d+)?$`)
+var listItem = lazy.Regexp(`^([*?]|` + value + `(-` + value + `)?)(/\d+)?$`)
 
 const value = `(\d+|sun|mon|tue|wed|thu|fri|sat|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)`
 

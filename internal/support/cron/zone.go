@@ -2,11 +2,12 @@ package cron
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"sync"
 	"time"
 	_ "time/tzdata" // zones must resolve on machines that have no zone files
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // zones caches *time.Location by name, because loading one reads a file.
@@ -39,7 +40,7 @@ func load(name string) (*time.Location, error) {
 	return zone, err
 }
 
-var zoneWord = regexp.MustCompile(`[a-z]+`)
+var zoneWord = lazy.Regexp(`[a-z]+`)
 
 // irregular has the words of zone names that are not simply capitalized. Package time cannot list the names.
 var irregular = strings.Fields(`au es of BajaNorte BajaSur ComodRivadavia DeNoronha DumontDUrville EasterIsland McMurdo

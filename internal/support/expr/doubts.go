@@ -3,7 +3,6 @@ package expr
 import (
 	"encoding/json"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +14,8 @@ import (
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 	"cel.dev/cel-go/common/types/traits"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // This file makes an expression fail where CEL has an answer with which a tool may disagree. In plain CEL,
@@ -92,7 +93,7 @@ func guardFor(function string, i int, operand ast.Expr) string {
 }
 
 // decimal has no exponent, because a tool that expects none reads "900e-2" as 900.
-var decimal = regexp.MustCompile(`^[+-]?(\d+\.?\d*|\.\d+)$`)
+var decimal = lazy.Regexp(`^[+-]?(\d+\.?\d*|\.\d+)$`)
 
 func checkDecimal(value ref.Val) ref.Val {
 	text, isText := value.(types.String)

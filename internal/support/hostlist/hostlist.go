@@ -6,10 +6,11 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // MaxEntries bounds a list. A local port costs a descriptor, and Linux passes at most 253 in one message.
@@ -28,7 +29,7 @@ type Target struct {
 }
 
 // name has a last label that begins with a letter, because resolvers take 127.1 and 0x7f000001 for addresses.
-var name = regexp.MustCompile(`^([A-Za-z0-9_-]{1,63}\.)*[A-Za-z][A-Za-z0-9_-]{0,62}$`)
+var name = lazy.Regexp(`^([A-Za-z0-9_-]{1,63}\.)*[A-Za-z][A-Za-z0-9_-]{0,62}$`)
 
 const maxName = 253
 

@@ -1,8 +1,9 @@
 package shorten
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // In an error, a program's last lines follow lastWords, with lineBreak between them.
@@ -21,7 +22,7 @@ func LastWords(lines []string) string {
 }
 
 // frame matches a frame of a stack as Python, Node.js and the JVM print it, and the mark of lines that were left out.
-var frame = regexp.MustCompile(`^…$|^\s+(File "|at .*(:\d|\(.*\))|\.\.\. \d+ )`)
+var frame = lazy.Regexp(`^…$|^\s+(File "|at .*(:\d|\(.*\))|\.\.\. \d+ )`)
 
 // WithoutFrames returns an error's text without the frames of a stack trace in it, for a place that has only one line.
 // Indented lines after a frame quote its code, and go too. The last line may be the cause, so it goes only if it is a frame.

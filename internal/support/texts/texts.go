@@ -9,10 +9,11 @@ import (
 	"embed"
 	"encoding/json"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // English is the language of a role that names none.
@@ -54,7 +55,7 @@ func Language(tag string) (code string, known bool) {
 	return code, true
 }
 
-var placeholder = regexp.MustCompile(`\{[^{}]*\}`)
+var placeholder = lazy.Regexp(`\{[^{}]*\}`)
 
 // Placeholders returns those of a text with their braces, sorted and each once.
 func Placeholders(text string) []string {

@@ -2,9 +2,10 @@ package units
 
 import (
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // maxCount keeps a count exact as a float64.
@@ -12,9 +13,9 @@ const maxCount = 1e15
 
 var (
 	// amountPattern matches 2000000, 2_000_000, 2,000,000, 2e6 and 2M, in lower case. A decimal comma does not match.
-	amountPattern = regexp.MustCompile(`^([1-9]\d{0,2}(?:[, ]\d{3})+|[\d_]*)(\.\d*)?(e[+-]?\d+)? ?([kmb]?)$`)
+	amountPattern = lazy.Regexp(`^([1-9]\d{0,2}(?:[, ]\d{3})+|[\d_]*)(\.\d*)?(e[+-]?\d+)? ?([kmb]?)$`)
 	// dottedPattern matches 500.000, whose dot separates thousands in much of the world.
-	dottedPattern = regexp.MustCompile(`^([1-9]\d{0,2})\.(\d{3})$`)
+	dottedPattern = lazy.Regexp(`^([1-9]\d{0,2})\.(\d{3})$`)
 
 	groupMarks = strings.NewReplacer(",", "", " ", "", "_", "")
 	exponents  = map[string]string{"k": "e3", "m": "e6", "b": "e9"}

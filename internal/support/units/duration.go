@@ -8,9 +8,10 @@ package units
 import (
 	"fmt"
 	"math/big"
-	"regexp"
 	"strings"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // ParseError describes a value that could not be parsed.
@@ -32,8 +33,8 @@ const (
 )
 
 var (
-	durationTerm = regexp.MustCompile(`^` + number + ` ?(\pL+)(?:,? and |, | )?`)
-	isoDuration  = regexp.MustCompile(`^(?i)P(?:` + number + `W)?(?:` + number + `D)?(?:T(?:` + number + `H)?(?:` + number + `M)?(?:` + number + `S)?)?$`)
+	durationTerm = lazy.Regexp(`^` + number + ` ?(\pL+)(?:,? and |, | )?`)
+	isoDuration  = lazy.Regexp(`^(?i)P(?:` + number + `W)?(?:` + number + `D)?(?:T(?:` + number + `H)?(?:` + number + `M)?(?:` + number + `S)?)?$`)
 )
 
 // Duration parses a duration such as 90s, 1d12h, "10 minutes" or PT30S. It

@@ -1,11 +1,12 @@
 package units
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
-var sizePattern = regexp.MustCompile(`^` + number + ` ?(?:([kmgt])(b|i|ib)?|b|bytes?)?$`)
+var sizePattern = lazy.Regexp(`^` + number + ` ?(?:([kmgt])(b|i|ib)?|b|bytes?)?$`)
 
 // Size parses a number of bytes such as 512, 100KB, "1.5 GiB" or 2G, in either
 // case. KB, MB, GB and TB are powers of 1000. KiB and Ki are powers of 1024, and

@@ -1,15 +1,16 @@
 package units
 
 import (
-	"regexp"
 	"strings"
 	"time"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // timePattern splits an upper-case time into date, clock and zone. Of zone
 // names it takes only UTC and GMT, or one that follows its offset: the others
 // are ambiguous.
-var timePattern = regexp.MustCompile(`^(\d{4}[-/]\d\d?[-/]\d\d?|TODAY|YESTERDAY|TOMORROW)?` +
+var timePattern = lazy.Regexp(`^(\d{4}[-/]\d\d?[-/]\d\d?|TODAY|YESTERDAY|TOMORROW)?` +
 	`(?:(?:^|T|,? | AT )(\d\d?(?::\d\d){0,2}(?:[.,]\d+)?(?: ?[AP]M)?))?` +
 	` ?(?:(Z|UTC|GMT)|([+-]\d\d(?::?\d\d)?)(?: [A-Z]{3,5})?)?$`)
 

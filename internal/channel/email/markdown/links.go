@@ -2,21 +2,22 @@ package markdown
 
 import (
 	"bytes"
-	"regexp"
 	"strings"
 
 	"github.com/yuin/goldmark/ast"
 	"github.com/yuin/goldmark/text"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 var (
-	linkable = regexp.MustCompile(`(?i)^(https?://|mailto:|tel:)`)
+	linkable = lazy.Regexp(`(?i)^(https?://|mailto:|tel:)`)
 	// addressSign matches what makes a reader take a label for an address: a dot within a word, also a dot's
 	// look-alike, an @, a scheme, or the digits of a phone number.
-	addressSign = regexp.MustCompile(`[.。．｡․]\S|[@＠]|://|\d([ ()/-]*\d){6}`)
+	addressSign = lazy.Regexp(`[.。．｡․]\S|[@＠]|://|\d([ ()/-]*\d){6}`)
 	// addressStart matches what people leave out when they write an address.
-	addressStart = regexp.MustCompile(`^(https?://|mailto:|tel:)?(www\.)?`)
-	addressRest  = regexp.MustCompile(`^[[:punct:]]?[\pL\pN]`)
+	addressStart = lazy.Regexp(`^(https?://|mailto:|tel:)?(www\.)?`)
+	addressRest  = lazy.Regexp(`^[[:punct:]]?[\pL\pN]`)
 )
 
 // showTitle puts the title of a link or an image after it, as text. Neither part would show it otherwise.

@@ -4,17 +4,18 @@ import (
 	"bufio"
 	"bytes"
 	stdhtml "html"
-	"regexp"
 	"sort"
 	"strings"
 
 	"github.com/yuin/goldmark/ast"
 	extast "github.com/yuin/goldmark/extension/ast"
 	"github.com/yuin/goldmark/renderer/html"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // blockMarks matches the marks of headings and the fences of code, in what lies between the texts of blocks.
-var blockMarks = regexp.MustCompile("(?m)^[ \t>]*```.*\n?|```.*|#+[ \t]*")
+var blockMarks = lazy.Regexp("(?m)^[ \t>]*```.*\n?|```.*|#+[ \t]*")
 
 // withoutMarks returns the source of a document without the marks that are not usual in plain text. It copies the
 // layout, such as the numbers of a list and the bars of a table, so that plain text comes out as it went in.

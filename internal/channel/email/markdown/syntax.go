@@ -2,7 +2,6 @@ package markdown
 
 import (
 	"bytes"
-	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -13,6 +12,8 @@ import (
 	"github.com/yuin/goldmark/parser"
 	"github.com/yuin/goldmark/text"
 	"github.com/yuin/goldmark/util"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // replyParser reads the Markdown of replies. A reply may just as well be plain text, so it lacks the rules of
@@ -46,12 +47,12 @@ const notFence = "~|`+\\s*([^`\\sa-zA-Z]|[^`\\s]+\\s+\\S)"
 
 // except returns a parser that opens no block at a line which begins with the pattern.
 func except(p parser.BlockParser, pattern string) parser.BlockParser {
-	return exception{p, regexp.MustCompile(`^\s*(?:` + pattern + `)`)}
+	return exception{p, lazy.Regexp(`^\s*(?:` + pattern + `)`)}
 }
 
 type exception struct {
 	parser.BlockParser
-	line *regexp.Regexp
+	line *lazy.Pattern
 }
 
 func (e exception) Open(parent ast.Node, reader text.Reader, pc parser.Context) (ast.Node, parser.State) {
@@ -64,7 +65,7 @@ func (e exception) Open(parent ast.Node, reader text.Reader, pc parser.Context) 
 // numberedItems keeps the number of each item, or the dates "3. Mai" and "7. Juni" would count 3, 4.
 type numberedItems struct{ parser.BlockParser }
 
-var itemNumber = regexp.MustCompile(`^\s*(\d+)`)
+var itemNumber = lazy.Regexp(`^\s*(\d+)`)
 
 func (p numberedItems) Open(parent ast.Node, reader text.Reader, pc parser.Context) (ast.Node, parser.State) {
 	line, _ := reader.PeekLine()
@@ -79,7 +80,7 @@ func (p numberedItems) Open(parent ast.Node, reader text.Reader, pc parser.Conte
 // cells of a row.
 type wholeTables struct{ parser.ParagraphTransformer }
 
-var tableRule = regexp.MustCompile(`(?m)^[ \t|:]*-[ \t|:-]*$`)
+var tableRule = lazy.Regexp(`(?m)^[ \t|:]*-[ \t|:-]*$`)
 
 func (t wholeTables) Transform(p *ast.Paragraph, reader text.Reader, pc parser.Context) {
 	lines := p.Lines().Value(reader.Source())
@@ -121,7 +122,7 @@ func (windowsPaths) Trigger() []byte { return []byte(`\`) }
 const maxPath = 260 // as on Windows
 
 // inPath matches a text that ends within a word that has a drive, or a backslash that escapes nothing.
-var inPath = regexp.MustCompile(`(\b[A-Za-z]:\\|\\[\pL\pN])\S*$`)
+var inPath = lazy.Regexp(`(\b[A-Za-z]:\\|\\[\pL\pN])\S*$`)
 
 func (windowsPaths) Parse(_ ast.Node, block text.Reader, _ parser.Context) ast.Node {
 	_, at := block.PeekLine()
@@ -138,8 +139,8 @@ type emphasis struct{}
 func (emphasis) Trigger() []byte { return []byte("*_~") }
 
 var (
-	inWord   = regexp.MustCompile(`^[.@/]?[\pL\pN]`) // what follows a mark within a word, a file's name or an address
-	codeName = regexp.MustCompile(`^__\w+__`)
+	inWord   = lazy.Regexp(`^[.@/]?[\pL\pN]`) // what follows a mark within a word, a file's name or an address
+	codeName = lazy.Regexp(`^__\w+__`)
 )
 
 func (emphasis) Parse(_ ast.Node, block text.Reader, pc parser.Context) ast.Node {

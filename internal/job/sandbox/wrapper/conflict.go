@@ -2,9 +2,10 @@ package wrapper
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // The first and the last line of a conflict, and the line between its sides, which can also underline a heading.
@@ -14,8 +15,8 @@ const (
 )
 
 var (
-	markers    = regexp.MustCompile("(?m)" + marker)
-	separators = regexp.MustCompile("(?m)" + separator)
+	markers    = lazy.Regexp("(?m)" + marker)
+	separators = lazy.Regexp("(?m)" + separator)
 )
 
 // findUnfinished notes an operation that git has steps of left, and the conflicts that git has left without markers.
@@ -85,7 +86,7 @@ func (c *collector) findMarkers(g git, files tree, conflicted []string) {
 }
 
 // gains reports whether a file has more such lines than it has in each base.
-func (c *collector) gains(lines *regexp.Regexp, path string, now entry) bool {
+func (c *collector) gains(lines *lazy.Pattern, path string, now entry) bool {
 	count := func(e entry) int {
 		if !e.isFile() {
 			return 0

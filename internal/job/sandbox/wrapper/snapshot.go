@@ -7,17 +7,18 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // placeholder is an entry whose object need not exist, because it never gets into a tree.
 var placeholder = entry{"100644", strings.Repeat("1", 40)}
 
 var (
-	unreadableFolder = regexp.MustCompile(`(?m)^warning: could not open directory '(.*)': `)
-	rejectedName     = regexp.MustCompile(`(?m)^Ignoring path (.*)`)
+	unreadableFolder = lazy.Regexp(`(?m)^warning: could not open directory '(.*)': `)
+	rejectedName     = lazy.Regexp(`(?m)^Ignoring path (.*)`)
 )
 
 // snapshot returns the files of the checkout, and notes those that it leaves out.

@@ -10,7 +10,6 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"regexp"
 	"strings"
 	"time"
 
@@ -20,6 +19,7 @@ import (
 	semconv "go.opentelemetry.io/otel/semconv/v1.41.0"
 	"golang.org/x/time/rate"
 
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 	"github.com/seat-tenure/tenure/internal/support/tracing"
 	"github.com/seat-tenure/tenure/secret"
 )
@@ -145,7 +145,7 @@ func (e *loggingExporter) ExportSpans(ctx context.Context, spans []sdktrace.Read
 	return nil
 }
 
-var headerLine = regexp.MustCompile(`^([\w.-]+)[ \t]*:[ \t]*([[:print:]]+)$`)
+var headerLine = lazy.Regexp(`^([\w.-]+)[ \t]*:[ \t]*([[:print:]]+)$`)
 
 // ParseHeaders reads "Name: value" lines, skipping blank lines and comments. Errors quote nothing: the values are keys.
 func ParseHeaders(text string) (http.Header, error) {
