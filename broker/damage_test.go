@@ -321,6 +321,20 @@ func TestSingleServerGivesUpOnlyWhatIsAccepted(t *testing.T) {
 	}
 }
 
+// A resize goes on after a scan that has failed, and must still know what each server has said of itself.
+func TestFailedInspectionKeepsWhatWasKnown(t *testing.T) {
+	t.Parallel()
+	b := natstest.R1(t)
+	storeMail(t, b, b.Store(0))
+
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	statuses, err := b.Server(0).Inspect(ctx)
+	if err == nil || len(statuses) != 1 || statuses[0].Server != b.ServerConfig(0).Name {
+		t.Errorf("got %+v, %v; want the server's status beside an error", statuses, err)
+	}
+}
+
 // A reader that rests on a lost marker would otherwise never read the mail that was kept.
 func TestReadersGoOnAfterTheirMarkerWasGivenUp(t *testing.T) {
 	t.Parallel()

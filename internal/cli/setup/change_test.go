@@ -397,3 +397,18 @@ func TestANewNodeTakesThePlaceOfAnEmptyFolderAndOfHalfAnEarlierRun(t *testing.T)
 	f.run("add g=g")
 	f.wantAgreement()
 }
+
+// The first release could found a cluster whose streams have one copy. Its nodes do not start with another number.
+func TestAddingServersKeepsASingleCopy(t *testing.T) {
+	f := newFleet(t)
+	for _, id := range []string{"a", "b", "c", "e"} {
+		f.replace(id+"/node.yaml", "replicas: 3", "replicas: 1")
+	}
+
+	f.run("replica d=10.0.0.4,replica g=10.0.0.7")
+	for _, id := range []string{"a", "d", "e", "g"} {
+		if got := f.config(id).Stream.Replicas; got != 1 {
+			t.Errorf("%s has %d replicas, want 1", id, got)
+		}
+	}
+}

@@ -25,7 +25,7 @@ const (
 // Kinds lists them, the worst first.
 var Kinds = []Kind{Damaged, Mended, Differs, SlowDisk, Flapping}
 
-// FirstStep is the Rotation of a server that accepts the next secret.
+// FirstStep is the Rotation of a server that accepts the next secret. Servers of other releases compare it, so its words must stay.
 const FirstStep = "is at step 1 of rotating the secret"
 
 // Status is what a server says of itself. Servers of different releases read it, so fields may only be added.
