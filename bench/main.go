@@ -34,12 +34,13 @@ type suite struct {
 
 var suites = []suite{
 	{"leases", onEach(comparing)}, {"renew", onEach(renewing)}, {"takeover", onEach(takingOver)},
-	{"rebuild", rebuilding}, {"move", moving}, {"nodes", running},
+	{"rebuild", rebuilding}, {"move", moving}, {"nodes", onBuild(running)},
+	{"cold", onBuild(startingCold)}, {"version", onBuild(printingVersion)},
 }
 
 func main() {
 	out := flag.String("out", "", "file to write the figures to, as JSON; figures of suites that are not run stay in it")
-	only := flag.String("only", "", "suites to run, by comma: leases, renew, takeover, rebuild, move, nodes; all when empty. With -base: restart or serial")
+	only := flag.String("only", "", "suites to run, by comma: leases, renew, takeover, rebuild, move, nodes, cold, version; all when empty. With -base: restart, serial or version")
 	base := flag.String("base", "", "measure this build against that of the commit, or the program at this absolute path, and nothing else")
 	short := flag.Bool("short", false, "small sizes and few rounds: whether it runs, not how fast")
 	flag.Parse()
@@ -113,6 +114,8 @@ func compare(ctx context.Context, commit, only string, short bool) error {
 	switch only {
 	case "restart":
 		figures, err = nodes.CompareRestarts(ctx, this, base, rounds, many)
+	case "version":
+		figures, err = nodes.CompareVersions(ctx, this, base)
 	case "serial": // seats that run one turn at a time, with the runner that hides nothing of the engine's cost
 		before, goals := nodes.Tenure(base), map[string]measure.Figure{"mail/tenure-over-base/throughput": {Goal: 0.95}}
 		before.Name = "base"
@@ -194,16 +197,47 @@ func moving(ctx context.Context, short bool) ([]measure.Figure, error) {
 	return nodes.Moves(ctx, 5)
 }
 
-func running(ctx context.Context, short bool) ([]measure.Figure, error) {
-	dir, err := os.MkdirTemp("", "tenure-bench-")
-	if err != nil {
-		return nil, err
+// onBuild runs a suite on the program that it builds from the checkout.
+func onBuild(suite func(ctx context.Context, program string, short bool) ([]measure.Figure, error)) func(context.Context, bool) ([]measure.Figure, error) {
+	return func(ctx context.Context, short bool) ([]measure.Figure, error) {
+		dir, err := os.MkdirTemp("", "tenure-bench-")
+		if err != nil {
+			return nil, err
+		}
+		defer os.RemoveAll(dir)
+
+		program, err := nodes.Build(ctx, dir)
+		if err != nil {
+			return nil, err
+		}
+
+		return suite(ctx, program, short)
 	}
-	defer os.RemoveAll(dir)
-	program, err := nodes.Build(ctx, dir)
-	if err != nil {
-		return nil, err
+}
+
+// startingCold changes the seats and then the nodes, so that the figures show how the cost grows with each.
+func startingCold(ctx context.Context, program string, short bool) (all []measure.Figure, _ error) {
+	sizes := []struct{ nodes, seats int }{{4, 2500}, {4, 10_000}, {10, 10_000}}
+	if short {
+		sizes = []struct{ nodes, seats int }{{3, 100}}
 	}
+
+	for _, size := range sizes {
+		figures, err := nodes.ColdStart(ctx, program, size.nodes, size.seats)
+		if err != nil {
+			return nil, fmt.Errorf("%d nodes, %d seats: %w", size.nodes, size.seats, err)
+		}
+		all = append(all, figures...)
+	}
+
+	return all, nil
+}
+
+func printingVersion(ctx context.Context, program string, _ bool) ([]measure.Figure, error) {
+	return nodes.Version(ctx, program)
+}
+
+func running(ctx context.Context, program string, short bool) ([]measure.Figure, error) {
 	sizes := nodes.Sizes{Few: 100, Many: 10_000, Idle: 15 * time.Second, Pages: 1000, Mails: 200}
 	if short {
 		sizes = nodes.Sizes{Few: 10, Many: 200, Idle: 2 * time.Second, Pages: 20, Mails: 10}

@@ -85,7 +85,7 @@ func trial(ctx context.Context, program string, seats, count int) (s speeds, err
 	if err != nil {
 		return s, err
 	}
-	flags := []string{"--stream-type", "external", "--stream-urls", fleet.URL(), "--stream-prefix", brokers.Prefix, "--coordination-type", "embedded-kv"}
+	flags := externalFlags(fleet)
 	began := time.Now()
 	a, err := start(ctx, program, filepath.Join(dir, "a"), append(flags, "--node-id", "a", "--company", doc)...)
 	if err != nil {

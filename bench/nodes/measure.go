@@ -80,10 +80,7 @@ func one(ctx context.Context, program, dir string, s Sizes, seats int) (f found,
 	if err != nil {
 		return f, err
 	}
-	flags := []string{
-		"--company", doc, "--stream-type", "external", "--stream-urls", fleet.URL(), "--stream-prefix", brokers.Prefix,
-		"--coordination-type", "embedded-kv",
-	}
+	flags := append(externalFlags(fleet), "--company", doc)
 	began := time.Now()
 	n, err := start(ctx, program, filepath.Join(dir, "data"), flags...)
 	if err != nil {

@@ -90,8 +90,8 @@ func (s Sandboxes) onFleet(ctx context.Context, program, doc string, size int) (
 	}()
 	for i := range size {
 		id := fmt.Sprintf("node-%d-of-%d", i+1, size)
-		n, err := start(ctx, program, filepath.Join(filepath.Dir(doc), id), "--company", doc, "--node-id", id, "--seat-sandboxes", fmt.Sprint(s.Slots),
-			"--stream-type", "external", "--stream-urls", broker.URL(), "--stream-prefix", brokers.Prefix, "--coordination-type", "embedded-kv")
+		flags := append(externalFlags(broker), "--company", doc, "--node-id", id, "--seat-sandboxes", fmt.Sprint(s.Slots))
+		n, err := start(ctx, program, filepath.Join(filepath.Dir(doc), id), flags...)
 		if err != nil {
 			return nil, 0, err
 		}
