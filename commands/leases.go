@@ -118,8 +118,21 @@ func (s *Shell) Refuse(ctx context.Context, t Tenure, why string) error {
 	return s.release(ctx, t, aggregates.ReleaseLease{Reason: events.ReasonAcquireFailed, Why: why, Unfit: true})
 }
 
+// maxSingleReleases is how many releases are written at once, each alone. Further ones share batches: a node that stops
+// releases all its seats together, and the broker drops what does not fit into its queue.
+const maxSingleReleases = 16
+
 func (s *Shell) release(ctx context.Context, t Tenure, cmd aggregates.ReleaseLease) error {
 	cmd.Lease, cmd.Owner, cmd.Epoch = t.Lease, t.Owner, t.Epoch
+	select {
+	case s.releasing <- struct{}{}:
+		defer func() { <-s.releasing }()
+	default:
+		if err := s.releaseInBatch(ctx, t, cmd); !errors.Is(err, events.ErrConflict) {
+			return err
+		}
+	}
+
 	return tries(t.Lease, func() error {
 		now, err := s.Lease(ctx, t.Lease)
 		if err != nil {
@@ -132,6 +145,26 @@ func (s *Shell) release(ctx context.Context, t Tenure, cmd aggregates.ReleaseLea
 		_, err = s.appendLease(ctx, t.Lease, s.of(t), decided[0], now.Last)
 		return err
 	})
+}
+
+// releaseInBatch releases a lease without reading it. The error is events.ErrConflict if it has a newer event than t knows of.
+func (s *Shell) releaseInBatch(ctx context.Context, t Tenure, cmd aggregates.ReleaseLease) error {
+	decided, err := aggregates.DecideLease(aggregates.Lease{Last: t.Last, Epoch: t.Epoch, Owner: t.Owner, Status: aggregates.LeaseHeld}, cmd)
+	if err != nil {
+		return err
+	}
+
+	w, err := s.leaseWrite(ctx, t.Lease, s.of(t), decided[0], t.Last)
+	if err != nil {
+		return err
+	}
+
+	r, err := s.releases.Do(ctx, w)
+	if err != nil {
+		return fmt.Errorf("%w: %w", events.ErrUnknown, err)
+	}
+
+	return r.Err
 }
 
 // Renewed is the answer for one tenure: renewed (Err nil, Last moved), refused
@@ -246,7 +279,16 @@ func (s *Shell) renewal(t Tenure) (events.Write, error) {
 // Established records that the seat admits turns (H2). It is refused, like any
 // write of a holder in FLEET, once another tenure was claimed (design §4).
 func (s *Shell) Established(ctx context.Context, t Tenure) error {
-	e := events.SeatEstablished{Handle: t.Lease.ID, Epoch: t.Epoch, Owner: t.Owner}
+	return s.established(ctx, t, false)
+}
+
+// EstablishedAsleep is Established for a seat that sleeps.
+func (s *Shell) EstablishedAsleep(ctx context.Context, t Tenure) error {
+	return s.established(ctx, t, true)
+}
+
+func (s *Shell) established(ctx context.Context, t Tenure, asleep bool) error {
+	e := events.SeatEstablished{Handle: t.Lease.ID, Epoch: t.Epoch, Owner: t.Owner, Asleep: asleep}
 	w, err := s.write(s.of(t), e, s.subjects.TenureCheck(t.Lease, t.Claimed))
 	if err != nil {
 		return err

@@ -43,6 +43,9 @@ type Shell struct {
 
 	establishing *coalesce.Batcher[events.Write, error]
 
+	releasing chan struct{} // has a value for each release that is written alone
+	releases  *coalesce.Batcher[events.Write, events.Result]
+
 	screen *func(context.Context, *events.Mail) error // see ScreenMail; a pointer, so that a Shell stays comparable
 
 	requesterKey *func(context.Context) ([]byte, error) // see ProveRequesters
@@ -60,6 +63,10 @@ func New(log Log, subjects events.Subjects, self events.Incarnation) *Shell {
 	s.hinter, _ = log.(hinter)
 	s.log = leveledLog{dryLog{log}, s}
 	s.establishing = coalesce.NewBatcher(s.reportEach)
+	s.releasing = make(chan struct{}, maxSingleReleases)
+	s.releases = coalesce.NewBatcher(func(ctx context.Context, ws []events.Write) []events.Result {
+		return s.log.AppendEach(context.WithoutCancel(ctx), events.StreamFleet, ws) // others share the batch, which bounds itself
+	})
 	return s
 }
 

@@ -10,6 +10,9 @@ type SeatEstablished struct {
 	Handle string      `json:"-"`
 	Epoch  uint64      `json:"epoch"`
 	Owner  Incarnation `json:"owner"`
+	// Asleep says that the seat has no work, and takes its cursors and memory over when it gets some. The tenure then
+	// records this event again, without Asleep. It needs feature level 6 (ADR 0147).
+	Asleep bool `json:"asleep,omitempty"`
 	Kept
 }
 
