@@ -92,6 +92,36 @@ func (c *Cursors) takeOverBatch(ctx context.Context, ts []Tenure, out []TakenOve
 	}
 }
 
+// Settled reports, for each tenure, whether its seat's cursors are sound and know of no mail that is unsettled. It writes
+// nothing. A cursor that cannot be read gives false, so that a takeover finds the cause.
+func (c *Cursors) Settled(ctx context.Context, ts []Tenure) []bool {
+	settled := make([]bool, len(ts))
+	same := &sameMail{mail: c.mail}
+	c.shell.decideEach(ctx, events.StreamCursor, ts, c.shell.cursorSubjects, func(s *Shell, i int) error {
+		reading := *c
+		reading.shell = s
+		for _, box := range events.Mailboxes {
+			now, err := reading.read(ctx, ts[i].Lease.ID, box)
+			if err != nil {
+				return err
+			}
+
+			knowsMail := len(now.Open) > 0 || len(now.Unread) > 0 || now.Gone > 0
+			if !now.Exists || knowsMail || now.Epoch > ts[i].Epoch {
+				return nil
+			}
+			if err := same.check(ctx, now.Mail, now.Read); err != nil {
+				return err
+			}
+		}
+		settled[i] = true
+
+		return nil
+	})
+
+	return settled
+}
+
 func notTaken(t Tenure, err error) error {
 	if err == nil {
 		return nil

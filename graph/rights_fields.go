@@ -115,7 +115,7 @@ var openFields = map[string]string{
 		outcome cause darkFor`,
 	"SagaConnection": "asOf edges pageInfo totalCount",
 	"SagaEdge":       "cursor node",
-	"Seat": `handle agentId title state owner epoch since expiresAt preferred paused pause unprovenSeconds
+	"Seat": `handle agentId title state asleep owner epoch since expiresAt preferred paused pause unprovenSeconds
 		silence working load lastError startError unprovenWhy unknownCalls budgetWait handoff tenures turnsByHour prompt withheldTools`,
 	"SeatConnection":   "asOf edges pageInfo totalCount",
 	"SeatEdge":         "cursor node",

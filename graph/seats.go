@@ -42,6 +42,7 @@ func seatOf(s projections.Seat, state model.SeatState, listed int) *model.Seat {
 		epoch := model.Epoch(h.Epoch)
 		out.Owner, out.Epoch, out.Since, out.Preferred = text(string(h.Owner)), &epoch, stamped(h.Since), text(h.Preferred)
 		out.Holder, out.LeaseTTL = h.Owner, h.TTL.Duration()
+		out.Asleep = h.Asleep && state == model.SeatStateHeld
 	}
 	if why, failed := s.StartError(); failed {
 		out.StartError = &why

@@ -40,6 +40,16 @@ type Asker struct {
 	Seen func(handle string) (commands.Tenure, error)
 	// Holds returns an error unless this node certainly holds that tenure now.
 	Holds func(handle string, epoch uint64) error
+	// Awake, if not nil, wakes those of the seats that sleep on this node, and waits for them.
+	Awake func(ctx context.Context, handles ...string) error
+}
+
+func (a *Asker) awake(ctx context.Context, handles ...string) error {
+	if a.Awake == nil {
+		return nil
+	}
+
+	return a.Awake(ctx, handles...)
 }
 
 // Serve has the bus answer other nodes.
@@ -114,6 +124,10 @@ func (a *Asker) of(ctx context.Context, h commands.Tenure, handle string, q know
 // answer answers for a seat that this node holds. A node that was stopped may have lost the seat
 // long ago, so it looks at its tenure after it has read the answer.
 func (a *Asker) answer(ctx context.Context, handle string, q knowledge.Inquiry) (knowledge.Answer, error) {
+	if err := a.awake(ctx, handle); err != nil {
+		return knowledge.Answer{}, err
+	}
+
 	s := a.Here.of(handle)
 	if s == nil {
 		return knowledge.Answer{}, fmt.Errorf("node %s has not read the memory of seat %q yet, or has just released the seat", a.Self.NodeID(), handle)
@@ -214,7 +228,11 @@ func (a *Asker) summariesOf(ctx context.Context, owner events.Incarnation, ask a
 }
 
 // summaries leaves out the seats that this node does not hold.
-func (a *Asker) summaries(_ context.Context, ask askSeats) (toldSeats, error) {
+func (a *Asker) summaries(ctx context.Context, ask askSeats) (toldSeats, error) {
+	if err := a.awake(ctx, ask.Handles...); err != nil {
+		return toldSeats{}, err
+	}
+
 	told := toldSeats{Seats: map[string]knowledge.Summary{}}
 	for _, handle := range ask.Handles {
 		s := a.Here.of(handle)

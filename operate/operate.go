@@ -5,6 +5,7 @@
 package operate
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -186,7 +187,11 @@ func (o *Operator) serve(ctx context.Context, name string, do work, req broker.R
 
 // here carries a command out on this node, unless the command is too old by now.
 func (o *Operator) here(ctx context.Context, name string, do work, by graph.Act, a busArgs) (done graph.Done, err error) {
-	if err = inTime(ctx); err == nil {
+	needsParts := a.Handle != "" && name != cmdMove && name != cmdRelease
+	if needsParts && o.Host != nil {
+		err = o.Host.Awake(ctx, a.Handle)
+	}
+	if err = cmp.Or(err, inTime(ctx)); err == nil {
 		done, err = do(commands.Acting(ctx, by.Actor, by.Reason), by, a)
 	}
 	if commands.DryRuns(ctx) {

@@ -41,6 +41,10 @@ func (o *Operator) pausedMethod() peer.Method[askPaused, turn.PauseFound] {
 func (o *Operator) found(ctx context.Context, a askPaused) (turn.PauseFound, error) {
 	ctx, cancel := context.WithTimeout(ctx, endsFor)
 	defer cancel()
+	if err := o.Host.Awake(ctx, a.Handle); err != nil {
+		return turn.PauseFound{}, err
+	}
+
 	return o.Pauses.Found(ctx, a.Handle, a.Epoch, a.Position)
 }
 

@@ -57,7 +57,8 @@ const (
 type Held struct {
 	Tenure commands.Tenure
 	// Mailboxes are as the tenure took them over. One part alone writes the cursor of each: every write
-	// checks the position of the one before, so it fails once a successor has taken over.
+	// checks the position of the one before, so it fails once a successor has taken over. It is nil for the parts that
+	// come up while a seat sleeps.
 	Mailboxes commands.Mailboxes
 	// Established is closed once every part is up and turns may start (H2), and never
 	// if the seat is taken down before.

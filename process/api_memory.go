@@ -26,7 +26,8 @@ func (a answers) served(handle string, before uint64) (epoch uint64) {
 	_ = a.n.view(func(r projections.Reader) error { // without a view nothing is known
 		page, err := r.Tenures(projections.TenureFilter{Handle: handle}, 0, maxLooked)
 		for _, t := range page.Items {
-			if t.Epoch < before && t.Established > 0 && t.HadMemory {
+			openedMemory := t.Established > 0 && t.HadMemory && !t.Asleep
+			if t.Epoch < before && openedMemory {
 				epoch = max(epoch, t.Epoch)
 			}
 		}

@@ -102,6 +102,7 @@ func TestHolderKnowsItsCursors(t *testing.T) {
 		if _, err := f.Op.Send(t.Context(), events.Mail{Handle: seats[0], Mailbox: events.Inbox, ID: "e1", Type: events.TaskAssigned, Time: time.Now(), Data: []byte(`{}`)}); err != nil {
 			t.Fatal(err)
 		}
+		h.Host().Rouse(seats[1])
 		failed := func() bool {
 			cursors, err := inboxes.Cursors(t.Context(), seats)
 			return err == nil && len(cursors) == 2 && len(cursors[seats[0]].Failed.Seqs) > 0

@@ -48,6 +48,7 @@ func whileListing(t *testing.T, test func(*testing.T, *seattest.Fleet, *process.
 		doc := "company: {name: Acme}\nroles: [{handle: dev, runner: {echo: {}}}]"
 		n := boot(t, f, "a", []byte(doc), func(g *process.Given) { g.Store = listingStore{g.Store} })
 		f.Until(func() bool { return n.held() == 1 })
+		n.Host().Rouse("dev")
 		f.Advance(time.Second)
 		test(t, f, n.Node)
 	})

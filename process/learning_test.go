@@ -20,6 +20,7 @@ func TestLearningReachesTheHolders(t *testing.T) {
 		f := seattest.New(t, 10*time.Minute) // heartbeats of hours say nothing here
 		before := boot(t, f, "before", fleettest.Echoes(seats, ""), nil)
 		awaitShares(t, time.Minute, []*hosted{before}, seats)
+		_ = before.Host().Awake(t.Context(), before.Host().Held()...) // a memory that was never opened has no rows
 		before.stop()
 		for i := range seats {
 			seat := events.SeatLease(fleettest.SeatName(i))

@@ -35,6 +35,10 @@ func onNodes(ids ...string) []byte {
 // agentCalls is a tool call of the seat's agent.
 func agentCalls(t *testing.T, h *hosted, seat, name, args string) error {
 	t.Helper()
+	if err := h.Host().Awake(t.Context(), seat); err != nil { // as the mail of its turn would have done
+		t.Fatal(err)
+	}
+
 	kit, err := tool.NewKit(tool.Run{ID: "run", Seat: seat, WorkKey: "work"}, h.Tools())
 	if err != nil {
 		t.Fatal(err)

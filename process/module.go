@@ -33,6 +33,8 @@ type module struct {
 	awaitStop task
 	// parts come up with each seat, before its inbox, and go down in reverse.
 	parts []part.Part
+	// sleeps says that a seat which sleeps has neither these parts nor any later ones. Only one module sets it.
+	sleeps bool
 	// preflight returns what this node lacks to run a seat, which it then refuses or releases (H8). It is also asked
 	// about roles that are not applied yet, so it must start nothing.
 	preflight func(context.Context, company.Role) error

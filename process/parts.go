@@ -54,10 +54,12 @@ func (n *Node) assembleSeats(ctx context.Context) {
 			},
 			Protocol: seat.Protocol,
 		},
+		Sleep: n.newSleepWatch(), UpAsleep: n.upAsleep(),
 		Parts: n.seatParts(), ExtraStartTime: n.serversStartTime, Renewed: n.renewed, Copies: n.copyReport, Twin: n.twin.found,
 		Watchdog: n.Watchdog, Observe: n.Metrics.Seats(), Now: n.Now, Log: n.Log,
 	})
 	worker.Admission, n.pauses.Turns = n.host, n.host
+	n.inboxes.Sleepers = n.host
 	n.Started.Lasts = n.lasts
 	for _, m := range n.modules {
 		if r := m.worker.reflecting; r != nil { // Reflecting copies the worker, so it comes last
@@ -111,6 +113,7 @@ func (n *Node) newRoster() *roster.Keeper {
 				}
 			}
 			n.inboxes.Revised()
+			n.rousePollers()
 			n.modules.revised()
 			n.host.Applied(ctx, revision)
 		},

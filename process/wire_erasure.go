@@ -138,6 +138,9 @@ func (x erasing) Stop(ctx context.Context) error {
 
 // Settle implements eraser.Node.
 func (x erasing) Settle(ctx context.Context, seat string, epoch uint64, set finder.Set, mail []string) error {
+	if err := x.n.awake(ctx, seat); err != nil {
+		return err
+	}
 	if err := x.n.inboxes.Discard(ctx, seat, epoch, mail); err != nil {
 		return err
 	}
@@ -171,6 +174,10 @@ func (x erasing) Forget(ctx context.Context, set finder.Set) error {
 
 // Reread implements eraser.Node.
 func (x erasing) Reread(ctx context.Context, seat string, epoch uint64, set finder.Set) error {
+	if err := x.n.awake(ctx, seat); err != nil {
+		return err
+	}
+
 	// The seat may have moved since its jobs were ended, and its new holder may have read them.
 	return errors.Join(x.jobs.Erase(ctx, seat, epoch, set.Keys(seat)), x.memories.Reread(ctx, seat, epoch, set.Keys(seat)))
 }

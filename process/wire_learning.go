@@ -19,12 +19,30 @@ const cmdLearn = "memory-learn"
 
 // wireLearning has the nodes look through their seats' memories and jobs once a day.
 func (n *Node) wireLearning(memories *memory.Memories, jobs *jobhost.Host) module {
+	due := make(chan struct{}, 1)
 	obey := func(context.Context, broker.Request) (json.RawMessage, error) { // whichever node has the duty
-		memories.Learn()
-		jobs.Sweep()
+		select {
+		case due <- struct{}{}:
+		default:
+		}
 		return json.RawMessage(`{}`), nil
 	}
-	return module{learn: n.learning().Tick, peers: []func(){func() { n.bus.Handle(cmdLearn, obey) }}}
+	run := func(ctx context.Context) error {
+		for {
+			select {
+			case <-ctx.Done():
+				return nil
+			case <-due:
+			}
+
+			if n.awake(ctx, n.host.Held()...) == nil { // what a seat remembers gets old while it sleeps, too
+				memories.Learn()
+				jobs.Sweep()
+			}
+		}
+	}
+
+	return module{loops: []task{run}, learn: n.learning().Tick, peers: []func(){func() { n.bus.Handle(cmdLearn, obey) }}}
 }
 
 // learning is the duty that says when memories are looked through.

@@ -29,11 +29,12 @@ func (n *Node) wireMemory(ctx context.Context, meter *meter.Meter, providers *pr
 		GiveBack: func(handle string) { _ = n.host.GiveBackUnprepared(ctx, handle) }, // it may be leaving already
 	})
 	r.memories = memories
-	asker := &memory.Asker{Here: memories, Self: n.self, Bus: n.bus, Seen: answers{n}.holding, Holds: n.holds}
+	asker := &memory.Asker{Here: memories, Self: n.self, Bus: n.bus, Seen: answers{n}.holding, Holds: n.holds, Awake: n.awake}
 	tools := append(memories.Tools(), tool.Send(meter.Guard(a.send)), tool.Ask(meter.Guard(a.ask)), tool.SeatStatus(a.seatStatus))
 	return memories, asker, module{
 		loops:    []task{memories.Run},
 		parts:    []part.Part{memories},
+		sleeps:   true,
 		worker:   workerHooks{memory: memories, reflecting: r},
 		tools:    func() []tool.Tool { return tools },
 		api:      func(d *graph.Deps) { d.Memories = asker },

@@ -34,7 +34,16 @@ func (n *Node) wireRehearsals(
 		Files: files.Peek, Passages: passagesFrom(estate), Servers: servers.Listed, Given: n.Given.Tools,
 		BuiltIn: func() []tool.Tool { return append(estate.Tools(), tool.SeatStatus(agents{n}.seatStatus)) },
 	})
-	method := peer.Method[rehearsal.Request, rehearsal.Report]{Name: "rehearse", Bus: n.bus, Self: n.self, Handle: service.Ask}
+	method := peer.Method[rehearsal.Request, rehearsal.Report]{
+		Name: "rehearse", Bus: n.bus, Self: n.self,
+		Handle: func(ctx context.Context, q rehearsal.Request) (rehearsal.Report, error) {
+			if err := n.awake(ctx, q.Handle); err != nil {
+				return rehearsal.Report{}, err
+			}
+
+			return service.Ask(ctx, q)
+		},
+	}
 	ofHolder := func(ctx context.Context, handle string) (func(context.Context, rehearsal.Request) (rehearsal.Report, error), error) {
 		node, err := n.leaseHolder(ctx, handle)
 		return func(ctx context.Context, q rehearsal.Request) (rehearsal.Report, error) {

@@ -20,7 +20,11 @@ const ruleCheckTimeout = 3 * time.Second
 func (n *Node) wireRuleChecks(jobs *jobhost.Host, servers *servers.Servers) module {
 	method := peer.Method[rules.Question, rules.Answer]{
 		Name: "seat-rules", Bus: n.bus, Self: n.self,
-		Handle: func(_ context.Context, q rules.Question) (rules.Answer, error) {
+		Handle: func(ctx context.Context, q rules.Question) (rules.Answer, error) {
+			if err := n.awake(ctx, q.Handle); err != nil {
+				return rules.Answer{}, err
+			}
+
 			return jobs.AskRules(q, servers.Listed)
 		},
 	}

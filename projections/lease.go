@@ -1,6 +1,11 @@
 package projections
 
-import "github.com/seat-tenure/tenure/events"
+import (
+	"slices"
+	"strings"
+
+	"github.com/seat-tenure/tenure/events"
+)
 
 // claim begins a tenure. A tenure in force ends here, as lapsed: it was
 // not released. One that was fenced ended already, and stays fenced.
@@ -97,6 +102,8 @@ func claimSeat(rows Rows, r events.Recorded, e events.LeaseClaimed) error {
 	after := before
 	after.Unproven = nil
 	after.Retrying, _ = before.StartError()
+	overLapsed := e.Over != nil && !e.Over.Local
+	after.MustWake = before.MustWake || overLapsed || before.Ended.unclean()
 	after.begin(r, e)
 	if err := beginTenure(rows, after); err != nil {
 		return err
@@ -123,20 +130,45 @@ func endSeat(rows Rows, handle string, epoch uint64, how Ended) error {
 	return putSeat(rows, before, after)
 }
 
-// establish marks the tenure in force; a later claim starts without the mark.
+// unclean reports whether a tenure was fenced, or was released because its holder had lost it or could not run the seat.
+func (e *Ended) unclean() bool {
+	if e == nil {
+		return false
+	}
+
+	reason, _, _ := strings.Cut(e.Reason, ":")
+	failures := []events.Reason{events.ReasonAcquireFailed, events.ReasonUnprepared, events.ReasonRenewRefused, events.ReasonTTLGrace}
+
+	return e.End != EndReleased || slices.Contains(failures, events.Reason(reason))
+}
+
+// establish marks the tenure in force; a later claim starts without the mark. A tenure that sleeps is established twice,
+// and keeps the position of the first time.
 func establish(rows Rows, r events.Recorded, e events.SeatEstablished) error {
 	before, err := seatRow(rows, e.Handle)
-	if err != nil || before.Holder == nil || before.Holder.Epoch != e.Epoch || before.Holder.Established != 0 {
+	if err != nil || before.Holder == nil || before.Holder.Epoch != e.Epoch {
 		return err
 	}
-	at, holder := stamp(r), *before.Holder
-	holder.Established, holder.EstablishedAt = r.Seq, &at
+
+	holder := *before.Holder
+	switch {
+	case holder.Established == 0:
+		holder.Established = r.Seq
+		holder.EstablishedAt = new(stamp(r))
+	case e.Asleep || !holder.Asleep: // a repeat, perhaps a late one
+		return nil
+	}
+	holder.Asleep = e.Asleep
+
 	after := before
 	after.Holder, after.Retrying = &holder, ""
+	after.MustWake = before.MustWake && e.Asleep
 	if err := handedOver(rows, after); err != nil {
 		return err
 	}
-	err = changeTenure(rows, holder.Claimed, func(t *Tenure) { t.Established, t.EstablishedAt = r.Seq, &at })
+	err = changeTenure(rows, holder.Claimed, func(t *Tenure) {
+		t.Established, t.EstablishedAt, t.Asleep = holder.Established, holder.EstablishedAt, holder.Asleep
+	})
 	if err != nil {
 		return err
 	}

@@ -20,6 +20,7 @@ type Holder struct {
 	Level         int                `json:"level,omitempty"`       // the highest feature level that the owner supports; 0 means 1
 	Established   uint64             `json:"established,omitempty"` // position, 0: not yet
 	EstablishedAt *time.Time         `json:"established_at,omitempty"`
+	Asleep        bool               `json:"asleep,omitempty"` // it has not taken the seat's cursors and memory over yet
 }
 
 // NodeID is the stable id of the node that holds.
@@ -82,6 +83,9 @@ type Seat struct {
 	Unproven *Unproven `json:"unproven,omitempty"` // of the tenure in force (O3)
 	// Retrying is why the previous start failed, while the holder has not established the seat yet.
 	Retrying string `json:"retrying,omitempty"`
+	// MustWake forbids a holder to let the seat sleep: a former holder may still write, or the seat has failed to run. Only
+	// a tenure that is established awake clears it, because that has fenced all before it.
+	MustWake bool `json:"must_wake,omitempty"`
 	// HandoffAt is where the seat's open handoff was requested, 0: none is open.
 	HandoffAt uint64 `json:"handoff,omitempty"`
 	Handoff   *Saga  `json:"-"` // that handoff
@@ -216,6 +220,8 @@ type Tenure struct {
 	Ended         *Ended             `json:"ended,omitempty"`
 	// HadMemory is false for tenures of the first release, which wrote nothing to MEMORIES.
 	HadMemory bool `json:"had_memory,omitempty"`
+	// Asleep is true for a tenure that was established asleep, and never woke.
+	Asleep bool `json:"asleep,omitempty"`
 }
 
 // NodeID is the stable id of the node that held.

@@ -1,6 +1,7 @@
 package seat
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,6 +38,8 @@ type wanted struct {
 	// seen is the lease as the log was last seen to have it, where that is known to
 	// be free.
 	seen *aggregates.Lease
+	// maySleep is false where it is known beforehand that the seat must be taken over at once.
+	maySleep bool
 }
 
 // acquisition is a seat on its way. It has the seat's lock until it has ended.
@@ -44,7 +47,8 @@ type acquisition struct {
 	wanted
 	lock   seatLock
 	tenure commands.Tenure
-	boxes  commands.Mailboxes
+	boxes  commands.Mailboxes // nil if the seat sleeps
+	asleep bool
 	setUp  func()        // lets the next seat of its batch come up; may be called again
 	err    error         // constant once the acquisition has ended
 	ended  chan struct{} // closed then
@@ -172,7 +176,7 @@ func (h *Host) claimEach(ctx context.Context, all []*acquisition, began time.Tim
 	}
 }
 
-// takeOverEach opens the cursors of the claimed seats and judges the gate at the
+// takeOverEach opens the cursors of the claimed seats that do not sleep, and judges the gate at the
 // last of the claims. A seat with an err is still held: establish takes it down.
 func (h *Host) takeOverEach(ctx context.Context, all []*acquisition) {
 	if len(all) == 0 || ctx.Err() != nil {
@@ -180,20 +184,42 @@ func (h *Host) takeOverEach(ctx context.Context, all []*acquisition) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, setUpTimeout)
 	defer cancel()
-	ts, last := make([]commands.Tenure, len(all)), uint64(0)
+
+	var urgent, others []*acquisition
+	var last uint64
 	ttl := h.cfg.TTL
-	for i, a := range all {
+	for _, a := range all {
 		ttl = min(ttl, h.cfg.ttlOf(a.tenure))
-		ts[i], last = a.tenure, max(last, a.tenure.Last)
-	}
-	taken := h.deps.Takeover.TakeOverEach(retry.Patient(ctx), ts)
-	// The takeover took its time, so the view is mostly there already.
-	gated := h.gateClaim(ctx, last, ttl)
-	for i, a := range all {
-		if a.boxes, a.err = taken[i].Mailboxes, taken[i].Err; a.err == nil {
-			a.err = gated
+		last = max(last, a.tenure.Last)
+		if a.maySleep && h.deps.Sleep != nil {
+			others = append(others, a)
+		} else {
+			urgent = append(urgent, a)
 		}
 	}
+	h.takeOver(ctx, urgent)
+	h.takeOver(ctx, h.lull(ctx, others))
+
+	// That took its time, so the view is mostly there already.
+	gated := h.gateClaim(ctx, last, ttl)
+	for _, a := range all {
+		a.err = cmp.Or(a.err, gated)
+	}
+}
+
+func (h *Host) takeOver(ctx context.Context, all []*acquisition) {
+	for i, taken := range h.deps.Takeover.TakeOverEach(retry.Patient(ctx), tenuresOf(all)) {
+		all[i].boxes, all[i].err = taken.Mailboxes, taken.Err
+	}
+}
+
+func tenuresOf(all []*acquisition) []commands.Tenure {
+	ts := make([]commands.Tenure, len(all))
+	for i, a := range all {
+		ts[i] = a.tenure
+	}
+
+	return ts
 }
 
 // establish brings up a claimed seat that has its cursors, or takes back down what
@@ -218,14 +244,20 @@ func (h *Host) establish(ctx context.Context, a *acquisition, began time.Time) {
 		if ctx.Err() != nil {
 			reason = events.ReasonDrain // the node was told to stop half-way
 		} else {
-			h.log.Error(logAcquireFailed, keySeat, a.handle, keyEpoch, a.tenure.Epoch, keyErr, a.err)
-			h.mu.Lock()
-			h.failed[a.handle], h.held[a.handle].failed = time.Now(), a.err
-			h.mu.Unlock()
+			h.noteFailure(a.tenure, a.err)
 		}
 		h.teardown(finish, a.handle, part.Fenced, reason)
 		a.err = fmt.Errorf("%w: %w", errNotWon, a.err)
 	}
+}
+
+// noteFailure keeps why a seat could not be brought up, for its release and for later passes. The caller holds the seat's lock.
+func (h *Host) noteFailure(t commands.Tenure, err error) {
+	h.log.Error(logAcquireFailed, keySeat, t.Lease.ID, keyEpoch, t.Epoch, keyErr, err)
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.failed[t.Lease.ID] = time.Now()
+	h.held[t.Lease.ID].failed = err
 }
 
 // tooLate says whether the drain, or the cordon, has begun since the seats were chosen:
@@ -249,7 +281,11 @@ func (h *Host) attach(ctx context.Context, a *acquisition) error {
 	if over { // a renewal was refused while the seat waited for its turn
 		return &NotHeldError{a.handle, a.tenure.Epoch}
 	}
-	up, err := h.bringUp(retry.Patient(ctx), part.Held{Tenure: a.tenure, Mailboxes: a.boxes, Established: established})
+	parts := len(h.deps.Parts)
+	if a.asleep {
+		parts = h.deps.UpAsleep
+	}
+	up, err := h.bringUp(retry.Patient(ctx), part.Held{Tenure: a.tenure, Mailboxes: a.boxes, Established: established}, 0, parts)
 	h.mu.Lock()
 	s := h.held[a.handle]
 	// Of an answer that is missing the node is not the cause: it may come in a moment, here too.
@@ -265,7 +301,7 @@ func (h *Host) attach(ctx context.Context, a *acquisition) error {
 	if err != nil {
 		return err
 	}
-	h.log.Info(logAttached, keySeat, a.handle, keyEpoch, a.tenure.Epoch)
+	h.log.Info(logAttached, keySeat, a.handle, keyEpoch, a.tenure.Epoch, "asleep", a.asleep)
 	a.setUp() // so that many seats share the write of their reports
 	if err := h.tellEstablished(ctx, a.tenure); errors.As(err, new(*aggregates.EndedError)) {
 		return fmt.Errorf("lost while it was being established: %w", err)
@@ -280,7 +316,11 @@ func (h *Host) tellEstablished(ctx context.Context, t commands.Tenure) error {
 	left, _ := h.Lasts(t.Lease.ID)
 	ctx, cancel := context.WithTimeout(ctx, min(left, reportTimeout))
 	defer cancel()
-	err := h.deps.Reporter.Established(ctx, t)
+	report := h.deps.Reporter.Established
+	if h.Asleep(t.Lease.ID) {
+		report = h.deps.Sleep.Established
+	}
+	err := report(ctx, t)
 	failed := err != nil && !errors.As(err, new(*aggregates.EndedError))
 	if failed {
 		h.log.Warn(logReportFailed, keySeat, t.Lease.ID, keyEpoch, t.Epoch, keyErr, err)

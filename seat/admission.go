@@ -46,7 +46,8 @@ func (e *StoppedError) Error() string {
 // MayStart says whether a turn may start on the seat now, and under which
 // epoch: only while the newest stored renewal was sent within one
 // heartbeat, so that the turn is owned for at least TTL − heartbeat (A1). The
-// error is *NotHeldError or *StaleError.
+// error is *NotHeldError or *StaleError. It judges the lease alone: a seat that sleeps
+// has no inbox to ask, and its inbox waits until part.Held.Established.
 func (x *holdings) MayStart(handle string) (uint64, error) {
 	epoch, err := x.mayStart(handle)
 	x.observeDenial(GateAdmission, err)
@@ -57,7 +58,7 @@ func (x *holdings) mayStart(handle string) (uint64, error) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	s, ok := x.held[handle]
-	if !ok || s.phase != held || s.over || x.withdrawn.Load() {
+	if !ok || !s.runs() || x.withdrawn.Load() {
 		return 0, &NotHeldError{Handle: handle}
 	}
 	age := clock.HolderElapsed(s.good, x.deps.Now())

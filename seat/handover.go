@@ -25,7 +25,7 @@ func (h ends) Warm(ctx context.Context, handle string) error {
 
 // Claim implements handoff.Host.
 func (h ends) Claim(ctx context.Context, handle, saga string, free *aggregates.Lease) error {
-	return h.acquire(ctx, wanted{handle, saga, free})
+	return h.acquire(ctx, wanted{handle: handle, saga: saga, seen: free})
 }
 
 // Flush implements handoff.Host.

@@ -208,6 +208,7 @@ func (h *Host) lost(ctx context.Context, t commands.Tenure, reason events.Reason
 	if mine {
 		s.over = true // admits nothing and fences everything from here on
 		s.mode = part.Fenced
+		s.nap.stopWaking()
 		if s.phase != undead && s.phase != leaving {
 			s.reason = reason
 		}

@@ -23,6 +23,7 @@ type holdings struct {
 
 	withdrawn atomic.Bool // see Host.SetPosture
 	locks     sync.Map    // of seatLock, by handle
+	gating    sync.Mutex  // held while a nap's holds change or move to the inbox; taken before mu
 
 	mu     sync.Mutex // guards what follows; never held while calling out
 	held   map[string]*holding

@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/handoff"
+	"github.com/seat-tenure/tenure/internal/support/coalesce"
 	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/watchdog"
 )
@@ -92,6 +93,9 @@ type Deps struct {
 	Gates    Gates
 	// Parts of each seat, in the order in which they come up.
 	Parts []part.Part
+	// Sleep, if set, lets seats without work sleep. Of Parts, such a seat has only the first UpAsleep.
+	Sleep    sleepWatch
+	UpAsleep int
 	// ExtraStartTime, if set, returns how much longer than usual the parts of a seat may take to come up.
 	ExtraStartTime func(handle string) time.Duration
 	// Renewed is told, after every round, which seats were renewed: turns that were deferred may
@@ -120,6 +124,8 @@ type Host struct {
 	gate     ProtocolGate
 	refusals refusals
 
+	takeovers *coalesce.Batcher[commands.Tenure, commands.TakenOver] // of seats that wake
+
 	wake   chan struct{} // one slot: an early pass is wanted
 	freed  chan struct{} // one slot: a lease was given back, or a handoff is over, since
 	hurry  chan struct{} // one slot: short leases may need their renewal sooner than planned
@@ -147,12 +153,13 @@ func New(cfg Config, deps Deps) *Host {
 	h.presences.Store(&rollCall{})
 	h.refusals.first = firstRefusal * cfg.SweepInterval
 	h.gate.ttl, h.gate.leases, h.gate.clock = cfg.TTL, deps.Leases, deps.LogClock
+	h.takeovers = coalesce.NewBatcher(h.takeOverWaking)
 	received := func(time.Duration) {}
 	if deps.Observe != nil {
 		received = deps.Observe.Received
 	}
 	h.handoffs = handoff.New(handoff.Deps{
-		Self: deps.Self, TTL: cfg.TTL, Host: ends{h}, Steps: deps.Handoffs, Gates: deps.Gates,
+		Self: deps.Self, TTL: cfg.TTL, Host: ends{h}, Steps: deps.Handoffs, Gates: sleepGates{h.holdings},
 		Unseen: deps.LogClock.UnseenFor, Watchdog: deps.Watchdog, Received: received, Log: log,
 	})
 	return h

@@ -5,6 +5,7 @@ const (
 	logSweep          = "seat_sweep"
 	logClaimed        = "seat_claimed"
 	logAttached       = "seat_attached"
+	logWoke           = "seat_woke"
 	logDetached       = "seat_detached"
 	logTTLCapped      = "seat_lease_ttl_capped"
 	logUnplaceable    = "seats_unplaceable"

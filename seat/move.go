@@ -81,14 +81,15 @@ func (h *Host) giveUp(ctx context.Context, handle string, epoch uint64, reason e
 	defer cancel()
 	defer context.AfterFunc(h.life, cancel)() //nolint:contextcheck // the host ends it too
 	hold := sagas.HoldRelease(epoch)
-	if h.deps.Gates.Quiesce(waiting, handle, hold) == nil && !h.wantedAgain(handle, reason) {
+	gates := sleepGates{h.holdings}
+	if gates.Quiesce(waiting, handle, hold) == nil && !h.wantedAgain(handle, reason) {
 		if _, ok := h.startLeaving(handle, epoch, reason); ok {
 			// A teardown that began is finished within its own bounds, even if ctx ends.
 			h.release(context.WithoutCancel(ctx), handle, epoch, part.Voluntary, reason)
 			return
 		}
 	}
-	h.deps.Gates.Lift(handle, func(holds sagas.Holds) sagas.Holds { return holds.Lift(hold) })
+	gates.Lift(handle, func(holds sagas.Holds) sagas.Holds { return holds.Lift(hold) })
 }
 
 // wantedAgain reports whether a later revision of the company puts back a seat that an earlier one made leave. It

@@ -4,21 +4,19 @@ import (
 	"context"
 	"fmt"
 	"runtime/debug"
+	"slices"
 
-	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/part"
 )
 
 // preload lets parts prepare a batch that is larger than what comes up at once.
 func (h *Host) preload(ctx context.Context, batch []*acquisition) (discards []func()) {
+	batch = slices.DeleteFunc(batch, func(a *acquisition) bool { return a.asleep })
 	if len(batch) <= maxSetUps || h.tooLate(ctx) {
 		return nil
 	}
 	defer h.deps.Watchdog.Working("preloading seats", setUpTimeout)()
-	tenures := make([]commands.Tenure, len(batch))
-	for i, a := range batch {
-		tenures[i] = a.tenure
-	}
+	tenures := tenuresOf(batch)
 	for _, p := range h.deps.Parts {
 		loader, ok := p.(part.Preloader)
 		if !ok {
@@ -31,15 +29,15 @@ func (h *Host) preload(ctx context.Context, batch []*acquisition) (discards []fu
 	return discards
 }
 
-// bringUp brings the parts up for s and returns how many are up. The one that
+// bringUp brings Parts[from:to] up for s and returns how many are up then. The one that
 // failed counts as up: it may have done a part of its work.
-func (h *Host) bringUp(ctx context.Context, s part.Held) (up int, err error) {
-	for i, p := range h.deps.Parts {
+func (h *Host) bringUp(ctx context.Context, s part.Held, from, to int) (up int, err error) {
+	for i, p := range h.deps.Parts[from:to] {
 		if err := recovered(p, func() error { return p.Up(ctx, s) }); err != nil {
-			return i + 1, err
+			return from + i + 1, err
 		}
 	}
-	return len(h.deps.Parts), nil
+	return to, nil
 }
 
 // takeDown takes the first up parts down in reverse and returns how many are

@@ -10,7 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/part"
 )
 
-// phase is the state of a seat on this node. Turns start only in held. The node renews the lease in all
+// phase is the state of a seat on this node. Turns start only in held, and not while the seat sleeps. The node renews the lease in all
 // phases but letGo.
 type phase string
 
@@ -44,8 +44,9 @@ var steps = map[phase][]phase{
 type holding struct {
 	tenure commands.Tenure
 	phase  phase // changed by enter alone
-	// established is closed when the phase becomes held.
+	// established is closed once the seat is held and awake.
 	established chan struct{}
+	nap         *nap // nil for a seat that is awake
 	// good was read before the newest write that proved the tenure was sent:
 	// exclusivity is bought from there to good + TTL (A1, A3).
 	good      clock.Instant
@@ -68,6 +69,9 @@ type holding struct {
 	beats    int           // heartbeats since the last alarm
 }
 
+// runs reports whether the seat is established, and neither lost nor being released.
+func (s *holding) runs() bool { return s.phase == held && !s.over }
+
 // enter changes the seat's phase. It panics if steps does not allow that.
 //
 // The caller holds the seat's lock, except from held to leaving, for which holdings.mu is enough. So
@@ -77,8 +81,11 @@ func (s *holding) enter(next phase) {
 		panic(fmt.Sprintf("seat %s at epoch %d cannot go from phase %q to %q", s.tenure.Lease.ID, s.tenure.Epoch, s.phase, next))
 	}
 	s.phase = next
-	if next == held {
+	switch {
+	case next == held && s.nap == nil:
 		close(s.established)
+	case next == leaving:
+		s.nap.stopWaking()
 	}
 }
 

@@ -152,8 +152,12 @@ func (h *Host) gone(handle string) {
 	s := h.held[handle]
 	s.enter(absent)
 	lost := s.lostShort()
+	nap := s.nap
 	delete(h.held, handle)
 	h.mu.Unlock()
+	if nap != nil {
+		nap.unwatch()
+	}
 	poke(h.freed)
 	if lost {
 		poke(h.regain)
@@ -166,7 +170,7 @@ func (h heart) retry(ctx context.Context) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for handle, s := range h.held {
-		untold := s.phase == held && s.untold && !s.over
+		untold := s.runs() && s.untold
 		if !h.keeps(s) || !untold && s.phase != undead && s.phase != letGo {
 			continue
 		}

@@ -181,7 +181,9 @@ func (w *sweeper) candidates(claims *placement.Claims, owners map[string]Owner, 
 		if free == nil && owners[handle].Never {
 			free = &aggregates.Lease{}
 		}
-		want = append(want, wanted{handle: handle, seen: free})
+		o := owners[handle]
+		lapsed := o.Held && o.Incarnation.NodeID() != w.cfg.NodeID
+		want = append(want, wanted{handle: handle, seen: free, maySleep: !lapsed})
 	}
 	return want
 }

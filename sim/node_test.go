@@ -100,6 +100,7 @@ func (p *process) running() bool {
 type tools struct{ p *process }
 
 func (tools) Name() string                       { return "tools" }
+func (tools) UpAsleep()                          {}
 func (tools) Warm(context.Context, string) error { return nil }
 
 func (t tools) Up(ctx context.Context, s part.Held) error {

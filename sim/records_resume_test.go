@@ -1,6 +1,7 @@
 package sim_test
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -249,6 +250,7 @@ func TestCallRowsWinOverSteps(t *testing.T) {
 // dieBefore has a turn's node die at a write to a stream, which is not stored.
 func (s *shopFleet) dieBefore(st events.Stream, id, text string) {
 	first := s.holder()
+	_ = first.Up().Host().Awake(context.Background(), first.Held()...) // so that the fault meets the turn, and not the takeover
 	first.Conn.Faults.DropWrite(st, ">", 1000)
 	s.write(id, "chat:bo", "c", text)
 	s.Advance(2 * time.Second)

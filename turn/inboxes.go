@@ -46,6 +46,8 @@ type Inboxes struct {
 	Reflect *Worker
 	// Programs has the seats' kept programs. They end with their inboxes.
 	Programs *Programs
+	// Sleepers, set before the first Up, has the seats whose inboxes come up at their first mail; nil: there are none.
+	Sleepers sleepers
 
 	worker *Worker
 	mail   Mail
@@ -60,6 +62,12 @@ type Inboxes struct {
 
 	hurry   chan struct{} // closed by Hurry
 	hurried sync.Once
+}
+
+// sleepers are the seats that sleep on this node; *seat.Host has them. Neither method blocks.
+type sleepers interface {
+	Asleep(handle string) bool
+	Rouse(handle string)
 }
 
 // NewInboxes returns the inboxes of a node, none up yet. started remembers what
@@ -308,17 +316,17 @@ func (x *Inboxes) Run(ctx context.Context) error {
 	}
 }
 
-// remind tells the inboxes of seats for which such mail is kept.
+// remind tells the inboxes of seats for which such mail is kept, and wakes those seats that sleep.
 func (x *Inboxes) remind(ctx context.Context, box events.Mailbox) error {
 	waiting, err := x.mail.Waiting(ctx, box)
 	if err != nil {
 		return err
 	}
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	for handle, b := range x.inbox {
-		if waiting[handle] > 0 {
+	for handle := range waiting {
+		if b := x.of(handle); b != nil {
 			b.remind(box)
+		} else if x.Sleepers != nil {
+			x.Sleepers.Rouse(handle)
 		}
 	}
 	return nil

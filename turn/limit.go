@@ -34,8 +34,13 @@ type Load struct {
 	Limit   string        // the name of the Limit that they wait for; "" for none
 }
 
-// Load returns the load of a seat. found is false if the seat is not up here.
+// Load returns the load of a seat. found is false if the seat neither is up nor sleeps here.
 func (x *Inboxes) Load(handle string) (load Load, found bool) {
+	if x.Sleepers != nil && x.Sleepers.Asleep(handle) {
+		n := x.worker.concurrency(handle)
+		return Load{Concurrency: n, Counted: n > 1}, true
+	}
+
 	b := x.of(handle)
 	if b == nil {
 		return load, false

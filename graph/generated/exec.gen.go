@@ -1446,6 +1446,7 @@ type ComplexityRoot struct {
 
 	Seat struct {
 		AgentID         func(childComplexity int) int
+		Asleep          func(childComplexity int) int
 		BudgetWait      func(childComplexity int) int
 		Epoch           func(childComplexity int) int
 		ExpiresAt       func(childComplexity int) int
@@ -8535,6 +8536,12 @@ func (e *executableSchema) Complexity(ctx context.Context, typeName, field strin
 		}
 
 		return e.ComplexityRoot.Seat.AgentID(childComplexity), true
+	case "Seat.asleep":
+		if e.ComplexityRoot.Seat.Asleep == nil {
+			break
+		}
+
+		return e.ComplexityRoot.Seat.Asleep(childComplexity), true
 	case "Seat.budgetWait":
 		if e.ComplexityRoot.Seat.BudgetWait == nil {
 			break
@@ -12231,6 +12238,8 @@ type Seat {
   title: String
   "Whether somebody works on it."
   state: SeatState!
+  "The seat is HELD and has had no work since its node claimed it. It wakes by itself when it gets some."
+  asleep: Boolean!
   "The node that holds the seat; null when it has no holder, or its holder has lost its presence."
   holder: Node
   "The incarnation that holds the seat, by the log; null when it has no holder."
@@ -17170,6 +17179,8 @@ func (ec *executionContext) childFields_Seat(ctx context.Context, field graphql.
 		return ec.fieldContext_Seat_title(ctx, field)
 	case "state":
 		return ec.fieldContext_Seat_state(ctx, field)
+	case "asleep":
+		return ec.fieldContext_Seat_asleep(ctx, field)
 	case "holder":
 		return ec.fieldContext_Seat_holder(ctx, field)
 	case "owner":
@@ -48418,6 +48429,29 @@ func (ec *executionContext) fieldContext_Seat_state(_ context.Context, field gra
 	return graphql.NewScalarFieldContext("Seat", field, false, false, "SeatState")
 }
 
+func (ec *executionContext) _Seat_asleep(ctx context.Context, field graphql.CollectedField, obj *model.Seat) (ret graphql.Marshaler) {
+	return graphql.ResolveField(
+		ctx,
+		ec.OperationContext,
+		field,
+		func(ctx context.Context, field graphql.CollectedField) (*graphql.FieldContext, error) {
+			return ec.fieldContext_Seat_asleep(ctx, field)
+		},
+		func(ctx context.Context) (any, error) {
+			return obj.Asleep, nil
+		},
+		nil,
+		func(ctx context.Context, selections ast.SelectionSet, v bool) graphql.Marshaler {
+			return ec.marshalNBoolean2bool(ctx, selections, v)
+		},
+		true,
+		true,
+	)
+}
+func (ec *executionContext) fieldContext_Seat_asleep(_ context.Context, field graphql.CollectedField) (fc *graphql.FieldContext, err error) {
+	return graphql.NewScalarFieldContext("Seat", field, false, false, "Boolean")
+}
+
 func (ec *executionContext) _Seat_holder(ctx context.Context, field graphql.CollectedField, obj *model.Seat) (ret graphql.Marshaler) {
 	return graphql.ResolveField(
 		ctx,
@@ -64897,6 +64931,11 @@ func (ec *executionContext) _Seat(ctx context.Context, sel ast.SelectionSet, obj
 			}
 		case "state":
 			out.Values[i] = ec._Seat_state(ctx, field, obj)
+			if out.Values[i] == graphql.Null {
+				atomic.AddUint32(&out.Invalids, 1)
+			}
+		case "asleep":
+			out.Values[i] = ec._Seat_asleep(ctx, field, obj)
 			if out.Values[i] == graphql.Null {
 				atomic.AddUint32(&out.Invalids, 1)
 			}

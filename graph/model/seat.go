@@ -50,6 +50,7 @@ type Seat struct {
 	Epoch     *Epoch
 	Since     *time.Time
 	Preferred *string
+	Asleep    bool
 	Paused    bool
 	Pause     *Pause
 	Handoff   *Saga
