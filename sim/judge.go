@@ -54,6 +54,7 @@ func (d Deed) String() string {
 //     own was given back, or once the time that its last renewal bought is over, by
 //     the TTL of its tenure, which is at most the fleet's;
 //   - epochs rise, on leases and on cursors;
+//   - a seat sleeps only when no former holder can write, and starts no turn before it has its cursors and memory;
 //   - a turn that was begun before, and of which nobody knows how it ended, is
 //     reported when it is run again;
 //   - mail that was acknowledged ends in the ledger after a turn was given it, or parked
@@ -86,6 +87,9 @@ type Judge struct {
 	naps    map[events.Incarnation][]time.Time // when it woke from an uncounted pause
 	sent    []post
 	deeds   []Deed // not judged yet
+
+	unfenced  map[string]bool // by seat: a holder whose lease has lapsed may still write
+	takeovers map[takeover]time.Time
 
 	memories map[string]*memory
 	episodes map[letter]bool   // by seat and key
@@ -130,6 +134,7 @@ type Tally struct {
 	Overlaps                     int // turns that began beside another of their seat
 	Calls                        int // that reached outside
 	Capped                       int // seats that used up a cap
+	Woken                        int // tenures that slept, and woke
 	Takings                      TakingTally
 }
 
@@ -140,6 +145,8 @@ type tenure struct {
 	claimed  time.Time
 	extended []time.Time
 	released time.Time // zero: it was not
+
+	slept, woke bool // it was established asleep, and awake
 }
 
 type attempt struct {
@@ -171,6 +178,7 @@ func NewJudge(ttl time.Duration) *Judge {
 		ttl: ttl, seats: map[string][]*tenure{}, cursors: map[string]events.CursorSnapshot{},
 		records: map[attempt]*record{}, starts: map[attempt]int{}, begun: map[string]map[uint64]int{}, running: map[string][]*running{},
 		given: map[letter]time.Time{}, done: map[letter]time.Time{}, stopped: map[letter]bool{}, parked: map[letter]string{}, excused: map[string]bool{},
+		unfenced: map[string]bool{}, takeovers: map[takeover]time.Time{},
 		naps:     map[events.Incarnation][]time.Time{},
 		memories: map[string]*memory{}, episodes: map[letter]bool{}, works: map[letter]string{},
 		questions: map[letter]*question{}, jobs: map[string]*jobHistory{}, drops: map[uint64]time.Time{},
@@ -278,6 +286,7 @@ func (j *Judge) Tally() Tally {
 
 // began judges that a turn began on what the cursor and the ledger say.
 func (j *Judge) began(d Deed) {
+	j.beganAwake(d)
 	j.beganBesideJobs(d)
 	j.beganBesideTakings(d)
 	if d.Rerun {

@@ -20,6 +20,8 @@ func (j *Judge) Logged(r events.Recorded, at time.Time) {
 	switch e := r.Event.(type) {
 	case events.LeaseClaimed:
 		j.claimed(e, at)
+	case events.SeatEstablished:
+		j.established(e, at)
 	case events.CompanyApplied:
 		j.applied(e)
 	case events.LeaseRenewed:
@@ -27,14 +29,7 @@ func (j *Judge) Logged(r events.Recorded, at time.Time) {
 			t.extended = append(t.extended, at)
 		}
 	case events.LeaseReleased:
-		if t := j.tenureOf(e.Lease, e.Epoch); t != nil {
-			t.released = at
-		}
-		for _, r := range j.turnsOf(e.Owner, e.Lease.ID) {
-			if r.Epoch == e.Epoch && e.Lease.Kind == events.KindSeat {
-				j.fault("at %s %s gave %s back while that turn had not ended: %v", clockOf(at), e.Owner, e.Lease.ID, r.Deed)
-			}
-		}
+		j.released(e, at)
 	case events.TurnCompleted:
 		l := letter{e.Handle, e.EventID}
 		if _, twice := j.done[l]; twice {
@@ -108,8 +103,22 @@ func (j *Judge) claimed(e events.LeaseClaimed, at time.Time) {
 	if ttl > j.ttl {
 		j.fault("at %s %s claimed %s for %v, and older nodes wait only %v", clockOf(at), e.Owner, e.Lease.ID, ttl, j.ttl)
 	}
+	if e.Over != nil && !e.Over.Local {
+		j.unfenced[e.Lease.ID] = true
+	}
 	j.tally.Tenures++
 	j.seats[e.Lease.ID] = append(all, &tenure{epoch: e.Epoch, owner: e.Owner, ttl: ttl, claimed: at})
+}
+
+func (j *Judge) released(e events.LeaseReleased, at time.Time) {
+	if t := j.tenureOf(e.Lease, e.Epoch); t != nil {
+		t.released = at
+	}
+	for _, r := range j.turnsOf(e.Owner, e.Lease.ID) {
+		if r.Epoch == e.Epoch && e.Lease.Kind == events.KindSeat {
+			j.fault("at %s %s gave %s back while that turn had not ended: %v", clockOf(at), e.Owner, e.Lease.ID, r.Deed)
+		}
+	}
 }
 
 // TTL returns the TTL of the seat's newest tenure, or 0 if it has had none.
@@ -146,6 +155,9 @@ func (j *Judge) cursor(e events.CursorEvent, landed time.Time) {
 	j.cursors[key] = now
 	if now.Epoch < before.Epoch {
 		j.fault("the cursor of %s went back from epoch %d to %d", handle, before.Epoch, now.Epoch)
+	}
+	if _, opens := e.(events.CursorOpened); opens {
+		j.tookOver(takeover{handle, now.Epoch, "cursors"}, landed)
 	}
 	for _, o := range now.Open {
 		if o.Attempts > 0 && !o.Running && !o.Interrupted {

@@ -59,6 +59,7 @@ func (j *Judge) remembered(r events.Recorded, at time.Time) {
 		if m := j.memoryOf(e.Handle); m.opened[e.Epoch] == 0 {
 			m.opened[e.Epoch] = r.Seq
 		}
+		j.tookOver(takeover{e.Handle, e.Epoch, "memory"}, at)
 		return
 	case events.EpisodeRecorded:
 		work := letter{e.Handle, e.Key}

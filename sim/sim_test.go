@@ -165,6 +165,7 @@ func (s *sum) missing() (all []string) {
 		seen["outside call"] = s.tally.Calls
 		seen["cap that was used up"] = s.tally.Capped
 		seen["job"] = s.tally.Jobs
+		seen["seat that woke"] = s.tally.Woken
 		seen["reflection"] = s.tally.Reflections
 		seen["post to Slack"] = s.tally.Posts
 		seen["turn that was run again"] = s.tally.Reruns
@@ -204,6 +205,7 @@ func (s *sum) add(o outcome) {
 	s.tally.Calls += o.tally.Calls
 	s.tally.Capped += o.tally.Capped
 	s.tally.Jobs += o.tally.Jobs
+	s.tally.Woken += o.tally.Woken
 	s.tally.Turns += o.tally.Turns
 	s.tally.Deeds += o.tally.Deeds
 	s.tally.Tenures += o.tally.Tenures
