@@ -163,6 +163,8 @@ type RunnerSpec struct {
 	Echo  bool      // answers each turn with what it was given
 	// Acts: its program acts outside by itself, and not only by the seat's tools.
 	Acts bool
+	// NoOpening: the first line of a turn has nothing of the seat's memory.
+	NoOpening bool
 	// SessionSize bounds the stored session of each conversation, in bytes. It is 0 if the agent keeps none.
 	SessionSize int64
 

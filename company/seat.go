@@ -94,7 +94,7 @@ const runnerForms = "{exec: [program, argument]}, {agent: claude-code, prompt: w
 
 // The fixes for keys that belong some levels up or down.
 var (
-	roleFix   = otherSpellings(map[string]string{"multiplex": "move it into runner", "style": moveStyle})
+	roleFix   = otherSpellings(map[string]string{"multiplex": "move it into runner", "opening": "move it into runner", "style": moveStyle})
 	runnerFix = otherSpellings(map[string]string{"concurrency": "move it out of runner, beside the role's handle", "style": moveStyle})
 )
 
@@ -103,7 +103,7 @@ const moveStyle = "move it into runner.model, beside the prompt; other runners h
 func readRunner(n strictyaml.Place, providers map[string]Provider) RunnerSpec {
 	var r RunnerSpec
 	runnerKinds := runners.Keys()
-	fields, ok := n.FieldsOr(runnerFix, slices.Concat(runnerKinds, []string{"args", "prompt", "timeout", "keep_alive", "acts_outside", "multiplex", "permit", "session", "session_size"})...)
+	fields, ok := n.FieldsOr(runnerFix, slices.Concat(runnerKinds, []string{"args", "prompt", "timeout", "keep_alive", "acts_outside", "multiplex", "opening", "permit", "session", "session_size"})...)
 	if !ok {
 		return r
 	}
@@ -185,6 +185,7 @@ func (r *RunnerSpec) readOptions(fields strictyaml.Map, kind string) {
 		r.Exec.KeepAlive = readKeepAlive(fields, kind)
 	}
 	r.Exec.Multiplex = readMultiplex(fields, kind, r.Exec.KeepAlive > 0)
+	r.NoOpening = !readOpening(fields, kind)
 	r.Acts = readActs(fields, kind)
 	r.permit = readPermit(fields, kind)
 	r.SessionSize = readSession(fields, kind, *r)

@@ -61,6 +61,11 @@ func (n *Node) newWorker(ctx context.Context) *turn.Worker {
 		role, _ := n.company().Role(handle)
 		return role.MaxTurns()
 	}
+	worker.Hooks.NoOpening = func(handle string) bool {
+		role, _ := n.company().Role(handle)
+		return role.Runner.NoOpening
+	}
+
 	worker.Hooks.Hider = n.hider
 	worker.Hooks.RecordsVersions = func() bool { return n.shell.Level() >= level.Five }
 	worker.Hooks.CountsMail = func() bool { return n.shell.Level() >= level.Six }

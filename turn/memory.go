@@ -52,6 +52,18 @@ type Turn struct {
 	flight *flight // nil before it runs
 }
 
+// agent returns a seat's agent. It asks about the opening now and not when the turn begins: by then a new revision may have
+// given the seat another runner.
+func (w *Worker) agent(handle string) (Agent, error) {
+	agent, err := w.Agents.Agent(handle)
+	if err != nil {
+		return agent, err
+	}
+
+	agent.noOpening = w.Hooks.NoOpening != nil && w.Hooks.NoOpening(handle)
+	return agent, nil
+}
+
 // begin makes a turn of its triggers.
 func (w *Worker) begin(t commands.Tenure, agent Agent, todo []trigger, attempt int) *Turn {
 	turn := &Turn{
@@ -70,6 +82,10 @@ func (w *Worker) begin(t commands.Tenure, agent Agent, todo []trigger, attempt i
 	if w.Memory != nil {
 		w.Memory.Open(turn)
 	}
+	if agent.noOpening {
+		turn.Remembers = nil // so the episode has no row as shown. A reflection sets its own, which is its task.
+	}
+
 	return turn
 }
 

@@ -55,6 +55,8 @@ type Agent struct {
 	Again bool
 	// LeaseTTL is the role's lease_ttl; 0 if it has none.
 	LeaseTTL time.Duration
+
+	noOpening bool // see turnhooks.Hooks.NoOpening
 }
 
 // Agents finds the agent of a seat in the company, which every node has whole.
@@ -259,7 +261,7 @@ func (w *Worker) start(ctx context.Context, a *attempt) disposition {
 	m := a.box.m
 	a.log = w.log(m, a.todo)
 	var err error
-	if a.agent, err = w.Agents.Agent(a.box.seat()); err != nil { // the seat has just left the company, or the node cannot read its revision
+	if a.agent, err = w.agent(a.box.seat()); err != nil { // the seat has just left the company, or the node cannot read its revision
 		a.log.Warn(logNoAgent, keyErr, err)
 		return agentless
 	}

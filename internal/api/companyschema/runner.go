@@ -35,6 +35,7 @@ func runner() node {
 		"session_size": size.byDefault("64MiB").doc("The most that is stored of one session with its files: 64KiB to 1GiB."),
 		"keep_alive":   duration.doc("How long the program of exec stays for its next turn, or a connection to a service is reused: 24h at most."),
 		"multiplex":    boolean.byDefault(false).doc("One kept program gets all turns, and so sees every memory scope. Needs keep_alive."),
+		"opening":      boolean.byDefault(true).doc("With false, the first line of a turn of exec or service has no memory, which saves processor time. The memory's tools stay."),
 		"acts_outside": boolean.byDefault(false).doc("The program or service has side effects beyond the seat's tools, so every failed turn follows when_broken."),
 	}).exactlyOne(runners.Keys()...).with("dependencies", map[string][]string{"agent": {"prompt"}, "cli": {"prompt"}, "acp": {"prompt"}})
 }
