@@ -409,9 +409,9 @@ CONVERSATIONS = go list -deps ./cmd/node >/dev/null && go build -o $(BIN)/bench-
 	unshare -rn sh -c 'ip link set lo up && exec "$$@"' sh $(BIN)/bench-conversations
 
 .PHONY: bench-conversations
-bench-conversations: .cache/restate/node_modules bench-service ## bench-service, then one role with many conversations beside Restate, into docs/bench/conversations.json (Node.js 22, iproute2); ONLY=100-1s,1000-1s,64-0s chooses
-	$(CONVERSATIONS) -restate $(CURDIR)/.cache/restate/node_modules \
-		$(if $(SHORT),-short,-out $(BENCH_OUT)/conversations.json) $(if $(ONLY),-only $(ONLY))
+bench-conversations: .cache/restate/node_modules bench-service ## bench-service, then one role with many conversations beside Restate, into docs/bench/conversations.json (Node.js 22, iproute2); ONLY=100-1s,1000-1s,64-0s chooses; BASE=commit adds its build
+	$(CONVERSATIONS) -restate $(CURDIR)/.cache/restate/node_modules $(if $(BASE),-base $(BASE)) \
+		$(if $(SHORT),-short,-out $(BENCH_OUT)/conversations.json) $(if $(ONLY),-only $(ONLY)) $(ARGS)
 
 .PHONY: bench-service
 bench-service: .cache/ws/node_modules ## many conversations with a service beside a multiplexed program, into docs/bench/service.json (Node.js, iproute2); ONLY as for bench-conversations; ARGS='-servers 1'

@@ -3,6 +3,8 @@
 //
 //	go run ./bench/conversations -servers 1 -only 1000-1s -rounds 1 -profile profiles
 //
+// Tenure is measured twice: as it is by default, and with runner.opening set to false. -base adds an earlier build.
+//
 // With -service it measures a service beside the multiplexed program instead, as `make bench-service` does.
 package main
 
@@ -31,6 +33,8 @@ var suite = nodes.Suite{
 		"/1000-1s/tenure-over-restate/rate":      {Goal: 1.2},
 		"/1000-1s/tenure-over-restate/added-p50": {Goal: 0.5, AtMost: true},
 		"/1000-1s/tenure-over-restate/added-p99": {Goal: 0.5, AtMost: true},
+		"/1000-1s/tenure-over-restate/cpu":       {Goal: 0.95, AtMost: true},
+		"/1000-1s/no-opening-over-restate/cpu":   {Goal: 0.75, AtMost: true},
 		"/64-0s/tenure-over-restate/rate":        {Goal: 1.5},
 		"/service-over-tenure/rate":              {Goal: 0.9},
 	},
@@ -59,6 +63,7 @@ func contenders(program, profiles, restate string) []nodes.System {
 	if *ws != "" {
 		return append(systems, nodes.Service(program, profiles, *ws))
 	}
+	systems = append(systems, nodes.WithoutOpening(program, profiles))
 	if restate != "" {
 		systems = append(systems, nodes.RestateObjects(restate))
 	}

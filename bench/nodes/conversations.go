@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"os"
 	"slices"
 	"sync"
@@ -29,7 +30,8 @@ func (w Workload) String() string { return fmt.Sprintf("%d-%v", w.Conversations,
 // A System serves conversations.
 type System struct {
 	Name string
-	// Variant marks a copy of the first system with a feature switched on. Its ratios are this system over the first.
+	// Variant marks a copy of the first system with a feature switched on. Its ratios are this system over the first,
+	// and over each other one that is no variant.
 	Variant bool
 	// Start starts that many servers on an empty folder, and returns when they take messages.
 	Start func(ctx context.Context, dir string, servers int) (*Serving, error)
@@ -94,11 +96,7 @@ func (c Comparison) Run(ctx context.Context, systems ...System) ([]measure.Figur
 			for _, s := range systems {
 				figures = append(figures, rates.Figures("", u[1], measure.Contender{Name: prefix + s.Name + "/" + u[0]})...)
 			}
-			for _, s := range systems[1:] {
-				a, b := first, s.Name
-				if s.Variant {
-					a, b = b, a
-				}
+			for a, b := range ratios(systems) {
 				figures = append(figures, rates.Ratio(prefix+a+"-over-"+b+"/"+u[0], prefix+a+"/"+u[0], prefix+b+"/"+u[0], 0))
 			}
 		}
@@ -108,6 +106,20 @@ func (c Comparison) Run(ctx context.Context, systems ...System) ([]measure.Figur
 		}
 	}
 	return figures, nil
+}
+
+// ratios yields the names of the systems that are compared, the numerator first.
+func ratios(systems []System) iter.Seq2[string, string] {
+	return func(yield func(a, b string) bool) {
+		for i, a := range systems {
+			for j, b := range systems {
+				compared := (i == 0 || a.Variant) && i != j && !b.Variant
+				if compared && !yield(a.Name, b.Name) {
+					return
+				}
+			}
+		}
+	}
 }
 
 func (c Comparison) prefix(w Workload) string {
@@ -130,6 +142,10 @@ func (c Comparison) round(ctx context.Context, s System, rates measure.Rates) (e
 			err = fmt.Errorf("%w\n%s", err, logs)
 		}
 	}()
+	if profile := serving.Profile; profile != nil && s.Variant { // or its files would replace those of the first system
+		serving.Profile = func(name string) func() error { return profile(s.Name + "-" + name) }
+	}
+
 	empty := sizeOf(dir)
 	for _, w := range c.Workloads {
 		found, err := c.measure(ctx, serving, w)

@@ -29,10 +29,22 @@ func Multiplexed(program, profiles string) System {
 
 // MultiplexedHandler is Multiplexed with another handler's command, under another name.
 func MultiplexedHandler(name, program, profiles string, handler []string) System {
+	return multiplexed(name, program, profiles, handler, "")
+}
+
+// WithoutOpening is Multiplexed for a role that has runner.opening set to false.
+func WithoutOpening(program, profiles string) System {
+	s := multiplexed("no-opening", program, profiles, []string{"node", "-e", multiplexedHandler}, ", opening: false")
+	s.Variant = true
+	return s
+}
+
+// multiplexed adds keys to the role's runner.
+func multiplexed(name, program, profiles string, handler []string, keys string) System {
 	const format = "company: {name: Acme}\nroles:\n" +
-		"  - {handle: %s, title: Clerk, kind: agent, concurrency: %d, runner: {keep_alive: 5m, multiplex: true, exec: %s}}\n"
+		"  - {handle: %s, title: Clerk, kind: agent, concurrency: %d, runner: {keep_alive: 5m, multiplex: true, exec: %s%s}}\n"
 	command, _ := json.Marshal(handler) // strings always encode
-	return fleetSystem(name, program, profiles, fmt.Sprintf(format, Seat(0), maxConversations, command), postMail)
+	return fleetSystem(name, program, profiles, fmt.Sprintf(format, Seat(0), maxConversations, command, keys), postMail)
 }
 
 // postMail returns when the node has the record of the completed turn.

@@ -21,14 +21,15 @@ type Suite struct {
 	// WithoutRestate says that the systems are compared only with each other, so -out does not need -restate.
 	WithoutRestate bool
 
-	restate, program, profiles, only, out string
-	short                                 bool
+	restate, program, base, profiles, only, out string
+	short                                       bool
 }
 
 // Flags defines the suite's flags. The values of Rounds, Slot and Warm become their flags' defaults.
 func (s *Suite) Flags(f *flag.FlagSet) {
 	f.StringVar(&s.restate, "restate", "", "absolute path of node_modules with Restate's server and SDK; empty leaves Restate out")
 	f.StringVar(&s.program, "tenure", "", "absolute path of the program to measure; empty builds the checkout")
+	f.StringVar(&s.base, "base", "", "also measure the build of this commit, or the program at this absolute path, in the same rounds")
 	f.StringVar(&s.profiles, "profile", "", "folder for CPU and heap profiles of each node, from the last round")
 	f.IntVar(&s.Servers, "servers", 0, "1 or 3; 0 for both")
 	f.StringVar(&s.only, "only", "", fmt.Sprintf("workloads to run, by comma, of %v; all when empty", s.Workloads))
@@ -45,6 +46,16 @@ func (s *Suite) Compare(ctx context.Context, contenders func(program, profiles, 
 		return errors.New("-out keeps comparisons only; add -restate")
 	}
 	return s.run(ctx, func(c Comparison, report *measure.Report) error {
+		systems := func() []System {
+			all := contenders(s.program, s.profiles, s.restate)
+			if s.base == "" {
+				return all
+			}
+			base := contenders(s.base, "", "")[0]
+			base.Name = baseBuild
+			return append(all, base)
+		}
+
 		if version, err := Command(ctx, "node", "--version").Output(); err == nil {
 			report.Machine.Modules["node"] = strings.TrimSpace(string(version))
 		} else if s.restate != "" {
@@ -54,7 +65,7 @@ func (s *Suite) Compare(ctx context.Context, contenders func(program, profiles, 
 			if s.Servers != 0 && s.Servers != c.Servers {
 				continue
 			}
-			figures, err := c.Run(ctx, contenders(s.program, s.profiles, s.restate)...)
+			figures, err := c.Run(ctx, systems()...)
 			if err == nil {
 				err = s.keep(report, figures)
 			}
@@ -95,6 +106,9 @@ func (s *Suite) run(ctx context.Context, take func(Comparison, *measure.Report) 
 		}
 	case s.program == "":
 		s.program, err = Build(ctx, dir)
+	}
+	if err == nil && s.base != "" && !filepath.IsAbs(s.base) {
+		s.base, err = BuildBase(ctx, dir, s.base)
 	}
 	if err != nil {
 		return err
