@@ -78,6 +78,8 @@ type module struct {
 	revised func()
 	// observe is told of the events that the node's views read, some more than once. It must not block.
 	observe func(events.Event)
+	// decoded is observe for a module that needs the events' positions too. It is called first.
+	decoded func(events.Recorded)
 	// presence is told of the newest events of each node's presence, at every pass over the seats. It must not block.
 	presence func(node string, seq uint64)
 	// behind reports whether the module's copy of some data is catching up. The node claims no seat meanwhile.
@@ -277,10 +279,13 @@ func (ms modules) revised() {
 	}
 }
 
-func (ms modules) observe(e events.Event) {
+func (ms modules) observe(r events.Recorded) {
 	for i := range ms { // it runs for every event, so no module is copied
+		if decoded := ms[i].decoded; decoded != nil {
+			decoded(r)
+		}
 		if observe := ms[i].observe; observe != nil {
-			observe(e)
+			observe(r.Event)
 		}
 	}
 }

@@ -147,7 +147,7 @@ func (s *viewSource) tell(batch []events.Recorded, viewed bool) {
 		case events.MailboxRegistered:
 			s.n.roster.Registered(e)
 		}
-		s.n.modules.observe(r.Event)
+		s.n.modules.observe(r)
 	}
 }
 

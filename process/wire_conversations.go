@@ -26,7 +26,7 @@ func (n *Node) wireConversations() (*conversation.Index, module) {
 			return c.Retention().Turns, known && n.shell.Level() >= level.Three
 		},
 	})
-	return index, module{loops: []task{index.Run}, observe: index.Observe, api: func(d *graph.Deps) { d.Conversations = index }}
+	return index, module{loops: []task{index.Run}, observe: index.Observe, decoded: index.Decoded, api: func(d *graph.Deps) { d.Conversations = index }}
 }
 
 // dropConversations removes an index from when the node served the API, which no erasure would reach.

@@ -99,6 +99,17 @@ func (d *desk) add(st events.Stream, e events.Event) {
 	if st != events.StreamTurns && d.rows != nil {
 		d.must(projections.Apply(d.rows, events.Recorded{Stream: st, Seq: position, At: at(d.count), Event: e}))
 	}
+	if st == events.StreamWork && d.index != nil && d.rows != nil && d.count%7 != 0 { // the index must read the others from the stream
+		d.decoded(position, e)
+	}
+}
+
+// decoded tells the index that the view has read e at a position of WORK.
+func (d *desk) decoded(position uint64, e events.Event) {
+	d.t.Helper()
+	stored, err := d.store.Stream(events.StreamWork).Get(d.t.Context(), position)
+	d.must(err)
+	d.index.Decoded(events.Recorded{Stream: events.StreamWork, Seq: position, At: stored.At, Event: e})
 }
 
 // turn completes a turn that has no record, and returns the id of its mail.

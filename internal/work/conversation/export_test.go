@@ -16,3 +16,12 @@ func Reframe(file []byte) (again []byte, ok bool) {
 
 // Frame gives bytes the length and the checksum of an entry.
 func Frame(entry []byte) []byte { return frame(nil, entry) }
+
+// Shortcut has the completions that a view has decoded.
+type Shortcut = decoded
+
+// Its methods.
+var (
+	AddTo    = (*decoded).add
+	TakeFrom = (*decoded).take
+)

@@ -33,6 +33,7 @@ func (x *Index) catchUp(ctx context.Context) error {
 	for _, step := range []func() error{
 		x.load,
 		func() error { return x.erase(ctx) },
+		x.takeDecoded,
 		func() error { return x.take(ctx, &x.completions) },
 		func() error { return x.take(ctx, &x.records) },
 	} {
@@ -61,6 +62,7 @@ func (x *Index) locate(ctx context.Context, j *journal) error {
 	}
 	if prefix := prefixOf(j.stream, info.CreatedAt); prefix != j.prefix {
 		x.heads = nil
+		x.decoded.forget() // they may be of the former stream
 		if err := j.open(prefix); err != nil {
 			return err
 		}
@@ -87,6 +89,7 @@ func (x *Index) load() error {
 		for _, j := range x.journals() {
 			if j.position > j.last { // the stream was set back
 				x.heads = nil
+				x.decoded.forget()
 				if err := j.cut(0); err != nil {
 					return err
 				}
@@ -128,6 +131,25 @@ type batch struct {
 	bytes     int
 	forgotten map[[2]string]bool // seats and tokens of work whose records were removed
 	upTo      uint64
+}
+
+// takeDecoded stores the next completions, as far as the node's view has read them.
+func (x *Index) takeDecoded() error {
+	j := &x.completions
+	found, upTo := x.decoded.take(max(j.position+1, j.first), j.last)
+	if upTo == 0 {
+		return nil
+	}
+
+	b := batch{upTo: upTo}
+	for _, r := range found {
+		e, ok := entryOfCompletion(events.Message{Seq: r.Seq, At: r.At}, r.Event.(events.TurnCompleted))
+		if ok && !x.erased(e) {
+			b.entries = append(b.entries, e.encode())
+		}
+	}
+
+	return x.store(j, b)
 }
 
 // take reads a stream into its journal. What it has read stays if it fails.

@@ -35,6 +35,7 @@ type Options struct {
 // the node is stopped. Its methods may be called from any goroutine.
 type Index struct {
 	options Options
+	decoded decoded
 	wake    chan struct{} // one slot
 	lock    chan struct{} // guards what follows; unlike a mutex, a request can give up on it
 
@@ -64,6 +65,13 @@ func (x *Index) Observe(e events.Event) {
 		default:
 		}
 	default:
+	}
+}
+
+// Decoded hands the index an event that the node's views have read, in the order of its stream. It does not block.
+func (x *Index) Decoded(r events.Recorded) {
+	if r.Stream == events.StreamWork {
+		x.decoded.add(r)
 	}
 }
 

@@ -460,3 +460,23 @@ func TestAmongListsOnlyTheConversationsOfASet(t *testing.T) {
 		t.Errorf("the first page is %+v, %v", found, err)
 	}
 }
+
+func TestCompletionsThatTheViewHasDecodedAreNotReadAgain(t *testing.T) {
+	d := newDesk(t)
+	d.turn("shop", in("first", "chat:ada"))
+	d.finds("", "first")
+
+	// The stream has another name than the view was told, which shows whose copy the index takes.
+	d.rows = nil
+	var told events.TurnCompleted
+	d.turn("shop", in("second", "chat:stream"), func(e *events.TurnCompleted) { told = *e })
+	told.Detail = new(in("second", "chat:view"))
+	d.decoded(2, told)
+	d.turn("shop", in("third", "chat:later")) // the view is behind
+	d.must(d.index.Sync(t.Context()))
+
+	disk := d.disk()
+	if !strings.Contains(disk, "chat:view") || strings.Contains(disk, "chat:stream") || !strings.Contains(disk, "chat:later") {
+		t.Errorf("the files have %q", disk)
+	}
+}
