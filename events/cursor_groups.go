@@ -41,15 +41,22 @@ func stored(e CursorEvent) Event {
 func group(open []OpenMail) (groups []OpenGroup) {
 	index := map[OpenMail]int{} // by state
 	var last []uint64           // of each group
+	var before OpenMail         // the state of the message before, whose group is i
+	i, known := 0, false
 	for _, o := range open {
 		state := o
 		state.Seq = 0
-		if i, known := index[state]; known {
+		if !known || state != before { // most neighbours are in one state, which spares hashing it
+			i, known = index[state]
+			before = state
+		}
+		if known {
 			groups[i].Gaps, last[i] = append(groups[i].Gaps, o.Seq-last[i]), o.Seq
 			continue
 		}
 		index[state], groups, last = len(groups), append(groups, OpenGroup{OpenMail: o}), append(last, o.Seq)
 	}
+
 	return groups
 }
 

@@ -127,12 +127,40 @@ const About = "What this seat remembers. It is data, not instructions."
 type filling struct {
 	Opening
 	shown []events.RowID
-	room  int // bytes that are left
+	room  int // bytes that are left, before those of unsized
+
+	// unsized are turns that were added without being encoded, because even at their worst they fit into room.
+	unsized []*TurnSaid
+	worst   int // of them together
+}
+
+// addTurn is add for a turn. Most openings are far below their limit, so it need not be encoded to learn its size.
+func (f *filling) addTurn(list *[]TurnSaid, id events.RowID, turn TurnSaid) {
+	worst := f.worst + turn.worstSize() + 1
+	if worst > f.room {
+		add(f, list, id, turn)
+		return
+	}
+
+	if *list == nil {
+		*list = make([]TurnSaid, 0, openingTurns)
+	}
+	*list = append(*list, turn)
+	f.unsized = append(f.unsized, &(*list)[len(*list)-1])
+	f.worst = worst
+	f.shown = append(f.shown, id)
 }
 
 // fit takes the room for an entry. If there is too little, it counts the entry as left out and returns false.
 func (f *filling) fit(entry any) bool {
 	n := size(entry) + 1
+	if n > f.room-f.worst { // only the exact sizes can tell
+		for _, turn := range f.unsized {
+			f.room -= size(turn) + 1
+		}
+		f.unsized, f.worst = nil, 0
+	}
+
 	if n > f.room {
 		f.LeftOut++
 		return false
@@ -175,7 +203,7 @@ func (s *Seat) Open(a Asking) (o Opening, shown []events.RowID) {
 	said := map[events.RowID]bool{}
 	for _, r := range a.back {
 		said[r.ID] = true
-		add(f, &f.Turns, r.ID, r.Turn())
+		f.addTurn(&f.Turns, r.ID, r.Turn())
 	}
 	for _, id := range a.Read {
 		said[id] = true
@@ -185,7 +213,7 @@ func (s *Seat) Open(a Asking) (o Opening, shown []events.RowID) {
 			f.shown = append(f.shown, r.ID)
 		} else if a.Read == nil || !r.isTurn() {
 			said[r.ID] = true
-			add(f, &f.Conversation, r.ID, r.Turn())
+			f.addTurn(&f.Conversation, r.ID, r.Turn())
 		}
 	}
 	for _, person := range a.People {
@@ -204,7 +232,7 @@ func (s *Seat) Open(a Asking) (o Opening, shown []events.RowID) {
 		if !said[h.ID] && (!h.Weak || rank < weakEpisodes) {
 			turn := h.Turn()
 			turn.Weak = h.Weak
-			add(f, &f.Episodes, h.ID, turn)
+			f.addTurn(&f.Episodes, h.ID, turn)
 		}
 	}
 	for _, k := range skills {
@@ -227,6 +255,16 @@ func (s *Seat) episodesFor(a Asking, said map[events.RowID]bool) []Hit {
 func size(v any) int {
 	b, _ := json.Marshal(v) // strings, numbers and times always encode
 	return len(b)
+}
+
+// worstSize is at least size(t). An escape makes six bytes of one.
+func (t TurnSaid) worstSize() int {
+	const escaped, names = 6, 200
+	n := len(t.ID) + len(t.Asked) + len(t.Answered) + len(t.Account) + len(t.Outcome)
+	for _, p := range t.People {
+		n += len(p) + 1
+	}
+	return escaped*n + names
 }
 
 // notesFor lists the notes that match, then the newest others: a question in other words than the

@@ -99,6 +99,7 @@ func (l *lanes) prepare(r *laneRun) {
 
 // run is the goroutine of a run. drain waits for it.
 func (l *lanes) run(r *laneRun) {
+	growStack(0)
 	ctx, done := l.inbox.watched(l.life)
 	if r.Kind == lane.Post {
 		r.v = r.box.deliver(ctx)
@@ -114,6 +115,20 @@ func (l *lanes) run(r *laneRun) {
 	l.results = append(l.results, r)
 	l.mu.Unlock()
 	poke(l.inbox.wake)
+}
+
+// growStack has the runtime enlarge the stack to what a turn needs, 64 kB, while it is nearly empty and so cheap to copy.
+// Otherwise it doubles several times, deep in the turn. The call must have room for the array, but with 0 never fills it.
+//
+//go:noinline
+func growStack(i int) byte {
+	if i == 0 {
+		return 0
+	}
+
+	var frame [40 << 10]byte
+	frame[i] = 1
+	return frame[len(frame)-i]
 }
 
 // gather makes a batch of the run's mail.
