@@ -6,6 +6,8 @@ import (
 	"fmt"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/support/timing"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -16,6 +18,9 @@ var ErrTooManyWaiters = errors.New("too many requests wait for completions on th
 type waiter struct {
 	done  chan struct{} // closed when there is a reason to look again
 	users int
+	// told is the completion as the batch that had it stored it, which spares a read. It is set, if at all, before done is
+	// closed. Its slices and its detail are shared, and nobody may change them.
+	told *projections.Completion
 }
 
 func waitKey(handle, eventID string) string { return handle + "\n" + eventID }
@@ -34,6 +39,9 @@ func (s *Store) AwaitCompletion(ctx context.Context, handle, eventID string) (pr
 		if err == nil && !found {
 			select {
 			case <-w.done:
+				if w.told != nil {
+					c, found = *w.told, true
+				}
 			case <-ctx.Done():
 				err = fmt.Errorf("await the completion of %s by %s: %w", eventID, handle, context.Cause(ctx))
 			}
@@ -105,16 +113,66 @@ func (s *Store) dismiss(key string, w *waiter) {
 	}
 }
 
-// wakeLocked wakes those who wait for what was just committed.
-func (s *Store) wakeLocked(applied []events.Recorded) {
+// completions has the rows of a batch's completions by waitKey. A row is nil if nobody waited for it, or it was not read.
+type completions map[string]*projections.Completion
+
+// completionsOf reads what callers wait for from the rows of a batch, once all its events are applied: an erasure, or a
+// later event of the batch, may have masked it. These rows remember their values, so nothing is decoded.
+func (s *Store) completionsOf(rows projections.Rows, applied []events.Recorded) completions {
+	all := completions{}
 	for _, r := range applied {
-		if e, ok := r.Event.(events.TurnCompleted); ok {
-			key := waitKey(e.Handle, e.EventID)
-			if w := s.waiting[key]; w != nil {
-				close(w.done)
-				delete(s.waiting, key)
-			}
+		e, is := r.Event.(events.TurnCompleted)
+		if !is {
+			continue
 		}
+
+		key := waitKey(e.Handle, e.EventID)
+		all[key] = nil
+		if !s.awaited(key) {
+			continue
+		}
+		if c, found, err := projections.NewView(rows).Completion(e.Handle, e.EventID); err == nil && found {
+			all[key] = &c
+		}
+	}
+
+	return all
+}
+
+// linger lets completions collect for the next commit, if many callers wait for some. A commit costs less than a write to
+// the event log, so it rests for a part of the time only.
+func (s *Store) linger(ctx context.Context, st events.Stream, committed Batch) {
+	if st != events.StreamWork || !committed.CaughtUp {
+		return
+	}
+
+	s.mu.Lock()
+	pause := timing.Linger(len(committed.Events), s.waiters) / 3
+	s.mu.Unlock()
+	if pause > 0 {
+		retry.Sleep(ctx, pause)
+	}
+}
+
+func (s *Store) awaited(key string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.waiting[key] != nil
+}
+
+// wakeLocked wakes those who wait for what was just committed. While a copy is not served, they must ask the view, which
+// knows what it may answer.
+func (s *Store) wakeLocked(committed completions) {
+	for key, c := range committed {
+		w := s.waiting[key]
+		if w == nil {
+			continue
+		}
+		if len(s.refused) == 0 {
+			w.told = c
+		}
+		close(w.done)
+		delete(s.waiting, key)
 	}
 }
 

@@ -101,3 +101,6 @@ func (s *Store) SetMinFree(bytes uint64) { s.opts.MinFree = bytes }
 
 // Decoder decodes the rows of a store.
 type Decoder = decoder
+
+// Awaited reports whether somebody waits for a completion.
+func (s *Store) Awaited(handle, eventID string) bool { return s.awaited(waitKey(handle, eventID)) }

@@ -124,6 +124,7 @@ func (s *Store) follow(ctx context.Context, src Source, st events.Stream, t *tro
 		cp = next
 		if err == nil {
 			t.over(b.CaughtUp, next.Seq)
+			s.linger(ctx, st, b)
 		}
 		return err
 	})
@@ -172,12 +173,12 @@ func (s *Store) apply(l *life, cp Checkpoint, in Batch, m *memory) (Checkpoint, 
 	if err := s.writable(l); err != nil {
 		return cp, err
 	}
-	committed, applied, err := s.write(l, cp, in, m)
+	committed, completed, err := s.write(l, cp, in, m)
 	if errors.Is(err, errDamaged) {
 		s.breakDown(l, err)
 		return cp, err
 	}
-	s.committed(committed, applied, in, err)
+	s.committed(committed, completed, in, err)
 	return committed, err
 }
 
@@ -211,7 +212,7 @@ func (s *Store) room() error {
 var ErrFull = errors.New("the disk under the projection store is nearly full")
 
 // write puts the batch into the database and returns what is stored there.
-func (s *Store) write(l *life, cp Checkpoint, in Batch, m *memory) (Checkpoint, []events.Recorded, error) {
+func (s *Store) write(l *life, cp Checkpoint, in Batch, m *memory) (Checkpoint, completions, error) {
 	b, err := newBatch(l, s, cp, m)
 	if err != nil {
 		return cp, nil, err
@@ -240,20 +241,22 @@ func (s *Store) write(l *life, cp Checkpoint, in Batch, m *memory) (Checkpoint, 
 	if in.CaughtUp && refused == nil && !cp.Complete {
 		b.pending.Complete, b.dirty = true, true
 	}
+
+	completed := s.completionsOf(&b.rows, in.Events[:applied])
 	if b.dirty {
 		if err := b.commit(); err != nil {
 			return b.committed, nil, err
 		}
 	}
-	return b.committed, in.Events[:applied], refused
+	return b.committed, completed, refused
 }
 
 // committed publishes what is now stored.
-func (s *Store) committed(cp Checkpoint, applied []events.Recorded, in Batch, err error) {
+func (s *Store) committed(cp Checkpoint, completed completions, in Batch, err error) {
 	s.change(func() {
 		c := s.copies[cp.Stream]
 		c.checkpoint = cp
-		s.wakeLocked(applied)
+		s.wakeLocked(completed)
 		if err != nil {
 			return // the caller that handles the error sets the state
 		}

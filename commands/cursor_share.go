@@ -5,9 +5,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/support/timing"
 )
 
 // sharing is the state of a mailbox whose cursor several goroutines change at once. The first of them writes, and
@@ -17,6 +20,7 @@ type sharing struct {
 	ahead   map[uint64]bool // settled here, and by the next write in the log
 	queue   []*change
 	writing bool
+	rests   time.Time // until then, changes collect for the next write; see timing.Linger
 }
 
 // change is what one goroutine asks of a shared cursor.
@@ -110,6 +114,8 @@ func (c *Cursors) share(ctx context.Context, m *Mailbox, ch *change, seqs ...[]u
 	if ch.done {
 		return ch.err
 	}
+
+	m.rest(ctx)
 	batch, cmd, ahead := m.nextWrite()
 	err := c.advance(ctx, m, batch, cmd)
 	m.wrote(ch, batch, ahead, err, err != nil && ctx.Err() != nil)
@@ -135,6 +141,26 @@ func (m *Mailbox) await(ctx context.Context, ch *change) bool {
 		<-ch.turn // the write that has it is bounded by its writer's context
 	}
 	return !withdrawn
+}
+
+// rest lets changes collect if the last write has shown that the mailbox is busy.
+func (m *Mailbox) rest(ctx context.Context) {
+	m.mu.Lock()
+	left := time.Until(m.shared.rests)
+	m.mu.Unlock()
+	if left > 0 {
+		retry.Sleep(ctx, left)
+	}
+}
+
+// running counts the open messages on which an attempt runs.
+func running(open []events.OpenMail) (n int) {
+	for _, o := range open {
+		if o.Running {
+			n++
+		}
+	}
+	return n
 }
 
 // nextWrite takes all changes that wait, and merges them. ahead is the mail that the write settles besides.
@@ -188,6 +214,7 @@ func (m *Mailbox) wrote(own *change, batch []*change, ahead []uint64, err error,
 		for _, seq := range ahead {
 			delete(s.ahead, seq)
 		}
+		s.rests = time.Now().Add(timing.Linger(len(batch), running(m.cursor.Open)))
 	}
 	for _, ch := range batch {
 		switch {

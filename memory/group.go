@@ -122,11 +122,12 @@ func (s *seat) keepWaiting() {
 	defer s.mu.Unlock()
 	if !s.closed && len(s.episodes) > 0 {
 		group := s.episodes[:min(len(s.episodes), maxGroup)]
+		linger := timing.Linger(len(group), len(s.runs.byID))
 		s.writer.Go(func() {
 			began := time.Now()
 			s.keepGroup(group)
 			if len(group) < maxGroup {
-				retry.Sleep(s.life, timing.Gather(len(group), time.Since(began)))
+				retry.Sleep(s.life, max(linger, timing.Gather(len(group), time.Since(began))))
 			}
 			s.keepWaiting()
 		})

@@ -37,3 +37,17 @@ func Gather(items int, took time.Duration) time.Duration {
 	const few, each, limit = 4, 4 * time.Millisecond, 120 * time.Millisecond
 	return min(time.Duration(max(items-few, 0))*each, took, limit)
 }
+
+// Linger returns how long a loop that serves many turns rests after a write that so many of them shared, so that more share
+// the next. underWay counts the turns that have begun and not ended.
+//
+// It is 0 unless the loop is busy in both ways. Few turns under way are likely to wait for each other's results, and would
+// only be slowed. And after a small write, too few would come to make the rest pay. The rest grows with underWay, as does the
+// time that a turn takes at a given rate, so it stays a small part of that time.
+func Linger(shared, underWay int) time.Duration {
+	const fewShared, fewUnderWay, each, limit = 2, 128, 30 * time.Microsecond, 25 * time.Millisecond
+	if shared <= fewShared || underWay <= fewUnderWay {
+		return 0
+	}
+	return min(time.Duration(underWay-fewUnderWay)*each, limit)
+}

@@ -52,3 +52,21 @@ func TestOnlyLargeAndSlowBatchesAreFollowedByARest(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyABusyLoopLingers(t *testing.T) {
+	const ms = time.Millisecond
+	for name, c := range map[string]struct {
+		shared, underWay int
+		want             time.Duration
+	}{
+		"an idle node":                     {1, 1, 0},
+		"many slow turns, which end apart": {2, 100_000, 0},
+		"few turns, however quick":         {128, 128, 0},
+		"some hundred":                     {3, 228, 3 * ms},
+		"the limit":                        {500, 100_000, 25 * ms},
+	} {
+		if got := timing.Linger(c.shared, c.underWay); got != c.want {
+			t.Errorf("%s: %v, want %v", name, got, c.want)
+		}
+	}
+}
