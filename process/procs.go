@@ -1,9 +1,13 @@
 package process
 
 import (
+	"context"
 	"os"
 	"runtime"
 	"sync"
+
+	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/internal/support/heaproom"
 )
 
 // smallMachine is the number of processors from which one that waits for the disk is not missed.
@@ -17,3 +21,17 @@ var addSyncThreads = sync.OnceFunc(func() {
 		runtime.GOMAXPROCS(procs + 1)
 	}
 })
+
+// widenHeap lets the node collect its garbage less often while it is busy, until stop is called. If the size of the memory
+// is unknown, it gets no room.
+func widenHeap(ctx context.Context) (stop func()) {
+	memory, _ := child.Memory()
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() { heaproom.Run(ctx, memory) })
+
+	return func() {
+		cancel()
+		running.Wait()
+	}
+}

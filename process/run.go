@@ -63,6 +63,8 @@ func Run(ctx context.Context, s Start) error {
 	if cfg.Stream.Type == config.StreamEmbedded {
 		addSyncThreads()
 	}
+	defer widenHeap(ctx)()
+
 	m, n, err := boot(ctx, s, log)
 	if err != nil && ctx.Err() != nil { // the stop caused the error
 		log.Info("node_stopped", "node", cfg.Node.ID, "while", "starting")
