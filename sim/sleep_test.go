@@ -107,7 +107,6 @@ func TestNoSleepBehindALapsedHolder(t *testing.T) {
 	for _, dies := range []bool{false, true} {
 		t.Run(fmt.Sprint("successor dies=", dies), func(t *testing.T) {
 			steps := []sim.Step{
-				mailAt(2 * time.Second),
 				{At: 5 * time.Second, Do: sim.Join, Node: "b"},
 				{At: 10 * time.Second, Do: sim.Stop, Node: "a", How: "uncounted", For: 40 * time.Second},
 				{At: 45 * time.Second, Do: sim.Holds, Node: "b", Seat: "s1"},
