@@ -16,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/process/fleettest"
+	"github.com/seat-tenure/tenure/seat/seattest"
 )
 
 // restart stops node b of the shop, calls meanwhile, and starts the node again.
@@ -117,15 +118,44 @@ func TestAnErasureReachesASleepingSeat(t *testing.T) {
 	})
 }
 
+// A sleeping seat listens only to its inbox. Other mail is found in the same way as mail whose wake-up was lost.
 func TestMailWithoutAWakeUpWakesASeat(t *testing.T) {
 	inBubble(t, "", func(t *testing.T) {
 		s := sleepingShop(t)
-		s.nodes["b"].twin.Conn.Faults.Deafen(true)
-		s.write("boris", "support", "meet", "meet")
+		s.reflectionDue("support")
 		s.Advance(s.TTL / 3)
-		if s.runs(sagaID("boris", "meet")) != 1 {
-			t.Error("the mail has not run within a heartbeat")
+		s.wantAsleep("support", false)
+		s.wantAsleep("night", true)
+	})
+}
+
+func (s *sagaShop) reflectionDue(handle string) {
+	due := events.Mail{Handle: handle, Mailbox: events.Reflect, ID: "r", Type: events.ReflectionDue, Time: time.Now(), Data: []byte(`{}`)}
+	if _, err := s.Op.Send(s.t.Context(), due); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func TestASeatThatQuiescedAsleepStartsNoTurn(t *testing.T) {
+	inBubble(t, "", func(t *testing.T) {
+		s := &sagaShop{Fleet: seattest.New(t, 15*time.Second), t: t, nodes: map[string]*hosted{}}
+		const doc = "company: {name: Shop}\nroles: [{handle: support, runner: {exec: [agent]}}]"
+		s.start("b", doc)
+		s.Until(func() bool { return s.nodes["b"].Host().Asleep("support") })
+		s.start("a", doc)
+		s.Advance(s.TTL)
+
+		faults := s.nodes["b"].twin.Conn.Faults
+		faults.Slow(events.StreamFleet, s.Subjects.Handoff("support"), 1, 0)             // the request
+		faults.Slow(events.StreamFleet, s.Subjects.Handoff("support"), 1, 4*time.Second) // that it has quiesced
+		s.mutate("a", `moveSeat(handle: "support", to: "a", reason: "test") { __typename }`)
+		s.Advance(time.Second)
+		s.write("boris", "support", "meet", "meet")
+		if woke, runs := s.nodes["b"].logs.Count("seat_woke"), s.runs(sagaID("boris", "meet")); woke != 1 || runs != 0 {
+			t.Errorf("during the move, the seat woke %d times and ran %d turns; want 1 and 0", woke, runs)
 		}
+
+		s.Until(func() bool { return s.nodes["a"].held() == 1 && s.runs(sagaID("boris", "meet")) == 1 })
 	})
 }
 
@@ -136,12 +166,7 @@ func TestASeatWithWorkDoesNotSleep(t *testing.T) {
 			s.restart(func() {})
 		},
 		"a reflection": func(s *sagaShop) {
-			s.restart(func() {
-				due := events.Mail{Handle: "support", Mailbox: events.Reflect, ID: "r", Type: events.ReflectionDue, Time: time.Now(), Data: []byte(`{}`)}
-				if _, err := s.Op.Send(s.t.Context(), due); err != nil {
-					s.t.Fatal(err)
-				}
-			})
+			s.restart(func() { s.reflectionDue("support") })
 		},
 		"mail that the log has lost": func(s *sagaShop) {
 			s.write("zelda", "support", "fail", "fail")
