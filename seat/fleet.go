@@ -148,7 +148,7 @@ func (h *Host) reclaimable(owners map[string]Owner) (n int) {
 			n++
 		}
 	}
-	return min(n, maxClaims)
+	return n
 }
 
 func (h *Host) ownNode() placement.Node {
@@ -172,7 +172,7 @@ const (
 	// firstClaims is what every pass may claim at least. It leaves
 	// something to nodes that come up at the same time and are not seen yet.
 	firstClaims = 512
-	// maxClaims bounds every pass.
+	// maxClaims bounds how far the passes grow. Only reclaimable seats go beyond it.
 	maxClaims = 8192
 	// maxBatch is how many seats are claimed and taken over together.
 	maxBatch = 256

@@ -32,3 +32,23 @@ func TestRestartReclaimsInOnePass(t *testing.T) {
 		}
 	})
 }
+
+// A second pass would leave the last seats unserved until the next interval.
+func TestALoneNodeClaimsALargeCompanyInOnePass(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it starts more seats than a growing pass may claim")
+	}
+
+	synctest.Test(t, func(t *testing.T) {
+		f, all := seattest.New(t, ttl), handles(8200)
+		f.Seats(all...)
+		pass := &perPass{}
+		a := f.Start(seattest.Config{ID: "a", Observe: pass, Limits: seat.Limits{Claim: 4, Release: 2, Adaptive: true}, Local: "lock"})
+		holds(f, []*seattest.Node{a}, len(all))
+		f.Advance(time.Second)
+		a.Stop()
+		if !slices.Equal(pass.each, []int{len(all)}) {
+			t.Errorf("the passes claimed %v, want all in one", pass.each)
+		}
+	})
+}
