@@ -316,8 +316,11 @@ func (h *Host) tellEstablished(ctx context.Context, t commands.Tenure) error {
 	left, _ := h.Lasts(t.Lease.ID)
 	ctx, cancel := context.WithTimeout(ctx, min(left, reportTimeout))
 	defer cancel()
+	h.mu.Lock()
+	asleep := h.held[t.Lease.ID].nap != nil // in any phase, because the seat may have begun to leave
+	h.mu.Unlock()
 	report := h.deps.Reporter.Established
-	if h.Asleep(t.Lease.ID) {
+	if asleep {
 		report = h.deps.Sleep.Established
 	}
 	err := report(ctx, t)
