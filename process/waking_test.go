@@ -5,10 +5,12 @@ import (
 	"log/slog"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/process"
 	"github.com/seat-tenure/tenure/process/fleettest"
+	"github.com/seat-tenure/tenure/seat/seattest"
 )
 
 // logHook calls before ahead of each record of the node log.
@@ -58,6 +60,51 @@ func TestASeatThatLeavesBeforeItsReportHasSlept(t *testing.T) {
 		}
 		if h.logs.Count("memory_stream_swapped") > 0 {
 			t.Error("the memory is said to be swapped")
+		}
+	})
+}
+
+// wakingInAnOutage returns a node that cannot reach the broker, and has begun to wake its only seat.
+func wakingInAnOutage(t *testing.T) (_ *seattest.Fleet, _ *hosted, handle string) {
+	f := newFleet(t)
+	handle = fleettest.SeatName(0)
+	h := boot(t, f, "a", fleettest.Echoes(1, ""), nil)
+	f.Until(func() bool { return h.Host().Asleep(handle) })
+	f.Advance(time.Second)
+
+	h.twin.Conn.Faults.CutOff(true)
+	h.Host().Rouse(handle) // as a query of its memory does
+	synctest.Wait()
+
+	return f, h, handle
+}
+
+// An outage that is shorter than the lease costs no seat (A2).
+func TestASeatThatWakesInAnOutageIsKept(t *testing.T) {
+	inBubble(t, "", func(t *testing.T) {
+		f, h, handle := wakingInAnOutage(t)
+		f.Advance(f.TTL / 2)
+		h.twin.Conn.Faults.CutOff(false)
+		f.Advance(f.TTL)
+
+		if n := len(f.Tenures(handle)); n != 1 {
+			t.Errorf("the seat has had %d tenures, and was released for %v", n, f.Reasons(handle))
+		}
+		if h.logs.Count("seat_woke") != 1 {
+			t.Error("the seat has not woken after the outage")
+		}
+	})
+}
+
+func TestAHurryDoesNotWaitForASeatToWake(t *testing.T) {
+	inBubble(t, "", func(t *testing.T) {
+		f, h, _ := wakingInAnOutage(t)
+		defer h.twin.Conn.Faults.CutOff(false)
+
+		h.Host().Hurry(t.Context())
+		f.Advance(time.Second)
+		if h.logs.Count("seat_detached.*reason=drain") != 1 {
+			t.Error("the seat is still up")
 		}
 	})
 }

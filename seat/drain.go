@@ -53,12 +53,13 @@ func (h *Host) abandon(ctx context.Context, work *sync.WaitGroup) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for handle, s := range h.held {
+		s.nap.stopWaking()
 		epoch := s.tenure.Epoch
 		work.Go(func() { h.release(ctx, handle, epoch, part.Fenced, events.ReasonDrain) })
 	}
 }
 
-// lookAgain is the pause before a drain that could not see the fleet looks again.
+// lookAgain is the pause before a drain or a waking seat asks an event log again that has not answered.
 const lookAgain = time.Second
 
 // empty hands over or gives back everything this node has, each seat after its turn in flight, if

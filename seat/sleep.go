@@ -163,8 +163,8 @@ func (h *Host) bringUpRest(ctx context.Context, s *holding, t commands.Tenure) e
 	defer cancel()
 	defer h.deps.Watchdog.Working("waking of seat "+t.Lease.ID, 2*setUpTimeout)() // it may send a batch for others too
 
-	taken, err := h.takeovers.Do(ctx, t)
-	if err = cmp.Or(err, taken.Err); err != nil {
+	taken, err := h.awaitTakeover(ctx, t)
+	if err != nil {
 		return err
 	}
 
@@ -176,6 +176,18 @@ func (h *Host) bringUpRest(ctx context.Context, s *holding, t commands.Tenure) e
 	s.up, s.unfit = up, outcomeOf(err) == OutcomeRefused
 
 	return err
+}
+
+// awaitTakeover takes the cursors of a waking seat over. It retries while the event log does not answer, because an outage must
+// cost no seat (A2), and a query can wake one at any time.
+func (h *Host) awaitTakeover(ctx context.Context, t commands.Tenure) (commands.TakenOver, error) {
+	for {
+		taken, err := h.takeovers.Do(ctx, t)
+		err = cmp.Or(err, taken.Err)
+		if !unanswered(err) || !retry.Sleep(ctx, lookAgain) {
+			return taken, err
+		}
+	}
 }
 
 // takeOverWaking is the batch of Host.takeovers.
