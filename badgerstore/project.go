@@ -248,6 +248,7 @@ func (s *Store) write(l *life, cp Checkpoint, in Batch, m *memory) (Checkpoint, 
 			return b.committed, nil, err
 		}
 	}
+
 	return b.committed, completed, refused
 }
 

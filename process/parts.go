@@ -113,7 +113,7 @@ func (n *Node) newRoster() *roster.Keeper {
 				}
 			}
 			n.inboxes.Revised()
-			n.rousePollers()
+			n.rousePollers() //nolint:contextcheck // a seat wakes under the node's context
 			n.modules.revised()
 			n.host.Applied(ctx, revision)
 		},

@@ -91,7 +91,7 @@ func (h *Host) Awake(ctx context.Context, handles ...string) error {
 	for some := range slices.Chunk(handles, maxRoused) {
 		var waking []<-chan struct{}
 		for _, handle := range some {
-			if tried := h.rouse(handle); tried != nil {
+			if tried := h.rouse(handle); tried != nil { //nolint:contextcheck // the waking outlives this caller
 				waking = append(waking, tried)
 			}
 		}
@@ -192,10 +192,10 @@ func (h *Host) awaitTakeover(ctx context.Context, t commands.Tenure) (commands.T
 
 // takeOverWaking is the batch of Host.takeovers.
 func (h *Host) takeOverWaking(_ context.Context, ts []commands.Tenure) []commands.TakenOver {
-	ctx, cancel := context.WithTimeout(retry.Patient(h.life), setUpTimeout) // not one seat's, because others share the batch
+	ctx, cancel := context.WithTimeout(retry.Patient(h.life), setUpTimeout)
 	defer cancel()
 
-	return h.deps.Takeover.TakeOverEach(ctx, ts)
+	return h.deps.Takeover.TakeOverEach(ctx, ts) //nolint:contextcheck // not one seat's context, because others share the batch
 }
 
 // admit ends the nap of a seat whose parts are all up, and reports whether it did. The inbox first gets the holds that were
