@@ -40,7 +40,8 @@ func TestALoneNodeClaimsALargeCompanyInOnePass(t *testing.T) {
 	}
 
 	synctest.Test(t, func(t *testing.T) {
-		f, all := seattest.New(t, ttl), handles(8200)
+		f := seattest.New(t, ttl)
+		all := handles(8200)
 		f.Seats(all...)
 		pass := &perPass{}
 		a := f.Start(seattest.Config{ID: "a", Observe: pass, Limits: seat.Limits{Claim: 4, Release: 2, Adaptive: true}, Local: "lock"})

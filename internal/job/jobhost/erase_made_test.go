@@ -99,6 +99,8 @@ func TestErasureKeepsTheMarkOfASharedJobsCall(t *testing.T) {
 func TestABlankJobExpiresUnderAHolderThatNeverReadIt(t *testing.T) {
 	withRig(t, time.Hour, func(r *rig) {
 		r.takeOver()
+		r.post(events.Mail{ID: "wake", Data: []byte(`1`)})
+		r.completion("wake")
 		for key, age := range map[string]time.Duration{"old": 8 * 24 * time.Hour, "new": time.Hour} {
 			then := time.Now().Add(-age)
 			r.must(nil, r.Op.KeepJob(r.t.Context(), job.Blank(job.Record{Handle: "dev", Key: key, Tool: key, Created: then}, "digest", "digest", then)))

@@ -149,6 +149,7 @@ func TestSeatWithoutJobsPaysNothingForThem(t *testing.T) {
 		}
 		r.takeOver()
 		r.boot(nil)
+		r.post(events.Mail{ID: "wake", Data: []byte(`1`)})
 		written()
 		r.post(events.Mail{ID: "m", Data: []byte(`1`)})
 		// The attempt and its settlement, the episode, the mail, the completion.
