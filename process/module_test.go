@@ -21,7 +21,7 @@ func TestOrderOfSeatParts(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		n := boot(t, newFleet(t), "a", fleettest.Echoes(1, ""), nil)
-		if got, want := n.PartNames(), []string{"agent", "servers", "service", "email", "memory", "jobs", "repository", "inbox"}; !slices.Equal(got, want) {
+		if got, want := n.PartNames(), []string{"agent", "servers", "service", "email", "rules", "memory", "jobs", "repository", "inbox"}; !slices.Equal(got, want) {
 			t.Errorf("got the parts %q, want %q", got, want)
 		}
 		if got, want := n.TurnHooks(), []string{"around", "previews", "limits", "around", "meter", "limits", "sessions"}; !slices.Equal(got, want) {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel/hook"
+	"github.com/seat-tenure/tenure/part"
 )
 
 // wire makes the node's modules. The host, the inboxes, the duties and the operator are made afterwards, from what the
@@ -66,6 +67,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 		n.wireCallbacks(secrets, channels),
 		n.wireWebChat(secrets, channels, files, previews, allowances, meter, posture, blocks, flags),
 		n.wireEmail(emailAccess, channels, files, allowances, blocks, jobs, alarms.Report),
+		{parts: []part.Part{jobs.EntryCheck()}},
 		budgetModule, memoryModule, recordsModule, conversationsModule,
 		jobsModule, repositoryModule, publishingModule, noticesModule, attachmentsModule,
 		n.wireLearning(memories, jobs),

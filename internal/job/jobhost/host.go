@@ -156,10 +156,6 @@ func (h *Host) Warm(context.Context, string) error { return nil }
 // Up implements part.Part. It recovers the seat's jobs (S1). What they owe starts once the seat is established.
 func (h *Host) Up(ctx context.Context, held part.Held) error {
 	s := &seat{Deps: &h.Deps, tenure: held.Tenure, established: held.Established, writes: semaphore.NewWeighted(allWrites)}
-	if err := s.checkEntries(ctx); err != nil {
-		return err
-	}
-
 	s.placing = make(chan struct{}, 1)
 	s.pushing = semaphore.NewWeighted(maxPushing)
 

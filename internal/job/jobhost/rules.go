@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job/approval"
 	"github.com/seat-tenure/tenure/internal/job/rules"
+	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/tool"
 )
 
@@ -83,13 +84,24 @@ func because(v rules.Verdict) string {
 	return " (" + v.Reason + ")"
 }
 
-// checkEntries refuses a seat on which a misspelt entry would let calls through unchecked.
-func (s *seat) checkEntries(ctx context.Context) error {
-	role, _ := s.Company().Role(s.handle())
+// EntryCheck returns the part that refuses a seat on which a misspelt entry would let calls through unchecked. It needs only
+// the seat's tools, so it can come up before the memory, and refuse a seat that sleeps too.
+func (h *Host) EntryCheck() part.Part { return entryCheck{&h.Deps} }
+
+type entryCheck struct{ *Deps }
+
+func (entryCheck) Name() string                                  { return "rules" }
+func (entryCheck) Warm(context.Context, string) error            { return nil }
+func (entryCheck) Down(context.Context, string, part.Mode) error { return nil }
+
+func (c entryCheck) Up(ctx context.Context, held part.Held) error {
+	handle := held.Tenure.Lease.ID
+	role, _ := c.Company().Role(handle)
 	if !hasEntries(role) {
 		return nil
 	}
-	return unmatched(role, s.Worker.Tools(ctx, s.handle()))
+
+	return unmatched(role, c.Worker.Tools(ctx, handle))
 }
 
 func hasEntries(role company.Role) bool { return len(role.Approve)+len(role.Rules)+len(role.Bind) > 0 }
