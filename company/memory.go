@@ -11,7 +11,7 @@ var scopeModes = map[string]events.ScopeMode{
 
 // readMemory reads how a role's memory is divided, and whether it is shared on purpose.
 func readMemory(n strictyaml.Place) (_ events.ScopeMode, shared bool) {
-	fields, ok := n.Fields("scope")
+	fields, ok := n.FieldsOr(memoryFix, "scope")
 	if !ok {
 		return events.ScopeSeat, false
 	}

@@ -15,6 +15,8 @@ func TestOpening(t *testing.T) {
 		`runner: {service: {url: "ws://localhost"}, opening: false}`: true,
 		"runner: {exec: [run], opening: little}":                     "opening",
 		"runner: {exec: [run]}, opening: false":                      "move it into runner",
+		"runner: {exec: [run]}, memory: {opening: false}":            "move it into runner",
+		`runner: {service: {url: "ws://localhost", opening: false}}`: "into runner",
 		"runner: {model: {prompt: p}, opening: false}":               "is only for exec and service runners",
 		"runner: {agent: codex, prompt: p, opening: false}":          "is only for exec and service runners",
 	} {

@@ -95,6 +95,7 @@ const runnerForms = "{exec: [program, argument]}, {agent: claude-code, prompt: w
 // The fixes for keys that belong some levels up or down.
 var (
 	roleFix   = otherSpellings(map[string]string{"multiplex": "move it into runner", "opening": "move it into runner", "style": moveStyle})
+	memoryFix = otherSpellings(map[string]string{"opening": "move it into runner"})
 	runnerFix = otherSpellings(map[string]string{"concurrency": "move it out of runner, beside the role's handle", "style": moveStyle})
 )
 

@@ -14,7 +14,8 @@ const serviceURLFix = `write {url: "wss://agents.example/support"}`
 // serviceFix has the fixes for keys that people expect in a service.
 var serviceFix = otherSpellings(map[string]string{
 	"timeout": "move it out of service, into runner", "keepalive": "move it out of service, into runner",
-	"token": `write headers: {Authorization: "Bearer ${secret:NAME}"}`,
+	"opening": "move it out of service, into runner",
+	"token":   `write headers: {Authorization: "Bearer ${secret:NAME}"}`,
 })
 
 // readService reads how to reach an agent that the team deploys itself. n is the value of the key service in runner.
