@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -44,7 +45,8 @@ func (c *cli) pageSyncCommand() *cobra.Command {
 		Use:   "sync DIR",
 		Short: "make the pages under a prefix follow a folder of documents",
 		Long: `Makes a page of each Markdown, text, HTML, PDF and Word document in a folder, and splits long
-ones at their headings. Word files need pandoc. It names each file of which it has missed something.
+ones at their headings. Word files need pandoc. A line "skipped" says that an answer may be wrong or
+missing. Closing notes name the files with what is only worth knowing, such as pictures.
 Run it again after a change: it writes only what differs. It skips and
 reports a page that somebody has edited since, and leaves alone the pages that it did not make.
 It exits with 1 if a document cannot be read, after it has synced the others.`,
@@ -75,7 +77,7 @@ It exits with 1 if a document cannot be read, after it has synced the others.`,
 		if err != nil {
 			return err
 		}
-		return s.report(c, cmd, changes)
+		return s.report(c, cmd, changes, documents.Notes(folder.Documents))
 	}
 	return cmd
 }
@@ -176,7 +178,7 @@ func (s *syncing) write(ctx context.Context, c documents.Change) error {
 	return err
 }
 
-func (s *syncing) report(c *cli, cmd *cobra.Command, changes []documents.Change) error {
+func (s *syncing) report(c *cli, cmd *cobra.Command, changes []documents.Change, notes []documents.Note) error {
 	counts, shown := map[documents.Action]int{}, []documents.Change{}
 	for _, change := range changes {
 		counts[change.Action]++
@@ -184,7 +186,7 @@ func (s *syncing) report(c *cli, cmd *cobra.Command, changes []documents.Change)
 			shown = append(shown, change)
 		}
 	}
-	whole := map[string]any{"to": s.prefix, "dryRun": s.dryRun, "changes": shown}
+	whole := map[string]any{"to": s.prefix, "dryRun": s.dryRun, "changes": shown, "notes": notes}
 	var sums []string
 	for _, action := range documents.Actions {
 		whole[string(action)] = counts[action]
@@ -196,7 +198,12 @@ func (s *syncing) report(c *cli, cmd *cobra.Command, changes []documents.Change)
 	if err := l.write(c.output(cmd)); err != nil {
 		return err
 	}
+	if c.format == formatJSONL { // its lines are all changes
+		writeSyncNotes(cmd.ErrOrStderr(), notes)
+	}
 	if c.format == formatText {
+		writeSyncNotes(cmd.OutOrStdout(), notes)
+
 		summary := strings.Join(sums, ", ")
 		if s.dryRun {
 			summary = "dry run, nothing was changed: " + summary
@@ -207,4 +214,17 @@ func (s *syncing) report(c *cli, cmd *cobra.Command, changes []documents.Change)
 		return fmt.Errorf("%s could not be read", plain.Count(n, "document"))
 	}
 	return nil
+}
+
+// writeSyncNotes writes one line for each note.
+func writeSyncNotes(w io.Writer, notes []documents.Note) {
+	const named = 50 // files; more would push the reports off the screen
+
+	for _, n := range notes {
+		files := strings.Join(n.Files[:min(len(n.Files), named)], ", ")
+		if len(n.Files) > named {
+			files += fmt.Sprintf(" and %d more, which -o json names", len(n.Files)-named)
+		}
+		fmt.Fprintf(w, "note: %s: %s\n", n.Text, plain.Line(files))
+	}
 }

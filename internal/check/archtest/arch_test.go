@@ -389,6 +389,8 @@ var thirdParty = []thirdPartyRule{
 	{"github.com/getkin/kin-openapi", []string{"internal/job/forge", "internal/agent/openapi"}, nil, "only the import and forgetest read OpenAPI: nodes know the company file alone"},
 	{"go.yaml.in/yaml", []string{"internal/agent/openapi"}, nil, "OpenAPI documents are read with the parser that kin-openapi has"},
 	{"github.com/JohannesKaufmann/", []string{"internal/estate/documents"}, nil, "documents in HTML become Markdown"},
+	{"github.com/andybalholm/cascadia", []string{"internal/estate/documents"}, nil, "it matches the selectors of a document's styles"},
+	{"github.com/tdewolff/parse", []string{"internal/estate/documents"}, nil, "it divides a document's styles into tokens"},
 	{"github.com/klippa-app/go-pdfium", []string{"internal/estate/documents"}, nil, "only a sync reads PDFs, and never a node"},
 	{"github.com/tetratelabs/wazero", []string{"internal/estate/documents"}, nil, "it confines PDFium"},
 	{"golang.org/x/mod/sumdb/note", []string{"internal/archive"}, []string{"internal/check/archivetrial"}, "segments are signed and verified in one place"},

@@ -51,4 +51,11 @@ roles: [{handle: support, documents: [help/], runner: {exec: [sh, -c, 'read -r _
 	run("page sync DIR --to help/ --force --delete -o json", 0, `"deleted": 2,(?s:.*)"updated": 1`)
 	run("page get help/returns.md", 0, "^# Returns")
 	run("page get help/payment.html", 1, "UNKNOWN_RECORD")
+
+	for i := range 52 {
+		writeFile(t, filepath.Join(dir, fmt.Sprintf("%02d.png", i)), "")
+	}
+	run("page sync DIR --to help/", 0, "^note: files of pictures.*: 00.png, .*49.png and 2 more.*\n0 created.* 0 skipped")
+	run("page sync DIR --to help/ -o json", 0, `"kind": "media",(?s:.*)"51.png"(?s:.*)"skipped": 0`)
+	run("page sync DIR --to help/ -o jsonl", 0, "^note: files of pictures")
 }

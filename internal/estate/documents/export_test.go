@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"golang.org/x/net/html"
 )
 
 const MaxPage = maxPage
@@ -27,6 +29,20 @@ func InspectWord(data string) (missed string, _ error) {
 	err := r.inspectWord([]byte(data))
 
 	return strings.Join(r.missed, "\n"), err
+}
+
+// NotesOf returns the notes on a document that is no PDF, and what was missed.
+func NotesOf(name, data string) (_ []NoteKind, missed string, _ error) {
+	r, err := textOf(context.Background(), nil, name, []byte(data))
+
+	return r.notes, strings.Join(r.missed, "\n"), err
+}
+
+// StruckOut says which elements a page's styles strike out.
+func StruckOut(page *html.Node) func(*html.Node) bool {
+	styles := cascadeOf(page, &reading{})
+
+	return func(n *html.Node) bool { return styles.has(n, struckOut) }
 }
 
 func HTMLText(data []byte) (string, error) {

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"slices"
 	"strings"
 
 	"golang.org/x/text/unicode/norm"
@@ -26,10 +27,13 @@ const (
 )
 
 // conversion is part of each stamp. Raise it when the same file is to make other pages.
-const conversion = "4"
+const conversion = "5"
 
-// incomplete is part of the stamp of a document in which something was missed, so that each sync reports it.
-const incomplete = " incomplete"
+// One of these is part of the stamp of a document that has a report or a note, so that each sync repeats it.
+const (
+	incomplete = " incomplete"
+	noted      = " noted"
+)
 
 const hiddenByDots = "the dots at the start of its name make it a hidden file; rename it if the agent is to read it"
 
@@ -43,7 +47,8 @@ type Document struct {
 	Stamp   string // with Pages; see stampOf
 	Current bool   // its pages are as it would make them
 	Skipped string // why all or some of it makes no pages
-	Err     error  // why it could not be read
+	Notes   []NoteKind
+	Err     error // why it could not be read
 }
 
 // A Folder is an open folder of documents. No link leads out of it, since strangers may get to read what it has.
@@ -107,6 +112,9 @@ func isHidden(name string) bool {
 }
 
 func documentAt(prefix, name string) Document {
+	if kind, ok := textlessKind(name); ok {
+		return Document{Name: name, Notes: []NoteKind{kind}}
+	}
 	if formatOf(name) == unknownFormat {
 		return Document{Name: name, Skipped: "it is not Markdown, text, HTML, PDF or Word (.docx); if it has text, save it as one of those"}
 	}
@@ -177,6 +185,12 @@ func (f *Folder) read(ctx context.Context, d *Document, stored []records.Path) e
 
 		return nil
 	}
+	if formatOf(d.Name).isSlow() && isCurrent(file+noted, stored) {
+		d.Current = true
+		d.Notes = []NoteKind{Pictures} // the only kind that such a document can have
+
+		return nil
+	}
 
 	r, err := textOf(ctx, &f.pdfs, d.Name, data)
 	empty := strings.TrimSpace(r.text) == ""
@@ -195,14 +209,21 @@ func (f *Folder) read(ctx context.Context, d *Document, stored []records.Path) e
 		d.Skipped = strings.Join(r.missed, ". Also, ")
 
 		return nil
+	case empty && slices.Contains(r.notes, Pictures): // likewise
+		d.Skipped = "it has only pictures, videos or sounds, which were not read"
+
+		return nil
 	case empty:
 		d.Skipped, d.Pages = "it has no text", []Page{}
 		return nil
 	}
 
+	d.Notes = r.notes
 	if len(r.missed) > 0 {
 		d.Skipped = "it is synced, but " + strings.Join(r.missed, ". Also, ")
 		file += incomplete
+	} else if len(r.notes) > 0 {
+		file += noted
 	}
 
 	pages, err := split(d.Path, r.text)

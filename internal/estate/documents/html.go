@@ -87,9 +87,8 @@ func (r *reading) fromHTML(source string, isXML bool) (string, error) {
 		title = strings.Join(strings.Fields(dom.CollectText(n)), " ")
 	}
 
-	styles := sheetOf(page, r)
-	rules := cascadeOf(page)
-	hidden := rules.hiddenTexts(page)
+	styles := cascadeOf(page, r)
+	hidden := styles.hiddenTexts(page)
 	hasScript := dom.ContainsNode(page, named("script"))
 	removeAll(page, isNoContent)
 	removeNavigation(page, r)
@@ -101,12 +100,12 @@ func (r *reading) fromHTML(source string, isXML bool) (string, error) {
 	}
 
 	reportHidden(page, hidden, r)
-	reportEmptyBoxes(page, boxes{styles, rules}, r)
+	reportEmptyBoxes(page, styles, r)
 
 	spellOut(page, styles, r)
 	styles.apply(page, r)
 	separate(page)
-	separateByStyles(page, boxes{styles, rules}, r)
+	separateByStyles(page, styles, r)
 	joinTexts(page)
 	escape(page)
 

@@ -23,7 +23,7 @@ const (
 
 // separateByStyles keeps apart what only the styles of its elements tell apart, such as a price and its cents, or words on
 // two lines.
-func separateByStyles(page *html.Node, styles boxes, r *reading) {
+func separateByStyles(page *html.Node, styles cascade, r *reading) {
 	var last *html.Node // the text before this one on the line
 	var since parting
 
@@ -60,22 +60,16 @@ func separateByStyles(page *html.Node, styles boxes, r *reading) {
 	visit(page, together)
 }
 
-// boxes knows which elements a page's styles lay out as boxes.
-type boxes struct {
-	sheet
-	cascade
-}
-
 // parting returns p if an element has a look.
-func (b boxes) parting(n *html.Node, l look, p parting) parting {
-	if b.has(n, l) || b.cascade[n].look&l != 0 {
+func (c cascade) parting(n *html.Node, l look, p parting) parting {
+	switch s := c.of(n); {
+	case s.look&l != 0:
 		return p
-	}
-	if b.cascade[n].guess&l != 0 {
+	case s.doubtful&l != 0:
 		return maybeApart
+	default:
+		return together
 	}
-
-	return together
 }
 
 var (
@@ -114,7 +108,7 @@ func differInStyle(a, b *html.Node) bool {
 }
 
 // reportEmptyBoxes reports a table that only styles make, if it has an empty cell. Its text has no columns.
-func reportEmptyBoxes(page *html.Node, styles boxes, r *reading) {
+func reportEmptyBoxes(page *html.Node, styles cascade, r *reading) {
 	kindOf := func(n *html.Node) string { return n.Data + "." + attribute(n, "class") + ";" + attribute(n, "style") }
 	isBlank := func(n *html.Node) bool { return dom.FirstChildElement(n) == nil && !hasText(n) && wordsOf(n) == "" }
 

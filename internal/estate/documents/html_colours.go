@@ -1,6 +1,7 @@
 package documents
 
 import (
+	"cmp"
 	"strings"
 
 	"golang.org/x/net/html"
@@ -9,53 +10,32 @@ import (
 )
 
 var (
-	inkDeclaration    = lazy.Regexp(`(?:^|[\s;])color\s*:\s*([^;!]+)`)
-	groundDeclaration = lazy.Regexp(`(?:^|[\s;])background(?:-color)?\s*:\s*([^;!]+)`)
-	groundPicture     = lazy.Regexp(`background(-image)?\s*:[^;]*(url|gradient)\(`)
-	clipsToText       = lazy.Regexp(`background-clip\s*:\s*text`)
-	firstValue        = lazy.Regexp(`^[^\s(]+(\([^)]*\))?`)
-	noAlpha           = lazy.Regexp(`^rgba?\((\s*\d+[\s,/]+){3}0\s*\)$`)
+	firstValue  = lazy.Regexp(`^[^\s(]+(\(([^()]|\([^()]*\))*\))?`)
+	variableUse = lazy.Regexp(`^var\(\s*(--[^\s,)]+)\s*(?:,\s*(.*))?\)$`)
+	noAlpha     = lazy.Regexp(`^rgba?\((\s*\d+[\s,/]+){3}0\s*\)$`)
 )
 
-// parsePaint reads the colours of some declarations.
-func parsePaint(style string) paint {
-	style = strings.ToLower(style)
-	p := paint{ink: lastColour(inkDeclaration, style), ground: lastColour(groundDeclaration, style)}
+// colourIn returns the colour with which a value begins. A variable that the page gives several values stays a name.
+func (c cascade) colourIn(value string) string {
+	const longest = 256 // bytes; the value is read again for each element
+	colour := firstValue.FindString(value[:min(len(value), longest)])
 
-	switch {
-	case groundPicture.MatchString(style):
-		p.ground = unknownColour
-	case p.ground == transparent, p.ground == "initial", p.ground == "none":
-		p.ground = ""
+	if use := variableUse.FindStringSubmatch(colour); use != nil && c.variables[use[1]] != unknownColour {
+		colour = cmp.Or(c.variables[use[1]], use[2], colour)
 	}
 
-	switch {
-	case clipsToText.MatchString(style): // the letters show the background
-		p.ink = unknownColour
-	case p.ink == "initial", p.ink == "windowtext":
-		p.ink = "black"
-	}
-
-	return p
-}
-
-func lastColour(declaration *lazy.Pattern, style string) (value string) {
-	for _, m := range declaration.FindAllStringSubmatch(style, -1) {
-		value = firstValue.FindString(m[1])
-	}
-
-	switch {
-	case value == "inherit", value == "unset":
+	switch colour = colourName(colour); {
+	case colour == "inherit", colour == "unset":
 		return ""
-	case noAlpha.MatchString(value):
+	case noAlpha.MatchString(colour):
 		return transparent
 	default:
-		return colourName(value)
+		return colour
 	}
 }
 
-// paintOf returns the colours that an element sets.
-func (c cascade) paintOf(n *html.Node) paint {
+// paintOf returns the colours that an element sets, by its attributes and by the effect of its styles.
+func (c cascade) paintOf(n *html.Node, e effect) paint {
 	byAttributes := paint{ground: colourName(attribute(n, "bgcolor"))}
 	switch n.Data {
 	case "a":
@@ -65,31 +45,45 @@ func (c cascade) paintOf(n *html.Node) paint {
 	case "body":
 		byAttributes.ink = colourName(attribute(n, "text"))
 	}
-	if attribute(n, "background") != "" {
-		byAttributes.ground = unknownColour
+
+	p := paint{ink: c.colourIn(e.ink), ground: c.colourIn(e.ground)}.over(byAttributes)
+
+	switch {
+	case e.look&pictured != 0, attribute(n, "background") != "":
+		p.ground = unknownColour
+	case p.ground == transparent, p.ground == "initial", p.ground == "none":
+		p.ground = ""
 	}
 
-	return parsePaint(attribute(n, "style")).over(c[n].paint).over(byAttributes)
+	switch {
+	case e.look&paintedLetters != 0:
+		p.ink = unknownColour
+	case p.ink == "initial", p.ink == "windowtext":
+		p.ink = "black"
+	}
+
+	return p
 }
 
-// hiddenTexts returns the texts that have the colour of their background.
+// hiddenTexts returns the texts that have the colour of their background, with or without the rules that could not be judged.
 func (c cascade) hiddenTexts(page *html.Node) map[*html.Node]bool {
 	hidden := map[*html.Node]bool{}
 
-	var visit func(*html.Node, paint)
-	visit = func(n *html.Node, outer paint) {
-		if n.Type == html.TextNode && strings.TrimSpace(n.Data) != "" && outer.hides() {
+	var visit func(n *html.Node, sure, possible paint)
+	visit = func(n *html.Node, sure, possible paint) {
+		if n.Type == html.TextNode && strings.TrimSpace(n.Data) != "" && (sure.hides() || possible.hides()) {
 			hidden[n] = true
 		}
 		if n.Type == html.ElementNode {
-			outer = c.paintOf(n).over(outer)
+			sure = c.paintOf(n, c.of(n).effect).over(sure)
+			possible = c.paintOf(n, c.of(n).possible).over(possible)
 		}
 
 		for child := range n.ChildNodes() {
-			visit(child, outer)
+			visit(child, sure, possible)
 		}
 	}
-	visit(page, paint{})
+	visit(page, paint{}, paint{})
 
 	return hidden
 }

@@ -17,7 +17,7 @@ const outsideMain = "text outside its <main> was left out"
 var furniture = lazy.Regexp(`(?i)(^|\s)(site-|page-)?(header|footer|logo)(\s|$)`)
 
 // contentOf returns the page's visible main elements, or all of it if it has none. It reports prose that it leaves out.
-func contentOf(page *html.Node, styles sheet, r *reading) *html.Node {
+func contentOf(page *html.Node, styles cascade, r *reading) *html.Node {
 	isMain := func(n *html.Node) bool { return named("main")(n) || attribute(n, "role") == "main" }
 	content := &html.Node{Type: html.ElementNode, Data: "body"}
 
@@ -48,7 +48,7 @@ func contentOf(page *html.Node, styles sheet, r *reading) *html.Node {
 }
 
 // reportOutsideMain takes what is left of a page without its main elements.
-func reportOutsideMain(page *html.Node, styles sheet, r *reading) {
+func reportOutsideMain(page *html.Node, styles cascade, r *reading) {
 	removeAll(page, func(n *html.Node) bool {
 		isFurniture := slices.Contains([]string{"banner", "contentinfo", "search", "dialog"}, attribute(n, "role"))
 
@@ -76,6 +76,6 @@ func reportOutsideMain(page *html.Node, styles sheet, r *reading) {
 		return !named("html", "body")(n) && furniture.MatchString(attribute(n, "id")+" "+attribute(n, "class"))
 	})
 	for _, n := range outermost(page, func(n *html.Node) bool { return isEmbedded(n) || named("img")(n) && !isDecoration(n) }) {
-		r.miss("a picture or a frame outside its <main> was left out", cmp.Or(attribute(n, "alt"), attribute(n, "title"), n.Data))
+		r.missEmbedded(n, "a picture or a frame outside its <main> was left out", cmp.Or(attribute(n, "alt"), attribute(n, "title"), n.Data))
 	}
 }

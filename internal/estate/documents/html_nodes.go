@@ -16,6 +16,12 @@ func attribute(n *html.Node, key string) string {
 	return strings.TrimSpace(dom.GetAttributeOr(n, key, ""))
 }
 
+func hasAttribute(n *html.Node, key string) bool {
+	_, found := dom.GetAttribute(n, key)
+
+	return found
+}
+
 func textNode(text string) *html.Node { return &html.Node{Type: html.TextNode, Data: text} }
 
 func hasText(n *html.Node) bool {

@@ -13,15 +13,15 @@ import (
 // This file spells out what a browser shows and the converter would drop or run together.
 
 // spellOut replaces icons and controls with their words, and reports what has none.
-func spellOut(page *html.Node, styles sheet, r *reading) {
+func spellOut(page *html.Node, styles cascade, r *reading) {
 	for _, n := range dom.FindAllNodes(page, isEmbedded) {
-		r.miss("what it embeds was not read", cmp.Or(attribute(n, "src"), attribute(n, "data"), n.Data))
+		r.missEmbedded(n, "what it embeds was not read", cmp.Or(attribute(n, "src"), attribute(n, "data"), n.Data))
 	}
 	for _, n := range outermost(page, named("math")) {
 		r.miss("a formula has lost its layout", dom.CollectText(n))
 	}
 
-	for _, n := range outermost(page, func(n *html.Node) bool { return named("option", "optgroup")(n) && styles.has(n, concealed) }) {
+	for _, n := range outermost(page, func(n *html.Node) bool { return named("option", "optgroup")(n) && styles.mayConceal(n) }) {
 		if _, selected := dom.GetAttribute(n, "selected"); !selected && hasText(n) { // a closed list shows the selected one
 			r.miss(hiddenText, dom.CollectText(n))
 		}
@@ -39,9 +39,12 @@ func spellOut(page *html.Node, styles sheet, r *reading) {
 	for _, n := range outermost(page, func(n *html.Node) bool { return isReplaced(n) || n.FirstChild == nil }) {
 		words := wordsOf(n)
 		if n.Data == "img" && isUndescribed(n) {
-			r.miss(unreadPicture, "")
+			r.note(Pictures)
 		}
-		if words != "" && (isReplaced(n) || n.Data == "img") && styles.has(n, concealed) { // apply sees only elements with text
+
+		isTick := words == "[ ]" || words == "[x]" // pages hide a check box to draw their own
+		saysSomething := words != "" && !isTick && (isReplaced(n) || n.Data == "img")
+		if saysSomething && styles.mayConceal(n) { // apply sees only elements with text
 			r.miss(hiddenText, words)
 		}
 
@@ -55,6 +58,15 @@ func spellOut(page *html.Node, styles sheet, r *reading) {
 }
 
 var isEmbedded = named("iframe", "frame", "object", "embed", "canvas", "video", "audio")
+
+// missEmbedded reports a frame, or a picture whose description is lost. What has no words gets a note.
+func (r *reading) missEmbedded(n *html.Node, sentence, example string) {
+	if named("video", "audio")(n) || named("img")(n) && wordsOf(n) == "" {
+		r.note(Pictures)
+	} else {
+		r.miss(sentence, example)
+	}
+}
 
 func isIcon(n *html.Node) bool {
 	return named("svg", "img")(n) || named("i", "span")(n) && n.FirstChild == nil && attribute(n, "class") != "" || strings.HasSuffix(dom.NodeName(n), "-icon")

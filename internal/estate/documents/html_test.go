@@ -3,7 +3,7 @@ package documents_test
 import "testing"
 
 func TestMoreWaysToHideTextAreReported(t *testing.T) {
-	checkReading(t, "a.html", "<style>[data-staff]{display:none}</style><p data-staff>a", "a", "[data-staff]")
+	checkReading(t, "a.html", "<style>[data-staff]{display:none}</style><p data-staff>a", "a", "may hide")
 	checkReading(t, "a.html", "<style>[hidden],[data-b],input[type=radio]{display:none}</style><p>a<input type=radio>", "*", "")
 	checkReading(t, "a.html", "<style>.a{opacity:0}</style><main class=a>Staff</main>", "Staff", "may hide")
 	checkReading(t, "a.html", `<p>B<span style="opacity: 0;">ike</span>`, "Bike", "may hide")

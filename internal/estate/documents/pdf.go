@@ -60,7 +60,7 @@ func (p *pdfReader) reading(ctx context.Context, data []byte) (reading, error) {
 		found.note(unexamined, v.number)
 	}
 
-	return reading{text: markdownOf(found.lines), missed: found.missed()}, nil
+	return reading{text: markdownOf(found.lines), missed: found.missed(), notes: found.notes()}, nil
 }
 
 func (p *pdfReader) text(ctx context.Context, data []byte) (pdfText, error) {

@@ -225,7 +225,7 @@ var pdfCases = map[string]pdfCase{
 
 	"scans with a header": {samplePDF{content: drawRows("Rates") + "700 0 0 650" + drawImage, morePages: 2}, "", "much of page 1 and 2 later pages"},
 	"logo":                drawn(drawRows("Rates")+"90 0 0 90"+drawImage, "Rates", ""),
-	"screenshot":          drawn(fullPage+"400 0 0 200"+drawImage, "", "beside the text on page 1"),
+	"screenshot":          drawn(fullPage+"400 0 0 200"+drawImage, "", pictureNote),
 	"letter paper":        drawn("q 800 0 0 800"+drawImage+" Q "+fullPage, "", ""),
 	"half a character":    drawn(strings.Replace(drawFromLeft("a = b"), "0062", "D835", 1), "", "a font on page 1"),
 	"unknown glyphs":      drawn(drawRows("Rates ) Tj /U 10 Tf (ABBA"), "", "a font on page 1"),
@@ -289,9 +289,9 @@ var pdfCases = map[string]pdfCase{
 	"shadow":                        drawn(drawText(42, 699, "24 a")+drawRows("24"), "", ""),
 	"struck by a larger shape":      drawn(drawRows("30", "", "", "20")+"40 703 m 51 703 l 40 661 m 51 661 l S", "", "line through"),
 	"struck by a slanted bar":       drawn(drawRows("3000")+"40 700 m 63 705 l 63 706.5 l 40 701.5 l f", "", "line through"),
-	"picture in a line":             drawn(drawText(40, 400, "A day costs")+drawStripes(100, 400, 24, 10), "", "beside the text on page 1"),
+	"picture in a line":             drawn(drawText(40, 400, "A day costs")+drawStripes(100, 400, 24, 10), "", pictureNote),
 	"picture of a rule":             drawn(drawRows("Rates")+drawStripes(40, 400, 200, 2), "Rates", ""),
-	"printed background":            drawn(drawStripes(0, 0, 300, 800)+"1 0 0 rg "+fullPage, "", "beside the text on page 1"),
+	"printed background":            drawn(drawStripes(0, 0, 300, 800)+"1 0 0 rg "+fullPage, "", pictureNote),
 
 	"transparent":              drawn(drawRows("24 ) Tj /T gs (30"), "", "invisible text on page 1"),
 	"transparent on a picture": drawn("q 800 0 0 800"+drawImage+" Q /T gs "+fullPage, "", "invisible text on page 1"),
@@ -352,9 +352,26 @@ func TestAPDFIsReadAsItIsSeenOrReported(t *testing.T) {
 		if len(got.Pages) != 1 || c.text != "" && got.Pages[0].Text != c.text+"\n" {
 			t.Errorf("%s: got %+v and %v, want %q", name, got.Pages, got.Err, c.text)
 		}
+		if len(got.Notes) > 0 && got.Skipped == "" {
+			got.Skipped = pictureNote
+		}
 		if c.missed == "" && got.Skipped != "" || !strings.Contains(got.Skipped, c.missed) {
 			t.Errorf("%s: it reports %q, want %q", name, got.Skipped, c.missed)
 		}
+	}
+}
+
+// pictureNote stands for the note on pictures, in a case that has no report.
+const pictureNote = "only a note"
+
+func TestAnUnchangedPDFKeepsItsNote(t *testing.T) {
+	documents.InterpretFor(t, time.Hour)
+
+	d := newDesk(t, "a.pdf", string(pdfCases["screenshot"].bytes()))
+	d.sync(gently, "created a.pdf")
+	d.sync(gently, "")
+	if got := d.read[0]; !got.Current || !slices.Equal(got.Notes, []documents.NoteKind{documents.Pictures}) {
+		t.Errorf("got %+v", got)
 	}
 }
 

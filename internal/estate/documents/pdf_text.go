@@ -24,7 +24,7 @@ const tryOCR = "; if it is a scan, run it through OCR, such as ocrmypdf"
 
 const (
 	mostlyPicture    flaw = "a picture that was not read takes up much of %s; if it has text, run ocrmypdf --redo-ocr"
-	unreadFigure     flaw = "a picture beside the text on %s was not read; if it has words that matter, put them into the text"
+	unreadFigure     flaw = "a picture beside the text on %s" // which gets only a note
 	struckText       flaw = "text with a line through it on %s was read as if it still applied; delete it, or save it as HTML"
 	invisibleText    flaw = "invisible text on %s was read with the rest; check it, or export the document without it"
 	coveredText      flaw = "hidden text on %s was read with the rest; look for text that is covered, cut off, tiny, in its background's colour or in a font that is not embedded"
@@ -66,6 +66,10 @@ func (t *pdfText) missed() (sentences []string) {
 	}
 
 	for _, f := range slices.Sorted(maps.Keys(t.flaws)) {
+		if f == unreadFigure {
+			continue
+		}
+
 		pages := t.flaws[f]
 		where := fmt.Sprint("page ", slices.Min(pages))
 		if len(pages) > 1 {
@@ -75,6 +79,14 @@ func (t *pdfText) missed() (sentences []string) {
 	}
 
 	return sentences
+}
+
+func (t *pdfText) notes() []NoteKind {
+	if len(t.flaws[unreadFigure]) == 0 {
+		return nil
+	}
+
+	return []NoteKind{Pictures}
 }
 
 func (t *pdfText) addPage(page loadedPage, number int) error {

@@ -9,8 +9,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
-const unreadPicture = "a picture in it has no description, and was not read"
-
 // isUndescribed reports whether an img element may show something that no text says.
 func isUndescribed(img *html.Node) bool { return wordsOf(img) == "" && !isDecoration(img) }
 

@@ -88,7 +88,7 @@ func TestHTMLSaysWhatABrowserShows(t *testing.T) {
 		{`<template><main>a</main></template><main hidden>b</main><div style="display: none"><main>c</main></div><main>d</main><main>e</main>`, "d\n\ne"},
 		{`<main>Hire</main><section>A deposit is due before you ride off.</section>`, "Hire", "A deposit"},
 		{`<style>@media print{.b{display:none}} span.a,.c{text-decoration:line-through}</style><span class=a>12</span><span class=b>10</span>`, "~~12~~10"},
-		{`<style>.sale .a{text-decoration:line-through}</style><span class=a>12</span> 10`, "12 10", ".sale .a"},
+		{`<style>.sale .a{text-decoration:line-through}</style><p class=sale><span class=a>12</span> 10<p class=a>9`, "~~12~~ 10\n\n9"},
 		{`12<span style="vertical-align: super">50</span>, <span>1</span><span>4</span>`, "12^50, 14"},
 		{`<font style="text-decoration:line-through"><p>12</font> 10</p><p>a`, "~~12~~ 10\n\na"},
 		{`<nav><a>Home</a><main>Hire</main>`, "Hire"},
@@ -97,9 +97,9 @@ func TestHTMLSaysWhatABrowserShows(t *testing.T) {
 		{`<header><img src=a.png></header><main>Hire</main><img src=b.png width=16><iframe hidden></iframe>`, "Hire"},
 		{`<style>.card span{display:block}</style><a class=card><span>Tandem</span><span>now</span>here</a>`, "Tandem now here"},
 		{`<div class=flex><span>10%</span><span>20%</span><span>$5</span><span>$8</span></div>`, "10% 20% $5 $8"},
-		{`<style>.price>span{display:block}</style><p class=price><span>Day:</span><span>$12</span><span>-5%</span><p>AB<span>7</span>`, "Day: $12 -5%\n\nAB7", "two words"},
-		{`<style>.price.big span{display:block}</style><p class=big>Only $<span>12</span>.50`, "*", "two words"},
-		{`<style>nav li span{display:block}</style><ul><li>Only $<span>12</span>.50</ul>`, "*", "two words"},
+		{`<style>.price>span{display:block}</style><p class=price><span>Day:</span><span>$12</span><span>-5%</span><p>AB<span>7</span>`, "Day: $12 -5%\n\nAB7"},
+		{`<style>.price.big span{display:block}</style><p class=big>Only $<span>12</span>.50`, "Only $12.50"},
+		{`<style>nav li span{display:block}</style><ul><li>Only $<span>12</span>.50</ul>`, "- Only $12.50"},
 		{`<style>ul li:first-child span{display:block}</style><ul><li><span>12</span><span>50</span></ul>`, "- 12 50", "two numbers"},
 		{`<div class=flex><span>1</span><span>,</span><span>500</span></div>`, "1,500"},
 		{`<style>#m .a .x{color:#fff} .a .x{color:#000}</style><div id=m><div class=a><p class=x>4711`, "4711", "4711"},
@@ -142,14 +142,16 @@ func TestHTMLSaysWhatABrowserShows(t *testing.T) {
 		{`<div class=flex><span>2</span><span>40</span></div>`, "2 40", "two numbers"},
 		{`<nav><a>Home</a><p>Hire`, "", "navigation"},
 		{`<header><h1>Clubs</h1><p>From ten riders</header><main>Free</main>`, "# Clubs\n\nFrom ten riders\n\nFree"},
-		{`<style>i.a{text-decoration:line-through} .b .c{display:none}</style><u class="a c">12</u>`, "12", "may hide"},
+		{`<style>i.a{text-decoration:line-through} .b .c{display:none}</style><u class="a c">12</u>`, "12"},
 		{`<p>a {# b #}`, "*", "built site"},
 		{`12<span class=cents>50</span>`, "12 50", "two numbers"},
 		{`<ol><li>a<li value=7>b<li>c</ol>`, "- 1. a\n- 7. b\n- 8. c"},
 		{`<ol type=I reversed start=5><li>a<li>b<ol type=a start=27><li>c</ol></ol>`, "- V. a\n- IV. b\n  \n  - aa. c"},
-		{`<style>.b li{list-style-type:upper-roman}</style><ol style="list-style: lower-latin"><li><a name=c>Lock</a></ol>`, "- a. Lock", ".b li"},
-		{`<style>@media screen{.a{text-decoration:line-through}}.b{text-decoration:none}</style><u class="a b">12</u>`, "~~12~~", "disagree"},
-		{`<style>ol{list-style:lower-roman}</style><ol style="list-style:decimal"><li>a</ol>`, "1. a", "disagree"},
+		{`<style>.b li{list-style-type:upper-roman}</style><ol class=b style="list-style: lower-latin"><li><a name=c>Lock</a></ol>`, "- I. Lock"},
+		{`<style>@media screen{.a{text-decoration:line-through}}.b{text-decoration:none}</style><u class="a b">12</u> <u class=a>9</u>`, "12 ~~9~~"},
+		{`<s style="text-decoration:none">12</s>`, "~~12~~", "disagree"},
+		{`<style>ol{list-style:lower-roman}</style><ol style="list-style:decimal"><li>a</ol>`, "1. a"},
+		{`<ol style="list-style:decimal"><li>a<li style="list-style:lower-roman">b</ol>`, "1. a\n2. b", "disagree"},
 		{`<style>.a::after{content:"Yes"}</style><p class=a>Lock:`, "Lock:", "a style adds"},
 		{`<style>.a:after{content:"";clear:both} p a{text-decoration:none}</style><p class=a><a>Lock</a>`, "Lock"},
 		{`<style>.a:after{content:".";visibility:hidden}</style><p class=a>Lock`, "Lock"},
@@ -172,13 +174,12 @@ func TestHTMLSaysWhatABrowserShows(t *testing.T) {
 		{`<div role=tabpanel hidden><table><tr><th>a<th>b<tr><td hidden>7<td>1<td>2`, "| a | b |\n|---|---|\n| 1 | 2 |", "hidden cell"},
 		{`<p>a<textarea hidden>Staff only</textarea>`, "*", "Staff only"},
 		{`<div role=table><p role=row><u role=cell aria-colspan=2>a</u><u role=cell>9</u></div>`, "| a | a | 9 |\n|---|---|---|"},
-		{`<style>.a u:first-child{text-decoration:line-through}</style><p class=a><u>12</u> <u>9</u>`, "12 9", "not applied"},
+		{`<style>.a u:first-child{text-decoration:line-through}</style><p class=a><u>12</u> <u>9</u>`, "~~12~~ 9"},
 		{`<style>U.früher{text-decoration:line-through}</style><u class=früher>12</u> 9`, "~~12~~ 9"},
 		{`<center>12</center><center>50</center>`, "12\n\n50"},
 		{`<ol>Steps<li>a<li>b</ol>`, "- Steps\n- 1. a\n- 2. b"},
 		{`<ol><li>a</li><div><li>b<li>c</div></ol>`, "- 1. a\n  \n  2. b\n  \n  3. c"},
 		{`<main>Hire</main><p>A deposit of <b>50 EUR</b> is due <i>before</i> you ride.`, "Hire", "A deposit"},
-		{`<p>Watch<video src=lock.mp4></video>`, "Watch", "lock.mp4"},
 		{`<select><optgroup label=Adults><option>9<option>12<optgroup label=Children><option>5</select>`, "Adults: 9 / 12 / Children: 5"},
 		{`<meta charset=unicode><p>Helmets are free.`, "Helmets are free."},
 		{`<meta charset=unheard-of><p>Helmets are free.`, "Helmets are free."},
@@ -252,21 +253,6 @@ func TestWhatAGeneratorAddsIsReported(t *testing.T) {
 
 	checkReading(t, "a.md", "---\nexpiryDate: 2020-01-01\n---\na", "*", "may not show")
 	checkReading(t, "a.md", "<table><tr><td rowspan=2>a<td>b<tr><td>c</table>", "| a | b |\n|---|---|\n| a | c |", "")
-}
-
-func TestPicturesWithoutADescriptionAreReported(t *testing.T) {
-	for _, name := range []string{"a.html", "a.md"} {
-		for _, picture := range []string{`<img src=a>`, `<img src=a alt="">`, `<IMG src=a alt=" " width="50%"/>`} {
-			checkReading(t, name, "Rates "+picture, "*", "no description")
-		}
-		for _, attributes := range []string{`alt="9 EUR"`, `title=Bike`, `alt="" width=16`, `role=presentation`, `aria-hidden=true`} {
-			checkReading(t, name, "Rates <img src=a "+attributes+">", "*", "")
-		}
-	}
-
-	checkReading(t, "a.md", "![](a.png)", "*", "no description")
-	checkReading(t, "a.md", "![][a]", "*", "no description")
-	checkReading(t, "a.md", "![Bike](a.png) ![](a.png \"Bike\") `![](a.png)`", "*", "")
 }
 
 func TestADraftLosesItsPages(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 var (
 	restrictingKey = lazy.Regexp(`(?im)^((hidden|unlisted|private|headless|\s+draft)\s*[:=]\s*true|(publish|expiry)_?date\s*[:=]).*`)
 	hiddenElement  = lazy.Regexp(`<\w+[^<>]*(\shidden(\s+[\w:-]+)*\s*(=|/?>)|display\W+none).*|%%(?s:.*?)%%|\{\s*//.*`) // or a comment of Obsidian or MDX
-	hiddenColumn   = lazy.Regexp(`<th\b[^<>]*\sdata-hidden\b.*`)                                                        // of GitBook
+	hiddenColumn   = lazy.Regexp(`<th\b[^<>]*\sdata-hidden\b[^<>]*>?[^<>]*`)                                            // of GitBook
 	preamble       = lazy.Regexp(`(?s)^\s*(<!--.*?-->\s*)*`)                                                            // such as a licence above the front matter
 	keyComment     = lazy.Regexp(`(?m)^#.*\n`)
 )
@@ -56,7 +56,7 @@ func (r *reading) readMarkdown(source string, isMDX bool) {
 		r.miss(notFilledIn, found)
 	}
 	if hasUndescribedPicture(prose) {
-		r.miss(unreadPicture, "")
+		r.note(Pictures)
 	}
 }
 
@@ -232,8 +232,12 @@ func tableLength(text string) int {
 func (r *reading) longTable(table string) string {
 	const long = 1000 // bytes
 
-	if found := hiddenColumn.FindString(table); found != "" {
-		r.miss(hiddenText, found)
+	for _, column := range hiddenColumn.FindAllString(table, -1) {
+		if strings.Contains(column, "data-card-") { // it has each card's address or picture
+			r.note(Markup)
+		} else {
+			r.miss(hiddenText, column)
+		}
 	}
 
 	isClosed := strings.HasSuffix(strings.ToLower(table), "</table>")
@@ -262,15 +266,22 @@ var (
 	variable  = lazy.Regexp(`(?:^|[^=$])(\{\{-?\s*[\w.$][^\n{}]*\}\}|<\?php.*|<%=.*|<[A-Z][a-z][\w.]*(?:\s[^<>]*)?/>)`)
 	mdxValue  = lazy.Regexp(`(?:^|[^=$\\{\w/])\{[A-Za-z_][\w.]*\}`)
 	branching = []string{"if", "ifversion", "unless", "case", "for", "capture"}
-	// linking are tags that stand for an address or a picture.
-	linking = []string{"ref", "relref", "link", "post_url", "figure", "img", "image", "toc"}
+	// wordless matches the start of a tag or a component that stands for an address, a picture or layout.
+	wordless = lazy.Regexp(`(?i)^\W+([\w./-]*(ref|link|post_url|figure|img|image|icon|video|youtube|vimeo|toc)|embed url|assign|DocCardList)[^\w.-]`)
+	// filledAddress matches a link or a picture whose address begins with a tag or a variable.
+	filledAddress = lazy.Regexp(`(?m)(\]\(\s*|\b(?:href|src)=["']?|^\[[^\]\n]+\]: *)(\{\{[^{}\n]*\}\}|\{%[^{}\n]*%\})`)
 )
 
 // reportTemplates reports the first place where a site would show other text than its source has. A pair of tags that only
-// wraps text, such as a note, is no such place.
+// wraps text, such as a hint, is no such place. Markup without text gets a note.
 func (r *reading) reportTemplates(source, prose string) {
 	if found := include.FindString(source); found != "" {
 		r.miss(notFilledIn, found)
+	}
+
+	if filledAddress.MatchString(prose) {
+		r.note(Markup)
+		prose = filledAddress.ReplaceAllString(prose, "$1")
 	}
 
 	tags := tag.FindAllStringSubmatch(prose, maxTags)
@@ -280,13 +291,25 @@ func (r *reading) reportTemplates(source, prose string) {
 	}
 
 	for _, m := range tags {
-		harmless := paired[m[2]] || slices.Contains(linking, m[2])
-		if !harmless || slices.Contains(branching, m[2]) {
+		switch {
+		case slices.Contains(branching, m[2]):
+			r.miss(notFilledIn, m[0])
+		case paired[m[2]]:
+		case wordless.MatchString(m[0]):
+			r.note(Markup)
+		default:
 			r.miss(notFilledIn, m[0])
 		}
 	}
 
-	if m := variable.FindStringSubmatch(prose); m != nil {
-		r.miss(notFilledIn, m[1])
+	for _, m := range variable.FindAllStringSubmatch(prose, -1) {
+		isComponent := strings.HasSuffix(m[1], "/>")
+		if !isComponent || !wordless.MatchString(m[1]) {
+			r.miss(notFilledIn, m[1])
+
+			return
+		}
+
+		r.note(Markup)
 	}
 }

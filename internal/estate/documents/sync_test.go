@@ -139,7 +139,7 @@ func sections(titles ...string) (text string) {
 func TestPagesFollowAFolder(t *testing.T) {
 	d := newDesk(t, "Rückgabe und Umtausch.md", "30 Tage", "de/terms.md", sections("A", "B", "C"), "logo.png", "x", ".git/a.md", "x", "~$a.md", "x")
 	d.edit("help/own.md", "by hand")
-	d.sync(gently, "created Ruckgabe-und-Umtausch.md, created de/terms.md/a, created de/terms.md/b, created de/terms.md/c, skipped logo.png")
+	d.sync(gently, "created Ruckgabe-und-Umtausch.md, created de/terms.md/a, created de/terms.md/b, created de/terms.md/c")
 	d.must(os.Remove(filepath.Join(d.dir, "logo.png")))
 	d.write("de/terms.md", sections("New", "A", "C"))
 	d.sync(gently, "created de/terms.md/new, deleted de/terms.md/b")

@@ -43,12 +43,14 @@ func formatOf(name string) format { return formats[strings.ToLower(path.Ext(name
 // isSlow reports whether a sync should avoid reading such a document again.
 func (f format) isSlow() bool { return f == pdfFormat || f == wordFormat }
 
-// A reading is what was taken from a document. What a person sees there is in text, or missed names it.
+// A reading is what was taken from a document, and what the checks of its format have found.
 type reading struct {
 	text   string   // Markdown
 	missed []string // each a sentence about the document, such as "it has 2 pages without text"
-	draft  bool     // it is not published, and has no text
+	notes  []NoteKind
+	draft  bool // it is not published, and has no text
 	tables tableWriter
+	budget budget // for its styles
 }
 
 // miss notes a problem once, with its first example. Advice follows the problem after a semicolon.
