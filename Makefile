@@ -389,8 +389,8 @@ bench: ## Tenure's figures, into docs/bench/tenure.json; ONLY=renew,nodes choose
 
 # A module of its own: etcd belongs into no build of the product.
 .PHONY: bench-peers
-bench-peers: ## mail beside plain JetStream, a claim beside a raw publish, a key-value lease and etcd, into docs/bench/peers.json; ONLY=mail, leases or etcd
-	cd bench/peers && go run . $(if $(SHORT),-short,-out $(abspath $(BENCH_OUT))/peers.json) $(if $(ONLY),-only $(ONLY))
+bench-peers: ## mail beside plain JetStream, a claim beside a raw publish, a key-value lease and etcd; it prints its figures; ONLY=mail, leases or etcd
+	cd bench/peers && go run . $(if $(SHORT),-short) $(if $(ONLY),-only $(ONLY))
 
 # Temporal's SDK and server belong into no other build either.
 .PHONY: bench-temporal
@@ -399,11 +399,11 @@ bench-temporal: $(TEMPORAL) ## bench-agents without Restate (Node.js); it prints
 
 # In a network namespace with loopback only: Restate looks for updates even with its telemetry off.
 .PHONY: bench-agents
-bench-agents: $(TEMPORAL) .cache/restate/node_modules bench-conversations ## bench-conversations, then user code on Tenure, Restate and Temporal, into docs/bench/temporal.json (Node.js 22, iproute2); TEMPORAL=path uses an installed server
+bench-agents: $(TEMPORAL) .cache/restate/node_modules bench-conversations ## bench-conversations, then user code on Tenure, Restate and Temporal; it prints its figures (Node.js 22, iproute2); TEMPORAL=path uses an installed server
 	go list -deps ./cmd/node >/dev/null
 	cd bench/temporal && go build -o $(BIN)/bench-agents .
 	unshare -rn sh -c 'ip link set lo up && exec "$$@"' sh $(BIN)/bench-agents -server $(TEMPORAL) \
-		-restate $(CURDIR)/.cache/restate/node_modules $(if $(SHORT),-short,-out $(BENCH_OUT)/temporal.json)
+		-restate $(CURDIR)/.cache/restate/node_modules $(if $(SHORT),-short)
 
 CONVERSATIONS = go list -deps ./cmd/node >/dev/null && go build -o $(BIN)/bench-conversations ./bench/conversations && \
 	unshare -rn sh -c 'ip link set lo up && exec "$$@"' sh $(BIN)/bench-conversations
@@ -430,8 +430,8 @@ bench-archive: ## that work with the archive on and off, without Restate (iprout
 	$(SUPPORT) -archive -previews=false $(if $(SHORT),-short) $(if $(ONLY),-only $(ONLY)) $(ARGS)
 
 .PHONY: bench-stored
-bench-stored: ## that work, a restart and a move, after 3,000, 10,000 and 100,000 customers, into docs/bench/stored.json (iproute2); ARGS='-seeds DIR' keeps their data
-	$(SUPPORT) -stored $(STORED) $(if $(SHORT),-short,-rounds 3 -out $(BENCH_OUT)/stored.json) $(ARGS)
+bench-stored: ## that work, a restart and a move, after 3,000, 10,000 and 100,000 customers; it prints its figures (iproute2); ARGS='-seeds DIR' keeps their data
+	$(SUPPORT) -stored $(STORED) $(if $(SHORT),-short,-rounds 3) $(ARGS)
 
 .PHONY: bench-audit
 bench-audit: build ## the time and the peak memory of auditing an archive; CALLS=1000000; ARGS=-per-segment=5 for small segments
@@ -475,7 +475,7 @@ $(TEMPORAL):
 	GOBIN=$(@D) go install github.com/temporalio/cli/cmd/temporal@$(TEMPORAL_VERSION)
 
 .PHONY: bench-docs
-bench-docs: ## brings docs/bench/*.json into docs/benchmarks.md, README.md and the charts
+bench-docs: ## brings docs/bench/*.json into docs/benchmarks.md and README.md
 	go run ./bench/chart
 
 .PHONY: microbench

@@ -17,8 +17,8 @@ const (
 )
 
 // TestDocsQuoteTheFigures proves that the committed figures can be read, that each
-// says what it was measured on, and that README.md, docs/benchmarks.md and the
-// pictures have these figures and no others. Run this program after each new measurement.
+// says what it was measured on, and that README.md and the pages of
+// docs have these figures and no others. Run this program after each new measurement.
 func TestDocsQuoteTheFigures(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.CopyFS(filepath.Join(dir, "docs"), os.DirFS(docs)); err != nil {
@@ -34,7 +34,7 @@ func TestDocsQuoteTheFigures(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range append(pages, "README.md", "docs/bench/claims.svg") {
+	for _, name := range append(pages, "README.md") {
 		committed, made := read(t, filepath.Join(root, name)), read(t, filepath.Join(dir, name))
 		if committed != made {
 			t.Errorf("%s does not have the figures of docs/bench: run `go run ./bench/chart`", name)

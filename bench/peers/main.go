@@ -7,7 +7,7 @@
 //   - leases: a claim beside a raw JetStream publish, the three-write lease of a NATS
 //     key-value bucket, and etcd's lease transaction; with fsync and without.
 //
-//     cd bench/peers && go run . -out ../../docs/bench/peers.json
+//     cd bench/peers && go run .
 //     cd bench/peers && go run . -only mail -short
 package main
 
