@@ -19,6 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/internal/agent/openapi"
 	"github.com/seat-tenure/tenure/internal/agent/rest"
+	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/plain"
 	"github.com/seat-tenure/tenure/plain/exit"
 )
@@ -211,6 +212,8 @@ func (im *importing) block() ([]byte, error) {
 	}
 
 	imports = im.withOwnNames(imports)
+	im.sayWarnings(imports)
+
 	var all []rest.Operation
 	for _, one := range imports {
 		all = append(all, one.Operation)
@@ -219,6 +222,7 @@ func (im *importing) block() ([]byte, error) {
 	login := im.login(imports)
 	address = im.address(address, imports[0].OtherURLs)
 	im.warnOfDoubledPrefix(address, all)
+	im.sayWorthKnowing(imports)
 
 	block, err := openapi.Block(im.server, address, login, all)
 	if len(block) > company.MaxDocument {
@@ -250,7 +254,7 @@ func (im *importing) withOwnNames(imports []openapi.Import) (named []openapi.Imp
 		for i := 2; taken[name]; i++ {
 			name = openapi.Entry{ID: fmt.Sprint(base, "_", i)}.Name(im.server)
 		}
-		im.say("%s %s is named %s, because another has the name %s; or name it as in --operations '%[1]s %[2]s=NAME'", one.Method, one.Path, name, one.Name)
+		one.Note(openapi.NamedByPath, "is named by its method and path, because another has the name %s; or name it as in --operations '%s %s=NAME'", one.Name, one.Method, one.Path)
 
 		taken[name] = true
 		one.Name = name
@@ -300,15 +304,11 @@ func (im *importing) warnOfDoubledPrefix(address string, operations []rest.Opera
 // importAll returns the operations that can be tools, and the address at which most of them are.
 func (im *importing) importAll(chosen []openapi.Entry) (all []openapi.Import, address string) {
 	counts := map[string]int{}
-	noted := map[string][]string{}
 	for _, e := range chosen {
 		one, err := im.doc.Import(im.server, e, im.entries)
 		if err != nil {
 			im.say("%s cannot be a tool: %v", e, err)
 			continue
-		}
-		for _, note := range one.Notes {
-			noted[note] = append(noted[note], e.String())
 		}
 		all = append(all, one)
 		counts[one.URL]++
@@ -316,18 +316,51 @@ func (im *importing) importAll(chosen []openapi.Entry) (all []openapi.Import, ad
 			address = one.URL
 		}
 	}
-	im.sayNotes(noted)
 
 	return all, address
 }
 
-// sayNotes says each note once, with its operations. A header that hundreds of them need would otherwise bury the rest.
-func (im *importing) sayNotes(noted map[string][]string) {
-	for _, note := range slices.Sorted(maps.Keys(noted)) {
-		if names := noted[note]; len(names) == 1 {
-			im.say("%s %s", names[0], note)
+// sayWarnings says each warning once, with its tools. A header that hundreds of them need would otherwise bury the rest.
+func (im *importing) sayWarnings(imports []openapi.Import) {
+	tools := map[string][]string{}
+	for _, one := range imports {
+		for _, note := range one.Notes {
+			if note.Kind == openapi.Warning {
+				tools[note.Text] = append(tools[note.Text], one.Name)
+			}
+		}
+	}
+
+	for _, warning := range slices.Sorted(maps.Keys(tools)) {
+		if names := slices.Compact(tools[warning]); len(names) == 1 {
+			im.say("%s %s", names[0], warning)
 		} else {
-			im.say("each of %d operations %s. They are %s", len(names), note, strings.Join(names, ", "))
+			im.say("each of %d operations %s. They are %s", len(names), warning, strings.Join(names, ", "))
+		}
+	}
+}
+
+// sayWorthKnowing gathers the notes that are no warnings into one line for each kind. A line about a single tool has room for
+// the notes themselves, so a person can get the details by importing that operation alone.
+func (im *importing) sayWorthKnowing(imports []openapi.Import) {
+	const mostNamed, mostDetailBytes = 10, 600
+
+	tools := map[openapi.Kind][]string{}
+	details := map[openapi.Kind][]string{}
+	for _, one := range imports {
+		for _, note := range one.Notes {
+			if note.Kind != openapi.Warning {
+				tools[note.Kind] = append(tools[note.Kind], one.Name)
+				details[note.Kind] = append(details[note.Kind], note.Text)
+			}
+		}
+	}
+
+	for _, kind := range slices.Sorted(maps.Keys(tools)) {
+		if names := slices.Compact(tools[kind]); len(names) == 1 {
+			im.say("worth knowing: %s %s", names[0], shorten.FitBytes(strings.Join(details[kind], ". It "), mostDetailBytes))
+		} else {
+			im.say("worth knowing: %d tools %s: %s", len(names), kind, openapi.ListFirst(mostNamed, names))
 		}
 	}
 }

@@ -58,7 +58,7 @@ components: {securitySchemes: {q: {type: apiKey, in: query, name: q}, a2: {type:
 	}{
 		{"--list", 0, "upload +POST +/a", "^$"},
 		{"", 2, "^$", "--server"},
-		{"--server s", 0, `url: "https://s.example/v1"\n.*\n +operations:\n +getA:\n +method: GET\n +path: /a\n +twice:`, "upload cannot be a tool: its body is image/png(?s:.*)another has the name getA(?s:.*)give --url"},
+		{"--server s", 0, `url: "https://s.example/v1"\n.*\n +operations:\n +getA:\n +method: GET\n +path: /a\n +twice:`, "upload cannot be a tool: its body is image/png(?s:.*)give --url(?s:.*)another has the name getA"},
 		{"--server s --operations getA", 1, "^$", "names 2 operations"},
 		{"--server s --operations elsewhere=far", 0, `{Authorization: "Basic \${secret:s}", B: "\${secret:s-2}"}\n +operations:\n +far:\n`, "uncomment headers"},
 		{"--server s --operations elsewhere=zurück", 1, "^$", "cannot name a tool"},

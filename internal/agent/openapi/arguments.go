@@ -2,6 +2,7 @@ package openapi
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -31,10 +32,10 @@ func (b *builder) add(a argument) error {
 		return b.leaveOut(a.name, a.required, fmt.Errorf("an agent may not set that in the %s", a.place))
 	}
 	if a.place == rest.InHeader {
-		b.note("lets the agent set the header %s; if that is a key or has a fixed value, move it to the server's headers", a.name)
+		b.warn("lets the agent set the header %s; if that is a key or has a fixed value, move it to the server's headers", a.name)
 	}
 	if a.place != rest.InHeader && a.required && mayBeKey.MatchString(a.name+": "+asText(a.schema["description"])) {
-		b.note("asks the agent for %s; if that is the API's key, it passes through the model, so use a header if the API allows one", a.name)
+		b.warn("asks the agent for %s; if that is the API's key, it passes through the model, so use a header if the API allows one", a.name)
 	}
 	b.arguments = append(b.arguments, a)
 
@@ -46,7 +47,12 @@ func (b *builder) leaveOut(name string, required bool, why error) error {
 	if required {
 		return fmt.Errorf("it needs %s, but %w", name, why)
 	}
-	b.note("is imported without %s, because %v", name, why)
+
+	kind := Warning // a call without its filter, for example, may do more than was meant
+	if errors.Is(why, errUpload) || errors.Is(why, errCookie) {
+		kind = withoutFiles
+	}
+	b.Note(kind, "is imported without %s, because %v", name, why)
 
 	return nil
 }
@@ -93,7 +99,7 @@ func (b *builder) finish() {
 	if together != nil {
 		together = distinct(together)
 		args["dependentRequired"] = s.requireTogether(together)
-		b.note("does not always require %s, because the document does not mark its body as required; if every call needs a body, add that to required in args", firstFew(together))
+		b.Note(mayOmitBody, "does not always require %s, because the document does not mark its body as required; if every call needs a body, add that to required in args", firstFew(together))
 	}
 	if len(s.properties) > 0 {
 		b.Args, _ = plainjson.Marshal(args) // literal has checked its values
@@ -116,7 +122,7 @@ func (b *builder) offer(s signature, a argument) string {
 		known := asObject(s.properties[name])
 		samePlace := slices.Contains(s.places[name], a.place)
 		if samePlace && a.place != inPath { // as a field of an exploded object can be
-			b.note("has two arguments named %s in the %s, and a call can give only one of them", a.name, a.place)
+			b.warn("has two arguments named %s in the %s, and a call can give only one of them", a.name, a.place)
 			s.properties[name] = object{"anyOf": []any{known, a.schema}}
 
 			return name
@@ -130,11 +136,11 @@ func (b *builder) offer(s signature, a argument) string {
 	name := a.name
 	if others != nil {
 		name = s.freeName(a.place + "_" + a.name)
-		b.note("has another type of %s in the %s, which the agent sees as %s; rules and bind must name that too", a.name, a.place, name)
+		b.warn("has another type of %s in the %s, which the agent sees as %s; rules and bind must name that too", a.name, a.place, name)
 	} else if !rest.Portable(name) {
 		name = s.freeName(name)
 		if name != portableName(a.name) {
-			b.note("offers %s as %s, because another argument has a similar name; a rule or bind for one does not cover the other", a.name, name)
+			b.warn("offers %s as %s, because another argument has a similar name; a rule or bind for one does not cover the other", a.name, name)
 		}
 	}
 
@@ -231,7 +237,7 @@ func (b *builder) writePlaces(places map[string][]string) {
 			b.In[name] = besides
 		}
 		if len(all) > 1 {
-			b.note("sends one value of %s in the %s; if they can differ, add a second argument, move a place in its in to that, and write names: {SECOND: %q}",
+			b.warn("sends one value of %s in the %s; if they can differ, add a second argument, move a place in its in to that, and write names: {SECOND: %q}",
 				name, strings.Join(all, " and the "), b.SentAs(name))
 		}
 	}

@@ -48,7 +48,7 @@ func (b *builder) addBody(body object) error {
 	if len(fields) == 0 && !empty {
 		schema = merge(b.in.keywords(only(body, "description"), position{}), schema)
 		if mayBe(schema, "string") { // generators also describe a raw body in this way
-			b.note("sends a text as its body in JSON's quotes; if the API wants the bare text, remove the operation")
+			b.warn("sends a text as its body in JSON's quotes; if the API wants the bare text, remove the operation")
 		}
 
 		return b.add(argument{name: "body", place: rest.WholeBody, schema: schema, required: required})
@@ -69,7 +69,7 @@ func (b *builder) noteMediaParameters(content object, chosen string) {
 		name, parameters, _ := mime.ParseMediaType(written)
 		delete(parameters, "charset")
 		if name == chosen && len(parameters) > 0 {
-			b.note("sends %s in place of %.200s; if the API needs that, add Content-Type to the server's headers", chosen, written)
+			b.warn("sends %s in place of %.200s; if the API needs that, add Content-Type to the server's headers", chosen, written)
 			return
 		}
 	}
@@ -81,10 +81,10 @@ func (b *builder) noteOtherBodies(schema object) {
 		return part["additionalProperties"] != nil && part["additionalProperties"] != false
 	}
 	if slices.ContainsFunc(partsOf(schema), isOpen) {
-		b.note("sends only the fields that its body names, although the API takes others; add those that you need to args")
+		b.Note(narrowerBody, "sends only the fields that its body names, although the API takes others; add those that you need to args")
 	}
 	if mayBe(schema, "array") || mayBe(schema, "string") {
-		b.note("sends its body as an object, although the document also describes it as a list or a text")
+		b.Note(narrowerBody, "sends its body as an object, although the document also describes it as a list or a text")
 	}
 }
 
@@ -93,7 +93,7 @@ func (b *builder) addFields(fields object, needed []string, encodings object) er
 	for _, name := range needed {
 		required[name] = fields[name] != nil
 		if fields[name] == nil { // it is as often a slip as a field
-			b.note("requires %s without describing it, so that is an optional argument of any type", name)
+			b.warn("requires %s without describing it, so that is an optional argument of any type", name)
 			fields[name] = object{}
 		}
 	}
@@ -131,7 +131,7 @@ func (b *builder) addFormField(a argument, encoding object) error {
 		return b.leaveOut(a.name, a.required, fmt.Errorf("it is sent as %.80s", contentType))
 	}
 	if mayBe(a.schema, "array") {
-		b.note("sends the list %s as one JSON text; if the API wants a field for each item, remove its style and make the items strings", a.name)
+		b.warn("sends the list %s as one JSON text; if the API wants a field for each item, remove its style and make the items strings", a.name)
 	}
 	a.style = rest.AsJSON
 

@@ -44,7 +44,7 @@ var details = []detail{
 func (d *Document) fit(build func(*inliner) (Import, error)) (one Import, err error) {
 	for i, level := range details {
 		// Merging removes much of what is written, so there is room for more than the result may have.
-		in := &inliner{doc: d, detail: level, room: 8 * max(d.ToolSize, DefaultToolSize), open: map[string][]string{}}
+		in := &inliner{doc: d, detail: level, room: 8 * max(d.ToolSize, DefaultToolSize), open: map[string][]string{}, unread: map[string][]string{}}
 		limit := min(d.ToolSize, rest.MaxSchema)
 		if level.depth == 1 { // only the arguments themselves are left
 			limit = rest.MaxSchema
@@ -60,11 +60,10 @@ func (d *Document) fit(build func(*inliner) (Import, error)) (one Import, err er
 		}
 
 		if i > 0 {
-			one.note("is shortened to %d KiB, which go into each request to the model; remove the arguments that the agent does not need, or keep more with --tool-kib", (len(one.Args)+1023)>>10)
+			one.warn("is shortened to %d KiB, which go into each request to the model; remove the arguments that the agent does not need, or keep more with --tool-kib", (len(one.Args)+1023)>>10)
 		}
-		for _, why := range keysOf(in.open) {
-			one.note("does not fully describe or check %s, because %s", firstFew(distinct(in.open[why])), why)
-		}
+		one.noteOpenValues(Warning, in.unread)
+		one.noteOpenValues(unchecked, in.open)
 
 		return one, err
 	}
@@ -72,8 +71,16 @@ func (d *Document) fit(build func(*inliner) (Import, error)) (one Import, err er
 	return Import{}, errTooLarge
 }
 
-func firstFew(names []string) string {
-	const few = 4
+func (i *Import) noteOpenValues(kind Kind, byReason map[string][]string) {
+	for _, why := range keysOf(byReason) {
+		i.Note(kind, "does not fully describe or check %s, because %s", firstFew(distinct(byReason[why])), why)
+	}
+}
+
+func firstFew(names []string) string { return ListFirst(4, names) }
+
+// ListFirst lists the first few names, and counts the rest.
+func ListFirst(few int, names []string) string {
 	if len(names) <= few {
 		return strings.Join(names, ", ")
 	}

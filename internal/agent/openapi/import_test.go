@@ -84,6 +84,51 @@ func TestBodiesAndHeadersFollowTheDocument(t *testing.T) {
 	}
 }
 
+func TestOnlyWhatNeedsAPersonIsAWarning(t *testing.T) {
+	check := func(path, operation string, warns bool) {
+		t.Helper()
+		text := fmt.Sprintf("openapi: 3.1.0\npaths: {%q: {%s}}\n%s", path, operation, components)
+		notes := importAll(t, text, 1, nil)[0].Notes
+		if len(notes) != 1 || (notes[0].Kind == openapi.Warning) != warns {
+			t.Errorf("%s %s: got %q, want one note, which is a warning: %t", path, operation, notes, warns)
+		}
+	}
+
+	for _, operation := range []string{
+		body(ref("Missing")),
+		body("{properties: " + ref("Missing") + "}"),
+		body("{type: string}"),
+		body("{properties: {a: {}}, required: [b]}"),
+		form(rest.Form, "{a: {type: array, items: {type: object}}}", ""),
+		"post: {requestBody: {content: {'application/json; v=2': {}}}}",
+		"get: {requestBody: {content: {application/json: {}}}}",
+		"get: {security: [query: []]}",
+		"get: {parameters: [{name: a, in: header}]}",
+		"get: {parameters: [{name: a, in: cookie, required: true}]}",
+		"get: {parameters: [{name: Accept, in: header, required: true}]}",
+		"get: {parameters: [{name: apiKey, in: query, required: true}]}",
+		"get: {parameters: [{name: a, in: query, schema: {type: object}}]}",
+		"delete: {parameters: [{name: a, in: query, style: matrix, schema: {type: array}}]}",
+	} {
+		check("/o", operation, true)
+	}
+	check("/o/{bay}", body("{properties: {bay: {}}}"), true)
+
+	for _, operation := range []string{
+		body(ref("Tree")),
+		body("{properties: {a: {}}, additionalProperties: true}"),
+		body("{anyOf: [{properties: {a: {}}}, {type: array}]}"),
+		form(rest.Multipart, "{a: {}, scan: {format: binary}}", ""),
+		"put: {requestBody: {content: {application/json: {schema: {required: [a], properties: {a: {}}}}}}}",
+		"get: {parameters: [{name: $top, in: query}]}",
+		"get: {parameters: [{name: a, in: cookie}]}",
+	} {
+		check("/o", operation, false)
+	}
+	check("/o?mode=fast", "get: {}", false)
+	check("/o#2", "get: {}", false)
+}
+
 func TestNoNoteAsksForAFixedMultipartHeader(t *testing.T) {
 	header := "parameters: [{name: Content-Type, in: header, schema: {default: multipart/form-data}}], "
 	one := importAll(t, document("/o", header+form(rest.Multipart, "{a: {}}", "")), 1, nil)[0]

@@ -116,11 +116,11 @@ func (b *builder) addLogins(requirements []any) {
 	}
 
 	if b.Logins == nil && problem != nil {
-		b.note("%v", problem)
+		b.warn("%v", problem)
 	}
 }
 
-// addScheme returns a note as its error if a node cannot sign in that way.
+// addScheme returns a warning as its error if a node cannot sign in that way.
 func (b *builder) addScheme(login *Login, name string, scopes []string) error {
 	scheme, err := b.doc.scheme(name)
 	if err != nil || scheme.Type == "" {

@@ -58,7 +58,12 @@ func imported(t *testing.T, text, path string, files fstest.MapFS) string {
 		if err != nil {
 			return "refused: " + err.Error()
 		}
-		return strings.TrimSpace(applied(t, one.Operation) + " " + strings.Join(one.Notes, "; "))
+		var notes []string
+		for _, note := range one.Notes {
+			notes = append(notes, note.Text)
+		}
+
+		return strings.TrimSpace(applied(t, one.Operation) + " " + strings.Join(notes, "; "))
 	}
 	return fmt.Sprint("refused: ", unseen)
 }

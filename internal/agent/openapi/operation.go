@@ -17,12 +17,8 @@ type Import struct {
 	rest.Operation
 	URL       string   // of its first server, as the document has it; it may be relative, or ""
 	OtherURLs []string // that the document offers too; they may have {variables}
-	Notes     []string // what a person should know, each as the end of a sentence about the operation
+	Notes     []Note   // on how the tool differs from the document, and on what it needs
 	Logins    []Login  // the ways to sign in that a node can use
-}
-
-func (i *Import) note(format string, args ...any) {
-	i.Notes = append(i.Notes, fmt.Sprintf(format, args...))
 }
 
 var notInNames = lazy.Regexp(`[^A-Za-z0-9_-]+`)
@@ -67,7 +63,7 @@ func (d *Document) Import(server string, e Entry, all []Entry) (Import, error) {
 		return Import{}, fmt.Errorf("its arguments could spell the paths of more than %d other operations", rest.MaxOperations)
 	}
 	if len(one.Names) > 0 {
-		one.note("has new names for some arguments (%s); use those in rules and bind", firstFew(keysOf(one.Names)))
+		one.Note(newNames, "has new names for some arguments (%s); use those in rules and bind", firstFew(keysOf(one.Names)))
 	}
 	_, err = rest.Compile(one.Operation) // as a node will
 
@@ -113,7 +109,7 @@ func (b *builder) build(e Entry, item, op object) error {
 		In: map[string][]string{}, Style: map[string]string{}, Names: map[string]string{},
 	}
 	if strings.Contains(e.Path, "#") {
-		b.note("calls %s, without the part of its path after #", path)
+		b.Note(trimmedPath, "calls %s, without the part of its path after #", path)
 	}
 	b.addURLs(item, op)
 	b.addLogins(oneOrMore(cmp.Or(op["security"], b.doc.root["security"])))

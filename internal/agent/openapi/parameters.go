@@ -14,6 +14,8 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/rest"
 )
 
+var errCookie = errors.New("it is in a cookie")
+
 // parametersOf returns the operation's own, and those of its path that they do not replace.
 func (d *Document) parametersOf(item, op object) (all []object, _ error) {
 	seen := map[string]bool{}
@@ -62,7 +64,7 @@ func (b *builder) addParameters(all []object, query string) error {
 		if value := fixed.Get(name); !strings.Contains(value, "{") {
 			schema = object{"type": "string", "enum": []any{value}}
 		}
-		b.note("has %s in its path's query, which becomes a required argument", name)
+		b.Note(trimmedPath, "has %s in its path's query, which becomes a required argument", name)
 		b.arguments = append(b.arguments, argument{name: name, place: rest.InQuery, schema: schema, required: true})
 	}
 
@@ -80,7 +82,7 @@ func (b *builder) addParameter(p object) error {
 	case b.isSetByServer(a):
 		return nil
 	case a.place == openapi3.ParameterInCookie:
-		return b.leaveOut(a.name, false, errors.New("it is in a cookie"))
+		return b.leaveOut(a.name, false, errCookie)
 	case a.place == inPath && !slices.Contains(rest.PathArguments(b.Path), a.name):
 		return b.leaveOut(a.name, false, errors.New("the path has no place for it"))
 	case p["content"] != nil && (!rest.IsJSON(contentType) || a.place == inPath):
@@ -112,7 +114,7 @@ func (b *builder) isSetByServer(a argument) bool {
 
 	switch {
 	case a.place == openapi3.ParameterInCookie && a.required:
-		b.note("needs the cookie %s; add Cookie to the server's headers", a.name)
+		b.warn("needs the cookie %s; add Cookie to the server's headers", a.name)
 	case a.place != rest.InHeader:
 		return a.place == rest.InQuery && slices.Contains(b.queryKeys, a.name)
 	case slices.ContainsFunc(b.keys, func(c Credential) bool { return is(c.Header) }):
@@ -127,7 +129,7 @@ func (b *builder) isSetByServer(a argument) bool {
 	case is("Accept"), is("Content-Type"), a.required && rest.Reserved(a.place, a.name):
 		setByNode := value == rest.JSON || value == rest.Multipart // a fixed header would lack the boundary between the parts
 		if !setByNode && (a.required || value != "") {
-			b.note("needs the header %s: %.200s; add it to the server's headers", a.name, cmp.Or(value, "VALUE"))
+			b.warn("needs the header %s: %.200s; add it to the server's headers", a.name, cmp.Or(value, "VALUE"))
 		}
 	default:
 		return false
@@ -185,7 +187,7 @@ func (b *builder) addToForm(a argument, how object) error {
 }
 
 func (b *builder) noteBrackets(name string) {
-	b.note("sends what is within %s as %[1]s[KEY]=VALUE, although its style is not deepObject; if the API wants JSON, give it the style json", name)
+	b.warn("sends what is within %s as %[1]s[KEY]=VALUE, although its style is not deepObject; if the API wants JSON, give it the style json", name)
 }
 
 // addExploded gives each field of an object a name of its own in the query, as those of Spring's Pageable have.

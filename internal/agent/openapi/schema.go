@@ -24,6 +24,7 @@ type inliner struct {
 
 	within []identity          // the schemas that are being written, outermost first
 	open   map[string][]string // the values that are left unchecked, by the reason
+	unread map[string][]string // the same for values whose schema cannot be read, so that the agent has to guess them
 }
 
 // A position says which value a schema describes.
@@ -120,13 +121,19 @@ func (in *inliner) leaveOpen(out object, at position, why string) object {
 	return out
 }
 
+func (in *inliner) leaveUnread(out object, at position, why error) object {
+	in.unread[why.Error()] = append(in.unread[why.Error()], cmp.Or(at.path, "its body"))
+
+	return out
+}
+
 func (in *inliner) follow(reference located, at position) object {
 	target, err := in.doc.lookUp(reference)
 	if errors.As(err, new(fileError)) {
 		in.err = cmp.Or(in.err, err)
 	}
 	if err != nil {
-		return in.leaveOpen(object{}, at, err.Error())
+		return in.leaveUnread(object{}, at, err)
 	}
 
 	return in.inline(target, at)
@@ -141,7 +148,7 @@ func (in *inliner) below(at position, step string, levels int) position {
 func (in *inliner) addProperties(out, s object, at position) {
 	written, err := in.doc.resolve(s["properties"])
 	if err != nil {
-		in.leaveOpen(out, at, err.Error())
+		in.leaveUnread(out, at, err)
 	}
 	if at.depth >= in.detail.depth {
 		if len(written)+len(asObject(s["additionalProperties"])) > 0 {
