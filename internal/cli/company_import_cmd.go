@@ -343,7 +343,10 @@ func (im *importing) sayWarnings(imports []openapi.Import) {
 // sayWorthKnowing gathers the notes that are no warnings into one line for each kind. A line about a single tool has room for
 // the notes themselves, so a person can get the details by importing that operation alone.
 func (im *importing) sayWorthKnowing(imports []openapi.Import) {
-	const mostNamed, mostDetailBytes = 10, 600
+	const (
+		mostNamed       = 50
+		mostDetailBytes = 600
+	)
 
 	tools := map[openapi.Kind][]string{}
 	details := map[openapi.Kind][]string{}

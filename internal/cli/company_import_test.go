@@ -35,8 +35,10 @@ paths:
   /bays: {get: {operationId: bays, parameters: [{name: X-Depot, in: header}, {name: a, in: cookie}, {name: b, in: cookie}]}}
   /far: {get: {operationId: far, servers: [url: /v2], parameters: [{name: $top, in: query}, {name: X-Far, in: header}]}}
 `
-	for i := range 12 {
-		text += fmt.Sprintf("  /c%d: {get: {operationId: c%[1]d, parameters: [{name: 'f[%[1]d]', in: query}]}}\n", i)
+	var tools []string
+	for i := range 52 {
+		text += fmt.Sprintf("  /c%02d: {get: {operationId: c%02[1]d, parameters: [{name: 'f[%[1]d]', in: query}]}}\n", i)
+		tools = append(tools, fmt.Sprintf("c%02d", i))
 	}
 	file := fileOf(t, "api.yaml", text)
 
@@ -45,13 +47,13 @@ paths:
 tenure: bays lets the agent set the header X-Depot; if that is a key or has a fixed value, move it to the server's headers
 tenure: the document does not say where the API is: replace https://s.example/v1, or give --url
 tenure: worth knowing: bays is imported without a, because it is in a cookie. It is imported without b, because it is in a cookie
-tenure: worth knowing: 12 tools have new names for some arguments, which rules and bind must use: c0, c1, c10, c11, c2, c3, c4, c5, c6, c7 and 2 more
+tenure: worth knowing: 52 tools have new names for some arguments, which rules and bind must use: ` + strings.Join(tools[:50], ", ") + ` and 2 more
 `
 	if code != 0 || got != want {
 		t.Errorf("got exit %d with\n%swant\n%s", code, got, want)
 	}
 
-	_, got, code = importOpenAPI(t, file, "--server", "s", "--url", "https://depot.example", "--operations", "c9=crates")
+	_, got, code = importOpenAPI(t, file, "--server", "s", "--url", "https://depot.example", "--operations", "c09=crates")
 	want = "tenure: worth knowing: crates has new names for some arguments (f_9); use those in rules and bind\n"
 	if code != 0 || got != want {
 		t.Errorf("one operation: got exit %d with\n%swant\n%s", code, got, want)
