@@ -6,6 +6,8 @@ import (
 
 	"github.com/tdewolff/parse/v2"
 	"github.com/tdewolff/parse/v2/css"
+
+	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
 // This file divides style sheets into rules. It takes only its tokens from the library, whose parser skips the rules within
@@ -236,12 +238,14 @@ func divide(ts tokens, begins func(css.Token) bool) (parts []tokens) {
 	return append(parts, ts[start:])
 }
 
+var importantFlag = lazy.Regexp(`!\s*important$`)
+
 // declare adds a declaration to a block.
 func (s *sheet) declare(b *block, declaration string) {
 	property, value, _ := strings.Cut(strings.ToLower(declaration), ":")
 	property = strings.TrimSpace(property)
-	value, flag, _ := strings.Cut(value, "!")
-	value = strings.TrimSpace(value)
+	flag := importantFlag.FindString(value)
+	value = strings.TrimSpace(strings.TrimSuffix(value, flag))
 
 	switch known, isKnown := s.variables[property]; {
 	case value == "":
@@ -249,7 +253,7 @@ func (s *sheet) declare(b *block, declaration string) {
 		s.variables[property] = unknownColour
 	case strings.HasPrefix(property, "--"):
 		s.variables[property] = value
-	case strings.TrimSpace(flag) == "important":
+	case flag != "":
 		b.important = effectOf(property, value).over(b.important)
 	default:
 		b.normal = effectOf(property, value).over(b.normal)

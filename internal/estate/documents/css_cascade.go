@@ -9,8 +9,9 @@ import (
 )
 
 // frameworks has the classes of Tailwind and Bootstrap that matter, since pages mostly link to those style sheets.
+// Bootstrap's hiding is important, so a page's own rule such as ".card {display: flex}" does not undo it.
 const frameworks = `.line-through, .text-decoration-line-through {text-decoration: line-through}
-.block, .d-block {display: block} .flex, .d-flex {display: flex} .grid {display: grid} .hidden, .d-none {display: none}`
+.block, .d-block {display: block} .flex, .d-flex {display: flex} .grid {display: grid} .hidden, .d-none {display: none !important}`
 
 // A computed style is what a page's rules and its own attributes say about an element.
 type computed struct {

@@ -60,7 +60,7 @@ func (l look) crosses() bool {
 }
 
 var (
-	zero      = lazy.Regexp(`^(0+\.?|\.0)0*(%|px|pt|r?em)?$`)
+	zero      = lazy.Regexp(`^(0+\.?|\.0)0*(%|px|pt|r?em)?($|[/ ])`)
 	offScreen = lazy.Regexp(`^-(999|\d{4})`)
 	height    = lazy.Regexp(`^([\d.]+(pt|r?em)|([02-9]|\d\d+)(\.\d+)?px|0)$`) // 1px is for screen readers
 	halfway   = lazy.Regexp(`^(calc\(\s*)?([3-6]\d%|0?\.[4-7]\d*em)`)
@@ -104,6 +104,7 @@ var properties = map[string]map[look]*lazy.Pattern{
 // synonyms has the properties that decide the same looks as another.
 var synonyms = map[string]string{
 	"text-decoration-line":    "text-decoration",
+	"font":                    "font-size",
 	"list-style-type":         "list-style",
 	"background":              "background-image",
 	"-webkit-background-clip": "background-clip",
