@@ -88,7 +88,9 @@ func (s *sheet) add(source, media string) {
 
 // inline reads the declarations of a style attribute.
 func (s *sheet) inline(source string) *block {
-	return s.readBlock(css.NewLexer(parse.NewInputString(source)), nil, place{}, maxBlocks)
+	apart := sheet{variables: s.variables, budget: s.budget} // braces, as in "width: {{ w }}", must add no rule to the page
+
+	return apart.readBlock(css.NewLexer(parse.NewInputString(source)), nil, place{}, 0)
 }
 
 // within returns the place inside an at-rule, and whether its rules can apply to text on a screen.
@@ -106,7 +108,9 @@ func (p place) within(keyword, condition string) (_ place, applies bool) {
 		return p, false
 	}
 
-	return p, condition != "print"
+	onlyInPrint := strings.HasPrefix(condition+" ", "print ") && !strings.Contains(condition, ",")
+
+	return p, keyword != "@media" || !onlyInPrint
 }
 
 // readBlock reads up to the end of a block whose declarations are for some selectors, and returns those declarations.

@@ -43,7 +43,7 @@ const (
 )
 
 var (
-	pseudoElement = lazy.Regexp(`^::|^:(before|after|first-l(ine|etter))$`)
+	pseudoElement = lazy.Regexp(`^::|^:(before|after|first-l(ine|etter)|-[\w-]+-placeholder)$`)
 	decoration    = lazy.Regexp(`^::?(before|after|marker)$`)
 	// unbounded matches what cascadia may take long for: its other functions, and a combinator within :not.
 	unbounded = lazy.Regexp(`:(has|contains|matches|lang)|[^\s,(]\s+[^\s,)]|[>+~]`)

@@ -55,6 +55,7 @@ func TestARuleThatCannotBeJudgedIsReported(t *testing.T) {
 		"@media (max-width: 600px){.a{display:none}}",
 		"@media (max-width: 600px){.a{display:none}} @media (min-width: 601px){.a{display:block}}",
 		"@media screen and (min-width:1px){@supports (color:red){.a{opacity:0}}}",
+		"@media print , screen and (color){.a{display:none}}",
 		"@container (width < 9em){.a{display:none}}",
 		".a{@media (width < 9em){display:none}}",
 		".a{height:2em} @media (width < 9em){.a{overflow:hidden}}",
@@ -80,6 +81,8 @@ func TestARuleThatCannotBeJudgedIsReported(t *testing.T) {
 func TestRulesThatHideNoTextAreNotReported(t *testing.T) {
 	for _, styles := range []string{
 		"@media print{p{display:none}}",
+		"@media print and (color){p{display:none}}",
+		":-ms-input-placeholder{color:#fff}",
 		"@keyframes a{p{opacity:0}}",
 		"p:hover, p:focus-visible{display:none}",
 		"p::-webkit-scrollbar, p::before, p:first-line{display:none}",
@@ -91,6 +94,11 @@ func TestRulesThatHideNoTextAreNotReported(t *testing.T) {
 	} {
 		checkStyled(t, styles, "<p>a", "a", "")
 	}
+}
+
+func TestBracesInAStyleAttributeSpoilOnlyTheirDeclaration(t *testing.T) {
+	checkStyled(t, "u{text-decoration:line-through}", "<p style='width:{% w %}; p{display:none}'><u>9</u>", "~~9~~", "")
+	checkStyled(t, "", "<p style='width:{{ w }}px; display:none'>a", "a", hides)
 }
 
 func TestTheStrongestDeclarationWins(t *testing.T) {
