@@ -18,8 +18,9 @@ type budget struct{ spent int }
 
 const (
 	maxComparisons = 100_000_000
-	tokenCost      = 50 // a token takes memory too
-	maxBlocks      = 16 // within each other
+	tokenCost      = 50  // a token takes memory too
+	selectorCost   = 500 // to compile and sort one, besides a token's cost for each of its bytes
+	maxBlocks      = 16  // within each other
 )
 
 // spend reports whether there is room for some more work. Once there is not, there is none for any other.
@@ -41,6 +42,14 @@ func (ts tokens) String() string {
 	}
 
 	return strings.TrimSpace(text.String())
+}
+
+func (ts tokens) size() (bytes int) {
+	for _, t := range ts {
+		bytes += len(t.Data)
+	}
+
+	return bytes
 }
 
 // depthChange says whether a token opens or closes brackets within a statement.
@@ -116,15 +125,12 @@ func (p place) within(keyword, condition string) (_ place, applies bool) {
 // readBlock reads up to the end of a block whose declarations are for some selectors, and returns those declarations.
 func (s *sheet) readBlock(lexer *css.Lexer, selectors []tokens, at place, depth int) *block {
 	declared := &block{}
-	var nested []rule // they come after this block's own rules
+	start := len(s.rules)
 
 	for {
 		statement, end := s.readStatement(lexer)
 		if end == css.LeftBraceToken {
-			known := len(s.rules)
 			s.readNested(lexer, statement, selectors, at, depth+1)
-			nested = append(nested, s.rules[known:]...)
-			s.rules = s.rules[:known]
 
 			continue
 		}
@@ -135,14 +141,16 @@ func (s *sheet) readBlock(lexer *css.Lexer, selectors []tokens, at place, depth 
 		}
 	}
 
-	if *declared != (block{}) {
-		for _, source := range selectors {
-			if compiled, ok := compile(source); ok {
-				s.rules = append(s.rules, rule{compiled, declared, at})
-			}
+	var own []rule
+	for _, source := range selectors {
+		if *declared == (block{}) || !s.budget.spend(selectorCost+source.size()*tokenCost) {
+			break
+		}
+		if compiled, ok := compile(source); ok {
+			own = append(own, rule{compiled, declared, at})
 		}
 	}
-	s.rules = append(s.rules, nested...)
+	s.rules = slices.Insert(s.rules, start, own...) // of two rules with the same weight, the nested one wins
 
 	return declared
 }

@@ -28,6 +28,7 @@ type computed struct {
 type cascade struct {
 	styles    map[*html.Node]*computed
 	variables map[string]string
+	colours   map[string]string // by the values that begin with them
 }
 
 // of returns the zero style for an element that the reader has made.
@@ -79,7 +80,7 @@ func cascadeOf(page *html.Node, r *reading) cascade {
 		r.miss("it has too many styles to check them for hidden or struck-out text; divide it, or remove the rules that it does not use", "")
 	}
 
-	c := cascade{styles: make(map[*html.Node]*computed, len(elements)), variables: s.variables}
+	c := cascade{styles: make(map[*html.Node]*computed, len(elements)), variables: s.variables, colours: map[string]string{}}
 	for i, e := range elements {
 		if isHiddenByItself(e.Node) {
 			styles[i].look |= undisplayed

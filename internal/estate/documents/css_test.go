@@ -143,6 +143,8 @@ func TestTooManyStylesAreReported(t *testing.T) {
 	checkStyled(t, "br:nth-child(2n){color:red} br:nth-child(3n){color:red} br:last-of-type{color:red}", manyElements, "*", tooMany)
 	checkStyled(t, strings.Repeat("a,b,c,d{", 15), "a", "a", tooMany)
 	checkStyled(t, strings.Repeat("@media screen{", 100_000), "a", "a", tooMany)
+	checkStyled(t, strings.Repeat("a,", 200_000)+"a{color:red}", "a", "a", tooMany)
+	checkStyled(t, "."+strings.Repeat("a", 1<<20)+"{"+strings.Repeat("b{color:red}", 20_000), "a", "a", tooMany)
 
 	// With backtracking, this would not end.
 	checkStyled(t, ".a"+strings.Repeat(" div", 30)+"{display:none} div:not(.a"+strings.Repeat(" div", 30)+"){color:red}",

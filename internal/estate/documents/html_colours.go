@@ -15,10 +15,21 @@ var (
 	noAlpha     = lazy.Regexp(`^rgba?\((\s*\d+[\s,/]+){3}0\s*\)$`)
 )
 
-// colourIn returns the colour with which a value begins. A variable that the page gives several values stays a name.
+// colourIn remembers its answers, since one rule may give its value to every element.
 func (c cascade) colourIn(value string) string {
-	const longest = 256 // bytes; the value is read again for each element
-	colour := firstValue.FindString(value[:min(len(value), longest)])
+	const longest = 256 // bytes
+	value = value[:min(len(value), longest)]
+
+	if _, known := c.colours[value]; !known {
+		c.colours[value] = c.firstColour(value)
+	}
+
+	return c.colours[value]
+}
+
+// firstColour returns the colour with which a value begins. A variable that the page gives several values stays a name.
+func (c cascade) firstColour(value string) string {
+	colour := firstValue.FindString(value)
 
 	if use := variableUse.FindStringSubmatch(colour); use != nil && c.variables[use[1]] != unknownColour {
 		colour = cmp.Or(c.variables[use[1]], use[2], colour)
