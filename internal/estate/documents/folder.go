@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"slices"
 	"strings"
 
 	"golang.org/x/text/unicode/norm"
@@ -207,10 +206,6 @@ func (f *Folder) read(ctx context.Context, d *Document, stored []records.Path) e
 		return nil
 	case empty && len(r.missed) > 0: // likewise
 		d.Skipped = strings.Join(r.missed, ". Also, ")
-
-		return nil
-	case empty && slices.Contains(r.notes, Pictures): // likewise
-		d.Skipped = "it has only pictures, videos or sounds, which were not read"
 
 		return nil
 	case empty:

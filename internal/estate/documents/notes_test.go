@@ -27,7 +27,7 @@ func TestPicturesWithoutADescriptionGetANote(t *testing.T) {
 		}
 	}
 
-	checkNotes(t, "a.md", "![](a.png)", documents.Pictures)
+	checkNotes(t, "a.md", "Rates ![](a.png)", documents.Pictures)
 	checkNotes(t, "a.md", "![][a]", documents.Pictures)
 	checkNotes(t, "a.md", "![Bike](a.png) ![](a.png \"Bike\") `![](a.png)`")
 	checkNotes(t, "a.html", "<p>Watch<video src=lock.mp4></video>", documents.Pictures)
@@ -42,16 +42,17 @@ func TestMarkupWithoutTextGetsANote(t *testing.T) {
 	} {
 		checkNotes(t, "a.mdx", source, documents.Markup)
 
-		for _, loss := range []string{"{% include a.md %}", "{{ site.rate }}", "{{ site.link }}", "<Rates />", `{{< link-prices >}}`} {
+		for _, loss := range []string{"{% include a.md %}", "{{ site.rate }}", "{{ site.link }}", "<Rates />", `{{< link-prices >}}`, "<ApiRef />", "<PhoneLink />"} {
 			checkReading(t, "a.mdx", source+"\n\n"+loss, "*", loss)
 		}
 	}
 
+	checkReading(t, "a.md", "Hire[^1]\n\n[^1]: {{ site.rate }} a day", "*", "site.rate")
 	checkReading(t, "a.md", "<table><tr><th data-hidden data-card-cover><th data-hidden>Margin</table>", "*", "Margin")
 }
 
 func TestEachSyncRepeatsItsNotesAndSkipsOnlyLosses(t *testing.T) {
-	d := newDesk(t, "a.md", "![](a.png)", "b.md", "![](b.png) {% include c.md %}", "a.PNG", "", "site.css", "", "faq.json", "", "_config.yml", "")
+	d := newDesk(t, "a.md", "Rates ![](a.png)", "b.md", "![](b.png) {% include c.md %}", "a.PNG", "", "site.css", "", "faq.json", "", "_config.yml", "")
 
 	for _, want := range []string{"created a.md, skipped b.md, created b.md, skipped faq.json", "skipped b.md, skipped faq.json"} {
 		d.sync(gently, want)
@@ -67,6 +68,9 @@ func TestEachSyncRepeatsItsNotesAndSkipsOnlyLosses(t *testing.T) {
 }
 
 func TestADocumentThatIsOnlyAPictureIsReportedAndKeepsItsPages(t *testing.T) {
+	checkReading(t, "a.html", "<title>Rates</title><img src=scan.png>", "*", "only pictures")
+	checkReading(t, "a.md", "---\ntitle: Rates\n---\n## June\n![](a.png)\n<img src=b.png>", "*", "only pictures")
+
 	d := newDesk(t, "a.html", "Rates")
 	d.sync(gently, "created a.html")
 	d.write("a.html", `<img src="data:,">`)

@@ -1,11 +1,13 @@
 package documents
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
 	"golang.org/x/net/html"
 
+	"github.com/seat-tenure/tenure/internal/estate/records"
 	"github.com/seat-tenure/tenure/internal/support/lazy"
 )
 
@@ -27,7 +29,25 @@ var (
 	// barePicture matches a picture in Markdown that has neither a description nor a title.
 	barePicture = lazy.Regexp(`!\[\s*\](\([^"\n)]*\)|\[)`)
 	pictureTag  = lazy.Regexp(`(?i)<img\s[^<>]*>`)
+	headingLine = lazy.Regexp(`(?m)^#+ .*`)
 )
+
+// reportOnlyPictures reports a document such as a scanned price list, of which a note would say too little.
+func (r *reading) reportOnlyPictures() {
+	if !slices.Contains(r.notes, Pictures) {
+		return
+	}
+
+	_, size := records.FrontMatter(r.text)
+	rest := r.text[size:]
+	for _, noProse := range []*lazy.Pattern{barePicture, pictureTag, headingLine} {
+		rest = noProse.ReplaceAllString(rest, "")
+	}
+
+	if strings.TrimSpace(rest) == "" {
+		r.miss("it has only pictures, videos or sounds, which were not read", "")
+	}
+}
 
 // hasUndescribedPicture takes Markdown without its code.
 func hasUndescribedPicture(prose string) bool {

@@ -267,9 +267,9 @@ var (
 	mdxValue  = lazy.Regexp(`(?:^|[^=$\\{\w/])\{[A-Za-z_][\w.]*\}`)
 	branching = []string{"if", "ifversion", "unless", "case", "for", "capture"}
 	// wordless matches the start of a tag or a component that stands for an address, a picture or layout.
-	wordless = lazy.Regexp(`(?i)^\W+([\w./-]*(ref|link|post_url|figure|img|image|icon|video|youtube|vimeo|toc)|embed url|assign|DocCardList)[^\w.-]`)
-	// filledAddress matches a link or a picture whose address begins with a tag or a variable.
-	filledAddress = lazy.Regexp(`(?m)(\]\(\s*|\b(?:href|src)=["']?|^\[[^\]\n]+\]: *)(\{\{[^{}\n]*\}\}|\{%[^{}\n]*%\})`)
+	wordless = lazy.Regexp(`(?i)^\W+([\w./-]*(figure|img|image|icon|video|youtube|vimeo|toc)|(rel|x|page-)?ref|link|post_url|embed url|assign|DocCardList)[^\w.-]`)
+	// filledAddress matches a link or a picture whose address begins with a tag or a variable. "[^1]:" begins a footnote.
+	filledAddress = lazy.Regexp(`(?m)(\]\(\s*|\b(?:href|src)=["']?|^\[[^\]\n^]+\]: *)(\{\{[^{}\n]*\}\}|\{%[^{}\n]*%\})`)
 )
 
 // reportTemplates reports the first place where a site would show other text than its source has. A pair of tags that only

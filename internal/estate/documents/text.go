@@ -91,6 +91,9 @@ func textOf(ctx context.Context, pdfs *pdfReader, name string, data []byte) (r r
 	}
 
 	r.text = clean(r.text)
+	if formatOf(name) != pdfFormat { // which has its own check for that
+		r.reportOnlyPictures()
+	}
 
 	return r, err
 }
