@@ -1,7 +1,6 @@
 package documents
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/JohannesKaufmann/dom"
@@ -95,17 +94,16 @@ func cascadeOf(page *html.Node, r *reading) cascade {
 // isHiddenByItself lets no rule show the element, since most linked style sheets make the attribute important.
 func isHiddenByItself(n *html.Node) bool { return hasAttribute(n, "hidden") || named("dialog")(n) }
 
-// byWeight puts the weaker rule first.
+// byWeight puts the weaker rule first. One within a layer is weaker than any outside.
 func byWeight(a, b rule) int {
-	rank := func(r rule) int {
-		if r.layered {
-			return 0
-		}
-
+	switch {
+	case a.layered == b.layered:
+		return slices.Compare(a.specificity[:], b.specificity[:])
+	case a.layered:
+		return -1
+	default:
 		return 1
 	}
-
-	return cmp.Or(rank(a)-rank(b), slices.Compare(a.specificity[:], b.specificity[:]))
 }
 
 // applyTo applies a rule's normal or important declarations to the styles of the elements that it picks.

@@ -112,7 +112,8 @@ func (s *selector) add(simple string) {
 	}
 
 	last := &s.steps[len(s.steps)-1]
-	last.tests = append(last.tests, test{Sel: parsed, cost: 1 + strings.Count(bare, ",") + len(simple)/bytesAtOnce, counts: counting.MatchString(bare)})
+	cost := 1 + strings.Count(bare, ",") + len(simple)/bytesAtOnce
+	last.tests = append(last.tests, test{Sel: parsed, cost: cost, counts: counting.MatchString(bare)})
 	if weighs {
 		s.specificity = s.specificity.Add(parsed.Specificity())
 	}

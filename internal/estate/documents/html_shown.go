@@ -22,7 +22,7 @@ func spellOut(page *html.Node, styles cascade, r *reading) {
 	}
 
 	for _, n := range outermost(page, func(n *html.Node) bool { return named("option", "optgroup")(n) && styles.mayConceal(n) }) {
-		if _, selected := dom.GetAttribute(n, "selected"); !selected && hasText(n) { // a closed list shows the selected one
+		if !hasAttribute(n, "selected") && hasText(n) { // a closed list shows the selected one
 			r.miss(hiddenText, dom.CollectText(n))
 		}
 	}
@@ -85,7 +85,7 @@ func wordsOf(n *html.Node) string {
 			if group := part.Parent; group.Data == "optgroup" && attribute(group, "label") != "" && dom.FirstChildElement(group) == part {
 				all[len(all)-1] = attribute(group, "label") + ": " + all[len(all)-1]
 			}
-			if _, selected := dom.GetAttribute(part, "selected"); selected {
+			if hasAttribute(part, "selected") {
 				all[len(all)-1] += " (selected)"
 			}
 		}
@@ -134,7 +134,7 @@ func valueOf(input *html.Node) string {
 	case "hidden", "password":
 		return ""
 	case "checkbox", "radio":
-		if _, checked := dom.GetAttribute(input, "checked"); checked {
+		if hasAttribute(input, "checked") {
 			return "[x]"
 		}
 
@@ -152,7 +152,7 @@ func numberItems(list *html.Node) {
 
 	items := slices.DeleteFunc(outermost(list, named("li", "ol", "ul")), named("ol", "ul"))
 	kind := cmp.Or(attribute(list, "type"), "1")
-	_, reversed := dom.GetAttribute(list, "reversed")
+	reversed := hasAttribute(list, "reversed")
 	jumps := slices.ContainsFunc(items, func(item *html.Node) bool { return attribute(item, "value") != "" || !hasText(item) })
 	// The converter counts what stands before the first item as an item, and items within a wrapper as one.
 	hasLead := len(items) > 0 && (dom.FirstChildElement(list) != items[0] || list.FirstChild != items[0] && strings.TrimSpace(list.FirstChild.Data) != "")
