@@ -8,7 +8,7 @@ import (
 )
 
 // frameworks has the classes of Tailwind and Bootstrap that matter, since pages mostly link to those style sheets.
-// Bootstrap's hiding is important, so a page's own rule such as ".card {display: flex}" does not undo it.
+// Hiding is important, as in Bootstrap, so that a page's own rule such as ".card {display: flex}" does not undo it.
 const frameworks = `.line-through, .text-decoration-line-through {text-decoration: line-through}
 .block, .d-block {display: block} .flex, .d-flex {display: flex} .grid {display: grid} .hidden, .d-none {display: none !important}`
 

@@ -124,6 +124,7 @@ func TestTheStrongestDeclarationWins(t *testing.T) {
 	checkStyled(t, "p{display:none!important}", "<p style='display:block'>a", "a", hides)
 	checkStyled(t, "p{display:block!important}", "<p hidden>a", "a", hides)
 	checkStyled(t, ".card{display:flex}", "<p class='card d-none'>a", "a", hides)
+	checkStyled(t, ".card{display:flex}", "<p class='card hidden'>a", "a", hides)
 	checkStyled(t, "p{font:0/0 a}", "<p>a", "a", hides)
 	checkStyled(t, `p::after{content:"Sold out!"}`, "<p>a", "a", "text that a style adds")
 	checkStyled(t, ".a{height:1em} p{overflow:hidden}", "<p class=a>a", "a", hides)
