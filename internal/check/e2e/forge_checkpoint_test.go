@@ -1,6 +1,7 @@
 package e2e_test
 
 import (
+	"flag"
 	"fmt"
 	"net/http/httptest"
 	"os"
@@ -19,6 +20,8 @@ import (
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/wrapper"
 )
+
+var checkpointLease = flag.String("checkpoint-lease", "10", "lease TTL in seconds of TestForgeContinuesFromCheckpoints, which logs how soon lost runs continue")
 
 // resumableCommand makes a commit and an uncommitted file unless it finds them, and adds a line to ticks each second until its gate
 // opens. All that it writes names its launch.
@@ -81,7 +84,7 @@ func TestForgeContinuesFromCheckpoints(t *testing.T) {
 	endpoint := httptest.NewServer(model)
 	t.Cleanup(endpoint.Close)
 	writeFile(t, f.secrets+"/model-key", proxiedKey)
-	f.start(fmt.Sprintf(resumableCompany, endpoint.URL, resumableCommand, f.url), "--coordination-lease-ttl-seconds", "10")
+	f.start(fmt.Sprintf(resumableCompany, endpoint.URL, resumableCommand, f.url), "--coordination-lease-ttl-seconds", *checkpointLease)
 	f.connect()
 
 	for _, fault := range []func([]*resumableTask){f.killHost, f.freezeHost, f.killHolder} {
