@@ -17,8 +17,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m, natstest.Leaks()...)
 }
 
-// rounds is how often a race is run: the short form, or the full one of the
-// "must show" lists.
+// rounds returns how often a race is run: full times under `make cases`, and otherwise short times.
 func rounds(short, full int) int {
 	if os.Getenv("TENURE_CASES") == "full" {
 		return full
