@@ -131,12 +131,12 @@ e2e: ## every end-to-end test, without -short: real nodes, their commands and th
 # End-to-end tests do not belong here, since `make e2e` runs them all.
 SLOW_TESTS    := TestContract TestMailboxContract TestAMessagePastALimitIsRefusedAndBlocksNothing TestFiles \
 	TestAPDFIsReadAsItIsSeenOrReported TestAPDFThatTakesTheInterpreterLongIsReadAgain \
-	TestPushedTreeIsTheCommands TestLargeFileIsNamed TestProtectAgreesWithACheckout
-SLOW_PACKAGES := ./broker ./turn ./internal/channel/email ./internal/agent/acp ./internal/estate/documents ./internal/job/sandbox/wrapper ./internal/job/mirror
+	TestPushedTreeIsTheCommands TestLargeFileIsNamed TestProtectAgreesWithACheckout TestALoneNodeClaimsALargeCompanyInOnePass
+SLOW_PACKAGES := ./broker ./turn ./internal/channel/email ./internal/agent/acp ./internal/estate/documents ./internal/job/sandbox/wrapper ./internal/job/mirror ./seat
 
 # One package at a time, so that the clusters of three servers are not short of processors.
 .PHONY: test-slow
-test-slow: ## slow tests without -short: contracts on three servers, very large mail, every sample PDF
+test-slow: ## slow tests without -short: contracts on three servers, very large mail, a very large company, every sample PDF
 	@$(GO_TEST) -v -p 1 -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) -run "^($$(tr ' ' '|' <<<'$(SLOW_TESTS)'))$$" \
 		$(SLOW_PACKAGES) | $(QUIET) | tools/expect $(foreach test,$(SLOW_TESTS),'^--- PASS: $(test) ')
 
