@@ -88,7 +88,7 @@ type Judge struct {
 	sent    []post
 	deeds   []Deed // not judged yet
 
-	unfenced  map[string]bool // by seat: a holder whose lease has lapsed may still write
+	unfenced  map[string]uint64 // by seat: the epoch that took over a lapsed lease, while its former holder may still write
 	takeovers map[takeover]time.Time
 
 	memories map[string]*memory
@@ -178,7 +178,7 @@ func NewJudge(ttl time.Duration) *Judge {
 		ttl: ttl, seats: map[string][]*tenure{}, cursors: map[string]events.CursorSnapshot{},
 		records: map[attempt]*record{}, starts: map[attempt]int{}, begun: map[string]map[uint64]int{}, running: map[string][]*running{},
 		given: map[letter]time.Time{}, done: map[letter]time.Time{}, stopped: map[letter]bool{}, parked: map[letter]string{}, excused: map[string]bool{},
-		unfenced: map[string]bool{}, takeovers: map[takeover]time.Time{},
+		unfenced: map[string]uint64{}, takeovers: map[takeover]time.Time{},
 		naps:     map[events.Incarnation][]time.Time{},
 		memories: map[string]*memory{}, episodes: map[letter]bool{}, works: map[letter]string{},
 		questions: map[letter]*question{}, jobs: map[string]*jobHistory{}, drops: map[uint64]time.Time{},

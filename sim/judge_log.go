@@ -104,7 +104,7 @@ func (j *Judge) claimed(e events.LeaseClaimed, at time.Time) {
 		j.fault("at %s %s claimed %s for %v, and older nodes wait only %v", clockOf(at), e.Owner, e.Lease.ID, ttl, j.ttl)
 	}
 	if e.Over != nil && !e.Over.Local {
-		j.unfenced[e.Lease.ID] = true
+		j.unfenced[e.Lease.ID] = e.Epoch
 	}
 	j.tally.Tenures++
 	j.seats[e.Lease.ID] = append(all, &tenure{epoch: e.Epoch, owner: e.Owner, ttl: ttl, claimed: at})

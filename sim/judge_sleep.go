@@ -27,14 +27,17 @@ func (j *Judge) established(e events.SeatEstablished, at time.Time) {
 		return
 	}
 
+	takenOver, unfenced := j.unfenced[e.Handle]
 	switch {
 	case !e.Asleep:
-		delete(j.unfenced, e.Handle)
+		if e.Epoch >= takenOver {
+			delete(j.unfenced, e.Handle)
+		}
 		if t.slept && !t.woke {
 			j.tally.Woken++
 		}
 		t.woke = true
-	case j.unfenced[e.Handle]:
+	case unfenced:
 		j.fault("at %s %s let %s sleep, and the holder whose lease had lapsed is not fenced", clockOf(at), e.Owner, e.Handle)
 	default:
 		t.slept = true

@@ -42,6 +42,15 @@ func (c court) claim(sec float64, epoch uint64, owner events.Incarnation) {
 	c.log(sec, events.StreamFleet, events.LeaseClaimed{Lease: events.SeatLease("dev"), Epoch: epoch, Owner: owner})
 }
 
+// takeOver has beta claim dev over a lapsed lease.
+func (c court) takeOver(sec float64, epoch uint64) {
+	c.log(sec, events.StreamFleet, events.LeaseClaimed{Lease: events.SeatLease("dev"), Epoch: epoch, Owner: beta, Over: &events.Over{}})
+}
+
+func (c court) establish(sec float64, epoch uint64, owner events.Incarnation, asleep bool) {
+	c.log(sec, events.StreamFleet, events.SeatEstablished{Handle: "dev", Epoch: epoch, Owner: owner, Asleep: asleep})
+}
+
 func (c court) cursor(sec float64, epoch uint64, owner events.Incarnation, open ...events.OpenMail) {
 	c.log(sec, events.StreamCursor, events.CursorAttempted{CursorBody: events.CursorBody{
 		Handle: "dev", Mailbox: events.Inbox, CursorSnapshot: events.CursorSnapshot{Epoch: epoch, Owner: owner, Open: open},
@@ -80,6 +89,17 @@ func TestJudge(t *testing.T) {
 		tell func(c court)
 		want string // in the first fault; "" for none
 	}{
+		"a seat sleeps after its taker was awake": {func(c court) {
+			c.takeOver(20, 2)
+			c.establish(21, 2, beta, false)
+			c.claim(22, 3, alpha)
+			c.establish(23, 3, alpha, true)
+		}, ""},
+		"a seat sleeps after only its former holder was awake": {func(c court) {
+			c.takeOver(20, 2)
+			c.establish(21, 1, alpha, false)
+			c.establish(22, 2, beta, true)
+		}, "is not fenced"},
 		"a turn": {func(c court) {
 			c.Sent("dev", "m1", 1, c.at(0))
 			c.Ended(c.deed(1, 1, alpha, true))
