@@ -2,12 +2,18 @@ package compat_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 )
 
 var desks = []string{"d1", "d2", "d3"}
+
+// builders has a seat for each round of an upgrade, because a seat takes no further mail while its sandbox runs.
+var builders = []string{"b1", "b2", "b3"}
 
 const levelThreeRole = "  - {handle: priced, runner: {exec: [cat]}, price: {input: 1, output: 2, cache_write: 3}}\n"
 
@@ -61,11 +67,34 @@ func (c *cluster) keepApproving() (stop func() []approval) {
 	}
 }
 
+// launch has a builder start a sandbox, whose command runs until endSandboxes. The mail's id is the builder's handle.
+func (c *cluster) launch(builder string) {
+	c.write("hold", "")
+	c.insist("send " + builder + " --id " + builder)
+	eventually(c.t, "the sandbox runs", func() bool { return slices.Contains(c.lines("launches"), builder) })
+}
+
+// endSandboxes lets the builders' commands end, and checks that each ran once and that its job has its output. It
+// returns the lines that the builders' resumed turns must write.
+func (c *cluster) endSandboxes() (resumed []string) {
+	if err := os.Remove(filepath.Join(c.dir, "hold")); err != nil {
+		c.t.Fatal(err)
+	}
+
+	for _, builder := range builders {
+		c.nodes[0].await("job show "+c.nodes[0].openJob(builder, builder), "built "+builder)
+		resumed = append(resumed, builder+" "+builder+" done")
+	}
+	wantOnce(c.t, "launches", c.lines("launches"), builders)
+
+	return resumed
+}
+
 // wantDecidedOnce checks what the shop and the desks have seen: one turn for each mail, one call for each that
-// was approved, and one resumed turn with the decision.
-func (c *cluster) wantDecidedOnce(all []approval) {
+// was approved, and one resumed turn with the decision. Other jobs must have resumed one turn for each line of resumed.
+func (c *cluster) wantDecidedOnce(all []approval, resumed []string) {
 	eventually(c.t, "no job is open", func() bool { return c.nodes[0].do("job ls -o jsonl") == "" })
-	var mail, worked, orders, resumed []string
+	var mail, worked, orders []string
 	for _, a := range all {
 		outcome := "denied"
 		if !a.denied {
@@ -82,7 +111,11 @@ func (c *cluster) wantDecidedOnce(all []approval) {
 	c.t.Logf("%d approvals, %d orders", len(all), len(orders))
 }
 
-func deskRoles() (roles string) {
+// jobRoles returns the desks and the builders.
+func jobRoles() (roles string) {
+	for _, builder := range builders {
+		roles += "  - {handle: " + builder + ", runner: $build, sandbox: $sandbox}\n"
+	}
 	for _, desk := range desks {
 		roles += "  - {handle: " + desk + ", runner: $order, servers: [shop], approve: [shop__order]}\n"
 	}
@@ -92,6 +125,7 @@ func deskRoles() (roles string) {
 // upgradeUnderApprovals takes the nodes from a release to this build one at a time under mail and approvals, back, and
 // forward again. Then it raises the level and applies file. Approvals are opened and decided throughout. Besides, some
 // are opened while every node runs one build, and wait until every node runs the other, or until the level has risen.
+// With the newest release, each round first launches a sandbox, whose command runs until the level has risen.
 func (c *cluster) upgradeUnderApprovals(release build, file string, mixed func(*node)) {
 	finishMail, stopApproving := c.sendMail(), c.keepApproving()
 
@@ -106,14 +140,22 @@ func (c *cluster) upgradeUnderApprovals(release build, file string, mixed func(*
 	oldest := openSome("oldest")
 	for round, b := range []build{current, release, current} {
 		waiting := openSome(fmt.Sprint("round", round))
+		if release == newestRelease {
+			c.launch(builders[round])
+		}
 		c.roll(b, mixed)
 		c.settle(waiting)
 	}
 	c.upgrade(file)
 	c.settle(oldest)
 
+	var built []string
+	if release == newestRelease {
+		built = c.endSandboxes()
+	}
+
 	finishMail()
-	c.wantDecidedOnce(append(all, stopApproving()...))
+	c.wantDecidedOnce(append(all, stopApproving()...), built)
 }
 
 // The level rises from 2.
@@ -121,7 +163,7 @@ func TestRollingUpgradeUnderApprovals(t *testing.T) {
 	needBuilds(t)
 	skipOlderIfShort(t, third)
 
-	c := relaySite(t, deskRoles()).cluster(third)
+	c := relaySite(t, jobRoles()).cluster(third)
 	c.write("newest.yaml", strings.Join(c.lines("newer.yaml"), "\n")+"\n"+levelThreeRole)
 	c.upgradeUnderApprovals(third, "newest.yaml", func(n *node) {
 		n.refuses("company apply newest.yaml --reason r", "NEEDS_UPGRADE")

@@ -239,7 +239,7 @@ func (c *cluster) serveCustomers(f *front) (finish func()) {
 }
 
 // Three nodes go to this build one at a time under web chat, e-mail and approvals, back, and forward again. Then the
-// level rises from 3, 4 or 5.
+// level rises from 3, 4 or 5. With the newest release, sandboxes run throughout.
 func TestRollingUpgradeUnderCustomers(t *testing.T) {
 	needBuilds(t)
 	t.Parallel()
@@ -254,7 +254,7 @@ func upgradeUnderCustomers(t *testing.T, release build) {
 	skipOlderIfShort(t, release)
 
 	f, roles := newFront(t)
-	f.site = relaySite(t, roles+deskRoles())
+	f.site = relaySite(t, roles+jobRoles())
 	f.storePassword()
 	c := f.cluster(release, "--secrets-dir", "secrets")
 	f.nodes = c.nodes
