@@ -13,8 +13,8 @@ import (
 // This file divides style sheets into rules. It takes only its tokens from the library, whose parser skips the rules within
 // @container, and most nested ones.
 
-// A budget bounds the work on a document's styles. Its unit is one comparison of a simple selector with an element.
-type budget struct{ spent int }
+// An effort counts and bounds the work on a document's styles. Its unit is one comparison of a simple selector with an element.
+type effort struct{ spent int }
 
 const (
 	maxComparisons = 100_000_000
@@ -24,13 +24,13 @@ const (
 )
 
 // spend reports whether there is room for some more work. Once there is not, there is none for any other.
-func (b *budget) spend(work int) bool {
-	b.spent += work
+func (e *effort) spend(work int) bool {
+	e.spent += work
 
-	return !b.exhausted()
+	return !e.exhausted()
 }
 
-func (b *budget) exhausted() bool { return b.spent > maxComparisons }
+func (e *effort) exhausted() bool { return e.spent > maxComparisons }
 
 // tokens is a part of a style sheet, without comments.
 type tokens []css.Token
@@ -85,19 +85,19 @@ type place struct {
 type sheet struct {
 	rules     []rule
 	variables map[string]string // unknownColour for one that has several values
-	budget    *budget
+	effort    *effort
 }
 
 // add reads a style sheet for some media, or for all if that is "".
-func (s *sheet) add(source, media string) {
-	if at, applies := (place{}).within("@media", media); applies {
+func (s *sheet) add(source, media string, outer place) {
+	if at, applies := outer.within("@media", media); applies {
 		s.readBlock(css.NewLexer(parse.NewInputString(source)), nil, at, 0)
 	}
 }
 
 // inline reads the declarations of a style attribute.
 func (s *sheet) inline(source string) *block {
-	apart := sheet{variables: s.variables, budget: s.budget} // braces, as in "width: {{ w }}", must add no rule to the page
+	apart := sheet{variables: s.variables, effort: s.effort} // braces, as in "width: {{ w }}", must add no rule to the page
 
 	return apart.readBlock(css.NewLexer(parse.NewInputString(source)), nil, place{}, 0)
 }
@@ -143,7 +143,7 @@ func (s *sheet) readBlock(lexer *css.Lexer, selectors []tokens, at place, depth 
 
 	var own []rule
 	for _, source := range selectors {
-		if *declared == (block{}) || !s.budget.spend(selectorCost+source.size()*tokenCost) {
+		if *declared == (block{}) || !s.effort.spend(selectorCost+source.size()*tokenCost) {
 			break
 		}
 		if compiled, ok := compile(source); ok {
@@ -159,7 +159,7 @@ func (s *sheet) readBlock(lexer *css.Lexer, selectors []tokens, at place, depth 
 func (s *sheet) readNested(lexer *css.Lexer, head tokens, parents []tokens, at place, depth int) {
 	switch {
 	case depth > maxBlocks:
-		s.budget.spend(maxComparisons + 1)
+		s.effort.spend(maxComparisons + 1)
 	case len(head) > 0 && head[0].TokenType == css.AtKeywordToken:
 		inner, applies := at.within(strings.ToLower(string(head[0].Data)), head[1:].String())
 		known := len(s.rules)
@@ -174,7 +174,7 @@ func (s *sheet) readNested(lexer *css.Lexer, head tokens, parents []tokens, at p
 
 // readStatement reads up to a semicolon or a brace, and returns that too. It returns css.ErrorToken at the end.
 func (s *sheet) readStatement(lexer *css.Lexer) (statement tokens, end css.TokenType) {
-	for depth := 0; s.budget.spend(tokenCost); {
+	for depth := 0; s.effort.spend(tokenCost); {
 		kind, data := lexer.Next()
 
 		switch kind {
@@ -201,11 +201,21 @@ func (s *sheet) readStatement(lexer *css.Lexer) (statement tokens, end css.Token
 	return nil, css.ErrorToken
 }
 
+// What selectorsIn adds to a selector: "& ", ":is(" and ")".
+var (
+	withinParent = tokens{{TokenType: css.DelimToken, Data: []byte("&")}, {TokenType: css.WhitespaceToken, Data: []byte(" ")}}
+	isOpening    = tokens{{TokenType: css.ColonToken, Data: []byte(":")}, {TokenType: css.FunctionToken, Data: []byte("is(")}}
+	isClosing    = tokens{{TokenType: css.RightParenthesisToken, Data: []byte(")")}}
+)
+
 // selectorsIn divides a list of selectors. Those of a nested rule are written out for each of its parents.
 func (s *sheet) selectorsIn(list tokens, parents []tokens) (selectors []tokens) {
 	written := divide(list, func(t css.Token) bool { return t.TokenType == css.CommaToken })
 	for i := 1; i < len(written); i++ {
 		written[i] = written[i][1:]
+		for len(written[i]) > 0 && written[i][0].TokenType == css.WhitespaceToken {
+			written[i] = written[i][1:]
+		}
 	}
 	if parents == nil {
 		return written
@@ -214,17 +224,19 @@ func (s *sheet) selectorsIn(list tokens, parents []tokens) (selectors []tokens) 
 	isParent := func(t css.Token) bool { return isSign(t, "&") }
 	for _, child := range written {
 		if !slices.ContainsFunc(child, isParent) {
-			child = slices.Concat(tokens{{TokenType: css.DelimToken, Data: []byte("&")}, {TokenType: css.WhitespaceToken, Data: []byte(" ")}}, child)
+			child = slices.Concat(withinParent, child)
 		}
 
 		for _, parent := range parents {
 			var whole tokens
 			for i := range child {
 				part := child[i : i+1]
-				if isParent(child[i]) {
+				if isParent(child[i]) && i == 0 {
 					part = parent
+				} else if isParent(child[i]) { // ".a &" does not say whether .a is outside or within the parent's own parts
+					part = slices.Concat(isOpening, parent, isClosing)
 				}
-				if !s.budget.spend((1 + len(part)) * tokenCost) {
+				if !s.effort.spend((1 + len(part)) * tokenCost) {
 					return nil
 				}
 				whole = append(whole, part...)

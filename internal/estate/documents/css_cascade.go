@@ -46,7 +46,7 @@ func (c cascade) mayConceal(n *html.Node) bool { return c.of(n).mayHave()&concea
 
 // cascadeOf must see a page before anything is taken out of it, since selectors depend on what stands where.
 func cascadeOf(page *html.Node, r *reading) cascade {
-	s := sheet{variables: map[string]string{}, budget: &r.budget}
+	s := sheet{variables: map[string]string{}, effort: &r.effort}
 	elements := elementsOf(page)
 
 	inline := map[string]*block{}
@@ -56,16 +56,16 @@ func cascadeOf(page *html.Node, r *reading) cascade {
 		}
 	}
 
-	s.add(frameworks, "")
+	s.add(frameworks, "", place{})
 	for _, n := range dom.FindAllNodes(page, named("style")) {
-		s.add(dom.CollectText(n), attribute(n, "media"))
+		s.add(dom.CollectText(n), attribute(n, "media"), place{conditional: isInTemplate(n)})
 	}
 	slices.SortStableFunc(s.rules, byWeight)
 
 	styles := make([]computed, len(elements))
 	for _, important := range []bool{false, true} {
 		for _, rule := range s.rules {
-			rule.applyTo(styles, elements, important, s.budget)
+			rule.applyTo(styles, elements, important, s.effort)
 		}
 
 		for i, e := range elements {
@@ -75,8 +75,8 @@ func cascadeOf(page *html.Node, r *reading) cascade {
 		}
 	}
 
-	if s.budget.exhausted() {
-		r.miss("it has too many styles to check them for hidden or struck-out text; divide it, or remove the rules that it does not use", "")
+	if s.effort.exhausted() {
+		r.miss(tooManyStyles, "")
 	}
 
 	c := cascade{styles: make(map[*html.Node]*computed, len(elements)), variables: s.variables, colours: map[string]string{}}
@@ -89,6 +89,11 @@ func cascadeOf(page *html.Node, r *reading) cascade {
 	}
 
 	return c
+}
+
+// isInTemplate reports whether a style sheet may hold for only a part of the page, or for none.
+func isInTemplate(n *html.Node) bool {
+	return slices.ContainsFunc(slices.Collect(n.Ancestors()), named("template"))
 }
 
 // isHiddenByItself lets no rule show the element, since most linked style sheets make the attribute important.
@@ -107,13 +112,13 @@ func byWeight(a, b rule) int {
 }
 
 // applyTo applies a rule's normal or important declarations to the styles of the elements that it picks.
-func (r rule) applyTo(styles []computed, elements []element, important bool, b *budget) {
+func (r rule) applyTo(styles []computed, elements []element, important bool, total *effort) {
 	declared := r.effect(important)
 	if declared == (effect{}) {
 		return
 	}
 
-	for i, picked := range r.match(elements, b) {
+	for i, picked := range r.match(elements, total) {
 		switch s := &styles[i]; {
 		case !picked:
 		case r.decorates:

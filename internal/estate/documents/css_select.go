@@ -151,10 +151,10 @@ func elementsOf(page *html.Node) (all []element) {
 	return all
 }
 
-// match returns which elements a selector picks. It returns nil if that is none, or if the budget is exhausted.
-func (s selector) match(elements []element, b *budget) (picked []bool) {
+// match returns which elements a selector picks. It returns nil if that is none, or if that takes too much effort.
+func (s selector) match(elements []element, total *effort) (picked []bool) {
 	for _, step := range s.steps {
-		if !b.spend(len(elements)) {
+		if !total.spend(len(elements)) {
 			return nil
 		}
 
@@ -170,10 +170,10 @@ func (s selector) match(elements []element, b *budget) (picked []bool) {
 
 			goesOn := step.combinator == ' ' || step.combinator == '~'
 			reached[i] = before == nil || from >= 0 && (before[from] || goesOn && reached[from])
-			picked[i] = reached[i] && step.matches(e, b)
+			picked[i] = reached[i] && step.matches(e, total)
 		}
 
-		if b.exhausted() || !slices.Contains(picked, true) {
+		if total.exhausted() || !slices.Contains(picked, true) {
 			return nil
 		}
 	}
@@ -181,13 +181,13 @@ func (s selector) match(elements []element, b *budget) (picked []bool) {
 	return picked
 }
 
-func (s step) matches(e element, b *budget) bool {
+func (s step) matches(e element, total *effort) bool {
 	for _, test := range s.tests {
 		work := test.cost * e.size
 		if test.counts {
 			work += test.cost * e.siblings / itemsAtOnce
 		}
-		if !b.spend(work) || !test.Match(e.Node) {
+		if !total.spend(work) || !test.Match(e.Node) {
 			return false
 		}
 	}

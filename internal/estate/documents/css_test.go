@@ -189,3 +189,32 @@ func FuzzCSS(f *testing.F) {
 		}
 	})
 }
+
+func TestStylesWhoseReachIsUnknownUndoNoHiding(t *testing.T) {
+	checkStyled(t, ".a{display:none}", "<template><style>.a{display:block}</style></template><p class=a>a", "a", hides)
+	checkStyled(t, ".x .a{ .z &{display:none} }", "<div class=x><div class=z><p class=a>a", "a", notJudged)
+	checkStyled(t, ".a{ b, .z &{display:none} }", "<div class=z><p class=a>a", "a", hides)
+	checkStyled(t, ".x .a{ b, &.z{display:none} }", "<p class='a z'>a", "a", "")
+}
+
+func TestAColourIsFoundBehindOtherValues(t *testing.T) {
+	checkStyled(t, "p{background:none repeat scroll 0% 0 #000}", "<p>4711", "4711", "colour of its background")
+	checkStyled(t, ":root{--a:var(--b);--b:#fff} p{color:var(--a)}", "<p>4711", "4711", "colour of its background")
+	checkStyled(t, ":root{--a:var(--b);--b:var(--a)} p{color:var(--a)}", "<p>4711", "4711", "")
+}
+
+func TestAStyleSheetInMarkdownIsReportedIfItHides(t *testing.T) {
+	checkReading(t, "a.md", "<style>\n.staff p { display: none }\n</style>\n\na", "*", `judged may hide text, which the agent reads all the same (".staff p")`)
+	checkReading(t, "a.md", "<style>td { color: red }</style>\n\n```\n<style>p { display: none }</style>\n```", "*", "")
+}
+
+func TestAReportCountsItsFurtherExamples(t *testing.T) {
+	checkReading(t, "a.html", "<p hidden>Loading<p hidden>Staff<p hidden>Staff<p hidden>Margin", "*", `("Loading" and 2 more)`)
+	checkReading(t, "a.md", "{% include a.md %}\n\n{{ site.days }}", "*", `("{% include a.md %}" and 1 more); sync`)
+
+	page := ""
+	for i := range 200 {
+		page += fmt.Sprint("<p hidden>", i)
+	}
+	checkReading(t, "a.html", page, "*", `("0" and many more)`)
+}

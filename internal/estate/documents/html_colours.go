@@ -11,6 +11,7 @@ import (
 
 var (
 	firstValue  = lazy.Regexp(`^[^\s(]+(\(([^()]|\([^()]*\))*\))?`)
+	notAColour  = lazy.Regexp(`^((none|[\w-]*repeat[\w-]*|scroll|fixed|center|top|left|right|bottom|[\d.]+\w*%?)\s+)+`) // in a background
 	variableUse = lazy.Regexp(`^var\(\s*(--[^\s,)]+)\s*(?:,\s*(.*))?\)$`)
 	noAlpha     = lazy.Regexp(`^rgba?\((\s*\d+[\s,/]+){3}0\s*\)$`)
 )
@@ -27,12 +28,15 @@ func (c cascade) colourIn(value string) string {
 	return c.colours[value]
 }
 
-// firstColour returns the colour with which a value begins. A variable that the page gives several values stays a name.
+// firstColour returns the first colour in a value. A variable that the page gives several values stays a name.
 func (c cascade) firstColour(value string) string {
-	colour := firstValue.FindString(value)
+	const mostVariables = 8 // that stand for each other
 
-	if use := variableUse.FindStringSubmatch(colour); use != nil && c.variables[use[1]] != unknownColour {
-		colour = cmp.Or(c.variables[use[1]], use[2], colour)
+	colour := firstValue.FindString(notAColour.ReplaceAllString(value, ""))
+	for range mostVariables {
+		if use := variableUse.FindStringSubmatch(colourName(colour)); use != nil && c.variables[use[1]] != unknownColour {
+			colour = cmp.Or(c.variables[use[1]], use[2], colour)
+		}
 	}
 
 	switch colour = colourName(colour); {

@@ -11,7 +11,11 @@ import (
 
 // This file writes into a page what its styles say about its text, and reports what it cannot write.
 
-const hiddenText = "it may hide text, which the agent reads all the same"
+const (
+	hiddenText    = "it may hide text, which the agent reads all the same"
+	mayHideText   = "a style that could not be judged may hide text, which the agent reads all the same"
+	tooManyStyles = "it has too many styles to check them for hidden or struck-out text; divide it, or remove the rules that it does not use"
+)
 
 // listTypes has the attribute that says the same as each style of a list.
 var listTypes = map[look]string{decimal: "1", lowerAlpha: "a", upperAlpha: "A", lowerRoman: "i", upperRoman: "I"}
@@ -81,7 +85,7 @@ func (c cascade) reportHiding(page *html.Node, r *reading) {
 		if s := c.of(n); s.look.hides() || hasAttribute(n, "popover") {
 			r.miss(hiddenText, dom.CollectText(n))
 		} else {
-			r.miss("a style that could not be judged may hide text, which the agent reads all the same", cmp.Or(s.doubt, dom.CollectText(n)))
+			r.miss(mayHideText, cmp.Or(s.doubt, dom.CollectText(n)))
 		}
 	}
 }

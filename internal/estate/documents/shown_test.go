@@ -251,7 +251,7 @@ func TestWhatAGeneratorAddsIsReported(t *testing.T) {
 		checkReading(t, "a.mdx", source, source, "")
 	}
 
-	checkReading(t, "a.md", "---\nexpiryDate: 2020-01-01\n---\na", "*", "may not show")
+	checkReading(t, "a.md", "---\nexpiryDate: 2020-01-01\n---\na", "*", "keep it off the site")
 	checkReading(t, "a.md", "<table><tr><td rowspan=2>a<td>b<tr><td>c</table>", "| a | b |\n|---|---|\n| a | c |", "")
 }
 

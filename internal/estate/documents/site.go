@@ -31,7 +31,7 @@ func withoutPreamble(source string) string {
 
 func (r *reading) checkFrontMatter(front string) {
 	if key := restrictingKey.FindString(front); key != "" {
-		r.miss("the site may not show it, but the agent reads it", key)
+		r.miss("its front matter may keep it off the site, and the agent reads it", key)
 	}
 }
 
@@ -49,14 +49,34 @@ func (r *reading) readMarkdown(source string, isMDX bool) {
 	}
 
 	r.reportTemplates(source, source[:size]+prose)
-	if found := hiddenElement.FindString(prose); found != "" {
+	for _, found := range hiddenElement.FindAllString(prose, maxExamples+1) {
 		r.miss(hiddenText, found)
 	}
+	r.reportStyleSheets(prose)
 	if found := mdxValue.FindString(prose); found != "" && isMDX {
 		r.miss(notFilledIn, found)
 	}
 	if hasUndescribedPicture(prose) {
 		r.note(Pictures)
+	}
+}
+
+var styleSheet = lazy.Regexp(`(?is)<style\b[^<>]*>(.*?)</style>`)
+
+// reportStyleSheets reports each rule that hides, since only the site's generator knows which elements the Markdown becomes.
+func (r *reading) reportStyleSheets(prose string) {
+	s := sheet{variables: map[string]string{}, effort: &r.effort}
+	for _, m := range styleSheet.FindAllStringSubmatch(prose, -1) {
+		s.add(m[1], "", place{})
+	}
+
+	for _, rule := range s.rules {
+		if e := rule.important.over(rule.normal); !rule.decorates && (e.look | e.maybe).hides() {
+			r.miss(mayHideText, rule.source)
+		}
+	}
+	if s.effort.exhausted() {
+		r.miss(tooManyStyles, "")
 	}
 }
 
@@ -259,7 +279,7 @@ const notFilledIn = "what the site's generator includes or fills in was not read
 
 var (
 	// include matches what brings in a file, even within code or in the shape of a comment.
-	include = lazy.Regexp(`(?im)(-8<-|<!--\s*[#@]?include\b|\[!(include|code)|\{(literal)?include\}|\{(%-?|\{\s*#|\{[<%])\s*(include|readfile)|` +
+	include = lazy.Regexp(`(?im)(--?8<-|<!--\s*[#@]?include\b|\[!(include|code)|\{(literal)?include\}|\{(%-?|\{\s*#|\{[<%])\s*(include|readfile)|` +
 		`^[ \t]*(\{[!*] *[\w.>]|<<< *[@.]|!\[\[|::: \w+\.\w|:::(code |include)|!include|import .*(\.mdx?|raw-loader.*)["'])).*`)
 	// tag matches one of Liquid, Jinja or Markdoc, or a shortcode of Hugo, with the sign of an end tag and its name.
 	tag       = lazy.Regexp(`(?:\{%-?|\{\{[<%])\s*(end|/)?\s*([\w./-]+)[^\n}]{0,80}\}*`)
@@ -272,10 +292,10 @@ var (
 	filledAddress = lazy.Regexp(`(?m)(\]\(\s*|\b(?:href|src)=["']?|^\[[^\]\n^]+\]: *)(\{\{[^{}\n]*\}\}|\{%[^{}\n]*%\})`)
 )
 
-// reportTemplates reports the first place where a site would show other text than its source has. A pair of tags that only
+// reportTemplates reports the places where a site would show other text than its source has. A pair of tags that only
 // wraps text, such as a hint, is no such place. Markup without text gets a note.
 func (r *reading) reportTemplates(source, prose string) {
-	if found := include.FindString(source); found != "" {
+	for _, found := range include.FindAllString(source, maxExamples+1) {
 		r.miss(notFilledIn, found)
 	}
 
@@ -306,10 +326,8 @@ func (r *reading) reportTemplates(source, prose string) {
 		isComponent := strings.HasSuffix(m[1], "/>")
 		if !isComponent || !wordless.MatchString(m[1]) {
 			r.miss(notFilledIn, m[1])
-
-			return
+		} else {
+			r.note(Markup)
 		}
-
-		r.note(Markup)
 	}
 }

@@ -45,25 +45,51 @@ func (f format) isSlow() bool { return f == pdfFormat || f == wordFormat }
 
 // A reading is what was taken from a document, and what the checks of its format have found.
 type reading struct {
-	text   string   // Markdown
-	missed []string // each a sentence about the document, such as "it has 2 pages without text"
-	notes  []NoteKind
-	draft  bool // it is not published, and has no text
-	tables tableWriter
-	budget budget // for its styles
+	text     string   // Markdown
+	missed   []string // each a sentence about the document, such as "it has 2 pages without text"
+	notes    []NoteKind
+	draft    bool // it is not published, and has no text
+	tables   tableWriter
+	findings map[string]*finding // by problem
+	effort   effort              // for its styles
 }
 
-// miss notes a problem once, with its first example. Advice follows the problem after a semicolon.
+// maxExamples is how many different examples of one problem are counted.
+const maxExamples = 100
+
+// A finding is a problem's place in reading.missed, and its examples.
+type finding struct {
+	index    int
+	examples []string
+}
+
+// miss notes a problem once, with its first example and the number of others, so that a harmless first one hides none.
+// Advice follows the problem after a semicolon.
 func (r *reading) miss(sentence, example string) {
 	problem, _, _ := strings.Cut(sentence, ";")
-	if slices.ContainsFunc(r.missed, func(known string) bool { return strings.HasPrefix(known, problem) }) {
+	f := r.findings[problem]
+	if f == nil {
+		if r.findings == nil {
+			r.findings = map[string]*finding{}
+		}
+
+		f = &finding{index: len(r.missed)}
+		r.findings[problem] = f
+		r.missed = append(r.missed, sentence)
+	}
+
+	if example == "" || len(f.examples) > maxExamples || slices.Contains(f.examples, excerpt(example)) {
 		return
 	}
 
-	if example != "" {
-		sentence = problem + " (" + excerpt(example) + ")" + sentence[len(problem):]
+	f.examples = append(f.examples, excerpt(example))
+	quoted := f.examples[0]
+	if others := len(f.examples) - 1; others == maxExamples {
+		quoted += " and many more"
+	} else if others > 0 {
+		quoted += fmt.Sprintf(" and %d more", others)
 	}
-	r.missed = append(r.missed, sentence)
+	r.missed[f.index] = problem + " (" + quoted + ")" + sentence[len(problem):]
 }
 
 func excerpt(text string) string {
