@@ -200,6 +200,7 @@ func TestStylesWhoseReachIsUnknownUndoNoHiding(t *testing.T) {
 func TestAColourIsFoundBehindOtherValues(t *testing.T) {
 	checkStyled(t, "p{background:none repeat scroll 0% 0 #000}", "<p>4711", "4711", "colour of its background")
 	checkStyled(t, ":root{--a:var(--b);--b:#fff} p{color:var(--a)}", "<p>4711", "4711", "colour of its background")
+	checkStyled(t, ":root{--a:#fff} p{color:var(--a, var(--wp--preset--color--contrast-on-light-ground, black))}", "<p>4711", "4711", "colour of its background")
 	checkStyled(t, ":root{--a:var(--b);--b:var(--a)} p{color:var(--a)}", "<p>4711", "4711", "")
 }
 
@@ -211,6 +212,10 @@ func TestAStyleSheetInMarkdownIsReportedIfItHides(t *testing.T) {
 func TestAReportCountsItsFurtherExamples(t *testing.T) {
 	checkReading(t, "a.html", "<p hidden>Loading<p hidden>Staff<p hidden>Staff<p hidden>Margin", "*", `("Loading" and 2 more)`)
 	checkReading(t, "a.md", "{% include a.md %}\n\n{{ site.days }}", "*", `("{% include a.md %}" and 1 more); sync`)
+	checkReading(t, "a.md", "{% include a.md %} and so on", "*", `("{% include a.md %}"); sync`)
+	checkReading(t, "a.md", "{% if a %}b{% endif %}", "*", `("{% if a %}"); sync`)
+	checkReading(t, "a.mdx", "In {year} it takes {days} days.", "*", `("{year}" and 1 more); sync`)
+	checkReading(t, "a.html", "<!--#include file=a -->\n<p>b\n<!--#include file=c -->", "*", `and 1 more); sync`)
 
 	page := ""
 	for i := range 200 {

@@ -43,7 +43,7 @@ func (r *reading) readHTML(source string, isXML bool) error {
 	// The parser has dropped those of HTML. A NUL, which no text has, keeps the ones that were escaped.
 	published, prose := ignored.withoutComments(strings.ReplaceAll(text, "<!--", "<\x00!--"))
 	published = strings.ReplaceAll(published, "\x00", "")
-	r.reportTemplates(serverInclude.FindString(source), prose)
+	r.reportTemplates(strings.Join(serverInclude.FindAllString(source, maxExamples+1), "\n"), prose)
 
 	r.text = text
 	if size > 0 {

@@ -16,10 +16,11 @@ var (
 	noAlpha     = lazy.Regexp(`^rgba?\((\s*\d+[\s,/]+){3}0\s*\)$`)
 )
 
+const longestValue = 256 // bytes
+
 // colourIn remembers its answers, since one rule may give its value to every element.
 func (c cascade) colourIn(value string) string {
-	const longest = 256 // bytes
-	value = value[:min(len(value), longest)]
+	value = value[:min(len(value), longestValue)]
 
 	if _, known := c.colours[value]; !known {
 		c.colours[value] = c.firstColour(value)
@@ -34,7 +35,7 @@ func (c cascade) firstColour(value string) string {
 
 	colour := firstValue.FindString(notAColour.ReplaceAllString(value, ""))
 	for range mostVariables {
-		if use := variableUse.FindStringSubmatch(colourName(colour)); use != nil && c.variables[use[1]] != unknownColour {
+		if use := variableUse.FindStringSubmatch(colour[:min(len(colour), longestValue)]); use != nil && c.variables[use[1]] != unknownColour {
 			colour = cmp.Or(c.variables[use[1]], use[2], colour)
 		}
 	}

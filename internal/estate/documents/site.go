@@ -53,8 +53,10 @@ func (r *reading) readMarkdown(source string, isMDX bool) {
 		r.miss(hiddenText, found)
 	}
 	r.reportStyleSheets(prose)
-	if found := mdxValue.FindString(prose); found != "" && isMDX {
-		r.miss(notFilledIn, found)
+	if isMDX {
+		for _, found := range mdxValue.FindAllString(prose, maxExamples+1) {
+			r.miss(notFilledIn, found)
+		}
 	}
 	if hasUndescribedPicture(prose) {
 		r.note(Pictures)
@@ -296,6 +298,9 @@ var (
 // wraps text, such as a hint, is no such place. Markup without text gets a note.
 func (r *reading) reportTemplates(source, prose string) {
 	for _, found := range include.FindAllString(source, maxExamples+1) {
+		if m := tag.FindStringIndex(found); m != nil && m[0] == 0 { // as it is found again below, so that it counts once
+			found = found[:m[1]]
+		}
 		r.miss(notFilledIn, found)
 	}
 
@@ -312,7 +317,7 @@ func (r *reading) reportTemplates(source, prose string) {
 
 	for _, m := range tags {
 		switch {
-		case slices.Contains(branching, m[2]):
+		case slices.Contains(branching, m[2]) && m[1] == "":
 			r.miss(notFilledIn, m[0])
 		case paired[m[2]]:
 		case wordless.MatchString(m[0]):
