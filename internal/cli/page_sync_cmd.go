@@ -77,6 +77,7 @@ It exits with 1 if a document cannot be read, after it has synced the others.`,
 		if err != nil {
 			return err
 		}
+
 		return s.report(c, cmd, changes, documents.Notes(folder.Documents))
 	}
 	return cmd

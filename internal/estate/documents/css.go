@@ -136,7 +136,8 @@ func (s *sheet) readBlock(lexer *css.Lexer, selectors []tokens, at place, depth 
 		}
 
 		s.declare(declared, statement.String())
-		if end == css.ErrorToken || end == css.RightBraceToken && depth > 0 {
+		closes := end == css.RightBraceToken && depth > 0 // a stray brace does not end the sheet
+		if closes || end == css.ErrorToken {
 			break
 		}
 	}

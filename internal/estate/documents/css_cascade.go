@@ -119,8 +119,12 @@ func (r rule) applyTo(styles []computed, elements []element, important bool, tot
 	}
 
 	for i, picked := range r.match(elements, total) {
-		switch s := &styles[i]; {
-		case !picked:
+		if !picked {
+			continue
+		}
+
+		s := &styles[i]
+		switch {
 		case r.decorates:
 			s.decorations |= declared.look
 		case r.conditional || r.wider:

@@ -168,8 +168,16 @@ func (s selector) match(elements []element, total *effort) (picked []bool) {
 				from = e.previous
 			}
 
-			goesOn := step.combinator == ' ' || step.combinator == '~'
-			reached[i] = before == nil || from >= 0 && (before[from] || goesOn && reached[from])
+			switch {
+			case before == nil:
+				reached[i] = true
+			case from < 0:
+			case step.combinator == ' ', step.combinator == '~':
+				reached[i] = before[from] || reached[from]
+			default:
+				reached[i] = before[from]
+			}
+
 			picked[i] = reached[i] && step.matches(e, total)
 		}
 

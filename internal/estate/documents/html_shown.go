@@ -61,7 +61,8 @@ var isEmbedded = named("iframe", "frame", "object", "embed", "canvas", "video", 
 
 // missEmbedded reports a frame, or a picture whose description is lost. What has no words gets a note.
 func (r *reading) missEmbedded(n *html.Node, sentence, example string) {
-	if named("video", "audio")(n) || named("img")(n) && wordsOf(n) == "" {
+	isBarePicture := named("img")(n) && wordsOf(n) == ""
+	if isBarePicture || named("video", "audio")(n) {
 		r.note(Pictures)
 	} else {
 		r.miss(sentence, example)
