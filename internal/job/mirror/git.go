@@ -131,8 +131,14 @@ func (g git) environ() []string {
 // run returns the output of a command, also if that fails.
 func (g git) run(ctx context.Context, args ...string) (string, error) {
 	var stdout head
-	err := g.runInto(ctx, &stdout, args...)
-	if err == nil && len(stdout) == maxOutput {
+	cmd, explain := g.command(ctx, args...)
+	cmd.Stdin = bytes.NewReader(g.stdin)
+	cmd.Stdout = &stdout
+
+	err := cmd.Run()
+	if err != nil {
+		err = explain(err)
+	} else if len(stdout) == maxOutput {
 		err = fmt.Errorf("git %s: its output is too long", args[0])
 	}
 
@@ -141,14 +147,18 @@ func (g git) run(ctx context.Context, args ...string) (string, error) {
 
 // scan runs a command that prints any number of items, each of which ends with a NUL. each gets the first maxOutput bytes of one.
 func (g git) scan(ctx context.Context, each func(item []byte), args ...string) error {
-	return g.runInto(ctx, &splitter{each: each}, args...)
-}
-
-func (g git) runInto(ctx context.Context, stdout io.Writer, args ...string) error {
 	cmd, explain := g.command(ctx, args...)
-	cmd.Stdin = bytes.NewReader(g.stdin)
-	cmd.Stdout = stdout
-	if err := cmd.Run(); err != nil {
+	stdout, err := cmd.StdoutPipe()
+	if err != nil {
+		return err
+	}
+	if err := cmd.Start(); err != nil {
+		return explain(err)
+	}
+
+	// Before Wait, since the time that each takes after git has ended would otherwise count against WaitDelay.
+	_, err = io.Copy(&splitter{each: each}, stdout)
+	if err := cmp.Or(cmd.Wait(), err); err != nil {
 		return explain(err)
 	}
 

@@ -1,9 +1,13 @@
 package mirror_test
 
 import (
+	"context"
+	"errors"
 	"os"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/seat-tenure/tenure/internal/job/mirror"
 )
@@ -55,5 +59,36 @@ func TestCloneHasSHA1WhateverGitPrefers(t *testing.T) {
 	r.Read(t.Context(), r.repo, r.push) // which removes the clone with the other hash
 	if b := r.read(); b.Base != r.push.Start {
 		t.Errorf("got %+v", b)
+	}
+}
+
+func TestAScanMayTakeLongAfterGitHasEnded(t *testing.T) {
+	dir := t.TempDir()
+	useGit(t, dir, `printf 'a\0b\0'`)
+
+	synctest.Test(t, func(t *testing.T) {
+		got := ""
+		err := mirror.Scan(t.Context(), dir, func(item []byte) {
+			<-time.After(time.Minute)
+			got += string(item) + ";"
+		}, "rev-list")
+		if err != nil || got != "a;b;" {
+			t.Errorf("got %q, %v", got, err)
+		}
+	})
+}
+
+func TestAScanSaysWhyItEndedEarly(t *testing.T) {
+	dir := t.TempDir()
+	useGit(t, dir, `printf 'a\0b'; echo no such commit >&2; exit 128`)
+	if err := mirror.Scan(t.Context(), dir, func([]byte) {}, "rev-list"); err == nil || !strings.Contains(err.Error(), "128: no such commit") {
+		t.Errorf("a git that failed: %v", err)
+	}
+
+	useGit(t, dir, `printf 'a\0'; sleep 3600`)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	if err := mirror.Scan(ctx, dir, func([]byte) { cancel() }, "rev-list"); !errors.Is(err, context.Canceled) {
+		t.Errorf("a git that hangs: %v", err)
 	}
 }
