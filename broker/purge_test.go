@@ -66,7 +66,9 @@ func TestPurgeOfAllTurnsAmongErasures(t *testing.T) {
 	t.Parallel()
 	b := natstest.R1(t)
 	b.Change(0, func(c *broker.ServerConfig) { c.NoSync = true })
-	store := b.Store(0)
+	patient := b.Config()
+	patient.Timeout = time.Minute // an erasure rewrites a block of 8 MiB, which takes seconds with the race detector
+	store := b.StoreWith(0, patient)
 	leveltest.Raise(t, store)
 	turns := store.Stream(events.StreamTurns)
 	requests := watchPurges(t, b)
@@ -107,7 +109,7 @@ func TestPurgeOfAllTurnsAmongErasures(t *testing.T) {
 
 		if c.killed {
 			restartWithoutIndexes(t, b)
-			store = b.Store(0)
+			store = b.StoreWith(0, patient)
 			turns = store.Stream(events.StreamTurns)
 			requests = watchPurges(t, b)
 			holdsOnly(t, turns, stored)
