@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"slices"
 	"strings"
 
 	"golang.org/x/text/unicode/norm"
@@ -153,6 +154,8 @@ func (f *Folder) Read(ctx context.Context, stored Stored, done func()) error {
 		d := &f.Documents[i]
 		if d.Path != "" {
 			d.Err = f.read(ctx, d, stored.byDocument[d.key()])
+		} else if d.isStyleSheet() {
+			d.Skipped = f.reportOnStyleSheet(d.Name)
 		}
 		for _, p := range d.Pages {
 			size += len(p.Text)
@@ -228,6 +231,32 @@ func (f *Folder) read(ctx context.Context, d *Document, stored []records.Path) e
 	}
 	d.Pages, d.Stamp = pages, stampOf(file, digests)
 	return err
+}
+
+// isStyleSheet is false for a hidden file, which has its report already.
+func (d Document) isStyleSheet() bool {
+	return slices.Contains(d.Notes, SiteFiles) && strings.EqualFold(path.Ext(d.Name), ".css")
+}
+
+// reportOnStyleSheet returns "" if the sheet neither hides nor strikes out. It is not applied to the pages that link to it, since
+// their stamps depend only on their own files. One that cannot be read fails no sync, since it makes no pages.
+func (f *Folder) reportOnStyleSheet(name string) string {
+	source := ""
+	data, err := f.readFile(name)
+	if err == nil {
+		source, err = new(reading).decode(data, "") // a doubtful encoding changes no property
+	}
+	if err != nil {
+		return "it may hide text on the pages that use it, and could not be checked: " + err.Error()
+	}
+
+	var r reading
+	r.reportRules(source)
+	if len(r.missed) == 0 {
+		return ""
+	}
+
+	return "it is not applied to the pages that use it, so " + strings.Join(r.missed, ". Also, ")
 }
 
 func (f *Folder) readFile(name string) ([]byte, error) {

@@ -14,6 +14,7 @@ import (
 const (
 	hiddenText    = "it may hide text, which the agent reads all the same"
 	mayHideText   = "a style that could not be judged may hide text, which the agent reads all the same"
+	mayStrikeText = "a style that could not be judged may strike out text; use <del>"
 	tooManyStyles = "it has too many styles to check them for hidden or struck-out text; divide it, or remove the rules that it does not use"
 )
 
@@ -108,6 +109,29 @@ func (c cascade) reportUnapplied(page *html.Node, r *reading) {
 		if unsure&labels&^decimal != 0 && named("ol", "ul", "li")(n) {
 			r.miss("a style may give a list other labels than 1, 2, 3; use <ol type=a>", startTag(n))
 		}
+	}
+}
+
+// reportRules reports each rule that hides or strikes out, for style sheets whose elements are not known: those in files of
+// their own, and those in Markdown, which only the site's generator turns into elements.
+func (r *reading) reportRules(sources ...string) {
+	s := sheet{variables: map[string]string{}, effort: &r.effort}
+	for _, source := range sources {
+		s.add(source, "", place{})
+	}
+
+	for _, rule := range s.rules {
+		e := rule.important.over(rule.normal)
+		switch possible := e.look | e.maybe; {
+		case rule.decorates:
+		case possible.hides():
+			r.miss(mayHideText, rule.source)
+		case possible&struckOut != 0:
+			r.miss(mayStrikeText, rule.source)
+		}
+	}
+	if s.effort.exhausted() {
+		r.miss(tooManyStyles, "")
 	}
 }
 

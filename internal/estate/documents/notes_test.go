@@ -2,7 +2,10 @@ package documents_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/seat-tenure/tenure/internal/estate/documents"
@@ -75,4 +78,42 @@ func TestADocumentThatIsOnlyAPictureIsReportedAndKeepsItsPages(t *testing.T) {
 	d.sync(gently, "created a.html")
 	d.write("a.html", `<img src="data:,">`)
 	d.sync(pruning, "skipped a.html")
+}
+
+func TestAStyleSheetOfTheFolderIsReportedIfItHides(t *testing.T) {
+	for source, want := range map[string]string{
+		"":                                   "",
+		"p { color: #333 } /* caf\xe9 */":    "",
+		"@media print { nav{display:none} }": "",
+		"a::after { display: none }":         "",
+		".internal p{display:none}":          `may hide text, which the agent reads all the same (".internal p")`,
+		"\ufeff#a{opacity:0}#b{opacity:0}":   `("#a" and 1 more)`,
+		"@media (width<9em){b{opacity:0}}":   `("b")`,
+		".was{text-decoration:line-through}": `may strike out text (".was")`,
+		strings.Repeat("a{", 20):             "too many styles",
+		"\xff\xfe" + strings.Join(strings.Split("i{display:none}", ""), "\x00") + "\x00": `("i")`,
+	} {
+		d := newDesk(t, "a.html", `<link rel=stylesheet href=css/Site.CSS><p>Hire`, "css/Site.CSS", source)
+		if want == "" {
+			d.sync(gently, "created a.html")
+			continue
+		}
+
+		for _, did := range []string{"created a.html, skipped css/Site.CSS", "skipped css/Site.CSS"} {
+			d.sync(gently, did)
+			if got := d.read[1].Skipped; !strings.Contains(got, want) {
+				t.Errorf("%q: got %q, want %q", source, got, want)
+			}
+		}
+	}
+}
+
+func TestAStyleSheetThatCannotBeReadIsReportedAndFailsNoSync(t *testing.T) {
+	d := newDesk(t, "a.md", "Hire")
+	d.must(os.Symlink(filepath.Join(newDesk(t, "b.css", ".secret{display:none}").dir, "b.css"), filepath.Join(d.dir, "b.css")))
+
+	d.sync(gently, "created a.md, skipped b.css")
+	if got := d.read[1].Skipped; !strings.Contains(got, "could not be checked") || strings.Contains(got, "secret") {
+		t.Errorf("got %q", got)
+	}
 }

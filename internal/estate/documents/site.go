@@ -52,7 +52,7 @@ func (r *reading) readMarkdown(source string, isMDX bool) {
 	for _, found := range hiddenElement.FindAllString(prose, maxExamples+1) {
 		r.miss(hiddenText, found)
 	}
-	r.reportStyleSheets(prose)
+	r.reportRules(styleSheetsIn(prose)...)
 	if isMDX {
 		for _, found := range mdxValue.FindAllString(prose, maxExamples+1) {
 			r.miss(notFilledIn, found)
@@ -65,21 +65,12 @@ func (r *reading) readMarkdown(source string, isMDX bool) {
 
 var styleSheet = lazy.Regexp(`(?is)<style\b[^<>]*>(.*?)</style>`)
 
-// reportStyleSheets reports each rule that hides, since only the site's generator knows which elements the Markdown becomes.
-func (r *reading) reportStyleSheets(prose string) {
-	s := sheet{variables: map[string]string{}, effort: &r.effort}
+func styleSheetsIn(prose string) (sources []string) {
 	for _, m := range styleSheet.FindAllStringSubmatch(prose, -1) {
-		s.add(m[1], "", place{})
+		sources = append(sources, m[1])
 	}
 
-	for _, rule := range s.rules {
-		if e := rule.important.over(rule.normal); !rule.decorates && (e.look | e.maybe).hides() {
-			r.miss(mayHideText, rule.source)
-		}
-	}
-	if s.effort.exhausted() {
-		r.miss(tooManyStyles, "")
-	}
+	return sources
 }
 
 var (
