@@ -101,7 +101,7 @@ func tooOld(version string) bool {
 type git struct {
 	dir, remote, token string
 	staged             string // if not "", the folder that takes new objects
-	stdin              []byte
+	stdin              []byte // for run
 }
 
 func (g git) environ() []string {
