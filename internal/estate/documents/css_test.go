@@ -199,6 +199,7 @@ func TestStylesWhoseReachIsUnknownUndoNoHiding(t *testing.T) {
 
 func TestAColourIsFoundBehindOtherValues(t *testing.T) {
 	checkStyled(t, "p{background:none repeat scroll 0% 0 #000}", "<p>4711", "4711", "colour of its background")
+	checkStyled(t, "p{background:none 5pt 2.5vw #000}", "<p>4711", "4711", "colour of its background")
 	checkStyled(t, "p{background:none repeat scroll 0 0;color:#fff}", "<p>4711", "4711", "colour of its background")
 	checkStyled(t, ":root{--a:var(--b);--b:#fff} p{color:var(--a)}", "<p>4711", "4711", "colour of its background")
 	checkStyled(t, ":root{--a:#fff} p{color:var(--a, var(--wp--preset--color--contrast-on-light-ground, black))}", "<p>4711", "4711", "colour of its background")

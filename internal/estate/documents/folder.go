@@ -256,7 +256,8 @@ func (f *Folder) reportOnStyleSheet(name string) string {
 		return ""
 	}
 
-	return "it is not applied to the pages that use it, so " + strings.Join(r.missed, ". Also, ")
+	return "the sync does not apply it to the pages that use it, and " + strings.Join(r.missed, ". Also, ") +
+		". Check those pages, and then leave it out of the folder"
 }
 
 func (f *Folder) readFile(name string) ([]byte, error) {

@@ -11,7 +11,7 @@ import (
 
 var (
 	firstValue  = lazy.Regexp(`^[^\s(]+(\(([^()]|\([^()]*\))*\))?`)
-	notAColour  = lazy.Regexp(`^((none|[\w-]*repeat[\w-]*|scroll|fixed|center|top|left|right|bottom|0|[\d.]+(%|px|r?em))(\s+|$))+`) // in a background
+	notAColour  = lazy.Regexp(`^((none|[\w-]*repeat[\w-]*|scroll|fixed|center|top|left|right|bottom|0|[\d.]+(%|\w*[g-z]\w*))(\s+|$))+`) // in a background; a bare 1a1a1a is a colour
 	variableUse = lazy.Regexp(`^var\(\s*(--[^\s,)]+)\s*(?:,\s*(.*))?\)$`)
 	noAlpha     = lazy.Regexp(`^rgba?\((\s*\d+[\s,/]+){3}0\s*\)$`)
 )

@@ -24,7 +24,7 @@ var noteTexts = map[NoteKind]string{
 	Pictures:  "pictures without a description, videos or sounds were not read",
 	Markup:    "a site generator's markup for addresses, pictures or layout stays as it is written",
 	Media:     "files of pictures, videos or sounds were left out",
-	SiteFiles: "a site's styles, scripts, fonts or settings were left out; of the styles, only .css files are checked for hidden text",
+	SiteFiles: "a site's styles, scripts, fonts or settings were left out; of the styles, only .css files are checked for rules that hide",
 }
 
 // A Note names all files of which the same is worth knowing.
