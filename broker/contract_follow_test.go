@@ -31,13 +31,14 @@ func fill(t *testing.T, f fleet, n int) {
 	}
 }
 
-// answered repeats what the broker did not answer, and so did not do: the servers of a
-// stream that was just made may not have heard of it, and a busy one is silent for a while.
+// answered repeats what the broker did not do: the servers of a stream that was just made may
+// not have heard of it, and a busy one is silent for a while, or gives up on a batch.
 func answered(t *testing.T, ask func() error) {
 	t.Helper()
 	poll.UntilNil(t, enough, 100*time.Millisecond, "the broker answers", func() error {
 		err := ask()
-		if err != nil && !errors.Is(err, events.ErrUnavailable) {
+		nothingDone := errors.Is(err, events.ErrUnavailable) || errors.Is(err, events.ErrBusy)
+		if err != nil && !nothingDone {
 			t.Fatal(err)
 		}
 		return err
