@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/work/intake"
 	"github.com/seat-tenure/tenure/internal/work/live"
 	"github.com/seat-tenure/tenure/internal/work/mailid"
@@ -30,4 +32,21 @@ func (n *Node) parkedOwner(ctx context.Context, handle, id string, before uint64
 	}
 
 	return owner, parked, err
+}
+
+// awaitParked is the worker's hook of that name. Like parkedOwner, it does not wait for a view that is being rebuilt.
+func (n *Node) awaitParked(ctx context.Context, p events.MailParked) error {
+	if err := n.view(func(projections.Reader) error { return nil }); errors.Is(err, projections.ErrNotServed) {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, broker.DefaultTimeout)
+	defer cancel()
+
+	record, err := n.Store.Stream(events.StreamDead).Last(ctx, n.Store.Subjects().Dead(p.Handle, p.Key()))
+	if err != nil {
+		return err
+	}
+
+	return n.Views.AwaitPosition(ctx, events.StreamDead, record.Seq)
 }

@@ -341,6 +341,26 @@ func TestParkedMailKeepsItsID(t *testing.T) {
 	})
 }
 
+// The seat reads Ben's mail while its view is still taking in that Ann's is parked. Either may be faster, hence the rounds.
+func TestMailThatWasJustParkedKeepsItsID(t *testing.T) {
+	t.Parallel()
+	for round := range 5 {
+		t.Run(fmt.Sprint("round ", round), func(t *testing.T) {
+			atIDDesks(t, func(t *testing.T, d *shopDesk) {
+				d.accepted(pauseSupport)
+				d.publishType(ann, "news", annsMark)
+				d.publish(ben, "for-ben")
+				d.accepted(resumeSupport)
+				d.Advance(time.Minute)
+
+				if n, ran := d.parkedForID(), d.ran(); n != 1 || len(ran) > 0 {
+					t.Errorf("%d mails are parked for their id and %d turns ran, want Ben's mail parked", n, len(ran))
+				}
+			})
+		})
+	}
+}
+
 // Only Ben's mail is his, although its id leads to her work.
 func TestTheErasureOfMailWithAnothersIDSparesTheOther(t *testing.T) {
 	t.Parallel()

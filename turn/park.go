@@ -24,6 +24,7 @@ func (w *Worker) park(ctx context.Context, b *mailbox, msg events.Message, mail 
 	if v != acked {
 		return v
 	}
+	w.holdID(ctx, p)
 	w.parked()
 	w.Log.Error(logParked, keySeat, p.Handle, keyEpoch, p.Epoch, "mail_seq", msg.Seq, "event", mail.ID, keyReason, p.Reason,
 		"do", "tenure inbox parked "+p.Handle+" shows it; mend what sent it or what runs it, then replay or drop it")
