@@ -35,15 +35,20 @@ func (n *Node) parkedOwner(ctx context.Context, handle, id string, before uint64
 }
 
 // awaitParked is the worker's hook of that name. Like parkedOwner, it does not wait for a view that is being rebuilt.
-func (n *Node) awaitParked(ctx context.Context, p events.MailParked) error {
-	if err := n.view(func(projections.Reader) error { return nil }); errors.Is(err, projections.ErrNotServed) {
+func (n *Node) awaitParked(ctx context.Context, handle, id, key string) error {
+	err := n.Views.View(func(v projections.View) error {
+		_, err := v.ParkedUnder(handle, id, 1) // a copy that is not served refuses only when it is read
+
+		return err
+	})
+	if errors.Is(err, projections.ErrNotServed) {
 		return nil
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, broker.DefaultTimeout)
 	defer cancel()
 
-	record, err := n.Store.Stream(events.StreamDead).Last(ctx, n.Store.Subjects().Dead(p.Handle, p.Key()))
+	record, err := broker.FactsOf(n.Store, events.StreamDead).Last(ctx, n.Store.Subjects().Dead(handle, key))
 	if err != nil {
 		return err
 	}

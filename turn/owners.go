@@ -98,7 +98,7 @@ func (w *Worker) holdID(ctx context.Context, p events.MailParked) {
 		return
 	}
 
-	if err := w.Hooks.AwaitParked(ctx, p); err != nil {
+	if err := w.Hooks.AwaitParked(ctx, p.Handle, p.EventID, p.Key()); err != nil && ctx.Err() == nil {
 		w.Log.Warn(logParkedNotInView, keySeat, p.Handle, "mail_seq", p.MailSeq, "event", p.EventID, keyErr, err)
 	}
 }
