@@ -17,6 +17,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
@@ -43,6 +44,8 @@ const shopKey = "whsec_bWFkZSB1cCBmb3IgYSB0ZXN0"
 // shopDesk is a frontDesk that a shop sends files to, and gets callbacks from.
 type shopDesk struct {
 	*frontDesk
+
+	wrap func(broker.Store) broker.Store // the store of nodes that start; may be nil
 
 	guard sync.Mutex
 	down  bool
@@ -72,6 +75,9 @@ func (d *shopDesk) start(doc []byte) {
 	}
 	d.boots++
 	d.node = boot(d.t, d.Fleet, fmt.Sprint("n", d.boots), doc, func(g *process.Given) {
+		if d.wrap != nil {
+			g.Store = d.wrap(g.Store)
+		}
 		g.Hooks, g.Secrets.Dir, g.CallbackTransport, g.Config.Retention.Tick = newMemoryListener(), dir, d, 5*time.Second
 		g.Runner, g.API.Tokens = func(company.Role) turn.Runner { return d.frontDesk }, func() *graph.Tokens { return tokens }
 	})

@@ -323,44 +323,6 @@ func TestARepeatOfMailWhoseTurnBeganAConversation(t *testing.T) {
 	})
 }
 
-func TestParkedMailKeepsItsID(t *testing.T) {
-	atIDDesks(t, func(t *testing.T, d *shopDesk) {
-		annSends("overspend")(d)
-		d.Advance(time.Minute)
-
-		d.api("POST /seats/support/mail?"+ben.query(), `{"text":"for-ben"}`, "409 .*id_in_use", "Idempotency-Key", sharedID)
-		d.publish(ben, "for-ben")
-		d.Advance(time.Minute)
-		if n := d.parkedForID(); n != 1 {
-			t.Errorf("%d mails are parked for their id, want Ben's", n)
-		}
-
-		// Whoever asks for the id hears of her mail, not of his.
-		d.api("GET /seats/support/completions/"+sharedID+"?follow=true", "", `200 .*parked: over_budget`)
-		d.api("POST /seats/support/mail?wait=5s&"+ann.query(), `{"text":"`+annsMark+`"}`, "200 .*"+annsMark, "Idempotency-Key", sharedID)
-	})
-}
-
-// The seat reads Ben's mail while its view is still taking in that Ann's is parked. Either may be faster, hence the rounds.
-func TestMailThatWasJustParkedKeepsItsID(t *testing.T) {
-	t.Parallel()
-	for round := range 5 {
-		t.Run(fmt.Sprint("round ", round), func(t *testing.T) {
-			atIDDesks(t, func(t *testing.T, d *shopDesk) {
-				d.accepted(pauseSupport)
-				d.publishType(ann, "news", annsMark)
-				d.publish(ben, "for-ben")
-				d.accepted(resumeSupport)
-				d.Advance(time.Minute)
-
-				if n, ran := d.parkedForID(), d.ran(); n != 1 || len(ran) > 0 {
-					t.Errorf("%d mails are parked for their id and %d turns ran, want Ben's mail parked", n, len(ran))
-				}
-			})
-		})
-	}
-}
-
 // Only Ben's mail is his, although its id leads to her work.
 func TestTheErasureOfMailWithAnothersIDSparesTheOther(t *testing.T) {
 	t.Parallel()

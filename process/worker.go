@@ -70,7 +70,6 @@ func (n *Node) newWorker(ctx context.Context) *turn.Worker {
 	worker.Hooks.RecordsVersions = func() bool { return n.shell.Level() >= level.Five }
 	worker.Hooks.CountsMail = func() bool { return n.shell.Level() >= level.Six }
 	worker.Hooks.ParkedOwner = n.parkedOwner
-	worker.Hooks.AwaitParked = n.awaitParked
 	for _, m := range n.modules {
 		m.worker.addTo(worker)
 	}

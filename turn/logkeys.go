@@ -34,7 +34,6 @@ const (
 	logMailboxFull         = "mailbox_full"
 	logParked              = "mail_parked"
 	logParkFailed          = "mail_park_failed"
-	logParkedNotInView     = "parked_mail_not_in_view"
 	logLedgerUnread        = "completion_ledger_unread"
 	logCompletionUnwritten = "completion_unwritten"
 	logTurnForgotten       = "turn_not_remembered"

@@ -90,19 +90,6 @@ func (w *Worker) parkForeign(ctx context.Context, in *mailbox, b batch, foreign 
 	return v
 }
 
-// holdID comes between parking mail and settling it. Until it is settled, the inbox says whose its id is. After that only
-// the node's view does, which lags. A view that stays behind is only logged, since parked mail must not block a seat.
-func (w *Worker) holdID(ctx context.Context, p events.MailParked) {
-	ownsID := p.EventID != "" && p.Reason != mailid.InUse
-	if !ownsID || w.Hooks.AwaitParked == nil {
-		return
-	}
-
-	if err := w.Hooks.AwaitParked(ctx, p.Handle, p.EventID, p.Key()); err != nil && ctx.Err() == nil {
-		w.Log.Warn(logParkedNotInView, keySeat, p.Handle, "mail_seq", p.MailSeq, "event", p.EventID, keyErr, err)
-	}
-}
-
 // contested reports whether a trigger's id belongs to another's mail that has no completion: it waits, runs, is kept
 // for a person, or is parked.
 func (b *mailbox) contested(ctx context.Context, found batch, t trigger) (bool, error) {

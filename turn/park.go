@@ -24,14 +24,12 @@ func (w *Worker) park(ctx context.Context, b *mailbox, msg events.Message, mail 
 	if v != acked {
 		return v
 	}
-	w.holdID(ctx, p)
 	w.parked()
 	w.Log.Error(logParked, keySeat, p.Handle, keyEpoch, p.Epoch, "mail_seq", msg.Seq, "event", mail.ID, keyReason, p.Reason,
 		"do", "tenure inbox parked "+p.Handle+" shows it; mend what sent it or what runs it, then replay or drop it")
 	if mail.ID != "" {
 		w.report(ctx, m, mail.ID, events.SkipParked, p.Reason)
 	}
-
 	return b.apologize(ctx, trigger{msg.Seq, mail}, events.OutcomeFailed, p.Reason, nil)
 }
 
@@ -72,12 +70,10 @@ func (b *mailbox) skipParked(ctx context.Context, all []trigger, read []uint64) 
 		case !b.worker.answer(ctx, b.m.Tenure, t.mail.Answers(), t.mail.Baggage, events.TurnCompleted{Why: p.Reason}):
 			return nil, postponed
 		}
-		b.worker.holdID(ctx, p)
 		if v = b.apologize(ctx, t, events.OutcomeFailed, p.Reason, upTo(t.seq, slices.Clone(read))); v != acked && v != held {
 			return nil, v
 		}
 	}
-
 	return rest, proceed
 }
 

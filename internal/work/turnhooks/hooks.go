@@ -19,8 +19,6 @@ type Hooks struct {
 	ServiceOutage func(handle string) error
 	// ParkedOwner returns the owner of the parked mail with that id, if there is one that lay before a position.
 	ParkedOwner func(ctx context.Context, handle, id string, before uint64) (_ mailid.Owner, parked bool, _ error)
-	// AwaitParked returns once ParkedOwner knows of the record with that key in DEAD, or after a few seconds with an error.
-	AwaitParked func(ctx context.Context, handle, id, key string) error
 	// NoOpening reports whether a seat's role wants nothing of its memory at the start of a turn. It does not block.
 	NoOpening func(handle string) bool
 
