@@ -15,6 +15,8 @@ import (
 // it on the cursor afterwards, so a crash between parks it twice under one
 // subject, which is once.
 func (s *Shell) Park(ctx context.Context, t Tenure, p events.MailParked) error {
+	defer s.parks.Add(1) // also after an error, since the record may be stored
+
 	p.ByMail = true
 	w, err := s.write(s.outside(t), p, nil)
 	if err != nil {
@@ -47,8 +49,15 @@ func (s *Shell) ParkUnsent(ctx context.Context, t Tenure, m events.Mail, reason 
 func (s *Shell) Parked(ctx context.Context, handle, key string) (events.MailParked, bool, error) {
 	r, _, err := s.newest(ctx, events.StreamDead, s.subjects.Dead(handle, key))
 	p, ok := r.Event.(events.MailParked)
+	if ok {
+		s.parks.Add(1) // the write of an earlier holder may have landed late
+	}
+
 	return p, ok, err
 }
+
+// Parks returns a count that grows whenever this shell may have parked mail, or has found mail parked.
+func (s *Shell) Parks() uint64 { return s.parks.Load() }
 
 // Replay sends parked mail to its seat again and returns the position of the
 // event that records it. A repeated call sends nothing, and returns what the log has

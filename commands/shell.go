@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/uuid"
@@ -41,6 +42,8 @@ type Shell struct {
 	ttl      time.Duration // the fleet's; 0 if the log does not tell
 	hinter   hinter        // nil if the log gives no hints
 
+	parks *atomic.Uint64 // see Parks
+
 	establishing *coalesce.Batcher[events.Write, error]
 
 	releasing chan struct{} // has a value for each release that is written alone
@@ -54,6 +57,7 @@ type Shell struct {
 // New returns a shell that writes as self. If log has a method EpochFloor, no claim takes a lower epoch.
 func New(log Log, subjects events.Subjects, self events.Incarnation) *Shell {
 	s := &Shell{subjects: subjects, self: self, known: &knownLevel{level: level.Base, raised: make(chan struct{})}}
+	s.parks = new(atomic.Uint64)
 	if restored, ok := log.(interface{ EpochFloor() uint64 }); ok {
 		s.floor = restored.EpochFloor()
 	}

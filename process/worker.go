@@ -69,7 +69,7 @@ func (n *Node) newWorker(ctx context.Context) *turn.Worker {
 	worker.Hooks.Hider = n.hider
 	worker.Hooks.RecordsVersions = func() bool { return n.shell.Level() >= level.Five }
 	worker.Hooks.CountsMail = func() bool { return n.shell.Level() >= level.Six }
-	worker.Hooks.ParkedOwner = n.parkedOwner
+	worker.Hooks.ParkedOwner = (&parkedIDs{n: n}).owner
 	for _, m := range n.modules {
 		m.worker.addTo(worker)
 	}

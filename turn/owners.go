@@ -128,7 +128,7 @@ func (b *mailbox) usedByOther(ctx context.Context, found batch, t trigger) (bool
 
 	replayed := found.message(t.seq).Header.Get(events.HeaderReplayOf) != "" // an operator has chosen among the parked
 	if !replayed && w.Hooks.ParkedOwner != nil {
-		first, parked, err := w.Hooks.ParkedOwner(ctx, t.mail.Handle, t.mail.ID, t.seq)
+		first, parked, err := w.Hooks.ParkedOwner(ctx, t.mail.Handle, b.m.Tenure.Epoch, t.mail.ID, t.seq)
 		if err != nil || parked {
 			return own.Differs(first), err
 		}

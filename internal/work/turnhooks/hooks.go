@@ -18,7 +18,8 @@ type Hooks struct {
 	// ServiceOutage returns why a seat's service cannot be reached, or nil. It does not block.
 	ServiceOutage func(handle string) error
 	// ParkedOwner returns the owner of the parked mail with that id, if there is one that lay before a position.
-	ParkedOwner func(ctx context.Context, handle, id string, before uint64) (_ mailid.Owner, parked bool, _ error)
+	// The caller holds the seat at epoch.
+	ParkedOwner func(ctx context.Context, handle string, epoch uint64, id string, before uint64) (_ mailid.Owner, parked bool, _ error)
 	// NoOpening reports whether a seat's role wants nothing of its memory at the start of a turn. It does not block.
 	NoOpening func(handle string) bool
 
