@@ -30,7 +30,7 @@ func (x *parkedIDs) owner(ctx context.Context, handle string, epoch uint64, id s
 	defer cancel()
 
 	end, err := x.end(ctx, handle, epoch)
-	if err != nil || end == 0 {
+	if err != nil {
 		return mailid.Owner{}, false, err
 	}
 
