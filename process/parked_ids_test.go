@@ -34,8 +34,9 @@ func TestParkedMailKeepsItsID(t *testing.T) {
 
 // deadWatch counts a node's questions to DEAD's leader. While held is full, the node's view reads nothing from DEAD.
 type deadWatch struct {
-	asked atomic.Int32
-	held  chan struct{} // one slot
+	asked   atomic.Int32
+	held    chan struct{} // one slot
+	deposed atomic.Bool   // the leader knows of no record of the seat
 }
 
 type lateDead struct {
@@ -59,6 +60,9 @@ type lateStream struct {
 func (s lateStream) Last(ctx context.Context, filter string) (events.Message, error) {
 	if strings.HasSuffix(filter, "support.*") {
 		s.asked.Add(1)
+		if s.deposed.Load() {
+			return events.Message{}, events.ErrNotFound
+		}
 	}
 
 	return s.Stream.Last(ctx, filter)
@@ -116,6 +120,16 @@ func parkAnns(d *shopDesk) {
 	d.Advance(time.Second)
 }
 
+// parkAnnsElsewhere parks her mail as another holder of the seat does.
+func parkAnnsElsewhere(d *shopDesk) {
+	anns := events.Mail{Handle: "support", Mailbox: events.Inbox, ID: sharedID, Type: events.TaskAssigned, Time: time.Now(),
+		Sender: "chat:ann", Conversation: ann.conversation, Data: []byte(`{}`)}
+	other := commands.Tenure{Lease: events.SeatLease("support"), Epoch: 1, Owner: d.Boot("other")}
+	if err := d.Op.ParkUnsent(d.t.Context(), other, anns, "a test"); err != nil {
+		d.t.Fatal(err)
+	}
+}
+
 // staleViews park Ann's mail, and leave the seat with a node whose view lacks it.
 var staleViews = map[string]func(*shopDesk, *deadWatch){
 	"behind": func(d *shopDesk, w *deadWatch) {
@@ -134,13 +148,7 @@ var staleViews = map[string]func(*shopDesk, *deadWatch){
 		w.hold()
 
 		d.accepted(pauseSupport)
-		anns := events.Mail{Handle: "support", Mailbox: events.Inbox, ID: sharedID, Type: events.TaskAssigned, Time: time.Now(),
-			Sender: "chat:ann", Conversation: ann.conversation, Data: []byte(`{}`)}
-		other := commands.Tenure{Lease: events.SeatLease("support"), Epoch: 1, Owner: d.Boot("other")}
-		if err := d.Op.ParkUnsent(d.t.Context(), other, anns, "a test"); err != nil {
-			d.t.Fatal(err)
-		}
-
+		parkAnnsElsewhere(d)
 		d.accepted(`releaseSeat(handle: "support", reason: "a test")`)
 		d.Advance(time.Minute)
 		d.Until(func() bool { return d.node.held() == 2 })
@@ -174,6 +182,38 @@ func TestParkedMailKeepsItsIDWhileTheViewLacksIt(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestTheViewKeepsAnIDThatADeposedLeaderMissed(t *testing.T) {
+	atIDDesks(t, func(t *testing.T, d *shopDesk) {
+		parkAnns(d)
+		w := d.watchDead()
+		w.deposed.Store(true)
+		d.replaceNode()
+
+		d.publish(ben, "for-ben")
+		d.Advance(time.Minute)
+		if n, ran := d.parkedForID(), d.ran(); n != 1 || len(ran) > 0 {
+			t.Errorf("%d mails are parked for their id and %d turns ran, want Ben's mail parked", n, len(ran))
+		}
+	})
+}
+
+// A holder that finds the record of another may have asked for the seat's newest before that was stored.
+func TestMailThatIsFoundParkedCountsAsParking(t *testing.T) {
+	atIDDesks(t, func(t *testing.T, d *shopDesk) {
+		parkAnnsElsewhere(d)
+		last, err := d.Conn.Stream(events.StreamDead).Last(t.Context(), d.Subjects.Dead("support", "*"))
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		key := last.Subject[strings.LastIndex(last.Subject, ".")+1:]
+		before := d.Op.Parks()
+		if _, found, err := d.Op.Parked(t.Context(), "support", key); err != nil || !found || d.Op.Parks() == before {
+			t.Errorf("found %v, error %v, and the count went from %d to %d", found, err, before, d.Op.Parks())
+		}
+	})
 }
 
 func TestNewMailIsNotLookedUpInDead(t *testing.T) {
