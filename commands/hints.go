@@ -9,11 +9,6 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
-// hinter is a Log that can read the newest messages of many subjects at once, from a replica.
-type hinter interface {
-	Hints(ctx context.Context, st events.Stream, subjects []string) map[string]events.Message
-}
-
 // minHinted is the fewest seats for which hints are read. The leader answers for fewer just as fast.
 const minHinted = 4
 
@@ -38,12 +33,12 @@ func (l hintedLog) Last(ctx context.Context, st events.Stream, subject string) (
 // written with a check of what it read. A hint refuses nothing: after an error, decide gets a shell that asks the leader.
 func (s *Shell) decideEach(ctx context.Context, st events.Stream, ts []Tenure, subjectsOf func(handle string) []string, decide func(s *Shell, i int) error) {
 	var hints map[string]events.Message
-	if s.hinter != nil && len(ts) >= minHinted {
+	if len(ts) >= minHinted {
 		var subjects []string
 		for _, t := range ts {
 			subjects = append(subjects, subjectsOf(t.Lease.ID)...)
 		}
-		hints = s.hinter.Hints(ctx, st, subjects)
+		hints = s.log.Hints(ctx, st, subjects)
 	}
 	hinted := *s
 	hinted.log = hintedLog{s.log, hints}
@@ -74,10 +69,10 @@ func (s *Shell) withHints(ctx context.Context, cs []Claiming) []Claiming {
 			subjects = append(subjects, s.subjects.Tenure(c.Lease))
 		}
 	}
-	if s.hinter == nil || len(subjects) < minHinted {
+	if len(subjects) < minHinted {
 		return cs
 	}
-	hints := s.hinter.Hints(ctx, events.StreamFleet, subjects)
+	hints := s.log.Hints(ctx, events.StreamFleet, subjects)
 	cs = slices.Clone(cs)
 	for i, c := range cs {
 		r, err := events.Decode(s.subjects, hints[s.subjects.Tenure(c.Lease)])
@@ -92,7 +87,7 @@ func (s *Shell) withHints(ctx context.Context, cs []Claiming) []Claiming {
 // one that exists would cost a batch its refusal.
 func (s *Shell) cursorHints(ctx context.Context, all []Registration) map[string]events.Message {
 	hints := map[string]events.Message{}
-	if s.hinter == nil || len(all) < minHinted {
+	if len(all) < minHinted {
 		return hints
 	}
 
@@ -101,7 +96,7 @@ func (s *Shell) cursorHints(ctx context.Context, all []Registration) map[string]
 		for _, r := range some {
 			subjects = append(subjects, s.cursorSubjects(r.Handle)...)
 		}
-		maps.Copy(hints, s.hinter.Hints(ctx, events.StreamCursor, subjects))
+		maps.Copy(hints, s.log.Hints(ctx, events.StreamCursor, subjects))
 	}
 
 	return hints

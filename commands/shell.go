@@ -26,6 +26,13 @@ type Log interface {
 	// Last asks the stream's leader for the newest message under subject,
 	// which may be a wildcard. events.ErrNotFound: there is none.
 	Last(ctx context.Context, st events.Stream, subject string) (events.Message, error)
+	// Hints reads the newest messages of many subjects at once, from a replica.
+	// A zero message means that there is none; subjects in doubt are left out.
+	Hints(ctx context.Context, st events.Stream, subjects []string) map[string]events.Message
+	// EpochFloor returns the lowest epoch that a claim may take. A restore raises it.
+	EpochFloor() uint64
+	// LeaseTTL returns the fleet's lease TTL.
+	LeaseTTL() time.Duration
 }
 
 // maxTries bounds how often one command is decided anew because the log moved
@@ -39,8 +46,7 @@ type Shell struct {
 	self     events.Incarnation
 	known    *knownLevel
 	floor    uint64        // of epochs
-	ttl      time.Duration // the fleet's; 0 if the log does not tell
-	hinter   hinter        // nil if the log gives no hints
+	ttl      time.Duration // the fleet's
 
 	parks *atomic.Uint64 // see Parks
 
@@ -54,17 +60,12 @@ type Shell struct {
 	requesterKey *func(context.Context) ([]byte, error) // see ProveRequesters
 }
 
-// New returns a shell that writes as self. If log has a method EpochFloor, no claim takes a lower epoch.
+// New returns a shell that writes as self.
 func New(log Log, subjects events.Subjects, self events.Incarnation) *Shell {
 	s := &Shell{subjects: subjects, self: self, known: &knownLevel{level: level.Base, raised: make(chan struct{})}}
 	s.parks = new(atomic.Uint64)
-	if restored, ok := log.(interface{ EpochFloor() uint64 }); ok {
-		s.floor = restored.EpochFloor()
-	}
-	if store, ok := log.(interface{ LeaseTTL() time.Duration }); ok {
-		s.ttl = store.LeaseTTL()
-	}
-	s.hinter, _ = log.(hinter)
+	s.floor = log.EpochFloor()
+	s.ttl = log.LeaseTTL()
 	s.log = leveledLog{dryLog{log}, s}
 	s.establishing = coalesce.NewBatcher(s.reportEach)
 	s.releasing = make(chan struct{}, maxSingleReleases)

@@ -53,7 +53,7 @@ roles: [{handle: dev, runner: {exec: [a]}, confine: bwrap, network: none, sandbo
 	} {
 		records := &unstored{queued: job.Enqueue(job.Record{Kind: events.JobSandbox, Spec: c.Roles[0].Sandbox, Baggage: events.Baggage{Chain: chain}}, time.Now())}
 		jobhost.PlaceOnce(t.Context(), "dev", &jobhost.Deps{
-			Shell: commands.New(nil, events.Subjects{}, ""), Records: records, Worker: &turn.Worker{Erasures: erasingHers{}}, Changed: func(string) {},
+			Shell: commands.New(noLog{}, events.Subjects{}, ""), Records: records, Worker: &turn.Worker{Erasures: erasingHers{}}, Changed: func(string) {},
 			Company:   func() company.Company { return c },
 			MayLaunch: func(context.Context, string) error { return nil },
 			Room: func(context.Context, job.Record) (budget.Headroom, error) {
@@ -79,3 +79,9 @@ func TestTheRunnerAnswersATaskTooMany(t *testing.T) {
 		t.Errorf("got %s, %v", reply.JSON, err)
 	}
 }
+
+// noLog is the log of a shell that neither reads nor writes.
+type noLog struct{ commands.Log }
+
+func (noLog) EpochFloor() uint64      { return 0 }
+func (noLog) LeaseTTL() time.Duration { return 0 }
