@@ -75,12 +75,8 @@ func (d adapted) findWaiting(ctx context.Context, handle, prefix string) (id str
 }
 
 func findCompleted(r projections.Reader, handle, prefix string, since time.Time) (string, error) {
-	turns, ok := r.(turnReader)
-	if !ok {
-		return "", model.Unavailablef("this view does not list turns")
-	}
 	for before, searched := uint64(0), 0; searched < maxSearchedTurns; {
-		page, err := turns.Turns(projections.TurnFilter{Handle: handle}, before, maxWaiting)
+		page, err := r.Turns(projections.TurnFilter{Handle: handle}, before, maxWaiting)
 		for _, c := range page.Items {
 			if before, searched = c.Position, searched+1; c.At.Before(since) {
 				return "", nil

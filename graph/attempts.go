@@ -35,6 +35,14 @@ type recordReader interface {
 	List(ctx context.Context, q steps.Query) (list []steps.Attempt, next uint64, err error)
 	Mail(ctx context.Context, handle, id string) ([]steps.Attempt, error)
 	Work(ctx context.Context, handle, conversation, workKey string) ([]steps.Attempt, error)
+	Calls(ctx context.Context, q steps.CallQuery) (calls []steps.Call, next steps.Place, err error)
+	// Begin returns a time before which no record is kept. It is zero if there is no record at all.
+	Begin(ctx context.Context) (time.Time, error)
+	// FirstAt returns the position that separates the records stored before t from the others.
+	FirstAt(ctx context.Context, t time.Time) (uint64, error)
+	// SeatOfJob returns the seat of the job with a key, or "" if none of its steps is kept.
+	SeatOfJob(ctx context.Context, key string) (string, error)
+	JobSteps(ctx context.Context, handle, key string, after steps.JobCursor, limit int) (steps.JobPage, error)
 }
 
 var errNoRecords = model.Unavailablef("the export has no record of turns, which fleets keep in the stream TURNS from feature level 3")
@@ -110,10 +118,8 @@ func (q queryResolver) AttemptsBetween(ctx context.Context, since, until *time.T
 func (q queryResolver) awaitNewestRecord(ctx context.Context, handle string) {
 	var newest []projections.Completion
 	_ = readingOf(ctx).read(ctx, func(r projections.Reader) error { // without a view, the newest steps may be missing
-		if turns, lists := r.(turnReader); lists {
-			page, _ := turns.Turns(projections.TurnFilter{Handle: handle}, 0, 1)
-			newest = page.Items
-		}
+		page, _ := r.Turns(projections.TurnFilter{Handle: handle}, 0, 1)
+		newest = page.Items
 		return nil
 	})
 	for _, c := range newest {

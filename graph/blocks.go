@@ -27,26 +27,10 @@ type blockList interface {
 	Set(ctx context.Context, digest string, blocked bool, by string) error
 }
 
-// blockReader is not part of projections.Reader, which cannot gain methods.
-type blockReader interface {
-	SenderBlock(digest string) (b projections.SenderBlock, blocked bool, err error)
-	SenderBlocks(limit int) ([]projections.SenderBlock, error)
-}
-
-func (view viewer) blocks(ctx context.Context, fn func(blockReader) error) error {
-	return view(ctx, func(reader projections.Reader) error {
-		blocks, ok := reader.(blockReader)
-		if !ok {
-			return model.Unavailablef("this view does not list blocked senders")
-		}
-		return fn(blocks)
-	})
-}
-
 // senderBlock reads the state of the sender with that digest.
 func (view viewer) senderBlock(ctx context.Context, digest string) (*model.SenderBlock, error) {
 	out := &model.SenderBlock{Digest: digest}
-	return out, view.blocks(ctx, func(r blockReader) error {
+	return out, view(ctx, func(r projections.Reader) error {
 		b, blocked, err := r.SenderBlock(digest)
 		if blocked {
 			*out = *senderBlockOf(b)
@@ -93,7 +77,7 @@ func (q queryResolver) SenderBlock(ctx context.Context, id string) (*model.Sende
 // SenderBlocks lists the blocked senders, newest first.
 func (q queryResolver) SenderBlocks(ctx context.Context) ([]*model.SenderBlock, error) {
 	out := []*model.SenderBlock{}
-	err := viewer(readingOf(ctx).read).blocks(ctx, func(r blockReader) error {
+	err := readingOf(ctx).read(ctx, func(r projections.Reader) error {
 		all, err := r.SenderBlocks(2 * maxBlocks)
 		slices.SortFunc(all, func(a, b projections.SenderBlock) int {
 			return cmp.Or(b.At.Compare(a.At), cmp.Compare(a.Digest, b.Digest))
@@ -143,7 +127,7 @@ func (m mutationResolver) setBlock(ctx context.Context, id string, blocked bool)
 	view := viewer(m.deps.Views.View)
 	digest, err := m.blockDigest(ctx, view, id)
 	if err == nil && blocked {
-		err = view.blocks(ctx, func(r blockReader) error { return roomForBlock(r, digest) })
+		err = view(ctx, func(r projections.Reader) error { return roomForBlock(r, digest) })
 	}
 	if err != nil {
 		return nil, err
@@ -161,7 +145,7 @@ func (m mutationResolver) setBlock(ctx context.Context, id string, blocked bool)
 	return view.senderBlock(ctx, digest)
 }
 
-func roomForBlock(r blockReader, digest string) error {
+func roomForBlock(r projections.BlockReader, digest string) error {
 	_, blocked, err := r.SenderBlock(digest)
 	if err != nil || blocked {
 		return err

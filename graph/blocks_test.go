@@ -12,7 +12,6 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -67,20 +66,11 @@ func TestBlocksAnswer(t *testing.T) {
 	}
 }
 
-// plainViews has no more than a projections.Reader must have.
-type plainViews struct{ *world }
-
-func (v plainViews) View(ctx context.Context, fn func(projections.Reader) error) error {
-	return v.world.View(ctx, func(r projections.Reader) error { return fn(struct{ projections.Reader }{r}) })
-}
-
 func TestBlocksThatAreNotKnown(t *testing.T) {
 	atDesk(t, "", "admin", func(d *desk) {
 		d.want(`{ senderBlock(id: "spam") { blocked } }`, "only a running node has the key")
 		d.deps.Blocks = plainBlocks{}
 		d.want(`mutation { blockSender(id: "slow") { blocked } }`, `"outcome":"unknown"`)
-		d.deps.Views = plainViews{d.w}
-		d.want(`{ senderBlocks { digest } }`, "does not list blocked senders")
 	})
 }
 

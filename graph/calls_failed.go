@@ -48,12 +48,8 @@ func (q queryResolver) FailedCalls(ctx context.Context, handle string, key, even
 }
 
 func (r *resolver) failedCalls(ctx context.Context, id conversation.ID) (calls []steps.Call, err error) {
-	records, ok := r.deps.Records.(timedRecords)
-	if !ok {
-		return nil, errNotByTime
-	}
 	if id.Key != "" {
-		calls, _, err = records.Calls(ctx, steps.CallQuery{Handle: id.Handle, Conversation: id.Key, Failed: true, Limit: maxFailedCalls})
+		calls, _, err = r.deps.Records.Calls(ctx, steps.CallQuery{Handle: id.Handle, Conversation: id.Key, Failed: true, Limit: maxFailedCalls})
 		return calls, err
 	}
 

@@ -23,10 +23,6 @@ func (q queryResolver) CallsBetween(ctx context.Context, since, until *time.Time
 	if err := cmp.Or(token("handle", handle), within.check(), badSize, badCursor, q.deps.recorded(ctx)); err != nil {
 		return nil, err
 	}
-	records, ok := q.deps.Records.(timedRecords)
-	if !ok {
-		return nil, errNotByTime
-	}
 	if after == nil {
 		q.awaitNewestRecord(ctx, handle)
 	}
@@ -43,7 +39,7 @@ func (q queryResolver) CallsBetween(ctx context.Context, since, until *time.Time
 		query.Outcomes = append(query.Outcomes, strings.ToLower(string(o)))
 	}
 
-	calls, next, err := records.Calls(ctx, query)
+	calls, next, err := q.deps.Records.Calls(ctx, query)
 	if err == nil && len(calls) == 0 && after == nil { // a removed seat may have records
 		err = q.knownSeat(ctx, handle)
 	}

@@ -26,13 +26,7 @@ const (
 
 // viewTurns calls fn with a new snapshot. Taken after the inboxes were read, it has the turns of mail that has left them.
 func (d *Deps) viewTurns(ctx context.Context, fn func(conversation.View) error) error {
-	return d.Views.View(ctx, func(r projections.Reader) error {
-		v, ok := r.(conversation.View)
-		if !ok {
-			return model.Unavailablef("this read model does not list turns")
-		}
-		return fn(v)
-	})
+	return d.Views.View(ctx, func(r projections.Reader) error { return fn(r) })
 }
 
 // FindConversations lists the conversations of the caller's seats.

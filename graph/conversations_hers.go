@@ -9,7 +9,6 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/conversation"
-	"github.com/seat-tenure/tenure/internal/work/jobinfo"
 	"github.com/seat-tenure/tenure/internal/work/steps"
 	"github.com/seat-tenure/tenure/refusal"
 )
@@ -19,7 +18,7 @@ func (q queryResolver) isMailWithCaller(ctx context.Context, handle, id string) 
 	if q.deps.Jobs == nil || !callerOf(ctx).seats.Has(handle) || line("mail", id, events.MaxMailID) != nil {
 		return false, nil
 	}
-	all, err := jobinfo.Summaries(ctx, q.deps.Jobs)
+	all, err := q.deps.Jobs.Summaries(ctx)
 	hers := slices.DeleteFunc(slices.Clone(all), func(s *job.Summary) bool { return s.Handle != handle || !q.isWithCaller(ctx, s) })
 	if err != nil || len(hers) == 0 {
 		return false, err

@@ -7,10 +7,8 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/conversation"
-	"github.com/seat-tenure/tenure/internal/work/jobinfo"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
@@ -62,7 +60,7 @@ func (q queryResolver) openWorkWith(ctx context.Context, seats func(string) bool
 	if err := r.readParked(ctx, handles); err != nil || q.deps.Jobs == nil {
 		return r.open, !r.partial, err
 	}
-	jobs, err := jobinfo.Summaries(ctx, q.deps.Jobs)
+	jobs, err := q.deps.Jobs.Summaries(ctx)
 	for _, j := range jobs {
 		if j.State == events.JobEnded && !j.Asks {
 			continue
@@ -115,13 +113,7 @@ func newest[T any](items []T, n int) []T { return items[max(len(items)-n, 0):] }
 
 // said reads a message of a taking. found is false if it was erased.
 func (d *Deps) said(ctx context.Context, j job.Record, m events.JobMessage) (_ events.Mail, found bool, _ error) {
-	jobs, ok := d.Jobs.(interface { // Jobs cannot gain methods
-		Said(context.Context, job.Record, events.JobMessage) (events.Mail, error)
-	})
-	if !ok {
-		return events.Mail{}, false, model.Unavailablef("this node cannot read the mail that is kept for a person")
-	}
-	mail, err := jobs.Said(ctx, j, m)
+	mail, err := d.Jobs.Said(ctx, j, m)
 	if errors.Is(err, events.ErrNotFound) {
 		return mail, false, nil
 	}

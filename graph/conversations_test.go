@@ -144,11 +144,6 @@ func TestKeptMailInLists(t *testing.T) {
 		d.take("ada", "d", "zoe", "large1", "large2", "m")
 		d.want(findOfAda(``), `"openKnown":false`)
 	})
-	atDesk(t, "jobs that cannot read it", "read", func(d *desk) {
-		d.take("ada", "c", "zoe", "m")
-		d.deps.Jobs = struct{ graph.Jobs }{d.jobs}
-		d.want(findOfAda(``), "cannot read the mail")
-	})
 }
 
 func TestTurnsGoOnWithThoseThatAreOnlyRecorded(t *testing.T) {

@@ -137,11 +137,12 @@ type deskJobs struct {
 	scanErr  error
 }
 
-func (d *deskJobs) Scan(_ context.Context, _ string, visit func(job.Record)) (uint64, error) {
+func (d *deskJobs) Summaries(context.Context) (all []*job.Summary, _ error) {
 	for _, j := range d.all {
-		visit(*j)
+		all = append(all, job.Summarize(*j, ""))
 	}
-	return 1, d.scanErr
+	slices.SortFunc(all, job.Older)
+	return all, d.scanErr
 }
 
 func (d *deskJobs) Get(_ context.Context, _, id string) (job.Record, error) {
@@ -171,6 +172,8 @@ func (d *deskJobs) Said(_ context.Context, j job.Record, m events.JobMessage) (e
 
 // deskRecords is the record of turns, oldest first. It lists one attempt on each page.
 type deskRecords struct {
+	steps.Reader // without a stream, for the methods that no test calls
+
 	all   []steps.Attempt
 	err   error
 	lists atomic.Int32

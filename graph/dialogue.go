@@ -13,7 +13,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel/dialogue"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/conversation"
-	"github.com/seat-tenure/tenure/internal/work/jobinfo"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
 )
@@ -91,7 +90,7 @@ func (d *dialogueReader) readJobs(ctx context.Context) error {
 	if d.deps.Jobs == nil || d.id.Key == "" {
 		return nil
 	}
-	all, err := jobinfo.Summaries(ctx, d.deps.Jobs)
+	all, err := d.deps.Jobs.Summaries(ctx)
 	if err != nil {
 		return err
 	}

@@ -24,22 +24,12 @@ const (
 	minNamed      = 4                // bytes of a name that a reason is searched for; shorter ones occur by chance
 )
 
-// eraser starts an erasure, or joins the one that runs. It returns when that is done, or shortly before ctx ends.
+// eraser erases customers.
 type eraser interface {
+	// Erase starts an erasure, or joins the one that runs. It returns when that is done, or shortly before ctx ends.
 	Erase(ctx context.Context, r erasure.Request) (erasure.State, error)
-}
-
-// copyKeeper is an eraser that still knows what its recent erasures have left with others.
-type copyKeeper interface {
+	// Copies returns what an erasure has left with others. It is nil unless this process began that erasure lately.
 	Copies(id string) *erasure.Copies
-}
-
-// erasureReader is not part of projections.Reader, which cannot gain methods.
-type erasureReader interface {
-	Erasure(id string) (s erasure.State, found bool, err error)
-	Erasures(before uint64, limit int) (projections.Page[projections.ErasureAt], error)
-	ErasedUpTo() (uint64, error)
-	Masking(fn func(erasure.Mask)) error
 }
 
 // Erase erases a customer. No error quotes the name, since errors are logged.
@@ -97,17 +87,11 @@ func mentions(text, name string) bool {
 }
 
 // readErasures refuses callers who are not admins, except in a replay, whose reader has the whole file anyway.
-func (q queryResolver) readErasures(ctx context.Context, field string, fn func(erasureReader) error) error {
+func (q queryResolver) readErasures(ctx context.Context, field string, fn func(projections.Reader) error) error {
 	if forbidden := callerOf(ctx).lacks(field, RoleAdmin); forbidden != nil && q.deps.ReadOnly == "" {
 		return forbidden
 	}
-	return readingOf(ctx).read(ctx, func(reader projections.Reader) error {
-		erasures, ok := reader.(erasureReader)
-		if !ok {
-			return model.Unavailablef("this view does not list erasures")
-		}
-		return fn(erasures)
-	})
+	return readingOf(ctx).read(ctx, fn)
 }
 
 // Erasure reads a receipt from the view.
@@ -115,15 +99,16 @@ func (q queryResolver) Erasure(ctx context.Context, id string) (out *model.Erasu
 	if err := line("id", id, maxText); err != nil {
 		return nil, err
 	}
-	err = q.readErasures(ctx, "erasure", func(r erasureReader) error {
+	err = q.readErasures(ctx, "erasure", func(r projections.Reader) error {
 		s, found, err := r.Erasure(id)
-		if keeper, ok := q.deps.Eraser.(copyKeeper); ok {
-			s.Copies = keeper.Copies(id)
+		if err != nil || !found {
+			return err
 		}
-		if found {
-			out = erasureOf(s)
+		if q.deps.Eraser != nil {
+			s.Copies = q.deps.Eraser.Copies(id)
 		}
-		return err
+		out = erasureOf(s)
+		return nil
 	})
 	return out, err
 }
@@ -136,7 +121,7 @@ func (q queryResolver) Erasures(ctx context.Context, first *int, after *string) 
 		return nil, err
 	}
 	out := &model.ErasureConnection{Edges: []*model.ErasureEdge{}}
-	err := q.readErasures(ctx, "erasures", func(r erasureReader) error {
+	err := q.readErasures(ctx, "erasures", func(r projections.Reader) error {
 		page, err := r.Erasures(before, size)
 		var cursors []string
 		for _, e := range page.Items {

@@ -16,6 +16,8 @@ func (f eraseFunc) Erase(ctx context.Context, r erasure.Request) (erasure.State,
 	return f(ctx, r)
 }
 
+func (eraseFunc) Copies(string) *erasure.Copies { return nil }
+
 func TestErasuresAreForAdmins(t *testing.T) {
 	w := acme(t)
 	w.add(t, events.StreamFleet, events.ErasureRequested{ID: "e1", Kind: events.EraseSender, Subject: "s", By: "ann", Reason: "r"})

@@ -12,7 +12,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel/dialogue"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/work/explain"
-	"github.com/seat-tenure/tenure/internal/work/jobinfo"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/knowledge"
 	"github.com/seat-tenure/tenure/projections"
@@ -114,11 +113,7 @@ func (g *gathering) chain(ctx context.Context, asked explain.MailRef) (first exp
 	}
 
 	err = readingOf(ctx).read(ctx, func(r projections.Reader) error {
-		turns, lists := r.(turnReader)
-		if !lists {
-			return nil
-		}
-		page, err := turns.Turns(projections.TurnFilter{Chain: id}, 0, maxExplainedTurns)
+		page, err := r.Turns(projections.TurnFilter{Chain: id}, 0, maxExplainedTurns)
 		g.facts.More = page.More
 		for _, turn := range slices.Backward(page.Items) {
 			chain = append(chain, explain.MailRef{Handle: turn.Handle, ID: turn.EventID})
@@ -214,7 +209,7 @@ func (g *gathering) turn(ctx context.Context, m explain.MailRef) (t explain.Turn
 
 // kept returns mail that waits for a person, with the job that keeps it. Both are nil for other mail.
 func (g *gathering) kept(ctx context.Context, m explain.MailRef) (*job.Record, *events.Mail, error) {
-	all, err := jobinfo.Summaries(ctx, g.deps.Jobs)
+	all, err := g.deps.Jobs.Summaries(ctx)
 	i := slices.IndexFunc(all, func(s *job.Summary) bool {
 		return s.Handle == m.Handle && s.Taken() && slices.Contains(s.Taking.Kept, m.ID)
 	})

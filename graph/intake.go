@@ -65,8 +65,7 @@ func intakeError(err error) error {
 
 // maybeResent implements Intake.Resent. Only a running node has a ledger to ask, and mail that may still come.
 func (d *Deps) maybeResent(ctx context.Context, p projections.Parked) bool {
-	ledger, running := d.Mail.(intake.Ledger)
-	return running && intake.MaybeResent(ledger, d.mailAfter)(ctx, p)
+	return d.Hooks.Ledger != nil && intake.MaybeResent(d.Hooks.Ledger, d.mailAfter)(ctx, p)
 }
 
 // mailAfter implements intake.Inbox.

@@ -26,6 +26,12 @@ func (s soleJob) Load(_ context.Context, _ job.Record, v events.JobData) ([]byte
 	return []byte(string(v.Bytes) + strings.Join(v.Parts, "")), s.loadErr
 }
 
+func (soleJob) Erased(context.Context, string) {}
+
+func (soleJob) Background(context.Context, job.Record) (request, reason string, _ error) {
+	return "", "", nil
+}
+
 func waitingPayment() job.Record {
 	return job.Record{Handle: "ada", Key: events.RowKey("j"), Kind: events.JobApproval, State: events.JobWaiting, Tool: "send", Args: job.Text(`{"eur":120,"to":"bob"}`)}
 }

@@ -23,12 +23,6 @@ const (
 	maxCursorLaunches = 500
 )
 
-// launchRecords is a recordReader that also has the steps of jobs.
-type launchRecords interface {
-	SeatOfJob(ctx context.Context, key string) (string, error)
-	JobSteps(ctx context.Context, handle, key string, after steps.JobCursor, limit int) (steps.JobPage, error)
-}
-
 // JobSteps returns a page of what a job's agent has said and done.
 func (q queryResolver) JobSteps(ctx context.Context, id string, first *int, after *string) (*model.JobSteps, error) {
 	limit, badSize := pageUpTo(steps.MaxListed, first, 200)
@@ -41,7 +35,7 @@ func (q queryResolver) JobSteps(ctx context.Context, id string, first *int, afte
 	if err != nil {
 		return nil, err
 	}
-	records, _ := q.deps.Records.(launchRecords)
+	records := q.deps.Records
 	if fleet < level.Three { // it has no TURNS
 		records = nil
 	}
@@ -86,7 +80,7 @@ func (q queryResolver) JobSteps(ctx context.Context, id string, first *int, afte
 }
 
 // jobWithSteps finds a sandbox job that the caller may see. If its record has expired, its steps say whose it was.
-func (q queryResolver) jobWithSteps(ctx context.Context, records launchRecords, id string) (job.Record, bool, error) {
+func (q queryResolver) jobWithSteps(ctx context.Context, records recordReader, id string) (job.Record, bool, error) {
 	j, found, err := q.findJob(ctx, id)
 	if err != nil {
 		return j, false, err

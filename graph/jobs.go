@@ -33,12 +33,20 @@ const (
 type Jobs interface {
 	// Get returns a job, or a refusal with the code UnknownJob.
 	Get(ctx context.Context, handle, id string) (events.JobRecorded, error)
-	// Scan visits every job. If it visits one several times, the last visit counts.
-	Scan(ctx context.Context, handle string, visit func(events.JobRecorded)) (position uint64, err error)
 	// Load returns one of a job's values.
 	Load(ctx context.Context, j events.JobRecorded, v events.JobData) ([]byte, error)
 	// Tail returns the end of a running job's log.
 	Tail(ctx context.Context, j events.JobRecorded) (string, error)
+	// Summaries returns all jobs, oldest first. The caller must not change them.
+	Summaries(ctx context.Context) ([]*job.Summary, error)
+	// Erased is told of a job that Summaries had, and that is gone.
+	Erased(ctx context.Context, key string)
+	// Said returns a message of the taking j as mail, or events.ErrNotFound if it was erased.
+	Said(ctx context.Context, j events.JobRecorded, m events.JobMessage) (events.Mail, error)
+	// Background returns what a job has saved of its turn, or events.ErrNotFound once it has ended.
+	Background(ctx context.Context, j events.JobRecorded) (request, reason string, _ error)
+	// Total returns the newest record of a total of a seat's rules.
+	Total(ctx context.Context, handle, key string) (events.TotalCounted, error)
 }
 
 // DecideJob answers, approves, changes, denies, cancels or retries a job.
@@ -54,12 +62,6 @@ type DecideJob struct {
 func (DecideJob) operation() {}
 
 var errNoJobs = model.Unavailablef("jobs can be read only from a running fleet")
-
-// jobIndex is a Jobs that keeps the summaries of all jobs. It is not part of Jobs, which cannot gain methods.
-type jobIndex interface {
-	// Erased is told of a job that Summaries had, and that is gone.
-	Erased(ctx context.Context, key string)
-}
 
 // jobReader returns a reader for the jobs of one field of a request.
 func (q queryResolver) jobReader(ctx context.Context) *jobinfo.Reader {
@@ -122,7 +124,7 @@ func (q queryResolver) listJobs(ctx context.Context, handle *string, first *int,
 	matches := func(s *job.Summary) bool {
 		return r.Sees(s.Record()) && (handle == nil || *handle == s.Handle) && wanted(r.Company, s)
 	}
-	all, err := jobinfo.Summaries(ctx, q.deps.Jobs)
+	all, err := q.deps.Jobs.Summaries(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -139,8 +141,8 @@ func (q queryResolver) listJobs(ctx context.Context, handle *string, first *int,
 		s := left[len(left)-1]
 		j, err := q.deps.Jobs.Get(ctx, s.Handle, s.ID())
 		erased := refusal.Is(err, refusal.UnknownJob)
-		if index, ok := q.deps.Jobs.(jobIndex); ok && erased {
-			index.Erased(ctx, s.Key)
+		if erased {
+			q.deps.Jobs.Erased(ctx, s.Key)
 		}
 		if erased || err == nil && !matches(job.Summarize(j, "")) { // it has just changed
 			*out.TotalCount--

@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -17,6 +18,8 @@ type loadReader interface {
 	// SeatLoads leaves out the seats that the node does not run.
 	SeatLoads(ctx context.Context, node string, handles []string) (map[string]*model.Load, error)
 	NodeLoad(ctx context.Context, node string) (*model.Load, error)
+	// MailDelay asks a seat's holder what keeps a conversation from its turn.
+	MailDelay(ctx context.Context, node, handle, conversation string, seq uint64) (preview.Delay, error)
 }
 
 func loadCosts(c *generated.ComplexityRoot) {

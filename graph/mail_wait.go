@@ -13,7 +13,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/work/explain"
 	"github.com/seat-tenure/tenure/internal/work/intake"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
-	"github.com/seat-tenure/tenure/internal/work/preview"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
 )
@@ -28,11 +27,6 @@ const (
 	maxLooks = 4
 	lookPage = 20
 )
-
-// delayReader is what the Loads of a node can do too.
-type delayReader interface {
-	MailDelay(ctx context.Context, node, handle, conversation string, seq uint64) (preview.Delay, error)
-}
 
 // MailWait says what a mail waits for. The query counts as costly, so it has queued before it got its view.
 func (q queryResolver) MailWait(ctx context.Context, handle, eventID string, follow *bool) (*outcome.Wait, error) {
@@ -188,9 +182,8 @@ func (r *resolver) addSeat(ctx context.Context, handle string, f *explain.WaitFa
 	if f.Job != nil {
 		ahead.Conversation = f.Job.Conversation
 	}
-	holder, asks := r.deps.Loads.(delayReader)
-	if c := f.Cause(); asks && c.For != "" && (c.For != outcome.ForTurn || f.Job != nil) {
-		d, err := holder.MailDelay(ctx, seat.Holder.NodeID(), handle, ahead.Conversation, ahead.Open.Seq)
+	if c := f.Cause(); r.deps.Loads != nil && c.For != "" && (c.For != outcome.ForTurn || f.Job != nil) {
+		d, err := r.deps.Loads.MailDelay(ctx, seat.Holder.NodeID(), handle, ahead.Conversation, ahead.Open.Seq)
 		if err != nil { // an older release never answers, so there the cursor and the view must do
 			f.Unheard = !refusal.Is(err, refusal.UnknownCommand)
 		} else {

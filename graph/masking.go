@@ -19,12 +19,7 @@ type viewer func(context.Context, func(projections.Reader) error) error
 
 // masking calls fn with the view's mask, unless nothing was erased.
 func (view viewer) masking(ctx context.Context, fn func(erasure.Mask)) error {
-	return view(ctx, func(reader projections.Reader) error {
-		if erasures, ok := reader.(erasureReader); ok {
-			return erasures.Masking(fn)
-		}
-		return nil
-	})
+	return view(ctx, func(reader projections.Reader) error { return reader.Masking(fn) })
 }
 
 // maskEdges returns events of FLEET as they may be shown now. Edges are cached and shared, so it reads those again that
@@ -35,9 +30,7 @@ func (d *Deps) maskEdges(ctx context.Context, view viewer, edges []*model.EventE
 	}
 	var upTo uint64
 	if err := view(ctx, func(reader projections.Reader) (err error) {
-		if erasures, ok := reader.(erasureReader); ok {
-			upTo, err = erasures.ErasedUpTo()
-		}
+		upTo, err = reader.ErasedUpTo()
 		return err
 	}); err != nil {
 		return nil, err

@@ -202,9 +202,10 @@ func (*pastFleet) Expires(context.Context, events.Lease, uint64) (time.Time, err
 	return time.Time{}, events.ErrNotFound
 }
 
-// Held, Unproven, Failing and Silent implement Host: what a process knows of now.
+// Held and the methods below implement Host: what a process knows of now.
 func (*pastFleet) Held() []string                                { return nil }
 func (*pastFleet) Unproven() map[string]time.Duration            { return nil }
 func (*pastFleet) Failing() map[events.Incarnation]bool          { return nil }
 func (*pastFleet) Refusals() map[string][]placement.Refuser      { return nil }
 func (*pastFleet) Silent() map[events.Incarnation]events.Silence { return nil }
+func (*pastFleet) Unseen() map[events.Incarnation]time.Duration  { return nil }

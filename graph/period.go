@@ -7,7 +7,6 @@ import (
 
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/work/steps"
 )
 
 // A period includes since and excludes until, so that adjacent periods share nothing. Nil is no limit.
@@ -39,36 +38,20 @@ func (p period) positions(cursor uint64, firstAt func(time.Time) (uint64, error)
 	return from, before, err
 }
 
-// timedRecords is a recordReader that can be asked by time.
-type timedRecords interface {
-	Begin(ctx context.Context) (time.Time, error)
-	FirstAt(ctx context.Context, t time.Time) (uint64, error)
-	Calls(ctx context.Context, q steps.CallQuery) ([]steps.Call, steps.Place, error)
-}
-
-var errNotByTime = model.Unavailablef("this program's records cannot be read by time")
-
 // recordsIn is period.positions for the record of turns.
 func (d *Deps) recordsIn(ctx context.Context, p period, cursor uint64) (from, before uint64, err error) {
-	return p.positions(cursor, func(t time.Time) (uint64, error) {
-		records, ok := d.Records.(timedRecords)
-		if !ok {
-			return 0, errNotByTime
-		}
-		return records.FirstAt(ctx, t)
-	})
+	return p.positions(cursor, func(t time.Time) (uint64, error) { return d.Records.FirstAt(ctx, t) })
 }
 
 // recordsBegin returns when the record of turns begins, if a period names an earlier time. Otherwise an expired period
 // would look like one in which nothing happened.
 func (d *Deps) recordsBegin(ctx context.Context, p period) (*time.Time, error) {
 	earliest := cmp.Or(p.since, p.until)
-	records, ok := d.Records.(timedRecords)
-	if earliest == nil || !ok {
+	if earliest == nil {
 		return nil, nil
 	}
 
-	begin, err := records.Begin(ctx)
+	begin, err := d.Records.Begin(ctx)
 	if begin.IsZero() {
 		begin = d.present()
 	}

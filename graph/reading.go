@@ -70,11 +70,7 @@ func (d *Deps) withReading(ctx context.Context, fn func(context.Context, *readin
 func (d *Deps) newReading(reader projections.Reader, failed error) *reading {
 	r := &reading{deps: d, reader: reader, failed: failed, pinged: make(chan struct{})}
 	r.roster, r.unproven = sync.OnceValues(r.readRoster), sync.OnceValue(d.Host.Unproven)
-	if host, ok := d.Host.(interface {
-		Unseen() map[events.Incarnation]time.Duration
-	}); ok {
-		r.unseen = host.Unseen()
-	}
+	r.unseen = d.Host.Unseen()
 	c := d.Views.Copy(events.StreamFleet)
 	r.asOf = &model.AsOf{AnsweredBy: d.Node, Position: model.Position(c.Position), Cursor: eventCursor(c.Position), Copy: model.CopyState(c.State)}
 	if c.LagKnown {

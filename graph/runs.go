@@ -12,7 +12,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/support/shorten"
 	"github.com/seat-tenure/tenure/internal/work/conversation"
-	"github.com/seat-tenure/tenure/internal/work/jobinfo"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
 	"github.com/seat-tenure/tenure/refusal"
@@ -151,7 +150,7 @@ func (q queryResolver) describeRuns(ctx context.Context, path string, all map[*m
 // findRuns asks the records of jobs, and then the completions, which also name the jobs whose records have expired. It reads no
 // turns of a seat without sandboxes.
 func (q queryResolver) findRuns(ctx context.Context, all map[*model.ConversationStatus]conversation.Status) (map[conversation.ID]*runs, error) {
-	jobs, err := jobinfo.Summaries(ctx, q.deps.Jobs)
+	jobs, err := q.deps.Jobs.Summaries(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -7,7 +7,6 @@ import (
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/api/apihooks"
-	"github.com/seat-tenure/tenure/internal/work/jobinfo"
 )
 
 // queueTimeout is how long an event log that does not answer delays the rest of the fleet's fields.
@@ -56,7 +55,7 @@ func countQueued(ctx context.Context, jobs Jobs) *int {
 	ctx, cancel := context.WithTimeout(ctx, queueTimeout)
 	defer cancel()
 
-	all, err := jobinfo.Summaries(ctx, jobs)
+	all, err := jobs.Summaries(ctx)
 	if err != nil {
 		return nil
 	}

@@ -12,19 +12,13 @@ import (
 
 const hoursShown = 24
 
-// hourReader is not part of projections.Reader, which cannot gain methods.
-type hourReader interface {
-	TurnsInHour(handle string, at time.Time) (int, error)
-}
-
 // TurnsByHour reads one counter for each hour, however many turns there were.
 func (s seatResolver) TurnsByHour(ctx context.Context, seat *model.Seat) (all []*model.HourTurns, _ error) {
 	newest := s.deps.present().UTC().Truncate(time.Hour)
 	err := readingOf(ctx).read(ctx, func(reader projections.Reader) error {
-		hours, ok := reader.(hourReader)
-		for ago := hoursShown - 1; ok && ago >= 0; ago-- {
+		for ago := hoursShown - 1; ago >= 0; ago-- {
 			from := newest.Add(-time.Duration(ago) * time.Hour)
-			n, err := hours.TurnsInHour(seat.Handle, from)
+			n, err := reader.TurnsInHour(seat.Handle, from)
 			if err != nil {
 				return err
 			}

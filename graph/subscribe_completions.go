@@ -113,11 +113,7 @@ func (s subscriptionResolver) watchViews() func(context.Context) {
 
 func (s subscriptionResolver) turnAfter(ctx context.Context, f projections.TurnFilter, position uint64) (c projections.Completion, found bool, err error) {
 	err = s.deps.Views.View(ctx, func(reader projections.Reader) (err error) {
-		turns, ok := reader.(timedTurns)
-		if !ok {
-			return errNoTurns
-		}
-		c, found, err = turns.TurnAfter(f, position)
+		c, found, err = reader.TurnAfter(f, position)
 		return err
 	})
 	return c, found, err

@@ -15,7 +15,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/job/approval"
 	"github.com/seat-tenure/tenure/internal/support/identity"
 	"github.com/seat-tenure/tenure/internal/work/conversation"
-	"github.com/seat-tenure/tenure/internal/work/jobinfo"
 	"github.com/seat-tenure/tenure/refusal"
 )
 
@@ -115,7 +114,7 @@ func (q queryResolver) takingOf(ctx context.Context, id conversation.ID) (*job.S
 	if q.deps.Jobs == nil || id.Key == "" {
 		return nil, nil
 	}
-	all, err := jobinfo.Summaries(ctx, q.deps.Jobs)
+	all, err := q.deps.Jobs.Summaries(ctx)
 	for _, s := range all {
 		if s.Taken() && s.Handle == id.Handle && s.Thread.Conversation == id.Key {
 			return s, err

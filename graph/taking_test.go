@@ -99,9 +99,8 @@ func TestRepliesWithoutAnIDGetTheirOwn(t *testing.T) {
 // listedJob is a soleJob that lists find too.
 type listedJob struct{ soleJob }
 
-func (l listedJob) Scan(_ context.Context, _ string, visit func(job.Record)) (uint64, error) {
-	visit(l.j)
-	return 1, nil
+func (l listedJob) Summaries(context.Context) ([]*job.Summary, error) {
+	return []*job.Summary{job.Summarize(l.j, "")}, nil
 }
 
 // nestedViews lets a request open a snapshot within another, as a store does. The rows must not change meanwhile.

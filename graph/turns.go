@@ -24,19 +24,6 @@ const (
 	episodesTimeout = 3 * time.Second // for all of a page, so that a dead holder does not hide its turns
 )
 
-// turnReader is not part of projections.Reader, which cannot gain methods.
-type turnReader interface {
-	Turns(f projections.TurnFilter, before uint64, limit int) (projections.Page[projections.Completion], error)
-}
-
-// timedTurns is a turnReader that can also be followed, and asked by time.
-type timedTurns interface {
-	TurnAfter(f projections.TurnFilter, position uint64) (c projections.Completion, found bool, err error)
-	FirstTurnAt(t time.Time) (uint64, error)
-}
-
-var errNoTurns = model.Unavailablef("this read model does not list turns")
-
 // Turns lists completed turns from the view, and asks their seats' holders what they remember of them.
 func (q queryResolver) Turns(ctx context.Context, handle, conversation, chain *string, first *int, after *string) (*model.TurnConnection, error) {
 	return q.TurnsBetween(ctx, nil, nil, handle, conversation, chain, first, after)
@@ -64,24 +51,15 @@ func (q queryResolver) TurnsBetween(ctx context.Context, since, until *time.Time
 
 // turnsIn reads a page of the turns of a period. cursor is where the page before it ended, or 0.
 func turnsIn(reader projections.Reader, f projections.TurnFilter, within period, cursor uint64, size int) (page projections.Page[projections.Completion], err error) {
-	turns, ok := reader.(turnReader)
-	if !ok {
-		return page, errNoTurns
-	}
-	from, before, err := within.positions(cursor, func(t time.Time) (uint64, error) {
-		if timed, ok := reader.(timedTurns); ok {
-			return timed.FirstTurnAt(t)
-		}
-		return 0, errNotByTime
-	})
+	from, before, err := within.positions(cursor, reader.FirstTurnAt)
 	if err != nil {
 		return page, err
 	}
 	if from == 0 {
-		return turns.Turns(f, before, size)
+		return reader.Turns(f, before, size)
 	}
 
-	page, err = turns.Turns(f, before, size+1) // the last tells whether the period has more
+	page, err = reader.Turns(f, before, size+1) // the last tells whether the period has more
 	inside := slices.DeleteFunc(page.Items, func(c projections.Completion) bool { return c.Position < from })
 
 	return projections.Page[projections.Completion]{Items: inside[:min(len(inside), size)], More: len(inside) > size}, err

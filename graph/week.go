@@ -10,7 +10,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/work/conversation"
 	"github.com/seat-tenure/tenure/internal/work/flags"
-	"github.com/seat-tenure/tenure/internal/work/jobinfo"
 )
 
 const daysOfWeek = 7 // for so long, completions are kept
@@ -24,7 +23,7 @@ func (q queryResolver) Week(ctx context.Context) ([]*model.Day, error) {
 	if err != nil {
 		return nil, err
 	}
-	jobs, err := jobinfo.Summaries(ctx, q.deps.Jobs)
+	jobs, err := q.deps.Jobs.Summaries(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -62,6 +62,7 @@ func (n *Node) apiDeps() graph.Deps {
 	deps.Hooks.NextMail = func(ctx context.Context, handle string, from uint64) (events.Message, error) {
 		return n.mail.Next(ctx, handle, events.Inbox, from)
 	}
+	deps.Hooks.Ledger = n.shell
 	deps.Hooks.ViewsChanged = n.Views.Changed
 	n.modules.api(&deps)
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/erasure"
 )
 
 // The reader interfaces. Every method may answer *NotServedError, when the
@@ -73,6 +74,15 @@ type SagaReader interface {
 // WorkReader reads what turns left behind.
 type WorkReader interface {
 	Completion(handle, eventID string) (c Completion, found bool, err error)
+	// Turns lists one completion of each turn, newest first, before that position in
+	// WORK; 0 starts at the newest.
+	Turns(f TurnFilter, before uint64, limit int) (Page[Completion], error)
+	// TurnAfter returns the completion that Turns lists for the oldest turn after a position.
+	TurnAfter(f TurnFilter, position uint64) (c Completion, found bool, err error)
+	// FirstTurnAt returns the position that separates the turns completed before t from the others.
+	FirstTurnAt(t time.Time) (uint64, error)
+	// TurnsInHour counts the turns that a seat completed in the hour of UTC that includes at.
+	TurnsInHour(handle string, at time.Time) (int, error)
 }
 
 // MailReader reads what is known of mailboxes without asking the broker.
@@ -87,6 +97,25 @@ type MailReader interface {
 	Parked(handle string, decided bool, before uint64, limit int) (Page[Parked], error)
 }
 
+// BlockReader reads which senders are blocked.
+type BlockReader interface {
+	SenderBlock(digest string) (b SenderBlock, blocked bool, err error)
+	// SenderBlocks lists at most limit blocks, by digest.
+	SenderBlocks(limit int) ([]SenderBlock, error)
+}
+
+// ErasureReader reads the erasures of customers.
+type ErasureReader interface {
+	Erasure(id string) (s erasure.State, found bool, err error)
+	// Erasures lists erasures newest first, those requested before that position; 0
+	// starts at the newest.
+	Erasures(before uint64, limit int) (Page[ErasureAt], error)
+	// ErasedUpTo returns the position in FLEET of the newest event of any erasure, or 0.
+	ErasedUpTo() (uint64, error)
+	// Masking calls fn with the mask of the erasures, unless there are none. fn must not keep the mask.
+	Masking(fn func(erasure.Mask)) error
+}
+
 // Reader is all of it, at one instant.
 type Reader interface {
 	FleetReader
@@ -96,6 +125,8 @@ type Reader interface {
 	SagaReader
 	WorkReader
 	MailReader
+	BlockReader
+	ErasureReader
 }
 
 // MaxPage bounds a page, even if more was asked for.

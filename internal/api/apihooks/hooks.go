@@ -23,6 +23,10 @@ type Hooks struct {
 	NextOfFleet func(ctx context.Context, subject string, from uint64) (events.Message, error)
 	// NextMail reads the first mail of a seat's inbox from a position on, or returns events.ErrNotFound.
 	NextMail func(ctx context.Context, handle string, from uint64) (events.Message, error)
+	// Ledger asks the log's leader for a completion. It is nil in a replay.
+	Ledger interface {
+		Completed(ctx context.Context, handle, eventID string) (events.TurnCompleted, bool, error)
+	}
 	// CompareTokens compares this node's file of tokens with those of the live nodes. It is nil if this node has none.
 	CompareTokens func(context.Context) (tokenfiles.Comparison, error)
 	// LastWrote returns the stamp of the newest event of FLEET that a process wrote, or zero. Only a replay knows it.

@@ -28,20 +28,15 @@ const (
 // Records reads the record of turns.
 type Records interface {
 	Work(ctx context.Context, handle, conversation, workKey string) ([]steps.Attempt, error)
-}
-
-// backgroundReader is a Jobs that can read what a job has saved of its turn.
-type backgroundReader interface {
-	Background(ctx context.Context, j job.Record) (request, reason string, _ error)
+	Calls(ctx context.Context, q steps.CallQuery) ([]steps.Call, steps.Place, error)
 }
 
 // Background returns what led to a job that waits. It takes from the record of turns what the job does not have itself.
 func (r *Reader) Background(ctx context.Context, j job.Record) (b job.Background, err error) {
 	b.Sender, b.SenderName = j.Sender, j.SenderName
-	if saved, ok := r.Jobs.(backgroundReader); ok {
-		if b.Message, b.Reason, err = saved.Background(ctx, j); err != nil && !errors.Is(err, events.ErrNotFound) {
-			return b, err
-		}
+	b.Message, b.Reason, err = r.Jobs.Background(ctx, j)
+	if err != nil && !errors.Is(err, events.ErrNotFound) {
+		return b, err
 	}
 	if turns := r.leadingTurns(ctx, j); len(turns) > 0 {
 		if mail := mailIn(turns[0]); len(mail) > 0 {
@@ -71,8 +66,8 @@ func (r *Reader) leadingTurns(ctx context.Context, j job.Record) (turns [][]step
 	)
 	_ = r.View(ctx, func(v projections.Reader) (err error) { // without a view the calls are not known
 		c, found, err = v.Completion(j.Handle, j.Mail[0].EventIDs[0])
-		if list, ok := v.(turnLister); ok && found && j.Baggage.Chain != "" {
-			chain, err = list.Turns(projections.TurnFilter{Chain: j.Baggage.Chain}, c.Position, maxChainTurns)
+		if err == nil && found && j.Baggage.Chain != "" {
+			chain, err = v.Turns(projections.TurnFilter{Chain: j.Baggage.Chain}, c.Position, maxChainTurns)
 		}
 		return err
 	})

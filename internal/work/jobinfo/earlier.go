@@ -18,11 +18,6 @@ const (
 	holderTimeout      = soFarTimeout / 2
 )
 
-// callReader is a Records that can list calls.
-type callReader interface {
-	Calls(ctx context.Context, q steps.CallQuery) ([]steps.Call, steps.Place, error)
-}
-
 // Memories asks the holder of a seat.
 type Memories interface {
 	Ask(ctx context.Context, handle string, q knowledge.Inquiry) (knowledge.Answer, error)
@@ -31,8 +26,7 @@ type Memories interface {
 // earlierCalls returns the newest calls of an approval's tool in its conversation, oldest first, or nil if they are not known.
 // more says that the list may be incomplete.
 func (r *Reader) earlierCalls(ctx context.Context, j job.Record) (all []job.EarlierCall, more bool) {
-	records, readable := r.Records.(callReader)
-	if !readable || r.Memories == nil || r.Company.Retention().Turns == 0 {
+	if r.Records == nil || r.Memories == nil || r.Company.Retention().Turns == 0 {
 		return nil, false
 	}
 
@@ -43,7 +37,7 @@ func (r *Reader) earlierCalls(ctx context.Context, j job.Record) (all []job.Earl
 		return nil, false
 	}
 
-	recorded, next, err := records.Calls(ctx, steps.CallQuery{
+	recorded, next, err := r.Records.Calls(ctx, steps.CallQuery{
 		Handle: j.Handle, Conversation: j.Conversation, Tool: j.Tool,
 		Outcomes: []string{string(events.CallMade), string(events.CallFailed), string(events.CallUnknown)},
 	})

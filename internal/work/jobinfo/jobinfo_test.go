@@ -31,7 +31,7 @@ func approvalOf(key string) job.Record {
 	}
 }
 
-// jobs has no index, and fails with err.
+// jobs does not know which jobs have the same call, and fails with err.
 type jobs struct {
 	all []job.Record
 	err error
@@ -44,11 +44,23 @@ func (jobs) Get(_ context.Context, handle, _ string) (job.Record, error) {
 	return job.Record{}, nil
 }
 
-func (j jobs) Scan(_ context.Context, _ string, visit func(job.Record)) (uint64, error) {
+func (j jobs) Summaries(context.Context) (all []*job.Summary, _ error) {
 	for _, r := range j.all {
-		visit(r)
+		all = append(all, job.Summarize(r, ""))
 	}
-	return 0, j.err
+	return all, j.err
+}
+
+func (jobs) Load(_ context.Context, _ job.Record, args events.JobData) ([]byte, error) {
+	return args.Bytes, nil
+}
+
+func (jobs) Background(context.Context, job.Record) (request, reason string, _ error) {
+	return "", "", nil
+}
+
+func (j jobs) Total(context.Context, string, string) (events.TotalCounted, error) {
+	return events.TotalCounted{}, j.err
 }
 
 // indexed knows that all its jobs have the same call.
@@ -66,6 +78,7 @@ type ledger struct {
 	projections.Reader
 	turns []projections.Completion
 	more  bool // it has older ones
+	err   error
 }
 
 func (l ledger) Completion(string, string) (projections.Completion, bool, error) {
@@ -73,7 +86,7 @@ func (l ledger) Completion(string, string) (projections.Completion, bool, error)
 }
 
 func (l ledger) Turns(projections.TurnFilter, uint64, int) (projections.Page[projections.Completion], error) {
-	return projections.Page[projections.Completion]{Items: l.turns, More: l.more}, nil
+	return projections.Page[projections.Completion]{Items: l.turns, More: l.more}, l.err
 }
 
 func readerOf(all jobinfo.Jobs, view projections.Reader, inbox ...outcome.WaitingMail) *jobinfo.Reader {
@@ -98,7 +111,7 @@ func TestMarks(t *testing.T) {
 		"mail that waits":  {readerOf(alone, ledger{}, outcome.WaitingMail{Mail: events.Mail{ID: "n", Conversation: "c"}, At: later}), []outcome.Mark{{Kind: outcome.NewerMail, At: later}}},
 		"a newer turn":     {readerOf(alone, ledger{turns: []projections.Completion{newer}}), []outcome.Mark{{Kind: outcome.NewerMail, At: later}}},
 		"no inbox":         {noInbox, []outcome.Mark{{Kind: outcome.MailUnchecked}}},
-		"no list of turns": {readerOf(alone, nil), []outcome.Mark{{Kind: outcome.MailUnchecked}}},
+		"no list of turns": {readerOf(alone, ledger{err: events.ErrUnavailable}), []outcome.Mark{{Kind: outcome.MailUnchecked}}},
 		"the same call":    {readerOf(indexed{jobs{all: []job.Record{other, j}}}, ledger{}), []outcome.Mark{{Kind: outcome.SameCallWaits, Job: other.ID(), At: requested}}},
 	} {
 		got, err := c.reader.Marks(t.Context(), j)
@@ -133,6 +146,10 @@ type recorded []events.TurnStep
 
 func (r recorded) Work(context.Context, string, string, string) ([]steps.Attempt, error) {
 	return []steps.Attempt{{Steps: append(r, events.TurnStep{Kind: events.StepEnded})}}, nil
+}
+
+func (recorded) Calls(context.Context, steps.CallQuery) ([]steps.Call, steps.Place, error) {
+	return nil, steps.Place{}, nil
 }
 
 func TestBackgroundShowsOnlyWhatTheReaderMaySee(t *testing.T) {
@@ -255,6 +272,10 @@ func (w work) Work(_ context.Context, _, conversation, key string) (attempts []s
 		err = events.ErrUnavailable
 	}
 	return attempts, err
+}
+
+func (work) Calls(context.Context, steps.CallQuery) ([]steps.Call, steps.Place, error) {
+	return nil, steps.Place{}, nil
 }
 
 func mailStep(sender, data string) events.TurnStep {

@@ -5,9 +5,7 @@ package jobinfo
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -53,32 +51,18 @@ type Reader struct {
 	silent     []string      // seats whose holders have not answered
 }
 
-// Jobs reads the fleet's jobs, as graph.Jobs does. It may have the methods Summaries and Background too.
+// Jobs reads the fleet's jobs, as graph.Jobs does.
 type Jobs interface {
 	Get(ctx context.Context, handle, id string) (job.Record, error)
-	Scan(ctx context.Context, handle string, visit func(job.Record)) (position uint64, err error)
-}
-
-// Summaries returns all jobs, oldest first. The caller must not change them.
-func Summaries(ctx context.Context, jobs Jobs) ([]*job.Summary, error) {
-	if index, ok := jobs.(interface {
-		Summaries(context.Context) ([]*job.Summary, error)
-	}); ok {
-		return index.Summaries(ctx)
-	}
-	all := map[string]*job.Summary{}
-	_, err := jobs.Scan(ctx, "", func(j job.Record) { all[j.Key] = job.Summarize(j, "") })
-	return slices.SortedFunc(maps.Values(all), job.Older), err
+	Summaries(ctx context.Context) ([]*job.Summary, error)
+	Load(ctx context.Context, j job.Record, v events.JobData) ([]byte, error)
+	Background(ctx context.Context, j job.Record) (request, reason string, _ error)
+	Total(ctx context.Context, handle, key string) (events.TotalCounted, error)
 }
 
 type inboxSample struct {
 	mail     []outcome.WaitingMail
 	complete bool
-}
-
-// turnLister is not part of projections.Reader, which cannot gain methods.
-type turnLister interface {
-	Turns(f projections.TurnFilter, before uint64, limit int) (projections.Page[projections.Completion], error)
 }
 
 // Sees reports whether the reader may see j, of which it needs the seat, the kind, the state and the addressee.
@@ -133,7 +117,7 @@ func markTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 func (r *Reader) callMarks(ctx context.Context, j job.Record) (marks []outcome.Mark, _ error) {
 	if r.summaries == nil {
-		all, err := Summaries(ctx, r.Jobs)
+		all, err := r.Jobs.Summaries(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -226,11 +210,7 @@ func (r *Reader) newestTurns(ctx context.Context, filter projections.TurnFilter,
 		return page, nil
 	}
 	err := r.View(ctx, func(reader projections.Reader) (err error) {
-		turns, ok := reader.(turnLister)
-		if !ok {
-			return errors.ErrUnsupported
-		}
-		if page, err = turns.Turns(filter, 0, limit); err == nil {
+		if page, err = reader.Turns(filter, 0, limit); err == nil {
 			r.turns[filter] = page
 		}
 		return err

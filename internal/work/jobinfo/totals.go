@@ -15,12 +15,6 @@ import (
 // soFarTimeout is for all jobs of a request together. The search of one long conversation can take thousands of reads.
 const soFarTimeout = time.Second
 
-// totalReader is a Jobs that can read a call's arguments, and the totals of a seat's rules.
-type totalReader interface {
-	Load(ctx context.Context, j job.Record, v events.JobData) ([]byte, error)
-	Total(ctx context.Context, handle, key string) (events.TotalCounted, error)
-}
-
 var periods = map[string]string{"day": "today", "week": "this week", "month": "this month"}
 
 // SoFar returns the totals and the earlier calls of an approval. What it cannot read in time is not known.
@@ -41,12 +35,11 @@ func (r *Reader) SoFar(ctx context.Context, j job.Record) (s job.SoFar) {
 
 // totals returns those that an approval's call would count for if it were made now, or nil if they are not known.
 func (r *Reader) totals(ctx context.Context, j job.Record) []job.Total {
-	stored, readable := r.Jobs.(totalReader)
 	role, known := r.Company.Role(j.Handle)
-	if !readable || !known || r.Now == nil {
+	if !known || r.Now == nil {
 		return nil
 	}
-	args, err := stored.Load(ctx, j, j.Args)
+	args, err := r.Jobs.Load(ctx, j, j.Args)
 	if err != nil {
 		return nil
 	}
@@ -54,7 +47,7 @@ func (r *Reader) totals(ctx context.Context, j job.Record) []job.Total {
 	all := []job.Total{}
 	call := rules.Call{Tool: j.Tool, Args: args, Requester: j.Baggage.Requester, At: r.Now()}
 	for _, l := range rules.Limits(r.Company, role, call) {
-		counted, err := stored.Total(ctx, j.Handle, l.Charge.Key)
+		counted, err := r.Jobs.Total(ctx, j.Handle, l.Charge.Key)
 		outlook := rules.OutlookOf(l.Charge, counted)
 		if err != nil {
 			outlook.Counted = nil

@@ -39,10 +39,6 @@ func (c withTotal) Ask(ctx context.Context, _ string, _ knowledge.Inquiry) (know
 	return knowledge.Answer{Calls: c.remembered}, c.noHolder
 }
 
-func (withTotal) Load(_ context.Context, _ job.Record, args events.JobData) ([]byte, error) {
-	return args.Bytes, nil
-}
-
 func (c withTotal) Total(context.Context, string, string) (events.TotalCounted, error) {
 	return c.total, c.err
 }
