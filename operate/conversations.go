@@ -14,11 +14,6 @@ import (
 
 const cmdIntervene = "conversation-intervene"
 
-// intervener is a jobs that can give the conversations of this node's seats to people.
-type intervener interface {
-	Intervene(ctx context.Context, handle string, epoch uint64, in job.Intervention) (job.Intervened, error)
-}
-
 // intervene takes an intervention to the seat's holder. Each is safe to repeat.
 func (o *Operator) intervene(ctx context.Context, by graph.Act, op graph.Intervene) (graph.Done, error) {
 	in := op.Intervention
@@ -39,11 +34,10 @@ func (o *Operator) intervene(ctx context.Context, by graph.Act, op graph.Interve
 }
 
 func (o *Operator) interveneHere(ctx context.Context, _ graph.Act, a busArgs) (graph.Done, error) {
-	host, ok := o.Jobs.(intervener)
-	if a.Intervention == nil || !ok {
+	if a.Intervention == nil || o.Jobs == nil {
 		return graph.Done{}, refusal.New(refusal.Unreadable, "the command has no intervention that this node can carry out")
 	}
-	did, err := host.Intervene(ctx, a.Handle, a.Epoch, *a.Intervention)
+	did, err := o.Jobs.Intervene(ctx, a.Handle, a.Epoch, *a.Intervention)
 	done := graph.Done{Position: did.Position}
 	for _, u := range did.UnderWay {
 		shown := &model.UnderWay{Kind: model.UnderWayKind(u.Kind), Text: u.Text}

@@ -48,17 +48,15 @@ func TestAnInterventionReachesTheHolderInTheCallersName(t *testing.T) {
 	}
 }
 
-func TestInterventionsThatNoHolderCarriesOut(t *testing.T) {
-	for raised, want := range map[bool]string{false: "stepping into a conversation", true: "this node can carry out"} {
-		synctest.Test(t, func(t *testing.T) {
-			o := holderOfDev(t, raised)
-			o.Jobs = &waitingApproval{}
-			done, err := o.Operate(t.Context(), graph.Act{Actor: "ann"}, graph.Intervene{Handle: "dev"})
-			if !strings.Contains(fmt.Sprint(err), want) || done.Would != "" {
-				t.Errorf("got %+v, %v; want %s", done, err, want)
-			}
-		})
-	}
+func TestAnInterventionNeedsItsFeatureLevel(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := holderOfDev(t, false)
+		o.Jobs = &waitingApproval{}
+		done, err := o.Operate(t.Context(), graph.Act{Actor: "ann"}, graph.Intervene{Handle: "dev"})
+		if !strings.Contains(fmt.Sprint(err), "stepping into a conversation") || done.Would != "" {
+			t.Errorf("got %+v, %v", done, err)
+		}
+	})
 }
 
 func TestACommandWithoutAnInterventionIsRefused(t *testing.T) {

@@ -28,6 +28,8 @@ const (
 type jobs interface {
 	Get(ctx context.Context, handle, id string) (job.Record, error)
 	Decide(ctx context.Context, handle string, epoch uint64, d job.Decision) (position uint64, err error)
+	// Intervene gives a conversation to a person, writes in it for her, or gives it back.
+	Intervene(ctx context.Context, handle string, epoch uint64, in job.Intervention) (job.Intervened, error)
 }
 
 // decideJob takes a decision to the holder of the job's seat.

@@ -32,6 +32,10 @@ func (w *waitingApproval) Decide(context.Context, string, uint64, job.Decision) 
 	return 1, nil
 }
 
+func (*waitingApproval) Intervene(context.Context, string, uint64, job.Intervention) (job.Intervened, error) {
+	return job.Intervened{}, nil
+}
+
 // holderOfDev returns the operator of the node that holds the seat dev. If raised, the fleet has the highest level.
 func holderOfDev(t *testing.T, raised bool) *operate.Operator {
 	t.Helper()
