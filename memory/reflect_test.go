@@ -308,6 +308,8 @@ type held struct{}
 
 func (held) Fence() error { return nil }
 
+func (held) Suspended() bool { return false }
+
 func (held) Call(context.Context, string, string, json.RawMessage) (json.RawMessage, error) {
 	return nil, errors.New("no calls")
 }

@@ -119,6 +119,16 @@ func (c *Scratch) Called(_ context.Context, _ *turn.Turn, call events.CallReturn
 	_ = c.count(c.s.totals.refunding(call)) // a refund cannot fail
 }
 
+// Returned implements turn.Memory. A rehearsal has no tenure to outlive, so it is Called.
+func (c *Scratch) Returned(ctx context.Context, _ commands.Tenure, t *turn.Turn, call events.CallReturned) {
+	c.Called(ctx, t, call)
+}
+
+// Unreturned implements turn.Memory. A rehearsal has no earlier tenure.
+func (*Scratch) Unreturned(context.Context, commands.Tenure, string, []string) (events.OutsideCall, uint64, bool) {
+	return events.OutsideCall{}, 0, false
+}
+
 func (c *Scratch) count(change func() ([]events.TotalCounted, error)) error {
 	if change == nil {
 		return nil

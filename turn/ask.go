@@ -24,7 +24,7 @@ var errAsked = errors.New("the turn ended with a question")
 
 // asking does a turn's calls until one asks another seat, or for a job: that ends the turn.
 type asking struct {
-	Calls
+	fenced   *fencedCalls
 	tools    *tool.Kit
 	jobs     JobAttempt // nil: no call asks for a job
 	recorder *steps.Recorder
@@ -53,7 +53,7 @@ func (a *asking) call(ctx context.Context, id, name string, args json.RawMessage
 		}
 		return nil, tool.Refuse(name, "this turn has asked another seat, and is over: stop now")
 	}
-	value, err := a.Calls.Call(ctx, id, name, args)
+	value, err := a.fenced.Call(ctx, id, name, args)
 	switch {
 	case suspends && a.jobs.Suspended() != "":
 		a.next, a.reply = job.FinishedID(a.jobs.Suspended()), job.Reply(a.jobs.Suspended())
@@ -103,8 +103,11 @@ func (a *asking) Fence() error {
 	if a.over.Load() {
 		return errAsked
 	}
-	return a.Calls.Fence()
+	return a.fenced.Fence()
 }
+
+// Suspended implements Calls.
+func (a *asking) Suspended() bool { return a.over.Load() }
 
 // end makes the question or the job the turn's reply, and returns the id of the mail that continues the work.
 func (a *asking) end(t *Turn, r *Reply) (next string, suspended bool) {

@@ -15,18 +15,9 @@ import (
 	"github.com/seat-tenure/tenure/tool"
 )
 
-// attester is what a JobAttempt also implements if the turn's calls leave evidence for an audit.
-type attester interface {
-	// Approval returns the decision that the step of the approved call copies.
-	Approval() events.Approval
-	// Attest and Conclude try once, and may be repeated.
-	Attest(ctx context.Context, run string, number int, name string, v rules.Verdict) error
-	Conclude(ctx context.Context, run string, number int, outcome events.CallOutcome) error
-}
-
 // archived reports whether the call that ctx is for needs an attestation.
 func (c *fencedCalls) archived(ctx context.Context) bool {
-	return c.attester != nil && rules.From(ctx).Archive != nil
+	return c.jobs != nil && rules.From(ctx).Archive != nil
 }
 
 // attest returns nil once the log has the call's attestation, or if it needs none. After an error the call must not be made.
@@ -61,7 +52,7 @@ func (c *fencedCalls) attest(ctx context.Context, call events.OutsideCall) error
 func (c *fencedCalls) tryAttest(ctx context.Context, call events.OutsideCall, v rules.Verdict) error {
 	ctx, cancel := context.WithTimeout(ctx, electionFor)
 	defer cancel()
-	err := c.attester.Attest(ctx, call.Run, call.Number, call.Tool, v)
+	err := c.jobs.Attest(ctx, call.Run, call.Number, call.Tool, v)
 	return cmp.Or(c.fence(), err)
 }
 
@@ -77,9 +68,9 @@ func (c *fencedCalls) conclude(ctx context.Context, call events.OutsideCall, out
 	stop := context.AfterFunc(ctx, func() { time.AfterFunc(lastFor, cancel) })
 	defer stop()
 
-	err := c.attester.Conclude(writing, call.Run, call.Number, outcome)
+	err := c.jobs.Conclude(writing, call.Run, call.Number, outcome)
 	for unanswered(err) && retry.Sleep(writing, readAgain) {
-		err = c.attester.Conclude(writing, call.Run, call.Number, outcome)
+		err = c.jobs.Conclude(writing, call.Run, call.Number, outcome)
 	}
 	if err != nil {
 		c.log.Warn("call_not_concluded", "tool", call.Tool, "outcome", outcome, keyErr, err, "do", "nothing: the archive shows the call's outcome as unknown")

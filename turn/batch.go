@@ -234,8 +234,7 @@ func (g *gathering) take(ctx context.Context, msg events.Message) bool {
 	}
 	if g.ids[mail.ID] {
 		// After a taking this may be the copy that runs, and the batch may have only its sender's repeat.
-		people, ok := g.worker.Jobs.(takings)
-		g.shut = ok && people.WasTaken(mail.Handle, mail.Conversation)
+		g.shut = g.worker.Jobs != nil && g.worker.Jobs.WasTaken(mail.Handle, mail.Conversation)
 		return false
 	}
 	g.bytes += len(mail.Data)

@@ -48,6 +48,14 @@ func (r *recorder) Called(_ context.Context, _ *turn.Turn, c events.CallReturned
 	last.Outcome, last.Value = c.Outcome, c.Value
 }
 
+func (r *recorder) Returned(ctx context.Context, _ commands.Tenure, t *turn.Turn, c events.CallReturned) {
+	r.Called(ctx, t, c)
+}
+
+func (*recorder) Unreturned(context.Context, commands.Tenure, string, []string) (events.OutsideCall, uint64, bool) {
+	return events.OutsideCall{}, 0, false
+}
+
 // TestW1MailOfABatch: a role has turns run again that broke after they sent mail. The next attempt may be about
 // fewer messages, or more, and so is other work with other ids. The receiver gets the mail again only if it may be
 // about another message.

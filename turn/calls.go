@@ -41,7 +41,7 @@ type fencedCalls struct {
 	called    func(t tool.Tool, how events.CallOutcome, took time.Duration)
 	health    health.Reporter
 	outliving *outliving // nil: calls end with the tenure
-	attester  attester   // nil: nothing is attested
+	jobs      JobAttempt // nil: nothing is attested
 	log       *slog.Logger
 	// unlessTaken, if not nil, guards the record of a call's beginning.
 	unlessTaken func(ctx context.Context, begin func() error) error
@@ -60,10 +60,10 @@ func (c *fencedCalls) made() []tool.Past {
 	return slices.Clone(c.past)
 }
 
-// Fence implements Calls.
+// Fence is Calls.Fence, whether or not the turn has suspended.
 func (c *fencedCalls) Fence() error { return c.fence() }
 
-// Call implements Calls.
+// Call makes one call, as Calls.Call describes.
 func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMessage) (json.RawMessage, error) {
 	if err := c.fence(); err != nil {
 		return nil, err

@@ -47,6 +47,14 @@ func (d *diary) Called(_ context.Context, _ *turn.Turn, c events.CallReturned) {
 	d.said = append(d.said, strings.TrimSpace(fmt.Sprint(c.Outcome, " ", string(c.Value), c.Why)))
 }
 
+func (d *diary) Returned(ctx context.Context, _ commands.Tenure, t *turn.Turn, c events.CallReturned) {
+	d.Called(ctx, t, c)
+}
+
+func (*diary) Unreturned(context.Context, commands.Tenure, string, []string) (events.OutsideCall, uint64, bool) {
+	return events.OutsideCall{}, 0, false
+}
+
 func (d *diary) tools(context.Context, string) []tool.Tool {
 	does := func(answer string, err error) func(context.Context, json.RawMessage) (json.RawMessage, error) {
 		return func(context.Context, json.RawMessage) (json.RawMessage, error) {

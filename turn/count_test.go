@@ -43,6 +43,8 @@ func withSickLog(t *testing.T, test func(*testing.T, *sickLog)) {
 }
 
 func (*sickLog) HasChain(string) bool        { return false }
+func (*sickLog) Erasing(_, _ string) bool    { return false }
+func (*sickLog) ErasingChain(string) bool    { return false }
 func (*sickLog) HasMail(string, string) bool { return false }
 func (*sickLog) Holding(string) string       { return "" }
 

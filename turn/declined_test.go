@@ -38,7 +38,7 @@ func TestDeclinedMailFailsAtOnce(t *testing.T) {
 
 // rejectsFailed is a memory that must get no episode of a failed turn.
 type rejectsFailed struct {
-	turn.Memory
+	*diary
 	t *testing.T
 }
 
@@ -61,7 +61,7 @@ func TestOnlyTheDeclinedMailOfABatchFails(t *testing.T) {
 		if h.asked("first") == 1 {
 			h.t.Error("the mail was never in a batch")
 		}
-	}, func(w *turn.Worker) { w.Memory = rejectsFailed{t: t} })
+	}, func(w *turn.Worker) { w.Memory = rejectsFailed{&diary{}, t} })
 }
 
 // TestStoppedWorkIsNotRepeated: also a batch is asked only once, if the provider forbids a repeat.
@@ -101,7 +101,7 @@ func TestOnlyTheMemoryOfADeclinedTurnLosesItsMail(t *testing.T) {
 
 // keepsMail is a memory in which each turn has made an outside call before. It passes on the mail that it is to remember.
 type keepsMail struct {
-	turn.Memory
+	*diary
 	mail chan string
 }
 
@@ -114,7 +114,7 @@ func (m keepsMail) Record(_ context.Context, _ commands.Tenure, t turn.Turn, _ e
 
 func TestDeclinedTurnIsRememberedWithoutItsMail(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		memory := keepsMail{mail: make(chan string, 2)}
+		memory := keepsMail{diary: &diary{}, mail: make(chan string, 2)}
 		h := openHelpdesk(t, 1, filtersRude(), []func(*turn.Worker){func(w *turn.Worker) { w.Memory = memory }})
 		h.write("a.1", "rude")
 		h.write("b.1", "polite")

@@ -35,12 +35,11 @@ func (a *attempt) detail() *events.TurnDetail {
 
 // runEnd returns what came of the run to which the attempt has replied, if there is one.
 func (a *attempt) runEnd() events.TurnRun {
-	jobs, ok := a.jobs.(interface{ RunEnd() events.TurnRun }) // JobAttempt cannot gain methods
-	if !ok || a.final == nil || a.next != "" {
+	if a.jobs == nil || a.final == nil || a.next != "" {
 		return events.TurnRun{}
 	}
 
-	return jobs.RunEnd()
+	return a.jobs.RunEnd()
 }
 
 func appendNew(list []string, s string) []string {

@@ -20,6 +20,10 @@ type Erasures interface {
 	HasMail(handle, id string) bool
 	// HasPosition reports whether an erasure has removed the message at a position of MAIL.
 	HasPosition(seq uint64) bool
+	// Erasing reports whether an erasure that is under way has found the seat's mail with that id.
+	Erasing(handle, id string) bool
+	// ErasingChain reports whether the first erasure that named a chain is still under way.
+	ErasingChain(chain string) bool
 }
 
 // whyErased is all that the completion of erased mail says.
@@ -49,11 +53,10 @@ func (w *Worker) splitErased(all []trigger) (gone, rest []trigger) {
 // blankErased hides the data of earlier calls whose turn also had mail that is being erased. The erasure does the same
 // to their records (see erasure.Blank), but the other mail may run again before that.
 func (w *Worker) blankErased(t *Turn) {
-	erasures, ok := w.Erasures.(interface{ Erasing(handle, id string) bool })
-	if !ok {
+	if w.Erasures == nil {
 		return
 	}
-	gone := func(id string) bool { return erasures.Erasing(t.Seat, id) && !slices.Contains(t.mail(), id) }
+	gone := func(id string) bool { return w.Erasures.Erasing(t.Seat, id) && !slices.Contains(t.mail(), id) }
 	for i := range t.Before {
 		if p := &t.Before[i]; slices.ContainsFunc(p.Mail, gone) {
 			p.Args, p.Value, p.Why = nil, nil, erasure.WhyBlanked
@@ -62,20 +65,14 @@ func (w *Worker) blankErased(t *Turn) {
 	}
 }
 
-// erasableJob is a DueJob that can end without its resume.
-type erasableJob interface {
-	// Erase ends the job, and tells the other customers who wait for it. It is safe to repeat.
-	Erase(ctx context.Context) error
-}
-
 var errSharedTurnErased = errors.New("its turn was stopped because another sender in it was erased, and the agent may have acted by then")
 
 // finishErased ends an attempt that has erased mail, and keeps nothing of it. That mail is skipped when it is read
 // again. The other mail runs again, knowing the calls that were made, or fails if the agent acts without calls.
 func (w *Worker) finishErased(ctx context.Context, a *attempt) disposition {
-	a.err = ErrStoppedByPerson              // the agent's own error may quote the mail
-	if due, ok := a.due.(erasableJob); ok { // else its control mail would start this turn for ever
-		if err := insist(ctx, due.Erase); err != nil {
+	a.err = ErrStoppedByPerson // the agent's own error may quote the mail
+	if a.due != nil {          // else its control mail would start this turn for ever
+		if err := insist(ctx, a.due.Erase); err != nil {
 			a.log.Warn(logJobUnrecorded, keyErr, err)
 			return w.finish(ctx, a, outcomeOf(result{})) // a failure, which counts against the budget
 		}

@@ -31,6 +31,8 @@ func (e *lateErasure) Attempt(ctx context.Context, m *commands.Mailbox, seqs []u
 
 func (e *lateErasure) HasMail(_, id string) bool { return id == "hers" && e.arrived.Load() }
 func (*lateErasure) HasChain(string) bool        { return false }
+func (*lateErasure) Erasing(_, _ string) bool    { return false }
+func (*lateErasure) ErasingChain(string) bool    { return false }
 func (*lateErasure) HasPosition(uint64) bool     { return false }
 
 func TestErasureBetweenAdmissionAndStart(t *testing.T) {
@@ -64,6 +66,7 @@ type erasing struct{ begun atomic.Bool }
 func (e *erasing) HasMail(_, id string) bool    { return id == "hers" && e.begun.Load() }
 func (e *erasing) Erasing(seat, id string) bool { return e.HasMail(seat, id) }
 func (*erasing) HasChain(string) bool           { return false }
+func (*erasing) ErasingChain(string) bool       { return false }
 func (*erasing) HasPosition(uint64) bool        { return false }
 
 // duringTurnOf returns an erasure that begins while the agent works on its first reply.
@@ -122,23 +125,21 @@ func TestTheErrorOfAnErasedTurnIsNotLogged(t *testing.T) {
 func TestATurnIsNotToldTheDataOfACallThatIsBeingErased(t *testing.T) {
 	e := &erasing{}
 	e.begun.Store(true)
-	for erasures, want := range map[turn.Erasures]string{e: "", struct{ turn.Erasures }{e}: "123"} { // the second lacks Erasing
-		synctest.Test(t, func(t *testing.T) {
-			f, a, memory := fleetOf(t), &agent{}, &diary{}
-			for _, mail := range [][]string{{"hers", "his"}, {"his"}} {
-				memory.before = append(memory.before, tool.Past{Tool: "order", Outcome: events.CallMade, Args: []byte("1"), Value: []byte("2"), Why: "3", Mail: mail})
-			}
-			send(t, f, "his")
-			sit(t, f, a, func(w *turn.Worker) { w.Erasures, w.Memory = erasures, memory })
-			f.Advance(time.Minute)
-			data := func(p tool.Past) string {
-				return strings.TrimSuffix(string(p.Args)+string(p.Value)+p.Why, erasure.WhyBlanked)
-			}
-			if told := a.runs[0].Before; data(told[0]) != want || data(told[1]) != "123" {
-				t.Errorf("it is told %+v", told)
-			}
-		})
-	}
+	synctest.Test(t, func(t *testing.T) {
+		f, a, memory := fleetOf(t), &agent{}, &diary{}
+		for _, mail := range [][]string{{"hers", "his"}, {"his"}} {
+			memory.before = append(memory.before, tool.Past{Tool: "order", Outcome: events.CallMade, Args: []byte("1"), Value: []byte("2"), Why: "3", Mail: mail})
+		}
+		send(t, f, "his")
+		sit(t, f, a, func(w *turn.Worker) { w.Erasures, w.Memory = e, memory })
+		f.Advance(time.Minute)
+		data := func(p tool.Past) string {
+			return strings.TrimSuffix(string(p.Args)+string(p.Value)+p.Why, erasure.WhyBlanked)
+		}
+		if told := a.runs[0].Before; data(told[0]) != "" || data(told[1]) != "123" {
+			t.Errorf("it is told %+v", told)
+		}
+	})
 }
 
 // herJob is due to resume with the mail "hers" until it is erased.

@@ -34,12 +34,8 @@ func (c *programCalls) answer(ctx context.Context, run string, l Line) (result [
 	default:
 		value, err = c.Call(ctx, l.ID, l.Tool, l.Args)
 	}
-	turn, tells := c.Calls.(interface{ Suspended() bool })
-	return encodeResult(run, l.ID, value, err, tells && turn.Suspended()), err
+	return encodeResult(run, l.ID, value, err, c.Suspended()), err
 }
-
-// Suspended reports whether the turn has asked a seat or for a job, and so may make no more calls.
-func (a *asking) Suspended() bool { return a.over.Load() }
 
 // listTools describes tools as a model runner does, so that a program can pass them on to any provider.
 func listTools(tools []tool.Tool) (json.RawMessage, error) {

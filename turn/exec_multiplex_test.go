@@ -98,6 +98,8 @@ type heldTurn struct {
 
 func (h *heldTurn) Fence() error { return nil }
 
+func (*heldTurn) Suspended() bool { return false }
+
 func (h *heldTurn) Call(ctx context.Context, _, tool string, args json.RawMessage) (json.RawMessage, error) {
 	if tool == "late" {
 		h.t.Error("a call was made after its turn was over")

@@ -39,6 +39,8 @@ func (panicking) Call(context.Context, string, string, json.RawMessage) (json.Ra
 
 func (panicking) Fence() error { return nil }
 
+func (panicking) Suspended() bool { return false }
+
 // TestExecTranscript: a transcript has each line that a program writes, between when its run began and how
 // it ended, which does not repeat the lines.
 func TestExecTranscript(t *testing.T) {

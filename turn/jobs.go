@@ -9,6 +9,8 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/rules"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/tool"
 )
@@ -28,6 +30,24 @@ type Jobs interface {
 	Receive(ctx context.Context, seq uint64, mail events.Mail) (DueJob, error)
 	// Begin returns the jobs' side of an attempt. due is the job that it resumes, or nil.
 	Begin(t *Turn, due DueJob) JobAttempt
+
+	// Taken reports whether a person has taken the conversation (ADR 0115). It must not block.
+	Taken(handle, conversation string) bool
+	// WasTaken reports whether a taking of the conversation is still on record. It must not block.
+	WasTaken(handle, conversation string) bool
+	// UnlessTaken calls begin, or returns job.ErrTaken. A taking is stored either before that check, or after begin has returned.
+	UnlessTaken(ctx context.Context, handle, conversation string, begin func() error) error
+	// Keep stores mail for the person who has its conversation, and reports whether it has. Then the mail needs no turn.
+	// The error is job.ErrFull if there is no room.
+	Keep(ctx context.Context, m job.Arrival) (bool, error)
+	// KeptFrom returns the sender and the conversation of the mail with that id, if a taking has it. It must not block.
+	KeptFrom(handle, id string) (sender, conversation string, kept bool)
+
+	// Enqueue orders the reply to the mail at seq with the posts of jobs and people (ADR 0126), and returns it with
+	// Written and Clear set. It must not block.
+	Enqueue(d Delivery, seq uint64) Delivery
+	// Dequeue is told that such a post has ended, and why it was given up.
+	Dequeue(ctx context.Context, d Delivery, failed error)
 }
 
 // DueJob is a job whose control mail asks for a launch or a resume.
@@ -41,6 +61,10 @@ type DueJob interface {
 	Launch(ctx context.Context) error
 	// Stick gives up on resuming until a person retries.
 	Stick(ctx context.Context, why string) error
+	// Defer makes the job's control mail stale. The job sends new mail when a person gives its conversation back.
+	Defer(ctx context.Context) error
+	// Erase ends the job without its resume, and tells the other customers who wait for it. It is safe to repeat.
+	Erase(ctx context.Context) error
 }
 
 // JobAttempt is the jobs' side of one attempt at a turn.
@@ -55,6 +79,18 @@ type JobAttempt interface {
 	Launch(ctx context.Context)
 	// Close ends the attempt. recorded says whether the ledger has its completion; failure is the agent's error.
 	Close(recorded bool, failure error)
+	// RunEnd returns what came of the run to which the turn has replied, if there is one.
+	RunEnd() events.TurnRun
+
+	// Check applies the role's rules to a call (ADR 0112). It never requires approval for a call that is approved, or
+	// of a tool that cannot ask for it.
+	Check(t tool.Tool, args json.RawMessage, approved bool) rules.Verdict
+	// Approval returns the decision that the step of the approved call copies.
+	Approval() events.Approval
+	// Attest stores the evidence of a call whose verdict has an archive. It tries once, and may be repeated.
+	Attest(ctx context.Context, run string, number int, name string, v rules.Verdict) error
+	// Conclude stores the outcome of an attested call. It tries once, and may be repeated.
+	Conclude(ctx context.Context, run string, number int, outcome events.CallOutcome) error
 }
 
 // OpenJob is a job that earlier work is suspended on. The JSON form is the one that agents see.

@@ -12,14 +12,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/work/mailid"
 )
 
-// ConversationRuns is what Runs also implements if a seat is to run several turns at once. Then a run holds its
-// conversation and one place, not the seat.
-type ConversationRuns interface {
-	// Holds returns the runs that hold conversations of the seat, by conversation. Inboxes.JobsChanged is called when
-	// they change.
-	Holds(handle string) map[string]string
-}
-
 // holdsFor is how long a busy seat relies on JobsChanged alone.
 const holdsFor = time.Second
 
@@ -61,7 +53,7 @@ type heldMail struct {
 
 // concurrency returns how many turns the seat may run at once.
 func (w *Worker) concurrency(handle string) int {
-	if _, several := w.Runs.(ConversationRuns); w.Concurrency == nil || w.Runs != nil && !several {
+	if w.Concurrency == nil {
 		return 1
 	}
 	return max(w.Concurrency(handle), 1)
@@ -183,7 +175,7 @@ func (l *lanes) keep(key lane.Key, s laneState) {
 
 func (l *lanes) observe(s *loopState, now time.Time) {
 	b := l.inbox
-	if runs, ok := b.main.worker.Runs.(ConversationRuns); ok && (b.jobsChanged.Swap(false) || now.Sub(l.holdsAt) >= holdsFor) {
+	if runs := b.main.worker.Runs; runs != nil && (b.jobsChanged.Swap(false) || now.Sub(l.holdsAt) >= holdsFor) {
 		l.holds, l.holdsAt = runs.Holds(b.main.seat()), now
 		l.table.SetHolds(l.holds)
 	}

@@ -16,15 +16,6 @@ import (
 
 // This file lets the outside calls of a seat with lease_ttl outlive their tenure (ADR 0111).
 
-// lateMemory is what a Memory also implements if calls are to do so.
-type lateMemory interface {
-	// Returned is Memory.Called, but goes on after the tenure, until the result is stored or ctx ends.
-	Returned(ctx context.Context, tenure commands.Tenure, t *Turn, c events.CallReturned)
-	// Unreturned returns the last call in this thread or for this mail, and the epoch that made it, if that was an earlier
-	// tenure, the call has a Wait, and the log does not say what became of it.
-	Unreturned(ctx context.Context, tenure commands.Tenure, thread string, mail []string) (c events.OutsideCall, epoch uint64, ok bool)
-}
-
 // lateCalls owns the goroutines of a node that make such calls, or record their results. A turn has at most two for each
 // call, and each ends within the call's Wait once the tenure is over.
 type lateCalls struct {
@@ -60,7 +51,6 @@ func (l *lateCalls) close() {
 type outliving struct {
 	worker *Worker
 	late   *lateCalls
-	memory lateMemory
 	tenure commands.Tenure
 	turn   Turn // a copy, because the worker writes to its own after the run
 
@@ -69,11 +59,10 @@ type outliving struct {
 
 // outliving returns nil unless the attempt's calls are to outlive the tenure.
 func (w *Worker) outliving(a *attempt, t *Turn) *outliving {
-	memory, ok := w.Memory.(lateMemory)
-	if !ok || leaseTTL(a.box.m.Tenure, a.agent) == 0 {
+	if w.Memory == nil || t.rehearsed || leaseTTL(a.box.m.Tenure, a.agent) == 0 {
 		return nil
 	}
-	return &outliving{worker: w, late: a.box.gate.late, memory: memory, tenure: a.box.m.Tenure, turn: *t}
+	return &outliving{worker: w, late: a.box.gate.late, tenure: a.box.m.Tenure, turn: *t}
 }
 
 // start runs work for a turn, and returns what can end and await it. The context of work has the values of ctx.
@@ -170,7 +159,7 @@ func (c *fencedCalls) recordLate(ctx context.Context, ended events.CallReturned)
 	f := o.start(ctx, func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, ended.Wait.Duration())
 		defer cancel()
-		o.memory.Returned(ctx, o.tenure, &o.turn, ended)
+		o.worker.Memory.Returned(ctx, o.tenure, &o.turn, ended)
 	})
 	if c.lost(ctx) != nil {
 		return

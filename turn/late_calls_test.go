@@ -113,6 +113,8 @@ func (s *stuckCall) Unreturned(context.Context, commands.Tenure, string, []strin
 
 func (s *stuckCall) HasMail(string, string) bool { return s.erased.Load() }
 func (*stuckCall) HasChain(string) bool          { return false }
+func (*stuckCall) Erasing(_, _ string) bool      { return false }
+func (*stuckCall) ErasingChain(string) bool      { return false }
 func (*stuckCall) HasPosition(uint64) bool       { return false }
 
 func stuckAt(t *testing.T, stage string, test func(*testing.T, *stuckCall, *desk)) {

@@ -26,6 +26,8 @@ type slowCalls struct {
 
 func (s *slowCalls) Fence() error { return nil }
 
+func (*slowCalls) Suspended() bool { return false }
+
 func (s *slowCalls) Call(ctx context.Context, id, _ string, raw json.RawMessage) (json.RawMessage, error) {
 	var args struct{ For time.Duration }
 	json.Unmarshal(raw, &args)

@@ -236,6 +236,8 @@ func (p *chatPlay) Fence() error {
 	return nil
 }
 
+func (*chatPlay) Suspended() bool { return false }
+
 // next plays a turn: on new mail, or on the outcome of a job.
 func (p *chatPlay) next(chat bool) chatTurn {
 	req, played := p.request(), chatTurn{chat: chat}

@@ -70,6 +70,8 @@ func (a asks) Fence() error {
 	return nil
 }
 
+func (asks) Suspended() bool { return false }
+
 // TestModel: a language model reads the turn, calls tools and reads what they answer, until it is done.
 func TestModel(t *testing.T) {
 	t.Parallel()

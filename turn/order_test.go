@@ -163,6 +163,8 @@ func (j *endingJob) Holding(string) string {
 	return "job"
 }
 
+func (*endingJob) Holds(string) map[string]string { return nil }
+
 func (j *endingJob) Take(_ context.Context, _ uint64, m events.Mail) (bool, error) {
 	j.ended.CompareAndSwap(false, m.ID == j.last)
 	return false, nil

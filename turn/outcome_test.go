@@ -13,6 +13,8 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/job/rules"
 	"github.com/seat-tenure/tenure/tool"
 	"github.com/seat-tenure/tenure/turn"
 )
@@ -52,9 +54,32 @@ func (o outage) Record(context.Context, commands.Tenure, turn.Turn, events.TurnC
 	return o.or("episode", func() error { return nil })
 }
 
+// plainJobs is the base of fake jobs. No person takes a conversation, no post waits, and no rule applies.
+type plainJobs struct {
+	turn.Jobs
+	turn.JobAttempt
+}
+
+func (plainJobs) Taken(_, _ string) bool                          { return false }
+func (plainJobs) WasTaken(_, _ string) bool                       { return false }
+func (plainJobs) Keep(context.Context, job.Arrival) (bool, error) { return false, nil }
+func (plainJobs) KeptFrom(_, _ string) (_, _ string, kept bool)   { return "", "", false }
+func (plainJobs) Enqueue(d turn.Delivery, _ uint64) turn.Delivery { return d }
+func (plainJobs) Dequeue(context.Context, turn.Delivery, error)   {}
+func (plainJobs) RunEnd() events.TurnRun                          { return events.TurnRun{} }
+func (plainJobs) Approval() events.Approval                       { return events.Approval{} }
+
+func (plainJobs) UnlessTaken(_ context.Context, _, _ string, begin func() error) error {
+	return begin()
+}
+
+func (plainJobs) Check(_ tool.Tool, args json.RawMessage, _ bool) rules.Verdict {
+	return rules.Verdict{Args: args}
+}
+
 // oneJob plays the jobs of a seat whose first turn may suspend.
 type oneJob struct {
-	turn.Jobs
+	plainJobs
 	outage outage
 	stored *atomic.Bool
 }

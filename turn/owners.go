@@ -18,12 +18,6 @@ type ownedID struct {
 	owner mailid.Owner
 }
 
-// keptOwners is a Jobs that knows whose the mail is that waits for a person.
-type keptOwners interface {
-	// KeptFrom returns the sender and the conversation of the mail with that id, if a taking has it. It must not block.
-	KeptFrom(handle, id string) (sender, conversation string, kept bool)
-}
-
 // parkContested parks the triggers whose id belongs to another's unfinished mail, and returns the rest with proceed.
 // It comes before all that completes mail without a turn, since that would end the other mail too.
 func (w *Worker) parkContested(ctx context.Context, in *mailbox, b batch, all []trigger) (rest []trigger, v disposition) {
@@ -120,8 +114,8 @@ func completedForOther(m events.Mail, c events.TurnCompleted) bool {
 func (b *mailbox) usedByOther(ctx context.Context, found batch, t trigger) (bool, error) {
 	w := b.worker
 	own := mailid.Of(t.mail)
-	if jobs, ok := w.Jobs.(keptOwners); ok {
-		if sender, conversation, kept := jobs.KeptFrom(t.mail.Handle, t.mail.ID); kept {
+	if w.Jobs != nil {
+		if sender, conversation, kept := w.Jobs.KeptFrom(t.mail.Handle, t.mail.ID); kept {
 			return own.Differs(mailid.Owner{Sender: sender, Conversation: conversation}), nil
 		}
 	}

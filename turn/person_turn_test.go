@@ -37,6 +37,8 @@ func (wholeSeat) Scope() string { return "" }
 type erasedMail string
 
 func (erasedMail) HasChain(string) bool        { return false }
+func (erasedMail) Erasing(_, _ string) bool    { return false }
+func (erasedMail) ErasingChain(string) bool    { return false }
 func (erasedMail) HasPosition(uint64) bool     { return false }
 func (e erasedMail) HasMail(_, id string) bool { return id == string(e) }
 

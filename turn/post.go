@@ -50,8 +50,8 @@ func (b *mailbox) enqueue(t trigger, d Delivery) {
 	i := slices.IndexFunc(b.posts, func(p *post) bool { return slices.Equal(p.Completion.EventIDs, d.Completion.EventIDs) })
 	if i < 0 {
 		d = b.address(d, t.mail)
-		if queues, ok := b.worker.Jobs.(postQueues); ok {
-			d = queues.Enqueue(d, t.seq)
+		if b.worker.Jobs != nil {
+			d = b.worker.Jobs.Enqueue(d, t.seq)
 		}
 		i, b.posts = len(b.posts), append(b.posts, &post{Delivery: d, due: time.Now()})
 	}
@@ -127,8 +127,8 @@ func (b *mailbox) deliver(ctx context.Context) disposition {
 		return held
 	}
 
-	if queues, ok := w.Jobs.(postQueues); ok {
-		queues.Dequeue(ctx, p.Delivery, failed)
+	if w.Jobs != nil {
+		w.Jobs.Dequeue(ctx, p.Delivery, failed)
 	}
 	if errors.Is(failed, job.ErrTaken) { // that is no failure of the seat
 		failed = nil

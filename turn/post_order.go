@@ -10,14 +10,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/work/lane"
 )
 
-// postQueues is a Jobs that orders the replies to inbox mail with the posts of jobs and people (ADR 0126).
-type postQueues interface {
-	// Enqueue returns the reply to the mail at seq with Written and Clear set. It must not block.
-	Enqueue(d Delivery, seq uint64) Delivery
-	// Dequeue is told that such a post has ended, and why it was given up.
-	Dequeue(ctx context.Context, d Delivery, failed error)
-}
-
 // InheritedPosts calls found for each reply whose mail an earlier tenure has completed and left open, with that mail's position.
 // The reply may have been delivered already.
 func (x *Inboxes) InheritedPosts(ctx context.Context, handle string, found func(d Delivery, seq uint64)) error {

@@ -272,6 +272,8 @@ type announce struct{}
 
 func (announce) Fence() error { return nil }
 
+func (announce) Suspended() bool { return false }
+
 func (announce) Call(ctx context.Context, _, _ string, args json.RawMessage) (json.RawMessage, error) {
 	fmt.Fprintln(os.Stdout, string(args))
 	<-ctx.Done()

@@ -10,12 +10,6 @@ import (
 	"github.com/seat-tenure/tenure/tool"
 )
 
-// ruler is what a JobAttempt also implements if rules apply to the turn's calls (ADR 0112).
-type ruler interface {
-	// Check never requires approval for a call that is approved, or of a tool that cannot ask for it.
-	Check(t tool.Tool, args json.RawMessage, approved bool) rules.Verdict
-}
-
 // maxChecks is how often a call is checked. The second check sees the total that stopped the call, unless another call's
 // share was refunded in that instant.
 const maxChecks = 3
@@ -24,11 +18,10 @@ const maxChecks = 3
 func underRules(ctx context.Context, jobs JobAttempt, t tool.Tool, args json.RawMessage, approved bool,
 	call func(context.Context, rules.Verdict) (json.RawMessage, error),
 ) (v rules.Verdict, value json.RawMessage, err error) {
-	r, ruled := jobs.(ruler)
 	for range maxChecks {
 		v = rules.Verdict{Args: args}
-		if ruled {
-			v = r.Check(t, args, approved)
+		if jobs != nil {
+			v = jobs.Check(t, args, approved)
 		}
 		calling := rules.With(ctx, v)
 		if v.Then == company.RequireApproval || v.Waits {

@@ -18,8 +18,7 @@ import (
 
 // verdicts is a seat without jobs whose rules give these verdicts in turn, and then the last one again.
 type verdicts struct {
-	turn.Jobs
-	turn.JobAttempt
+	plainJobs
 	left []rules.Verdict
 }
 

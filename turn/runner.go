@@ -161,4 +161,6 @@ type Calls interface {
 	// Fence returns an ErrFenced when the seat is not this tenure's any more. A runner asks before
 	// work that no call announces.
 	Fence() error
+	// Suspended reports whether the turn has asked a seat or for a job, and so may make no more calls.
+	Suspended() bool
 }

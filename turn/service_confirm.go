@@ -21,7 +21,7 @@ var confirmTool = tool.New(tool.NameConfirm, "Makes a call that was refused beca
 // fenced returns what makes the turn's calls, or nil if the runner was given other Calls, as in a reflection.
 func (c *programCalls) fenced() (fenced *fencedCalls) {
 	if a, asks := c.Calls.(*asking); asks {
-		fenced, _ = a.Calls.(*fencedCalls)
+		fenced = a.fenced
 	}
 
 	return fenced
@@ -70,8 +70,6 @@ func (c *programCalls) confirm(ctx context.Context, l Line) (value json.RawMessa
 
 // expectModel gives the rest of the attempt the guards against a model's repeats. No call may be under way.
 func (a *asking) expectModel() {
-	if c, ok := a.Calls.(*fencedCalls); ok {
-		c.turn.Rewords = true
-		c.earlier.ExpectRewording()
-	}
+	a.fenced.turn.Rewords = true
+	a.fenced.earlier.ExpectRewording()
 }

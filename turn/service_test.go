@@ -29,6 +29,8 @@ func (l leaseUntil) Fence() error {
 	return turn.ErrFenced
 }
 
+func (leaseUntil) Suspended() bool { return false }
+
 func (l leaseUntil) Call(context.Context, string, string, json.RawMessage) (json.RawMessage, error) {
 	return nil, l.Fence()
 }

@@ -44,7 +44,7 @@ type serviceTurn struct {
 func (s Service) newTurn(ctx context.Context, conn *service.Conn, req Request, calls Calls) *serviceTurn {
 	t := &serviceTurn{Service: s, conn: conn, name: req.run, calls: callsOfProgram(req, calls), fence: calls.Fence}
 	if a, asks := calls.(*asking); asks { // its fence closes when the turn suspends, but the service has yet to send its state
-		t.fence = a.Calls.Fence
+		t.fence = a.fenced.Fence
 		t.calls.requireConfirmation()
 	}
 

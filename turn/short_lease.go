@@ -66,13 +66,12 @@ func (a *attempt) lane() lane.Key { return lane.KeyOf(a.todo[0].mail.Conversatio
 // awaitCall returns 0 unless a former holder's call in this conversation, or for a copy of this mail, may still be under
 // way. Then it returns when to look again, since that holder records the result if it lives, and the whole delay.
 func (w *Worker) awaitCall(ctx context.Context, a *attempt) (pause time.Duration, _ preview.Delay) {
-	memory, ok := w.Memory.(lateMemory)
-	if !ok {
+	if w.Memory == nil {
 		return 0, preview.Delay{}
 	}
 	g, tenure := a.box.gate, a.box.m.Tenure
 	reading, cancel := context.WithTimeout(ctx, readFor)
-	call, epoch, unknown := memory.Unreturned(reading, tenure, threadOf(a.todo[0].mail.Conversation), idsOf(a.todo))
+	call, epoch, unknown := w.Memory.Unreturned(reading, tenure, threadOf(a.todo[0].mail.Conversation), idsOf(a.todo))
 	cancel()
 	if !unknown {
 		return 0, preview.Delay{}

@@ -170,6 +170,8 @@ func (s *station) Holding(string) string {
 	return s.run
 }
 
+func (*station) Holds(string) map[string]string { return nil }
+
 // begin lets a detached run hold the seat; end ends it.
 func (s *station) begin(run string) {
 	s.mu.Lock()

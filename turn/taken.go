@@ -10,35 +10,15 @@ import (
 	"github.com/seat-tenure/tenure/internal/job"
 )
 
-// takings is a Jobs that can give conversations to people (ADR 0115). It is not part of Jobs, which cannot gain methods.
-type takings interface {
-	// Taken reports whether a person has the conversation. It must not block.
-	Taken(handle, conversation string) bool
-	// WasTaken reports whether a taking of the conversation is still on record. It must not block.
-	WasTaken(handle, conversation string) bool
-	// UnlessTaken calls begin, or returns job.ErrTaken. A taking is stored either before that check, or after begin has returned.
-	UnlessTaken(ctx context.Context, handle, conversation string, begin func() error) error
-	// Keep stores mail for the person who has its conversation, and reports whether it has. Then the mail needs no turn.
-	// The error is job.ErrFull if there is no room.
-	Keep(ctx context.Context, m job.Arrival) (bool, error)
-}
-
-// deferrableJob is a DueJob that can wait for a person to give its conversation back.
-type deferrableJob interface {
-	// Defer makes the job's control mail stale. The job sends new mail when its conversation returns.
-	Defer(ctx context.Context) error
-}
-
 func (w *Worker) taken(handle, conversation string) bool {
-	people, ok := w.Jobs.(takings)
-	return ok && people.Taken(handle, conversation)
+	return w.Jobs != nil && w.Jobs.Taken(handle, conversation)
 }
 
 // unlessTaken returns what guards the beginning of a turn's calls.
 func (w *Worker) unlessTaken(t *Turn) func(ctx context.Context, begin func() error) error {
 	return func(ctx context.Context, begin func() error) error {
-		if people, ok := w.Jobs.(takings); ok {
-			return people.UnlessTaken(ctx, t.Seat, t.Events[0].Conversation, begin)
+		if w.Jobs != nil {
+			return w.Jobs.UnlessTaken(ctx, t.Seat, t.Events[0].Conversation, begin)
 		}
 		return begin()
 	}
@@ -97,15 +77,15 @@ func (w *Worker) finishTaken(ctx context.Context, a *attempt) disposition {
 	w.endRecord(ctx, a, outcome{Ending: EndMadeWay})
 	w.ended(EndMadeWay, a.turn)
 	a.log.Info(logTurnTaken)
-	if due, ok := a.due.(deferrableJob); ok {
-		return w.settleControl(ctx, a.box, a.todo[0].seq, insist(ctx, due.Defer))
+	if a.due != nil {
+		return w.settleControl(ctx, a.box, a.todo[0].seq, insist(ctx, a.due.Defer))
 	}
 	var e commands.Settlement
 	for _, t := range a.todo {
 		m, kept := a.batch.arrival(t), false
 		m.Stopped, m.Acted = true, a.unrepeatable()
 		err := insist(ctx, func(ctx context.Context) (err error) {
-			kept, err = w.Jobs.(takings).Keep(ctx, m)
+			kept, err = w.Jobs.Keep(ctx, m)
 			return err
 		})
 		if kept && err == nil {
@@ -129,15 +109,14 @@ func (b batch) arrival(t trigger) job.Arrival {
 // skipKept settles the triggers that are kept for a person, and returns the rest with proceed. Mail for which she has no
 // room is parked.
 func (w *Worker) skipKept(ctx context.Context, in *mailbox, b batch, all []trigger) (rest []trigger, v disposition) {
-	people, ok := w.Jobs.(takings)
-	if !ok {
+	if w.Jobs == nil {
 		return all, proceed
 	}
 	var ack []uint64
 	var full []trigger
 	for _, t := range all {
 		writing, cancel := outlast(ctx)
-		kept, err := people.Keep(writing, b.arrival(t))
+		kept, err := w.Jobs.Keep(writing, b.arrival(t))
 		cancel()
 		switch {
 		case errors.Is(err, job.ErrFull):

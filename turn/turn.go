@@ -251,8 +251,8 @@ func (w *Worker) callApproved(ctx context.Context, a *attempt, name string, args
 
 	step := callStep(began, "", name, args, value, err)
 	step.Approved, step.Rule = true, verdict.Rule
-	if calls.attester != nil {
-		step.Approval = calls.attester.Approval()
+	if a.jobs != nil {
+		step.Approval = a.jobs.Approval()
 	}
 	steps.From(ctx).Add(step)
 	past := tool.Past{Tool: name, Args: args, At: t.Began, Outcome: callOutcome(err), Value: value, Approved: true}
@@ -268,9 +268,8 @@ func (w *Worker) callApproved(ctx context.Context, a *attempt, name string, args
 func (w *Worker) callsOf(a *attempt, t *Turn, r Runner, before []tool.Past) (*fencedCalls, error) {
 	caller := t.Caller()
 	tools, err := tool.NewKit(caller, t.Tools)
-	attests, _ := a.jobs.(attester)
 	return &fencedCalls{
-		attester: attests, log: a.log, health: w.Hooks.Health,
+		jobs: a.jobs, log: a.log, health: w.Hooks.Health,
 		fence: func() error { return w.fence(t) }, unlessTaken: w.unlessTaken(t), tools: tools, turn: t,
 		earlier: tool.NewEarlier(caller, before, rewords(r)), memory: w.Memory, called: w.called, outliving: w.outliving(a, t),
 	}, err
@@ -287,7 +286,7 @@ func (w *Worker) invoke(ctx context.Context, a *attempt) (reply Reply, err error
 	}
 	countCalls(fenced.tools, taken)
 	defer func() { a.reached, a.calls, t.Called = fenced.reached(), fenced.made(), fenced.tools.Called() }()
-	calls := &asking{Calls: fenced, tools: fenced.tools, jobs: a.jobs, recorder: steps.From(ctx), flight: t.flight}
+	calls := &asking{fenced: fenced, tools: fenced.tools, jobs: a.jobs, recorder: steps.From(ctx), flight: t.flight}
 	if !calls.askedBefore(t.callsForAllMail()) {
 		if err := w.fence(t); err != nil { // the reads since prepare can outlast the lease
 			return Reply{}, err

@@ -30,6 +30,8 @@ type witness struct {
 
 func (w *witness) Fence() error { return nil }
 
+func (*witness) Suspended() bool { return false }
+
 func (w *witness) Call(ctx context.Context, _, tool string, args json.RawMessage) (json.RawMessage, error) {
 	if tool == "report" {
 		if json.Unmarshal(args, &w.pids) == nil {

@@ -70,6 +70,9 @@ type Runs interface {
 	// Holding names the run that holds the seat; "" when none does. Once a run has
 	// ended it is not named again, and then Inboxes.RunEnded is called.
 	Holding(handle string) (run string)
+	// Holds is asked in place of Holding if the seat runs several turns at once. Then a run holds its conversation and
+	// one place, not the seat. It returns those runs by conversation. Inboxes.JobsChanged is called when they change.
+	Holds(handle string) map[string]string
 }
 
 // Worker turns messages into turns, each message into at most one.

@@ -269,6 +269,8 @@ type hanging struct{ turn.Calls }
 
 func (hanging) Fence() error { return nil }
 
+func (hanging) Suspended() bool { return false }
+
 func (hanging) RoundTrip(r *http.Request) (*http.Response, error) {
 	<-r.Context().Done()
 	return nil, r.Context().Err()

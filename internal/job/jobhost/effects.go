@@ -200,9 +200,9 @@ func (d *Deps) Perform(ctx context.Context, t commands.Tenure, j job.Record, e j
 // beforeStop reads what a launch's stop would delete, unless that stop would not ask its host either. It fails while the stop must wait.
 func (d *Deps) beforeStop(ctx context.Context, t commands.Tenure, j job.Record, l events.JobLaunch) (err error) {
 	var ended bool
-	if hosts, known := d.Hosts.(presences); known {
+	if d.Hosts != nil {
 		ref := Ref(j, l)
-		if ended, err = sandbox.StopAfter(ref, hosts.Absence(ctx, ref), d.Store.LeaseTTL()); err != nil {
+		if ended, err = sandbox.StopAfter(ref, d.Hosts.Absence(ctx, ref), d.Store.LeaseTTL()); err != nil {
 			return err
 		}
 	}

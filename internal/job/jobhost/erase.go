@@ -69,8 +69,7 @@ func (h *Host) Erase(ctx context.Context, handle string, epoch uint64, erased fu
 
 // erasing reports whether an erasure that is under way has named a chain.
 func (d *Deps) erasing(chain string) bool {
-	erasures, ok := d.Worker.Erasures.(interface{ ErasingChain(chain string) bool })
-	return ok && erasures.ErasingChain(chain)
+	return d.Worker.Erasures != nil && d.Worker.Erasures.ErasingChain(chain)
 }
 
 // needs reports whether a job has a part, or would have it if a write landed late.

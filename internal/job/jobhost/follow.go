@@ -16,6 +16,8 @@ const followEvery = 2 * time.Second
 // Hosts reaches the nodes that host local sandboxes; *sandbox.Router does.
 type Hosts interface {
 	Read(ctx context.Context, ref sandbox.Ref, file sandbox.File, offset int64) (sandbox.Chunk, error)
+	// Absence returns how long the host of a launch is known to have been away, or 0.
+	Absence(ctx context.Context, ref sandbox.Ref) time.Duration
 }
 
 // following is the goroutine with which a tenure follows one launch of a job. A job has at most one at a time.

@@ -235,7 +235,7 @@ func holdsNow(jobs []*job.Record, j *job.Record) bool {
 	return job.Holds(*j) && (!j.Push.Due || taking(jobs, j.Conversation) == nil)
 }
 
-// Holds implements turn.ConversationRuns.
+// Holds implements turn.Runs.
 func (h *Host) Holds(handle string) map[string]string { return holds(h.Records.Jobs(handle)) }
 
 func holds(jobs []*job.Record) (byConversation map[string]string) {

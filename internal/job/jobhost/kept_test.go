@@ -140,6 +140,8 @@ type erasedNames []string
 func (e erasedNames) HasChain(chain string) bool { return slices.Contains(e, chain) }
 func (e erasedNames) HasMail(_, id string) bool  { return slices.Contains(e, id) }
 func (erasedNames) HasPosition(uint64) bool      { return false }
+func (erasedNames) Erasing(_, _ string) bool     { return false }
+func (erasedNames) ErasingChain(string) bool     { return false }
 
 func TestKeptMailOfAnErasedCustomerReachesNobody(t *testing.T) {
 	for id, erased := range map[string]bool{"lee": false, "kim": true, "eve": true, "gone": true} {

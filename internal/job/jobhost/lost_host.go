@@ -11,11 +11,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
-// presences is what Hosts must also do for the quick retry; *sandbox.Router does.
-type presences interface {
-	Absence(ctx context.Context, ref sandbox.Ref) time.Duration
-}
-
 // A hostWatch is what a holder knows of the host of one launch. It belongs to one goroutine.
 type hostWatch struct {
 	*seat
@@ -34,8 +29,8 @@ func (w *hostWatch) look(ctx context.Context) time.Duration {
 	if err == nil {
 		w.answered = time.Now()
 		w.status = status
-	} else if hosts, known := w.Hosts.(presences); known {
-		absent = hosts.Absence(ctx, w.ref)
+	} else if w.Hosts != nil {
+		absent = w.Hosts.Absence(ctx, w.ref)
 	}
 
 	return job.UntilLost(time.Since(w.answered), absent, w.Store.LeaseTTL())

@@ -106,15 +106,15 @@ func (r *Rehearsal) withdraw(_ context.Context, _ tool.Call, args withdrawArgs) 
 	return withdrawn(args), nil
 }
 
-// Check is asked by package turn before each call.
+// Check implements turn.JobAttempt. The verdict has no archive, so no call of a rehearsal is attested.
 func (r *Rehearsal) Check(t tool.Tool, args json.RawMessage, approved bool) rules.Verdict {
 	v := r.a.Check(t, args, approved)
-	if len(v.Totals) == 0 || r.Stopped == nil {
-		return v
+	if len(v.Totals) > 0 && r.Stopped != nil {
+		if full := r.a.check(t, args, approved, rules.Full); r.Stopped(t.Name, full) {
+			v = full
+		}
 	}
-	if full := r.a.check(t, args, approved, rules.Full); r.Stopped(t.Name, full) {
-		return full
-	}
+	v.Archive = nil
 	return v
 }
 
@@ -146,6 +146,22 @@ func (*Rehearsal) Launch(context.Context) {}
 
 // Close implements turn.JobAttempt.
 func (*Rehearsal) Close(bool, error) {}
+
+// RunEnd implements turn.JobAttempt.
+func (*Rehearsal) RunEnd() events.TurnRun { return events.TurnRun{} }
+
+// Approval implements turn.JobAttempt.
+func (*Rehearsal) Approval() events.Approval { return events.Approval{} }
+
+// Attest implements turn.JobAttempt.
+func (*Rehearsal) Attest(context.Context, string, int, string, rules.Verdict) error {
+	return errRehearsed
+}
+
+// Conclude implements turn.JobAttempt.
+func (*Rehearsal) Conclude(context.Context, string, int, events.CallOutcome) error {
+	return errRehearsed
+}
 
 // rehearsedRecords implements Records.
 type rehearsedRecords struct{ r *Rehearsal }

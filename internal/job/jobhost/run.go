@@ -43,10 +43,7 @@ func (d *Deps) runOf(handle string, j job.Record) events.TurnRun {
 
 // RunEnd is asked by a turn that has replied.
 func (a *attempt) RunEnd() events.TurnRun {
-	switch {
-	case a.rehearsed:
-		return events.TurnRun{}
-	case a.due == nil:
+	if a.due == nil {
 		return a.runOf(a.handle(), job.Record{})
 	}
 

@@ -16,6 +16,8 @@ type briefTaker struct{ Brief string }
 
 func (*briefTaker) Fence() error { return nil }
 
+func (*briefTaker) Suspended() bool { return false }
+
 func (b *briefTaker) Call(_ context.Context, _, _ string, args json.RawMessage) (json.RawMessage, error) {
 	return nil, json.Unmarshal(args, b)
 }

@@ -5,7 +5,9 @@ import (
 	"context"
 	"encoding/json"
 	"testing"
+	"time"
 
+	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
@@ -27,16 +29,24 @@ func (h *stepsHost) Read(_ context.Context, _ sandbox.Ref, _ sandbox.File, offse
 	return sandbox.Chunk{Data: h.file[offset:]}, nil
 }
 
+func (*stepsHost) Absence(context.Context, sandbox.Ref) time.Duration { return 0 }
+
 // Each line becomes one step that can be stored, and a stop that is retried reads no line again.
 func FuzzStepsOfAHost(f *testing.F) {
 	f.Add([]byte(`{"number":1,"kind":"answer","text":"a"}` + "\n" + `{"number":1,"kind":"own_tool","approved":true}` + "\n"))
 	f.Add([]byte(`{"number":-7,"kind":"gap","at":"2027-01-01T00:00:00+24:00"}` + "\n\nnull\n" + `{"kind":"ended"}` + "\n{"))
+
+	store, err := broker.NewMemory(broker.Config{Prefix: "acme", LeaseTTL: time.Minute})
+	if err != nil {
+		f.Fatal(err)
+	}
 
 	f.Fuzz(func(t *testing.T, file []byte) {
 		host := &stepsHost{file: file[:min(len(file), 1<<16)]}
 		var stored []events.TurnStep
 		var copied events.LaunchCopied
 		d := jobhost.Deps{Hosts: host, Sandboxes: &sandboxtest.Fake{}, Worker: &turn.Worker{}, Company: func() (c company.Company) { return c }}
+		d.Store = store
 		d.Steps = jobhost.StepDeps{
 			Enabled: func() bool { return true },
 			Copied:  func(context.Context, events.LaunchRecorded) (events.LaunchCopied, error) { return copied, nil },
