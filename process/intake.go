@@ -1,8 +1,16 @@
 package process
 
 import (
+	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/internal/work/intake"
 	"github.com/seat-tenure/tenure/internal/work/live"
+)
+
+// An Intake finds these by type assertion.
+var (
+	_ intake.Takings = jobReader{}
+	_ intake.Takings = jobAccess{}
+	_ intake.Ledger  = (*commands.Shell)(nil)
 )
 
 // newIntake returns a way in for mail that somebody waits for, as a channel needs it.

@@ -27,6 +27,10 @@ func (k keptMail) Keeps(_ context.Context, handle, id string) (bool, error) {
 	return handle == "support" && slices.Contains(k, id), nil
 }
 
+func (keptMail) KeptFrom(context.Context, string, string) (sender, conversation string, kept bool, _ error) {
+	return "", "", false, nil
+}
+
 func TestFollowingKeptMail(t *testing.T) {
 	result := job.FinishedID("job-" + events.RowKey("j"))
 	for name, c := range map[string]struct {

@@ -92,9 +92,7 @@ func (in *Intake) waitsForOther(ctx context.Context, mail events.Mail, before ui
 // keptOwner returns the owner of the mail with that id, if it is known to wait for a person. It costs too much to ask
 // for every mail.
 func (in *Intake) keptOwner(ctx context.Context, handle, id string) (o mailid.Owner, kept bool) {
-	if jobs, ok := in.Jobs.(interface {
-		KeptFrom(ctx context.Context, handle, mailID string) (sender, conversation string, kept bool, _ error)
-	}); ok {
+	if jobs, ok := in.Jobs.(Takings); ok {
 		o.Sender, o.Conversation, kept, _ = jobs.KeptFrom(ctx, handle, id)
 	}
 
