@@ -17,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/approval"
 	"github.com/seat-tenure/tenure/internal/support/identity"
+	"github.com/seat-tenure/tenure/internal/work/intake"
 	"github.com/seat-tenure/tenure/internal/work/jobinfo"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/projections"
@@ -31,8 +32,7 @@ const (
 
 // Jobs reads the fleet's jobs. A handle of "" stands for all seats.
 type Jobs interface {
-	// Get returns a job, or a refusal with the code UnknownJob.
-	Get(ctx context.Context, handle, id string) (events.JobRecorded, error)
+	intake.Jobs
 	// Load returns one of a job's values.
 	Load(ctx context.Context, j events.JobRecorded, v events.JobData) ([]byte, error)
 	// Tail returns the end of a running job's log.

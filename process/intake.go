@@ -1,16 +1,8 @@
 package process
 
 import (
-	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/internal/work/intake"
 	"github.com/seat-tenure/tenure/internal/work/live"
-)
-
-// An Intake finds these by type assertion.
-var (
-	_ intake.Takings = jobReader{}
-	_ intake.Takings = jobAccess{}
-	_ intake.Ledger  = (*commands.Shell)(nil)
 )
 
 // newIntake returns a way in for mail that somebody waits for, as a channel needs it.
@@ -18,6 +10,6 @@ func (n *Node) newIntake(previews *live.Hub, jobs jobReader) *intake.Intake {
 	a := answers{n}
 	return &intake.Intake{
 		Self: n.self, Subjects: n.Store.Subjects(), Company: a, Mail: n.shell, Completions: a, Events: a, View: a.View,
-		Jobs: jobs, Previews: previews, Resent: intake.MaybeResent(n.shell, newInboxReader(n).mailAfter),
+		Ledger: n.shell, Jobs: jobs, Previews: previews, Resent: intake.MaybeResent(n.shell, newInboxReader(n).mailAfter),
 	}
 }

@@ -95,6 +95,8 @@ type MailReader interface {
 	// Parked lists that mail, and with decided the mail that was replayed or dropped
 	// as well, newest first, before that position in DEAD; 0 starts at the newest.
 	Parked(handle string, decided bool, before uint64, limit int) (Page[Parked], error)
+	// ParkedUnder lists a seat's parked mail with that id that is not decided yet, oldest first, limit at most.
+	ParkedUnder(handle, eventID string, limit int) ([]Parked, error)
 }
 
 // BlockReader reads which senders are blocked.

@@ -108,21 +108,12 @@ func (in *Intake) result(ctx context.Context, w *work) (_ projections.Completion
 	return failed, true
 }
 
-// Takings knows the mail that waits for a person who has taken its conversation. A node's Intake.Jobs implements it.
-type Takings interface {
-	// Keeps reports whether a taking has the mail.
-	Keeps(ctx context.Context, handle, mailID string) (bool, error)
-	// KeptFrom also returns the sender and the conversation of that mail.
-	KeptFrom(ctx context.Context, handle, mailID string) (sender, conversation string, kept bool, _ error)
-}
-
 // isKept reports whether mail is known to wait for a person who has taken its conversation.
 func (in *Intake) isKept(ctx context.Context, handle, id string) bool {
-	jobs, ok := in.Jobs.(Takings)
-	if !ok {
+	if in.Jobs == nil {
 		return false
 	}
-	kept, _ := jobs.Keeps(ctx, handle, id) // it is asked again in a second
+	kept, _ := in.Jobs.Keeps(ctx, handle, id) // it is asked again in a second
 	return kept
 }
 

@@ -31,6 +31,16 @@ const (
 // Viewer runs fn on a snapshot of the views.
 type Viewer func(ctx context.Context, fn func(projections.Reader) error) error
 
+// Jobs reads the fleet's jobs, and the mail that waits for a person who has taken its conversation.
+type Jobs interface {
+	// Get returns a job, or a refusal with the code UnknownJob.
+	Get(ctx context.Context, handle, id string) (events.JobRecorded, error)
+	// Keeps reports whether a taking has the mail.
+	Keeps(ctx context.Context, handle, mailID string) (bool, error)
+	// KeptFrom also returns the sender and the conversation of that mail.
+	KeptFrom(ctx context.Context, handle, mailID string) (sender, conversation string, kept bool, _ error)
+}
+
 // Intake takes mail, and tells callers what became of it. How many may wait, and for how long, is for its adapters to
 // bound.
 type Intake struct {
@@ -52,10 +62,10 @@ type Intake struct {
 	Events interface {
 		GetEach(ctx context.Context, st events.Stream, positions []uint64) ([]events.Message, error)
 	}
+	// Ledger is nil in a replay.
+	Ledger Ledger
 	// Jobs may be nil.
-	Jobs interface {
-		Get(ctx context.Context, handle, id string) (events.JobRecorded, error)
-	}
+	Jobs Jobs
 	View Viewer
 	// Resent reports whether the sender may have sent parked mail again under its id. Then that copy decides.
 	Resent func(context.Context, projections.Parked) bool

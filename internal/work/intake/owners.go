@@ -77,8 +77,8 @@ func (in *Intake) waitsForOther(ctx context.Context, mail events.Mail, before ui
 	if err == nil && msg.Seq == seq {
 		return true
 	}
-	if ledger, ok := in.Mail.(Ledger); ok { // mail leaves the inbox before the view has its completion
-		if c, done, _ := ledger.Completed(ctx, mail.Handle, mail.ID); done {
+	if in.Ledger != nil { // mail leaves the inbox before the view has its completion
+		if c, done, _ := in.Ledger.Completed(ctx, mail.Handle, mail.ID); done {
 			return mailid.Of(mail).DiffersFrom(c)
 		}
 	}
@@ -92,8 +92,8 @@ func (in *Intake) waitsForOther(ctx context.Context, mail events.Mail, before ui
 // keptOwner returns the owner of the mail with that id, if it is known to wait for a person. It costs too much to ask
 // for every mail.
 func (in *Intake) keptOwner(ctx context.Context, handle, id string) (o mailid.Owner, kept bool) {
-	if jobs, ok := in.Jobs.(Takings); ok {
-		o.Sender, o.Conversation, kept, _ = jobs.KeptFrom(ctx, handle, id)
+	if in.Jobs != nil {
+		o.Sender, o.Conversation, kept, _ = in.Jobs.KeptFrom(ctx, handle, id)
 	}
 
 	return o, kept
@@ -103,9 +103,7 @@ func (in *Intake) keptOwner(ctx context.Context, handle, id string) (o mailid.Ow
 func (in *Intake) ParkedOwner(ctx context.Context, handle, id string, before uint64) (_ mailid.Owner, parked bool, _ error) {
 	var all []projections.Parked
 	err := in.View(ctx, func(r projections.Reader) (err error) {
-		if v, ok := r.(projections.View); ok {
-			all, err = v.ParkedUnder(handle, id, maxParkedRead)
-		}
+		all, err = r.ParkedUnder(handle, id, maxParkedRead)
 		return err
 	})
 	if err != nil {
