@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 // SenderBlock returns the newest event that blocks or unblocks the sender with that digest. It asks the log's leader,
@@ -21,7 +20,7 @@ func (s *Shell) SetSenderBlock(ctx context.Context, digest string, blocked bool,
 	if blocked {
 		e = events.SenderBlocked{Digest: digest, By: by}
 	}
-	err := retry.OnConflict(maxTries, func() error {
+	err := events.RetryOnConflict(maxTries, func() error {
 		last, err := s.SenderBlock(ctx, digest)
 		if _, was := last.Event.(events.SenderBlocked); err != nil || was == blocked {
 			position = last.Seq

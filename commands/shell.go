@@ -12,7 +12,6 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/support/coalesce"
-	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 // Log is what the shell needs of the event log. Append and AppendBatch settle
@@ -124,7 +123,7 @@ func (s *Shell) newest(ctx context.Context, st events.Stream, subject string) (r
 
 // tries runs attempt until it does anything but run into a conflict.
 func tries(what fmt.Stringer, attempt func() error) error {
-	err := retry.OnConflict(maxTries, attempt)
+	err := events.RetryOnConflict(maxTries, attempt)
 	if errors.Is(err, events.ErrConflict) {
 		return fmt.Errorf("%s: others wrote first %d times: %w", what, maxTries, err)
 	}

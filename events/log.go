@@ -130,3 +130,15 @@ func (e *ConflictError) Error() string {
 
 // Is makes errors.Is(err, ErrConflict) hold.
 func (e *ConflictError) Is(target error) bool { return target == ErrConflict }
+
+// RetryOnConflict calls try until it returns anything but ErrConflict, at most that many times, and returns its last
+// error. It does not pause: a conflict means that another write has landed, so try reads and decides again.
+func RetryOnConflict(attempts int, try func() error) error {
+	for {
+		err := try()
+		attempts--
+		if attempts <= 0 || !errors.Is(err, ErrConflict) {
+			return err
+		}
+	}
+}

@@ -14,7 +14,6 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/estate/records"
-	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 const (
@@ -32,7 +31,7 @@ func (r *replica) write(ctx context.Context, q records.Request, info broker.Stre
 	if person, ok := strings.CutPrefix(q.By, records.ByPerson("")); ok {
 		ctx = commands.Acting(ctx, person, q.Reason)
 	}
-	err = retry.OnConflict(maxConflicts, func() (err error) {
+	err = events.RetryOnConflict(maxConflicts, func() (err error) {
 		if q.Method == records.Notify {
 			return r.notify(ctx, q.ID)
 		}

@@ -17,7 +17,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/prune"
 	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/links"
-	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/internal/work/outcome"
 	"github.com/seat-tenure/tenure/refusal"
 )
@@ -65,7 +64,7 @@ const maxConflicts = 20
 
 // update stores what change makes of a person's record, and returns it. change gets a copy, perhaps several times.
 func (s *Service) update(ctx context.Context, person string, change func(Record) Record) (next Record, err error) {
-	err = retry.OnConflict(maxConflicts, func() error {
+	err = events.RetryOnConflict(maxConflicts, func() error {
 		old, seq, err := s.Records.LastNotices(ctx, person)
 		if err != nil {
 			next = old

@@ -10,7 +10,6 @@ import (
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/support/identity"
-	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 // SessionFor is how long a session lasts.
@@ -175,7 +174,7 @@ func (s *Service) noteSignOuts(counts map[string]uint64) map[string]uint64 {
 func (s *Service) SignOut(ctx context.Context, handle string) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 3*brokerTimeout)
 	defer cancel()
-	err := retry.OnConflict(maxConflicts, func() error { return s.countSignOut(ctx, handle) })
+	err := events.RetryOnConflict(maxConflicts, func() error { return s.countSignOut(ctx, handle) })
 	if err == nil {
 		s.Log.Info("signed_out", "person", handle)
 	}

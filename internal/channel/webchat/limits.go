@@ -9,7 +9,6 @@ import (
 
 	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/internal/work/attach"
 )
 
@@ -73,7 +72,7 @@ func (c count) add(q quota, day string, more count) (count, error) {
 // charge counts more against all of the quotas, or against none. The counts are the fleet's, so neither another
 // node nor a restart gives more room. now is in the company's time zone.
 func (s *Store) charge(ctx context.Context, seat string, qs []quota, now time.Time, more count) error {
-	return retry.OnConflict(maxConflicts, func() error {
+	return events.RetryOnConflict(maxConflicts, func() error {
 		ws := make([]events.Write, len(qs))
 		for i, q := range qs {
 			subject := s.subject(seat, "count", q.counter)

@@ -17,7 +17,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel/hook"
 	"github.com/seat-tenure/tenure/internal/fleet/follow"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
-	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/internal/support/texts"
 )
 
@@ -103,7 +102,7 @@ func (s *Store) Read(ctx context.Context, v Visitor, after uint64, fn func(Entry
 
 // Append adds an entry to the visitor's transcript, unless it is there.
 func (s *Store) Append(ctx context.Context, v Visitor, e Entry) error {
-	return retry.OnConflict(maxConflicts, func() error {
+	return events.RetryOnConflict(maxConflicts, func() error {
 		found, last, err := s.find(ctx, v, e.From, e.ID)
 		if found || err != nil {
 			return err
@@ -152,7 +151,7 @@ func (s *Store) key(ctx context.Context, day int64, create bool) (key []byte, _ 
 		return known.([]byte), nil
 	}
 	subject := s.subject("_key", strconv.FormatInt(day, 10))
-	err := retry.OnConflict(maxConflicts, func() error {
+	err := events.RetryOnConflict(maxConflicts, func() error {
 		m, err := s.stream().Last(ctx, subject)
 		switch {
 		case err == nil:

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
 	"github.com/seat-tenure/tenure/internal/support/health"
 	"github.com/seat-tenure/tenure/internal/support/retry"
@@ -133,7 +134,7 @@ func (b *Board) update(ctx context.Context, change func(State) State) (after Sta
 		return b.unshared, nil
 	}
 
-	err := retry.OnConflict(maxConflicts, func() error {
+	err := events.RetryOnConflict(maxConflicts, func() error {
 		before, version, err := b.Cell.Load(ctx)
 		if err != nil {
 			return err

@@ -27,7 +27,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/job/approval"
 	"github.com/seat-tenure/tenure/internal/job/lost"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
-	"github.com/seat-tenure/tenure/internal/support/retry"
 	"github.com/seat-tenure/tenure/part"
 	"github.com/seat-tenure/tenure/refusal"
 	"github.com/seat-tenure/tenure/turn"
@@ -329,7 +328,7 @@ const maxConflicts = 20
 // is no such job, and may be called several times. The position is 0 if nothing changed.
 func (s *seat) update(ctx context.Context, key string, decide func(job.Record) (_ job.Record, changed bool, _ error)) (position uint64, err error) {
 	defer s.reconcile(key)
-	err = retry.OnConflict(maxConflicts, func() error {
+	err = events.RetryOnConflict(maxConflicts, func() error {
 		old := s.get(key)
 		j, changed, err := decide(old)
 		if err != nil || !changed {

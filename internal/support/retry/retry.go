@@ -1,26 +1,12 @@
-// Package retry tries an operation again: at once after a conflict, or after pauses that grow.
+// Package retry tries an operation again, after pauses that grow.
 package retry
 
 import (
 	"context"
-	"errors"
 	"time"
 
-	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/support/timing"
 )
-
-// OnConflict calls try until it returns anything but events.ErrConflict, at most that many times, and returns its last
-// error. It does not pause: a conflict means that another write has landed, so try reads and decides again.
-func OnConflict(attempts int, try func() error) error {
-	for {
-		err := try()
-		attempts--
-		if attempts <= 0 || !errors.Is(err, events.ErrConflict) {
-			return err
-		}
-	}
-}
 
 // Pauses are the pauses of one loop. They are not safe for concurrent use.
 type Pauses struct{ last, first, limit time.Duration }

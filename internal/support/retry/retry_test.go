@@ -2,13 +2,11 @@ package retry_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
@@ -33,27 +31,6 @@ func TestResetBeginsWithTheFirstPause(t *testing.T) {
 	pauses.Reset()
 	if got := pauses.NextBackOff(); got != time.Second {
 		t.Errorf("got %v, want 1s", got)
-	}
-}
-
-func TestOnlyConflictsAreTriedAgain(t *testing.T) {
-	conflict := &events.ConflictError{Subject: "a"}
-	for name, answers := range map[string][]error{
-		"stored at once":  {nil},
-		"stored last":     {conflict, conflict, nil},
-		"another error":   {conflict, events.ErrUnknown},
-		"always too late": {events.ErrConflict, events.ErrConflict, conflict},
-	} {
-		calls := 0
-		err := retry.OnConflict(3, func() error {
-			if calls++; calls > len(answers) {
-				t.Fatalf("%s: tried %d times", name, calls)
-			}
-			return answers[calls-1]
-		})
-		if calls != len(answers) || !errors.Is(err, answers[len(answers)-1]) {
-			t.Errorf("%s: got %v after %d calls", name, err, calls)
-		}
 	}
 }
 

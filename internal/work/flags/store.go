@@ -17,7 +17,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/level"
 	"github.com/seat-tenure/tenure/internal/fleet/prune"
 	"github.com/seat-tenure/tenure/internal/fleet/streams"
-	"github.com/seat-tenure/tenure/internal/support/retry"
 )
 
 const (
@@ -100,7 +99,7 @@ func (s *Store) append(ctx context.Context, subject string, f Flag) (replaced ui
 		_, err = broker.NewLog(s.Broker).Append(ctx, streams.Chats, w)
 		return err
 	}
-	err = retry.OnConflict(maxConflicts, func() error {
+	err = events.RetryOnConflict(maxConflicts, func() error {
 		if s.Gate == nil {
 			return write()
 		}
