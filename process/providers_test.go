@@ -98,7 +98,7 @@ providers:
   openai: {api: openai-chat}
 roles: [` + roles + `]`
 	return boot(t, f, id, []byte(doc), func(g *process.Given) {
-		g.Runner, g.Secrets, g.Chat = nil, secret.Vault{Dir: dir}, (&llm{}).chat()
+		g.Runner, g.Secrets, g.Chat = nil, secret.Vault{Dir: dir}, (&scriptedModel{}).chat()
 		g.Chat.URL, g.Chat.Client.Transport = "http://chat.example/v1/chat/completions", p
 		g.WithProviders(map[string]string{"OPENAI_BASE_URL": "http://maker.example/v1", "OPENAI_API_KEY": "from-the-environment"}, p)
 	})

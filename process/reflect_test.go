@@ -35,13 +35,13 @@ func (learner) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tur
 	return reply, err
 }
 
-// llm is a language model that says these messages, one after the other.
-type llm struct {
+// scriptedModel is a language model that says these messages, one after the other.
+type scriptedModel struct {
 	says  []string
 	asked []string // the questions
 }
 
-func (l *llm) RoundTrip(r *http.Request) (*http.Response, error) {
+func (l *scriptedModel) RoundTrip(r *http.Request) (*http.Response, error) {
 	question, err := io.ReadAll(r.Body)
 	if err != nil || len(l.says) == len(l.asked) {
 		return nil, errors.Join(err, errors.New("it has nothing more to say"))
@@ -51,7 +51,7 @@ func (l *llm) RoundTrip(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(`{"choices":[{"message":` + message + `}]}`))}, nil
 }
 
-func (l *llm) chat() *openai.Chat {
+func (l *scriptedModel) chat() *openai.Chat {
 	return &openai.Chat{Endpoint: openai.Endpoint{URL: "https://models.acme.example/v1/chat/completions", Model: "m", Client: http.Client{Transport: l}}}
 }
 
@@ -65,7 +65,7 @@ func TestModelHoldsASeat(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
-		model := &llm{says: []string{calls("send", `{"to":"writer","data":{"text":"Please answer Ada."}}`), `{"content":"Passed on to writer."}`}}
+		model := &scriptedModel{says: []string{calls("send", `{"to":"writer","data":{"text":"Please answer Ada."}}`), `{"content":"Passed on to writer."}`}}
 		doc := []byte("company: {name: Acme}\nroles:\n  - {handle: triage, runner: {model: {prompt: Pass each question on., name: small}}}\n  - {handle: writer, runner: {echo: {}}}\n")
 		a := boot(t, f, "a", doc, func(g *process.Given) { g.Chat, g.Runner = model.chat(), nil })
 		awaitShares(t, time.Minute, []*hosted{a}, 2)
@@ -94,7 +94,7 @@ func TestM9ModelLearnsFromTurns(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
-		model := &llm{says: []string{calls("remember", `{"text":"Ada likes short answers."}`), `{"content":"I kept a note."}`}}
+		model := &scriptedModel{says: []string{calls("remember", `{"text":"Ada likes short answers."}`), `{"content":"I kept a note."}`}}
 		doc := []byte("company: {name: Acme}\nroles:\n  - {handle: writer, runner: {exec: [agent]}}\n")
 		a := boot(t, f, "a", doc, func(g *process.Given) {
 			g.Runner = func(company.Role) turn.Runner { return learner{} }
@@ -138,7 +138,7 @@ func TestM9ModelMakesWay(t *testing.T) {
 		doc := []byte("company: {name: Acme}\nroles:\n  - {handle: writer, runner: {exec: [agent], acts_outside: true}}\n")
 		a := boot(t, f, "a", doc, func(g *process.Given) {
 			g.Runner = func(company.Role) turn.Runner { return learner{} }
-			g.Chat = (&llm{}).chat()
+			g.Chat = (&scriptedModel{}).chat()
 			g.Chat.Client.Transport = slow{}
 		})
 		awaitShares(t, time.Minute, []*hosted{a}, 1)
@@ -160,7 +160,7 @@ func TestM9ModelOfASeatLooksBack(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
-		model := &llm{says: []string{`{"content":"Fine."}`, calls("remember", `{"text":"Ada likes short answers."}`), `{"content":"I kept a note."}`}}
+		model := &scriptedModel{says: []string{`{"content":"Fine."}`, calls("remember", `{"text":"Ada likes short answers."}`), `{"content":"I kept a note."}`}}
 		doc := []byte("company: {name: Acme}\nroles:\n  - {handle: writer, runner: {model: {prompt: Answer each question.}}, learning: {by: runner}}\n")
 		a := boot(t, f, "a", doc, func(g *process.Given) { g.Chat, g.Runner = model.chat(), nil })
 		awaitShares(t, time.Minute, []*hosted{a}, 1)

@@ -45,7 +45,7 @@ func TestMailBeyondAnAllowanceIsParkedAndOthersGoOn(t *testing.T) {
 	t.Parallel()
 	const role = modelRole + "budget: {turns: {day: 200}, tokens: {day: 1000}}, allowance: {budget: 1%}" // 2 turns, 10 tokens
 	run := func(_ *spender, ctx context.Context, req turn.Request, calls turn.Calls) error {
-		client := http.Client{Transport: &llm{answers: []string{`{"content":"Done."}`}}}
+		client := http.Client{Transport: &scriptedModel{answers: []string{`{"content":"Done."}`}}}
 		_, err := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: client}}}.Run(ctx, req.WithAnyFile(), calls)
 		return err
 	}

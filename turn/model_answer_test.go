@@ -53,7 +53,7 @@ func TestModelRepliesWithAnAnswer(t *testing.T) {
 		"empty without any work":   {turn.TriggerEvent{ID: "schedule:tidy"}, []string{empty}, 0, 3, "", "neither text nor a call"},
 		"empty for a reflection":   {turn.TriggerEvent{Type: events.ReflectionDue}, []string{call, empty}, 1, 2, "", ""},
 	} {
-		l, calls := &llm{answers: c.answers}, 0
+		l, calls := &scriptedModel{answers: c.answers}, 0
 		work := turn.Turn{Request: turn.Request{Events: []turn.TriggerEvent{c.mail}, Tools: []tool.Tool{{Name: "post__book"}}}}
 		work.Brief(time.Unix(0, 0), "", func(string) bool { return false })
 		does := func(string, json.RawMessage) (json.RawMessage, error) { calls++; return []byte(`{}`), nil }

@@ -58,7 +58,7 @@ func runCalls(t *testing.T, calls turn.Calls, names []string, seconds func(i int
 	for i, name := range names {
 		wanted = append(wanted, fmt.Sprintf(`{"id":"%d","function":{"name":%q,"arguments":"{\"for\":%d,\"n\":%d}"}}`, i, name, seconds(i), i))
 	}
-	l := &llm{answers: []string{`{"tool_calls":[` + strings.Join(wanted, ",") + `]}`, modelSays("Done.")}}
+	l := &scriptedModel{answers: []string{`{"tool_calls":[` + strings.Join(wanted, ",") + `]}`, modelSays("Done.")}}
 	_, err = modelAt(l).Run(t.Context(), turn.Request{Tools: shopTools}, calls)
 	for _, m := range l.last {
 		if m.CallID != "" {

@@ -268,7 +268,7 @@ func TestALostSeatSendsNoShortRequest(t *testing.T) {
 
 func TestASeatThatIsLostDuringTheCheckOfItsBudgetAsksNoModel(t *testing.T) {
 	t.Parallel()
-	l, checks := &llm{answers: []string{`{"content":"Done."}`}}, 0
+	l, checks := &scriptedModel{answers: []string{`{"content":"Done."}`}}, 0
 	m := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: l}}}}
 	_, err := m.Run(t.Context(), turn.Request{}, asks{nil, func() bool { checks++; return checks > 1 }})
 	if !errors.Is(err, turn.ErrFenced) || l.last != nil {

@@ -16,7 +16,7 @@ import (
 // TestResumeKeepsFilesInTheirMessage: the conversation begins as it did, so the reasoning that is bound to it stays valid.
 func TestResumeKeepsFilesInTheirMessage(t *testing.T) {
 	t.Parallel()
-	l := &llm{answers: []string{`{"content":"Done."}`}}
+	l := &scriptedModel{answers: []string{`{"content":"Done."}`}}
 	m := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: l}}}}
 	run := func(req turn.Request) []openai.ChatMessage {
 		if _, err := m.Run(t.Context(), req.WithAnyFile(), asks{nil, func() bool { return false }}); err != nil {

@@ -18,14 +18,14 @@ import (
 	"github.com/seat-tenure/tenure/turn"
 )
 
-// llm answers as a language model would, from a script. The last answer is repeated.
-type llm struct {
+// scriptedModel answers as a language model would, from a script. The last answer is repeated.
+type scriptedModel struct {
 	answers []string // messages
 	read    []string // the last message of each question
 	last    []openai.ChatMessage
 }
 
-func (l *llm) RoundTrip(r *http.Request) (*http.Response, error) {
+func (l *scriptedModel) RoundTrip(r *http.Request) (*http.Response, error) {
 	var asked struct{ Messages []openai.ChatMessage }
 	if err := json.NewDecoder(r.Body).Decode(&asked); err != nil {
 		return nil, err
@@ -102,7 +102,7 @@ func TestModel(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				l := &llm{answers: c.answers}
+				l := &scriptedModel{answers: c.answers}
 				m := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Model: "m", Client: http.Client{Transport: l}}}, Timeout: time.Minute}
 				called := false
 				does := func(tool string, args json.RawMessage) (json.RawMessage, error) {
@@ -128,7 +128,7 @@ func TestModel(t *testing.T) {
 // reads the results in the order of its calls.
 func TestModelAsksLast(t *testing.T) {
 	t.Parallel()
-	l := &llm{answers: []string{`{"tool_calls":[{"id":"1","function":{"name":"ask"}},{"id":"2","function":{"name":"recall"}},{"id":"3","function":{"name":"send"}}]}`, `{"content":"Done."}`}}
+	l := &scriptedModel{answers: []string{`{"tool_calls":[{"id":"1","function":{"name":"ask"}},{"id":"2","function":{"name":"recall"}},{"id":"3","function":{"name":"send"}}]}`, `{"content":"Done."}`}}
 	m := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Model: "m", Client: http.Client{Transport: l}}}}
 	var called []string
 	does := func(tool string, _ json.RawMessage) (json.RawMessage, error) {
@@ -147,7 +147,7 @@ func TestModelGoesOnAfterOddArguments(t *testing.T) {
 	t.Parallel()
 	for _, args := range []string{``, `null`, `[1]`, `"boat"`, `{"query":`, `{"query":1} {}`} {
 		written, _ := json.Marshal(args)
-		l := &llm{answers: []string{`{"tool_calls":[{"id":"1","function":{"name":"recall","arguments":` + string(written) + `}}]}`, `{"content":"Done."}`}}
+		l := &scriptedModel{answers: []string{`{"tool_calls":[{"id":"1","function":{"name":"recall","arguments":` + string(written) + `}}]}`, `{"content":"Done."}`}}
 		m := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Model: "m", Client: http.Client{Transport: l}}}}
 		refuses := func(string, json.RawMessage) (json.RawMessage, error) { return nil, errors.New("write them again") }
 		reply, err := m.Run(t.Context(), turn.Request{Seat: "writer", Tools: []tool.Tool{{Name: "recall"}}, Attempt: 1}, asks{refuses, func() bool { return false }})
@@ -177,7 +177,7 @@ func TestReviewer(t *testing.T) {
 		"no verdict":         {[]string{draft, `{"content":"Nice."}`}, "", "gave no verdict: Nice."},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			l := &llm{answers: c.answers}
+			l := &scriptedModel{answers: c.answers}
 			m := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Model: "m", Client: http.Client{Transport: l}}}, Review: "Days must be right."}
 			reply, err := m.Run(t.Context(), turn.Request{Seat: "writer"}, asks{nil, func() bool { return false }})
 			if string(reply.JSON) != c.want || (err == nil) != (c.fails == "") || err != nil && !strings.Contains(err.Error(), c.fails) {
@@ -194,17 +194,17 @@ func TestReviewer(t *testing.T) {
 type away struct {
 	until  time.Time
 	status int // that it answers with; 0: it does not answer
-	llm    *llm
+	model  *scriptedModel
 }
 
 func (a away) RoundTrip(r *http.Request) (*http.Response, error) {
-	if time.Now().Before(a.until) && len(a.llm.read) > 0 {
+	if time.Now().Before(a.until) && len(a.model.read) > 0 {
 		if a.status != 0 {
 			return &http.Response{StatusCode: a.status, Body: http.NoBody}, nil
 		}
 		return nil, errors.New("connection refused")
 	}
-	return a.llm.RoundTrip(r)
+	return a.model.RoundTrip(r)
 }
 
 // TestModelWaitsForItsEndpoint: a turn in which the model has called a tool is not given up because the
@@ -234,7 +234,7 @@ func TestModelWaitsForItsEndpoint(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				endpoint := away{time.Now().Add(5 * time.Minute), c.status, &llm{answers: c.answers, read: c.asked}}
+				endpoint := away{time.Now().Add(5 * time.Minute), c.status, &scriptedModel{answers: c.answers, read: c.asked}}
 				m := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}}}
 				does := func(string, json.RawMessage) (json.RawMessage, error) { return json.RawMessage(`{}`), nil }
 				reply, err := m.Run(t.Context(), turn.Request{Seat: "writer", Attempt: c.attempt, Tools: []tool.Tool{recall}}, asks{does, func() bool { return false }})
@@ -251,7 +251,7 @@ func TestAKeyThatIsRevokedInMidTurn(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		recall := tool.New("recall", "Searches.", false, func(context.Context, tool.Call, struct{}) (any, error) { return nil, nil })
-		endpoint := away{time.Now().Add(time.Hour), 401, &llm{answers: []string{`{"tool_calls":[{"id":"1","function":{"name":"recall","arguments":"{}"}}]}`}}}
+		endpoint := away{time.Now().Add(time.Hour), 401, &scriptedModel{answers: []string{`{"tool_calls":[{"id":"1","function":{"name":"recall","arguments":"{}"}}]}`}}}
 		m := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}}}
 		does := func(string, json.RawMessage) (json.RawMessage, error) { return json.RawMessage(`{}`), nil }
 		_, err := m.Run(t.Context(), turn.Request{Seat: "writer", Attempt: 1, Tools: []tool.Tool{recall}}, asks{does, func() bool { return false }})

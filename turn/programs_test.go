@@ -53,7 +53,7 @@ var behaviours = map[string]func(p program, args []string){
 	"env":           func(p program, _ []string) { p.done(os.Environ()) },
 	"pipes":         func(p program, _ []string) { p.done(inheritedPipes()) },
 	"heir":          func(p program, _ []string) { spawn("heir", "pause"); p.done("left one behind") },
-	"node":          node,
+	"node":          runNode,
 	"ignore-stdin":  func(p program, _ []string) { os.Stdin.Close(); p.call("ignored", nil); p.done("fine") },
 	"agent-cli":     agentCLI,
 	"marked-parent": func(program, []string) { fmt.Fprintln(os.Stdout, spawn("scrubbed", "pause")); pause() },
@@ -239,9 +239,9 @@ func chatter(p program, args []string) {
 	p.done(nil)
 }
 
-// node is a node that runs three turns at once until it is killed. It prints the
+// runNode is a node that runs three turns at once until it is killed. It prints the
 // pids that its programs report. "wedged" on stdin makes it exit with 75, and "stopped" ends its lease and stops it.
-func node(_ program, args []string) {
+func runNode(_ program, args []string) {
 	programs := [][]string{{"family", "scrubbed", "stubborn"}, {"family", "marked", "pause"}, {"family", "scrubbed", "pause"}}
 	var left atomic.Int64
 	left.Store(int64(time.Hour))

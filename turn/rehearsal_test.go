@@ -49,7 +49,7 @@ func rehearsedTurn() *turn.Turn {
 	return t
 }
 
-func (l *llm) asModel() turn.Model {
+func (l *scriptedModel) asModel() turn.Model {
 	return turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Model: "m", Client: http.Client{Transport: l}}}, History: 100}
 }
 
@@ -59,7 +59,7 @@ const callsRecall = `{"tool_calls":[{"id":"1","function":{"name":"recall","argum
 func TestARehearsalReadsTheHistoryThatItIsGiven(t *testing.T) {
 	t.Parallel()
 	var made []string
-	l := &llm{answers: []string{callsRecall, `{"content":"Done."}`}}
+	l := &scriptedModel{answers: []string{callsRecall, `{"content":"Done."}`}}
 	r := rehearsalOf(l.asModel(), &made)
 	earlier := r.Run(t.Context(), rehearsedTurn())
 	if earlier.Err != nil || earlier.Exchange == nil || len(earlier.Steps) < 3 || len(made) != 1 {
@@ -80,7 +80,7 @@ func TestARehearsalReadsTheHistoryThatItIsGiven(t *testing.T) {
 func TestAFencedRehearsalAsksNoMore(t *testing.T) {
 	t.Parallel()
 	var made []string
-	l := &llm{answers: []string{callsRecall, `{"content":"Done."}`}}
+	l := &scriptedModel{answers: []string{callsRecall, `{"content":"Done."}`}}
 	r := rehearsalOf(l.asModel(), &made)
 	moved := errors.New("moved")
 	r.Fence = func() error {
@@ -106,7 +106,7 @@ func givenRound(name, args string, outcome events.CallOutcome) []events.TurnStep
 func TestGivenRoundsRepeatOnlyTheNamedCallsThatWereMade(t *testing.T) {
 	t.Parallel()
 	var made []string
-	l := &llm{answers: []string{`{"content":"Asked."}`}}
+	l := &scriptedModel{answers: []string{`{"content":"Asked."}`}}
 	r := rehearsalOf(l.asModel(), &made)
 	r.Repeated = []string{"recall"}
 	r.Given = slices.Concat(givenRound("recall", `{"n":1}`, events.CallMade), givenRound("look", `{"n":2}`, events.CallMade), givenRound("recall", `{"n":3}`, events.CallRefused))

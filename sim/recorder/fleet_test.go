@@ -41,14 +41,14 @@ type fleet struct {
 	*seattest.Fleet
 	*outside
 	t          *testing.T
-	nodes      map[string]*node // those that run
-	booted     []*node
+	nodes      map[string]*member // those that run
+	booted     []*member
 	embeddings *openai.Embeddings // of nodes that start from now on
 	archive    archiver.Target    // likewise
 	evidence   objectstest.Memory
 }
 
-type node struct {
+type member struct {
 	*nodetest.Node
 	api, hooks *listener
 	tools      *tools
@@ -58,7 +58,7 @@ func (f *fleet) start(ids ...string) {
 	tokens, err := graph.ParseTokens("tokens", "ops:"+tokenOf("ops")+"\nada:"+tokenOf("ada")+" decide")
 	f.must(err)
 	for _, id := range ids {
-		n := &node{api: newListener(), hooks: newListener(), tools: &tools{}}
+		n := &member{api: newListener(), hooks: newListener(), tools: &tools{}}
 		n.Node = nodetest.Start(f.t.Context(), f.Fleet, id, func(twin *nodetest.Node, g *process.Given) {
 			g.Config.Node.Roles, g.Config.Slack.URL, g.Prune = config.Roles, slacktest.URL, 10*time.Second
 			g.Config.Mailbox.Tick, g.Config.Mailbox.ResumeAfter = 20*time.Second, 30*time.Second
@@ -76,7 +76,7 @@ func (f *fleet) start(ids ...string) {
 	f.Advance(time.Second)
 }
 
-func (f *fleet) kill(n *node) {
+func (f *fleet) kill(n *member) {
 	n.Kill()
 	delete(f.nodes, n.ID)
 }
@@ -148,7 +148,7 @@ func (f *fleet) expect(name, words string) (await func() events.Recorded) {
 }
 
 // holder waits until a node runs the seat.
-func (f *fleet) holder(seat string) (holder *node) {
+func (f *fleet) holder(seat string) (holder *member) {
 	f.t.Helper()
 	f.until(seat+" is held", func() bool {
 		for _, n := range f.nodes {
@@ -162,21 +162,21 @@ func (f *fleet) holder(seat string) (holder *node) {
 }
 
 // other returns the first node that runs and is not n.
-func (f *fleet) other(n *node) *node {
+func (f *fleet) other(n *member) *member {
 	return f.nodes[nodeIDs[slices.IndexFunc(nodeIDs, func(id string) bool { return f.nodes[id] != nil && f.nodes[id] != n })]]
 }
 
-func (n *node) call(as, line, body string) ([]byte, error) {
+func (n *member) call(as, line, body string) ([]byte, error) {
 	return n.api.request(line, body, http.Header{"Authorization": {"Bearer " + tokenOf(as)}, "Content-Type": {"application/json"}})
 }
 
-func (n *node) ask(as, query string) ([]byte, error) {
+func (n *member) ask(as, query string) ([]byte, error) {
 	body, _ := json.Marshal(map[string]string{"query": query})
 	return n.call(as, "POST /graphql", string(body))
 }
 
 // mutate has a node carry out a mutation, which must be accepted.
-func (f *fleet) mutate(n *node, as, mutation string) {
+func (f *fleet) mutate(n *member, as, mutation string) {
 	f.t.Helper()
 	selection := "__typename"
 	if strings.Contains(mutation, "reason:") {
@@ -195,7 +195,7 @@ func (f *fleet) do(format string, args ...any) {
 }
 
 // try has ops ask a node for an operation that may fail.
-func (f *fleet) try(n *node, format string, args ...any) {
+func (f *fleet) try(n *member, format string, args ...any) {
 	operation := fmt.Sprintf(format, args...)
 	answer, err := n.ask("ops", "mutation {"+operation+" {... on Refused {message}}}")
 	f.t.Logf("%s: %s %v", operation, answer, err)

@@ -47,7 +47,7 @@ func TestRecordTheShop(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, 4, 2, 5, 58, 0, 0, time.UTC))) // two minutes before the morning report
-		f := &fleet{Fleet: seattest.New(t, 30*time.Second), outside: newOutside(t), t: t, nodes: map[string]*node{}, embeddings: embedder()}
+		f := &fleet{Fleet: seattest.New(t, 30*time.Second), outside: newOutside(t), t: t, nodes: map[string]*member{}, embeddings: embedder()}
 		defer f.stopAll()
 		defer close(f.recorded)
 		f.start(nodeIDs...)
@@ -273,9 +273,9 @@ func (f *fleet) parkMail() {
 
 // moveSeats has handoffs end in each way, and fences leases.
 func (f *fleet) moveSeats() {
-	move := func(meanwhile func(target *node), ending string) {
+	move := func(meanwhile func(target *member), ending string) {
 		f.Advance(40 * time.Second) // until a declined seat may be offered again
-		byLoad := slices.SortedFunc(maps.Values(f.nodes), func(a, b *node) int { return len(a.Held()) - len(b.Held()) })
+		byLoad := slices.SortedFunc(maps.Values(f.nodes), func(a, b *member) int { return len(a.Held()) - len(b.Held()) })
 		target, source, ended := byLoad[0], byLoad[len(byLoad)-1], f.expect(ending, "")
 		target.tools.set(0, 2*time.Second)
 		requested := f.expect("handoff-requested", "")
@@ -284,8 +284,8 @@ func (f *fleet) moveSeats() {
 		meanwhile(target)
 		ended()
 	}
-	move(func(*node) {}, "handoff-completed")
-	move(func(target *node) { // it hears of the release only when it takes no seats any more
+	move(func(*member) {}, "handoff-completed")
+	move(func(target *member) { // it hears of the release only when it takes no seats any more
 		warmed, released := f.expect("handoff-warmed", ""), f.expect("handoff-released", "")
 		f.Advance(time.Second)
 		target.Conn.Faults.Deafen(true)
@@ -297,7 +297,7 @@ func (f *fleet) moveSeats() {
 		f.Advance(time.Second)
 		f.do(`uncordonNode(id: %q, reason: "it is well again")`, target.ID)
 	}, "seat-declined")
-	move(func(target *node) { // it crashes
+	move(func(target *member) { // it crashes
 		f.kill(target)
 		f.Advance(f.TTL + 5*time.Second)
 		f.start(target.ID)
@@ -330,7 +330,7 @@ func (f *fleet) retireSeats() {
 	f.post("temp", "late-1", events.TaskAssigned)
 
 	const retire = `retireMailbox(handle: %q, now: true, reason: "the seat is gone for good")`
-	sweeper := func() *node {
+	sweeper := func() *member {
 		lease, err := f.Op.Lease(f.t.Context(), events.Lease{Kind: events.KindWorker, ID: mailboxDuty})
 		f.must(err)
 		return f.nodes[lease.Owner.NodeID()]
@@ -360,7 +360,7 @@ func (f *fleet) retireSeats() {
 const mailboxDuty = "maintenance"
 
 // fence fences a dead node's presence and a duty of its, as an upgrade or a restore does.
-func (f *fleet) fence(n *node) {
+func (f *fleet) fence(n *member) {
 	for _, lease := range []events.Lease{events.NodeLease(n.ID), {Kind: events.KindWorker, ID: mailboxDuty}} {
 		now, err := f.Op.Lease(f.t.Context(), lease)
 		f.must(err)
