@@ -19,7 +19,7 @@ var agentRuntime = []string{
 }
 
 // programs import every package that the page lists.
-var programs = []string{"cmd/tenure", "cmd/node", "cmd/node/client"}
+var programs = []string{"cmd/tenure", "cmd/node"}
 
 // packagesText has ' where the page has a backquote, and ’ where it has an apostrophe.
 const packagesText = `# Packages

@@ -10,9 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/cmd/node/client" //nolint:staticcheck // the deprecated package is under test
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/process/statedir"
 )
 
 const (
@@ -82,13 +83,15 @@ func TestDataOfTheFirstRelease(t *testing.T) {
 	n.do("node drain n --reason upgrade")
 	n.stop(syscall.SIGTERM).start(current).ready().wantMail(first)
 
-	// A program of that time has no token, and knows the stream by its former name.
+	// A program of that time knows the stream by its former name.
 	api, err := client.New(n.addr, time.Minute)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer api.Close()
-	got, _, err := client.AskPart[struct{ Fleet struct{ SeatCount int } }](t.Context(), api, "{ fleet { seatCount } }", nil, time.Second)
+	api.OwnToken(statedir.Token)
+
+	got, err := client.Ask[struct{ Fleet struct{ SeatCount int } }](t.Context(), api, "{ fleet { seatCount } }", nil)
 	if err != nil || got.Fleet.SeatCount != 2 {
 		t.Errorf("got %+v, %v; want 2 seats", got, err)
 	}
