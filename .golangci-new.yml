@@ -1,6 +1,6 @@
 # Rules of readability that hold for new lines only. .golangci.yml has those for all code.
 # These linters read syntax and need no types, which keeps a second run cheap. The rules for
-# which there is no linter are in internal/check/archtest/readable*_test.go.
+# which there is no linter are in test/archtest/readable*_test.go.
 version: "2"
 
 run:

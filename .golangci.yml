@@ -1,5 +1,5 @@
 # House rules that a linter can see. The rules about packages, which need the
-# whole table of design §8, are in internal/check/archtest; depguard here repeats the two
+# whole table of design §8, are in test/archtest; depguard here repeats the two
 # that cost most when broken, so that an editor shows them while typing.
 version: "2"
 
@@ -34,9 +34,9 @@ linters:
           files: ["!**/broker/**", "!**/bench/**", "!$test"]
           deny:
             - pkg: github.com/nats-io
-              desc: "only broker/ speaks NATS; take a small interface of your own and let broker/ satisfy it"
+              desc: "only internal/broker/ speaks NATS; take a small interface of your own and let internal/broker/ satisfy it"
             - pkg: github.com/ThreeDotsLabs/watermill
-              desc: "only broker/ knows watermill; its reordering and lost acks must not leak"
+              desc: "only internal/broker/ knows watermill; its reordering and lost acks must not leak"
         badger-only-in-badgerstore:
           list-mode: lax
           files: ["!**/badgerstore/**", "!**/bench/**", "!$test"]
@@ -107,10 +107,10 @@ linters:
     # Recognises "Code generated … DO NOT EDIT." to the letter.
     generated: strict
     rules:
-      - path: ^(cmd|internal/cli|process/fleettest)/
+      - path: ^(cmd|cmd/node/cli|internal/node/fleettest)/
         linters: [forbidigo]
         text: fmt\.Print
-      # internal/check/archtest judges sleeps in tests: it can tell one inside a synctest
+      # test/archtest judges sleeps in tests: it can tell one inside a synctest
       # bubble, which only moves fake time, from one on the real clock.
       - path: _test\.go$
         linters: [forbidigo]

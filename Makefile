@@ -33,7 +33,7 @@ GQLGEN    := $(GO_TOOLS)/gqlgen
 APIDIFF   := $(GO_TOOLS)/apidiff
 
 # go test, without cached results. In CI, it runs a failed test once more.
-GO_TEST := go run ./internal/check/retest
+GO_TEST := go run ./test/retest
 
 # Per package, and several times what the slowest needs. It makes a test that hangs print its stacks.
 TEST_TIMEOUT  ?= 30m
@@ -96,7 +96,7 @@ package-test: ## as root, on a machine without Tenure: installs the package, use
 .PHONY: portable
 portable: ## compiles for macOS, and tests its process handling here
 	GOOS=darwin GOARCH=arm64 go build -o /dev/null ./cmd/tenure
-	go test -count=1 -tags tenure_portable -timeout 2m -v -run Portable ./child | tools/expect '^--- PASS: TestPortableEnds'
+	go test -count=1 -tags tenure_portable -timeout 2m -v -run Portable ./internal/lib/subprocess | tools/expect '^--- PASS: TestPortableEnds'
 
 .PHONY: run
 run: build ## build, then one node on this machine with its data in ./data
@@ -109,7 +109,7 @@ PARALLEL      ?= 8
 RACE_PARALLEL ?= 3
 
 # Packages whose tests wait the longest, to begin with: others compute meanwhile.
-LONGEST := ./internal/check/e2e ./broker ./process ./sim ./turn ./internal/job/jobhost ./seat ./duty
+LONGEST := ./test/e2e ./internal/broker ./internal/node ./test/sim ./internal/turn ./internal/job/jobhost ./internal/fleet/seat ./internal/fleet/duty
 
 # Compiling and linking yield to running tests, whose leases are short.
 .PHONY: test
@@ -124,7 +124,7 @@ E2E_PROOF := TestDocsAreTrue TestTutorial TestCase7ShortOfProcessors TestBackupO
 
 .PHONY: e2e
 e2e: ## every end-to-end test, without -short: real nodes, their commands and the manual
-	@$(GO_TEST) -v -shuffle=on -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) ./internal/check/e2e \
+	@$(GO_TEST) -v -shuffle=on -parallel $(PARALLEL) -timeout $(TEST_TIMEOUT) ./test/e2e \
 		| $(QUIET) | tools/expect $(foreach test,$(E2E_PROOF),'^--- PASS: $(test) ')
 
 # Tests whose short form is skipped or misses their point, and their packages. `make ci-full` runs them without -short.
@@ -132,7 +132,7 @@ e2e: ## every end-to-end test, without -short: real nodes, their commands and th
 SLOW_TESTS    := TestContract TestMailboxContract TestAMessagePastALimitIsRefusedAndBlocksNothing TestFiles \
 	TestAPDFIsReadAsItIsSeenOrReported TestAPDFThatTakesTheInterpreterLongIsReadAgain \
 	TestPushedTreeIsTheCommands TestLargeFileIsNamed TestProtectAgreesWithACheckout TestALoneNodeClaimsALargeCompanyInOnePass
-SLOW_PACKAGES := ./broker ./turn ./internal/channel/email ./internal/agent/acp ./internal/estate/documents ./internal/job/sandbox/wrapper ./internal/job/mirror ./seat
+SLOW_PACKAGES := ./internal/broker ./internal/turn ./internal/channel/email ./internal/agent/runner/acp ./internal/estate/documents ./internal/job/sandbox/wrapper ./internal/job/gitmirror ./internal/fleet/seat
 
 # One package at a time, so that the clusters of three servers are not short of processors.
 .PHONY: test-slow
@@ -149,14 +149,14 @@ RACE_TEST = CGO_ENABLED=1 GOGC=200 GORACE='atexit_sleep_ms=50 suppressions="$(CU
 	$(GO_TEST) $(RACE_BUILD) -toolexec=nice -shuffle=on -p $(RACE_PARALLEL) -parallel $(RACE_PARALLEL) -timeout $(RACE_TIMEOUT)
 
 # What `make ci` tests with the detector: ownership, turns, jobs, money, posts and erasure.
-RACE_CORE := ./process ./turn ./internal/job/jobhost ./seat ./commands ./handoff ./internal/work/lane \
-	./internal/budget/meter ./internal/channel ./internal/erasure/eraser
+RACE_CORE := ./internal/node ./internal/turn ./internal/job/jobhost ./internal/fleet/seat ./commands ./internal/fleet/handoff ./aggregates/lane \
+	./internal/agent/meter ./internal/channel ./internal/history/erase/eraser
 
 # `make ci-full` adds the other packages that have concurrency, except these, which `make interop` runs. With the detector,
 # sim, e2e and cli need minutes each. The others are slow too, and their tests share nothing between goroutines.
 RACE_SLOW := %/sim %/e2e %/cli %/documents %/archtest %/companyschema %/proof %/recall
 
-# The short forms of all tests. With -short alone, internal/check/e2e runs only a dozen of its tests.
+# The short forms of all tests. With -short alone, test/e2e runs only a dozen of its tests.
 ALL_SHORT := -short -run=.
 
 CONCURRENT = $(shell tools/concurrent $(LONGEST) ./...)
@@ -179,10 +179,10 @@ race-rest:
 # On one processor, since the detector can crash on two, and nothing in sim is run again.
 .PHONY: sim-race
 sim-race: ## a few seeds of the simulator, with the race detector
-	@$(RACE_TEST) -cpu 1 -run '^TestSeeds$$' ./sim 2>&1 | tools/progress
+	@$(RACE_TEST) -cpu 1 -run '^TestSeeds$$' ./test/sim 2>&1 | tools/progress
 
 .PHONY: test-disturbed
-test-disturbed: ## the short tests with goroutines in unusual orders; ARGS='-count=100 -run=Drain ./seat' chooses
+test-disturbed: ## the short tests with goroutines in unusual orders; ARGS='-count=100 -run=Drain ./internal/fleet/seat' chooses
 	@tools/disturb .cache/disturb
 	@$(GO_TEST) -overlay=.cache/disturb/overlay.json $(ALL_SHORT) -shuffle=on -p $(PACKAGES) -parallel $(PARALLEL) -timeout $(CASES_TIMEOUT) \
 		$(or $(value ARGS),$(LONGEST) ./...) 2>&1 | tools/progress
@@ -197,7 +197,7 @@ cases: ## every package, with field cases, schedules and fleets at their full co
 # sim-race` plays a few seeds with it. Of -v only the sum and what failed is shown.
 # A panic in a fleet ends them all: then it is one of the last seeds that began.
 SIM_SHOWS = awk '/^=== RUN/ {began[n++ % 2] = $$3; next} /^(=== |    --- PASS)/ {next} {print} /^panic:/ {print "in one of", began[0], began[1]}'
-SIM = GOGC=400 go test -count=1 -v -timeout $(SIM_TIMEOUT) -run '^TestSeeds$$' ./sim
+SIM = GOGC=400 go test -count=1 -v -timeout $(SIM_TIMEOUT) -run '^TestSeeds$$' ./test/sim
 
 .PHONY: sim
 sim: ## whole fleets broken on purpose, in virtual time: SEEDS=200 from SEED=1 on; SAVE=dir keeps what fails as a story
@@ -227,11 +227,11 @@ PROOF_PARALLEL ?= 2
 
 .PHONY: proof
 proof: export FAULT := $(value FAULT)
-proof: ## puts each fault of internal/check/proof/ into a build of its own, and shows what notices it; FAULT=pattern chooses
-	@GOGC=400 go test -count=1 -v -parallel $(PROOF_PARALLEL) -timeout 120m ./internal/check/proof -proof.run -proof.only="$$FAULT" | $(QUIET)
+proof: ## puts each fault of test/mutation/ into a build of its own, and shows what notices it; FAULT=pattern chooses
+	@GOGC=400 go test -count=1 -v -parallel $(PROOF_PARALLEL) -timeout 120m ./test/mutation -proof.run -proof.only="$$FAULT" | $(QUIET)
 
 ROBUST_RUN = $(BIN)/robust -test.run '^TestRobust$$' -test.timeout 0 2>&1 | tools/expect '[0-9] violations'
-ROBUST = go test -c -o $(BIN)/robust ./internal/check/robust && ROBUST_SEED=$(SEED) ROBUST_KEEP=$(if $(KEEP),$(abspath $(KEEP)))
+ROBUST = go test -c -o $(BIN)/robust ./test/chaos && ROBUST_SEED=$(SEED) ROBUST_KEEP=$(if $(KEEP),$(abspath $(KEEP)))
 
 .PHONY: robust
 robust: ## real processes killed, stopped, cut off, with clocks stepped and disks full: SEED=1; LONG=1 for half an hour; KEEP=dir; LESS=1 without a network (Debian: iproute2, nftables)
@@ -262,14 +262,14 @@ mail: build ## real nodes against Dovecot and Mailpit (Debian: dovecot-imapd, do
 	@tools/mail $(CACHE) $(CURDIR)/bin/tenure $(ARGS)
 
 .PHONY: shop
-shop: build web/ui/node_modules ## a day of examples/shop on three nodes: 50 customers, a kill, an approval, an erasure (as mail and web-test; bubblewrap)
+shop: build internal/node/console/ui/node_modules ## a day of examples/shop on three nodes: 50 customers, a kill, an approval, an erasure (as mail and web-test; bubblewrap)
 	@tools/mail $(CACHE) $(CURDIR)/bin/tenure -run '^TestShop$$'
 
 .PHONY: erasure
 erasure: ## erasures with a node killed after each of their writes, and under seeded faults
-	@TENURE_CASES=full $(GO_TEST) -v -timeout $(TEST_TIMEOUT) -run '^TestErasure(SurvivesAKillAtEachStep|sUnderFaults)$$' ./process | $(QUIET) | tools/expect '^--- PASS: TestErasureSurvives'
+	@TENURE_CASES=full $(GO_TEST) -v -timeout $(TEST_TIMEOUT) -run '^TestErasure(SurvivesAKillAtEachStep|sUnderFaults)$$' ./internal/node | $(QUIET) | tools/expect '^--- PASS: TestErasureSurvives'
 
-ARCHIVE_TRIAL = go test -count=1 -v -timeout $(TEST_TIMEOUT) ./internal/check/archivetrial -tenure $(CURDIR)/bin/tenure
+ARCHIVE_TRIAL = go test -count=1 -v -timeout $(TEST_TIMEOUT) ./test/interop/archive -tenure $(CURDIR)/bin/tenure
 
 .PHONY: trial-archive
 trial-archive: build ## 1,000 approved calls through kills, a freeze and an outage, proved from the archive alone; ARGS=-calls=100 for fewer
@@ -307,12 +307,12 @@ interop-archive: build
 
 .PHONY: interop-damage
 interop-damage: build releases
-	@go test -count=1 -v -timeout $(TEST_TIMEOUT) ./internal/check/damagetrial -tenure $(CURDIR)/bin/tenure \
+	@go test -count=1 -v -timeout $(TEST_TIMEOUT) ./test/interop/damage -tenure $(CURDIR)/bin/tenure \
 		-release $(CURDIR)/.cache/compat/1d0bff9f/tenure $(ARGS) | $(QUIET) | tools/expect '^--- PASS'
 
 .PHONY: interop-hosts
 interop-hosts: build
-	@go test -count=1 -v -timeout $(TEST_TIMEOUT) ./internal/check/hosttrial -tenure $(CURDIR)/bin/tenure $(ARGS) \
+	@go test -count=1 -v -timeout $(TEST_TIMEOUT) ./test/interop/hosts -tenure $(CURDIR)/bin/tenure $(ARGS) \
 		| $(QUIET) | tools/expect '^--- PASS: Test(AFleet|Resize)'
 
 .PHONY: interop-forges
@@ -330,11 +330,11 @@ interop-openapi:
 
 .PHONY: interop-prometheus
 interop-prometheus:
-	@promtool test rules metrics/testdata/alerts_test.yaml
-	@TENURE_PROMETHEUS=1 CGO_ENABLED=0 go test -count=1 -v -run '^TestInteropPrometheus$$' ./internal/cli/setup | tools/expect '^--- PASS: TestInteropPrometheus'
+	@promtool test rules internal/node/metrics/testdata/alerts_test.yaml
+	@TENURE_PROMETHEUS=1 CGO_ENABLED=0 go test -count=1 -v -run '^TestInteropPrometheus$$' ./cmd/node/setup | tools/expect '^--- PASS: TestInteropPrometheus'
 
 .PHONY: interop-proxies
-interop-proxies: build web/ui/node_modules
+interop-proxies: build internal/node/console/ui/node_modules
 	@tools/proxies
 
 .PHONY: interop-containers
@@ -354,12 +354,12 @@ OLLAMA ?= ollama
 # Outside CI: it downloads models from Hugging Face, and computes for a long time.
 .PHONY: real-model
 real-model: ## a small open model in Tenure and in a bare loop, and recall with embeddings (Ollama, or OLLAMA=path); ONLY=Conversations, Protocols, Cache or Recall; ARGS='-real.threads=1 -real.loops=bare,chat -real.part=tuning -real.requests=/path'
-	@go test -count=1 -v -timeout 0 $(if $(ONLY),-run '$(ONLY)') ./internal/model/realmodel \
+	@go test -count=1 -v -timeout 0 $(if $(ONLY),-run '$(ONLY)') ./test/interop/realmodel \
 		-real.cache=$(CURDIR)/.cache/real-model -real.ollama='$(if $(findstring /,$(OLLAMA)),$(abspath $(OLLAMA)),$(OLLAMA))' $(ARGS) | $(QUIET) | tools/expect '^--- PASS'
 
 .PHONY: sdk-check
 sdk-check: ## the model client against the makers' Go SDKs
-	cd internal/model/modeltest/sdkcheck && go test -count=1 ./...
+	cd test/interop/sdkcheck && go test -count=1 ./...
 
 # Outside CI, since a new advisory would fail a commit that changed nothing.
 .PHONY: govulncheck
@@ -372,7 +372,7 @@ govulncheck: $(VULNCHECK) ## known vulnerabilities in the code that the program 
 compat: releases ## this build against the released ones: Go API, commands, data, rolling upgrades (needs the git history); SHORT=1 upgrades only the newest; ONLY=pattern
 	@go build -o .cache/compat/current/tenure ./cmd/node
 	@$(GO_TEST) -v -parallel 4 -timeout $(TEST_TIMEOUT) $(if $(SHORT),-short) $(if $(ONLY),-run '$(ONLY)',-skip InstallFromGit) \
-		./internal/check/compat -compat.builds=$(CURDIR)/.cache/compat | $(QUIET) | tools/expect '^--- PASS: $(if $(ONLY),,TestRollingUpgrade)'
+		./test/upgrade -compat.builds=$(CURDIR)/.cache/compat | $(QUIET) | tools/expect '^--- PASS: $(if $(ONLY),,TestRollingUpgrade)'
 
 .PHONY: releases
 releases: $(APIDIFF)
@@ -385,27 +385,27 @@ fuzz: ## each fuzz target in turn, FUZZTIME (30s) each
 
 .PHONY: bench
 bench: ## Tenure's figures, into docs/bench/tenure.json; ONLY=renew,nodes chooses, SHORT=1 tries whether it runs; BASE=commit compares with its build
-	go run ./bench $(if $(BASE),-base $(BASE)) $(if $(SHORT),-short,-out $(BENCH_OUT)/tenure.json) $(if $(ONLY),-only $(ONLY))
+	go run ./test/bench $(if $(BASE),-base $(BASE)) $(if $(SHORT),-short,-out $(BENCH_OUT)/tenure.json) $(if $(ONLY),-only $(ONLY))
 
 # A module of its own: etcd belongs into no build of the product.
 .PHONY: bench-peers
 bench-peers: ## mail beside plain JetStream, a claim beside a raw publish, a key-value lease and etcd; it prints its figures; ONLY=mail, leases or etcd
-	cd bench/peers && go run . $(if $(SHORT),-short) $(if $(ONLY),-only $(ONLY))
+	cd test/bench/peers && go run . $(if $(SHORT),-short) $(if $(ONLY),-only $(ONLY))
 
 # Temporal's SDK and server belong into no other build either.
 .PHONY: bench-temporal
 bench-temporal: $(TEMPORAL) ## bench-agents without Restate (Node.js); it prints its figures
-	cd bench/temporal && go run . -server $(TEMPORAL) $(if $(SHORT),-short)
+	cd test/bench/temporal && go run . -server $(TEMPORAL) $(if $(SHORT),-short)
 
 # In a network namespace with loopback only: Restate looks for updates even with its telemetry off.
 .PHONY: bench-agents
 bench-agents: $(TEMPORAL) .cache/restate/node_modules bench-conversations ## bench-conversations, then user code on Tenure, Restate and Temporal; it prints its figures (Node.js 22, iproute2); TEMPORAL=path uses an installed server
 	go list -deps ./cmd/node >/dev/null
-	cd bench/temporal && go build -o $(BIN)/bench-agents .
+	cd test/bench/temporal && go build -o $(BIN)/bench-agents .
 	unshare -rn sh -c 'ip link set lo up && exec "$$@"' sh $(BIN)/bench-agents -server $(TEMPORAL) \
 		-restate $(CURDIR)/.cache/restate/node_modules $(if $(SHORT),-short)
 
-CONVERSATIONS = go list -deps ./cmd/node >/dev/null && go build -o $(BIN)/bench-conversations ./bench/conversations && \
+CONVERSATIONS = go list -deps ./cmd/node >/dev/null && go build -o $(BIN)/bench-conversations ./test/bench/conversations && \
 	unshare -rn sh -c 'ip link set lo up && exec "$$@"' sh $(BIN)/bench-conversations
 
 .PHONY: bench-conversations
@@ -418,7 +418,7 @@ bench-service: .cache/ws/node_modules ## many conversations with a service besid
 	$(CONVERSATIONS) -service $(CURDIR)/.cache/ws/node_modules \
 		$(if $(SHORT),-short,-out $(BENCH_OUT)/service.json) $(if $(ONLY),-only $(ONLY)) $(ARGS)
 
-SUPPORT = go list -deps ./cmd/node >/dev/null && go build -o $(BIN)/bench-support ./bench/support && \
+SUPPORT = go list -deps ./cmd/node >/dev/null && go build -o $(BIN)/bench-support ./test/bench/support && \
 	unshare -rn sh -c 'ip link set lo up && exec "$$@"' sh $(BIN)/bench-support
 
 .PHONY: bench-support
@@ -435,22 +435,22 @@ bench-stored: ## that work, a restart and a move, after 3,000, 10,000 and 100,00
 
 .PHONY: bench-audit
 bench-audit: build ## the time and the peak memory of auditing an archive; CALLS=1000000; ARGS=-per-segment=5 for small segments
-	go test -run '^$$' -bench '^BenchmarkAudit$$' -benchtime 1x -timeout 0 ./internal/archive/evidence \
+	go test -run '^$$' -bench '^BenchmarkAudit$$' -benchtime 1x -timeout 0 ./internal/history/archive/evidence \
 		-tenure $(CURDIR)/bin/tenure -calls $(or $(CALLS),1000000) $(ARGS) | tools/expect 'peak-MB'
 
 .PHONY: bench-sandboxes
 bench-sandboxes: ## 80 tasks of one role in the sandboxes of one node and of four, into docs/bench/sandboxes.json; SHORT=1 tries whether it runs
-	go run ./bench/sandboxes $(if $(SHORT),-tasks 32 -wait 1s,-out $(BENCH_OUT)/sandboxes.json) $(ARGS)
+	go run ./test/bench/sandboxes $(if $(SHORT),-tasks 32 -wait 1s,-out $(BENCH_OUT)/sandboxes.json) $(ARGS)
 
 FAILOVER = -tenure $(CURDIR)/bin/tenure $(ARGS)
 
 .PHONY: bench-failover
 bench-failover: build .cache/restate/node_modules ## the wait for a reply after a machine is lost, beside Restate, into docs/bench/failover.json (Node.js 22, iproute2); ONLY=0ms, 20ms, tenure or restate chooses
-	go build -o $(BIN)/bench-failover ./bench/failover
+	go build -o $(BIN)/bench-failover ./test/bench/failover
 	unshare -rn $(BIN)/bench-failover -restate $(CURDIR)/.cache/restate/node_modules \
 		$(if $(SHORT),-rounds 1,-out $(BENCH_OUT)/failover.json) $(if $(ONLY),-only $(ONLY)) $(FAILOVER)
 
-TRIAL = go test -c -o $(BIN)/$@ ./bench/failover && unshare -rn $(BIN)/$@ -test.v -test.timeout 0
+TRIAL = go test -c -o $(BIN)/$@ ./test/bench/failover && unshare -rn $(BIN)/$@ -test.v -test.timeout 0
 
 .PHONY: trial-failover
 trial-failover: build ## 200 web chats with short leases through 20 kills, freezes and cuts (iproute2); ARGS=-faults=3 for fewer
@@ -464,8 +464,8 @@ trial-follower: build ## healthy seats go on through 20 kills and freezes of a s
 trial-load: build ## ten minutes of full load, with the archive on, move no seat with the shortest lease (iproute2); ARGS=-load=1m for less
 	$(TRIAL) -test.run '^TestLoadMovesNoSeat$$' -ttl 5s $(FAILOVER) | tools/expect '^--- PASS'
 
-.cache/restate/node_modules: bench/temporal/restate/package-lock.json
-.cache/ws/node_modules: bench/conversations/ws/package-lock.json
+.cache/restate/node_modules: test/bench/temporal/restate/package-lock.json
+.cache/ws/node_modules: test/bench/conversations/ws/package-lock.json
 .cache/restate/node_modules .cache/ws/node_modules:
 	mkdir -p $(@D) && cp $(<D)/package*.json $(@D)
 	cd $(@D) && npm ci --prefer-offline --ignore-scripts --no-fund --no-audit
@@ -476,7 +476,7 @@ $(TEMPORAL):
 
 .PHONY: bench-docs
 bench-docs: ## brings docs/bench/*.json into docs/benchmarks.md and README.md
-	go run ./bench/chart
+	go run ./test/bench/chart
 
 .PHONY: microbench
 microbench: ## every Go benchmark; BENCH=pattern and BENCHTIME=1s choose
@@ -484,7 +484,7 @@ microbench: ## every Go benchmark; BENCH=pattern and BENCHTIME=1s choose
 
 .PHONY: scale
 scale: ## a whole fleet in one process against three brokers: NODES=100 SEATS=10000; START=1 measures its start only
-	TENURE_SCALE=$(NODES)x$(SEATS) TENURE_SCALE_OUT=$(abspath $(BENCH_OUT))/scale.json go test -count=1 -v -timeout 120m $(if $(START),-short) -run '^TestScale$$' ./process
+	TENURE_SCALE=$(NODES)x$(SEATS) TENURE_SCALE_OUT=$(abspath $(BENCH_OUT))/scale.json go test -count=1 -v -timeout 120m $(if $(START),-short) -run '^TestScale$$' ./internal/node
 
 .PHONY: golden
 golden: ## rewrite the golden files, then show what changed: commit only what you can explain
@@ -507,7 +507,7 @@ generate-check: ## fail when the generated code is not what the schema gives
 	tools/unchanged '$(MAKE) --no-print-directory generate' graph
 
 # They import the product, so a new dependency of the product can break them. `make ci` does not build them.
-SIDE_MODULES := bench/peers bench/temporal internal/model/modeltest/sdkcheck
+SIDE_MODULES := test/bench/peers test/bench/temporal test/interop/sdkcheck
 
 .PHONY: modules-check
 modules-check: ## fail when a module beside the product's lacks a dependency
@@ -516,26 +516,26 @@ modules-check: ## fail when a module beside the product's lacks a dependency
 
 # Committed, since go install has no Node.
 .PHONY: web
-web: web/ui/node_modules ## the console and the web chat, from web/ui into web/dist and internal/channel/webchat/dist (Debian: nodejs, npm)
-	cd web/ui && npm run --silent build
+web: internal/node/console/ui/node_modules ## the console and the web chat, from internal/node/console/ui into internal/node/console/dist and internal/channel/webchat/dist (Debian: nodejs, npm)
+	cd internal/node/console/ui && npm run --silent build
 
-web/ui/node_modules: web/ui/package-lock.json
-	cd web/ui && npm ci --prefer-offline --no-fund --no-audit
+internal/node/console/ui/node_modules: internal/node/console/ui/package-lock.json
+	cd internal/node/console/ui && npm ci --prefer-offline --no-fund --no-audit
 	@touch $@
 
 .PHONY: web-check
-web-check: ## fail when web/dist is not what web/ui gives; without npm and Node.js 20.19 it checks nothing
+web-check: ## fail when internal/node/console/dist is not what internal/node/console/ui gives; without npm and Node.js 20.19 it checks nothing
 	@if command -v npm >/dev/null && printf 'v20.19\n%s\n' "$$(node --version)" | sort -VC; then \
-		tools/unchanged "tools/unchanged '$(MAKE) --no-print-directory web' web/dist" internal/channel/webchat/dist; \
-		else echo 'web-check: left out, so web/dist was not built again; install npm and Node.js 20.19 or newer'; fi
+		tools/unchanged "tools/unchanged '$(MAKE) --no-print-directory web' internal/node/console/dist" internal/channel/webchat/dist; \
+		else echo 'web-check: left out, so internal/node/console/dist was not built again; install npm and Node.js 20.19 or newer'; fi
 
 .PHONY: web-lint
-web-lint: web/ui/node_modules ## oxlint on TypeScript and JavaScript, with .oxlintrc.json
-	web/ui/node_modules/.bin/oxlint --deny-warnings --no-error-on-unmatched-pattern
+web-lint: internal/node/console/ui/node_modules ## oxlint on TypeScript and JavaScript, with .oxlintrc.json
+	internal/node/console/ui/node_modules/.bin/oxlint --deny-warnings --no-error-on-unmatched-pattern
 
 .PHONY: web-test
-web-test: build web/ui/node_modules ## drives the console with a browser against three real nodes (Debian: nodejs, npm, chromium)
-	cd web/ui && node --test --test-timeout=600000 --test-concurrency=2 --test-reporter=spec test/*.test.mjs
+web-test: build internal/node/console/ui/node_modules ## drives the console with a browser against three real nodes (Debian: nodejs, npm, chromium)
+	cd internal/node/console/ui && node --test --test-timeout=600000 --test-concurrency=2 --test-reporter=spec test/*.test.mjs
 
 .PHONY: lint
 lint: export GOGC := 200

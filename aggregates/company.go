@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/level"
-	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/events/level"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 // Company is the newest revision of the company, as far as deciding the next

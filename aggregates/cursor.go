@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 // MaxOpenMail bounds how many messages of one mailbox may be seen and not

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/support/timing"
+	"github.com/seat-tenure/tenure/internal/lib/timing"
 )
 
 // Limits for what a cursor records about attempts that settled nothing. Together with all open

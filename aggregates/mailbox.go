@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 // Mailbox is a seat's mailbox as its record has it.

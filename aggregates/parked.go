@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 // ParkedMail is the decision about one parked mail; Now is nil until there is one.

@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/support/retry"
-	"github.com/seat-tenure/tenure/internal/support/timing"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
+	"github.com/seat-tenure/tenure/internal/lib/timing"
 	"github.com/seat-tenure/tenure/projections"
 )
 

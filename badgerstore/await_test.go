@@ -11,8 +11,8 @@ import (
 
 	"github.com/seat-tenure/tenure/badgerstore"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/check/poll"
-	"github.com/seat-tenure/tenure/internal/fleet/streams"
+	"github.com/seat-tenure/tenure/events/streams"
+	"github.com/seat-tenure/tenure/internal/lib/poll"
 	"github.com/seat-tenure/tenure/projections"
 )
 

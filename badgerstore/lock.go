@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
 )
 
 const (

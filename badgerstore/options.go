@@ -11,7 +11,7 @@ import (
 	"github.com/dgraph-io/badger/v4/options"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/streams"
+	"github.com/seat-tenure/tenure/events/streams"
 )
 
 // Bounds of one store.

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/streams"
+	"github.com/seat-tenure/tenure/events/streams"
 	"github.com/seat-tenure/tenure/projections"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/support/timing"
+	"github.com/seat-tenure/tenure/internal/lib/timing"
 	"github.com/seat-tenure/tenure/projections"
 )
 

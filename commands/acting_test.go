@@ -6,7 +6,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/seat/seattest"
+	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 )
 
 // TestActing proves that what is written on an operator's behalf names the

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
-	"github.com/seat-tenure/tenure/seat/seattest"
+	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
+	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 )
 
 func TestAFormerHolderCannotMoveTheEmailPosition(t *testing.T) {

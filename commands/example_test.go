@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/broker"
 )
 
 // A node claims a seat, and another one that wants it is refused.

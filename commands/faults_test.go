@@ -11,7 +11,7 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/seat/seattest"
+	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 )
 
 // TestCase3ClaimWhoseAnswerWasLost proves that a claim whose answer is lost is

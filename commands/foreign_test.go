@@ -5,11 +5,11 @@ import (
 	"testing/synctest"
 
 	"github.com/seat-tenure/tenure/aggregates"
-	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/sagas"
-	"github.com/seat-tenure/tenure/seat/seattest"
 )
 
 // disturb writes n messages that are no events under every subject that a stream has,

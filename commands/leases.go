@@ -10,7 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/events/level"
 )
 
 // Tenure is a lease that this process claimed: the capability to write as its

@@ -10,7 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/seat/seattest"
+	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 )
 
 // TestClaim proves who may claim when: a free lease at once and whoever asks, a

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/level"
-	"github.com/seat-tenure/tenure/internal/fleet/streams"
+	"github.com/seat-tenure/tenure/events/level"
+	"github.com/seat-tenure/tenure/events/streams"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 // knownLevel is the highest feature level that a shell has seen. Levels only rise, so it is a lower bound.

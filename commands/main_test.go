@@ -9,11 +9,11 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/seat-tenure/tenure/aggregates"
-	"github.com/seat-tenure/tenure/broker"
-	"github.com/seat-tenure/tenure/clock"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/seat/seattest"
+	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
+	"github.com/seat-tenure/tenure/internal/lib/clock"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -13,8 +13,8 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/refusal"
-	"github.com/seat-tenure/tenure/seat/seattest"
+	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 // park sets one mail aside and returns its record.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/level"
-	"github.com/seat-tenure/tenure/internal/work/requester"
+	"github.com/seat-tenure/tenure/events/level"
+	"github.com/seat-tenure/tenure/events/requester"
 )
 
 // requesterTimeout bounds the reads on which a mail's requester depends.

@@ -7,13 +7,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
-	"github.com/seat-tenure/tenure/internal/work/requester"
+	"github.com/seat-tenure/tenure/events/requester"
+	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
+	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/sagas"
-	"github.com/seat-tenure/tenure/seat/seattest"
 )
 
 var signedIn = events.Requester{Sender: "kim", Channel: "web", User: "42", Issuer: "web:sales"}

@@ -10,8 +10,8 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/level"
-	"github.com/seat-tenure/tenure/internal/support/coalesce"
+	"github.com/seat-tenure/tenure/events/level"
+	"github.com/seat-tenure/tenure/internal/lib/coalesce"
 )
 
 // Log is what the shell needs of the event log. Append and AppendBatch settle

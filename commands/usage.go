@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/events/level"
 )
 
 // RecordUsage appends records to USAGE and returns the position of the last. They are idempotent, so the caller

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
-	"github.com/seat-tenure/tenure/internal/support/plainjson"
+	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 )
 
 // MaxLevels is how deep data that others write may be nested. Readers give up somewhere: Go's at 10,000 levels,

@@ -7,7 +7,7 @@ import (
 	"reflect"
 	"strings"
 
-	"github.com/seat-tenure/tenure/internal/support/plainjson"
+	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 )
 
 // Fields are payload fields that this build does not know. They are kept, so that an older

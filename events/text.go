@@ -1,6 +1,6 @@
 package events
 
-import "github.com/seat-tenure/tenure/internal/support/shorten"
+import "github.com/seat-tenure/tenure/internal/lib/shorten"
 
 // Shorten returns a text of at most that many bytes. It keeps the beginning of a longer one,
 // and twice as much of the end, where programs say what went wrong.

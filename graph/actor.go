@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/seat-tenure/tenure/aggregates/identity"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/support/identity"
 )
 
 type callerKey struct{}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 // plainBlocks names senders without a key, and stores nothing. Some names make it fail.

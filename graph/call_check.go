@@ -5,11 +5,11 @@ import (
 	"encoding/json"
 	"strings"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/job/approval"
-	jobrules "github.com/seat-tenure/tenure/internal/job/rules"
+	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
+	jobrules "github.com/seat-tenure/tenure/internal/agent/tool/rules"
 )
 
 // CheckCall says what a seat's rules would do with a call.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/knowledge"
+	"github.com/seat-tenure/tenure/projections/knowledge"
 )
 
 // Calls lists what a seat's agents did outside.

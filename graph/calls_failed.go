@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/work/conversation"
-	"github.com/seat-tenure/tenure/internal/work/steps"
+	"github.com/seat-tenure/tenure/internal/mail/conversation"
+	"github.com/seat-tenure/tenure/internal/mail/steps"
 )
 
 const maxFailedCalls = 10 // that are shown of a conversation

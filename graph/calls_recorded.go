@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/work/explain"
-	"github.com/seat-tenure/tenure/internal/work/steps"
+	"github.com/seat-tenure/tenure/internal/mail/explain"
+	"github.com/seat-tenure/tenure/internal/mail/steps"
 )
 
 const cursorStep = "step:"

@@ -7,14 +7,14 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/work/conversation"
-	"github.com/seat-tenure/tenure/internal/work/outcome"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
+	"github.com/seat-tenure/tenure/internal/mail/conversation"
+	"github.com/seat-tenure/tenure/internal/mail/outcome"
 	"github.com/seat-tenure/tenure/projections"
-	"github.com/seat-tenure/tenure/refusal"
 )
 
 const (

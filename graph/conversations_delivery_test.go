@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/job"
 )
 
 func TestDeliveryOfAConversation(t *testing.T) {

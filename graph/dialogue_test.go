@@ -5,11 +5,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/dialogue"
-	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 // wantTexts checks the texts of the last messages of the conversation "c".

@@ -7,7 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/projections/erasure"
 )
 
 type eraseFunc func(context.Context, erasure.Request) (erasure.State, error)

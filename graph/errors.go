@@ -13,9 +13,9 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/knowledge"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/projections"
-	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/projections/knowledge"
 )
 
 // Names of this package's log lines and their keys.

@@ -6,16 +6,16 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/seat-tenure/tenure/aggregates/budget"
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/generated"
-	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/channel/dialogue"
-	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/work/explain"
-	"github.com/seat-tenure/tenure/internal/work/outcome"
-	"github.com/seat-tenure/tenure/knowledge"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
+	"github.com/seat-tenure/tenure/internal/mail/explain"
+	"github.com/seat-tenure/tenure/internal/mail/outcome"
 	"github.com/seat-tenure/tenure/projections"
-	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/projections/knowledge"
 )
 
 // What one explanation reads at most.

@@ -3,8 +3,8 @@ package graph
 import (
 	"context"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/graph/model"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 // Features says what the caller's seats use. Every caller may ask, so that a client needs only one query for all roles.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 const mixedCompany = `company: {name: Acme}

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 func TestArchiveOfTheFleet(t *testing.T) {

@@ -43,39 +43,39 @@ models:
   Refused:
     model: github.com/seat-tenure/tenure/graph/model.Refusal
   Task:
-    model: github.com/seat-tenure/tenure/internal/estate/records.Task
+    model: github.com/seat-tenure/tenure/aggregates/records.Task
   Page:
-    model: github.com/seat-tenure/tenure/internal/estate/records.Page
+    model: github.com/seat-tenure/tenure/aggregates/records.Page
   File:
-    model: github.com/seat-tenure/tenure/internal/estate/records.File
+    model: github.com/seat-tenure/tenure/aggregates/records.File
   Path:
-    model: github.com/seat-tenure/tenure/internal/estate/records.Path
+    model: github.com/seat-tenure/tenure/aggregates/records.Path
   PageOrigin:
     model: github.com/seat-tenure/tenure/events.PageOrigin
   SearchHit:
-    model: github.com/seat-tenure/tenure/internal/estate/records.SearchHit
+    model: github.com/seat-tenure/tenure/aggregates/records.SearchHit
   SearchResult:
-    model: github.com/seat-tenure/tenure/internal/estate/records.Result
+    model: github.com/seat-tenure/tenure/aggregates/records.Result
   MailWait:
-    model: github.com/seat-tenure/tenure/internal/work/outcome.Wait
+    model: github.com/seat-tenure/tenure/internal/mail/outcome.Wait
   TurnExplanation:
-    model: github.com/seat-tenure/tenure/internal/work/explain.TurnExplanation
+    model: github.com/seat-tenure/tenure/internal/mail/explain.TurnExplanation
   ExplainedMail:
-    model: github.com/seat-tenure/tenure/internal/work/explain.ExplainedMail
+    model: github.com/seat-tenure/tenure/internal/mail/explain.ExplainedMail
   ExplainedTurn:
-    model: github.com/seat-tenure/tenure/internal/work/explain.ExplainedTurn
+    model: github.com/seat-tenure/tenure/internal/mail/explain.ExplainedTurn
   ExplainedAttempt:
-    model: github.com/seat-tenure/tenure/internal/work/explain.ExplainedAttempt
+    model: github.com/seat-tenure/tenure/internal/mail/explain.ExplainedAttempt
   ExplainedCall:
-    model: github.com/seat-tenure/tenure/internal/work/explain.ExplainedCall
+    model: github.com/seat-tenure/tenure/internal/mail/explain.ExplainedCall
   Approval:
-    model: github.com/seat-tenure/tenure/internal/work/explain.Approval
+    model: github.com/seat-tenure/tenure/internal/mail/explain.Approval
   ExplainedJob:
-    model: github.com/seat-tenure/tenure/internal/work/explain.ExplainedJob
+    model: github.com/seat-tenure/tenure/internal/mail/explain.ExplainedJob
   ExplainedCost:
-    model: github.com/seat-tenure/tenure/internal/work/explain.ExplainedCost
+    model: github.com/seat-tenure/tenure/internal/mail/explain.ExplainedCost
   ExplainedAnswer:
-    model: github.com/seat-tenure/tenure/internal/work/explain.ExplainedAnswer
+    model: github.com/seat-tenure/tenure/internal/mail/explain.ExplainedAnswer
   TaskNote:
     model: github.com/seat-tenure/tenure/events.TaskNote
   Caller:

@@ -13,8 +13,8 @@ import (
 
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/support/plainjson"
-	"github.com/seat-tenure/tenure/internal/support/spool"
+	"github.com/seat-tenure/tenure/internal/broker/spool"
+	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 )
 
 // api is the handler's state.

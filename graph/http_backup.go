@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 // backup sends a backup of the fleet.

@@ -12,11 +12,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/level"
+	"github.com/seat-tenure/tenure/events/streams"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/fleet/level"
-	"github.com/seat-tenure/tenure/internal/fleet/streams"
+	"github.com/seat-tenure/tenure/internal/history/audit"
 )
 
 const mediaLines = "application/x-ndjson"

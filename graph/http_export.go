@@ -8,13 +8,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/streams"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/fleet/follow"
-	"github.com/seat-tenure/tenure/internal/fleet/streams"
-	"github.com/seat-tenure/tenure/internal/support/retry"
-	"github.com/seat-tenure/tenure/internal/support/spool"
+	"github.com/seat-tenure/tenure/internal/broker/follow"
+	"github.com/seat-tenure/tenure/internal/broker/spool"
+	"github.com/seat-tenure/tenure/internal/history/audit"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
 )
 
 // export collects the streams, then sends them.

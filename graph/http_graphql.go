@@ -18,7 +18,7 @@ import (
 	"github.com/vektah/gqlparser/v2/gqlerror"
 
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/support/units"
+	"github.com/seat-tenure/tenure/internal/lib/units"
 )
 
 // The media type of answers to callers who know it, and of all others.

@@ -3,7 +3,7 @@ package graph
 import (
 	"net/http"
 
-	"github.com/seat-tenure/tenure/internal/api/companyschema"
+	"github.com/seat-tenure/tenure/internal/config/companyschema"
 )
 
 // companySchema serves the JSON Schema of the company file. Editors send no token, and it says nothing of this fleet.

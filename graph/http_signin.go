@@ -7,9 +7,9 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/seat-tenure/tenure/aggregates/identity"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/api/signin"
-	"github.com/seat-tenure/tenure/internal/support/identity"
+	"github.com/seat-tenure/tenure/graph/signin"
 )
 
 // maxSignInBody has room for a provider's code, which can take kilobytes.

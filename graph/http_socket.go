@@ -14,7 +14,7 @@ import (
 	"github.com/vektah/gqlparser/v2/ast"
 	"github.com/vektah/gqlparser/v2/gqlerror"
 
-	"github.com/seat-tenure/tenure/internal/support/inbound"
+	"github.com/seat-tenure/tenure/internal/lib/bodylimit"
 )
 
 // protocolSocket is https://github.com/enisdenjo/graphql-ws/blob/master/PROTOCOL.md.

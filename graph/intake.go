@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/work/intake"
-	"github.com/seat-tenure/tenure/internal/work/live"
-	"github.com/seat-tenure/tenure/internal/work/outcome"
-	"github.com/seat-tenure/tenure/internal/work/preview"
+	"github.com/seat-tenure/tenure/internal/mail/intake"
+	"github.com/seat-tenure/tenure/internal/mail/live"
+	"github.com/seat-tenure/tenure/internal/mail/outcome"
+	"github.com/seat-tenure/tenure/internal/mail/preview"
 	"github.com/seat-tenure/tenure/projections"
 )
 

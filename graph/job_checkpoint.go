@@ -3,9 +3,9 @@ package graph
 import (
 	"strings"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/job"
 )
 
 // checkpointOf returns nil for a job whose work is not saved.

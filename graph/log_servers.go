@@ -5,8 +5,8 @@ import (
 	"context"
 
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/fleet/vitals"
-	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/internal/broker/vitals"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 type logServers interface {

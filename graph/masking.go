@@ -7,8 +7,8 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/erasure"
 	"github.com/seat-tenure/tenure/projections"
+	"github.com/seat-tenure/tenure/projections/erasure"
 )
 
 // Views mask their own rows. What the API reads from the streams is masked here: answers by the view's marks, and

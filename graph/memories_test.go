@@ -11,8 +11,8 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/knowledge"
-	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
+	"github.com/seat-tenure/tenure/projections/knowledge"
 )
 
 // remembering answers for the holders of a world's seats.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/knowledge"
+	"github.com/seat-tenure/tenure/projections/knowledge"
 )
 
 func memoryAsOf(a knowledge.Answer) *model.MemoryAsOf {

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/channel/schedule"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 // The answers in this file stay short however many seats the company has.

@@ -8,9 +8,9 @@ import (
 	"testing/synctest"
 
 	"github.com/seat-tenure/tenure/aggregates"
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 // editedCompany lets ann edit the prompt of support only. It has warnings about the seat hidden.

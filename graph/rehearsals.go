@@ -8,17 +8,17 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/rehearsal"
-	"github.com/seat-tenure/tenure/internal/support/retry"
-	"github.com/seat-tenure/tenure/internal/support/timing"
-	"github.com/seat-tenure/tenure/internal/work/conversation"
-	"github.com/seat-tenure/tenure/internal/work/outcome"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/history/rehearsal"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
+	"github.com/seat-tenure/tenure/internal/lib/timing"
+	"github.com/seat-tenure/tenure/internal/mail/conversation"
+	"github.com/seat-tenure/tenure/internal/mail/outcome"
 	"github.com/seat-tenure/tenure/projections"
-	"github.com/seat-tenure/tenure/refusal"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/job/rules"
+	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
 )
 
 func TestBothRoutesNameTheUserOfASendToken(t *testing.T) {

@@ -2,7 +2,7 @@ package graph
 
 import (
 	"github.com/seat-tenure/tenure/graph/generated"
-	"github.com/seat-tenure/tenure/internal/work/intake"
+	"github.com/seat-tenure/tenure/internal/mail/intake"
 )
 
 // resolver answers every field that is more than its parent's value.

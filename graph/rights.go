@@ -8,8 +8,8 @@ import (
 
 	"github.com/99designs/gqlgen/graphql"
 
+	"github.com/seat-tenure/tenure/aggregates/identity"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/support/identity"
 )
 
 // A reach says whose data a field shows or changes, and so what a narrow caller must have to use it.

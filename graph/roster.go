@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
+	"github.com/seat-tenure/tenure/aggregates/placement"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/placement"
 	"github.com/seat-tenure/tenure/projections"
 )
 

@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
+	"github.com/seat-tenure/tenure/graph/apihooks"
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/api/apihooks"
 )
 
 // queueTimeout is how long an event log that does not answer delays the rest of the fleet's fields.

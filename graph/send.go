@@ -14,10 +14,10 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/support/shorten"
-	"github.com/seat-tenure/tenure/internal/support/tracing"
-	"github.com/seat-tenure/tenure/internal/work/intake"
-	"github.com/seat-tenure/tenure/internal/work/outcome"
+	"github.com/seat-tenure/tenure/internal/lib/shorten"
+	"github.com/seat-tenure/tenure/internal/lib/tracing"
+	"github.com/seat-tenure/tenure/internal/mail/intake"
+	"github.com/seat-tenure/tenure/internal/mail/outcome"
 )
 
 // Why a message is refused, in extensions.refusal.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/fleet/follow"
+	"github.com/seat-tenure/tenure/internal/broker/follow"
 	"github.com/seat-tenure/tenure/projections"
 )
 

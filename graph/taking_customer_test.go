@@ -7,9 +7,9 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/erasure/erased"
-	"github.com/seat-tenure/tenure/internal/fleet/level/leveltest"
-	"github.com/seat-tenure/tenure/internal/work/conversation"
+	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
+	"github.com/seat-tenure/tenure/internal/history/erase/erased"
+	"github.com/seat-tenure/tenure/internal/mail/conversation"
 )
 
 // Programs outside this module cannot set Deps.Conversations.

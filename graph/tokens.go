@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates/identity"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/support/identity"
 )
 
 // minToken is the least length of a token, in bytes: what a random one of 96

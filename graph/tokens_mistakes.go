@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/company/strictyaml"
-	"github.com/seat-tenure/tenure/internal/support/lazy"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/config/strictyaml"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
 // A token may have any character but a blank, so a line with the wrong punctuation still has a token: a longer one than

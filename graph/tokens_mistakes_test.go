@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 const mistypedToken = "Zq3/x9+Lk2Vb7Hs0Wm4Tn8Yc"

@@ -9,12 +9,12 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/budget"
-	"github.com/seat-tenure/tenure/knowledge"
 	"github.com/seat-tenure/tenure/projections"
+	"github.com/seat-tenure/tenure/projections/knowledge"
 )
 
 const (

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/budget"
 )
 
 // usageReader reads the counters of USAGE. Only Statements asks the broker.

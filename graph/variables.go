@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/support/inbound"
+	"github.com/seat-tenure/tenure/internal/lib/bodylimit"
 )
 
 var errTooManyValues = &model.Error{

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/graph/generated"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/budget"
-	"github.com/seat-tenure/tenure/internal/work/conversation"
-	"github.com/seat-tenure/tenure/internal/work/flags"
+	"github.com/seat-tenure/tenure/internal/mail/conversation"
+	"github.com/seat-tenure/tenure/internal/mail/flags"
 )
 
 const daysOfWeek = 7 // for so long, completions are kept

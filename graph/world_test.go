@@ -11,13 +11,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/aggregates/placement"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/knowledge"
-	"github.com/seat-tenure/tenure/placement"
+	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/projections"
+	"github.com/seat-tenure/tenure/projections/knowledge"
 	"github.com/seat-tenure/tenure/projections/rowstest"
 )
 

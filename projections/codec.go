@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/seat-tenure/tenure/internal/support/plainjson"
+	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 )
 
 // Unmarshaling is an optional interface of Rows that have a faster decoder than json.Unmarshal.

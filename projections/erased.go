@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/erasure"
+	"github.com/seat-tenure/tenure/projections/erasure"
 )
 
 // FLEET, WORK and DEAD are folded in any order. So an erasure masks the rows that are there, and leaves marks for the

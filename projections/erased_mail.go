@@ -1,6 +1,6 @@
 package projections
 
-import "github.com/seat-tenure/tenure/internal/erasure"
+import "github.com/seat-tenure/tenure/projections/erasure"
 
 // MailErased reports whether an erasure has ever named the seat's mail with that id, or a post about it.
 func (v View) MailErased(handle, id string) (erased bool, _ error) {

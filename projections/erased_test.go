@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/erasure"
 	"github.com/seat-tenure/tenure/projections"
+	"github.com/seat-tenure/tenure/projections/erasure"
 	"github.com/seat-tenure/tenure/projections/rowstest"
 )
 

@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates/placement"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/placement"
 )
 
 // Holder is a tenure in force, as far as the log says.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 // HandoffCommand is what can be asked of a handoff. A Lease in a command is the

@@ -1,7 +1,7 @@
 // Command node is cmd/tenure under its released import path.
 package main
 
-import "github.com/seat-tenure/tenure/internal/cli"
+import "github.com/seat-tenure/tenure/cmd/node/cli"
 
 // version is stamped by the build: -ldflags "-X main.version=...".
 var version string

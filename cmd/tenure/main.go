@@ -1,7 +1,7 @@
 // Command tenure runs a node, and inspects and operates a fleet.
 package main
 
-import "github.com/seat-tenure/tenure/internal/cli"
+import "github.com/seat-tenure/tenure/cmd/node/cli"
 
 // version is stamped by the build: -ldflags "-X main.version=...".
 var version string

@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/events/level"
 )
 
 // uploadTime is added to the timeout for each file, as a node allows it.

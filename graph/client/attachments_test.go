@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph/client"
-	"github.com/seat-tenure/tenure/internal/fleet/level"
 )
 
 func TestNoFileGoesToAnOlderNode(t *testing.T) {

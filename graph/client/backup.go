@@ -8,8 +8,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/seat-tenure/tenure/plain"
-	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/internal/lib/display"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 // Backup opens a backup of the node's fleet. The caller closes it.

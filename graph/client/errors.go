@@ -14,8 +14,8 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/seat-tenure/tenure/internal/support/shorten"
-	"github.com/seat-tenure/tenure/plain"
+	"github.com/seat-tenure/tenure/internal/lib/display"
+	"github.com/seat-tenure/tenure/internal/lib/shorten"
 )
 
 // explain turns a request that got no answer into one sentence: what happened,

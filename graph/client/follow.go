@@ -10,9 +10,9 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/seat-tenure/tenure/audit"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/history/audit"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
 )
 
 const (

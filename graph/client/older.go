@@ -15,9 +15,9 @@ import (
 	"github.com/vektah/gqlparser/v2/gqlerror"
 	"github.com/vektah/gqlparser/v2/parser"
 
-	"github.com/seat-tenure/tenure/internal/fleet/level"
-	"github.com/seat-tenure/tenure/internal/support/lazy"
-	"github.com/seat-tenure/tenure/plain"
+	"github.com/seat-tenure/tenure/events/level"
+	"github.com/seat-tenure/tenure/internal/lib/display"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
 // TooOldError says that the node's build lacks something that the request needs. Nothing was done.

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/plain"
-	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/internal/lib/display"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 // Accepted is the result of a command that the node carried out or began.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/99designs/gqlgen/graphql"
 
-	"github.com/seat-tenure/tenure/internal/support/plainjson"
+	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 )
 
 // Position is a sequence of a stream. JSON numbers lose digits above 2^53, so

@@ -3,9 +3,9 @@ package channel_test
 import (
 	"testing"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
-	"github.com/seat-tenure/tenure/internal/job"
 )
 
 func TestWhichPostsATakingStops(t *testing.T) {

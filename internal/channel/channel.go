@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 // A Channel sends posts to the addresses of one scheme. It may also be a Finder, Preparer, Splitter, Pacer, Threader or Overhearer.

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/job/links"
+	"github.com/seat-tenure/tenure/internal/mail/links"
 )
 
 // KindDirect is a message of the fleet itself to one of its people. No agent is shown it.

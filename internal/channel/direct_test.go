@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/internal/channel"
-	"github.com/seat-tenure/tenure/internal/job/links"
+	"github.com/seat-tenure/tenure/internal/mail/links"
 )
 
 func TestErrorOfASpamFilterLosesTheLink(t *testing.T) {

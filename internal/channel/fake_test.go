@@ -8,10 +8,10 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/channeltest"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 var desk = company.Role{Handle: "desk", Kind: company.Agent}

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/support/retry"
-	"github.com/seat-tenure/tenure/internal/support/timing"
+	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
+	"github.com/seat-tenure/tenure/internal/lib/timing"
 )
 
 // This file makes a post wait as its conversation asks. job.Queue decides.

@@ -7,10 +7,10 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/support/texts"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/config/texts"
 )
 
 // MaxSubject is how many bytes of a report's first line become its subject. Writers shorten that line themselves, because

@@ -8,12 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/support/texts"
-	"github.com/seat-tenure/tenure/internal/work/outcome"
-	"github.com/seat-tenure/tenure/turn"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/config/texts"
+	"github.com/seat-tenure/tenure/internal/mail/outcome"
+	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // maxRevisions bounds how far back the role of a removed seat is looked for.

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/broker/natstest"
-	"github.com/seat-tenure/tenure/internal/estate/records"
+	"github.com/seat-tenure/tenure/aggregates/records"
+	"github.com/seat-tenure/tenure/internal/broker/natstest"
 )
 
 // BenchmarkClaims has 64 seats on three copies claim from a stream with three replicas. It leaves out the turns

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/seat-tenure/tenure/broker"
-	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
 )
 
 // createBucket creates the bucket for files as soon as the company has an estate, while all servers are likely to run.

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/broker/natstest"
-	"github.com/seat-tenure/tenure/process/fleettest"
+	"github.com/seat-tenure/tenure/internal/broker/natstest"
+	"github.com/seat-tenure/tenure/internal/node/fleettest"
 )
 
 func TestBucketIsCreatedWithTheEstate(t *testing.T) {

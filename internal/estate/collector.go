@@ -6,10 +6,10 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/aggregates/records"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/estate/records"
-	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
 )
 
 const (

@@ -8,14 +8,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/broker/natstest"
-	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/aggregates/records"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/tool"
+	"github.com/seat-tenure/tenure/internal/broker/natstest"
+	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/estate"
-	"github.com/seat-tenure/tenure/internal/estate/records"
-	"github.com/seat-tenure/tenure/knowledge"
-	"github.com/seat-tenure/tenure/refusal"
-	"github.com/seat-tenure/tenure/tool"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
+	"github.com/seat-tenure/tenure/projections/knowledge"
 )
 
 // startWithDocuments starts a service whose seat support has the documents help/.

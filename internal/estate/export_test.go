@@ -3,8 +3,8 @@ package estate
 import (
 	"fmt"
 
-	"github.com/seat-tenure/tenure/internal/estate/records"
-	"github.com/seat-tenure/tenure/recall"
+	"github.com/seat-tenure/tenure/aggregates/records"
+	"github.com/seat-tenure/tenure/internal/lib/textsearch"
 )
 
 var (

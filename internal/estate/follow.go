@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates/records"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/estate/records"
 )
 
 // resumeAfter is a silence in which the stream may have been restored.

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/broker/natstest"
+	"github.com/seat-tenure/tenure/aggregates/records"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/llm"
+	"github.com/seat-tenure/tenure/internal/broker/natstest"
 	"github.com/seat-tenure/tenure/internal/estate"
-	"github.com/seat-tenure/tenure/internal/estate/records"
-	"github.com/seat-tenure/tenure/openai"
 )
 
 // Each page fills a passage, and each follow-up matches four other pages better than that of the subject.

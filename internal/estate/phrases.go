@@ -8,7 +8,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/seat-tenure/tenure/internal/support/shorten"
+	"github.com/seat-tenure/tenure/internal/lib/shorten"
 )
 
 // Lengths stand in for a list of function words and for a stemmer, so that phrases work alike in most languages.

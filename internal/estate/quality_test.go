@@ -11,10 +11,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/seat-tenure/tenure/aggregates/records"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/internal/estate/documents"
-	"github.com/seat-tenure/tenure/internal/estate/records"
 )
 
 type question struct {

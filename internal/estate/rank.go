@@ -6,10 +6,10 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/seat-tenure/tenure/aggregates/records"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/estate/records"
-	"github.com/seat-tenure/tenure/internal/support/shorten"
-	"github.com/seat-tenure/tenure/recall"
+	"github.com/seat-tenure/tenure/internal/lib/shorten"
+	"github.com/seat-tenure/tenure/internal/lib/textsearch"
 )
 
 // Change these only if that helps on questions that they were not chosen by; BenchmarkQuality measures that.

@@ -3,11 +3,11 @@ package estate_test
 import (
 	"testing"
 
-	"github.com/seat-tenure/tenure/broker/natstest"
+	"github.com/seat-tenure/tenure/aggregates/records"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/estate/records"
-	"github.com/seat-tenure/tenure/internal/fleet/level"
-	"github.com/seat-tenure/tenure/internal/work/requester"
+	"github.com/seat-tenure/tenure/events/level"
+	"github.com/seat-tenure/tenure/events/requester"
+	"github.com/seat-tenure/tenure/internal/broker/natstest"
 )
 
 // A peer's request may name any user, and the node would sign the mail.

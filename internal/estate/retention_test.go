@@ -3,8 +3,8 @@ package estate_test
 import (
 	"testing"
 
+	"github.com/seat-tenure/tenure/aggregates/records"
 	"github.com/seat-tenure/tenure/internal/estate"
-	"github.com/seat-tenure/tenure/internal/estate/records"
 )
 
 func TestWhatHoldsTheFloor(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates/records"
 	"github.com/seat-tenure/tenure/badgerstore"
-	"github.com/seat-tenure/tenure/internal/estate/records"
 	"github.com/seat-tenure/tenure/projections"
 )
 

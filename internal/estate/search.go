@@ -8,12 +8,12 @@ import (
 	"sync"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates/records"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/estate/records"
-	"github.com/seat-tenure/tenure/internal/support/shorten"
-	"github.com/seat-tenure/tenure/openai"
-	"github.com/seat-tenure/tenure/recall"
-	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/internal/agent/llm"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
+	"github.com/seat-tenure/tenure/internal/lib/shorten"
+	"github.com/seat-tenure/tenure/internal/lib/textsearch"
 )
 
 const (

@@ -6,10 +6,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/seat-tenure/tenure/internal/estate/records"
-	"github.com/seat-tenure/tenure/internal/support/lazy"
-	"github.com/seat-tenure/tenure/internal/support/shorten"
-	"github.com/seat-tenure/tenure/recall"
+	"github.com/seat-tenure/tenure/aggregates/records"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
+	"github.com/seat-tenure/tenure/internal/lib/shorten"
+	"github.com/seat-tenure/tenure/internal/lib/textsearch"
 )
 
 // How much of a conversation its subject is found by.

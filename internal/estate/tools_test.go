@@ -4,11 +4,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/aggregates/records"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/tool"
+	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/estate"
-	"github.com/seat-tenure/tenure/internal/estate/records"
-	"github.com/seat-tenure/tenure/tool"
 )
 
 func TestATaskHasAScopeThatNamesNobody(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/seat-tenure/tenure/aggregates/records"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/estate/records"
 )
 
 // Refresh is a turn.RefreshFunc for the wake-ups and reminders of tasks, which may wait long for their turn.

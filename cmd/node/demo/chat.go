@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
 )
 
 // wordPause lets a visitor see that the reply streams, as a model's would.

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/process/config"
-	"github.com/seat-tenure/tenure/roster"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
+	"github.com/seat-tenure/tenure/internal/fleet/roster"
 )
 
 // usualHooks stays the same between starts, because a browser keeps its chat by the address.

@@ -17,16 +17,16 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/examples"
-	"github.com/seat-tenure/tenure/internal/support/platform"
-	"github.com/seat-tenure/tenure/lines"
-	"github.com/seat-tenure/tenure/plain/exit"
-	"github.com/seat-tenure/tenure/process"
-	"github.com/seat-tenure/tenure/process/config"
-	"github.com/seat-tenure/tenure/process/statedir"
-	"github.com/seat-tenure/tenure/roster"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
+	"github.com/seat-tenure/tenure/internal/config/statedir"
+	"github.com/seat-tenure/tenure/internal/config/strictyaml"
+	"github.com/seat-tenure/tenure/internal/fleet/roster"
+	"github.com/seat-tenure/tenure/internal/lib/asyncwriter"
+	"github.com/seat-tenure/tenure/internal/lib/exitcode"
+	"github.com/seat-tenure/tenure/internal/lib/platform"
+	"github.com/seat-tenure/tenure/internal/node"
 )
 
 // options is what `tenure dev` was called with.

@@ -3,7 +3,7 @@ package dev
 import (
 	"context"
 
-	"github.com/seat-tenure/tenure/process/config"
+	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 )
 
 // CompanyWords is a company in a few words, and ASeat one of its seats to try things on.

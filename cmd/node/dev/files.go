@@ -11,11 +11,11 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/seat-tenure/tenure/plain"
-	"github.com/seat-tenure/tenure/plain/exit"
-	"github.com/seat-tenure/tenure/process"
-	"github.com/seat-tenure/tenure/process/config"
-	"github.com/seat-tenure/tenure/roster"
+	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
+	"github.com/seat-tenure/tenure/internal/fleet/roster"
+	"github.com/seat-tenure/tenure/internal/lib/display"
+	"github.com/seat-tenure/tenure/internal/lib/exitcode"
+	"github.com/seat-tenure/tenure/internal/node"
 )
 
 // member is one node of a fleet on this machine.

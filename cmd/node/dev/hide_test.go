@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/cmd/node/dev"
-	"github.com/seat-tenure/tenure/process/config"
+	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 )
 
 func TestConfineHideReachesEveryNode(t *testing.T) {

@@ -16,11 +16,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/seat-tenure/tenure/broker"
-	"github.com/seat-tenure/tenure/plain"
-	"github.com/seat-tenure/tenure/plain/exit"
-	"github.com/seat-tenure/tenure/process"
-	"github.com/seat-tenure/tenure/process/config"
+	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
+	"github.com/seat-tenure/tenure/internal/lib/display"
+	"github.com/seat-tenure/tenure/internal/lib/exitcode"
+	"github.com/seat-tenure/tenure/internal/node"
 )
 
 // A fleet on one machine. Its first three nodes carry the log as one embedded

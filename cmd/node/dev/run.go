@@ -13,16 +13,16 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/seat-tenure/tenure/broker"
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/graph/client"
-	"github.com/seat-tenure/tenure/internal/support/lazy"
-	"github.com/seat-tenure/tenure/lines"
-	"github.com/seat-tenure/tenure/plain"
-	"github.com/seat-tenure/tenure/plain/exit"
-	"github.com/seat-tenure/tenure/process"
-	"github.com/seat-tenure/tenure/process/statedir"
-	"github.com/seat-tenure/tenure/roster"
+	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/config/statedir"
+	"github.com/seat-tenure/tenure/internal/fleet/roster"
+	"github.com/seat-tenure/tenure/internal/lib/asyncwriter"
+	"github.com/seat-tenure/tenure/internal/lib/display"
+	"github.com/seat-tenure/tenure/internal/lib/exitcode"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
+	"github.com/seat-tenure/tenure/internal/node"
 )
 
 // Limits of a fleet's start and of its end after a failed one.

@@ -12,10 +12,10 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/support/platform"
-	"github.com/seat-tenure/tenure/lines"
-	"github.com/seat-tenure/tenure/plain"
-	"github.com/seat-tenure/tenure/process"
+	"github.com/seat-tenure/tenure/internal/lib/asyncwriter"
+	"github.com/seat-tenure/tenure/internal/lib/display"
+	"github.com/seat-tenure/tenure/internal/lib/platform"
+	"github.com/seat-tenure/tenure/internal/node"
 )
 
 // Limits of a supervisor.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/seat-tenure/tenure/process/config"
+	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 )
 
 // triggerOptions are what webhooks and Slack need, and what to hide from the programs that they start.

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/plain"
-	"github.com/seat-tenure/tenure/process/config"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
+	"github.com/seat-tenure/tenure/internal/lib/display"
 )
 
 // banner says where the node is and what to try.

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/cmd/node/dev"
-	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 // TestBannerIsOfTheCompanyInForce: what dev proposes to try works with the company

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/turn"
+	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 func TestAHelpDeskHearsOfPeople(t *testing.T) {

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel/dialogue"
-	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/projections"
 )
 

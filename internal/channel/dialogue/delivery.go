@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
-	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/work/outcome"
+	"github.com/seat-tenure/tenure/internal/mail/outcome"
 )
 
 // Delivery is a value of the API's Delivery.

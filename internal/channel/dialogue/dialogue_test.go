@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/dialogue"
-	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/projections"
 )
 

@@ -3,8 +3,8 @@ package dialogue
 import (
 	"strconv"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/internal/channel"
-	"github.com/seat-tenure/tenure/internal/job"
 )
 
 // maxLaunches is for how many questions of one sandbox a notice is looked for.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/emersion/go-message/textproto"
 
-	"github.com/seat-tenure/tenure/internal/support/charsets"
-	"github.com/seat-tenure/tenure/internal/support/lazy"
+	"github.com/seat-tenure/tenure/internal/lib/charsets"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
 // maxAddresses is how many are read of To, of Cc, and of Reply-To.

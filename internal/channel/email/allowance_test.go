@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates/allowance"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/budget/allowance"
 	"github.com/seat-tenure/tenure/internal/channel/email"
-	"github.com/seat-tenure/tenure/part"
+	"github.com/seat-tenure/tenure/internal/fleet/component"
 )
 
 func TestASenderIsOnePartyAndHerMailWaitsForItsName(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/internal/job/links"
+	"github.com/seat-tenure/tenure/internal/mail/links"
 )
 
 // maxForwards bounds how often the same bytes are decoded.

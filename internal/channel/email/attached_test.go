@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/internal/channel/email"
-	"github.com/seat-tenure/tenure/internal/job/links"
+	"github.com/seat-tenure/tenure/internal/mail/links"
 )
 
 // within returns a part that has these parts. Its boundary is its own.

@@ -3,7 +3,7 @@ package email
 import (
 	"strings"
 
-	"github.com/seat-tenure/tenure/internal/support/lazy"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
 // wroteWords are the verbs in "On DATE, NAME wrote:".

@@ -5,7 +5,7 @@ import (
 
 	"github.com/emersion/go-message/textproto"
 
-	"github.com/seat-tenure/tenure/internal/support/lazy"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
 // Why a message is not answered. They appear in the node's log.

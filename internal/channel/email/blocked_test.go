@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/email"
-	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/part"
+	"github.com/seat-tenure/tenure/internal/fleet/component"
 )
 
 // readWith starts readers that have only their hooks set.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/emersion/go-message/textproto"
 
-	"github.com/seat-tenure/tenure/internal/support/charsets"
+	"github.com/seat-tenure/tenure/internal/lib/charsets"
 )
 
 // Limits of a message. One that is past them is refused. The messages that it forwards get only what it leaves of them.

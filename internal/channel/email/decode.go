@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/seat-tenure/tenure/internal/support/charsets"
-	"github.com/seat-tenure/tenure/internal/support/lazy"
+	"github.com/seat-tenure/tenure/internal/lib/charsets"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
 // decodeTransfer undoes a Content-Transfer-Encoding, as far as that is possible.

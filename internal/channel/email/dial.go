@@ -8,7 +8,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 const dialTimeout = 20 * time.Second

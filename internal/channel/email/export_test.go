@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 // WithoutRecipient returns a server's refusal of a message as it is logged.

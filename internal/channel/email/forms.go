@@ -6,7 +6,7 @@ import (
 
 	"github.com/emersion/go-message/textproto"
 
-	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 // Why the message of a form is not answered. They appear in the node's log.

@@ -17,8 +17,8 @@ import (
 	"github.com/emersion/go-message/textproto"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/support/lazy"
-	"github.com/seat-tenure/tenure/internal/support/shorten"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
+	"github.com/seat-tenure/tenure/internal/lib/shorten"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"github.com/emersion/go-imap/v2"
 	"github.com/emersion/go-imap/v2/imapclient"
 
-	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 const (

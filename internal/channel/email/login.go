@@ -13,8 +13,8 @@ import (
 
 	"github.com/emersion/go-sasl"
 
-	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/internal/support/oauth"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/config/secret/oauth"
 )
 
 const (

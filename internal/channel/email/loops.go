@@ -8,7 +8,7 @@ import (
 	"unicode"
 
 	"github.com/seat-tenure/tenure/internal/channel"
-	"github.com/seat-tenure/tenure/internal/support/maildomain"
+	"github.com/seat-tenure/tenure/internal/lib/maildomain"
 )
 
 // A robot that answers each reply from a new address never reaches a sender's limit. So messages are also counted by

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/prune"
+	"github.com/seat-tenure/tenure/internal/broker/prune"
 )
 
 // Prune removes all but the newest position of each seat.

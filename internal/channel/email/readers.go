@@ -10,13 +10,13 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/seat-tenure/tenure/aggregates/allowance"
 	"github.com/seat-tenure/tenure/commands"
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/budget/allowance"
 	"github.com/seat-tenure/tenure/internal/channel"
-	"github.com/seat-tenure/tenure/internal/support/health"
-	"github.com/seat-tenure/tenure/part"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/fleet/component"
+	"github.com/seat-tenure/tenure/internal/lib/health"
 )
 
 // Recorder stores mail and positions; *commands.Shell does.

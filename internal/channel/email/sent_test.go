@@ -19,9 +19,9 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/email"
 	"github.com/seat-tenure/tenure/internal/channel/email/emailtest"
-	"github.com/seat-tenure/tenure/internal/job/links"
-	"github.com/seat-tenure/tenure/internal/support/texts"
-	"github.com/seat-tenure/tenure/turn"
+	"github.com/seat-tenure/tenure/internal/config/texts"
+	"github.com/seat-tenure/tenure/internal/mail/links"
+	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const sentFolder = "Gesendete Entwürfe & 送信"

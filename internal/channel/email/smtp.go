@@ -11,12 +11,12 @@ import (
 	"github.com/emersion/go-sasl"
 	"github.com/emersion/go-smtp"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/email/markdown"
-	"github.com/seat-tenure/tenure/internal/job/links"
-	"github.com/seat-tenure/tenure/internal/support/health"
-	"github.com/seat-tenure/tenure/internal/support/texts"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/config/texts"
+	"github.com/seat-tenure/tenure/internal/lib/health"
+	"github.com/seat-tenure/tenure/internal/mail/links"
 )
 
 const (

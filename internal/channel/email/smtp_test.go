@@ -11,9 +11,9 @@ import (
 
 	"github.com/emersion/go-smtp"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/email"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 // scriptedServer is a connection that takes every command, and has its responses ready.

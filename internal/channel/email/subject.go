@@ -1,6 +1,6 @@
 package email
 
-import "github.com/seat-tenure/tenure/internal/support/lazy"
+import "github.com/seat-tenure/tenure/internal/lib/lazy"
 
 // replyPrefixes lacks VS, which marks a reply in Finnish but a forward in Norwegian and Danish. It also lacks Ref,
 // which people type before the number of an order.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/emersion/go-message/textproto"
 
-	"github.com/seat-tenure/tenure/internal/support/lazy"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
 // Verdict is what the topmost Authentication-Results fields say (RFC 8601). A result that they lack is "".

@@ -9,8 +9,8 @@ import (
 
 	"github.com/emersion/go-message/textproto"
 
-	"github.com/seat-tenure/tenure/internal/support/charsets"
-	"github.com/seat-tenure/tenure/internal/support/lazy"
+	"github.com/seat-tenure/tenure/internal/lib/charsets"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
 // words decodes the names in addresses for package mail. What it leaves encoded, decodeWords can read.

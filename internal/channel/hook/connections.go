@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
 )
 
 const (

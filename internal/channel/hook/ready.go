@@ -6,7 +6,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 // isHealthCheck also accepts /, which load balancers such as Google's ask unless they are told another path.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/channel/hook"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 func TestReadyNoticesUnreadableSecrets(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/events/level"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 // deliver posts body with these pairs of headers and no others, and returns the status with the mail's id and event.

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
 // Input is the line that a program reads.

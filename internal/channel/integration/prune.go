@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/prune"
+	"github.com/seat-tenure/tenure/internal/broker/prune"
 )
 
 const keptLeaseEvents = 20 // of each kind: the claims and releases of about ten passes

@@ -8,7 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel/integration"
-	"github.com/seat-tenure/tenure/seat/seattest"
+	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 )
 
 func TestPruneCutsOnlyPassesAndOnlyAtAClaim(t *testing.T) {

@@ -11,10 +11,10 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/commands"
-	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/duty"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/fleet/duty"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 // Reconciler runs the passes of one node.

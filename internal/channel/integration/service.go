@@ -9,11 +9,11 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/seat-tenure/tenure/aggregates"
-	"github.com/seat-tenure/tenure/company/strictyaml"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/peer"
-	"github.com/seat-tenure/tenure/plain"
-	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/internal/broker/peer"
+	"github.com/seat-tenure/tenure/internal/config/strictyaml"
+	"github.com/seat-tenure/tenure/internal/lib/display"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 // Duty is the name of the duty that calls Tick.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/internal/job/forge"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/seat-tenure/tenure/internal/job/forge"
-	"github.com/seat-tenure/tenure/internal/support/lazy"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
 // attachmentLink matches the address of an uploaded file, whether it stands alone, in Markdown or in an img tag.

@@ -7,13 +7,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/repository"
-	"github.com/seat-tenure/tenure/internal/check/poll"
-	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/forge"
 	"github.com/seat-tenure/tenure/internal/job/forge/forgetest"
+	"github.com/seat-tenure/tenure/internal/lib/poll"
 )
 
 func loadInline(_ context.Context, _ job.Record, v events.JobData) ([]byte, error) {

@@ -9,9 +9,9 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
-	"github.com/seat-tenure/tenure/internal/check/poll"
 	"github.com/seat-tenure/tenure/internal/job/forge"
 	"github.com/seat-tenure/tenure/internal/job/forge/forgetest"
+	"github.com/seat-tenure/tenure/internal/lib/poll"
 )
 
 // Each of these is a comment. ´ is a backtick, and FORGE is the forge's address.

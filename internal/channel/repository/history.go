@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/job"
 )
 
 // A Stream reads the event log from its leader; broker.Stream does.

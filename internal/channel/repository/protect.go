@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 // The pauses between fetches, while the company stays the same.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/part"
+	"github.com/seat-tenure/tenure/internal/fleet/component"
 )
 
 // watchWith gives the seat a new tenure, in which unmatched stands for the holder's git.

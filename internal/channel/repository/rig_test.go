@@ -12,18 +12,18 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/channeltest"
 	"github.com/seat-tenure/tenure/internal/channel/repository"
-	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/fleet/component"
 	"github.com/seat-tenure/tenure/internal/job/forge"
 	"github.com/seat-tenure/tenure/internal/job/forge/forgetest"
-	"github.com/seat-tenure/tenure/internal/support/health"
-	"github.com/seat-tenure/tenure/internal/support/retry"
-	"github.com/seat-tenure/tenure/internal/work/outcome"
-	"github.com/seat-tenure/tenure/part"
+	"github.com/seat-tenure/tenure/internal/lib/health"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
+	"github.com/seat-tenure/tenure/internal/mail/outcome"
 )
 
 // A rig is a seat, dev at first, on one node after another.

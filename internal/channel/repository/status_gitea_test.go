@@ -10,9 +10,9 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel/repository"
-	"github.com/seat-tenure/tenure/internal/check/poll"
 	"github.com/seat-tenure/tenure/internal/job/forge"
 	"github.com/seat-tenure/tenure/internal/job/forge/forgetest"
+	"github.com/seat-tenure/tenure/internal/lib/poll"
 )
 
 // TestGiteaStatus kills the holder after each request that writes. A kill after a read leaves the forge as one of those does.

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seat-tenure/tenure/aggregates/budget"
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/channel"
-	"github.com/seat-tenure/tenure/internal/job"
 )
 
 // This file reads from the fleet what a seat has to do for its issues, and has done.

@@ -4,11 +4,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/repository"
-	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/job/forge"
 )
 

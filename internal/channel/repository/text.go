@@ -8,9 +8,9 @@ import (
 	"unicode"
 
 	"github.com/seat-tenure/tenure/internal/job/forge"
-	"github.com/seat-tenure/tenure/internal/support/lazy"
-	"github.com/seat-tenure/tenure/internal/support/shorten"
-	"github.com/seat-tenure/tenure/internal/support/visible"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
+	"github.com/seat-tenure/tenure/internal/lib/shorten"
+	"github.com/seat-tenure/tenure/internal/lib/visible"
 )
 
 // Limits of texts, in bytes.

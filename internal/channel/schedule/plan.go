@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/internal/support/cron"
-	"github.com/seat-tenure/tenure/internal/support/timing"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/config/cron"
+	"github.com/seat-tenure/tenure/internal/lib/timing"
 )
 
 // maxRevisions bounds how far back a new scheduler looks for the revision at which a schedule started.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/internal/channel"
-	"github.com/seat-tenure/tenure/internal/support/lazy"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
 // An Address names a channel, or with TS a message and the thread that it starts. Its text is the form of mail ids,

@@ -3,8 +3,8 @@ package slack_test
 import (
 	"testing"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/channel/slack"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 func TestAudience(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 // Check finds tokens that are missing or that Slack refuses, seats that share a bot, and apps that cannot read a

@@ -20,7 +20,7 @@ import (
 	slackgo "github.com/slack-go/slack"
 
 	"github.com/seat-tenure/tenure/internal/channel"
-	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
 )
 
 const (

@@ -10,11 +10,11 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/channel/hook"
-	"github.com/seat-tenure/tenure/internal/support/retry"
-	"github.com/seat-tenure/tenure/internal/work/outcome"
-	"github.com/seat-tenure/tenure/turn"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
+	"github.com/seat-tenure/tenure/internal/mail/outcome"
+	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const (

@@ -17,14 +17,14 @@ import (
 	"time"
 	"unicode/utf16"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/slack"
 	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
-	"github.com/seat-tenure/tenure/internal/work/attach"
-	"github.com/seat-tenure/tenure/seat/seattest"
-	"github.com/seat-tenure/tenure/turn"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
+	"github.com/seat-tenure/tenure/internal/mail/attach"
+	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // TestAgentsReadWhatPeopleSee checks the waking message and the messages of a thread alike.

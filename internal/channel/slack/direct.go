@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/hook"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 // Direct is the channel of cards to one member, whose address is slack:USER. No router has it, so no mail can name it

@@ -5,11 +5,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/slack"
 	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
-	"github.com/seat-tenure/tenure/internal/job/links"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/mail/links"
 )
 
 // TestCardHasNoMarkup: Slack reads markup in the fallback text, and in all objects of text but those of the type text.

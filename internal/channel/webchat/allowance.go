@@ -4,8 +4,8 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/seat-tenure/tenure/internal/budget/allowance"
-	"github.com/seat-tenure/tenure/internal/support/texts"
+	"github.com/seat-tenure/tenure/aggregates/allowance"
+	"github.com/seat-tenure/tenure/internal/config/texts"
 )
 
 // Parties names outside parties, and is told of their refusals; *parties.Registry is one.

@@ -4,9 +4,9 @@ import (
 	"net/http"
 	"testing"
 
-	"github.com/seat-tenure/tenure/internal/budget/allowance"
+	"github.com/seat-tenure/tenure/aggregates/allowance"
+	"github.com/seat-tenure/tenure/internal/broker/fleetstate"
 	"github.com/seat-tenure/tenure/internal/channel/webchat"
-	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
 )
 
 func TestVisitorsOfOneAddressAreOneParty(t *testing.T) {

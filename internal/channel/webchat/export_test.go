@@ -6,11 +6,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/aggregates/allowance"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/budget/allowance"
-	"github.com/seat-tenure/tenure/internal/support/texts"
-	"github.com/seat-tenure/tenure/internal/work/flags"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/config/texts"
+	"github.com/seat-tenure/tenure/internal/mail/flags"
 )
 
 const MaxUpload = maxUpload

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/support/texts"
-	"github.com/seat-tenure/tenure/internal/work/flags"
+	"github.com/seat-tenure/tenure/internal/config/texts"
+	"github.com/seat-tenure/tenure/internal/mail/flags"
 )
 
 const (

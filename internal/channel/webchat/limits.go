@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/work/attach"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/mail/attach"
 )
 
 // A count is what a visitor, an address or all have sent on one day.

@@ -9,9 +9,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/events/streams"
 	"github.com/seat-tenure/tenure/internal/channel/webchat"
-	"github.com/seat-tenure/tenure/internal/fleet/streams"
-	"github.com/seat-tenure/tenure/internal/work/attach"
+	"github.com/seat-tenure/tenure/internal/mail/attach"
 )
 
 func TestLimitsHoldAcrossNodes(t *testing.T) {

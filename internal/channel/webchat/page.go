@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/support/texts"
-	"github.com/seat-tenure/tenure/internal/work/attach"
+	"github.com/seat-tenure/tenure/internal/config/texts"
+	"github.com/seat-tenure/tenure/internal/mail/attach"
 )
 
-// script is built from web/ui/chat by `make web`, and committed: go install has no Node.
+// script is built from internal/node/console/ui/chat by `make web`, and committed: go install has no Node.
 //
 //go:embed dist/widget.js
 var script []byte

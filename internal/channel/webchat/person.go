@@ -5,8 +5,8 @@ import (
 	"errors"
 	"net/http"
 
-	"github.com/seat-tenure/tenure/internal/support/texts"
-	refusals "github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/internal/config/texts"
+	refusals "github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 // escalates reports whether the chat's visitors can ask for a person.

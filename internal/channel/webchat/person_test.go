@@ -7,13 +7,13 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/seat-tenure/tenure/aggregates/allowance"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/budget/allowance"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/webchat"
-	"github.com/seat-tenure/tenure/internal/work/preview"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
+	"github.com/seat-tenure/tenure/internal/mail/preview"
 	"github.com/seat-tenure/tenure/projections"
-	"github.com/seat-tenure/tenure/refusal"
 )
 
 func (b browser) askForPerson(id string) string {

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/internal/channel/webchat"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 func TestOneSenderGetsAShareOfTheDaysFiles(t *testing.T) {

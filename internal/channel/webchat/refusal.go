@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"github.com/seat-tenure/tenure/internal/channel/hook"
-	"github.com/seat-tenure/tenure/internal/support/texts"
+	"github.com/seat-tenure/tenure/internal/config/texts"
 )
 
 // A refusal has a fixed text for the visitor or else a message, and may have a cause for the node log.

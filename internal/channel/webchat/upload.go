@@ -11,9 +11,9 @@ import (
 	"sync/atomic"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/support/inbound"
-	"github.com/seat-tenure/tenure/internal/support/texts"
-	"github.com/seat-tenure/tenure/internal/work/attach"
+	"github.com/seat-tenure/tenure/internal/config/texts"
+	"github.com/seat-tenure/tenure/internal/lib/bodylimit"
+	"github.com/seat-tenure/tenure/internal/mail/attach"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/channel/webchat"
-	"github.com/seat-tenure/tenure/internal/support/inbound"
-	"github.com/seat-tenure/tenure/internal/work/attach"
+	"github.com/seat-tenure/tenure/internal/lib/bodylimit"
+	"github.com/seat-tenure/tenure/internal/mail/attach"
 )
 
 // hang announces a form of 200 MiB, and sends so many bytes of its first file. Nothing more comes until it is closed.

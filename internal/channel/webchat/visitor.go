@@ -14,11 +14,11 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
+	"github.com/seat-tenure/tenure/aggregates/identity"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/streams"
-	"github.com/seat-tenure/tenure/internal/support/identity"
-	"github.com/seat-tenure/tenure/internal/support/lazy"
-	"github.com/seat-tenure/tenure/internal/support/units"
+	"github.com/seat-tenure/tenure/events/streams"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
+	"github.com/seat-tenure/tenure/internal/lib/units"
 )
 
 // Scheme begins the ids, senders, conversations and reply addresses of web chat's mail.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/seat-tenure/tenure/internal/support/lazy"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
 // A look is a set of the styles that change what text means. Only one property decides each, so they cascade as bits.

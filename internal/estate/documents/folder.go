@@ -13,9 +13,9 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/seat-tenure/tenure/aggregates/records"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/estate/records"
-	"github.com/seat-tenure/tenure/plain"
+	"github.com/seat-tenure/tenure/internal/lib/display"
 )
 
 // Limits of a folder.

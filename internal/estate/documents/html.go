@@ -12,8 +12,8 @@ import (
 	"github.com/JohannesKaufmann/html-to-markdown/v2/plugin/commonmark"
 	"golang.org/x/net/html"
 
-	"github.com/seat-tenure/tenure/internal/estate/records"
-	"github.com/seat-tenure/tenure/internal/support/lazy"
+	"github.com/seat-tenure/tenure/aggregates/records"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
 // Limits of a document in HTML.

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/text/unicode/bidi"
 
-	"github.com/seat-tenure/tenure/internal/support/lazy"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
 // A PDF draws Arabic and Hebrew from the left, as it draws all text. PDFium turns some of it round and leaves the rest,

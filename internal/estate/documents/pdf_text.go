@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/seat-tenure/tenure/plain"
+	"github.com/seat-tenure/tenure/internal/lib/display"
 )
 
 // pdfText is what a PDF says.

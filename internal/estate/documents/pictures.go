@@ -7,8 +7,8 @@ import (
 
 	"golang.org/x/net/html"
 
-	"github.com/seat-tenure/tenure/internal/estate/records"
-	"github.com/seat-tenure/tenure/internal/support/lazy"
+	"github.com/seat-tenure/tenure/aggregates/records"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
 // isUndescribed reports whether an img element may show something that no text says.

@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/seat-tenure/tenure/aggregates/records"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/estate/records"
 )
 
 // Stored is what the estate has under the prefix of a sync.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/internal/estate/records"
-	"github.com/seat-tenure/tenure/internal/support/lazy"
+	"github.com/seat-tenure/tenure/aggregates/records"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
 // This file reads the sources of site generators, such as Hugo, Jekyll, MkDocs and Docusaurus. It runs none of their

@@ -13,9 +13,9 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/seat-tenure/tenure/aggregates/records"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/estate/documents"
-	"github.com/seat-tenure/tenure/internal/estate/records"
 )
 
 // desk is a folder, and an estate that is only the rules of package records.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/seat-tenure/tenure/internal/support/charsets"
-	"github.com/seat-tenure/tenure/internal/support/shorten"
+	"github.com/seat-tenure/tenure/internal/lib/charsets"
+	"github.com/seat-tenure/tenure/internal/lib/shorten"
 )
 
 // Limits of a document, in bytes.

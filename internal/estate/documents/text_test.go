@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 
+	"github.com/seat-tenure/tenure/aggregates/records"
 	"github.com/seat-tenure/tenure/internal/estate/documents"
-	"github.com/seat-tenure/tenure/internal/estate/records"
 )
 
 func TestNamesBecomePaths(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/support/platform"
+	"github.com/seat-tenure/tenure/internal/lib/platform"
 )
 
 // Limits of pandoc.

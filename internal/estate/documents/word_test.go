@@ -13,7 +13,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/seat-tenure/tenure/internal/estate/documents"
-	"github.com/seat-tenure/tenure/internal/support/platform"
+	"github.com/seat-tenure/tenure/internal/lib/platform"
 )
 
 // docx returns a Word file. more has the names of other parts and their content in turn.

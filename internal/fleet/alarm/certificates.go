@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/fleet/certs"
-	"github.com/seat-tenure/tenure/internal/support/health"
-	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/lib/health"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
 )
 
 // repeatAfter is well below movedAfter, or a good certificate on another node would end the alarm. Each repetition is a

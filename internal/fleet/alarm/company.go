@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/support/health"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/lib/health"
 )
 
 // Removed reports whether a company no longer has a dependency, so that no use can end its alarm.

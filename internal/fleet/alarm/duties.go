@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/support/health"
-	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/lib/health"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
 )
 
 const (

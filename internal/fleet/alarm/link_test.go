@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/internal/fleet/alarm"
-	"github.com/seat-tenure/tenure/internal/support/health"
+	"github.com/seat-tenure/tenure/internal/lib/health"
 )
 
 func TestTheAlarmOfARepositoryLeadsToItsSeat(t *testing.T) {

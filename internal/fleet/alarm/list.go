@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/internal/support/health"
+	"github.com/seat-tenure/tenure/internal/lib/health"
 )
 
 // ApprovedCall is the kind of the alarm about a Call. Its Name is the tool.

@@ -3,9 +3,9 @@ package alarm
 import (
 	"context"
 
-	"github.com/seat-tenure/tenure/internal/fleet/vitals"
-	"github.com/seat-tenure/tenure/internal/support/health"
-	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/broker/vitals"
+	"github.com/seat-tenure/tenure/internal/lib/health"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
 )
 
 // WatchServers reports what the servers of the event log say of their health, until ctx ends. Each server's node

@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/broker/vitals"
 	"github.com/seat-tenure/tenure/internal/fleet/alarm"
-	"github.com/seat-tenure/tenure/internal/fleet/vitals"
 )
 
 func TestAlarmsOfServers(t *testing.T) {

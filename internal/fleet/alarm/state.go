@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/support/health"
+	"github.com/seat-tenure/tenure/internal/lib/health"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/support/health"
+	"github.com/seat-tenure/tenure/internal/lib/health"
 )
 
 const (

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates"
-	"github.com/seat-tenure/tenure/clock"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/lib/clock"
 )
 
 // releaseTimeout bounds the release. A lease that was not released lapses.

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates"
-	"github.com/seat-tenure/tenure/clock"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/borrow"
+	"github.com/seat-tenure/tenure/internal/lib/clock"
 )
 
 // script records the calls of one loan, and fails those that it has an error for.

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/seat-tenure/tenure/reload"
+	"github.com/seat-tenure/tenure/internal/lib/reload"
 )
 
 // A Chain returns a certificate and its intermediates, as they are now.

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/plain/exit"
+	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/lib/exitcode"
 )
 
 // ErrRemoved is wrapped by the error with which a removed node ends.

@@ -6,8 +6,8 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/seat-tenure/tenure/broker"
-	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
 )
 
 const dismissEvery = 2 * time.Second

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/seat-tenure/tenure/broker"
-	"github.com/seat-tenure/tenure/internal/fleet/streams"
+	"github.com/seat-tenure/tenure/events/streams"
+	"github.com/seat-tenure/tenure/internal/broker"
 )
 
 // interval is how often the replicas are checked. A server that is missing twice in a row is more than restarted.

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/settings"
-	"github.com/seat-tenure/tenure/internal/support/lazy"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/config/companydiff"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
 // A Change is one setting that a file changes. A value is nil if it is not set, and settings.Hidden if it is private.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 // pagesTimeout is how long the estate is waited for, for all seats together.

@@ -5,8 +5,8 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 // A doubt says what follows from a check that gave no result. Of several doubts, the greatest counts.

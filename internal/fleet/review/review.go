@@ -8,8 +8,8 @@ package review
 import (
 	"fmt"
 
-	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 )
 
 // A Report is the result of a review.

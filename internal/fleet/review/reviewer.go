@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/aggregates/placement"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/placement"
+	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/projections"
 )
 

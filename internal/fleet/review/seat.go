@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/company/strictyaml"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 )
 
 // maxNodesNamed is how many nodes' reasons one finding has.

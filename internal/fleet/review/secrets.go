@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 // channelSecrets returns, by the path of their settings, the names of the secrets that a seat's own check leaves out.

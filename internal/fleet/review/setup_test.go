@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/seat-tenure/tenure/internal/config/companydiff"
 	"github.com/seat-tenure/tenure/internal/fleet/review"
-	"github.com/seat-tenure/tenure/internal/fleet/settings"
 )
 
 func TestASandboxsSetupIsHiddenLikeItsCommand(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/level"
-	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/events/level"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 // Fencer fences the leases of nodes below the fleet's level. Such a node cannot start, but it may have

@@ -6,10 +6,10 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/events/level"
+	"github.com/seat-tenure/tenure/internal/broker"
 )
 
 // First returns the level of a fleet's first revision, which is the highest that all live nodes support, and

@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates"
-	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/level"
+	"github.com/seat-tenure/tenure/events/level"
+	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/projections"
-	"github.com/seat-tenure/tenure/refusal"
 )
 
 // catchUpTimeout bounds the wait for the read model, which stands still on a node that is cut off or stopping.

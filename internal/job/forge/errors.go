@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/support/shorten"
+	"github.com/seat-tenure/tenure/internal/lib/shorten"
 )
 
 const maxMessage = 200 // bytes of the forge's own words in an error

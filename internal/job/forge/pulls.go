@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/support/lazy"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
 const maxReviews = 300 // with line comments, for each of which Gitea needs a request

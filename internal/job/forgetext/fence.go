@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/internal/support/lazy"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
 var fenceLine = lazy.Regexp("(?m)^ {0,3}(`{3,}|~{3,})")

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates/allowance"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/budget/allowance"
 )
 
 func TestOnePartyHasItsShareOfOpenJobs(t *testing.T) {

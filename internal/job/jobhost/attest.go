@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/level"
-	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/job/approval"
-	"github.com/seat-tenure/tenure/internal/job/lost"
-	"github.com/seat-tenure/tenure/internal/job/rules"
-	"github.com/seat-tenure/tenure/turn"
+	"github.com/seat-tenure/tenure/events/level"
+	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
+	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
+	"github.com/seat-tenure/tenure/internal/job/lostcalls"
+	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // Times of an approved call whose attestation has failed.

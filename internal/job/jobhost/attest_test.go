@@ -8,12 +8,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/audit"
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/fleet/level"
-	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/turn"
+	"github.com/seat-tenure/tenure/internal/history/audit"
+	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const archivedCompany = rigCompany + "archive: {keep: {send: [to, data]}}\n"

@@ -5,12 +5,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/seat-tenure/tenure/broker"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/fleet/level"
-	"github.com/seat-tenure/tenure/roster"
-	"github.com/seat-tenure/tenure/seat/seattest"
+	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/fleet/roster"
+	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 )
 
 // TestDecisionRecordsItsAuthority proves that an audit finds the revision and the role, and that nothing new is written

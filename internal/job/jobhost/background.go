@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/aggregates/job"
 )
 
 // Background returns the text of the mail that began the work of j, and what the agent said as it suspended. Either may

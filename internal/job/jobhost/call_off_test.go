@@ -3,8 +3,8 @@ package jobhost_test
 import (
 	"testing"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/job"
 )
 
 func TestOnlyTheHolderCallsOffAJobAsItHasSeenIt(t *testing.T) {

@@ -5,11 +5,11 @@ import (
 	"encoding/json"
 	"strings"
 
-	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/internal/fleet/level"
-	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/job/rules"
-	"github.com/seat-tenure/tenure/refusal"
+	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/events/level"
+	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 // checkChange refuses the arguments that an approver has given j, unless the rules of the revision c allow them. The rules

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/level"
-	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/events/level"
 )
 
 // After the forge has failed for a job, the seat asks it nothing for skipFor, and nothing about that job for skipIssueFor.

@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/job"
 )
 
 // maxOldTurns is for how many turns postedTo is asked.

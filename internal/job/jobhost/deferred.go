@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/job"
 )
 
 // Defer has the job wait until a person gives its conversation back.

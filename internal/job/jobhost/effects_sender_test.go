@@ -5,11 +5,11 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
-	"github.com/seat-tenure/tenure/turn"
+	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 type lastCompletion struct {

@@ -11,13 +11,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/erasure/finder"
-	"github.com/seat-tenure/tenure/internal/fleet/fleetstate"
-	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/tool"
-	"github.com/seat-tenure/tenure/turn"
+	"github.com/seat-tenure/tenure/internal/agent/tool"
+	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/fleetstate"
+	"github.com/seat-tenure/tenure/internal/history/erase/finder"
+	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 var erasureKey = finder.Key("a key")

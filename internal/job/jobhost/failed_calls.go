@@ -3,9 +3,9 @@ package jobhost
 import (
 	"slices"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/fleet/alarm"
-	"github.com/seat-tenure/tenure/internal/job"
 )
 
 // FailedCalls lists the approved calls that went wrong on the seats of this node, oldest first. It reads the jobs, so a

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/aggregates/job"
 )
 
 // floors orders the takings of a seat with the calls and posts that its agent begins. Those share the floor of their

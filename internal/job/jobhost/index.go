@@ -8,10 +8,10 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/follow"
-	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/job/approval"
+	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
+	"github.com/seat-tenure/tenure/internal/broker/follow"
 )
 
 // relistEvery bounds for how long a job that was erased is still counted. An erasure leaves no event to follow.

@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/level"
-	"github.com/seat-tenure/tenure/internal/job/approval"
-	"github.com/seat-tenure/tenure/internal/job/lost"
-	"github.com/seat-tenure/tenure/tool"
-	"github.com/seat-tenure/tenure/turn"
+	"github.com/seat-tenure/tenure/events/level"
+	"github.com/seat-tenure/tenure/internal/agent/tool"
+	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
+	"github.com/seat-tenure/tenure/internal/job/lostcalls"
+	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // readLostFor bounds one try at reading a seat's lost calls.

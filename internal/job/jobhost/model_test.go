@@ -5,11 +5,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/aggregates/budget"
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/budget"
-	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
 // proxied hosts launches that have used 5 tokens at each poll, and 7 once they are sealed.

@@ -3,8 +3,8 @@ package jobhost
 import (
 	"encoding/json"
 
-	"github.com/seat-tenure/tenure/internal/job/rules"
-	"github.com/seat-tenure/tenure/tool"
+	"github.com/seat-tenure/tenure/internal/agent/tool"
+	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
 )
 
 // AskRules answers for a seat that this node holds. It makes no call and charges nothing. listed returns the tools of a

@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
-	"github.com/seat-tenure/tenure/company"
-	"github.com/seat-tenure/tenure/company/strictyaml"
-	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/config/strictyaml"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
 )
 
 const overdueEvery = time.Second

@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/follow"
-	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/follow"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
 

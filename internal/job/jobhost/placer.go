@@ -7,12 +7,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates/allowance"
+	"github.com/seat-tenure/tenure/aggregates/budget"
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/budget"
-	"github.com/seat-tenure/tenure/internal/budget/allowance"
-	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
-	"github.com/seat-tenure/tenure/internal/support/retry"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
 )
 
 const (

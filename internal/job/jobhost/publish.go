@@ -9,13 +9,13 @@ import (
 	"reflect"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/job/mirror"
+	"github.com/seat-tenure/tenure/internal/job/gitmirror"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
-	"github.com/seat-tenure/tenure/internal/support/plainjson"
-	"github.com/seat-tenure/tenure/internal/support/retry"
-	"github.com/seat-tenure/tenure/turn"
+	"github.com/seat-tenure/tenure/internal/lib/plainjson"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
+	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 const (

@@ -5,5 +5,5 @@ package jobhost_test
 import "runtime"
 
 // These tests fire so many timers in bubbles that the race detector often crashes on two processors.
-// See detectorCrash in internal/check/retest.
+// See detectorCrash in test/retest.
 func init() { runtime.GOMAXPROCS(1) }

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/job"
 )
 
 const callRefund = `shop__refund {"order":"A-17","eur":90}`

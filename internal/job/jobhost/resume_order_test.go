@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/job"
 )
 
 // delayCompletion makes each write of the mail's completion take that long.

@@ -3,8 +3,8 @@ package jobhost
 import (
 	"fmt"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/job"
 )
 
 // A reservation is the room for a job that an attempt has asked for. It lasts until the attempt is over, which is after the

@@ -6,9 +6,9 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/seat-tenure/tenure/aggregates/allowance"
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/budget/allowance"
-	"github.com/seat-tenure/tenure/internal/job"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 )
 

@@ -3,9 +3,9 @@ package jobhost
 import (
 	"context"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/level"
-	"github.com/seat-tenure/tenure/internal/job"
+	"github.com/seat-tenure/tenure/events/level"
 )
 
 // noteRun completes the record j, which replaces old, with what feature level 6 keeps of a run.

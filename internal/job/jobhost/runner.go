@@ -9,10 +9,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/support/plainjson"
-	"github.com/seat-tenure/tenure/turn"
+	"github.com/seat-tenure/tenure/internal/lib/plainjson"
+	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // Runner is the runner sandbox. It hands each turn's mail to the role's sandbox, and replies with the result.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/tool"
+	"github.com/seat-tenure/tenure/internal/agent/tool"
 )
 
 func TestWithdrawComesAndGoesOnlyWithoutChat(t *testing.T) {

@@ -8,15 +8,15 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/level"
-	"github.com/seat-tenure/tenure/internal/job"
-	"github.com/seat-tenure/tenure/internal/job/approval"
-	"github.com/seat-tenure/tenure/internal/job/rules"
-	"github.com/seat-tenure/tenure/internal/support/plainjson"
-	"github.com/seat-tenure/tenure/refusal"
-	"github.com/seat-tenure/tenure/tool"
+	"github.com/seat-tenure/tenure/events/level"
+	"github.com/seat-tenure/tenure/internal/agent/tool"
+	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
+	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
+	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 )
 
 const (

@@ -3,7 +3,7 @@ package sandbox
 import (
 	"slices"
 
-	"github.com/seat-tenure/tenure/internal/support/lazy"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
 const strictAdvice = "confine: strict hides the home folder and the node's working directory. " +

@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
 const (

@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
 // testService writes a small service and tests it twice. It prints the user and system time of each run, and after the first how

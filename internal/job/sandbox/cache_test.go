@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/agent/isolation/isolationtest"
+	"github.com/seat-tenure/tenure/internal/agent/runner/isolation/isolationtest"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
 // overfill makes the cache of a launch from cached too large, with a read-only folder such as the go command makes.

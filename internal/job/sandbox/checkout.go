@@ -14,13 +14,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/noreply"
 	"github.com/seat-tenure/tenure/internal/job/forge"
-	"github.com/seat-tenure/tenure/internal/job/mirror"
+	"github.com/seat-tenure/tenure/internal/job/gitmirror"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/wrapper"
-	"github.com/seat-tenure/tenure/internal/support/egress"
-	"github.com/seat-tenure/tenure/internal/support/noreply"
+	"github.com/seat-tenure/tenure/internal/lib/egress"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
 // maxReport is more than the wrapper writes, and leaves most of a result to the command.

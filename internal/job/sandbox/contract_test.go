@@ -11,10 +11,10 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/check/poll"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/internal/lib/poll"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
 func TestMain(m *testing.M) {

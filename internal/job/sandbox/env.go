@@ -7,10 +7,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/seat-tenure/tenure/company"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/model/modelproxy"
-	"github.com/seat-tenure/tenure/secret"
+	"github.com/seat-tenure/tenure/internal/agent/llm/modelproxy"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/config/secret"
 )
 
 // Secrets returns the value of one of the node's secrets.

@@ -3,7 +3,7 @@ package sandbox
 import (
 	"io"
 
-	"github.com/seat-tenure/tenure/internal/model/modelproxy"
+	"github.com/seat-tenure/tenure/internal/agent/llm/modelproxy"
 )
 
 // ParsePoll parses a provider's answer to poll.

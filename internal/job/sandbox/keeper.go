@@ -16,9 +16,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/seat-tenure/tenure/child"
-	"github.com/seat-tenure/tenure/internal/model/modelproxy"
-	"github.com/seat-tenure/tenure/internal/support/platform"
+	"github.com/seat-tenure/tenure/internal/agent/llm/modelproxy"
+	"github.com/seat-tenure/tenure/internal/lib/platform"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
 // A keeper is a detached copy of this binary that supervises one launch of a local sandbox. It reads a launchPlan

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/broker"
+	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
 

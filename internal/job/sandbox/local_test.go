@@ -12,12 +12,12 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/agent/isolation"
-	"github.com/seat-tenure/tenure/internal/agent/isolation/isolationtest"
-	"github.com/seat-tenure/tenure/internal/budget"
+	"github.com/seat-tenure/tenure/internal/agent/runner/isolation"
+	"github.com/seat-tenure/tenure/internal/agent/runner/isolation/isolationtest"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
 // node is the local provider as one run of a node has it.

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
 // serveAndAsk starts a server, and asks it and the listed port with each client.

@@ -11,13 +11,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seat-tenure/tenure/child"
-	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/budget"
-	"github.com/seat-tenure/tenure/internal/model/modelproxy"
-	"github.com/seat-tenure/tenure/internal/model/provider"
-	"github.com/seat-tenure/tenure/internal/support/egress"
+	"github.com/seat-tenure/tenure/internal/agent/llm/modelproxy"
+	"github.com/seat-tenure/tenure/internal/agent/llm/provider"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/lib/egress"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
 const (

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/child"
-	"github.com/seat-tenure/tenure/company"
+	"github.com/seat-tenure/tenure/internal/agent/llm/modelproxy"
+	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
-	"github.com/seat-tenure/tenure/internal/model/modelproxy"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
 func TestModelNames(t *testing.T) {

@@ -13,10 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/child"
+	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/budget"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
 const modelKey = "key-of-the-node-4711"

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/seat-tenure/tenure/child"
-	"github.com/seat-tenure/tenure/internal/support/egress"
+	"github.com/seat-tenure/tenure/internal/lib/egress"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
 // connect gives the command the network of its spec. The proxy runs in the keeper and has no fence, because a sandbox

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
 func TestSandboxKeepsItsNetworkWithoutItsNode(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"unicode/utf8"
 
-	"github.com/seat-tenure/tenure/internal/support/shorten"
-	"github.com/seat-tenure/tenure/secret"
+	"github.com/seat-tenure/tenure/internal/config/secret"
+	"github.com/seat-tenure/tenure/internal/lib/shorten"
 )
 
 // redactor removes secrets from what a command or a provider prints.

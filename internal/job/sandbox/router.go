@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/fleet/peer"
+	"github.com/seat-tenure/tenure/internal/broker/peer"
 )
 
 // LostAfter returns how long a sandbox may go unpolled in a fleet with that lease TTL. It must outlast a change

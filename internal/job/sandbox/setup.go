@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/wrapper"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
 // addSetup puts the setup before the command of a new sandbox that has no repository. With one, the wrapper runs it.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/agent/isolation/isolationtest"
+	"github.com/seat-tenure/tenure/internal/agent/runner/isolation/isolationtest"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
 

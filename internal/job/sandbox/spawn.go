@@ -13,10 +13,10 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/seat-tenure/tenure/child"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/wrapper"
-	"github.com/seat-tenure/tenure/internal/support/platform"
+	"github.com/seat-tenure/tenure/internal/lib/platform"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
 func limits(spec events.SandboxSpec) child.Limits {

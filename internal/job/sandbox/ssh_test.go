@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/check/launcher"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/internal/lib/launcher"
 )
 
 // startSSHD starts OpenSSH's server on loopback, and returns a client configuration with the host "box".

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/model/modelproxy"
-	"github.com/seat-tenure/tenure/internal/support/plainjson"
-	"github.com/seat-tenure/tenure/internal/support/shorten"
+	"github.com/seat-tenure/tenure/internal/agent/llm/modelproxy"
+	"github.com/seat-tenure/tenure/internal/lib/plainjson"
+	"github.com/seat-tenure/tenure/internal/lib/shorten"
 )
 
 // The limits of a StepsFile, in bytes. A value takes at most twice its limit as JSON, so a line has less than 140 KiB.

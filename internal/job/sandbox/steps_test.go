@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/llm/modelproxy"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
-	"github.com/seat-tenure/tenure/internal/model/modelproxy"
 )
 
 // stepSecret needs escapes in JSON. Its ends are found in any spelling of it.

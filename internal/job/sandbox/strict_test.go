@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/child"
-	"github.com/seat-tenure/tenure/internal/agent/isolation/isolationtest"
-	"github.com/seat-tenure/tenure/internal/job/mirror"
+	"github.com/seat-tenure/tenure/internal/agent/runner/isolation/isolationtest"
+	"github.com/seat-tenure/tenure/internal/job/gitmirror"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
 // TestStrictSandbox: the command and the data directory are in the home folder, and the command loads a package from there.

@@ -11,7 +11,7 @@ import (
 	extast "github.com/yuin/goldmark/extension/ast"
 	"github.com/yuin/goldmark/renderer/html"
 
-	"github.com/seat-tenure/tenure/internal/support/lazy"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
 // blockMarks matches the marks of headings and the fences of code, in what lies between the texts of blocks.

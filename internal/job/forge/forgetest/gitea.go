@@ -22,7 +22,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/check/poll"
+	"github.com/seat-tenure/tenure/internal/lib/poll"
 )
 
 // Label exists in the repository from the start.

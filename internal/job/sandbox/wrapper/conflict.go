@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/internal/support/lazy"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
 // The first and the last line of a conflict, and the line between its sides, which can also underline a heading.

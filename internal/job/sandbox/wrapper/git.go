@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/internal/support/shorten"
+	"github.com/seat-tenure/tenure/internal/lib/shorten"
 )
 
 // maxComplaint is how many bytes of git's error output are quoted.

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/support/shorten"
+	"github.com/seat-tenure/tenure/internal/lib/shorten"
 )
 
 const (

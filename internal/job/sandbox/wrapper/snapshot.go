@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/internal/support/lazy"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
 // placeholder is an entry whose object need not exist, because it never gets into a tree.

@@ -1,0 +1,165 @@
+package cli
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
+	"github.com/seat-tenure/tenure/internal/lib/display"
+	"github.com/seat-tenure/tenure/internal/lib/exitcode"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
+	"github.com/seat-tenure/tenure/internal/node"
+)
+
+// configFromFlags loads the configuration that a command with config's flags was
+// called with. A bad one ends the program with code 78.
+func configFromFlags(flags *pflag.FlagSet) (config.Config, config.Sources, error) {
+	c, sources, err := config.FromFlags(flags)
+	if err != nil {
+		return config.Config{}, nil, &exit.Error{Code: exit.BadConfig, Err: err}
+	}
+	return c, sources, nil
+}
+
+// configCommand is `tenure config`: look at a configuration without starting.
+func configCommand() *cobra.Command {
+	command := &cobra.Command{
+		Use:   "config",
+		Short: "check and show this node's configuration",
+		Long: "Flags win over the environment (TENURE_API__LISTEN for api.listen), the environment\n" +
+			"wins over the node file, and the node file wins over the defaults.",
+		Example: "  tenure config check\n  tenure config print --sources",
+		Args:    noArgs,
+		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	command.AddCommand(configCheckCommand(), configPrintCommand())
+	return command
+}
+
+func configCheckCommand() *cobra.Command {
+	command := &cobra.Command{
+		Use:   "check",
+		Short: "check the configuration; exit code 78 if anything is wrong",
+		Long: "Reads the configuration as a node would, and starts nothing. It lists all problems at\n" +
+			"once: where each is, what is wrong, and what to write instead. It also reads the files\n" +
+			"of tokens and certificates. The last lines say what seats can have on this machine: a\n" +
+			"user of their own, limits, confinement.\n\n" +
+			"It warns if the company file names secrets that this node does not have. It reads no\n" +
+			"secret, and does not run secrets.command. It also warns of a certificate that expires\n" +
+			"within 30 days.",
+		Example: "  tenure config check --config node.yaml\n  tenure config check --config node.yaml --company team.yaml",
+		Args:    noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			cfg, sources, err := configFromFlags(cmd.Flags())
+			if err != nil {
+				return err
+			}
+			if err := process.CheckFiles(cfg); err != nil {
+				return err
+			}
+			file, acme, err := companyToCheck(cmd)
+			if err != nil {
+				return err
+			}
+
+			warnings := fewCopies(cfg.Stream) + idleStores(cfg) + missingSecrets(cfg.Secrets.Dir) + lackingSecrets(cfg.Secrets, file, acme.SecretNames())
+			warnings += certificateWarnings(cfg, time.Now())
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "the configuration is fine: %d of %d values set, the others default\n%s%s", sources.Given(), len(sources), warnings, abilities())
+
+			return err
+		},
+	}
+	config.AddFlags(command.Flags())
+	command.Flags().String("company", "", "company `file` whose secrets the node should have (default company.yaml beside the node file)")
+
+	return command
+}
+
+// fewCopies warns of fewer copies of the log than servers. Only fleets that earlier builds founded have them.
+func fewCopies(s config.StreamSection) string {
+	servers := len(s.Cluster.Routes)
+	if s.Replicas >= servers {
+		return ""
+	}
+	if servers == 4 {
+		return "stream.cluster.routes names 4 servers: this is right only while a fleet grows to five or shrinks to three\n"
+	}
+	return fmt.Sprintf("stream.replicas is %d on %d servers: this is right only if the log of the fleet already has %d; for a new fleet, write %d\n", s.Replicas, servers, s.Replicas, servers)
+}
+
+// idleStores warns of stores that this node never writes. That is no error, since a practice restore runs so.
+func idleStores(cfg config.Config) string {
+	if cfg.Archive.Store+cfg.Backup.Store == "" || slices.Contains(cfg.Node.Roles, "workers") {
+		return ""
+	}
+	return "this node writes neither the archive nor backups, because node.roles lacks workers\n"
+}
+
+// missingSecrets warns of a folder of secrets that cannot be entered. That is no error, since a node starts without it
+// and its company may need no secret.
+func missingSecrets(dir string) string {
+	if dir == "" {
+		return ""
+	}
+
+	_, err := os.Stat(dir + "/.") // unlike dir itself, this fails for a file, and without the right to enter
+	if err == nil {
+		return ""
+	}
+
+	return fmt.Sprintf("warning: secrets.dir: %s: %v; until the node can read that folder, seats and hooks that need a secret fail here\n",
+		plain.Text(dir), plain.PathError(err))
+}
+
+// abilities says what a node that runs here, as this user, can do for roles with `user` and `limits`.
+func abilities() string {
+	user, limits := "yes", "yes"
+	if err := child.CanSwitch(); err != nil {
+		user = "no, " + err.Error()
+	}
+	if err := child.CanLimit(); err != nil {
+		limits = "memory alone, for each process by itself: " + err.Error()
+	}
+	confined := "yes"
+	if err := child.CanConfine(); err != nil {
+		confined = "no, " + err.Error()
+	} else if err := child.CanIsolateNetwork(); err != nil {
+		confined = "yes, but " + err.Error()
+	}
+	return "seats can have another user here: " + user + "\nseats can have limits here: " + limits + "\nseats can be confined here: " + confined + "\n"
+}
+
+func configPrintCommand() *cobra.Command {
+	var format string
+	var withSources bool
+	command := &cobra.Command{
+		Use:   "print",
+		Short: "show every effective value, and with --sources where it came from",
+		Long: "Shows the configuration that a node would use. With -o yaml, the output is a node file. Passwords in\n" +
+			"URLs are hidden.",
+		Example: "  tenure config print --sources\n  tenure config print --config node.yaml -o yaml",
+		Args:    noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if format != "text" && format != "json" && format != "yaml" {
+				return &exit.Error{Code: exit.Usage, Err: fmt.Errorf("--output: %q is not an output format; write text, json or yaml", format)}
+			}
+			c, sources, err := configFromFlags(cmd.Flags())
+			if err != nil {
+				return err
+			}
+			if !withSources {
+				sources = nil
+			}
+			return config.Print(cmd.OutOrStdout(), c, sources, format)
+		},
+	}
+	config.AddFlags(command.Flags())
+	command.Flags().StringVarP(&format, "output", "o", "text", "text, json or yaml")
+	command.Flags().BoolVar(&withSources, "sources", false, "say where each value came from")
+	return command
+}

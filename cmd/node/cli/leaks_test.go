@@ -1,0 +1,15 @@
+package cli
+
+import (
+	"testing"
+
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
+	"github.com/seat-tenure/tenure/internal/node/fleettest"
+)
+
+// TestMain makes the test binary the keeper of a program when it was started as one. Otherwise it runs the tests, and
+// looks for goroutines that nobody waited for.
+func TestMain(m *testing.M) {
+	child.KeepIfAsked()
+	fleettest.Main(m)
+}

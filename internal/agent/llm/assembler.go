@@ -1,0 +1,41 @@
+package openai
+
+import (
+	"encoding/json"
+
+	"github.com/seat-tenure/tenure/internal/agent/llm/answer"
+)
+
+// maxProxiedCalls bounds the calls of a chat completion that a proxiedStream keeps. Other clients accept more than a Chat does.
+const maxProxiedCalls = 1024
+
+func init() { answer.NewAssembler = newProxiedStream }
+
+// A proxiedStream implements answer.Assembler.
+type proxiedStream struct{ stream assembler }
+
+func newProxiedStream(api string) answer.Assembler {
+	stream := protocols[API(api)].assemble(func(string) {})
+	if chat, is := stream.(*completionStream); is {
+		chat.maxCalls = maxProxiedCalls
+	}
+
+	return proxiedStream{stream}
+}
+
+func (p proxiedStream) Add(data []byte) (last bool) {
+	last, _ = p.stream.add(data)
+	return last || string(data) == doneEvent
+}
+
+func (p proxiedStream) Body() (body []byte, complete bool) {
+	o := p.stream.whole()
+	complete = o != nil
+	if !complete {
+		o = p.stream.soFar()
+	}
+
+	body, _ = json.Marshal(o) // it was decoded from JSON
+
+	return body, complete
+}

@@ -1,0 +1,173 @@
+package modelproxy
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	_ "github.com/seat-tenure/tenure/internal/agent/llm" // sets answer.NewAssembler
+	"github.com/seat-tenure/tenure/internal/agent/llm/answer"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
+	"github.com/seat-tenure/tenure/internal/lib/plainjson"
+)
+
+// A Step is an answer, or the result of one of its calls, as the proxy saw it: whole, unnumbered and with any secrets.
+// Whoever stores it makes Input of Called, and Output of Result.
+type Step struct {
+	events.TurnStep
+	Called []Call // by an answer
+	Result string // of a call that has not failed
+}
+
+// A Call is a tool that the model wants called.
+type Call struct {
+	ID    string          `json:"id"`
+	Tool  string          `json:"tool"`
+	Input json.RawMessage `json:"input"`
+}
+
+func (c Call) size() int { return len(c.ID) + len(c.Tool) + len(c.Input) }
+
+// Size returns how many bytes the values of the step have.
+func (s Step) Size() int {
+	size := len(s.Model) + len(s.Text) + len(s.Error) + len(s.Result) + Call{s.CallID, s.Tool, s.Input}.size()
+	for _, call := range s.Called {
+		size += call.size()
+	}
+
+	return size
+}
+
+// Gap returns the step that says why steps are missing.
+func Gap(why string) Step {
+	return Step{TurnStep: events.TurnStep{Kind: events.StepGap, At: time.Now(), Text: why}}
+}
+
+// quoted matches where a refusal quotes the request. It quotes only the start of a value, which may be half a secret.
+var quoted = lazy.Regexp(`"(?:\\.|[^"\\])*"`)
+
+// recordFailure records a request that has had no answer.
+func (p *Proxy) recordFailure(q *request, c charge, err error) {
+	if p.steps.record == nil || q.free {
+		return
+	}
+
+	step := p.answerStep(q, c)
+	step.Error = err.Error()
+	if refused, is := errors.AsType[refusedError](err); is {
+		step.Error = fmt.Sprintf("tenure refused the request with status %d: %s", refused.status, quoted.ReplaceAllString(step.Error, "a value"))
+	}
+
+	p.steps.answer(step)
+}
+
+func (p *Proxy) answerStep(q *request, c charge) Step {
+	step := events.TurnStep{Kind: events.StepAnswer, At: q.began, Took: events.MillisOf(time.Since(q.began)), Model: q.model, Usage: p.usageOf(c)}
+	return Step{TurnStep: step}
+}
+
+// A transcript makes the step of one answer, and records it once. A nil transcript does nothing.
+type transcript struct {
+	proxy   *Proxy
+	request *request
+	status  int
+
+	stream   answer.Assembler // nil unless the answer is streamed
+	body     []byte           // if it is not
+	failure  string           // the first that the provider has reported
+	recorded bool
+}
+
+func (p *Proxy) transcribe(q *request, status int) *transcript {
+	if p.steps.record == nil || q.free {
+		return nil
+	}
+
+	return &transcript{proxy: p, request: q, status: status}
+}
+
+// addEvent takes an event that r has read. At the last one it records the step, because the agent goes on without waiting
+// for the provider to close the stream.
+func (t *transcript) addEvent(name string, data []byte, r reading) {
+	if t == nil || t.recorded {
+		return
+	}
+
+	if t.stream == nil {
+		t.stream = answer.NewAssembler(r.api)
+	}
+	if t.failure == "" && answer.Failed(name, data) {
+		t.failure = cmp.Or(failureIn(data), "an error without a message")
+	}
+
+	if t.stream.Add(data) {
+		r.endStream()
+		t.end(r)
+	}
+}
+
+func (t *transcript) setBody(body []byte) {
+	if t != nil {
+		t.body = body
+	}
+}
+
+// end records the step, unless that is done.
+func (t *transcript) end(r reading) {
+	if t == nil || t.recorded {
+		return
+	}
+	t.recorded = true
+
+	body := t.body
+	complete := r.broken == nil && plainjson.Valid(body)
+	if t.stream != nil {
+		body, complete = t.stream.Body()
+	}
+
+	step := t.proxy.answerStep(t.request, t.request.answered(t.status, r))
+	step.Error = t.whyFailed(body, complete, r.broken)
+
+	var s said
+	if t.request.suffix == "" && plainjson.Valid(body) { // a compaction repeats old messages
+		s.read(body, 0)
+	}
+	if complete { // else it may end with half a secret
+		step.Text = string(s.text)
+	}
+
+	// An agent may make the calls that it has got whole, also if the stream breaks after them.
+	for _, call := range s.calls {
+		if input, whole := call.input(); whole || complete {
+			step.Called = append(step.Called, Call{call.id, call.tool, input})
+		}
+	}
+	step.Calls = len(step.Called)
+
+	t.proxy.steps.answer(step)
+}
+
+// whyFailed returns the error of an answer, or "" if it has none.
+func (t *transcript) whyFailed(body []byte, complete bool, broken error) string {
+	failure := t.failure
+	if failure == "" && (t.status >= http.StatusMultipleChoices || answer.OutcomeOf("", body).Failed) {
+		failure = cmp.Or(failureIn(body), "an error without a message")
+	}
+
+	switch {
+	case t.status >= http.StatusMultipleChoices:
+		return fmt.Sprintf("the provider answered with status %d: %s", t.status, failure)
+	case failure != "":
+		return "the provider reported: " + failure
+	case complete:
+		return ""
+	case broken != nil:
+		return "the answer broke off: " + broken.Error()
+	}
+
+	return "the answer is incomplete, or cannot be read"
+}

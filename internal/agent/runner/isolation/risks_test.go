@@ -1,0 +1,63 @@
+package isolation_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/seat-tenure/tenure/internal/agent/runner/isolation"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
+)
+
+func nodeRisks(t *testing.T, cfg config.Config, roles ...string) []company.Risk {
+	t.Helper()
+	doc := "company: {name: A}\nroles:\n"
+	for i, keys := range roles {
+		doc += fmt.Sprintf("  - {handle: r%d, %s}\n", i, keys)
+	}
+
+	c, err := company.Parse("", []byte(doc))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	return isolation.Risks(cfg, c)
+}
+
+func TestWhatDoesNotShowIsToldOnce(t *testing.T) {
+	dir := tree(t, map[string]string{"home/tools/": "", "home/secrets/bin/": "", "home/project/node/": ""})
+	t.Setenv("HOME", dir+"/home")
+	t.Chdir(dir + "/home/project/node")
+	cfg := config.Config{Secrets: config.SecretsSection{Dir: dir + "/home/secrets"}}
+
+	for _, c := range []struct{ path, read, want string }{
+		{".::" + dir, "~/tools", ""},
+		{dir + "/home/", "~/tools", "PATH has"},
+		{"", "~/none", "~/none, which this node cannot find"},
+		{"", "~/secrets/bin", "one of the node's own files"},
+		{"", dir + "/home", "/home stays hidden"},
+		{"", "~/project", "/node stays hidden"},
+	} {
+		t.Setenv("PATH", c.path)
+		role := "runner: {sandbox: {}}, confine: strict, sandbox: {command: [a], read: [" + c.read + "]}"
+		if got := nodeRisks(t, cfg, role, role); len(got) != min(1, len(c.want)) || !strings.Contains(fmt.Sprint(got), c.want) {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}
+
+func TestProgramsWithoutIsolationAreToldOnce(t *testing.T) {
+	harmless := []string{
+		"runner: {echo: {}}", "runner: {exec: [a]}, confine: bwrap", "runner: {exec: [a]}, user: u", "runner: {exec: [tenure, demo-agent, lead]}",
+		"runner: {sandbox: {}}, sandbox: {command: [a], provider: [p]}",
+	}
+	if got := nodeRisks(t, config.Config{}, harmless...); len(got) > 0 {
+		t.Errorf("got %v", got)
+	}
+
+	got := nodeRisks(t, config.Config{}, append(harmless, "runner: {exec: [a]}", "runner: {sandbox: {}}, sandbox: {command: [a]}")...)
+	if len(got) != 1 || !strings.Contains(got[0].Message, "r5 and 1 more run without isolation") {
+		t.Errorf("got %v", got)
+	}
+}

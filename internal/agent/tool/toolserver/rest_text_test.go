@@ -1,0 +1,25 @@
+package servers_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/seat-tenure/tenure/internal/agent/tool/toolserver"
+)
+
+func TestAnswersAreDecodedOrDoubted(t *testing.T) {
+	for _, c := range []struct {
+		media, body, want string
+		guessed           bool
+	}{
+		{"application/json", `["Велосипед", "` + "\xd0", "Велосипед", false},
+		{"application/json", `["傘", "` + "\xe5\x82", "傘", false},
+		{"application/json", `["Räder für dich", "` + "\xa7\"]", "Räder für dich", false},
+		{"text/xml", "<?xml version='1.0' encoding='windows-1250'?><a>9 z\xb3</a>", "9 zł", false},
+		{"text/plain", "9 z\xb3 netto", "netto", true},
+	} {
+		if text, _, guessed := servers.BodyText([]byte(c.body), c.media); !strings.Contains(text, c.want) || guessed != c.guessed {
+			t.Errorf("%q became %q, guessed: %t", c.body, text, guessed)
+		}
+	}
+}

@@ -1,0 +1,119 @@
+package damage
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/seat-tenure/tenure/internal/lib/durable"
+)
+
+const (
+	// damagedFile has a finding of a running server, since NATS may have cut the evidence off by the next start. It lies
+	// among NATS's files, so that it leaves with them.
+	damagedFile = "DAMAGED"
+	// asideDir has the files of a damaged store, until the new one is complete.
+	asideDir = "damaged"
+	// mendedFile has the Record of the last time that the store was set aside.
+	mendedFile = "MENDED"
+	// acceptedFile has the Record of the last loss that an operator accepted.
+	acceptedFile = "ACCEPTED"
+)
+
+// Note makes the next Check return these findings.
+func (s Store) Note(found Findings) error { return writeJSON(s.file(damagedFile), found) }
+
+func (s Store) noted() (found Findings, _ error) {
+	raw, err := os.ReadFile(s.file(damagedFile))
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, nil
+	case err != nil:
+		return nil, err
+	case json.Unmarshal(raw, &found) != nil:
+		return Findings{{File: damagedFile, What: "the server has noted damage, and the note cannot be read"}}, nil
+	}
+
+	return found, nil
+}
+
+// A Record says when a store was found damaged, and how.
+type Record struct {
+	At   time.Time `json:"at"`
+	What string    `json:"what"`
+}
+
+// SetAside leaves the store empty, and keeps its files beside it.
+func (s Store) SetAside(r Record) error {
+	if err := s.RemoveAside(); err != nil {
+		return err
+	}
+	if err := os.Rename(s.file(""), s.in(asideDir)); err != nil {
+		return err
+	}
+
+	return writeJSON(s.MendedFile(), r) // this flushes the renaming too
+}
+
+// HasAside reports whether files that were set aside are still there.
+func (s Store) HasAside() bool {
+	_, err := os.Lstat(s.in(asideDir))
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
+// RemoveAside removes them. No erasure reaches them, so they must not stay longer than needed.
+func (s Store) RemoveAside() error { return os.RemoveAll(s.in(asideDir)) }
+
+// MendedFile is the path of the file that Mended reads.
+func (s Store) MendedFile() string { return s.in(mendedFile) }
+
+// Mended says when the store was last set aside.
+func (s Store) Mended() (_ Record, ever bool) { return readNote(s.MendedFile()) }
+
+// Accepted says when an operator last accepted a loss.
+func (s Store) Accepted() (_ Record, ever bool) { return readNote(s.in(acceptedFile)) }
+
+func readNote(file string) (r Record, ok bool) {
+	raw, err := os.ReadFile(file)
+	if err != nil || json.Unmarshal(raw, &r) != nil {
+		return Record{}, false
+	}
+
+	return r, true
+}
+
+// Size returns how many bytes the blocks of the store have.
+func (s Store) Size() (total int64) {
+	for _, name := range s.glob("*/*/*/msgs/*.blk") {
+		if info, err := os.Stat(s.file(name)); err == nil {
+			total += info.Size()
+		}
+	}
+
+	return total
+}
+
+func writeJSON(file string, value any) error {
+	raw, err := json.Marshal(value)
+	if err != nil {
+		return err
+	}
+
+	return durable.WriteFile(file, raw)
+}
+
+// remove removes a file, if it exists, so that a loss of power does not bring it back.
+func remove(file string) error {
+	err := os.Remove(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	return durable.Sync(filepath.Dir(file))
+}

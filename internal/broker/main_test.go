@@ -1,0 +1,29 @@
+package broker_test
+
+import (
+	"os"
+	"testing"
+	"time"
+
+	"go.uber.org/goleak"
+
+	"github.com/seat-tenure/tenure/internal/broker/natstest"
+)
+
+func TestMain(m *testing.M) {
+	if dir := os.Getenv(lockHelperEnv); dir != "" {
+		os.Exit(holdLock(dir))
+	}
+	goleak.VerifyTestMain(m, natstest.Leaks()...)
+}
+
+// rounds returns how often a race is run: full times under `make cases`, and otherwise short times.
+func rounds(short, full int) int {
+	if os.Getenv("TENURE_CASES") == "full" {
+		return full
+	}
+	return short
+}
+
+// pass lets that much of a bubble's virtual time go by.
+func pass(d time.Duration) { <-time.After(d) }

@@ -1,0 +1,80 @@
+package broker_test
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/streams"
+	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/natstest"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
+	"github.com/seat-tenure/tenure/internal/node/fleettest"
+)
+
+func TestRemovable(t *testing.T) {
+	for _, c := range []struct {
+		online, offline, remove string // a letter for each server
+		replicas                int
+		want                    refusal.Code
+	}{
+		{"abd", "c", "c", 3, ""},
+		{"abd", "c", broker.ServerID("c"), 3, ""},
+		{"abd", "c", "x", 3, refusal.UnknownServer},
+		{"abd", "c", "a", 3, refusal.ServerOnline},
+		{"ab", "c", "c", 3, refusal.TooFewServers},
+		{"abde", "c", "c", 5, refusal.TooFewServers},
+		{"a", "bc", "c", 3, refusal.NoQuorum},
+		{"ad", "bc", "c", 3, refusal.NoQuorum},
+	} {
+		var members []broker.Member
+		for i, name := range c.online + c.offline {
+			members = append(members, broker.Member{ID: broker.ServerID(string(name)), Online: i < len(c.online)})
+		}
+		got, err := broker.Removable(members, c.remove, c.replicas)
+		if c.want == "" && got.ID != broker.ServerID("c") || c.want != "" && !refusal.Is(err, c.want) {
+			t.Errorf("%+v: got %v, %v", c, got, err)
+		}
+	}
+}
+
+func TestReplicasOfTheBucket(t *testing.T) {
+	t.Parallel()
+	store := natstest.R3(t).Store(0)
+	await := func(want error) {
+		t.Helper()
+		fleettest.Eventually(t, time.Minute, fmt.Sprint("the error is ", want), func() bool {
+			ids, err := store.CurrentReplicas(t.Context(), streams.Files)
+			return errors.Is(err, want) && (err != nil || len(ids) == 3)
+		})
+	}
+	await(events.ErrNotFound)
+	fleettest.Eventually(t, time.Minute, "a file is stored", func() bool {
+		return broker.ObjectsOf(store).Put(t.Context(), "f", []byte("x")) == nil
+	})
+	await(nil)
+}
+
+// TestSystemUserAdmitsNobody: a server without a listener for senders still asks every client for the secret.
+func TestSystemUserAdmitsNobody(t *testing.T) {
+	route := natstest.FreePorts(t, 1)[0]
+	s, err := broker.StartServer(t.Context(), broker.ServerConfig{
+		Name: "a", StoreDir: t.TempDir(), Prefix: "p",
+		Cluster: &broker.ClusterConfig{Name: "c", Listen: route, Routes: []string{"nats-route://" + route}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Shutdown()
+	nc, err := nats.Connect(s.ClientURL())
+	if err == nil {
+		nc.Close()
+	}
+	if !errors.Is(err, nats.ErrAuthorization) {
+		t.Errorf("an anonymous client got %v, want a refusal", err)
+	}
+}

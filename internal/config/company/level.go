@@ -1,0 +1,72 @@
+package company
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/seat-tenure/tenure/events/level"
+	"github.com/seat-tenure/tenure/internal/config/strictyaml"
+)
+
+// CheckLevel returns a refusal with the code NEEDS_UPGRADE if a document uses keys, values or spellings above the
+// fleet's feature level. Other problems are left to Parse.
+func CheckLevel(doc []byte, fleet int) error {
+	check := levelCheck{fleet: fleet}
+	_, err := parse(strictyaml.ParseApplied, "", doc, func(root strictyaml.Place) { check.walk(root, "", level.Base) })
+	if err != nil {
+		return nil
+	}
+	const maxNamed = 5
+	if more := len(check.found) - maxNamed; more > 0 {
+		check.found = append(check.found[:maxNamed], fmt.Sprintf("%d more", more))
+	}
+	return level.Check(strings.Join(check.found, ", "), check.needs, fleet)
+}
+
+// levelCheck collects what a document uses above the fleet's level.
+type levelCheck struct {
+	fleet int
+	needs int
+	found []string
+}
+
+// walk checks n and all below it. pattern is n's path as package level spells it, such as roles[].env.*,
+// and covered is the level of the nearest key on that path.
+func (c *levelCheck) walk(n strictyaml.Place, pattern string, covered int) {
+	if n.Level() > c.fleet {
+		where := cmp.Or(n.Path(), "the document")
+		if older := n.OlderSpelling(); older != "" {
+			c.add(n, n.Level(), "the spelling of "+where, "; "+older+" works now")
+		} else {
+			c.add(n, n.Level(), "what is written in "+where, "")
+		}
+	}
+	_, anyKey := level.Declared(level.Key, pattern+".*")
+	for key, child := range n.Children() {
+		below := strings.TrimPrefix(pattern+"."+key, ".")
+		switch needs := keyLevel(below, covered); {
+		case anyKey:
+			c.walk(child, pattern+".*", covered)
+		case key == "":
+			c.walk(child, pattern+"[]", covered)
+		case needs > c.fleet:
+			c.add(child, needs, child.Path(), "")
+		default:
+			c.walk(child, below, needs)
+		}
+	}
+}
+
+// keyLevel returns the level that a key needs. Above the base level, a key covers the undeclared ones below it.
+func keyLevel(pattern string, covered int) int {
+	if _, ok := level.Declared(level.Key, pattern); !ok && covered > level.Base {
+		return covered
+	}
+	return level.Of(level.Key, pattern)
+}
+
+func (c *levelCheck) add(n strictyaml.Place, needs int, what, advice string) {
+	c.needs = max(c.needs, needs)
+	c.found = append(c.found, fmt.Sprintf("%s (line %d%s)", what, n.Line(), advice))
+}

@@ -1,0 +1,110 @@
+package company_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/seat-tenure/tenure/events/level"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
+)
+
+func TestEveryKeyDeclaresItsLevel(t *testing.T) {
+	keys := allKeys(t, "", "%")
+	for _, key := range keys {
+		_, declared := level.Declared(level.Key, key)
+		covered := slices.ContainsFunc(level.Names(level.Key, level.Max), func(parent string) bool {
+			return strings.HasPrefix(key, parent+".") || strings.HasPrefix(key, parent+"[")
+		})
+		if !declared && !covered {
+			t.Errorf("add `key %s` to a file in events/level/features/%d", key, level.Max)
+		}
+	}
+	for _, key := range keys {
+		parent := key[:strings.LastIndex(key, "*")+1]
+		_, declared := level.Declared(level.Key, key)
+		if _, ok := level.Declared(level.Key, parent); declared && parent != "" && !ok {
+			t.Errorf("declare `key %s`, without which %s matches nothing", parent, key)
+		}
+	}
+
+	var released []string
+	for l := level.Base; l < level.Max; l++ {
+		released = append(released, level.Names(level.Key, l)...)
+	}
+	for _, key := range released {
+		if !strings.HasSuffix(key, "*") && !slices.Contains(keys, key) {
+			t.Errorf("the released key %s is gone", key)
+		}
+	}
+}
+
+func TestCheckLevel(t *testing.T) {
+	// Names that users choose are no keys, even where they look like new ones.
+	const released = `company: {name: Acme}
+servers:
+  sandbox: {url: "http://127.0.0.1:1/mcp", headers: {approve: x}, reads: [a]}
+  hooks: {command: [x], env: {memory: x}}
+roles:
+  - {handle: ada, kind: human}
+  - handle: dev
+    runner: {cli: {command: [x, "{url}"], env: {budget: "{token}"}}, prompt: p}
+    placement: {labels: {slack: x}}
+    secrets: {schedules: x}
+    env: {sandbox: x}
+    servers: [sandbox]
+`
+	const newer = released + "    supervisor: ada\n"
+	if _, err := company.Parse("", []byte(newer)); err != nil {
+		t.Fatal(err)
+	}
+	if err := company.CheckLevel([]byte(released), level.Base); err != nil {
+		t.Error(err)
+	}
+	// A key of level 2 covers what lies below it, also the names that users choose.
+	const nested = newer + "    schedules: [{name: s, every: 1h, data: {any: {key: 1}}}]\n"
+	if _, err := company.Parse("", []byte(nested)); err != nil {
+		t.Fatal(err)
+	}
+	if err := company.CheckLevel([]byte(nested), level.Two); err != nil {
+		t.Error(err)
+	}
+	err := company.CheckLevel([]byte(newer), level.Base)
+	if !refusal.Is(err, refusal.NeedsUpgrade) || !strings.Contains(err.Error(), "for roles[1].supervisor (line 13), and the fleet") {
+		t.Errorf("got %v, want a refusal that names the key", err)
+	}
+}
+
+func TestDoingLessNeedsLevelFive(t *testing.T) {
+	const sender = "email_account: {address: a@a.example, smtp: 'smtps://a', password: p"
+	for keys, problem := range map[string]string{
+		"learning: {by: none}":             "",
+		"learning: {by: None}":             "",
+		"learning: {by: nobody}":           "or none to turn reflection off",
+		"learning: false":                  "{by: none} to turn reflection off",
+		"learning: none":                   "{by: none} to turn reflection off",
+		sender + "}":                       "",
+		sender + ", allow: []}":            "",
+		sender + ", allow: ['*']}":         "to send only",
+		sender + ", forms: [f@a.example]}": "to send only",
+		sender + ", sent: Sent}":           "to send only",
+		sender + ", imap: 'imaps://a'}":    "who may wake the seat",
+	} {
+		doc := []byte("company: {name: Acme}\nroles: [{handle: a, runner: {exec: [a]}, " + keys + "}]")
+		_, err := company.Parse("", doc)
+		if problem != "" {
+			if err == nil || !strings.Contains(err.Error(), problem) {
+				t.Errorf("%s: got %v, want %q", keys, err, problem)
+			}
+			continue
+		}
+
+		below := company.CheckLevel(doc, level.Four)
+		if err != nil || !refusal.Is(below, refusal.NeedsUpgrade) || company.CheckLevel(doc, level.Five) != nil {
+			t.Errorf("%s: got %v, and at level 4 %v", keys, err, below)
+		} else if strings.Contains(below.Error(), "spelling") {
+			t.Errorf("%s: a new setting is called a spelling: %v", keys, below)
+		}
+	}
+}

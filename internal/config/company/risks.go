@@ -1,0 +1,242 @@
+package company
+
+import (
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/seat-tenure/tenure/internal/config/strictyaml"
+	"github.com/seat-tenure/tenure/internal/lib/lazy"
+)
+
+// A Risk is a way in which an agent could get around an approval, a budget or its isolation.
+type Risk struct {
+	Handle  string // of the role that it concerns; "" for the whole company
+	Key     string // of that role, or of the company's settings
+	Message string
+	Fix     string
+}
+
+// Risks returns those that follow from the company alone. Warnings has them with their places in the document.
+func (c Company) Risks() []Risk {
+	// Each role is looked up in these, since a company may have thousands.
+	agents := c.unconfinedAgents()
+	programs := c.programsByDir()
+	guarded := c.guardedServers()
+
+	risks := c.tokenRisks()
+	for _, r := range c.Roles {
+		risks = append(risks, slices.Concat(r.serverRisks(agents), r.dirRisks(programs), r.networkRisks(), r.homeRisks(), r.bypassRisks(guarded))...)
+	}
+	return slices.Concat(risks, c.colleagueRisks(), c.ruleRisks())
+}
+
+// KeepsServersApart reports whether the role is isolated and has a program that could otherwise reach its servers.
+// A confined sandbox cannot: it has folders and processes of its own.
+func (r Role) KeepsServersApart() bool {
+	return r.Confine && len(r.program()) > 0 || r.User != "" && r.runsAgent()
+}
+
+// UsesSeatDir reports whether the server is given the seat's folder.
+func (s ToolServer) UsesSeatDir() bool {
+	return slices.ContainsFunc(slices.AppendSeq(slices.Clone(s.Command), maps.Values(s.Env)), func(text string) bool { return strings.Contains(text, SeatDir) })
+}
+
+func (s ToolServer) hasSecretEnv() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(s.Env)), secretPattern.MatchString)
+}
+
+// runsAgent reports whether the role has a program on the node that may do whatever its mail says.
+func (r Role) runsAgent() bool { return len(r.program()) > 0 || r.Sandbox != nil && r.Sandbox.Local() }
+
+func (r Role) isolated() bool { return r.User != "" || r.Confine }
+
+// RunsUnisolated reports whether the role's agent or local sandbox has all rights of the node's user. The demo's agents
+// do not count, since they only follow their script.
+func (r Role) RunsUnisolated() bool {
+	program := r.program()
+	onlyDemo := r.Sandbox == nil && len(program) > 1 && program[0] == "tenure" && program[1] == "demo-agent"
+
+	return r.runsAgent() && !r.isolated() && !onlyDemo
+}
+
+// tokenRisks returns what an agent could do with the node's token.
+func (c Company) tokenRisks() (risks []Risk) {
+	i := slices.IndexFunc(c.Roles, func(r Role) bool { return r.runsAgent() && !r.isolated() })
+	if i < 0 {
+		return nil
+	}
+	add := func(handle, key, can string) {
+		risks = append(risks, Risk{handle, key, "the agent of " + c.Roles[i].Handle + " can read the node's token, and " + can + " with it", "set user or confine on every role that runs a program"})
+	}
+	if len(c.Budget) > 0 {
+		add("", "budget", "apply a higher budget")
+	} else if j := slices.IndexFunc(c.Roles, func(r Role) bool { return len(r.Budget) > 0 }); j >= 0 {
+		add(c.Roles[j].Handle, "budget", "apply a higher budget")
+	}
+	for _, r := range c.Roles {
+		if len(r.Approve) > 0 {
+			add(r.Handle, "approve", "approve calls")
+		}
+		if len(r.Rules) > 0 {
+			add(r.Handle, "rules", "apply other rules")
+		}
+		if len(r.Bind) > 0 {
+			add(r.Handle, "bind", "remove the bindings")
+		}
+	}
+	return risks
+}
+
+// unconfinedAgents returns, by user, the first role whose agent runs as that user and is not confined.
+func (c Company) unconfinedAgents() map[string]string {
+	handles := map[string]string{}
+	for _, r := range slices.Backward(c.Roles) {
+		if r.User != "" && !r.Confine && r.runsAgent() {
+			handles[r.User] = r.Handle
+		}
+	}
+	return handles
+}
+
+// serverRisks returns how the role's stdio servers could expose the node, or their own secrets.
+func (r Role) serverRisks(agents map[string]string) (risks []Risk) {
+	add := func(why, fix string) { risks = append(risks, Risk{r.Handle, "servers", why, fix}) }
+	for _, s := range r.Servers {
+		if s.URL == "" && !r.isolated() && len(r.Runner.Models()) > 0 {
+			add("the server "+s.Name+" can read the node's token and secrets, and the model chooses its arguments", "set user or confine on this role")
+		}
+		if !r.isolated() || !s.hasSecretEnv() {
+			continue
+		}
+		if s.UsesSeatDir() && len(r.program()) > 0 {
+			add("the server "+s.Name+" has a secret and shares "+SeatDir+" with the agent, which can leave code or links there",
+				"give the secret and the folder to different servers")
+		}
+		if agent, found := agents[r.User]; found {
+			add("the server "+s.Name+" has a secret and the same user as the agent of "+agent+", which can signal it, for example to open a debugger",
+				"set confine on "+agent+" too, or reach the server by url")
+		}
+	}
+	return risks
+}
+
+// dirRisks returns the first program that an isolated role could replace, to run it with rights that the role lacks.
+func (r Role) dirRisks(programs map[string][]ownedProgram) []Risk {
+	if r.Dir == "" || !r.isolated() {
+		return nil
+	}
+	dir := strings.TrimSuffix(filepath.Clean(r.Dir), "/") + "/"
+	for _, p := range programs[dir] {
+		if p.agent == "" || p.agent != r.Handle {
+			return []Risk{{r.Handle, "dir", "dir holds " + strictyaml.Quote(p.file) + ", so the agent of " + r.Handle + " can change what " + p.owner + " runs",
+				"move that program out of dir"}}
+		}
+	}
+	return nil
+}
+
+var script = lazy.Regexp(`\.(sh|bash|py|[cm]?[jt]s|rb|pl|php|jar)$`)
+
+type ownedProgram struct {
+	owner string
+	file  string
+	agent string // the role whose agent has the same rights; "" for none
+}
+
+// programsByDir lists the company's programs under each folder above them. The folders end with a slash.
+func (c Company) programsByDir() map[string][]ownedProgram {
+	programs := map[string][]ownedProgram{}
+	add := func(owner, agent string, command []string) {
+		for i, word := range command {
+			if i > 0 && !script.MatchString(word) { // an argument may as well be data to work on
+				continue
+			}
+
+			path := filepath.Clean(word)
+			for end := range len(path) {
+				if dir := path[:end+1]; strings.HasSuffix(dir, "/") {
+					programs[dir] = append(programs[dir], ownedProgram{owner, word, agent})
+				}
+			}
+		}
+	}
+
+	for _, r := range c.Roles {
+		add(r.Handle, r.Handle, r.program())
+		for _, s := range r.Servers {
+			add("the server "+s.Name, "", s.Command)
+		}
+		if box := r.Sandbox; box != nil {
+			add("the sandbox of "+r.Handle, "", box.Provider)
+			if box.Local() {
+				add("the sandbox of "+r.Handle, r.Handle, box.Command)
+				add("the sandbox of "+r.Handle, r.Handle, box.Setup)
+			}
+		}
+	}
+	for _, in := range c.Integrations {
+		add("the integration "+in.Kind, "", in.Exec)
+	}
+
+	return programs
+}
+
+// colleagueRisks returns the roles that can call without approval what a colleague needs approval for.
+func (c Company) colleagueRisks() (risks []Risk) {
+	lacks := func(r, colleague Role, tool string) bool {
+		return colleague.NeedsApproval(tool) && !r.NeedsApproval(tool)
+	}
+	for _, u := range findUnguarded(c.Roles, Role.approvalGuards, lacks) {
+		risks = append(risks, Risk{u.handle, "servers", u.handle + " can call " + u.tool + " without the approval that " + u.colleague + " needs, also when " + u.colleague + " asks it to",
+			"add it to this role's approve, or leave it out with tools"})
+	}
+	return risks
+}
+
+func (r Role) approvalGuards() (guards []guard) {
+	for _, tool := range r.Approve {
+		guards = append(guards, guard{tool: tool})
+	}
+	return guards
+}
+
+// offers reports whether the role has chosen the server's tool.
+func (s ToolServer) offers(name string) bool {
+	return len(s.Tools) == 0 || slices.ContainsFunc(s.Tools, func(pattern string) bool {
+		ok, _ := regexp.MatchString("^"+strings.ReplaceAll(regexp.QuoteMeta(pattern), `\*`, ".*")+"$", name) // invalid text matches nothing
+		return ok
+	})
+}
+
+// warnOfRisks reports each risk at its key.
+func warnOfRisks(root strictyaml.Place, c Company) {
+	owners := map[string]strictyaml.Place{}
+	for key, section := range root.Children() {
+		switch key {
+		case "company":
+			owners[""] = section
+		case "roles":
+			i := 0
+			for _, role := range section.Children() {
+				if i < len(c.Roles) && c.Roles[i].Handle != "" {
+					owners[c.Roles[i].Handle] = role
+				}
+				i++
+			}
+		}
+	}
+	for _, risk := range slices.Concat(c.Risks(), c.idleIssuers()) {
+		owner, ok := owners[risk.Handle]
+		if !ok {
+			continue
+		}
+		for key, n := range owner.Children() {
+			if key == risk.Key {
+				n.Warn(risk.Message, risk.Fix)
+			}
+		}
+	}
+}

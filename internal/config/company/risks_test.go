@@ -1,0 +1,83 @@
+package company_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/seat-tenure/tenure/events/level"
+	"github.com/seat-tenure/tenure/internal/config/company"
+)
+
+func riskDocument(settings, roles string) []byte {
+	roles = strings.NewReplacer("AGENT", "runner: {exec: [agent]}", "MODEL", "runner: {model: {prompt: Work.}}", "|", "}\n  - {handle: b, ").Replace(roles)
+	return []byte(`company: {name: Acme, ` + settings + `}
+servers:
+  web: {url: "https://shop.example/mcp"}
+  files: {command: [python3, /srv/tools/files.py, /srv/data/db, "${seat:dir}"]}
+  pay: {command: [pay], env: {KEY: "${secret:key}"}}
+  both: {command: [both, "${seat:dir}"], env: {KEY: "${secret:key}"}}
+roles:
+  - {handle: a, ` + roles + "}\n")
+}
+
+func TestRisksAreWarnedOf(t *testing.T) {
+	const (
+		budget   = "budget: {turns: {day: 5}}"
+		approver = "MODEL, servers: [web], approve: [web__refund] | MODEL, servers: [web]"
+		secret   = "secrets: {key: key}, "
+	)
+	for _, c := range []struct{ settings, roles, want string }{
+		{"", "AGENT, servers: [files]", ""},
+		{"", "AGENT, approve: [send]", "roles[0].approve: the agent of a can read the node's token"},
+		{"", "MODEL, " + budget + " | AGENT", "roles[0].budget: the agent of b can read the node's token"},
+		{budget, "MODEL, sandbox: {command: [sh]}", "company.budget: the agent of a"},
+		{budget, "AGENT, confine: bwrap, " + budget + " | AGENT, user: b", ""},
+
+		{"", "MODEL, servers: [web, files]", "roles[0].servers: the server files can read the node's token"},
+		{"", "MODEL, servers: [files], confine: bwrap | MODEL, servers: [files], user: b", ""},
+
+		{"", approver, "roles[1].servers: b can call web__refund without the approval that a needs"},
+		{"", approver + ", tools: {web: [re*]}", "b can call web__refund"},
+		{"", approver + ", approve: [web__order]", "b can call web__refund"},
+		{"", approver + ", approve: [web__refund]", ""},
+		{"", approver + ", tools: {web: [order]}", ""},
+		{"", "MODEL, servers: [web], approve: [web__*] | MODEL, servers: [web], approve: [web__refund]", "b can call web__*"},
+		{"", "MODEL, servers: [web], approve: ['*'] | MODEL, servers: [web], tools: {web: [order]}", "b can call web__order"},
+		{"", "MODEL, servers: [web], approve: [send] | MODEL, servers: [web]", ""},
+
+		{"", secret + "AGENT, confine: bwrap, user: a, servers: [pay, files]", ""},
+		{"", secret + "AGENT, confine: bwrap, servers: [both]", "the server both has a secret and shares ${seat:dir}"},
+		{"", secret + "AGENT, user: a, servers: [pay]", "the same user as the agent of a"},
+		{"", secret + "MODEL, user: a, servers: [pay] | AGENT, user: a", "the same user as the agent of b"},
+
+		{"", "MODEL, confine: bwrap, network: none, sandbox: {command: [sh], provider: [host]}", "roles[0].sandbox: network does not apply to a sandbox.provider"},
+		{"", "MODEL, confine: bwrap, network: none, sandbox: {command: [sh]}", ""},
+
+		{"", "AGENT, confine: bwrap, dir: /srv/ | runner: {exec: [/srv/bin/b]}", `roles[0].dir: dir holds "/srv/bin/b"`},
+		{"", "AGENT, user: a, dir: /srv/tools, servers: [files]", "can change what the server files runs"},
+		{"", "AGENT, confine: bwrap, dir: /srv/data, servers: [files]", ""},
+		{"", "runner: {exec: [/srv/a/run]}, confine: bwrap, dir: /srv/a | runner: {exec: [/srv/ab/run]}", ""},
+	} {
+		doc := riskDocument(c.settings, c.roles)
+		if _, err := company.Parse("f", doc); err != nil {
+			t.Errorf("%s: %v", c.roles, err)
+		}
+		got := company.Warnings("f", doc)
+		if !strings.Contains(got.Error(), c.want) || c.want == "" && got != nil {
+			t.Errorf("%s: got %v, want %q", c.roles, got, c.want)
+		}
+		if text := got.Error(); c.want != "" && strings.Count(text, c.want) > 1 {
+			t.Errorf("%s: the warning is repeated: %s", c.roles, text)
+		}
+	}
+}
+
+func TestConfiningAModelsServersNeedsLevelThree(t *testing.T) {
+	doc := riskDocument("", "MODEL, servers: [files], confine: bwrap")
+	if company.CheckLevel(doc, level.Two) == nil {
+		t.Error("accepted at level 2, whose nodes refuse it")
+	}
+	if err := company.CheckLevel(doc, level.Three); err != nil {
+		t.Error(err)
+	}
+}

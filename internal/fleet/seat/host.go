@@ -1,0 +1,275 @@
+package seat
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/seat-tenure/tenure/aggregates"
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/component"
+	"github.com/seat-tenure/tenure/internal/fleet/handoff"
+	"github.com/seat-tenure/tenure/internal/lib/clock"
+	"github.com/seat-tenure/tenure/internal/lib/coalesce"
+	"github.com/seat-tenure/tenure/internal/lib/watchdog"
+)
+
+// Config is what a host needs to know. All durations are above zero.
+type Config struct {
+	NodeID        string
+	Facts         events.NodeFacts
+	TTL           time.Duration // the fleet's, in force (L7)
+	SweepInterval time.Duration // P5
+	Limits        Limits
+	Local         string // see events.LeaseClaimed
+	RunsSeats     bool   // the node has the role "seats"
+	Protocol      int    // of its leases: Protocol, but for tests of mixed fleets (V1)
+
+	DeadOwners *[]events.Incarnation // see commands.Claim
+}
+
+// Heartbeat is how often a holder renews at the latest (L7).
+func (c Config) Heartbeat() time.Duration { return c.TTL / 3 }
+
+// ttlOf returns the TTL of a tenure.
+func (c Config) ttlOf(t commands.Tenure) time.Duration { return cmp.Or(t.ShortTTL, c.TTL) }
+
+// heartbeatOf is Heartbeat for a tenure.
+func (c Config) heartbeatOf(t commands.Tenure) time.Duration { return c.ttlOf(t) / 3 }
+
+// Leases writes and reads leases; *commands.Shell does.
+type Leases interface {
+	Lease(ctx context.Context, l events.Lease) (aggregates.Lease, error)
+	Claim(ctx context.Context, l events.Lease, c commands.Claim, unseen commands.Unseen) (commands.Tenure, error)
+	// ClaimEach is Claim for several leases, each answered by itself.
+	ClaimEach(ctx context.Context, cs []commands.Claiming, unseen commands.Unseen) []commands.Claimed
+	Renew(ctx context.Context, ts []commands.Tenure) []commands.Renewed
+	Release(ctx context.Context, t commands.Tenure, reason events.Reason, why string) error
+	// Refuse is Release of a seat that this node cannot run.
+	Refuse(ctx context.Context, t commands.Tenure, why string) error
+	// Report records what a node says of itself under its presence.
+	Report(ctx context.Context, t commands.Tenure, facts events.NodeFacts) (commands.Tenure, error)
+}
+
+// Reporter records what a holder reports about its seats.
+type Reporter interface {
+	Established(ctx context.Context, t commands.Tenure) error
+	// Unproven and Proven: a teardown keeps failing, and has succeeded (H6, O3).
+	Unproven(ctx context.Context, t commands.Tenure, why string) error
+	Proven(ctx context.Context, t commands.Tenure) error
+}
+
+// Takeover opens seats' cursors for their tenures: the first act after a claim.
+type Takeover interface {
+	TakeOverEach(ctx context.Context, ts []commands.Tenure) []commands.TakenOver
+}
+
+// LogClock judges lapses (L6).
+type LogClock interface {
+	UnseenFor(seq uint64) (time.Duration, bool)
+	Earliest(seq uint64, ttl time.Duration) (time.Duration, bool)
+}
+
+// Gates are the inboxes of seats.
+type Gates interface {
+	handoff.Gates
+	// Busy reports whether the seat has a turn in flight.
+	Busy(handle string) bool
+}
+
+// Deps are the parts a host works with.
+type Deps struct {
+	Self     events.Incarnation
+	Leases   Leases
+	Reporter Reporter
+	Takeover Takeover
+	LogClock LogClock
+	Fleet    Fleet
+	Handoffs handoff.Steps
+	Gates    Gates
+	// Parts of each seat, in the order in which they come up.
+	Parts []part.Part
+	// Sleep, if set, lets seats without work sleep. Of Parts, such a seat has only the first UpAsleep.
+	Sleep    sleepWatch
+	UpAsleep int
+	// ExtraStartTime, if set, returns how much longer than usual the parts of a seat may take to come up.
+	ExtraStartTime func(handle string) time.Duration
+	// Renewed is told, after every round, which seats were renewed: turns that were deferred may
+	// start now (A2). It must not block.
+	Renewed func(handles []string)
+	// Copies, unless nil, is asked by each sweep. It must not block.
+	Copies func() CopyReport
+	// Progress is told how a shutdown goes on; may be nil.
+	Progress Progress
+	// Twin is told that another process lives under this node's id; may be nil. It must not block.
+	Twin func(err error)
+	// Watchdog ends the process when one of the host's loops stalls: the heartbeat, the sweeps, the
+	// handoffs (X1). nil: nothing is watched.
+	Watchdog *watchdog.Dog
+	// Observe is told what there is to count; may be nil.
+	Observe Observer
+	Now     clock.Source
+	Log     *slog.Logger
+}
+
+// Host runs the seats of one node.
+type Host struct {
+	*holdings
+	presence *presence
+	handoffs *handoff.Runner
+	gate     ProtocolGate
+	refusals refusals
+
+	takeovers *coalesce.Batcher[commands.Tenure, commands.TakenOver] // of seats that wake
+
+	wake   chan struct{} // one slot: an early pass is wanted
+	freed  chan struct{} // one slot: a lease was given back, or a handoff is over, since
+	hurry  chan struct{} // one slot: short leases may need their renewal sooner than planned
+	regain chan struct{} // one slot: a short lease was lost, and can be claimed again
+	work   sync.WaitGroup
+	life   context.Context // of Run; ends when the node has given everything back
+
+	// What the last pass found, to be read between two passes.
+	lastPass  atomic.Pointer[Pass]
+	presences atomic.Pointer[rollCall]
+	gated     atomic.Pointer[OlderError] // why it might claim nothing (V1)
+	gateKnown atomic.Bool                // some pass has set gated
+}
+
+// New returns a host that holds nothing yet.
+func New(cfg Config, deps Deps) *Host {
+	log := deps.Log.With(keyNode, cfg.NodeID)
+	h := &Host{
+		holdings: &holdings{cfg: cfg, deps: deps, log: log, held: map[string]*holding{}, failed: map[string]time.Time{}},
+		presence: &presence{cfg: cfg, deps: deps, log: log, telling: make(chan struct{}, 1)},
+		wake:     make(chan struct{}, 1), freed: make(chan struct{}, 1),
+		hurry: make(chan struct{}, 1), regain: make(chan struct{}, 1),
+	}
+	h.lastPass.Store(&Pass{})
+	h.presences.Store(&rollCall{})
+	h.refusals.first = firstRefusal * cfg.SweepInterval
+	h.gate.ttl, h.gate.leases, h.gate.clock = cfg.TTL, deps.Leases, deps.LogClock
+	h.takeovers = coalesce.NewBatcher(h.takeOverWaking)
+	received := func(time.Duration) {}
+	if deps.Observe != nil {
+		received = deps.Observe.Received
+	}
+	h.handoffs = handoff.New(handoff.Deps{
+		Self: deps.Self, TTL: cfg.TTL, Host: ends{h}, Steps: deps.Handoffs, Gates: sleepGates{h.holdings},
+		Unseen: deps.LogClock.UnseenFor, Watchdog: deps.Watchdog, Received: received, Log: log,
+	})
+	return h
+}
+
+// Wake asks for a pass before the next one is due (P5). It never blocks; asking
+// twice asks once.
+func (h *Host) Wake() { poke(h.wake) }
+
+// Applied tells the host that this node has applied a revision of the company and that all its
+// mailboxes are registered. The presence reports that, and a pass runs early (P5). If the report
+// fails, the next pass repeats it.
+func (h *Host) Applied(ctx context.Context, revision uint64) {
+	h.presence.applied(revision)
+	h.handoffs.Reconsider()
+	h.Wake()
+	h.presence.reportOwed(ctx)
+}
+
+// Ready returns nil if this node has its presence, else why it cannot take seats.
+func (h *Host) Ready() error { return h.presence.ready() }
+
+// Presence returns the tenure of this node's presence, if it has it.
+func (h *Host) Presence() (epoch uint64, ok bool) {
+	t, _, ok := h.presence.current()
+	return t.Epoch, ok
+}
+
+// Seen returns the newest event of a presence as the last pass read it; false
+// when it read none of that incarnation.
+func (h *Host) Seen(owner events.Incarnation) (seq uint64, known bool) {
+	for _, p := range h.presences.Load().all {
+		if p.Owner == owner {
+			return p.Last, true
+		}
+	}
+	return 0, false
+}
+
+// Edge takes in one event of FLEET, in order; see handoff.Runner.
+func (h *Host) Edge(r events.Recorded) {
+	h.refusals.edge(r.Event)
+	h.handoffs.Edge(r)
+}
+
+// Live says that Edge has been given the log up to the head that the start saw.
+func (h *Host) Live() { h.handoffs.Live() }
+
+// Failing returns the processes that lately did not take a seat that was handed to them.
+func (h *Host) Failing() map[events.Incarnation]bool { return h.handoffs.Failing() }
+
+// poke fills a one-slot channel without blocking.
+func poke(c chan struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
+
+const (
+	// leaveTimeout is how long a shutdown waits for turns in flight. Those that have not ended by then are ended.
+	leaveTimeout = 5 * time.Minute
+	// partingTimeout bounds the end of a shutdown, after the seats are gone: several writes to a slow broker.
+	partingTimeout = 2 * time.Minute
+)
+
+// Run holds the node's presence and its seats until ctx ends, then gives
+// everything back and returns. Heartbeats go on until the last seat is given
+// back.
+func (h *Host) Run(ctx context.Context) error {
+	h.presence.started = h.deps.Now()
+	beating, stop := context.WithCancel(context.WithoutCancel(ctx))
+	h.life = beating // before this node holds a seat
+	var beats sync.WaitGroup
+	beats.Go(func() { heart{Host: h}.run(beating) })
+	beats.Go(func() { heart{Host: h, short: true}.run(beating) })
+	beats.Go(func() { h.handoffs.Run(beating) })
+	(&sweeper{Host: h, batch: h.cfg.Limits.batch()}).run(ctx)
+	leaving, cancel := context.WithTimeout(beating, leaveTimeout)
+	h.leave(leaving)
+	cancel()
+	stop()
+	beats.Wait()
+	h.work.Wait()
+	return context.Cause(ctx)
+}
+
+// leave gives up every seat, then the presence (H4 drain). From its start on, other nodes do not count
+// this one when they share out seats, and it claims nothing (P6, P13).
+func (h *Host) leave(ctx context.Context) {
+	h.presence.set(&h.presence.draining, true)
+	h.handoffs.Reconsider()
+	if err := h.presence.report(ctx); err != nil {
+		h.log.Warn(logReportFailed, "what", "draining", keyErr, err)
+	}
+	if err := h.empty(ctx, string(h.deps.Self), h.deps.Progress); err != nil {
+		h.log.Warn(logLeaveCut, keyErr, err, "left", h.left())
+	}
+	// Nothing waits for a seat whose tenure has run out, but its parts must not outlive this process
+	// (H7).
+	var all sync.WaitGroup
+	h.abandon(ctx, &all)
+	all.Wait()
+	// A long turn may have used up ctx. Unless the presence is released, this node's next process has to
+	// wait until it lapses.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), partingTimeout)
+	defer cancel()
+	// A claim may have succeeded without an answer; no later pass will find it (L4).
+	if sight, err := h.deps.Fleet.Look(ctx); err == nil {
+		h.giveBackUnheld(ctx, sight, func() {})
+	}
+	h.presence.drop(ctx)
+}

@@ -1,0 +1,58 @@
+package seat
+
+import (
+	"context"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/lib/clock"
+)
+
+// rollCall has the presences that a pass read.
+type rollCall struct {
+	at     clock.Instant // before they were read
+	all    []Presence
+	unseen map[events.Incarnation]time.Duration // see Host.Unseen
+}
+
+// look looks at the fleet and keeps the presences for Seen, Silent and Mute.
+func (h *Host) look(ctx context.Context) (Sight, error) {
+	at := h.deps.Now()
+	sight, err := h.deps.Fleet.Look(ctx)
+	if err == nil {
+		sight.unseen = h.unseen(sight)
+		h.presences.Store(&rollCall{at, sight.Presences, sight.unseen})
+	}
+	return sight, err
+}
+
+// Silent returns the other incarnations that had not renewed their presence for a heartbeat
+// when the last pass looked, and whose leases have not lapsed. A node without a presence is cut
+// off itself, and returns none.
+func (h *Host) Silent() map[events.Incarnation]events.Silence {
+	silent := map[events.Incarnation]events.Silence{}
+	if _, here := h.Presence(); !here {
+		return silent
+	}
+	last := h.presences.Load()
+	since := clock.HolderElapsed(last.at, h.deps.Now()) // they may have renewed in this time
+	for _, p := range last.all {
+		age, known := h.deps.LogClock.UnseenFor(p.Last)
+		if p.Owner == h.deps.Self || age-since < h.cfg.Heartbeat() || events.Judge(h.cfg.TTL, age, known) != events.Live {
+			continue
+		}
+		silent[p.Owner] = events.Silence{For: age, Lapses: events.LapsesAfter(h.cfg.TTL) - age}
+	}
+	return silent
+}
+
+// Mute names a live node of an older build, where a seat would not answer another's question. It is "" if
+// the newest pass saw none. A pass has looked before it claims, so this holds for the first turns, too.
+func (h *Host) Mute() (node string) {
+	for _, p := range h.presences.Load().all {
+		if p.Owner != h.deps.Self && p.Facts.RunsSeats() && !p.Facts.Answers && h.live(p) {
+			return p.Owner.NodeID()
+		}
+	}
+	return ""
+}

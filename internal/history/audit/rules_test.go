@@ -1,0 +1,73 @@
+package audit_test
+
+import (
+	"testing"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/history/audit"
+)
+
+// ruled gives dev these keys in place of approve.
+func (s *shop) ruled(keys string) { s.revise("approve: [shop__refund]", keys) }
+
+const over = `rules: [{tool: shop__refund, when: "args.eur > 50", then: `
+
+var ruleForgeries = []forgery{
+	{audit.RuleApproval, "without the approval (rules[0]", func(s *shop) {
+		s.ruled(over + `require_approval}]`)
+		s.add(s.attempt("r", "m1", refundStep(refundArgs, false)))
+	}},
+	{audit.RuleApproval, "without the refusal (rules[0]", func(s *shop) {
+		s.ruled(over + `deny}]`)
+		s.release()
+		s.add(s.resume("r", refundArgs))
+	}},
+	{audit.RuleApproval, "without the refusal (rules[0]", func(s *shop) {
+		s.ruled(over + `deny}]`)
+		step := refundStep(refundArgs, false)
+		step.Outcome = string(events.CallUnknown)
+		s.add(s.attempt("r", "m1", step))
+	}},
+	{audit.RuleApproval, "without the refusal (rules[0]", func(s *shop) {
+		s.ruled(over + `deny}]`)
+		step := refundStep(refundArgs, false)
+		step.Outcome, step.Output = string(events.CallFailed), []byte(`"sold out"`)
+		s.add(s.attempt("r", "m1", step))
+	}},
+	{audit.RuleApproval, "without the refusal (rules[0]", func(s *shop) {
+		s.ruled(`title: free`)
+		step := refundStep(refundArgs, false)
+		step.Outcome, step.Output = string(events.CallFailed), []byte(`"sold out"`)
+		s.add(s.attempt("r", "m1", step))
+		s.ruled(over + `deny}]`)
+		again := s.attempt("r2", "m1", step)
+		again.Attempt = 2
+		s.add(again)
+	}},
+	{audit.RuleApproval, "without the bound arguments", func(s *shop) {
+		s.ruled(`bind: {shop__refund: {order: requester.user}}`)
+		e := s.attempt("r", "m1", refundStep(refundArgs, false))
+		e.Steps[0].Requester = events.Requester{User: "A-18", Issuer: events.WebIssuer("dev")}
+		s.add(e)
+	}},
+	{audit.RuleMemory, "changed a total", func(s *shop) {
+		s.move(beta)
+		s.epoch--
+		s.by(alpha, events.TotalCounted{Handle: "dev", Key: events.RowKey("total")})
+	}},
+}
+
+func TestACallIsJudgedByTheRulesOfItsFeatureLevel(t *testing.T) {
+	for level, violations := range map[int]int{4: 0, 5: 1} {
+		s := newShop()
+		s.revision++
+		revision := revisionOf(s.revision, "approve: [shop__refund]", `rules: [{tool: shop__refund, when: "int(args.eur) > 50", then: deny}]`)
+		revision.Level = level
+		s.put(revision)
+		s.add(s.attempt("r", "m1", refundStep(`{"eur":9.5}`, false)))
+
+		if got := s.check().Violations; len(got) != violations {
+			t.Errorf("at level %d: %q", level, got)
+		}
+	}
+}

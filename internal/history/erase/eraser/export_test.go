@@ -1,0 +1,42 @@
+package eraser
+
+import (
+	"context"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/history/erase/finder"
+)
+
+const MaskFor = maskFor
+
+func (e *Eraser) Load(ctx context.Context) error               { return e.load(ctx) }
+func (e *Eraser) CatchUp(ctx context.Context, id string) error { return e.catchUp(ctx, id) }
+
+var (
+	Record      = (*Eraser).record
+	State       = (*Eraser).state
+	Reread      = (*Eraser).reread
+	BlankJobs   = (*Eraser).blankJobs
+	SearchAgain = (*Eraser).searchAgain
+)
+
+// Remove takes the steps of one round.
+func (e *Eraser) Remove(ctx context.Context, id string, traces []finder.Trace) error {
+	return e.newScan(finder.NewSet(nil, nil), events.EraseSender, "digest", "").remove(ctx, id, traces, nil)
+}
+
+// Search reads the streams for what belongs to an erasure. After an error it goes on once, as insist does.
+func (e *Eraser) Search(ctx context.Context, id string) ([]finder.Trace, error) {
+	set, err := e.recorded(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+
+	s := e.newScan(set, events.EraseSender, "digest", "")
+	traces, _, err := s.next(ctx)
+	if err != nil {
+		traces, _, err = s.next(ctx)
+	}
+
+	return traces, err
+}

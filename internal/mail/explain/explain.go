@@ -1,0 +1,276 @@
+package explain
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/mail/outcome"
+	"github.com/seat-tenure/tenure/projections"
+)
+
+// maxText bounds each text of an explanation, in bytes.
+const maxText = 1000
+
+// text returns nil for "".
+func text[S ~string](s S) *string {
+	if s == "" {
+		return nil
+	}
+	return new(events.Shorten(string(s), maxText))
+}
+
+func stamped(t time.Time) *time.Time {
+	if t.IsZero() {
+		return nil
+	}
+	return &t
+}
+
+// Explain says what the facts tell, and what they do not.
+func Explain(f WorkFacts) TurnExplanation {
+	x := TurnExplanation{Mail: mailOf(f.Turns[0]), Cost: costOf(f), Answer: answerOf(f), Gaps: gapsOf(f)}
+	for i, t := range f.Turns {
+		if i > 0 && t.neverRan() && t.JobID() != "" && t.Kept == nil { // the mail answered a job's question, and the job says so
+			continue
+		}
+		turn := ExplainedTurn{Handle: t.Handle, EventID: t.ID, Attempts: attemptsOf(f, t), Job: f.job(t.Handle, t.JobID())}
+		state, why := t.state()
+		turn.Outcome, turn.Why = text(state), text(why)
+		x.Turns = append(x.Turns, turn)
+	}
+	markMoves(f, x.Turns)
+	return x
+}
+
+func mailOf(t TurnFacts) ExplainedMail {
+	m, _ := t.mail()
+	if c := t.Completion; c != nil && c.Detail != nil {
+		m.Conversation = cmp.Or(m.Conversation, c.Detail.Conversation)
+	} else if t.Parked != nil {
+		m.Conversation = cmp.Or(m.Conversation, t.Parked.Conversation)
+	}
+	if _, madeUp := events.JobKey(m.Conversation); madeUp {
+		m.Conversation = ""
+	}
+	if m.Sender+m.Actor+m.Source == "" && t.Origin == (events.MailOrigin{}) && !t.Erased() {
+		m.Source = triggerOf(t.ID)
+	}
+	return ExplainedMail{
+		Handle: t.Handle, ID: t.ID, Conversation: text(m.Conversation), Sent: stamped(m.Time), Text: text(outcome.Words(m.Data)),
+		Sender: text(cmp.Or(m.Sender, t.Origin.Sender)), Actor: text(cmp.Or(m.Actor, t.Origin.Actor)), Source: text(cmp.Or(m.Source, t.Origin.Source)),
+	}
+}
+
+// triggerOf returns the schedule, webhook or task that the id of mail from a node names, or "".
+func triggerOf(id string) string {
+	if task, _, assigned := strings.Cut(id, ".assigned."); assigned {
+		return "task:" + task
+	}
+	if parts := strings.SplitN(id, ":", 3); len(parts) == 3 && (parts[0] == "schedule" || parts[0] == "hook") {
+		return parts[0] + ":" + parts[1]
+	}
+	return ""
+}
+
+// state returns "" if the turn has no end on record. A failed attempt is none, since the mail is tried again.
+func (t TurnFacts) state() (_ outcome.State, why string) {
+	switch c := t.Completion; {
+	case t.Kept != nil:
+		return outcome.Waiting, "it is kept for " + t.Job.To + ", who has the conversation"
+	case c != nil && c.Detail != nil && c.Detail.Type == events.PersonReplied:
+		return outcome.Done, "this is a reply of " + c.Detail.Person + ", a person; no agent ran"
+	case c != nil && c.Detail != nil && job.IsReplyID(c.Next):
+		return outcome.Done, c.Detail.Person + ", a person, answered it in the agent's place"
+	case t.Next().ID != "":
+		return outcome.Suspended, ""
+	case c != nil:
+		return outcome.Of(*c), c.Why
+	case t.Parked != nil:
+		return outcome.Parked, t.Parked.Reason
+	}
+	if state := outcome.OfAttempt(t.end()); state != "" && state != outcome.Suspended {
+		return state, t.end().Error
+	}
+	return "", ""
+}
+
+// job describes a job from its record, or else from the turn that resumed it. It returns nil for the id "".
+func (f WorkFacts) job(handle, id string) *ExplainedJob {
+	if id == "" {
+		return nil
+	}
+	out := &ExplainedJob{ID: id}
+	for _, t := range f.Turns {
+		if j := t.Job; j != nil && j.ID() == id {
+			result := cmp.Or(string(j.Outcome), string(j.End))
+			if result == "" && j.Approved {
+				result = "approved"
+			}
+			return &ExplainedJob{
+				ID: id, Kind: text(j.Kind), Tool: text(j.Tool), State: text(j.State), Outcome: text(result), To: text(j.To),
+				By: text(j.By), DecidedAt: stamped(j.Decided), Queued: j.Queued,
+			}
+		}
+		if t.Handle != handle || outcome.JobResumedBy(t.ID) != id {
+			continue
+		}
+		var told struct{ Kind, Tool, Outcome, By string }
+		if m, found := t.mail(); found && json.Unmarshal(m.Data, &told) == nil {
+			out.Kind, out.Tool, out.Outcome, out.By = text(told.Kind), text(told.Tool), text(told.Outcome), text(told.By)
+		}
+		if a := t.approval(); a.Job == id {
+			out.By = text(a.By)
+			out.DecidedAt = stamped(a.At)
+		}
+	}
+	return out
+}
+
+// markMoves notes where a seat's attempt has a later epoch than its previous one.
+func markMoves(f WorkFacts, turns []ExplainedTurn) {
+	previous := map[string]ExplainedAttempt{}
+	for _, t := range turns {
+		for i, a := range t.Attempts {
+			before, ran := previous[t.Handle]
+			if ran && before.Epoch >= a.Epoch {
+				continue
+			}
+			if previous[t.Handle] = a; !ran {
+				continue
+			}
+			t.Attempts[i].MovedFrom = before.Node
+			if e := f.tenure(t.Handle, uint64(before.Epoch)).Ended; e != nil {
+				t.Attempts[i].MoveReason = text(strings.TrimSuffix(strings.ToLower(string(e.End))+": "+e.Reason, ": "))
+			}
+		}
+	}
+}
+
+// tenure returns the zero value if the facts lack it.
+func (f WorkFacts) tenure(handle string, epoch uint64) projections.Tenure {
+	all := f.Tenures[handle]
+	if i := slices.IndexFunc(all, func(t projections.Tenure) bool { return t.Epoch == epoch }); i >= 0 {
+		return all[i]
+	}
+	return projections.Tenure{}
+}
+
+func costOf(f WorkFacts) ExplainedCost {
+	var microUSD int64
+	cost := ExplainedCost{Complete: !f.More && !f.beginningLost()}
+	add := func(u events.Usage) {
+		cost.Tokens, cost.UnpricedTokens, microUSD = cost.Tokens+u.Tokens(), cost.UnpricedTokens+u.Unpriced, microUSD+u.MicroUSD
+		cost.Complete = cost.Complete && u.Unreported == 0
+	}
+	for _, t := range f.Turns {
+		ended := 0
+		for _, a := range t.Attempts {
+			if end, over := a.End(); over {
+				add(end.Usage)
+				ended++
+				continue
+			}
+			for _, s := range a.Steps {
+				add(s.Usage)
+			}
+		}
+		// The completion has the last attempt's usage, unless a job wrote it.
+		if c := t.Completion; c != nil && c.Detail != nil && !c.Detail.Began.IsZero() && len(t.Attempts) == 0 {
+			add(c.Detail.Usage)
+			ended++
+		}
+		all := t.neverRan() || ended >= max(1, len(t.Attempts), t.attempted())
+		cost.Complete = cost.Complete && all && !f.sandboxUncounted(t)
+	}
+
+	for _, use := range f.Jobs {
+		add(use.Used)
+	}
+	cost.USD = float64(microUSD) / 1e6
+	return cost
+}
+
+// sandboxUncounted reports whether the turn's job has a sandbox that may have used more than is known.
+func (f WorkFacts) sandboxUncounted(t TurnFacts) bool {
+	use := f.Jobs[t.JobID()]
+	if j := t.Job; j != nil {
+		return use.Inexact || use.Launches < j.Sandbox.Launch
+	}
+
+	j := f.job(t.Handle, t.JobID())
+	isSandbox := j != nil && j.Kind != nil && *j.Kind == string(events.JobSandbox)
+
+	return use.Inexact || (isSandbox && !use.Known)
+}
+
+// beginningLost reports whether other work led to the first turn.
+func (f WorkFacts) beginningLost() bool {
+	first := f.Turns[0]
+	chain, root := first.Chain()
+	return outcome.JobResumedBy(first.ID) != "" || chain != "" && !root && (first.Completion != nil || first.Parked != nil) // steps do not tell
+}
+
+func answerOf(f WorkFacts) (a ExplainedAnswer) {
+	last := f.Last()
+	if state, _ := last.state(); state != outcome.Waiting && state != "" && last.Next().ID == "" {
+		a.Outcome, a.Text = text(state), text(outcome.Words(last.end().Output))
+		if c := last.Completion; c != nil {
+			a.Text = text(outcome.Words(c.Reply))
+			if events.IsSilent(c.Reply) {
+				a.Text, a.Delivery = nil, new(Silent)
+			}
+		}
+	}
+	for _, t := range f.Turns {
+		if t.Job != nil && t.Handle == last.Handle {
+			a.To = cmp.Or(a.To, text(t.Job.Baggage.ReplyTo))
+			if outcome.OfJob(t.Job.State) == outcome.Failed { // until a person retries it
+				a.Outcome = cmp.Or(a.Outcome, text(outcome.Failed))
+			}
+		}
+	}
+	switch post := f.Post.(type) {
+	case events.ReplyAttempted:
+		a.To, a.Delivery = text(post.To), new(PostAttempted)
+	case events.ReplyPosted:
+		if a.To, a.Delivery, a.Why = text(post.To), new(Posted), text(post.Why); post.Why != "" {
+			a.Delivery = new(PostFailed)
+		}
+	default:
+	}
+	return a
+}
+
+func gapsOf(f WorkFacts) []string {
+	gaps := []string{}
+	add := func(is bool, format string, args ...any) {
+		if gap := fmt.Sprintf(format, args...); is && !slices.Contains(gaps, gap) {
+			gaps = append(gaps, gap)
+		}
+	}
+	add(f.beginningLost(), "the turn that began the work is not on record")
+	for _, t := range f.Turns {
+		if t.Erased() {
+			add(true, "the work of %s was erased: who asked, its texts, calls and jobs, and where the answer went", t.Handle)
+			continue
+		}
+		stepless := t.OnRecord() && len(t.Attempts) == 0 && !t.neverRan()
+		state, _ := t.state()
+		add(stepless, "the steps of a turn of %s have expired, were erased or were never kept", t.Handle)
+		add(!stepless && state != "" && !t.Whole(), "an attempt of %s lacks steps: its node died, or they have expired", t.Handle)
+		add(t.OnRecord() && !t.Whole() && t.Forgotten, "the memory of %s does not list a turn's outside calls, so some may be missing", t.Handle)
+		add(t.Completion == nil && t.Parked == nil && t.Kept == nil && state != "", "a completion of %s has expired, and the record of its post with it", t.Handle)
+		add(t.JobID() != "" && t.Job == nil, "the record of %s has expired or was erased", t.JobID())
+
+		add(slices.ContainsFunc(t.Attempts, lacksVersion), "no version of the program or service is on record for an attempt of %s", t.Handle)
+		add(f.sandboxUncounted(t), "a launch of %s still runs, was lost or has not reported what it spent", t.JobID())
+	}
+	add(f.More, "the work has more turns than are shown")
+	return gaps
+}

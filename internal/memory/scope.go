@@ -1,0 +1,59 @@
+package memory
+
+import (
+	"cmp"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/tool"
+	"github.com/seat-tenure/tenure/projections/knowledge"
+)
+
+// ScopeOf returns the scope of the work on a mail. A scope that the mail carries wins, also on an
+// undivided seat, which passes it on. A seat that forwards mail does not count as its sender: all
+// the customers that it writes about would share one scope.
+func (m *Memories) ScopeOf(mail events.Mail) string {
+	mode, _ := m.mode(mail.Handle)
+	return cmp.Or(mail.Baggage.Scope, mode.Scope(mail.Sender, mail.Conversation, mail.ID))
+}
+
+func (d Deps) mode(handle string) (mode events.ScopeMode, known bool) {
+	if d.ScopeMode == nil {
+		return events.ScopeSeat, true
+	}
+	return d.ScopeMode(handle)
+}
+
+// turnScope returns the part of the memory that a turn uses.
+func (d Deps) turnScope(r tool.Run) knowledge.Scope {
+	mode, known := d.mode(r.Seat)
+	switch {
+	case !known: // the role was removed during the turn
+		return knowledge.Scope{Name: r.Baggage.Scope}
+	case mode == events.ScopeSeat && d.Shares != nil && d.Shares(r.Seat):
+		return knowledge.Scope{}
+	}
+	// Rows without a scope may quote anybody, so even on an undivided seat only mail without one reads them.
+	// Work that began before the memory was divided has no scope, and gets one of its own.
+	return knowledge.Scope{Name: cmp.Or(r.Baggage.Scope, mode.Scope("", "", cmp.Or(r.WorkKey, r.ID))), Mode: mode}
+}
+
+// ScopeName names the part of the memory that a turn or reflection under way uses; "" is that of the work
+// without a scope.
+func (m *Memories) ScopeName(r tool.Run) string {
+	scope, _ := m.caller(r)
+	return scope.Name
+}
+
+// caller returns the scope of a tool call, and the origin of what it writes.
+func (m *Memories) caller(r tool.Run) (knowledge.Scope, events.Origin) {
+	scope, o := m.turnScope(r), origin(r)
+	if s := m.of(r.Seat); s != nil {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if s.reflecting(r) {
+			scope, o.By, o.From, o.Trust = s.back.Scope, events.ByReflection, s.back.from, s.back.trust
+		}
+	}
+	o.Scope = scope.Name
+	return scope, o
+}

@@ -1,0 +1,107 @@
+package operate
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/lib/display"
+	"github.com/seat-tenure/tenure/projections"
+)
+
+// would describes what an operation does when it is not refused.
+func (o *Operator) would(ctx context.Context, op graph.Operation) (string, error) {
+	switch op := op.(type) {
+	case graph.DrainNode:
+		return o.wouldNode(op.Node, "cordon %s and give up %s")
+	case graph.RemoveNode:
+		return o.wouldNode(op.Node, "refuse node %s for good; it has %s")
+	case graph.RemoveLogServer:
+		return "remove server " + op.ID + " from the cluster, and move its replicas to another", nil
+	case graph.ResizeLog:
+		cluster, err := o.LogServers.cluster()
+		return cluster.Outcome(), err
+	case graph.LeadLogServer:
+		return "make server " + op.ID + " the leader of the event log", nil
+	case graph.UpgradeFleet:
+		return o.wouldUpgrade(), nil
+	case graph.CordonNode:
+		if op.On {
+			return o.wouldNode(op.Node, "make %s claim nothing more, and keep the seats it has: %s")
+		}
+		return o.wouldNode(op.Node, "let %s claim seats again; it has %s")
+	case graph.MoveSeat:
+		now, err := o.Shell.Lease(ctx, events.SeatLease(op.Handle))
+		return fmt.Sprintf("%s: hand it over from %s to %s", op.Handle, now.Owner.NodeID(), op.To), err
+	case graph.ReleaseSeat:
+		now, err := o.Shell.Lease(ctx, events.SeatLease(op.Handle))
+		return fmt.Sprintf("%s: release it from %s (epoch %d)", op.Handle, now.Owner.NodeID(), now.Epoch), err
+	case graph.FenceSeat:
+		now, err := o.Shell.Lease(ctx, events.SeatLease(op.Handle))
+		return fmt.Sprintf("%s: fence %s (epoch %d); no node runs it until that node has given it back, or its lease is over",
+			op.Handle, now.Owner.NodeID(), now.Epoch), err
+	case graph.PauseSeat:
+		ends := ""
+		if op.StopTurn {
+			ends = "end its turn in flight, if there is one, and "
+		}
+		return o.wouldPause(op.Handle, ends+"hold its mail until it is resumed", ends+"pause it anew; it is paused already")
+	case graph.StopConversation:
+		return fmt.Sprintf("%s: end the turn that runs in conversation %q, if there is one, and pause nothing", op.Handle, op.Conversation), nil
+	case graph.ResumeSeat:
+		return o.wouldPause(op.Handle, "change nothing: it is not paused", "run the mail that is held")
+	case graph.RetireMailbox:
+		kept, err := o.Mail.Kept(ctx, []string{op.Handle})
+		return fmt.Sprintf("delete the mailbox of %s with %s", op.Handle, plain.Count(kept[op.Handle].Mails, "mail")), err
+	case graph.ForgetMemory:
+		return fmt.Sprintf("%s: forget %s for good", op.Handle, op.Row), nil
+	case graph.PinSkill:
+		if op.Pinned {
+			return fmt.Sprintf("%s: keep the skill %q from being archived", op.Handle, op.Name), nil
+		}
+		return fmt.Sprintf("%s: let the skill %q be archived while it is not used", op.Handle, op.Name), nil
+	case graph.RestoreSkill:
+		return fmt.Sprintf("%s: offer the skill %q again", op.Handle, op.Name), nil
+	case graph.TeachSkill:
+		return fmt.Sprintf("%s: offer the skill %q with this text, in place of what it has under that name", op.Handle, op.Name), nil
+	case graph.ReplayParked:
+		positions, err := o.replayable(ctx, op)
+		return op.Handle + ": send again " + listed(positions), err
+	case graph.DropWaiting:
+		return op.Handle + ": drop the waiting mail " + listed(op.Positions), nil
+	case graph.DropParked:
+		return op.Handle + ": give up " + listed(op.Positions), nil
+	default:
+		panic(fmt.Sprintf("operators cannot ask for %T", op))
+	}
+}
+
+func (o *Operator) wouldNode(id, format string) (would string, err error) {
+	err = o.Views.View(func(r projections.View) error {
+		known, _, err := r.Node(id)
+		would = fmt.Sprintf(format, id, plain.Count(known.SeatsHeld, "seat"))
+		return err
+	})
+	return would, err
+}
+
+func (o *Operator) wouldPause(handle, running, paused string) (would string, err error) {
+	err = o.Views.View(func(r projections.View) error {
+		s, _, err := r.Seat(handle)
+		if would = running; s.Paused != nil {
+			would = paused
+		}
+		return err
+	})
+	return handle + ": " + would, err
+}
+
+func listed(positions []uint64) string {
+	text := make([]string, len(positions))
+	for i, p := range positions {
+		text[i] = fmt.Sprint(p)
+	}
+	return strings.Join(text, ",")
+}

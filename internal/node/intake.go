@@ -1,0 +1,15 @@
+package process
+
+import (
+	"github.com/seat-tenure/tenure/internal/mail/intake"
+	"github.com/seat-tenure/tenure/internal/mail/live"
+)
+
+// newIntake returns a way in for mail that somebody waits for, as a channel needs it.
+func (n *Node) newIntake(previews *live.Hub, jobs jobReader) *intake.Intake {
+	a := answers{n}
+	return &intake.Intake{
+		Self: n.self, Subjects: n.Store.Subjects(), Company: a, Mail: n.shell, Completions: a, Events: a, View: a.View,
+		Ledger: n.shell, Jobs: jobs, Previews: previews, Resent: intake.MaybeResent(n.shell, newInboxReader(n).mailAfter),
+	}
+}

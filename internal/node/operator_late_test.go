@@ -1,0 +1,43 @@
+package process_test
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
+	"github.com/seat-tenure/tenure/internal/node/fleettest"
+)
+
+// TestCommandAfterStandstill: a node that stood still for longer than an operator waits
+// carries nothing out any more, whatever the command, and says that it did not.
+func TestCommandAfterStandstill(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		h := boot(t, newFleet(t), "a", fleettest.Echoes(1, ""), nil)
+		awaitShares(t, 30*time.Second, []*hosted{h}, 1)
+		handle := h.Host().Held()[0]
+		h.StandStill(time.Hour)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		by := graph.Act{Actor: "ops", Reason: "x"}
+		for _, op := range []graph.Operation{
+			graph.FenceSeat{Handle: handle}, graph.PauseSeat{Handle: handle}, graph.ResumeSeat{Handle: handle},
+			graph.ReleaseSeat{Handle: handle}, graph.CordonNode{Node: "a", On: true}, graph.DrainNode{Node: "a", Deadline: time.Minute},
+			graph.RetireMailbox{Handle: handle},
+		} {
+			if _, err := h.Deps().Operator.Operate(ctx, by, op); !refusal.Is(err, refusal.TooLate) {
+				t.Errorf("%T: got %v", op, err)
+			}
+		}
+		_, err := h.Deps().Operator.Apply(ctx, by, strings.Replace(string(fleettest.Echoes(2, "")), "name: ", "name: New ", 1), nil, false)
+		if !errors.Is(err, events.ErrUnavailable) || !strings.Contains(err.Error(), string(refusal.TooLate)) {
+			t.Errorf("apply: got %v", err)
+		}
+	})
+}

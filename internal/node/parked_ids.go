@@ -1,0 +1,91 @@
+package process
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/mailid"
+	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/mail/intake"
+	"github.com/seat-tenure/tenure/projections"
+)
+
+// parkedIDs tells a seat's holder whose the ids of its parked mail are, even if the node's view lags or is being rebuilt.
+type parkedIDs struct {
+	n    *Node
+	ends sync.Map // a parkedEnd for each handle
+}
+
+// parkedEnd is the position of a seat's newest record in DEAD, or 0 if it has none. Only the holder parks mail, so that
+// holds until the epoch changes or this node parks more.
+type parkedEnd struct{ epoch, parks, position uint64 }
+
+// owner implements the worker's hook ParkedOwner. If the view lacks records of the seat, they are read from DEAD. Only
+// mail whose id is among them waits for the view, which alone knows whether an operator has replayed or dropped them.
+func (x *parkedIDs) owner(ctx context.Context, handle string, epoch uint64, id string, before uint64) (mailid.Owner, bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, broker.DefaultTimeout)
+	defer cancel()
+
+	end, err := x.end(ctx, handle, epoch)
+	if err != nil {
+		return mailid.Owner{}, false, err
+	}
+
+	a := answers{x.n}
+	in := intake.Intake{Subjects: x.n.Store.Subjects(), Events: a, View: a.View}
+	read := x.n.Views.Copy(events.StreamDead).Position // before the view is asked, so that no record falls between
+	switch owner, parked, err := in.ParkedOwner(ctx, handle, id, before); {
+	case errors.Is(err, projections.ErrNotServed):
+		read = 0
+	case err != nil || parked || read >= end:
+		return owner, parked, err
+	}
+
+	unread, err := x.lastWith(ctx, handle, id, before, read)
+	if err != nil || unread == 0 {
+		return mailid.Owner{}, false, err
+	}
+	if err := x.n.Views.AwaitPosition(ctx, events.StreamDead, unread); err != nil {
+		return mailid.Owner{}, false, fmt.Errorf("this node's view does not show the parked mail with that id yet: %w", err)
+	}
+
+	return in.ParkedOwner(ctx, handle, id, before)
+}
+
+// end returns the position of a seat's newest record in DEAD. Most mail costs no question to the leader (ADR 0034).
+func (x *parkedIDs) end(ctx context.Context, handle string, epoch uint64) (uint64, error) {
+	parks := x.n.shell.Parks() // before the leader is asked, so that a record written meanwhile voids the answer
+	stored, _ := x.ends.Load(handle)
+	if end, ok := stored.(parkedEnd); ok && end.epoch == epoch && end.parks == parks {
+		return end.position, nil
+	}
+
+	last, err := broker.FactsOf(x.n.Store, events.StreamDead).Last(ctx, x.n.Store.Subjects().Dead(handle, "*"))
+	if err != nil && !errors.Is(err, events.ErrNotFound) {
+		return 0, fmt.Errorf("ask for the seat's parked mail: %w", err)
+	}
+	x.ends.Store(handle, parkedEnd{epoch, parks, last.Seq})
+
+	return last.Seq, nil
+}
+
+// lastWith returns the position in DEAD, behind read, of the newest mail that lay before a position of MAIL and was
+// parked as the owner of id. It is 0 if there is none.
+func (x *parkedIDs) lastWith(ctx context.Context, handle, id string, before, read uint64) (position uint64, _ error) {
+	for r, err := range broker.FactsOf(x.n.Store, events.StreamDead).After(ctx, x.n.Store.Subjects().Dead(handle, "*"), read) {
+		if err != nil {
+			return 0, fmt.Errorf("read the parked mail that this node's view lacks: %w", err)
+		}
+
+		p, _ := r.Event.(events.MailParked)
+		ownsID := p.EventID == id && p.Reason != mailid.InUse && !p.Clipped
+		if ownsID && p.MailSeq < before {
+			position = r.Seq
+		}
+	}
+
+	return position, nil
+}

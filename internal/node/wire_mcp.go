@@ -1,0 +1,28 @@
+package process
+
+import (
+	"context"
+
+	"github.com/seat-tenure/tenure/internal/agent/runner/isolation"
+	"github.com/seat-tenure/tenure/internal/agent/tool/toolserver"
+	"github.com/seat-tenure/tenure/internal/fleet/component"
+	"github.com/seat-tenure/tenure/internal/lib/health"
+)
+
+// wireMCP gives each seat its MCP servers and their tools.
+func (n *Node) wireMCP(ctx context.Context, report health.Reporter) (*servers.Servers, module) {
+	var old removal // of what the servers left
+	s := servers.New(ctx, agents{n}.servers, n.mark(), n.Log)
+	s.Health = report
+	s.Gone = func(handle string) { old.start(isolation.EmptyServerFolders(folderOf(n.SeatsDir, handle))) }
+	// Another node may reach the server. Where none does the seat fails to start, which operators see, and its mail waits.
+	s.Unreachable = func(handle string) { _ = n.host.GiveBackUnprepared(ctx, handle) } // it may be leaving already
+	s.Overlap = func(handle string) bool {
+		role, _ := n.company().Role(handle)
+		return role.MaxTurns() > 1
+	}
+	return s, module{parts: []part.Part{s}, seatTools: s.Tools, close: func(ctx context.Context) {
+		s.Close()
+		old.wait(ctx, removeAtEnd)
+	}}
+}

@@ -1,0 +1,41 @@
+package process
+
+import (
+	"sync"
+
+	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
+	"github.com/seat-tenure/tenure/internal/turn"
+)
+
+const (
+	// memoryPerProgram is about twice what Node.js or Python and a keeper take, which leaves half of the memory.
+	memoryPerProgram = 128 << 20
+	// fallbackPrograms is for a machine whose memory is not known.
+	fallbackPrograms = 16
+)
+
+// wirePrograms bounds the programs that seats run beyond their first.
+func (n *Node) wirePrograms() module {
+	needs := func(handle string) bool {
+		role, _ := n.company().Role(handle)
+		return role.Runner.Traits().Program && !role.Runner.Exec.Multiplex
+	}
+	limit := sync.OnceValue(func() turn.Limit { // the inboxes are made later
+		return n.inboxes.Programs.Limit(extraPrograms(n.Config.Seat.ExtraPrograms), needs, n.inboxes.Wake)
+	})
+	return module{worker: workerHooks{limits: []turn.Limit{{
+		Name:    turn.LimitExtraPrograms,
+		Reserve: func(handle string, running int) (func(), bool) { return limit().Reserve(handle, running) },
+	}}}}
+}
+
+func extraPrograms(configured config.OrAuto) int {
+	if n, set := configured.Int(); set {
+		return n
+	}
+	if bytes, known := child.Memory(); known {
+		return int(bytes / memoryPerProgram)
+	}
+	return fallbackPrograms
+}

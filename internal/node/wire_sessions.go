@@ -1,0 +1,73 @@
+package process
+
+import (
+	"context"
+
+	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/level"
+	"github.com/seat-tenure/tenure/internal/agent/runner/session"
+	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/memory"
+)
+
+// wireSessions keeps the sessions of coding agents, and removes them once they have expired.
+func (n *Node) wireSessions(memories *memory.Memories) (*session.Manager, module) {
+	sessions := &session.Manager{Blobs: n.blobs(), Node: n.self.NodeID(), Seats: n.SeatsDir, Log: n.Log}
+	terms := func(handle string) (size int64, retained bool) {
+		c := n.company()
+		role, _ := c.Role(handle)
+		return role.Runner.SessionSize, c.Retention().Turns > 0
+	}
+	memories.ForgotTurn = append(memories.ForgotTurn, func(ctx context.Context, e events.EpisodeRecorded) {
+		if n.shell.Level() < level.Three {
+			return
+		}
+		for _, g := range session.GroupsOf(e) {
+			_ = sessions.Drop(ctx, g.Seat, g.Scope, g.ID) // else its next turn drops it
+		}
+	})
+	m := module{worker: workerHooks{sessions: &keptSessions{sessions, terms}}, retain: func(ctx context.Context) error {
+		if fleet, err := n.fleetLevel(level.Three)(ctx); err != nil || fleet < level.Three {
+			return err
+		}
+		removed, err := sessions.Expire(ctx, n.company().Retention().Turns, n.openWork)
+		if removed > 0 {
+			n.Log.Info("sessions_expired", "sessions", removed)
+		}
+		return err
+	}}
+	if n.SeatsDir != "" {
+		m.loops = []task{sessions.Run}
+	}
+	return sessions, m
+}
+
+// keptSessions has the arguments of turn.Worker.KeepSessions.
+type keptSessions struct {
+	manager *session.Manager
+	terms   func(handle string) (size int64, retained bool)
+}
+
+// openWork adds to openMail the mail and the sessions of the seat's open jobs.
+func (n *Node) openWork(ctx context.Context, handle string) (map[string]bool, error) {
+	work, err := n.openMail(ctx, handle)
+	if err != nil {
+		return nil, err
+	}
+	jobs := map[string]job.Record{}
+	_, err = jobhost.Reader{Store: n.Store}.Scan(ctx, handle, func(j job.Record) {
+		if jobs[j.Key] = j; j.State == events.JobEnded {
+			delete(jobs, j.Key)
+		}
+	})
+	for _, j := range jobs {
+		for _, m := range j.Mail {
+			for _, id := range m.EventIDs {
+				work[id], work[session.Name(j.Conversation, id)] = true, true
+				work[session.Name("", id)] = true // of its checkpoint
+			}
+		}
+	}
+	return work, err
+}

@@ -1,0 +1,165 @@
+package turn
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/tool"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
+	"github.com/seat-tenure/tenure/internal/mail/steps"
+)
+
+// errAsked ends the run of a turn that has asked another seat, or for a job.
+var errAsked = errors.New("the turn ended with a question")
+
+// asking does a turn's calls until one asks another seat, or for a job: that ends the turn.
+type asking struct {
+	fenced   *fencedCalls
+	tools    *tool.Kit
+	jobs     JobAttempt // nil: no call asks for a job
+	recorder *steps.Recorder
+	flight   *flight
+
+	over atomic.Bool // it has asked, so no other call begins
+
+	mu    sync.Mutex      // is held while it asks, and guards what follows
+	id    string          // of the question
+	next  string          // id of the mail that continues the work
+	reply json.RawMessage // of the turn
+}
+
+// call makes one call. A turn asks once: the answer is for a turn of its own.
+func (a *asking) call(ctx context.Context, id, name string, args json.RawMessage) (json.RawMessage, error) {
+	t, _ := a.tools.Find(name)
+	ctx, suspends := t.Decide(ctx, args)
+	suspends = suspends && a.jobs != nil
+	if name == tool.NameAsk || suspends {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+	}
+	if a.over.Load() { // id does not change afterwards
+		if a.id == "" {
+			return nil, tool.Refuse(name, "this turn is suspended on a job, and is over: stop now")
+		}
+		return nil, tool.Refuse(name, "this turn has asked another seat, and is over: stop now")
+	}
+	value, err := a.fenced.Call(ctx, id, name, args)
+	switch {
+	case suspends && a.jobs.Suspended() != "":
+		a.next, a.reply = job.FinishedID(a.jobs.Suspended()), job.Reply(a.jobs.Suspended())
+		a.over.Store(true)
+	case err == nil && name == tool.NameAsk:
+		err = a.asked(args, value)
+	}
+	return value, err
+}
+
+// asked notes the question that ends the turn, and what the tool returned. The caller holds mu.
+func (a *asking) asked(args, value json.RawMessage) (err error) {
+	var question struct{ ID, To string }
+	if err := json.Unmarshal(value, &question); err != nil {
+		return err
+	}
+	a.id = question.ID
+	_ = json.Unmarshal(args, &question) // the record of a very long question lacks them
+	a.next = events.OpenQuestion{ID: a.id}.Answer(question.To, 0, nil, "").ID
+	a.over.Store(true)
+	a.reply, err = json.Marshal(map[string]json.RawMessage{"asked": args})
+	return err
+}
+
+// askedBefore ends this turn with the question that an earlier attempt at the same work asked before its node died, and
+// reports whether there was one. The answer gets a turn of its own.
+func (a *asking) askedBefore(calls []tool.Past) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.ContainsFunc(calls, func(p tool.Past) bool {
+		return p.Tool == tool.NameAsk && p.Outcome == events.CallMade && a.asked(p.Args, p.Value) == nil && a.id != ""
+	})
+}
+
+// callsForAllMail returns the earlier calls that were made for all of the turn's mail. A conversation's return can bring
+// the mail of a stopped turn together with mail that no agent has read.
+func (t *Turn) callsForAllMail() []tool.Past {
+	return slices.DeleteFunc(slices.Clone(t.Before), func(p tool.Past) bool {
+		return len(p.Mail) > 0 && slices.ContainsFunc(t.Events, func(e TriggerEvent) bool { return !slices.Contains(p.Mail, e.ID) })
+	})
+}
+
+// Fence implements Calls.
+func (a *asking) Fence() error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.over.Load() {
+		return errAsked
+	}
+	return a.fenced.Fence()
+}
+
+// Suspended implements Calls.
+func (a *asking) Suspended() bool { return a.over.Load() }
+
+// end makes the question or the job the turn's reply, and returns the id of the mail that continues the work.
+func (a *asking) end(t *Turn, r *Reply) (next string, suspended bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.next == "" {
+		return "", false
+	}
+	t.Asked, r.JSON = a.id, a.reply
+	if a.id != "" {
+		t.Questions.Owed = nil // they went along, and are answered after this one
+	}
+	return a.next, a.id == ""
+}
+
+// answer sends what became of the work on questions to the seats that wait for it, before that is recorded:
+// a node that dies between the two leaves the work to a successor, which answers again. If the broker does
+// not answer before ctx ends, answer returns false, and the record keeps that.
+func (w *Worker) answer(ctx context.Context, t commands.Tenure, q events.Questions, b events.Baggage, c events.TurnCompleted) bool {
+	return Answer(t.Lease.ID, q, b, c, func(m events.Mail, owed events.OpenQuestion) error {
+		return w.send(ctx, m, w.Log.With(keySeat, t.Lease.ID, keyEpoch, t.Epoch, "question", owed.ID, "asker", owed.From))
+	}) == nil
+}
+
+// Answer sends the result of a seat's work to the seats that asked. If one of them was removed, those that wait for
+// it hear that instead. It returns only errors after which a retry may succeed.
+func Answer(seat string, q events.Questions, b events.Baggage, c events.TurnCompleted, send func(events.Mail, events.OpenQuestion) error) error {
+	for _, owed := range q.Owed {
+		m := owed.Answer(seat, q.Asked, c.Reply, c.Why)
+		m.Time, m.Baggage = time.Now().UTC(), b.Answer(owed)
+		err := send(m, owed)
+		if refusal.Is(err, refusal.UnknownSeat) {
+			err = Answer(owed.From, events.Questions{Asked: q.Asked, Owed: owed.Owed}, b, events.TurnCompleted{Why: events.NoAnswerFrom(owed.From)}, send)
+		}
+		if unanswered(err) {
+			return err
+		}
+	}
+	return nil
+}
+
+// send sends an answer. It tries again until ctx ends if the broker does not respond, and logs that once.
+func (w *Worker) send(ctx context.Context, m events.Mail, log *slog.Logger) error {
+	for again := false; ; again = true {
+		trying, cancel := outlast(ctx)
+		err := w.Send(trying, m)
+		cancel()
+		if err != nil && (!again || !unanswered(err)) {
+			log.Warn(logUnanswered, keyErr, err)
+		}
+		if !unanswered(err) || !retry.Sleep(ctx, readAgain) {
+			return err
+		}
+	}
+}

@@ -1,0 +1,258 @@
+package turn
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/tool"
+	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
+	"github.com/seat-tenure/tenure/internal/lib/health"
+	"github.com/seat-tenure/tenure/internal/lib/plainjson"
+	"github.com/seat-tenure/tenure/internal/lib/tracing"
+)
+
+// Limits of calls that reach outside.
+const (
+	maxOutside    = 128      // of one turn
+	maxRecorded   = 64 << 10 // bytes of arguments, and of a value, that are recorded
+	recordedFor   = 2 * time.Second
+	maxRecordsFor = 1 << 20 // bytes of values, of one turn
+)
+
+// fencedCalls does a turn's calls, each behind the fence (F2). A call that reaches outside is recorded before
+// it is made, so that a re-run knows of it, also if this node dies or loses the seat.
+type fencedCalls struct {
+	fence     func() error
+	tools     *tool.Kit
+	turn      *Turn
+	earlier   *tool.Earlier
+	memory    Memory // nil: nothing is recorded
+	called    func(t tool.Tool, how events.CallOutcome, took time.Duration)
+	health    health.Reporter
+	outliving *outliving // nil: calls end with the tenure
+	jobs      JobAttempt // nil: nothing is attested
+	log       *slog.Logger
+	// unlessTaken, if not nil, guards the record of a call's beginning.
+	unlessTaken func(ctx context.Context, begin func() error) error
+
+	outside atomic.Int64 // calls that were recorded
+	kept    atomic.Int64 // bytes of their values
+
+	mu   sync.Mutex
+	past []tool.Past // guarded by mu
+}
+
+// made lists the calls that reached outside, or may have.
+func (c *fencedCalls) made() []tool.Past {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.past)
+}
+
+// Fence is Calls.Fence, whether or not the turn has suspended.
+func (c *fencedCalls) Fence() error { return c.fence() }
+
+// Call makes one call, as Calls.Call describes.
+func (c *fencedCalls) Call(ctx context.Context, _, name string, args json.RawMessage) (json.RawMessage, error) {
+	if err := c.fence(); err != nil {
+		return nil, err
+	}
+	args, is := object(args)
+	if !is { // else the record would say that it may have been made
+		return nil, tool.Refuse(name, "nothing was done, because the arguments are not a JSON object: write them again")
+	}
+	t, found := c.tools.Find(name)
+	ctx, suspends := t.Decide(ctx, args)
+	verdict := rules.From(ctx)
+	c.earlier.Recognize(t, args)
+
+	if suspends || verdict.Then != "" {
+		if value, made := c.earlier.Made(t, tool.SameCall(name, args)); made {
+			return value, nil
+		}
+	}
+	if verdict.Then == company.Deny || verdict.Then != "" && !suspends {
+		return c.deny(t, name, tool.SameCall(name, args), verdict)
+	}
+	if !found || !recorded(t, verdict) || c.memory == nil || suspends {
+		evidence := found && !suspends && (verdict.Approved || recorded(t, verdict))
+		if evidence && c.archived(ctx) {
+			return c.doAttested(ctx, t, args)
+		}
+		value, _, err := c.do(ctx, t, name, args, nil)
+		return value, err
+	}
+	call := events.OutsideCall{Run: c.turn.Run, Tool: t.Name, Same: tool.SameCall(name, args), EventIDs: c.turn.mail(), Totals: verdict.Totals}
+	call.Wait, call.Thread = c.outliving.wait(t)
+	if c.earlier.Again(t, call.Same) { // it has no second effect, and was charged the first time
+		call.Totals = nil
+	}
+	if p, repeats := c.earlier.Repeats(t, call.Same); repeats {
+		// On record for all the mail of that batch, so that none of the others takes the same call for its own.
+		call.Repeats, call.EventIDs = &events.CallRepeat{WorkKey: p.Work, Nth: p.Nth, For: call.EventIDs}, p.Mail
+	} else if value, err, answered := c.earlier.Answer(t, call.Same); answered {
+		return value, err
+	}
+
+	return c.recordAndDo(ctx, t, call, args)
+}
+
+// recordAndDo attests a call, records it in the seat's memory, and makes it.
+func (c *fencedCalls) recordAndDo(ctx context.Context, t tool.Tool, call events.OutsideCall, args json.RawMessage) (json.RawMessage, error) {
+	call, err := c.admit(ctx, call)
+	if err != nil {
+		return nil, err
+	}
+
+	call, err = c.begin(ctx, t, call, args)
+	refused := events.CallReturned{OutsideCall: call, Outcome: events.CallRefused}
+	if err != nil {
+		if call.Wait > 0 && c.lost(ctx) != nil { // its beginning may be on record, and the next holder would wait for it
+			c.end(ctx, refused, err)
+		} else {
+			c.conclude(ctx, call, events.CallRefused)
+		}
+		return nil, err
+	}
+	if err := c.fence(); err != nil { // the record may have taken long
+		c.end(ctx, refused, err)
+		return nil, err
+	}
+	if call.Wait == 0 {
+		return c.doRecorded(ctx, t, call, args)
+	}
+
+	return c.outlive(ctx, t, call, args)
+}
+
+// deny answers a call that a rule stops. An earlier attempt may have made it, and have filled a total with that, so the
+// agent is not simply told that it was refused.
+func (c *fencedCalls) deny(t tool.Tool, name, same string, verdict rules.Verdict) (json.RawMessage, error) {
+	again := c.earlier.Again(t, same)
+	if value, err, answered := c.earlier.Answer(t, same); answered {
+		return value, err
+	}
+	c.called(t, events.CallRefused, 0)
+	if again {
+		return nil, refusal.New(refusal.OnRecord, "an earlier attempt at this work may have made this call, and it is not made again: %s", verdict.Reason)
+	}
+	return nil, verdict.Refusal(name)
+}
+
+// doRecorded makes a call whose beginning is on record, and records what became of it.
+func (c *fencedCalls) doRecorded(ctx context.Context, t tool.Tool, call events.OutsideCall, args json.RawMessage) (json.RawMessage, error) {
+	value, outcome, err := c.do(ctx, t, t.Name, args, call.Repeats) // after a panic it is unknown what became of the call
+	ended := events.CallReturned{OutsideCall: call, Outcome: outcome}
+	if err == nil && len(value) <= maxRecorded && events.ValidData(value) == nil && c.kept.Add(int64(len(value))) <= maxRecordsFor {
+		ended.Value = value
+	}
+	c.end(ctx, ended, err)
+	return value, err
+}
+
+// object returns the arguments of a call as a JSON object, which tools and endpoints need. For null it returns an empty
+// one. For anything else that is not an object it does so too, and reports false.
+func object(args json.RawMessage) (_ json.RawMessage, is bool) {
+	var o map[string]json.RawMessage
+	if err := plainjson.Unmarshal(args, &o); o == nil || err != nil {
+		return json.RawMessage(`{}`), err == nil
+	}
+	return args, true
+}
+
+// do has the tool do a call.
+func (c *fencedCalls) do(ctx context.Context, t tool.Tool, name string, args json.RawMessage, of *events.CallRepeat) (value json.RawMessage, outcome events.CallOutcome, err error) {
+	began := time.Now()
+	ctx = c.announce(ctx, t)
+	ctx, span := tracing.StartTool(ctx, t.Name)
+	defer func() { span.End(callErrorType(outcome)) }()
+	value, err = c.tools.Repeat(tool.WithFence(ctx, c.fence), name, args, of)
+	outcome = callOutcome(err)
+	c.called(t, outcome, time.Since(began))
+	c.report(ctx, t, err)
+	return value, outcome, err
+}
+
+func callOutcome(err error) events.CallOutcome {
+	var unheard *tool.UnheardError
+	switch {
+	case err == nil:
+		return events.CallMade
+	case errors.As(err, &unheard):
+		return events.CallUnknown
+	case refusal.Of(err) != nil:
+		return events.CallRefused
+	default:
+		return events.CallFailed
+	}
+}
+
+// admit numbers a call, and attests it.
+func (c *fencedCalls) admit(ctx context.Context, call events.OutsideCall) (events.OutsideCall, error) {
+	call.Number = int(c.outside.Add(1))
+	if call.Number > maxOutside && call.Tool != tool.NameAsk {
+		return call, refusal.New(refusal.ManyCalls, "%s refused: this turn has made %d calls that reach outside, and may make no more; end the turn", call.Tool, maxOutside)
+	}
+	return call, c.attest(ctx, call)
+}
+
+// begin records a call that is about to be made. While the log does not answer it waits, for as long as the
+// turn lasts.
+func (c *fencedCalls) begin(ctx context.Context, t tool.Tool, call events.OutsideCall, args json.RawMessage) (events.OutsideCall, error) {
+	call.Began = time.Now().UTC()
+	if len(args) <= maxRecorded && events.ValidData(args) == nil {
+		call.Args = args
+	}
+	if c.unlessTaken == nil {
+		return c.memory.Calling(ctx, c.turn, call, t.Here)
+	}
+	err := c.unlessTaken(ctx, func() (err error) {
+		call, err = c.memory.Calling(ctx, c.turn, call, t.Here)
+		return err
+	})
+	if errors.Is(err, job.ErrTaken) {
+		err = fmt.Errorf("%w: %w: %w", ErrFenced, ErrStoppedByPerson, err)
+	}
+	return call, err
+}
+
+// end records what became of a call. The agent waits briefly for the memory, and for the archive at most as long as an
+// election takes.
+func (c *fencedCalls) end(ctx context.Context, ended events.CallReturned, why error) {
+	concluded := c.concluding(ctx, ended.OutsideCall, ended.Outcome)
+	defer concluded()
+
+	if why != nil {
+		ended.Why = events.Shorten(why.Error(), maxWhy)
+	}
+	ended.Ended = time.Now().UTC()
+	if ended.Outcome != events.CallRefused {
+		c.mu.Lock()
+		c.past = append(c.past, tool.Past{Tool: ended.Tool, Args: ended.Args, At: ended.Began, Outcome: ended.Outcome, Value: ended.Value, Why: ended.Why, Same: ended.Same})
+		c.mu.Unlock()
+	}
+	if ended.Wait > 0 {
+		c.recordLate(ctx, ended)
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordedFor)
+	defer cancel()
+	c.memory.Called(ctx, c.turn, ended)
+}
+
+// rewords reports whether a runner's agent words things differently in each run.
+func rewords(r Runner) bool {
+	agent, ok := r.(interface{ Rewords() bool })
+	return ok && agent.Rewords()
+}

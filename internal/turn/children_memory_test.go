@@ -1,0 +1,156 @@
+package turn_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/fleet/component"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
+	"github.com/seat-tenure/tenure/internal/turn"
+)
+
+// leaveBehind runs a turn whose program answers and leaves a child and a grandchild
+// that the node may not end. The witness has the program, both, and the keeper.
+func leaveBehind(t *testing.T, started *child.Started, seat string) *witness {
+	t.Helper()
+	t.Setenv(turn.Protected, "1")
+	e, _ := runner(t, "family", "scrubbed", "done")
+	e.Mark.Started = started
+	w, req := &witness{t: t}, request()
+	req.Seat = seat
+	reply, err := e.Run(t.Context(), req, w)
+	if string(reply.JSON) != `"all born"` || !errors.Is(err, child.ErrAlive) {
+		t.Fatalf("got %s, %v; want an answer and ErrChildrenAlive", reply.JSON, err)
+	}
+	for _, pid := range w.pids[1:3] {
+		if !strings.Contains(err.Error(), fmt.Sprint(pid)) {
+			t.Errorf("process %d is not named: %v", pid, err)
+		}
+	}
+	return w
+}
+
+// kill ends a process as root does.
+func (w *witness) kill(pid int) {
+	w.t.Helper()
+	if err := unix.PidfdSendSignal(w.fds[pid], unix.SIGKILL, nil, 0); err != nil || !hasEnded(w.t, w.fds[pid], 10*time.Second) {
+		w.t.Fatalf("process %d does not end: %v", pid, err)
+	}
+}
+
+// What a run left and the node may not end is remembered until the last of it is gone,
+// also what its keeper alone can tell apart: it has no mark and no session of the run.
+func TestH6UnkillableIsRemembered(t *testing.T) {
+	started := &child.Started{}
+	w := leaveBehind(t, started, "writer")
+	for _, pid := range w.pids[1:3] {
+		if err := started.EndChildren(t.Context(), "writer"); !errors.Is(err, child.ErrAlive) {
+			t.Fatalf("got %v while process %d runs", err, pid)
+		}
+		w.kill(pid)
+	}
+	hasEnded(t, w.fds[w.pids[3]], 10*time.Second) // the keeper saw it
+	if err := started.EndChildren(t.Context(), "writer"); err != nil {
+		t.Errorf("got %v, and nothing is left", err)
+	}
+	w.allGone(4, 0)
+}
+
+// A teardown that is tried again ends what is left of its own seat's runs and of no
+// other seat's (H6).
+func TestH6EndChildrenEndsOneSeat(t *testing.T) {
+	started := &child.Started{}
+	w, others := leaveBehind(t, started, "writer"), leaveBehind(t, started, "writer2")
+	t.Setenv(turn.Protected, "") // the node may end them now
+	if err := started.EndChildren(t.Context(), "writer"); err != nil {
+		t.Fatal(err)
+	}
+	w.allGone(4, 0)
+	for _, pid := range others.pids[1:3] {
+		if hasEnded(t, others.fds[pid], 0) {
+			t.Errorf("process %d is another seat's and is gone", pid)
+		}
+	}
+}
+
+// A node that comes after one that was killed, keepers and all, knows what that one
+// started, and keeps the seats to which it belongs from being attached (H6).
+func TestCase32SuccessorRemembersTheUnkillable(t *testing.T) {
+	dir := t.TempDir()
+	open := func() *child.Started {
+		t.Helper()
+		started, err := child.OpenStarted(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return started
+	}
+	w := leaveBehind(t, open(), "writer")
+	w.kill(w.pids[3]) // nobody is left who could tell that they belong together
+	successor := open()
+	if _, err := child.SweepLeftovers(t.Context(), successor, "another"); !errors.Is(err, child.ErrAlive) {
+		t.Errorf("the sweep says %v", err)
+	}
+	if err := successor.EndChildren(t.Context(), "writer"); !errors.Is(err, child.ErrAlive) {
+		t.Errorf("the seat's programs still run, and it is told %v", err)
+	}
+	if err := successor.EndChildren(t.Context(), "ops"); err != nil {
+		t.Errorf("another seat has to wait: %v", err)
+	}
+	w.kill(w.pids[1])
+	w.kill(w.pids[2])
+	if err := successor.EndChildren(t.Context(), "writer"); err != nil {
+		t.Errorf("got %v, and nothing is left", err)
+	}
+	if ended, err := child.SweepLeftovers(t.Context(), open(), "another"); err != nil || ended != 0 {
+		t.Errorf("the next one ended %d, %v", ended, err)
+	}
+}
+
+// No turn runs beside what an earlier one left, neither the next on this inbox nor one
+// after a new claim; and the seat is not let go of (H6, H7).
+func TestH6NoTurnBesideTheUnkillable(t *testing.T) {
+	f := twinMail(t)
+	a, started := &agent{}, &child.Started{}
+	var w *witness
+	a.set(func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
+		w = leaveBehind(t, started, "dev")
+		return turn.Reply{JSON: []byte(`{}`)}, nil
+	})
+	s := f.boot("dev", a)
+	s.started = started
+	s.reads(s.mail)
+	s.hold()
+	s.attach()
+	s.admit(nil)
+	f.send("dev", "", "e1")
+	f.until("the seat is to be given back", func() bool { return s.swaps() >= 1 })
+	f.send("dev", "", "e2")
+	s.admit(nil) // a renewal, which opens an inbox that had deferred
+	f.until("the seat is to be given back still", func() bool { return s.swaps() >= 2 })
+	if got := a.turns(); !slices.Equal(got, []string{"e1"}) {
+		t.Errorf("ran %q beside what the first turn left", got)
+	}
+	pauses := &turn.Pauses{Inboxes: s.inboxes}
+	pauses.Told(events.Recorded{Seq: 1, Event: events.SeatPaused{Handle: "dev"}}, false)
+	if found, err := pauses.Found(t.Context(), "dev", s.tenure.Epoch, 1); err != nil || found.State != turn.FoundEnding {
+		t.Errorf("a person who pauses the seat is told %+v, %v", found, err)
+	}
+	if err := s.inboxes.Down(t.Context(), "dev", part.Voluntary); !errors.Is(err, child.ErrAlive) {
+		t.Errorf("the seat was let go of: %v", err)
+	}
+	if err := s.inboxes.Up(t.Context(), s.held()); !errors.Is(err, child.ErrAlive) {
+		t.Errorf("the seat was taken again: %v", err)
+	}
+	w.kill(w.pids[1])
+	w.kill(w.pids[2])
+	s.detach(false)
+}

@@ -1,0 +1,179 @@
+package turn
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/llm"
+	"github.com/seat-tenure/tenure/internal/agent/llm/modeltext"
+	"github.com/seat-tenure/tenure/internal/agent/llm/provider"
+	"github.com/seat-tenure/tenure/internal/agent/meter"
+	"github.com/seat-tenure/tenure/internal/mail/steps"
+)
+
+// maxRounds is how often a model may call tools before it must be done.
+const maxRounds = 24
+
+// Model has a language model do the turn. The model reads what a program would, and calls tools until
+// it answers without a call. That answer, without the model's reasoning, is the reply, as {"text": …}.
+type Model struct {
+	Chat    *openai.Chat    // nil: every turn fails, and says why
+	Models  *provider.Chain // a model and its fallbacks; if set, it replaces Chat
+	Task    string          // what the model is to do, for every turn
+	Review  string          // says what a good answer is, to a reviewer; "" for none
+	History int             // tokens of its conversation's earlier turns that it reads as messages; 0: memory has the last ten
+	Timeout time.Duration   // of a whole run; 0 is DefaultTimeout
+	Log     *slog.Logger    // nil: nothing is logged
+
+	// ChatStyle has the model read messages as in a chat, in place of the JSON that a program reads. Both are stored
+	// in the same form.
+	ChatStyle bool
+}
+
+var errNoModel = errors.New("this node has no language model: name one in the section chat of its node file or with `tenure run --chat-url`, or place the seat on nodes that have one")
+
+// chain returns the models to ask, or nil if there is none.
+func (m Model) chain() *provider.Chain {
+	if m.Models != nil {
+		return m.Models
+	}
+	return provider.Of(m.Chat)
+}
+
+// String names the model.
+func (m Model) String() string {
+	if m.chain() == nil {
+		return "no model"
+	}
+	return "the model " + m.chain().String()
+}
+
+// Check returns an error if this node has no language model, or lacks its key.
+func (m Model) Check(ctx context.Context) error {
+	if m.chain() == nil {
+		return errNoModel
+	}
+	return m.chain().Check(ctx)
+}
+
+// Longest is how long Run may take.
+func (m Model) Longest() time.Duration { return m.timeout() + abandonFor }
+
+func (m Model) timeout() time.Duration { return cmp.Or(m.Timeout, DefaultTimeout) }
+
+// Run implements Runner. An *openai.LaterError means that the model's endpoint is not available.
+func (m Model) Run(ctx context.Context, req Request, calls Calls) (Reply, error) {
+	chain := m.chain()
+	if chain == nil {
+		return Reply{}, errNoModel
+	}
+	limit := m.timeout()
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, errTimeout)
+	defer cancel()
+	run := &modelRun{Model: m, req: req, calls: guardRepeats(calls, req.Tools), route: chain.Route()}
+	if err := run.open(ctx); err != nil {
+		return Reply{}, err
+	}
+	reply, err := run.converse(ctx)
+	if req.recording != nil {
+		if req.recording.restart = run.hopeless(ctx, err); run.past != nil {
+			req.recording.exchange = run.exchange(reply, err)
+		}
+	}
+	if err != nil && errors.Is(context.Cause(ctx), errTimeout) {
+		err = fmt.Errorf("%s was not done within %v: %w", m, limit, err)
+	}
+
+	if errors.As(err, new(*openai.LaterError)) {
+		meter.From(ctx).Unserved()
+	}
+	if isRetry := req.Attempt > 1 || run.resumed; isRetry && run.outage && !run.begun { // a turn that has called tools spends no attempts
+		meter.From(ctx).Excuse()
+	}
+	if run.outage && run.called {
+		return reply, awaitProvider(err)
+	}
+	return reply, err
+}
+
+// converse has the model call tools until it answers without a call.
+func (r *modelRun) converse(ctx context.Context) (_ Reply, err error) {
+	var answered *openai.ChatMessage
+	if rec := r.req.recording; rec != nil && len(rec.progress) > 0 {
+		r.resumed = true
+		if answered, err = r.replay(rec.progress); err != nil {
+			return Reply{}, err
+		}
+	}
+	functions := functionsOf(r.req.Tools)
+	r.checkTools()
+	for ; r.rounds < maxRounds; r.rounds, answered = r.rounds+1, nil {
+		if answered == nil {
+			answer, err := r.answer(ctx, r.said, functions)
+			if err != nil {
+				return Reply{}, err
+			}
+			r.checkPrompt(answer.Usage)
+			answered = &answer
+		}
+		if len(answered.Calls) == 0 {
+			if text, final, err := r.consider(ctx, *answered); err != nil {
+				return Reply{}, err
+			} else if final {
+				return inWords(text), nil
+			}
+			continue
+		}
+		results, err := r.callAll(ctx, answered.Calls)
+		if err != nil {
+			return Reply{}, err
+		}
+		r.took(*answered, results)
+		r.next = r.continued(r.said[len(r.said)-len(results)-1:])
+		if err := r.calls.Fence(); errors.Is(err, errAsked) {
+			return Reply{Messages: storedMessages(r.said)}, err
+		}
+	}
+	return Reply{}, fmt.Errorf("%s called tools in %d rounds and was not done", r.Model, maxRounds)
+}
+
+// consider reports whether an answer in words is the reply. If not, it tells the model why.
+func (r *modelRun) consider(ctx context.Context, answer openai.ChatMessage) (text string, final bool, err error) {
+	text = modeltext.WithoutThoughts(answer.Content)
+	step := events.TurnStep{Kind: events.StepCorrection}
+	if step.Text, err = r.correction(text); step.Text == "" && err == nil && r.Review != "" {
+		asked := r.past.recap() + r.said[1].Content
+		if r.at > 1 { // it continues earlier work
+			asked += r.said[r.at].Content
+		}
+		if step.Text, err = r.objection(ctx, asked, text, r.reviews); step.Text != "" {
+			step.Kind, step.Text = events.StepObjection, "A reviewer objects: "+step.Text
+			r.reviews++
+		}
+	}
+	if err != nil || step.Text == "" {
+		return text, true, err
+	}
+	steps.From(ctx).Add(step)
+	r.told(answer, step.Text)
+	return "", false, nil
+}
+
+// took adds an answer and the results of its calls to the conversation.
+func (r *modelRun) took(answer openai.ChatMessage, results []openai.ChatMessage) {
+	r.said, r.called = append(append(r.said, answer), results...), true
+	limitImages(r.said)
+}
+
+// told adds an answer that will not do, and what the model is told of it.
+func (r *modelRun) told(answer openai.ChatMessage, why string) {
+	if modeltext.Blank(modeltext.WithoutThoughts(answer.Content)) { // endpoints refuse an empty message, and reasoning that does not end
+		answer.Content = noAnswer
+	}
+	r.said = append(r.said, answer, openai.ChatMessage{Role: openai.User, Content: why})
+}

@@ -1,0 +1,72 @@
+package turn_test
+
+import (
+	"encoding/json"
+	"io"
+	"log/slog"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/llm"
+	"github.com/seat-tenure/tenure/internal/turn"
+)
+
+// TestResumeKeepsFilesInTheirMessage: the conversation begins as it did, so the reasoning that is bound to it stays valid.
+func TestResumeKeepsFilesInTheirMessage(t *testing.T) {
+	t.Parallel()
+	l := &scriptedModel{answers: []string{`{"content":"Done."}`}}
+	m := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: l}}}}
+	run := func(req turn.Request) []openai.ChatMessage {
+		if _, err := m.Run(t.Context(), req.WithAnyFile(), asks{nil, func() bool { return false }}); err != nil {
+			t.Fatal(err)
+		}
+		return l.last
+	}
+	mail := func(id string) []turn.TriggerEvent {
+		return []turn.TriggerEvent{{ID: id, Attachments: []events.Attachment{{Name: id + ".txt"}, {Name: "film", LeftOut: "too long"}}}}
+	}
+	first := run(turn.Request{Events: mail("order")})[1].Content
+	line, _, _ := strings.Cut(first, "\n")
+	stored, _ := json.Marshal([]openai.ChatMessage{{Role: openai.User, Content: line + "\n"}})
+
+	said := run(turn.Request{Events: mail("answer"), Resume: &turn.Resume{Events: mail("order"), Results: mail("unseen"), Messages: stored}})
+	if said[1].Content != first || !strings.Contains(first, `"order.txt","text":"hello"`) || !strings.Contains(first, `{"attachment":"film","left_out":"too long"}`) {
+		t.Errorf("the first message was %q, and is %q", first, said[1].Content)
+	}
+	if last := said[len(said)-1].Content; strings.Count(last, `"attachment":`) != 4 || strings.Contains(last, "order.txt") {
+		t.Errorf("the last message is %q", last)
+	}
+}
+
+func TestFilesOfAnEarlierResumeReturnToItsMessage(t *testing.T) {
+	t.Parallel()
+	mail := func(id string) []turn.TriggerEvent {
+		return []turn.TriggerEvent{{ID: id, Attachments: make([]events.Attachment, 1)}}
+	}
+	req := turn.Request{Resume: &turn.Resume{Events: mail("order"), Results: mail("result")}}
+	const line = `{"resume":{"events":[{"id":"order"}],"results":[{"id":"result"}]}}`
+	said := []openai.ChatMessage{{Role: openai.User, Content: line}, {Role: openai.User}}
+	if err := turn.AddFiles(t.Context(), req.WithAnyFile(), said); err != nil || len(said[0].Files) != 2 {
+		t.Errorf("got %+v, %v", said, err)
+	}
+}
+
+func TestDroppedReasoningIsLogged(t *testing.T) {
+	t.Parallel()
+	endpoint := limitedEndpoint(func(r *http.Request) (*http.Response, error) {
+		if body, _ := io.ReadAll(r.Body); strings.Contains(string(body), "stale") {
+			return response(http.StatusBadRequest, `{"message":"Invalid signature in thinking block"}`), nil
+		}
+		return response(http.StatusOK, `{"choices":[{"message":{"content":"Done."}}]}`), nil
+	})
+	for stored, want := range map[string]bool{`[{"role":"assistant","content":"Hm.","signature":"stale"}]`: true, `[]`: false} {
+		var log strings.Builder
+		m := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}}, Log: slog.New(slog.NewTextHandler(&log, nil))}
+		_, err := m.Run(t.Context(), turn.Request{Resume: &turn.Resume{Messages: []byte(stored)}}, asks{nil, func() bool { return false }})
+		if err != nil || strings.Contains(log.String(), "model_reasoning_dropped") != want {
+			t.Errorf("%s: %v; logged %q", stored, err, &log)
+		}
+	}
+}

@@ -1,0 +1,184 @@
+package turn
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/seat-tenure/tenure/aggregates/lane"
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/mailid"
+)
+
+// ownedID is the id of a message, and its owner. It is zero for one that cannot be read.
+type ownedID struct {
+	id    string
+	owner mailid.Owner
+}
+
+// parkContested parks the triggers whose id belongs to another's unfinished mail, and returns the rest with proceed.
+// It comes before all that completes mail without a turn, since that would end the other mail too.
+func (w *Worker) parkContested(ctx context.Context, in *mailbox, b batch, all []trigger) (rest []trigger, v disposition) {
+	foreign, rest, err := in.splitContested(ctx, b, all)
+	if err != nil {
+		return nil, unasked
+	}
+
+	return rest, w.parkForeign(ctx, in, b, foreign, len(all))
+}
+
+// splitContested sorts triggers by whether they are contested. It logs its error.
+func (b *mailbox) splitContested(ctx context.Context, found batch, all []trigger) (foreign, own []trigger, _ error) {
+	for _, t := range all {
+		switch contested, err := b.contested(ctx, found, t); {
+		case err != nil:
+			b.log().Warn(logMailUnread, "mail_seq", t.seq, keyErr, fmt.Errorf("find out whose its id is: %w", err))
+			return nil, nil, err
+		case contested:
+			foreign = append(foreign, t)
+		default:
+			own = append(own, t)
+		}
+	}
+
+	return foreign, own, nil
+}
+
+// parkOtherType parks mail of a type that runs no turn. If its id is another's, it must not be answered under that id.
+func (w *Worker) parkOtherType(ctx context.Context, in *mailbox, b batch, t trigger) disposition {
+	if _, v := w.parkContested(ctx, in, b, []trigger{t}); v != proceed {
+		return v
+	}
+
+	return w.park(ctx, in, b.message(t.seq), t.mail, fmt.Sprintf("mail of type %q runs no turn", clip(t.mail.Type, maxTool)))
+}
+
+// parkForeign parks triggers that have another's id. It returns proceed if they are not all of the batch's total.
+func (w *Worker) parkForeign(ctx context.Context, in *mailbox, b batch, foreign []trigger, total int) disposition {
+	if len(foreign) == 0 {
+		return proceed
+	}
+
+	othersLeft := len(foreign) < total
+	read := slices.Concat(b.seen, b.seqs())
+	foreign, v := in.skipParked(ctx, foreign, read)
+	if v == proceed {
+		v = w.record(ctx, in.m, commands.Settlement{Seen: read}, proceed)
+	}
+	if v != proceed {
+		return v
+	}
+
+	v = acked
+	for _, t := range foreign {
+		if v = w.park(ctx, in, b.message(t.seq), t.mail, mailid.InUse); v != acked && v != held {
+			return v
+		}
+	}
+	if othersLeft {
+		return proceed
+	}
+
+	return v
+}
+
+// contested reports whether a trigger's id belongs to another's mail that has no completion: it waits, runs, is kept
+// for a person, or is parked.
+func (b *mailbox) contested(ctx context.Context, found batch, t trigger) (bool, error) {
+	if !mailid.Chosen(t.mail) {
+		return false, nil
+	}
+
+	taken, err := b.usedByOther(ctx, found, t)
+	if err != nil || !taken {
+		return false, err
+	}
+
+	// The other mail may be the one that is wrong. The ledger's leader is asked, since this node's copy may lag.
+	c, done, err := b.worker.Ledger.Completed(ctx, t.mail.Handle, t.mail.ID)
+	if err != nil {
+		return false, err
+	}
+
+	return !done || completedForOther(t.mail, c), nil
+}
+
+// completedForOther reports whether c is the record of another's mail with the id of m.
+func completedForOther(m events.Mail, c events.TurnCompleted) bool {
+	return mailid.Chosen(m) && c.EventID == m.ID && mailid.Of(m).DiffersFrom(c)
+}
+
+// usedByOther is contested, without the ledger. Mail that is kept or parked was there first, so it decides.
+func (b *mailbox) usedByOther(ctx context.Context, found batch, t trigger) (bool, error) {
+	w := b.worker
+	own := mailid.Of(t.mail)
+	if w.Jobs != nil {
+		if sender, conversation, kept := w.Jobs.KeptFrom(t.mail.Handle, t.mail.ID); kept {
+			return own.Differs(mailid.Owner{Sender: sender, Conversation: conversation}), nil
+		}
+	}
+
+	replayed := found.message(t.seq).Header.Get(events.HeaderReplayOf) != "" // an operator has chosen among the parked
+	if !replayed && w.Hooks.ParkedOwner != nil {
+		first, parked, err := w.Hooks.ParkedOwner(ctx, t.mail.Handle, b.m.Tenure.Epoch, t.mail.ID, t.seq)
+		if err != nil || parked {
+			return own.Differs(first), err
+		}
+	}
+
+	return b.behindOther(ctx, found, t)
+}
+
+// behindOther reports whether the first unsettled mail with a trigger's id is another's. Lanes have found that out when
+// they read the mail. Without them, each open message is read once in a tenure.
+func (b *mailbox) behindOther(ctx context.Context, found batch, t trigger) (bool, error) {
+	if b.run != nil {
+		return slices.ContainsFunc(b.run.Mail, func(m *lane.Mail) bool { return m.Seq == t.seq && m.Contested }), nil
+	}
+
+	unsettled := slices.Clone(found.seen)
+	for _, o := range b.cursor().Open {
+		unsettled = append(unsettled, o.Seq)
+	}
+	slices.Sort(unsettled)
+	maps.DeleteFunc(b.owners, func(seq uint64, _ ownedID) bool {
+		_, open := slices.BinarySearch(unsettled, seq)
+		return !open
+	})
+
+	for _, seq := range upTo(t.seq-1, unsettled) {
+		earlier, err := b.ownerAt(ctx, seq)
+		if err != nil {
+			return false, err
+		}
+		if earlier.id == t.mail.ID {
+			return earlier.owner.Differs(mailid.Of(t.mail)), nil
+		}
+	}
+
+	return false, nil
+}
+
+func (b *mailbox) ownerAt(ctx context.Context, seq uint64) (ownedID, error) {
+	o, known := b.owners[seq]
+	if known {
+		return o, nil
+	}
+
+	msg, there, err := b.reread(ctx, seq)
+	if err != nil || !there {
+		return o, err
+	}
+	if m, err := events.DecodeMail(b.worker.Subjects, msg); err == nil {
+		o = ownedID{m.ID, mailid.Of(m)}
+	}
+
+	if b.owners == nil {
+		b.owners = map[uint64]ownedID{}
+	}
+	b.owners[seq] = o
+
+	return o, nil
+}

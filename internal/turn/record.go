@@ -1,0 +1,200 @@
+package turn
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/tool"
+	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
+	"github.com/seat-tenure/tenure/internal/lib/health"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
+	"github.com/seat-tenure/tenure/internal/mail/steps"
+)
+
+// Records is where a Worker records the steps of its turns, and reads them for a model's history and resume.
+type Records struct {
+	Writer *steps.Writer
+	Reader steps.Reader
+	// Revision returns that of the company; enabled is false while no record is to be kept.
+	Revision func() (revision uint64, enabled bool)
+
+	failing atomic.Bool // the last read got no answer
+}
+
+// How long a turn waits for its records: a re-run long enough for an election, since it has paid for its steps.
+const (
+	readFor        = 2 * time.Second
+	readFailingFor = 500 * time.Millisecond
+)
+
+// read repeats a read while the stream does not answer, but not if it had already failed to.
+func (r *Records) read(ctx context.Context, rerun bool, read func(context.Context) error) error {
+	patience, failing := readFor, r.failing.Load()
+	if failing {
+		patience = readFailingFor
+	} else if rerun {
+		patience = electionFor
+	}
+	reading, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	err := read(reading)
+	for !failing && silent(err) && retry.Sleep(reading, readAgain) {
+		err = read(reading)
+	}
+	if ctx.Err() == nil {
+		r.failing.Store(err != nil && (silent(err) || reading.Err() != nil))
+	}
+	return err
+}
+
+// recording is what an attempt shares with its runner about its record. It is nil if there is none.
+type recording struct {
+	*steps.Recorder
+	records *Records                       // nil in a rehearsal, which reads and purges nothing
+	kept    map[string]events.ExchangeKept // the history of a rehearsal
+
+	progress []events.TurnStep    // of earlier attempts, which a Model goes on from
+	exchange *events.ExchangeKept // set by a Model: this turn for the history
+	restart  bool                 // set by a Model: the next attempt is to begin anew
+}
+
+// stored reports whether there is a record, and it goes to the stream.
+func (r *recording) stored() bool { return r != nil && r.records != nil }
+
+// startRecord begins the attempt's record, and returns a context that carries it.
+func (w *Worker) startRecord(ctx context.Context, t *Turn, owner events.Incarnation) context.Context {
+	if w.Records == nil {
+		return ctx
+	}
+	revision, enabled := w.Records.Revision()
+	if !enabled {
+		return ctx
+	}
+	ids := t.mail()
+	var alone []string
+	if len(ids) > 1 {
+		for _, id := range ids {
+			alone = append(alone, WorkKey([]string{id}))
+		}
+	}
+	recorder := w.Records.Writer.Begin(t.Seat, events.TurnAttempt{
+		Run: t.Run, Attempt: t.Attempt, Epoch: t.Epoch, Owner: owner, Began: t.Began, WorkKey: t.WorkKey,
+		EventIDs: ids, Conversation: t.Events[0].Conversation, Sender: t.Events[0].Sender, Scope: t.Baggage.Scope,
+		Others: slices.DeleteFunc(t.People(), func(p string) bool { return p == t.Events[0].Sender }), Chains: t.chains(),
+	}, alone)
+	recorder.Add(events.TurnStep{Kind: events.StepStarted, At: t.Began, Revision: revision, Requester: t.Baggage.Requester, Program: t.about != nil})
+	if t.about != nil {
+		t.about.recorder = recorder
+	}
+
+	t.recording = &recording{Recorder: recorder, records: w.Records}
+	return steps.With(ctx, recorder)
+}
+
+// recordInput records the mail, which for a job is complete only once the turn is prepared, and the agent's instructions.
+func (a *attempt) recordInput(traceID string) {
+	r := a.turn.recording
+	if r == nil {
+		return
+	}
+	// Unlike agents, readers of the record need a file's digest, to ask for its bytes.
+	for _, e := range a.turn.editFiles(func(f *events.Attachment) { f.Scope, f.Mail = "", "" }).Events {
+		mail, _ := json.Marshal(e) // its data was checked when the mail was read
+		r.Add(events.TurnStep{Kind: events.StepMail, Input: mail, Trace: traceID})
+	}
+	if agent, ok := a.agent.Runner.(interface {
+		Instructions(Request) (model, text string)
+	}); ok {
+		model, text := agent.Instructions(a.turn.Request)
+		r.Add(events.TurnStep{Kind: events.StepInstructions, Model: model, Text: text})
+	}
+}
+
+// endRecord records how the attempt ended. A model's steps are stored before its completion, so that the next turn of
+// the conversation finds them on any node.
+func (w *Worker) endRecord(ctx context.Context, a *attempt, o outcome) {
+	t, r := a.turn, a.turn.recording
+	if r == nil {
+		return
+	}
+	end := events.TurnStep{Took: events.MillisOf(time.Since(t.Began)), Outcome: string(o.Ending), Output: a.final, Usage: t.Usage, Final: r.restart}
+	if a.next != "" {
+		end.Outcome = "suspended"
+	}
+	switch run := a.runEnd(); {
+	case run.Failed:
+		end.Text = job.RunFailed
+	case run.Stopped:
+		end.Text = job.RunStopped
+	}
+	if a.err != nil {
+		end.Error = a.err.Error()
+	}
+	// A former holder's version must not replace its successor's.
+	if r.exchange != nil && o.Recorded != "" {
+		if err := w.fence(t); err == nil || errors.Is(err, ErrStoppedByPerson) {
+			r.exchange.Knew = t.Knew
+			r.Keep(t.Recollection.Scope(), t.Events[0].Conversation, *r.exchange)
+		}
+	}
+	r.End(end, o.Ending == EndFailed || o.Ending == EndBroke || o.Ending == EndPanicked)
+	if resumes(a.agent.Runner) {
+		r.Sync(ctx)
+	}
+}
+
+// Call implements Calls, and adds the call to the record.
+func (a *asking) Call(ctx context.Context, id, name string, args json.RawMessage) (json.RawMessage, error) {
+	t, _ := a.tools.Find(name)
+	began := time.Now()
+	var holdsMove, tooLate bool
+	verdict, value, err := underRules(ctx, a.jobs, t, args, false, func(ctx context.Context, v rules.Verdict) (json.RawMessage, error) {
+		if !holdsMove && recorded(t, v) {
+			if err := a.flight.beginCall(); err != nil {
+				tooLate = true
+				return nil, err
+			}
+			holdsMove = true
+		}
+		return a.call(ctx, id, name, v.Args)
+	})
+	if tooLate {
+		return nil, err
+	}
+	if holdsMove {
+		defer func() { a.flight.endCall(a.over.Load()) }() // after the step, which the next holder goes on from
+	}
+	s := callStep(began, id, name, verdict.Args, value, err)
+	s.Local, s.Final = t.Here, a.over.Load() || errors.Is(err, ErrFenced) || ctx.Err() != nil
+	if err != nil { // else the result of an earlier attempt's call may have answered it
+		s.Rule = verdict.Rule
+	}
+	a.recorder.Add(s)
+	return value, err
+}
+
+func callStep(began time.Time, id, name string, args, value json.RawMessage, err error) events.TurnStep {
+	s := events.TurnStep{
+		Kind: events.StepCall, At: began, Took: events.MillisOf(time.Since(began)), CallID: id, Tool: name, Input: args, Output: value,
+		Outcome: string(callOutcome(err)),
+	}
+	if err != nil {
+		s.Error = err.Error()
+	}
+	if failed, ok := errors.AsType[*health.Error](err); ok {
+		s.Text = failed.Request // not in Error, which a resumed attempt and a rehearsal show to the model
+	}
+	if refused := refusal.Of(err); refused != nil {
+		s.Refusal = string(refused.Code)
+	} else if failed, ok := errors.AsType[*tool.ResultError](err); ok {
+		s.Output = failed.Result
+	}
+	return s
+}

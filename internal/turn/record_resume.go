@@ -1,0 +1,105 @@
+package turn
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/agent/tool"
+	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
+	"github.com/seat-tenure/tenure/internal/mail/steps"
+)
+
+// resumes reports whether a runner goes on from the steps of earlier attempts.
+func resumes(r Runner) bool {
+	agent, ok := r.(interface{ Resumes() bool })
+	return ok && agent.Resumes()
+}
+
+// resume returns the steps of earlier attempts that this one goes on from, and records that it does. Without an answer
+// from the stream there are none, and the turn starts again, knowing its calls.
+func (w *Worker) resume(ctx context.Context, a *attempt) []events.TurnStep {
+	t, r := a.turn, a.turn.recording
+	if !r.stored() || !resumes(a.agent.Runner) {
+		return nil
+	}
+	rerun := t.Attempt > 1 || a.continued
+	var earlier []steps.Attempt // also of a first attempt: one that waited was refunded
+	if err := r.records.read(ctx, rerun, func(ctx context.Context) (err error) {
+		if !rerun && !t.ranBefore { // it can have only old records, of mail that was parked and has been sent again
+			has, err := r.records.Reader.HasOther(ctx, t.Seat, t.Events[0].Conversation, t.WorkKey, t.Run)
+			if err == nil && !has {
+				return nil
+			}
+		}
+		earlier, err = r.records.Reader.Work(ctx, t.Seat, t.Events[0].Conversation, t.WorkKey)
+		return err
+	}); err != nil {
+		if rerun && ctx.Err() == nil {
+			a.log.Warn("turn_not_resumed", keyErr, err, "do", "nothing: the model starts the turn again, and is told of its earlier calls")
+		}
+		return nil
+	}
+	earlier = slices.DeleteFunc(earlier, func(e steps.Attempt) bool { return !t.sameWork(e) })
+	p := steps.Resume(earlier, a.box.m.Tenure.Owner.NodeID())
+	if n := len(p.Steps); n > 0 && p.Steps[n-1].Kind == events.StepAnswer && len(t.AlsoAnswered) > 0 {
+		p.Steps = p.Steps[:n-1] // that answer has not seen the messages that this turn is to answer too
+	}
+	if len(p.Steps) > 0 {
+		r.Add(events.TurnStep{Kind: events.StepResumed, From: p.From, Taken: len(p.Steps)})
+	}
+	r.progress = p.Steps
+	return p.Steps
+}
+
+// sameWork reports whether another attempt had the same mail. Its ids alone do not say so: they can be used again once
+// mail is parked, or its completion has expired.
+func (t *Turn) sameWork(e steps.Attempt) bool {
+	if e.Run == t.Run || e.Scope != t.Baggage.Scope || time.Since(e.Began) >= broker.CompletionsStay {
+		return false
+	}
+	return !slices.ContainsFunc(e.Steps, func(s events.TurnStep) bool {
+		var had TriggerEvent
+		return s.Kind == events.StepMail && (json.Unmarshal(s.Input, &had) != nil || !slices.ContainsFunc(t.Events, func(has TriggerEvent) bool {
+			return has.ID == had.ID && has.Sender == had.Sender && sameData(has.Data, had.Data) &&
+				slices.EqualFunc(has.Attachments, had.Attachments, func(a, b events.Attachment) bool { return a.Name == b.Name && a.Bytes == b.Bytes })
+		}))
+	})
+}
+
+func sameData(a, b json.RawMessage) bool {
+	if len(a) == 0 {
+		a = json.RawMessage("null") // as it is recorded
+	}
+	return tool.SameCall("", a) == tool.SameCall("", b)
+}
+
+// unstepped returns the calls on record that the steps do not have with the same outcome. The model has read the
+// others, so that it would mean a new call if it made one of them again. Where a row and a step differ, the row wins.
+func unstepped(before []tool.Past, taken []events.TurnStep) []tool.Past {
+	left := slices.Clone(before)
+	for _, s := range taken {
+		args, is := object(s.Input)
+		if s.Kind != events.StepCall || !is {
+			continue
+		}
+		same := tool.SameCall(s.Tool, args)
+		if i := slices.IndexFunc(left, func(p tool.Past) bool { return !p.Approved && p.Same == same && string(p.Outcome) == s.Outcome }); i >= 0 {
+			left = slices.Delete(left, i, i+1)
+		}
+	}
+	return left
+}
+
+// countCalls has the kit count the calls among the steps that had reached it.
+func countCalls(kit *tool.Kit, taken []events.TurnStep) {
+	for _, s := range taken {
+		_, found := kit.Find(s.Tool)
+		if args, is := object(s.Input); s.Kind == events.StepCall && found && is && s.Refusal != string(refusal.OnRecord) {
+			kit.Count(s.Tool, args)
+		}
+	}
+}

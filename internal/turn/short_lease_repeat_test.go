@@ -1,0 +1,57 @@
+package turn_test
+
+import (
+	"context"
+	"encoding/json"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/turn"
+)
+
+// leased gives an agent a lease_ttl.
+type leased struct {
+	*agent
+	ttl time.Duration
+}
+
+func (l leased) Agent(string) (turn.Agent, error) {
+	return turn.Agent{Runner: l.agent, LeaseTTL: l.ttl}, nil
+}
+
+func TestAReplyThatTheLedgerMissedRunsAgainOnlyIfThatIsSafe(t *testing.T) {
+	for name, c := range map[string]struct {
+		tool string
+		ttl  time.Duration
+		runs int
+	}{
+		"it only read":      {"stock", shortTTL, 2},
+		"it has acted":      {"order", shortTTL, 1},
+		"with a long lease": {"stock", 0, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f, a, memory, runs := fleetOf(t), &agent{}, &diary{}, make(chan struct{}, 9)
+				a.set(func(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
+					runs <- struct{}{}
+					_, err := calls.Call(ctx, "1", c.tool, json.RawMessage(`{}`))
+					return turn.Reply{JSON: json.RawMessage(`{}`)}, err
+				})
+				d := sit(t, f, a, func(w *turn.Worker) { w.Agents, w.Memory, w.Tools = leased{a, c.ttl}, memory, memory.tools })
+				d.conn.Faults.Refuse(events.StreamWork, ">", 1000, events.ErrUnavailable)
+				send(t, f, "e1")
+				f.Advance(time.Second)
+				synctest.Wait()
+				d.detach(false)
+				sit(t, f, a, func(w *turn.Worker) { w.Agents, w.Memory, w.Tools = leased{a, c.ttl}, memory, memory.tools })
+				f.Advance(10 * time.Minute)
+				synctest.Wait()
+				if len(runs) != c.runs || len(parked(f)) > 0 {
+					t.Errorf("it ran %d times, and %d mails are set aside:\n%s", len(runs), len(parked(f)), d.log)
+				}
+			})
+		})
+	}
+}

@@ -1,9 +1,0 @@
-package replay
-
-import (
-	"github.com/seat-tenure/tenure/broker"
-	"github.com/seat-tenure/tenure/events"
-)
-
-// Stream returns a stream as the readers of a replay get it.
-func (r *Replay) Stream(st events.Stream) broker.Stream { return r.store.Stream(st) }

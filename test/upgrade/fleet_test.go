@@ -1,0 +1,219 @@
+package compat_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/seat-tenure/tenure/events/level"
+	"github.com/seat-tenure/tenure/internal/broker/natstest"
+	"github.com/seat-tenure/tenure/internal/lib/poll"
+)
+
+var relays = []string{"s1", "s2", "s3", "s4", "s5"}
+
+// relaySite has seats that pass each mail on to a sixth, and further roles. newer.yaml is the same company with a
+// key of level 2.
+func relaySite(t *testing.T, roles string) site {
+	company := "servers: {shop: $shop}\nroles:\n  - {handle: sink, runner: $note}\n"
+	for _, seat := range relays {
+		company += "  - {handle: " + seat + ", runner: $relay}\n"
+	}
+	s := newSite(t, company+roles)
+	s.write("newer.yaml", strings.Replace(strings.Join(s.lines("company.yaml"), "\n"), "Acme", "Acme, timezone: UTC", 1))
+	return s
+}
+
+// cluster is three nodes that host the log.
+type cluster struct {
+	site
+	nodes []*node
+	asked atomic.Uint32
+}
+
+func (s site) cluster(b build, flags ...string) *cluster {
+	c, ports := &cluster{site: s}, natstest.FreePorts(s.t, 3)
+	for i, port := range ports {
+		n := s.node(fmt.Sprint("n", i), "--stream-replicas", "3", "--coordination-type", "embedded-kv",
+			"--stream-cluster-name", "acme", "--stream-cluster-listen", port,
+			"--stream-cluster-routes", "nats-route://node:secret@"+strings.Join(ports, ",nats-route://node:secret@"))
+		if levels[b] >= level.Three {
+			n.withHooks()
+		}
+		n.flags = append(n.flags, flags...)
+		c.nodes = append(c.nodes, n.start(b))
+	}
+	for _, n := range c.nodes {
+		n.ready()
+	}
+	return c
+}
+
+// insist tries a command on one node after another until it succeeds. Any goroutine may call it.
+func (c *cluster) insist(command string) (out string) {
+	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
+	defer cancel()
+	err := poll.For(ctx, patience, 100*time.Millisecond, func() (err error) {
+		out, err = c.nodes[int(c.asked.Add(1))%len(c.nodes)].try(ctx, current, command)
+		return err
+	})
+	if err != nil {
+		c.t.Errorf("no node accepts the command: %v", err)
+		return ""
+	}
+	return out
+}
+
+// meanwhile calls step with 0, 1 and so on, until stop is called or the test has failed.
+func (c *cluster) meanwhile(every time.Duration, step func(int)) (stop func()) {
+	var worker sync.WaitGroup
+	ctx, cancel := context.WithCancel(c.t.Context())
+	worker.Go(func() {
+		for i := 0; ctx.Err() == nil && !c.t.Failed(); i++ {
+			step(i)
+			<-time.After(every)
+		}
+	})
+	c.t.Cleanup(worker.Wait)
+	return func() { cancel(); worker.Wait() }
+}
+
+// sendMail sends mail to the relays until finish is called, which checks that each was worked on and relayed once.
+func (c *cluster) sendMail() (finish func()) {
+	var sent []string
+	stop := c.meanwhile(100*time.Millisecond, func(i int) {
+		sent = append(sent, fmt.Sprintf("m%05d", i))
+		c.insist("send " + relays[i%len(relays)] + " --id " + sent[i])
+	})
+	return func() {
+		stop()
+		for _, seat := range append(relays, "sink") {
+			eventually(c.t, "no mail waits for "+seat, func() bool { return c.nodes[0].do("inbox ls "+seat+" -o jsonl") == "" })
+		}
+		var worked []string
+		for _, seat := range relays {
+			worked = append(worked, c.lines(seat)...)
+		}
+		wantOnce(c.t, "mail", worked, sent)
+		if relayed := c.lines("sink"); len(relayed) != len(sent) || len(missing(relayed, nil)) != len(sent) {
+			c.t.Errorf("%d mails were sent and %d relayed", len(sent), len(relayed))
+		}
+		c.t.Logf("%d mails", len(sent))
+	}
+}
+
+// roll takes one node after another to a build. While the builds differ, it calls mixed with a node of this one.
+func (c *cluster) roll(to build, mixed func(*node)) {
+	for i, n := range c.nodes {
+		n.stop(syscall.SIGTERM).start(to).ready().awaitWork()
+		if i == len(c.nodes)-1 {
+			break
+		}
+		if to != current {
+			n = c.nodes[i+1]
+		}
+		n.refuses("fleet upgrade", "OLDER_NODE")
+		n.do("fleet", "still to upgrade")
+		mixed(n)
+	}
+}
+
+// upgrade raises the level, applies a file that needs that, and waits until every node has worked since.
+func (c *cluster) upgrade(file string) {
+	c.nodes[0].do("fleet upgrade")
+	c.nodes[1].do("company apply " + file + " --reason r")
+	for _, n := range c.nodes {
+		n.awaitWork()
+		n.do("fleet -o json", fmt.Sprint("\n  \"level\": ", levels[current]))
+	}
+}
+
+func (c *cluster) wantLegalHistory() {
+	c.nodes[2].do("audit")
+	for _, n := range c.nodes {
+		// The first is true of a request to a replica that is stopping. 630c4d3c may log the second when a
+		// handoff ends while its target starts the seat's server.
+		n.wantNoAlarm("the broker did not answer", "could not be started: context canceled")
+	}
+}
+
+// awaitWork waits until the node has completed another turn. A test that has failed sends no more work, so it ends here
+// without blaming the node.
+func (n *node) awaitWork() {
+	n.t.Helper()
+	before := len(n.logged("msg=turn_completed "))
+	eventually(n.t, n.name+" works", func() bool { return n.t.Failed() || len(n.logged("msg=turn_completed ")) > before })
+
+	if n.t.Failed() {
+		n.t.FailNow()
+	}
+}
+
+// Three nodes go to this build one at a time under mail, back, and forward again. Then the level rises from 1.
+func TestRollingUpgradeUnderMail(t *testing.T) {
+	needBuilds(t)
+	skipOlderIfShort(t, second)
+
+	c := relaySite(t, "").cluster(second)
+	finishMail := c.sendMail()
+	for _, b := range []build{current, second, current} {
+		c.roll(b, func(n *node) { n.refuses("company apply newer.yaml --reason r", "NEEDS_UPGRADE") })
+	}
+	c.upgrade("newer.yaml")
+	finishMail()
+	c.wantLegalHistory()
+}
+
+// An old node keeps no seat, whether it sleeps through the upgrade, starts during it, or starts after it.
+func TestOldNodesKeepNoSeat(t *testing.T) { eachUpgrade(t, promised, oldNodesKeepNoSeat) }
+
+func oldNodesKeepNoSeat(t *testing.T, release build) {
+	s := relaySite(t, "")
+	flags := []string{"--stream-type", "external", "--stream-urls", natstest.R1(t).Server(0).NodeURL(),
+		"--coordination-type", "embedded-kv", "--coordination-lease-ttl-seconds", "6"}
+	sleeper := s.node("sleeper", flags...).start(release).ready()
+	sleeper.do("send s1 --wait")
+	a := s.node("a", append(flags, "--company", "newer.yaml")...).start(current).ready()
+	eventually(t, "the log of its start has been read", func() bool { return len(a.logged("msg=node_started ")) > 0 })
+	refused := len(a.logged("company_file_needs_upgrade.*tenure fleet upgrade")) == 1
+	if applied := strings.Contains(a.do("company show"), "timezone"); applied == refused || applied != (levels[release] >= level.Two) {
+		t.Errorf("a start with a file of level 2 at level %d: applied: %v, said what to run: %v", levels[release], applied, refused)
+	}
+	// While b has its node id, the starter has read the company and cannot claim its presence.
+	b := s.node("b", flags...).start(current).ready()
+	starter := s.node("starter", append(flags, "--node-id", "b")...).start(release)
+	eventually(t, "the starter waits", func() bool { return len(starter.logged("node_id_in_use")) > 0 })
+
+	a.refuses("fleet upgrade", "by sleeper:")
+	sleeper.process.Signal(syscall.SIGSTOP)
+	a.await("fleet upgrade", "accepted")
+	b.stop(syscall.SIGTERM)
+	sleeper.process.Signal(syscall.SIGCONT)
+	for _, id := range []string{"sleeper", "b"} {
+		eventually(t, id+" is fenced", func() bool { return len(a.logged("older_node_fenced lease=node:"+id+" ")) > 0 })
+	}
+	// Both still run, and must not be left a share.
+	eventually(t, "a has every seat", func() bool { return strings.Count(a.do("seat ls --node a --state HELD -o jsonl"), "\n") == 6 })
+	turns := len(sleeper.logged("turn_started"))
+	a.stop(syscall.SIGTERM).start(current).ready().do("company show", "timezone")
+	for _, seat := range relays {
+		a.do("send " + seat + " --wait")
+	}
+	if len(sleeper.logged("turn_started")) != turns || len(starter.logged("turn_started")) != 0 {
+		t.Error("an old node ran a turn after the upgrade")
+	}
+	if _, err := sleeper.try(t.Context(), release, "company apply company.yaml --reason r"); err == nil {
+		t.Error("an old node applied a revision")
+	}
+	late := s.node("late", flags...).start(release)
+	eventually(t, "an old build refuses to start", late.process.Ended)
+	if len(late.logged(fmt.Sprintf(`"company-applied" version "%d" is not known`, levels[current]))) == 0 {
+		t.Error("the old build did not say why it does not start")
+	}
+	a.do("audit")
+}
