@@ -84,7 +84,7 @@ func DecideApply(s Company, cmd ApplyCompany) ([]events.Event, error) {
 func DecideUpgrade(newest events.CompanyApplied, to int) ([]events.Event, error) {
 	switch {
 	case newest.Revision == 0:
-		return nil, refusal.New(refusal.NoCompany, "the fleet has no company yet: run `tenure company apply`; the first revision takes the highest level that all nodes support")
+		return nil, errcode.New(errcode.NoCompany, "the fleet has no company yet: run `tenure company apply`; the first revision takes the highest level that all nodes support")
 	case level.Reported(newest.Level) >= to:
 		return nil, nil
 	}

@@ -158,7 +158,7 @@ func (e *FencedError) Error() string {
 }
 
 // Refusal is its code.
-func (*FencedError) Refusal() refusal.Code { return refusal.Held }
+func (*FencedError) Refusal() errcode.Code { return errcode.Held }
 
 // NoCursorError: a registered mailbox without a cursor. Its mail must not be
 // read, since what was settled is not known (design §2: an alarm).

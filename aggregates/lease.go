@@ -189,7 +189,7 @@ func (e *EndedError) Error() string {
 }
 
 // Refusal is its code.
-func (*EndedError) Refusal() refusal.Code { return refusal.NotHeld }
+func (*EndedError) Refusal() errcode.Code { return errcode.NotHeld }
 
 // DecideLease returns the event that cmd causes in state s. No event means it has
 // happened already; *HeldError, *ReservedError, *EndedError or another refusal means it
@@ -228,7 +228,7 @@ func DecideLease(s Lease, cmd LeaseCommand) ([]events.Event, error) {
 			return nil, &EndedError{cmd.Lease, cmd.Epoch, s}
 		}
 		if s.Status == LeaseFenced {
-			return nil, refusal.New(refusal.AlreadyFenced, "the tenure of %s at epoch %d is fenced already; a successor may claim once it has lapsed", cmd.Lease, cmd.Epoch)
+			return nil, errcode.New(errcode.AlreadyFenced, "the tenure of %s at epoch %d is fenced already; a successor may claim once it has lapsed", cmd.Lease, cmd.Epoch)
 		}
 		fenced := events.LeaseFenced{Lease: cmd.Lease, Epoch: s.Epoch, Owner: s.Owner, Reason: cmd.Reason, By: cmd.By, Local: s.Local}
 		if s.TTL < cmd.TTL {

@@ -86,12 +86,12 @@ const (
 	held        = "*aggregates.HeldError"
 	ended       = "*aggregates.EndedError"
 	reserved    = "*aggregates.ReservedError"
-	fencedTwice = string(refusal.AlreadyFenced)
-	notReserved = string(refusal.NotReserved)
+	fencedTwice = string(errcode.AlreadyFenced)
+	notReserved = string(errcode.NotReserved)
 )
 
 func refusalOf(err error) string {
-	var plain *refusal.Error
+	var plain *errcode.Error
 	switch {
 	case err == nil:
 		return none

@@ -43,7 +43,7 @@ func EvolveMailbox(_ Mailbox, seq uint64, e events.Event) Mailbox {
 // refuses one that is being deleted, with the code Retiring.
 func DecideRegister(s Mailbox, handle, agentID string) ([]events.Event, error) {
 	if s.State == MailboxRetiring {
-		return nil, refusal.New(refusal.Retiring, "the mailbox of %s is being retired: it is registered again once that has ended", handle)
+		return nil, errcode.New(errcode.Retiring, "the mailbox of %s is being retired: it is registered again once that has ended", handle)
 	}
 	if s.State == MailboxRegistered && s.AgentID == agentID {
 		return nil, nil

@@ -47,7 +47,7 @@ func (s ParkedMail) decided(deadSeq uint64) error {
 		what = "dropped"
 	}
 	body := s.Now.Parked()
-	return refusal.New(refusal.AlreadyDecided, "the mail parked at %d was %s already by %s (%s)", deadSeq, what, body.By, body.Reason)
+	return errcode.New(errcode.AlreadyDecided, "the mail parked at %d was %s already by %s (%s)", deadSeq, what, body.By, body.Reason)
 }
 
 // DecideParked says what cmd makes happen. No event means that it has happened
@@ -62,7 +62,7 @@ func DecideParked(s ParkedMail, cmd ParkedCommand) ([]events.Event, error) {
 			return nil, s.decided(cmd.Body.DeadSeq)
 		}
 		if cmd.Clipped {
-			return nil, refusal.New(refusal.Clipped, "the mail parked at %d was lost or too large to be kept whole, so it cannot be sent again; have its sender send it anew, and smaller if it was large", cmd.Body.DeadSeq)
+			return nil, errcode.New(errcode.Clipped, "the mail parked at %d was lost or too large to be kept whole, so it cannot be sent again; have its sender send it anew, and smaller if it was large", cmd.Body.DeadSeq)
 		}
 		return []events.Event{events.MailReplayed{ParkedBody: cmd.Body}}, nil
 	case ReturnMail:

@@ -44,7 +44,7 @@ func TestParkedMailIsDecidedOnce(t *testing.T) {
 		if len(decided) == 1 {
 			got = events.Name(decided[0])
 		}
-		if got != c.want || len(decided) > 1 || (err != nil) != c.refused || err != nil && !refusal.Is(err, refusal.AlreadyDecided, refusal.Clipped) {
+		if got != c.want || len(decided) > 1 || (err != nil) != c.refused || err != nil && !errcode.Is(err, errcode.AlreadyDecided, errcode.Clipped) {
 			t.Errorf("%s: decided %q (%v), want %q, refused %t", name, got, err, c.want, c.refused)
 		}
 	}

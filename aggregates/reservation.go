@@ -30,7 +30,7 @@ func (s Lease) notReserved(lease events.Lease, by events.Incarnation) error {
 	case s.Successor != "":
 		now = fmt.Sprintf("handoff %q reserves it for %s", s.Saga, s.Successor)
 	}
-	return refusal.New(refusal.NotReserved, "%s is not reserved for %s: %s", lease, by, now)
+	return errcode.New(errcode.NotReserved, "%s is not reserved for %s: %s", lease, by, now)
 }
 
 // reservedTo says whether that handoff reserves the lease for owner. It goes on

@@ -33,7 +33,7 @@ func TestShellWritesNothingAboveTheLevel(t *testing.T) {
 		}
 		before := len(f.History(events.StreamFleet))
 		for name, write := range writes {
-			if err := write(); !refusal.Is(err, refusal.NeedsUpgrade) {
+			if err := write(); !errcode.Is(err, errcode.NeedsUpgrade) {
 				t.Errorf("%s at level 1: %v", name, err)
 			}
 		}
@@ -42,7 +42,7 @@ func TestShellWritesNothingAboveTheLevel(t *testing.T) {
 		}
 
 		f.Conn.Faults.CutOff(true)
-		if err := f.Op.Require(ctx, level.Two, "this"); err == nil || refusal.Of(err) != nil {
+		if err := f.Op.Require(ctx, level.Two, "this"); err == nil || errcode.Of(err) != nil {
 			t.Errorf("an unknown level is neither enough nor too low, but got %v", err)
 		}
 		f.Conn.Faults.CutOff(false)

@@ -85,7 +85,7 @@ func TestReplaySendsOnce(t *testing.T) {
 		if got := told(f); !slices.Equal(got, want) {
 			t.Errorf("the log says %q, want %q", got, want)
 		}
-		if _, err := a.Drop(t.Context(), dead, "r", "ann"); !refusal.Is(err, refusal.AlreadyDecided) {
+		if _, err := a.Drop(t.Context(), dead, "r", "ann"); !errcode.Is(err, errcode.AlreadyDecided) {
 			t.Errorf("dropped what was replayed: %v", err)
 		}
 	})

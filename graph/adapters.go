@@ -74,10 +74,10 @@ func (a *api) mcpRoute() http.HandlerFunc {
 
 // reserveRPC is reserve for a request of MCP.
 func (a *api) reserveRPC(ctx context.Context, body []byte) (release func(), err error) {
-	switch weight, err := inbound.WeighRPC(body); {
+	switch weight, err := bodylimit.WeighRPC(body); {
 	case err != nil:
 		return nil, &adapter.Problem{Status: http.StatusRequestEntityTooLarge, Code: "request_too_large", Message: err.Error()}
-	case weight <= inbound.Light:
+	case weight <= bodylimit.Light:
 		return func() {}, nil
 	default:
 		return a.decoded.take(ctx, weight)

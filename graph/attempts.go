@@ -192,7 +192,7 @@ func (q queryResolver) attemptsAt(ctx context.Context, handle, id string) ([]ste
 
 // addSteps gives turns their steps, as far as those are recorded.
 func (q queryResolver) addSteps(ctx context.Context, turns []*model.TurnEdge) error {
-	if err := q.deps.recorded(ctx); errors.Is(err, errNoRecords) || refusal.Is(err, refusal.NeedsUpgrade) {
+	if err := q.deps.recorded(ctx); errors.Is(err, errNoRecords) || errcode.Is(err, errcode.NeedsUpgrade) {
 		return nil
 	} else if err != nil {
 		return err

@@ -65,7 +65,7 @@ func (r *resolver) blockDigest(ctx context.Context, view viewer, id string) (str
 func (q queryResolver) SenderBlock(ctx context.Context, id string) (*model.SenderBlock, error) {
 	view := viewer(readingOf(ctx).read)
 	digest, err := q.blockDigest(ctx, view, id)
-	if refusal.Is(err, refusal.NeedsUpgrade) { // nobody can be blocked yet
+	if errcode.Is(err, errcode.NeedsUpgrade) { // nobody can be blocked yet
 		return &model.SenderBlock{}, nil
 	}
 	if err != nil {

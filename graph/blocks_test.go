@@ -22,7 +22,7 @@ func (plainBlocks) Has(context.Context, string) (bool, error) { return false, ni
 
 func (plainBlocks) Digest(_ context.Context, sender string) (string, error) {
 	if sender == "old" {
-		return "", refusal.New(refusal.NeedsUpgrade, "upgrade")
+		return "", errcode.New(errcode.NeedsUpgrade, "upgrade")
 	}
 	return events.RowKey(sender), nil
 }

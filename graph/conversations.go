@@ -176,7 +176,7 @@ func (q queryResolver) conversationOf(ctx context.Context, s conversation.Status
 	var pullRequest string
 	if s.Job != "" {
 		j, err := q.deps.Jobs.Get(ctx, s.Handle, s.Job)
-		switch gone := refusal.Is(err, refusal.UnknownJob); {
+		switch gone := errcode.Is(err, errcode.UnknownJob); {
 		case gone && s.LastTurn == 0 && len(s.Unanswered) == 0:
 			return nil, nil
 		case gone:

@@ -65,7 +65,7 @@ func (q queryResolver) conversationOfTurn(ctx context.Context, handle, id string
 // hasRecords reports whether there is a record of turns to read.
 func (d *Deps) hasRecords(ctx context.Context) (bool, error) {
 	err := d.recorded(ctx)
-	if errors.Is(err, errNoRecords) || refusal.Is(err, refusal.NeedsUpgrade) {
+	if errors.Is(err, errNoRecords) || errcode.Is(err, errcode.NeedsUpgrade) {
 		return false, nil
 	}
 	return err == nil, err

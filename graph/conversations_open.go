@@ -89,7 +89,7 @@ func (r *openReader) readKept(ctx context.Context, each int) error {
 			return nil
 		}
 		j, err := r.deps.Jobs.Get(ctx, s.Handle, s.ID())
-		if err != nil && !refusal.Is(err, refusal.UnknownJob) { // else it was erased
+		if err != nil && !errcode.Is(err, errcode.UnknownJob) { // else it was erased
 			return err
 		}
 		waiting := slices.DeleteFunc(slices.Clone(job.Messages(j)), func(m events.JobMessage) bool { return m.IsReply() || m.Done })

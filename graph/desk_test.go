@@ -150,7 +150,7 @@ func (d *deskJobs) Get(_ context.Context, _, id string) (job.Record, error) {
 		return job.Record{}, d.getErr
 	}
 	if id == d.gone {
-		return job.Record{}, refusal.New(refusal.UnknownJob, "no such job")
+		return job.Record{}, errcode.New(errcode.UnknownJob, "no such job")
 	}
 	j := *d.all[slices.IndexFunc(d.all, func(j *job.Record) bool { return j.ID() == id })]
 	if d.returned {

@@ -100,7 +100,7 @@ func (d *dialogueReader) readJobs(ctx context.Context) error {
 			continue
 		}
 		record, err := d.deps.Jobs.Get(ctx, s.Handle, s.ID())
-		if err != nil && !refusal.Is(err, refusal.UnknownJob) { // else it was erased
+		if err != nil && !errcode.Is(err, errcode.UnknownJob) { // else it was erased
 			return err
 		}
 		j := dialogue.Job{Record: record, Said: map[int]events.Mail{}}

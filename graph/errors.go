@@ -49,10 +49,10 @@ func (c coder) code(ctx context.Context, err error, where string) *model.Error {
 			shown.More = map[string]any{"first": strconv.FormatUint(forgotten.Since, 10)}
 		}
 		return shown
-	case refusal.Is(err, refusal.NoHolder, refusal.HolderUnavailable):
-		return &model.Error{Code: model.Code(refusal.Of(err).Code), Message: refusal.Of(err).Message}
-	case refusal.Of(err) != nil:
-		return refused(string(refusal.Of(err).Code), refusal.Of(err).Message, nil)
+	case errcode.Is(err, errcode.NoHolder, errcode.HolderUnavailable):
+		return &model.Error{Code: model.Code(errcode.Of(err).Code), Message: errcode.Of(err).Message}
+	case errcode.Of(err) != nil:
+		return refused(string(errcode.Of(err).Code), errcode.Of(err).Message, nil)
 	case errors.Is(err, projections.ErrNotServed), errors.Is(err, events.ErrUnavailable), errors.Is(err, events.ErrBusy):
 		return model.Unavailablef("%v", err)
 	case errors.As(err, new(*projections.NotYetError)):

@@ -38,7 +38,7 @@ func (q queryResolver) ExplainTurn(ctx context.Context, handle, eventID string) 
 	g := &gathering{queryResolver: q, seen: map[explain.MailRef]bool{}}
 	if err := q.deps.recorded(ctx); err == nil {
 		g.hasSteps = true
-	} else if !errors.Is(err, errNoRecords) && !refusal.Is(err, refusal.NeedsUpgrade) {
+	} else if !errors.Is(err, errNoRecords) && !errcode.Is(err, errcode.NeedsUpgrade) {
 		return nil, err
 	}
 	if err := g.work(ctx, explain.MailRef{Handle: handle, ID: eventID}); err != nil {
@@ -200,7 +200,7 @@ func (g *gathering) turn(ctx context.Context, m explain.MailRef) (t explain.Turn
 		j, err := g.deps.Jobs.Get(ctx, m.Handle, id)
 		if err == nil {
 			t.Job = &j
-		} else if !refusal.Is(err, refusal.UnknownJob) {
+		} else if !errcode.Is(err, errcode.UnknownJob) {
 			return t, err
 		}
 	}
@@ -217,7 +217,7 @@ func (g *gathering) kept(ctx context.Context, m explain.MailRef) (*job.Record, *
 		return nil, nil, err
 	}
 	j, err := g.deps.Jobs.Get(ctx, m.Handle, all[i].ID())
-	if refusal.Is(err, refusal.UnknownJob) { // it was erased
+	if errcode.Is(err, errcode.UnknownJob) { // it was erased
 		return nil, nil, nil
 	}
 	i = slices.IndexFunc(job.Messages(j), func(kept events.JobMessage) bool { return kept.ID == m.ID && job.Unanswered(kept) })

@@ -29,7 +29,7 @@ const (
 // mailForm is the body of a request for mail with files: the field data, and parts that have a file name.
 type mailForm struct {
 	body    io.Reader
-	parts   *inbound.Form
+	parts   *bodylimit.Form
 	hasData bool
 }
 
@@ -42,7 +42,7 @@ func takeForm(w http.ResponseWriter, r *http.Request) (*mailForm, *http.Request)
 	}
 	body, rest := http.MaxBytesReader(w, r.Body, maxForm), r.WithContext(r.Context())
 	rest.Body = io.NopCloser(strings.NewReader("{}"))
-	return &mailForm{body: body, parts: inbound.NewForm(body, params["boundary"])}, rest
+	return &mailForm{body: body, parts: bodylimit.NewForm(body, params["boundary"])}, rest
 }
 
 // formError is a refusal with an HTTP status of its own.
@@ -57,9 +57,9 @@ func formTooLarge(argument, format string, args ...any) error {
 	return &formError{http.StatusRequestEntityTooLarge, model.Badf(argument, format, args...)}
 }
 
-// badForm words an error of inbound.Form.
+// badForm words an error of bodylimit.Form.
 func badForm(err error) error {
-	if errors.Is(err, inbound.ErrLongHeader) {
+	if errors.Is(err, bodylimit.ErrLongHeader) {
 		return formTooLarge("body", "nothing was sent: %v", err)
 	}
 	return model.Badf("body", "nothing was sent: %v", err)
@@ -123,7 +123,7 @@ func (a *api) readParts(w http.ResponseWriter, r *http.Request, form *mailForm, 
 	return formTooLarge("body", "%s", attach.TooMany)
 }
 
-func (f *mailForm) readField(part *inbound.Part, mail *events.Mail) error {
+func (f *mailForm) readField(part *bodylimit.Part, mail *events.Mail) error {
 	data, err := io.ReadAll(io.LimitReader(part, events.MaxMailData+1))
 	data = bytes.TrimPrefix(data, []byte("\ufeff"))
 	switch name := part.FormName(); {
@@ -146,9 +146,9 @@ func (f *mailForm) readField(part *inbound.Part, mail *events.Mail) error {
 }
 
 // readFile stores one file. A caller can react, so a file that would be left out refuses the whole mail.
-func (a *api) readFile(ctx context.Context, part *inbound.Part, mail *events.Mail) error {
+func (a *api) readFile(ctx context.Context, part *bodylimit.Part, mail *events.Mail) error {
 	err := a.deps.Attachments.Add(ctx, mail, part.FileName(), part.Header.Get("Content-Type"), part)
-	if errors.Is(err, inbound.ErrBrokenForm) {
+	if errors.Is(err, bodylimit.ErrBrokenForm) {
 		return badForm(err)
 	} else if err != nil {
 		return model.Unavailablef("the mail was not sent: %v; try again", err)
@@ -158,7 +158,7 @@ func (a *api) readFile(ctx context.Context, part *inbound.Part, mail *events.Mai
 	case "":
 		return nil
 	case attach.NotYet:
-		return &formError{http.StatusConflict, refused(string(refusal.NeedsUpgrade), "attachments need feature level 3: "+level.Advice, nil)}
+		return &formError{http.StatusConflict, refused(string(errcode.NeedsUpgrade), "attachments need feature level 3: "+level.Advice, nil)}
 	case attach.OverAllowance:
 		return &formError{http.StatusTooManyRequests, refused("over_allowance", why.Error()+"; raise the token's files under allowance.api_tokens of the role", nil)}
 	case attach.NoRoom:

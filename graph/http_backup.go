@@ -34,7 +34,7 @@ func (a *api) backup(w http.ResponseWriter, r *http.Request) {
 	case err == nil:
 	case body.begun:
 		a.breakOff(ctx, r, err)
-	case refusal.Of(err) != nil:
+	case errcode.Of(err) != nil:
 		a.refuse(w, http.StatusServiceUnavailable, a.code.code(ctx, err, r.URL.Path))
 	default:
 		a.fail(w, r, model.Unavailablef("the backup failed: %v", err))

@@ -22,10 +22,10 @@ const (
 	maxTransfers = 8 // files in memory at once, half of them one token's; further requests wait
 )
 
-var fileStatus = map[refusal.Code]int{
-	refusal.UnknownRecord: http.StatusNotFound, refusal.StaleVersion: http.StatusConflict,
-	refusal.BeforeHistory: http.StatusGone, refusal.ObjectMissing: http.StatusGone,
-	refusal.EstateFull: http.StatusInsufficientStorage, refusal.EstateNotServed: http.StatusServiceUnavailable,
+var fileStatus = map[errcode.Code]int{
+	errcode.UnknownRecord: http.StatusNotFound, errcode.StaleVersion: http.StatusConflict,
+	errcode.BeforeHistory: http.StatusGone, errcode.ObjectMissing: http.StatusGone,
+	errcode.EstateFull: http.StatusInsufficientStorage, errcode.EstateNotServed: http.StatusServiceUnavailable,
 }
 
 // withFiles serves the estate's files in front of the mux, which would redirect a path with .. to another file.
@@ -62,7 +62,7 @@ func (a *api) file(w http.ResponseWriter, r *http.Request) {
 	default:
 		err = a.getFile(w, r, q)
 	}
-	if told := refusal.Of(err); told != nil && fileStatus[told.Code] != 0 {
+	if told := errcode.Of(err); told != nil && fileStatus[told.Code] != 0 {
 		a.refuse(w, fileStatus[told.Code], a.code.code(r.Context(), estateError(err, op), r.URL.Path))
 	} else if err != nil {
 		a.fail(w, r, estateError(err, op))

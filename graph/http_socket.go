@@ -133,7 +133,7 @@ func (s *socketConn) handle(ctx context.Context, text []byte) *websocket.CloseEr
 	if json.Unmarshal(text, &m) != nil {
 		return closeInvalid
 	}
-	if inbound.Weight(m.Payload) > inbound.Light {
+	if bodylimit.Weight(m.Payload) > bodylimit.Light {
 		return closeTooComplex
 	}
 	switch m.Type {

@@ -48,7 +48,7 @@ func TestChangesThatReachNoHolder(t *testing.T) {
 		"no fleet runs":                {code: "UNAVAILABLE"},
 		"the job cannot be read":       {jobs: soleJob{getErr: events.ErrUnavailable}, code: "UNAVAILABLE"},
 		"its arguments cannot be read": {jobs: soleJob{j: payment, loadErr: events.ErrUnavailable}, code: "UNAVAILABLE"},
-		"no such job":                  {jobs: soleJob{getErr: refusal.New(refusal.UnknownJob, "it is gone")}, code: "UNKNOWN_JOB"},
+		"no such job":                  {jobs: soleJob{getErr: errcode.New(errcode.UnknownJob, "it is gone")}, code: "UNKNOWN_JOB"},
 		"a question":                   {jobs: soleJob{j: question}, code: "WRONG_STATE"},
 		"a new argument":               {jobs: soleJob{j: payment}, changes: `{"usd":50}`, code: "BAD_ARGUMENTS"},
 		"a reader":                     {jobs: soleJob{j: payment}, token: "read", code: "FORBIDDEN"},

@@ -31,7 +31,7 @@ func (s staleJobs) Get(context.Context, string, string) (job.Record, error) {
 }
 
 func TestAnErasedJobIsNotSaidToWait(t *testing.T) {
-	for err, want := range map[error]int{nil: 1, events.ErrUnavailable: 1, refusal.New(refusal.UnknownJob, "it is gone"): 0} {
+	for err, want := range map[error]int{nil: 1, events.ErrUnavailable: 1, errcode.New(errcode.UnknownJob, "it is gone"): 0} {
 		deps := acme(t).deps(t)
 		deps.Jobs = staleJobs{err: err}
 		texts, failed := graph.MarkTexts(t.Context(), deps, "ada", []job.Record{waitingApproval("new")})

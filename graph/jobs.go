@@ -140,7 +140,7 @@ func (q queryResolver) listJobs(ctx context.Context, handle *string, first *int,
 	for bytes := 0; len(left) > 0 && len(cursors) < size && bytes < maxJobPage; left = left[:len(left)-1] {
 		s := left[len(left)-1]
 		j, err := q.deps.Jobs.Get(ctx, s.Handle, s.ID())
-		erased := refusal.Is(err, refusal.UnknownJob)
+		erased := errcode.Is(err, errcode.UnknownJob)
 		if erased {
 			q.deps.Jobs.Erased(ctx, s.Key)
 		}
@@ -200,7 +200,7 @@ func (q queryResolver) findJob(ctx context.Context, id string) (j job.Record, fo
 	if q.deps.Jobs == nil {
 		return j, false, errNoJobs
 	}
-	if j, err = q.deps.Jobs.Get(ctx, "", id); refusal.Is(err, refusal.UnknownJob) {
+	if j, err = q.deps.Jobs.Get(ctx, "", id); errcode.Is(err, errcode.UnknownJob) {
 		return j, false, nil
 	}
 	return j, err == nil && q.jobReader(ctx).Sees(j), err
@@ -305,7 +305,7 @@ func (m mutationResolver) ApproveChangedJob(ctx context.Context, id, changes str
 	case !found:
 		return noSuchJob(ctx), nil
 	case !job.TraitsOf(j.Kind).Judged:
-		return model.Refusal{Code: string(refusal.WrongState), Message: id + " does not wait for an approval"}, nil
+		return model.Refusal{Code: string(errcode.WrongState), Message: id + " does not wait for an approval"}, nil
 	}
 	requested, err := m.deps.Jobs.Load(ctx, j, approval.Requested(j)) // they never change, so the holder need not compare them
 	if err != nil {
@@ -313,13 +313,13 @@ func (m mutationResolver) ApproveChangedJob(ctx context.Context, id, changes str
 	}
 	args, mistake := approval.Change(requested, []byte(changes))
 	if mistake != nil {
-		return model.Refusal{Code: string(refusal.BadArguments), Message: mistake.Error()}, nil //nolint:nilerr // a refusal is a result
+		return model.Refusal{Code: string(errcode.BadArguments), Message: mistake.Error()}, nil //nolint:nilerr // a refusal is a result
 	}
 	return m.decideJob(ctx, DecideJob{ID: id, Verb: string(job.Change), Text: string(args)}, reason, dryRun)
 }
 
 func noSuchJob(ctx context.Context) model.Refusal {
-	return model.Refusal{Code: string(refusal.UnknownJob), Message: callerOf(ctx).name + " has no such job; `tenure job ls --all` lists its jobs"}
+	return model.Refusal{Code: string(errcode.UnknownJob), Message: callerOf(ctx).name + " has no such job; `tenure job ls --all` lists its jobs"}
 }
 
 // DenyJob resumes the agent without making the call.

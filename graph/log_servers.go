@@ -65,7 +65,7 @@ func (q queryResolver) DamagedLogServers(ctx context.Context) ([]*model.DamagedL
 		return nil, noRunningNode()
 	}
 	if q.deps.Hooks.InspectServers == nil {
-		return nil, refusal.New(refusal.NotEmbedded, "this node hosts no server of the event log; ask one that does (%s)", refusal.NotEmbedded)
+		return nil, errcode.New(errcode.NotEmbedded, "this node hosts no server of the event log; ask one that does (%s)", errcode.NotEmbedded)
 	}
 
 	statuses, err := q.deps.Hooks.InspectServers(ctx)

@@ -109,7 +109,7 @@ func (r *resolver) waitFacts(ctx context.Context, ref intake.Ref) (explain.WaitF
 
 func (r *resolver) addJob(ctx context.Context, handle, id string, f *explain.WaitFacts) error {
 	j, err := r.deps.Jobs.Get(ctx, handle, id)
-	if refusal.Is(err, refusal.UnknownJob) {
+	if errcode.Is(err, errcode.UnknownJob) {
 		return nil
 	} else if err != nil {
 		return err
@@ -185,7 +185,7 @@ func (r *resolver) addSeat(ctx context.Context, handle string, f *explain.WaitFa
 	if c := f.Cause(); r.deps.Loads != nil && c.For != "" && (c.For != outcome.ForTurn || f.Job != nil) {
 		d, err := r.deps.Loads.MailDelay(ctx, seat.Holder.NodeID(), handle, ahead.Conversation, ahead.Open.Seq)
 		if err != nil { // an older release never answers, so there the cursor and the view must do
-			f.Unheard = !refusal.Is(err, refusal.UnknownCommand)
+			f.Unheard = !errcode.Is(err, errcode.UnknownCommand)
 		} else {
 			f.Holder = outcome.Cause{For: d.For, Until: d.Until, Detail: d.Why}
 		}

@@ -47,7 +47,7 @@ func TestMailIsNotCalledQueuedIfItsHolderIsUnheard(t *testing.T) {
 		want string
 	}{
 		{nil, "queue"},
-		{refusal.New(refusal.UnknownCommand, "an older release"), "queue"},
+		{errcode.New(errcode.UnknownCommand, "an older release"), "queue"},
 		{events.ErrUnavailable, "unknown"},
 	} {
 		h := graph.New(withWaitingMail(acme(t).deps(t), &askedHolder{err: c.err}))

@@ -19,13 +19,13 @@ import (
 // Memories asks the nodes that hold seats what those remember, and waits two seconds at most.
 type Memories interface {
 	// Ask has the seat's holder answer. Errors: *knowledge.BeforeHistoryError, and refusals with the
-	// codes refusal.NoHolder and refusal.HolderUnavailable.
+	// codes errcode.NoHolder and errcode.HolderUnavailable.
 	Ask(ctx context.Context, handle string, q knowledge.Inquiry) (knowledge.Answer, error)
 	// Summaries asks each of these holders about its seats, and for the names of skills if skills is
 	// set. A seat that is not in known and whose holder is not silent has another holder by now.
 	Summaries(ctx context.Context, held map[events.Incarnation][]string, skills bool) (known map[string]knowledge.Summary, silent map[events.Incarnation]error)
 	// Draft has this node's language model make one text of several. Without a model it refuses with
-	// refusal.NoModel.
+	// errcode.NoModel.
 	Draft(ctx context.Context, skill string, texts []string) (string, error)
 }
 
@@ -291,7 +291,7 @@ func (q queryResolver) skillTexts(ctx context.Context, name string, like []strin
 			texts[i] = skill.Body
 		}
 		if texts[i] == "" {
-			return nil, refusal.New(refusal.UnknownRow, "seat %q has no skill %q", handle, name)
+			return nil, errcode.New(errcode.UnknownRow, "seat %q has no skill %q", handle, name)
 		}
 	}
 	return texts, nil

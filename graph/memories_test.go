@@ -37,7 +37,7 @@ func (r remembering) Ask(_ context.Context, handle string, q knowledge.Inquiry) 
 // Draft takes as long as a language model may.
 func (r remembering) Draft(ctx context.Context, skill string, texts []string) (string, error) {
 	if skill != "print" {
-		return "", refusal.New(refusal.NoModel, "no model")
+		return "", errcode.New(errcode.NoModel, "no model")
 	}
 	select {
 	case <-time.After(r.w.thinks):
@@ -110,8 +110,8 @@ func TestMemoryErrors(t *testing.T) {
 		silent            error
 		query, code, more string
 	}{
-		"nobody holds the seat": {refusal.New(refusal.NoHolder, "no node holds it"), list, "NO_HOLDER", ""},
-		"holder is silent":      {refusal.New(refusal.HolderUnavailable, "ask again"), list, "HOLDER_UNAVAILABLE", ""},
+		"nobody holds the seat": {errcode.New(errcode.NoHolder, "no node holds it"), list, "NO_HOLDER", ""},
+		"holder is silent":      {errcode.New(errcode.HolderUnavailable, "ask again"), list, "HOLDER_UNAVAILABLE", ""},
 		"gone":                  {&knowledge.BeforeHistoryError{Kind: events.KindNote, Since: 7}, list, "BEFORE_HISTORY", "7"},
 		"gone, not known when":  {&knowledge.BeforeHistoryError{Kind: events.KindNote}, list, "BEFORE_HISTORY", ""},
 		"unknown seat":          {nil, `{ memory(handle: "adda") { totalCount } }`, "REFUSED", ""},
@@ -123,7 +123,7 @@ func TestMemoryErrors(t *testing.T) {
 		"a draft of no skill":   {nil, `mutation { draftSkill(name: "fly", like: ["ada"]) }`, "REFUSED", ""},
 		"no words":              {nil, `{ recall(handle: "ada", query: " ") { searched } }`, "BAD_REQUEST", ""},
 		"an unknown outcome":    {nil, `{ recall(handle: "ada", query: "tea", outcome: "success") { searched } }`, "BAD_REQUEST", ""},
-		"calls, holder silent":  {refusal.New(refusal.HolderUnavailable, "ask again"), `{ calls(handle: "ada") { totalCount } }`, "HOLDER_UNAVAILABLE", ""},
+		"calls, holder silent":  {errcode.New(errcode.HolderUnavailable, "ask again"), `{ calls(handle: "ada") { totalCount } }`, "HOLDER_UNAVAILABLE", ""},
 		"another list's cursor": {nil, `{ conversations(handle: "ada", after: "bWVtb3J5OjE") { totalCount } }`, "BAD_REQUEST", ""},
 	} {
 		t.Run(name, func(t *testing.T) {

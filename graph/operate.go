@@ -144,7 +144,7 @@ func (m mutationResolver) carryOut(ctx context.Context, by Act, do func(context.
 	done, err := do(ctx, by)
 	nothingDone := errors.Is(err, events.ErrUnavailable) || errors.Is(err, events.ErrBusy)
 	unknown := errors.Is(err, events.ErrUnknown) // also beside a refusal: part of it was done
-	switch told := refusal.Of(err); {
+	switch told := errcode.Of(err); {
 	case told != nil && !unknown:
 		return model.Refusal{Code: string(told.Code), Message: told.Message}, nil
 	case unknown, err != nil && ctx.Err() != nil && !nothingDone:

@@ -59,7 +59,7 @@ func TestOperationOutcomes(t *testing.T) {
 		want string
 	}{
 		"accepted":    {graph.Done{Position: 7, Saga: "ada.3"}, nil, `{"m":{"__typename":"Accepted","position":"7","sagaId":"ada.3"}}`},
-		"refused":     {graph.Done{}, fmt.Errorf("asked: %w", refusal.New(refusal.NoRoom, "it has its share")), `{"m":{"__typename":"Refused","code":"NO_ROOM","message":"it has its share"}}`},
+		"refused":     {graph.Done{}, fmt.Errorf("asked: %w", errcode.New(errcode.NoRoom, "it has its share")), `{"m":{"__typename":"Refused","code":"NO_ROOM","message":"it has its share"}}`},
 		"unavailable": {graph.Done{}, fmt.Errorf("asked: %w", events.ErrUnavailable), "UNAVAILABLE "},
 		"busy":        {graph.Done{}, events.ErrBusy, "UNAVAILABLE "},
 		"unknown":     {graph.Done{}, events.ErrUnknown, "UNAVAILABLE unknown"},

@@ -37,7 +37,7 @@ func orZero[T any](p *T) (v T) {
 
 // estateError words an error as the tools do. op is the key of a write.
 func estateError(err error, op string) error {
-	if r := refusal.Of(err); r != nil {
+	if r := errcode.Of(err); r != nil {
 		return refused(string(r.Code), string(r.Code)+": "+r.Message, nil)
 	}
 	if errors.Is(err, events.ErrUnknown) {

@@ -104,7 +104,7 @@ func (q queryResolver) RehearsalPlan(ctx context.Context, handle string, draft *
 	inForce, _ := q.deps.Company.Company()
 	live, err := rehearsal.ModelRole(inForce, handle)
 	if err != nil {
-		return nil, refusal.New(refusal.BadArguments, "%v", err)
+		return nil, errcode.New(errcode.BadArguments, "%v", err)
 	}
 	plan := &model.RehearsalPlan{Problems: []*model.Problem{}, Turns: []*model.PlannedTurn{}, Estimate: &model.StepUsage{}, Parallel: 1}
 	_, role, err := d.Apply(inForce, handle)
@@ -161,7 +161,7 @@ func (q queryResolver) withTheirBeginnings(ctx context.Context, handle string, f
 				break
 			}
 			j, err := q.deps.Jobs.Get(ctx, handle, resumed)
-			if err != nil && !refusal.Is(err, refusal.UnknownJob) {
+			if err != nil && !errcode.Is(err, errcode.UnknownJob) {
 				return nil, err
 			}
 			if len(j.Mail) == 0 || len(j.Mail[0].EventIDs) == 0 {
@@ -237,7 +237,7 @@ func (r *resolver) rehearse(ctx context.Context, handle, id string, w rehearsal.
 	defer cancel()
 	report, err := r.poll(ctx, rehearsal.Request{Key: events.DigestAll(principalOf(ctx).ID, id, handle, string(encoded)), Handle: handle, Work: &w})
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) { // a dead holder keeps its lease for longer than clients wait
-		err = refusal.New(refusal.HolderUnavailable, "the holder of seat %q does not answer; try again in a few seconds", handle)
+		err = errcode.New(errcode.HolderUnavailable, "the holder of seat %q does not answer; try again in a few seconds", handle)
 	}
 	if err != nil {
 		return nil, err

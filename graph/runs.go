@@ -87,7 +87,7 @@ func (q queryResolver) describeJobs(ctx context.Context, path string, jobs ...*m
 // addAsked adds the question that a job has asked on its issue, unless the job has just been erased.
 func (q queryResolver) addAsked(ctx context.Context, c *model.ConversationStatus, id string) error {
 	j, err := q.deps.Jobs.Get(ctx, c.Handle, id)
-	if refusal.Is(err, refusal.UnknownJob) {
+	if errcode.Is(err, errcode.UnknownJob) {
 		return nil
 	}
 	if err != nil {

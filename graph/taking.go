@@ -57,7 +57,7 @@ func (m mutationResolver) ReplyToConversation(ctx context.Context, handle, key, 
 		}
 		in.ID = *id
 	}
-	if told := refusal.Of(job.CheckReply(text)); told != nil {
+	if told := errcode.Of(job.CheckReply(text)); told != nil {
 		return model.Refusal{Code: string(told.Code), Message: told.Message}, nil
 	}
 	return m.intervene(ctx, handle, in, dryRun)

@@ -15,10 +15,10 @@ var errTooManyValues = &model.Error{
 // reserve takes room for the decoded values of a request, until release is called. Only mail needs many, so a token
 // that cannot send any gets no more than every request may have.
 func (a *api) reserve(ctx context.Context, body []byte) (release func(), err error) {
-	switch n := inbound.Weight(body); {
-	case n <= inbound.Light:
+	switch n := bodylimit.Weight(body); {
+	case n <= bodylimit.Light:
 		return func() {}, nil
-	case n > inbound.MaxWeight, callerOf(ctx).maySend() != nil:
+	case n > bodylimit.MaxWeight, callerOf(ctx).maySend() != nil:
 		return nil, errTooManyValues
 	default:
 		return a.decoded.take(ctx, n)

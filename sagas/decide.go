@@ -129,7 +129,7 @@ func decideRequest(s Handoff, cmd RequestHandoff) ([]events.Event, error) {
 		return nil, notHolder(cmd)
 	}
 	if s.Number > 0 && s.TornDown() && s.Epoch == cmd.Lease.Epoch {
-		return nil, refusal.New(refusal.Moving, "%s is giving the seat up after handoff %s was abandoned: the next node to want it gets it", s.From, s.ID())
+		return nil, errcode.New(errcode.Moving, "%s is giving the seat up after handoff %s was abandoned: the next node to want it gets it", s.From, s.ID())
 	}
 	if cmd.From == cmd.To {
 		return nil, notYours(events.HandoffID(cmd.Handle, s.Number+1), cmd.To, "another process")
@@ -261,12 +261,12 @@ func decideAbandon(s Handoff, cmd AbandonHandoff) ([]events.Event, error) {
 	switch cmd.Cause {
 	case events.AbandonDeadline:
 		if !cmd.Known || cmd.Unseen < Deadline(s) {
-			return nil, refusal.New(refusal.TooEarly, "handoff %s may be abandoned once its event at sequence %d is %v old, no sooner", cmd.Saga, s.Last, Deadline(s))
+			return nil, errcode.New(errcode.TooEarly, "handoff %s may be abandoned once its event at sequence %d is %v old, no sooner", cmd.Saga, s.Last, Deadline(s))
 		}
 		abandoned.Unseen = events.MillisOf(cmd.Unseen)
 	case events.AbandonLost:
 		if !s.lost(cmd.Lease) {
-			return nil, refusal.New(refusal.NotLost, "handoff %s is not lost: the seat's lease is where the handoff has it", cmd.Saga)
+			return nil, errcode.New(errcode.NotLost, "handoff %s is not lost: the seat's lease is where the handoff has it", cmd.Saga)
 		}
 	case events.AbandonRecalled:
 		if reached(s.own, events.StepQuiesced) { // the seat could not go on where it is
@@ -274,7 +274,7 @@ func decideAbandon(s Handoff, cmd AbandonHandoff) ([]events.Event, error) {
 		}
 	default:
 		if s.own == events.StepReleased {
-			return nil, refusal.New(refusal.Released, "handoff %s is released: %s claims the seat, declines it, or loses it to the next node that wants it", cmd.Saga, s.To)
+			return nil, errcode.New(errcode.Released, "handoff %s is released: %s claims the seat, declines it, or loses it to the next node that wants it", cmd.Saga, s.To)
 		}
 	}
 	return []events.Event{abandoned}, nil

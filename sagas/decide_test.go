@@ -121,7 +121,7 @@ func tell(t *testing.T, stories map[string]story) {
 		t.Run(name, func(t *testing.T) {
 			state := fold(s.given...)
 			got, err := sagas.DecideHandoff(state, s.when)
-			if reflect.TypeOf(err) != reflect.TypeOf(s.refused) || s.refused != nil && refusal.Of(err).Code != refusal.Of(s.refused).Code {
+			if reflect.TypeOf(err) != reflect.TypeOf(s.refused) || s.refused != nil && errcode.Of(err).Code != errcode.Of(s.refused).Code {
 				t.Fatalf("refused with %T (%v), want %T", err, err, s.refused)
 			}
 			if !reflect.DeepEqual(got, s.then) {
@@ -160,16 +160,16 @@ func TestRequest(t *testing.T) {
 		"after one completed":              {way(events.StepCompleted), request(b, a, heldByB), then(events.HandoffRequested{HandoffBody: next}), nil},
 		"after one abandoned early":        {and(way(events.StepWarmed), abandoned(events.StepWarmed, events.AbandonOperator)), request(a, b, heldByA), then(events.HandoffRequested{HandoffBody: second}), nil},
 		"after one declined early":         {and(way(events.StepRequested), declined(events.StepRequested, body())), request(a, b, heldByA), then(events.HandoffRequested{HandoffBody: second}), nil},
-		"after one abandoned in teardown":  {and(way(events.StepQuiesced), abandoned(events.StepQuiesced, events.AbandonOperator)), request(a, b, heldByA), nil, refusal.New(refusal.Moving, "")},
-		"after one declined in teardown":   {and(way(events.StepFlushed), declined(events.StepFlushed, dark())), request(a, b, heldByA), nil, refusal.New(refusal.Moving, "")},
+		"after one abandoned in teardown":  {and(way(events.StepQuiesced), abandoned(events.StepQuiesced, events.AbandonOperator)), request(a, b, heldByA), nil, errcode.New(errcode.Moving, "")},
+		"after one declined in teardown":   {and(way(events.StepFlushed), declined(events.StepFlushed, dark())), request(a, b, heldByA), nil, errcode.New(errcode.Moving, "")},
 		"of the tenure after that one":     {and(way(events.StepQuiesced), abandoned(events.StepQuiesced, events.AbandonOperator)), request(b, a, heldByB), then(events.HandoffRequested{HandoffBody: next}), nil},
-		"of a seat that nobody holds":      {nil, request(a, b, freed), nil, refusal.New(refusal.NotHeld, "")},
-		"of a seat that nobody ever held":  {nil, request(a, b, aggregates.Lease{}), nil, refusal.New(refusal.NotHeld, "")},
-		"of a seat that another holds":     {nil, request(a, b, heldByC), nil, refusal.New(refusal.NotHeld, "")},
-		"of a seat that its node once had": {nil, request(a2, b, heldByA), nil, refusal.New(refusal.NotHeld, "")},
-		"of a tenure before this one":      {nil, meant(heldByA.Epoch-1, request(a, b, heldByA)), nil, refusal.New(refusal.NotHeld, "")},
+		"of a seat that nobody holds":      {nil, request(a, b, freed), nil, errcode.New(errcode.NotHeld, "")},
+		"of a seat that nobody ever held":  {nil, request(a, b, aggregates.Lease{}), nil, errcode.New(errcode.NotHeld, "")},
+		"of a seat that another holds":     {nil, request(a, b, heldByC), nil, errcode.New(errcode.NotHeld, "")},
+		"of a seat that its node once had": {nil, request(a2, b, heldByA), nil, errcode.New(errcode.NotHeld, "")},
+		"of a tenure before this one":      {nil, meant(heldByA.Epoch-1, request(a, b, heldByA)), nil, errcode.New(errcode.NotHeld, "")},
 		"of the tenure that was meant":     {nil, meant(heldByA.Epoch, request(a, b, heldByA)), then(requested), nil},
-		"to itself":                        {nil, request(a, a, heldByA), nil, refusal.New(refusal.NotYours, "")},
+		"to itself":                        {nil, request(a, a, heldByA), nil, errcode.New(errcode.NotYours, "")},
 	})
 }
 
@@ -183,22 +183,22 @@ func TestMarks(t *testing.T) {
 	tell(t, map[string]story{
 		"warmed":                       {way(events.StepRequested), warm, then(warmed), nil},
 		"warmed again":                 {way(events.StepFlushed), warm, nil, nil},
-		"warmed by the source":         {way(events.StepRequested), sagas.MarkWarmed{Saga: "dev.1", By: a}, nil, refusal.New(refusal.NotYours, "")},
-		"warmed by a later process":    {way(events.StepRequested), sagas.MarkWarmed{Saga: "dev.1", By: "b:00000002"}, nil, refusal.New(refusal.NotYours, "")},
-		"warmed when over":             {over, warm, nil, refusal.New(refusal.NotOpen, "")},
-		"warmed without a handoff":     {nil, warm, nil, refusal.New(refusal.NotOpen, "")},
-		"warmed for another handoff":   {way(events.StepRequested), sagas.MarkWarmed{Saga: "dev.2", By: b}, nil, refusal.New(refusal.NotOpen, "")},
+		"warmed by the source":         {way(events.StepRequested), sagas.MarkWarmed{Saga: "dev.1", By: a}, nil, errcode.New(errcode.NotYours, "")},
+		"warmed by a later process":    {way(events.StepRequested), sagas.MarkWarmed{Saga: "dev.1", By: "b:00000002"}, nil, errcode.New(errcode.NotYours, "")},
+		"warmed when over":             {over, warm, nil, errcode.New(errcode.NotOpen, "")},
+		"warmed without a handoff":     {nil, warm, nil, errcode.New(errcode.NotOpen, "")},
+		"warmed for another handoff":   {way(events.StepRequested), sagas.MarkWarmed{Saga: "dev.2", By: b}, nil, errcode.New(errcode.NotOpen, "")},
 		"quiesced":                     {way(events.StepWarmed), quiesce, then(quiesced), nil},
 		"quiesced again":               {way(events.StepReleased), quiesce, nil, nil},
-		"quiesced before the warming":  {way(events.StepRequested), quiesce, nil, refusal.New(refusal.OutOfStep, "")},
-		"quiesced by the target":       {way(events.StepWarmed), sagas.MarkQuiesced{Saga: "dev.1", By: b}, nil, refusal.New(refusal.NotYours, "")},
-		"quiesced when over":           {over, quiesce, nil, refusal.New(refusal.NotOpen, "")},
+		"quiesced before the warming":  {way(events.StepRequested), quiesce, nil, errcode.New(errcode.OutOfStep, "")},
+		"quiesced by the target":       {way(events.StepWarmed), sagas.MarkQuiesced{Saga: "dev.1", By: b}, nil, errcode.New(errcode.NotYours, "")},
+		"quiesced when over":           {over, quiesce, nil, errcode.New(errcode.NotOpen, "")},
 		"flushed":                      {way(events.StepQuiesced), flush, then(flushed), nil},
 		"flushed again":                {way(events.StepFlushed), flush, nil, nil},
-		"flushed before the quiesce":   {way(events.StepWarmed), flush, nil, refusal.New(refusal.OutOfStep, "")},
-		"flushed by somebody":          {way(events.StepQuiesced), sagas.MarkFlushed{Saga: "dev.1", By: c}, nil, refusal.New(refusal.NotYours, "")},
-		"flushed when over":            {and(way(events.StepQuiesced), abandoned(events.StepQuiesced, events.AbandonDeadline)), flush, nil, refusal.New(refusal.NotOpen, "")},
-		"flushed for another that was": {way(events.StepQuiesced), sagas.MarkFlushed{Saga: "dev.0", By: a}, nil, refusal.New(refusal.NotOpen, "")},
+		"flushed before the quiesce":   {way(events.StepWarmed), flush, nil, errcode.New(errcode.OutOfStep, "")},
+		"flushed by somebody":          {way(events.StepQuiesced), sagas.MarkFlushed{Saga: "dev.1", By: c}, nil, errcode.New(errcode.NotYours, "")},
+		"flushed when over":            {and(way(events.StepQuiesced), abandoned(events.StepQuiesced, events.AbandonDeadline)), flush, nil, errcode.New(errcode.NotOpen, "")},
+		"flushed for another that was": {way(events.StepQuiesced), sagas.MarkFlushed{Saga: "dev.0", By: a}, nil, errcode.New(errcode.NotOpen, "")},
 	})
 }
 
@@ -212,9 +212,9 @@ func TestRelease(t *testing.T) {
 		"in one batch":             {way(events.StepFlushed), release(a, heldByA), then(released, leaseReleased), nil},
 		"of a fenced tenure":       {way(events.StepFlushed), release(a, fencedA), then(released, leaseReleased), nil},
 		"again":                    {way(events.StepReleased), release(a, reserved), nil, nil},
-		"before the flush":         {way(events.StepQuiesced), release(a, heldByA), nil, refusal.New(refusal.OutOfStep, "")},
-		"by the target":            {way(events.StepFlushed), release(b, heldByA), nil, refusal.New(refusal.NotYours, "")},
-		"when abandoned":           {and(way(events.StepFlushed), abandoned(events.StepFlushed, events.AbandonDeadline)), release(a, heldByA), nil, refusal.New(refusal.NotOpen, "")},
+		"before the flush":         {way(events.StepQuiesced), release(a, heldByA), nil, errcode.New(errcode.OutOfStep, "")},
+		"by the target":            {way(events.StepFlushed), release(b, heldByA), nil, errcode.New(errcode.NotYours, "")},
+		"when abandoned":           {and(way(events.StepFlushed), abandoned(events.StepFlushed, events.AbandonDeadline)), release(a, heldByA), nil, errcode.New(errcode.NotOpen, "")},
 		"after a plain release":    {way(events.StepFlushed), release(a, freed), nil, &aggregates.EndedError{}},
 		"after a successor's":      {way(events.StepFlushed), release(a, heldByC), nil, &aggregates.EndedError{}},
 		"after its own next claim": {way(events.StepFlushed), release(a, lease(events.LeaseClaimed{Lease: dev, Epoch: 8, Owner: a, TTL: 45000})), nil, &aggregates.EndedError{}},
@@ -243,15 +243,15 @@ func TestDecline(t *testing.T) {
 		"during the teardown":     {way(events.StepQuiesced), decline(b, heldByA), then(declined(events.StepQuiesced, body())), nil},
 		"after the flush":         {way(events.StepFlushed), decline(b, heldByA), then(declined(events.StepFlushed, dark())), nil},
 		"after the release":       {way(events.StepReleased), decline(b, reserved), then(declined(events.StepReleased, dark()), leaseDeclined), nil},
-		"after its own claim":     {way(events.StepReleased), decline(b, heldByB), nil, refusal.New(refusal.NotReserved, "")},
-		"after somebody's claim":  {way(events.StepReleased), decline(b, heldByC), nil, refusal.New(refusal.NotReserved, "")},
+		"after its own claim":     {way(events.StepReleased), decline(b, heldByB), nil, errcode.New(errcode.NotReserved, "")},
+		"after somebody's claim":  {way(events.StepReleased), decline(b, heldByC), nil, errcode.New(errcode.NotReserved, "")},
 		"again":                   {and(way(events.StepReleased), declined(events.StepReleased, dark())), decline(b, undone), nil, nil},
-		"by the source":           {way(events.StepRequested), decline(a, heldByA), nil, refusal.New(refusal.NotYours, "")},
-		"by its next process":     {way(events.StepReleased), decline("b:00000002", reserved), nil, refusal.New(refusal.NotYours, "")},
-		"when completed":          {way(events.StepCompleted), decline(b, heldByB), nil, refusal.New(refusal.NotOpen, "")},
-		"when abandoned":          {and(way(events.StepReleased), abandoned(events.StepReleased, events.AbandonLost)), decline(b, heldByC), nil, refusal.New(refusal.NotOpen, "")},
-		"what was never asked":    {nil, decline(b, heldByA), nil, refusal.New(refusal.NotOpen, "")},
-		"another handoff's offer": {way(events.StepRequested), sagas.DeclineHandoff{Saga: "dev.7", By: b, Lease: heldByA}, nil, refusal.New(refusal.NotOpen, "")},
+		"by the source":           {way(events.StepRequested), decline(a, heldByA), nil, errcode.New(errcode.NotYours, "")},
+		"by its next process":     {way(events.StepReleased), decline("b:00000002", reserved), nil, errcode.New(errcode.NotYours, "")},
+		"when completed":          {way(events.StepCompleted), decline(b, heldByB), nil, errcode.New(errcode.NotOpen, "")},
+		"when abandoned":          {and(way(events.StepReleased), abandoned(events.StepReleased, events.AbandonLost)), decline(b, heldByC), nil, errcode.New(errcode.NotOpen, "")},
+		"what was never asked":    {nil, decline(b, heldByA), nil, errcode.New(errcode.NotOpen, "")},
+		"another handoff's offer": {way(events.StepRequested), sagas.DeclineHandoff{Saga: "dev.7", By: b, Lease: heldByA}, nil, errcode.New(errcode.NotOpen, "")},
 	})
 }
 
@@ -263,13 +263,13 @@ func TestComplete(t *testing.T) {
 	tell(t, map[string]story{
 		"by the target's claim":     {way(events.StepReleased), complete(b, heldByB), then(completed), nil},
 		"again":                     {way(events.StepCompleted), complete(b, heldByB), nil, nil},
-		"before the release":        {way(events.StepFlushed), complete(b, heldByA), nil, refusal.New(refusal.OutOfStep, "")},
+		"before the release":        {way(events.StepFlushed), complete(b, heldByA), nil, errcode.New(errcode.OutOfStep, "")},
 		"without a claim":           {way(events.StepReleased), complete(b, reserved), nil, &aggregates.EndedError{}},
 		"by somebody's claim":       {way(events.StepReleased), complete(b, heldByC), nil, &aggregates.EndedError{}},
 		"by a later claim":          {way(events.StepReleased), complete(b, bAgain), nil, &aggregates.EndedError{}},
 		"after the claim was given": {way(events.StepReleased), complete(b, freedByB), nil, &aggregates.EndedError{}},
-		"by the source":             {way(events.StepReleased), complete(a, heldByB), nil, refusal.New(refusal.NotYours, "")},
-		"when abandoned":            {and(way(events.StepReleased), abandoned(events.StepReleased, events.AbandonDeadline)), complete(b, heldByB), nil, refusal.New(refusal.NotOpen, "")},
+		"by the source":             {way(events.StepReleased), complete(a, heldByB), nil, errcode.New(errcode.NotYours, "")},
+		"when abandoned":            {and(way(events.StepReleased), abandoned(events.StepReleased, events.AbandonDeadline)), complete(b, heldByB), nil, errcode.New(errcode.NotOpen, "")},
 	})
 }
 
@@ -289,9 +289,9 @@ func TestAbandon(t *testing.T) {
 		want := abandoned(step, events.AbandonDeadline)
 		want.Unseen = patient
 		tell(t, map[string]story{
-			string(step) + " in time":     {way(step), abandon(events.AbandonDeadline, limit-1, heldByA), nil, refusal.New(refusal.TooEarly, "")},
+			string(step) + " in time":     {way(step), abandon(events.AbandonDeadline, limit-1, heldByA), nil, errcode.New(errcode.TooEarly, "")},
 			string(step) + " too long":    {way(step), abandon(events.AbandonDeadline, limit, heldByA), then(want), nil},
-			string(step) + " no one knew": {way(step), unknown, nil, refusal.New(refusal.TooEarly, "")},
+			string(step) + " no one knew": {way(step), unknown, nil, errcode.New(errcode.TooEarly, "")},
 		})
 	}
 	early := abandoned(events.StepWarmed, events.AbandonLost)
@@ -301,23 +301,23 @@ func TestAbandon(t *testing.T) {
 		"as a node is gone":                {way(events.StepQuiesced), abandon(events.AbandonGone, 0, heldByA), then(abandoned(events.StepQuiesced, events.AbandonGone)), nil},
 		"as the warming failed":            {way(events.StepRequested), abandon(events.AbandonFailed, 0, heldByA), then(abandoned(events.StepRequested, events.AbandonFailed)), nil},
 		"by an operator, when flushed":     {way(events.StepFlushed), abandon(events.AbandonOperator, 0, heldByA), then(abandoned(events.StepFlushed, events.AbandonOperator)), nil},
-		"by an operator, when released":    {way(events.StepReleased), abandon(events.AbandonOperator, 0, reserved), nil, refusal.New(refusal.Released, "")},
-		"as a node is gone, when released": {way(events.StepReleased), abandon(events.AbandonGone, 0, reserved), nil, refusal.New(refusal.Released, "")},
-		"as lost, and it is not":           {way(events.StepWarmed), abandon(events.AbandonLost, 0, heldByA), nil, refusal.New(refusal.NotLost, "")},
-		"as lost by a fence alone":         {way(events.StepWarmed), abandon(events.AbandonLost, 0, fencedA), nil, refusal.New(refusal.NotLost, "")},
-		"as lost, by what is older":        {way(events.StepWarmed), abandon(events.AbandonLost, 0, aggregates.Lease{Last: 5, Epoch: 6}), nil, refusal.New(refusal.NotLost, "")},
+		"by an operator, when released":    {way(events.StepReleased), abandon(events.AbandonOperator, 0, reserved), nil, errcode.New(errcode.Released, "")},
+		"as a node is gone, when released": {way(events.StepReleased), abandon(events.AbandonGone, 0, reserved), nil, errcode.New(errcode.Released, "")},
+		"as lost, and it is not":           {way(events.StepWarmed), abandon(events.AbandonLost, 0, heldByA), nil, errcode.New(errcode.NotLost, "")},
+		"as lost by a fence alone":         {way(events.StepWarmed), abandon(events.AbandonLost, 0, fencedA), nil, errcode.New(errcode.NotLost, "")},
+		"as lost, by what is older":        {way(events.StepWarmed), abandon(events.AbandonLost, 0, aggregates.Lease{Last: 5, Epoch: 6}), nil, errcode.New(errcode.NotLost, "")},
 		"as lost by a release":             {way(events.StepWarmed), abandon(events.AbandonLost, 0, freed), then(early), nil},
 		"as lost by a claim":               {way(events.StepWarmed), abandon(events.AbandonLost, 0, heldByC), then(early), nil},
 		"as lost by the target's claim":    {way(events.StepWarmed), abandon(events.AbandonLost, 0, heldByB), then(early), nil},
-		"as lost, while it is reserved":    {way(events.StepReleased), abandon(events.AbandonLost, 0, reserved), nil, refusal.New(refusal.NotLost, "")},
-		"as lost, by the target's tenure":  {way(events.StepReleased), abandon(events.AbandonLost, 0, heldByB), nil, refusal.New(refusal.NotLost, "")},
+		"as lost, while it is reserved":    {way(events.StepReleased), abandon(events.AbandonLost, 0, reserved), nil, errcode.New(errcode.NotLost, "")},
+		"as lost, by the target's tenure":  {way(events.StepReleased), abandon(events.AbandonLost, 0, heldByB), nil, errcode.New(errcode.NotLost, "")},
 		"as lost past its reservation":     {way(events.StepReleased), abandon(events.AbandonLost, 0, heldByC), then(late), nil},
 		"as lost by the target's failure":  {way(events.StepReleased), abandon(events.AbandonLost, 0, freedByB), then(late), nil},
 		"as lost by a later tenure":        {way(events.StepReleased), abandon(events.AbandonLost, 0, bAgain), then(late), nil},
 		"as lost by a bare decline":        {way(events.StepReleased), abandon(events.AbandonLost, 0, undone), then(late), nil},
-		"when it completed":                {way(events.StepCompleted), abandon(events.AbandonDeadline, time.Hour, heldByB), nil, refusal.New(refusal.NotOpen, "")},
-		"when it was declined":             {and(way(events.StepRequested), declined(events.StepRequested, body())), abandon(events.AbandonDeadline, time.Hour, heldByA), nil, refusal.New(refusal.NotOpen, "")},
-		"what never was":                   {nil, abandon(events.AbandonOperator, 0, heldByA), nil, refusal.New(refusal.NotOpen, "")},
+		"when it completed":                {way(events.StepCompleted), abandon(events.AbandonDeadline, time.Hour, heldByB), nil, errcode.New(errcode.NotOpen, "")},
+		"when it was declined":             {and(way(events.StepRequested), declined(events.StepRequested, body())), abandon(events.AbandonDeadline, time.Hour, heldByA), nil, errcode.New(errcode.NotOpen, "")},
+		"what never was":                   {nil, abandon(events.AbandonOperator, 0, heldByA), nil, errcode.New(errcode.NotOpen, "")},
 	})
 }
 
@@ -325,7 +325,7 @@ func TestAbandon(t *testing.T) {
 // and, where only time is missing, from where and how long it counts.
 func TestRefusalsSayWhatToDo(t *testing.T) {
 	_, err := sagas.DecideHandoff(fold(way(events.StepFlushed)...), abandon(events.AbandonDeadline, 0, heldByA))
-	if !refusal.Is(err, refusal.TooEarly) || !strings.Contains(err.Error(), "dev.1 may be abandoned once its event at sequence 40 is 45s old") {
+	if !errcode.Is(err, errcode.TooEarly) || !strings.Contains(err.Error(), "dev.1 may be abandoned once its event at sequence 40 is 45s old") {
 		t.Errorf("got %v, want 45s after sequence 40", err)
 	}
 	for want, c := range map[string]struct {

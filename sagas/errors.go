@@ -20,7 +20,7 @@ func (e *OpenError) Error() string {
 }
 
 // Refusal is its code.
-func (*OpenError) Refusal() refusal.Code { return refusal.Moving }
+func (*OpenError) Refusal() errcode.Code { return errcode.Moving }
 
 // notHolder refuses a request: the source does not hold the seat.
 func notHolder(cmd RequestHandoff) error {
@@ -28,7 +28,7 @@ func notHolder(cmd RequestHandoff) error {
 	if cmd.Lease.Status != aggregates.LeaseFree {
 		now = fmt.Sprintf("%s has epoch %d", cmd.Lease.Owner, cmd.Lease.Epoch)
 	}
-	return refusal.New(refusal.NotHeld, "%s cannot hand seat %q over: %s", cmd.From, cmd.Handle, now)
+	return errcode.New(errcode.NotHeld, "%s cannot hand seat %q over: %s", cmd.From, cmd.Handle, now)
 }
 
 // notOpen refuses a step of a handoff that is over, or was never.
@@ -38,17 +38,17 @@ func (s Handoff) notOpen(saga string) error {
 		newest = s.ID()
 	}
 	if newest != saga {
-		return refusal.New(refusal.NotOpen, "handoff %s is not open: the seat's newest is %q", saga, newest)
+		return errcode.New(errcode.NotOpen, "handoff %s is not open: the seat's newest is %q", saga, newest)
 	}
-	return refusal.New(refusal.NotOpen, "handoff %s is over: it was %s", saga, s.own)
+	return errcode.New(errcode.NotOpen, "handoff %s is over: it was %s", saga, s.own)
 }
 
 // notYours refuses a step to a process that it is not for.
 func notYours(saga string, by, whose events.Incarnation) error {
-	return refusal.New(refusal.NotYours, "this step of handoff %s is for %s, not for %s", saga, whose, by)
+	return errcode.New(errcode.NotYours, "this step of handoff %s is for %s, not for %s", saga, whose, by)
 }
 
 // outOfStep refuses a step before its turn.
 func (s Handoff) outOfStep(needed events.HandoffStep) error {
-	return refusal.New(refusal.OutOfStep, "handoff %s is only %s, the next step needs it to be %s", s.ID(), s.own, needed)
+	return errcode.New(errcode.OutOfStep, "handoff %s is only %s, the next step needs it to be %s", s.ID(), s.own, needed)
 }

@@ -93,7 +93,7 @@ func TestRetirementTable(t *testing.T) {
 				}
 			}
 			if err != nil {
-				got = string(refusal.Of(err).Code)
+				got = string(errcode.Of(err).Code)
 			}
 			if got != c.then {
 				t.Errorf("got %q (%v), want %q", got, err, c.then)
@@ -233,7 +233,7 @@ func TestCase30RetirementsReplayNothing(t *testing.T) {
 			t.Errorf("after %T another sweep may mark", whole[i])
 		}
 	}
-	if _, err := sagas.DecideRetirement(retirementOf(t, whole...), mark(sweepB, 9)); !refusal.Is(err, refusal.NotAbsent) {
+	if _, err := sagas.DecideRetirement(retirementOf(t, whole...), mark(sweepB, 9)); !errcode.Is(err, errcode.NotAbsent) {
 		t.Errorf("a retired mailbox is marked again: %v", err)
 	}
 }

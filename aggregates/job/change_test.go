@@ -15,17 +15,17 @@ func TestTheFirstVersionThatIsApprovedStays(t *testing.T) {
 	for name, c := range map[string]struct {
 		decisions       []job.Decision
 		args, requested string
-		last            refusal.Code // "" if the last decision is accepted
+		last            errcode.Code // "" if the last decision is accepted
 	}{
 		"a change":                {[]job.Decision{change(lower)}, lower, asked, ""},
 		"the same change again":   {[]job.Decision{change(lower), change(lower)}, lower, asked, ""},
 		"nothing is changed":      {[]job.Decision{change(asked), approve}, asked, "", ""},
-		"another change":          {[]job.Decision{change(lower), change(`{"eur":60}`)}, lower, asked, refusal.AlreadyDecided},
-		"approved after a change": {[]job.Decision{change(lower), approve}, lower, asked, refusal.AlreadyDecided},
-		"changed after approval":  {[]job.Decision{approve, change(lower)}, asked, "", refusal.AlreadyDecided},
-		"no object":               {[]job.Decision{change(`[50]`)}, asked, "", refusal.BadArguments},
-		"no JSON":                 {[]job.Decision{change(`{"eur":`)}, asked, "", refusal.BadArguments},
-		"too long":                {[]job.Decision{change(`{"a":"` + strings.Repeat("x", job.MaxText) + `"}`)}, asked, "", refusal.BadArguments},
+		"another change":          {[]job.Decision{change(lower), change(`{"eur":60}`)}, lower, asked, errcode.AlreadyDecided},
+		"approved after a change": {[]job.Decision{change(lower), approve}, lower, asked, errcode.AlreadyDecided},
+		"changed after approval":  {[]job.Decision{approve, change(lower)}, asked, "", errcode.AlreadyDecided},
+		"no object":               {[]job.Decision{change(`[50]`)}, asked, "", errcode.BadArguments},
+		"no JSON":                 {[]job.Decision{change(`{"eur":`)}, asked, "", errcode.BadArguments},
+		"too long":                {[]job.Decision{change(`{"a":"` + strings.Repeat("x", job.MaxText) + `"}`)}, asked, "", errcode.BadArguments},
 	} {
 		_, j, _ := fresh()
 		j.Args = job.Text(asked)
@@ -33,7 +33,7 @@ func TestTheFirstVersionThatIsApprovedStays(t *testing.T) {
 		for _, d := range c.decisions {
 			j, _, err = job.Decide(j, d, false, now)
 		}
-		if string(j.Args.Bytes) != c.args || string(j.Requested.Bytes) != c.requested || (err == nil) != (c.last == "") || err != nil && !refusal.Is(err, c.last) {
+		if string(j.Args.Bytes) != c.args || string(j.Requested.Bytes) != c.requested || (err == nil) != (c.last == "") || err != nil && !errcode.Is(err, c.last) {
 			t.Errorf("%s: the call has %.30s instead of %s, after %v", name, j.Args.Bytes, j.Requested.Bytes, err)
 		}
 	}

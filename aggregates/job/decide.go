@@ -74,12 +74,12 @@ func Decide(j Record, d Decision, inFlight bool, now time.Time) (_ Record, chang
 	who := identity.OfToken(d.By, d.Access())
 	if !who.MayDecide(d.Verb.act(), identity.Job{Seat: j.Handle, Decider: j.To, Deputies: d.Deputies}) {
 		if j.To == "" {
-			return j, false, refusal.New(refusal.NotYours, "%s is for an operator to decide", j.ID())
+			return j, false, errcode.New(errcode.NotYours, "%s is for an operator to decide", j.ID())
 		}
-		return j, false, refusal.New(refusal.NotYours, "%s is for %s to decide: use a token named %s, or an admin token", j.ID(), j.To, j.To)
+		return j, false, errcode.New(errcode.NotYours, "%s is for %s to decide: use a token named %s, or an admin token", j.ID(), j.To, j.To)
 	}
 	if j.Taking != nil && d.Verb.act() != identity.Manage {
-		return j, false, refusal.New(refusal.WrongState, "%s is a conversation: answer in the console, or with `tenure conversation reply`", j.ID())
+		return j, false, errcode.New(errcode.WrongState, "%s is a conversation: answer in the console, or with `tenure conversation reply`", j.ID())
 	}
 	switch d.Verb {
 	case Answer:
@@ -98,12 +98,12 @@ func Decide(j Record, d Decision, inFlight bool, now time.Time) (_ Record, chang
 		}
 		return j, false, wrongState(j, whyNoRetry(j))
 	default:
-		return j, false, refusal.New(refusal.BadArguments, "%q is not a decision about a job", d.Verb)
+		return j, false, errcode.New(errcode.BadArguments, "%q is not a decision about a job", d.Verb)
 	}
 }
 
 func wrongState(j Record, hint string) error {
-	return refusal.New(refusal.WrongState, "%s (%s) is %s: %s", j.ID(), j.Kind, strings.ToUpper(string(j.State)), hint)
+	return errcode.New(errcode.WrongState, "%s (%s) is %s: %s", j.ID(), j.Kind, strings.ToUpper(string(j.State)), hint)
 }
 
 func answer(j Record, d Decision, now time.Time) (Record, bool, error) {
@@ -111,11 +111,11 @@ func answer(j Record, d Decision, now time.Time) (Record, bool, error) {
 	case TraitsOf(j.Kind).Judged:
 		return j, false, wrongState(j, "it takes approve or deny, not an answer")
 	case strings.TrimSpace(d.Text) == "":
-		return j, false, refusal.New(refusal.BadArguments, "the answer is empty")
+		return j, false, errcode.New(errcode.BadArguments, "the answer is empty")
 	case len(d.Text) > MaxText:
-		return j, false, refusal.New(refusal.BadArguments, "the answer has %d bytes, and the limit is %d", len(d.Text), MaxText)
+		return j, false, errcode.New(errcode.BadArguments, "the answer has %d bytes, and the limit is %d", len(d.Text), MaxText)
 	case strings.ContainsRune(d.Text, 0): // it becomes an environment variable
-		return j, false, refusal.New(refusal.BadArguments, "the answer contains a NUL character")
+		return j, false, errcode.New(errcode.BadArguments, "the answer contains a NUL character")
 	}
 	i := len(j.Exchanges) - 1
 	for i >= 0 && d.Launch != 0 && j.Exchanges[i].Launch > d.Launch {
@@ -125,7 +125,7 @@ func answer(j Record, d Decision, now time.Time) (Record, bool, error) {
 	case i >= 0 && Equal(j.Exchanges[i].Answer, d.Text):
 		return j, false, nil
 	case i >= 0 && !j.Exchanges[i].Answer.IsZero():
-		return j, false, refusal.New(refusal.AlreadyDecided, "the question of %s already has another answer; see `tenure job show %[1]s`", j.ID())
+		return j, false, errcode.New(errcode.AlreadyDecided, "the question of %s already has another answer; see `tenure job show %[1]s`", j.ID())
 	case i < 0 || j.State != events.JobWaiting:
 		return j, false, wrongState(j, "it has no open question")
 	case TraitsOf(j.Kind).Launches && d.Launch > j.Sandbox.Launch:
@@ -146,17 +146,17 @@ func judge(j Record, d Decision, now time.Time) (Record, bool, error) {
 	case j.Approved && sameArgs, denied && d.Verb == Deny:
 		return j, false, nil
 	case j.Approved && (wasChanged || d.Verb == Change):
-		return j, false, refusal.New(refusal.AlreadyDecided, "%s has already approved %s, with other arguments; see `tenure job show %[2]s`", j.By, j.ID())
+		return j, false, errcode.New(errcode.AlreadyDecided, "%s has already approved %s, with other arguments; see `tenure job show %[2]s`", j.By, j.ID())
 	case j.Approved:
-		return j, false, refusal.New(refusal.AlreadyDecided, "%s has already approved %s", j.By, j.ID())
+		return j, false, errcode.New(errcode.AlreadyDecided, "%s has already approved %s", j.By, j.ID())
 	case denied && j.By == "":
-		return j, false, refusal.New(refusal.AlreadyDecided, "%s is denied: %s", j.ID(), j.Why)
+		return j, false, errcode.New(errcode.AlreadyDecided, "%s is denied: %s", j.ID(), j.Why)
 	case denied:
-		return j, false, refusal.New(refusal.AlreadyDecided, "%s has already denied %s", j.By, j.ID())
+		return j, false, errcode.New(errcode.AlreadyDecided, "%s has already denied %s", j.By, j.ID())
 	case !TraitsOf(j.Kind).Judged || j.State != events.JobWaiting:
 		return j, false, wrongState(j, "it does not wait for an approval")
 	case d.Verb == Change && !ValidArgs(d.Text):
-		return j, false, refusal.New(refusal.BadArguments, "the arguments must be a JSON object of at most %d bytes", MaxText)
+		return j, false, errcode.New(errcode.BadArguments, "the arguments must be a JSON object of at most %d bytes", MaxText)
 	}
 	j.By, j.Approved = d.By, d.Verb != Deny
 	if d.Verb == Change && !sameArgs {
@@ -181,7 +181,7 @@ func cancel(j Record, d Decision, inFlight bool, now time.Time) (Record, bool, e
 	case j.State == events.JobEnded:
 		return j, false, wrongState(j, "there is nothing left to cancel")
 	case j.State == events.JobResuming && inFlight:
-		return j, false, refusal.New(refusal.TurnRunning, "the agent is resuming from %s; end that turn with `tenure seat stop %s`", j.ID(), j.Handle)
+		return j, false, errcode.New(errcode.TurnRunning, "the agent is resuming from %s; end that turn with `tenure seat stop %s`", j.ID(), j.Handle)
 	}
 	why := cancelledBy + d.By
 	if d.Reason != "" {

@@ -40,11 +40,11 @@ func (in Intervention) Token() string { return events.RowKey(events.DigestAll(in
 func CheckReply(text string) error {
 	switch {
 	case strings.TrimSpace(text) == "":
-		return refusal.New(refusal.BadArguments, "the reply is empty")
+		return errcode.New(errcode.BadArguments, "the reply is empty")
 	case len(text) > MaxText:
-		return refusal.New(refusal.BadArguments, "the reply has %d bytes, and the limit is %d; send it in several parts", len(text), MaxText)
+		return errcode.New(errcode.BadArguments, "the reply has %d bytes, and the limit is %d; send it in several parts", len(text), MaxText)
 	case !utf8.ValidString(text):
-		return refusal.New(refusal.BadArguments, "the reply is not UTF-8")
+		return errcode.New(errcode.BadArguments, "the reply is not UTF-8")
 	}
 	return nil
 }

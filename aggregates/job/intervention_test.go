@@ -12,7 +12,7 @@ import (
 func TestCheckReply(t *testing.T) {
 	longest := strings.Repeat("x", job.MaxText)
 	for text, refused := range map[string]bool{"Grüße": false, longest: false, "": true, " \n": true, "\xff": true, longest + "x": true} {
-		if err := job.CheckReply(text); refusal.Is(err, refusal.BadArguments) != refused {
+		if err := job.CheckReply(text); errcode.Is(err, errcode.BadArguments) != refused {
 			t.Errorf("%.10q, of %d bytes: got %v", text, len(text), err)
 		}
 	}

@@ -32,22 +32,22 @@ func TestDecide(t *testing.T) {
 		j       job.Record
 		d       job.Decision
 		changed bool
-		code    refusal.Code
+		code    errcode.Code
 	}{
-		"another person":         {approval, job.Decision{Verb: job.Approve, By: "bob"}, false, refusal.NotYours},
+		"another person":         {approval, job.Decision{Verb: job.Approve, By: "bob"}, false, errcode.NotYours},
 		"an admin":               {approval, job.Decision{Verb: job.Deny, By: "bob", Admin: true}, true, ""},
 		"anybody cancels":        {approval, job.Decision{Verb: job.Cancel, By: "bob"}, true, ""},
-		"answer to an approval":  {approval, job.Decision{Verb: job.Answer, By: "ada", Text: "yes"}, false, refusal.WrongState},
-		"approval of a question": {question, job.Decision{Verb: job.Approve, By: "ada"}, false, refusal.WrongState},
-		"answer too long":        {question, job.Decision{Verb: job.Answer, By: "ada", Text: long + "x"}, false, refusal.BadArguments},
-		"answer after the end":   {job.End(question, events.JobCancelled, "", now), job.Decision{Verb: job.Answer, By: "ada", Text: "x"}, false, refusal.WrongState},
-		"answer to no question":  {running, job.Decision{Verb: job.Answer, Text: "x"}, false, refusal.WrongState},
-		"retry while running":    {running, job.Decision{Verb: job.Retry}, false, refusal.WrongState},
+		"answer to an approval":  {approval, job.Decision{Verb: job.Answer, By: "ada", Text: "yes"}, false, errcode.WrongState},
+		"approval of a question": {question, job.Decision{Verb: job.Approve, By: "ada"}, false, errcode.WrongState},
+		"answer too long":        {question, job.Decision{Verb: job.Answer, By: "ada", Text: long + "x"}, false, errcode.BadArguments},
+		"answer after the end":   {job.End(question, events.JobCancelled, "", now), job.Decision{Verb: job.Answer, By: "ada", Text: "x"}, false, errcode.WrongState},
+		"answer to no question":  {running, job.Decision{Verb: job.Answer, Text: "x"}, false, errcode.WrongState},
+		"retry while running":    {running, job.Decision{Verb: job.Retry}, false, errcode.WrongState},
 		"late repeat":            {again, job.Decision{Verb: job.Answer, Text: long, Launch: 1}, false, ""},
-		"late other answer":      {again, job.Decision{Verb: job.Answer, Text: "x", Launch: 1}, false, refusal.AlreadyDecided},
+		"late other answer":      {again, job.Decision{Verb: job.Answer, Text: "x", Launch: 1}, false, errcode.AlreadyDecided},
 		"second answer":          {again, job.Decision{Verb: job.Answer, Text: long, Launch: 2}, true, ""},
 	} {
-		if _, changed, err := job.Decide(c.j, c.d, false, now); changed != c.changed || (err != nil || c.code != "") && !refusal.Is(err, c.code) {
+		if _, changed, err := job.Decide(c.j, c.d, false, now); changed != c.changed || (err != nil || c.code != "") && !errcode.Is(err, c.code) {
 			t.Errorf("%s: changed %t, %v; want %t, %q", name, changed, err, c.changed, c.code)
 		}
 	}

@@ -283,7 +283,7 @@ func TestOnlyAnUnansweredEscalationLapsesAndCounts(t *testing.T) {
 func TestATakingIsOnlyCancelledOrRetried(t *testing.T) {
 	for _, verb := range []job.Verb{job.Answer, job.Approve, job.Change, job.Deny} {
 		_, changed, err := job.Decide(takenBy(""), job.Decision{Verb: verb, By: "ada", Text: "{}"}, false, now)
-		if changed || !refusal.Is(err, refusal.WrongState) || !strings.Contains(err.Error(), "tenure conversation reply") {
+		if changed || !errcode.Is(err, errcode.WrongState) || !strings.Contains(err.Error(), "tenure conversation reply") {
 			t.Errorf("%s: changed is %t; %v", verb, changed, err)
 		}
 	}

@@ -94,7 +94,7 @@ func Withdraw(j Record, why, replyTo string, now time.Time) (_ Record, changed b
 	case j.End == events.JobCancelled:
 		return j, false, nil
 	case j.Spent:
-		return j, false, refusal.New(refusal.AlreadyDecided, "it is too late to withdraw %s: %s has approved it, and the call was made or may have been", j.ID(), j.By)
+		return j, false, errcode.New(errcode.AlreadyDecided, "it is too late to withdraw %s: %s has approved it, and the call was made or may have been", j.ID(), j.By)
 	case j.State == events.JobEnded:
 		return j, false, wrongState(j, "there is nothing left to withdraw")
 	}

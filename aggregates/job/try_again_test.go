@@ -26,7 +26,7 @@ func TestARefusedRetrySaysHowToTryAgain(t *testing.T) {
 		change(&j)
 
 		_, _, err := job.Decide(j, job.Decision{Verb: job.Retry, Admin: true}, false, time.Time{})
-		if !refusal.Is(err, refusal.WrongState) || !strings.Contains(err.Error(), want) {
+		if !errcode.Is(err, errcode.WrongState) || !strings.Contains(err.Error(), want) {
 			t.Fatalf("got %v, want %q", err, want)
 		}
 		if strings.Contains(err.Error(), "to try again") == (j.Outcome == events.JobDone) {

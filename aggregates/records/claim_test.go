@@ -50,7 +50,7 @@ func TestRepeatedClaim(t *testing.T) {
 		r, _, err := records.Decide(r, claim, records.Situation{})
 		got := fmt.Sprintf("%s %s %d", r.Task.State, r.Task.Owner, r.Version)
 		if err != nil {
-			got = string(refusal.Of(err).Code)
+			got = string(errcode.Of(err).Code)
 		}
 		if got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
@@ -68,7 +68,7 @@ func TestRepeatedClaimBesideAnEarlierBuild(t *testing.T) {
 		if _, _, err := records.Decide(r, claim, records.Situation{}); err == nil || c.ClaimedBy(claim.Op, "ann") != "" {
 			t.Errorf("ann's claim holds a task that is %s for ben", state)
 		}
-		if _, err := records.OwnClaim(claim, records.Show(r, true)); !refusal.Is(err, refusal.TaskTaken) {
+		if _, err := records.OwnClaim(claim, records.Show(r, true)); !errcode.Is(err, errcode.TaskTaken) {
 			t.Errorf("with an id: got %v, want TASK_TAKEN", err)
 		}
 		if res, err := records.OwnClaim(records.Request{Owner: claim.Owner}, records.Show(r, true)); err != nil || res.Task != nil {

@@ -40,7 +40,7 @@ func Unclosed(r Record) bool { return r.Task.State == Open || r.Task.State == Do
 
 // UnknownSeat returns the refusal for an owner that the company lacks.
 func UnknownSeat(handle string) error {
-	return refusal.New(refusal.UnknownSeat, "the company has no seat %q", handle)
+	return errcode.New(errcode.UnknownSeat, "the company has no seat %q", handle)
 }
 
 // Situation is what a decision depends on besides the record and the request.
@@ -62,13 +62,13 @@ func Decide(r Record, q Request, s Situation) (next Record, changed bool, err er
 	creates := q.Method == Add || q.Method == Put && q.Version == 0
 	switch {
 	case repeated && r.Deleted && q.Method != Delete:
-		return r, false, refusal.New(refusal.UnknownRecord, "%s was deleted by %s", q.Key(), r.By)
+		return r, false, errcode.New(errcode.UnknownRecord, "%s was deleted by %s", q.Key(), r.By)
 	case repeated && (q.Method != Claim || claimOf(r) == claim{q.Op, *q.Owner}):
 		return r, false, nil
 	case repeated && Unclosed(r) && r.Task.Owner != *q.Owner:
 		return r, false, claimLapsed(r.ID, r.Task.Owner)
 	case !Exists(r) && !creates:
-		return r, false, refusal.New(refusal.UnknownRecord, "there is no %s", q.Key())
+		return r, false, errcode.New(errcode.UnknownRecord, "there is no %s", q.Key())
 	case s.NoSuchSeat:
 		return r, false, UnknownSeat(*q.Owner)
 	case q.Method == Claim && !q.Picked && r.Task.State == Doing && r.Task.Owner == *q.Owner:
@@ -95,7 +95,7 @@ func apply(r Record, q Request, s Situation) (Record, error) {
 	switch q.Method {
 	case Add:
 		if len(s.Missing) > 0 {
-			return r, refusal.New(refusal.UnknownRecord, "needs: there is no task %s", strings.Join(s.Missing, ", "))
+			return r, errcode.New(errcode.UnknownRecord, "needs: there is no task %s", strings.Join(s.Missing, ", "))
 		}
 		r.Task = events.TaskFields{State: Open, Priority: defaultPriority, Needs: distinct(q.Needs), Order: s.Generation<<40 + s.Head}
 		return edit(r, q, s.Now)
@@ -129,15 +129,15 @@ func apply(r Record, q Request, s Situation) (Record, error) {
 }
 
 func stale(r Record) error {
-	return refusal.New(refusal.StaleVersion, "%s is at version %d, written by %s; read it, and pass that version with your change", KeyOf(r), r.Version, r.By)
+	return errcode.New(errcode.StaleVersion, "%s is at version %d, written by %s; read it, and pass that version with your change", KeyOf(r), r.Version, r.By)
 }
 
 func closed(r Record) error {
-	return refusal.New(refusal.TaskClosed, "%s is %s, which is final; you can still add a note", KeyOf(r), r.Task.State)
+	return errcode.New(errcode.TaskClosed, "%s is %s, which is final; you can still add a note", KeyOf(r), r.Task.State)
 }
 
 func taken(r Record) error {
-	return refusal.New(refusal.TaskTaken, "%s belongs to %s; you can still add a note", KeyOf(r), r.Task.Owner)
+	return errcode.New(errcode.TaskTaken, "%s belongs to %s; you can still add a note", KeyOf(r), r.Task.Owner)
 }
 
 // claim is an operation that made a task a seat's.
@@ -154,7 +154,7 @@ func claimOf(r Record) claim {
 
 // claimLapsed returns the refusal for a repeated claim of a task that has since been reopened or handed over.
 func claimLapsed(id, owner string) error {
-	return refusal.New(refusal.TaskTaken, "task %s is no longer yours: since this call claimed it, it has passed to %s; do not work on it", id, cmp.Or(owner, "nobody"))
+	return errcode.New(errcode.TaskTaken, "task %s is no longer yours: since this call claimed it, it has passed to %s; do not work on it", id, cmp.Or(owner, "nobody"))
 }
 
 // OwnClaim returns the result of a claim, unless its task is not the claimant's. A copy of an earlier build answers a
@@ -178,9 +178,9 @@ func checkClaim(r Record, q Request, blocking []string) error {
 	case t.State == Doing || t.Owner != "" && t.Owner != *q.Owner:
 		return taken(r)
 	case len(blocking) > 0:
-		return refusal.New(refusal.TaskBlocked, "%s waits for %s", KeyOf(r), strings.Join(blocking, ", "))
+		return errcode.New(errcode.TaskBlocked, "%s waits for %s", KeyOf(r), strings.Join(blocking, ", "))
 	case q.Label != "" && !slices.Contains(t.Labels, q.Label):
-		return refusal.New(refusal.UnknownRecord, "there is no %s with the label %s", KeyOf(r), q.Label)
+		return errcode.New(errcode.UnknownRecord, "there is no %s with the label %s", KeyOf(r), q.Label)
 	}
 	return nil
 }
@@ -246,11 +246,11 @@ func checkRoom(r Record, q Request, s Situation) error {
 	switch size := s.History + s.Files + q.Size - r.Size; {
 	case q.Method == Claim, q.Method == Delete, q.Method == Update && !q.editsContent() && q.Note == nil:
 	case size > s.MaxSize:
-		return refusal.New(refusal.EstateFull, "history and files need %d bytes, and estate.max_size is %d: raise it, shorten retention.versions or delete records"+meanwhile, size, s.MaxSize)
+		return errcode.New(errcode.EstateFull, "history and files need %d bytes, and estate.max_size is %d: raise it, shorten retention.versions or delete records"+meanwhile, size, s.MaxSize)
 	case s.Records > maxRecords || s.Records == maxRecords && !Exists(r):
-		return refusal.New(refusal.EstateFull, "the estate has reached its limit of %d records: delete some"+meanwhile, maxRecords)
+		return errcode.New(errcode.EstateFull, "the estate has reached its limit of %d records: delete some"+meanwhile, maxRecords)
 	case s.Text > maxTotalText:
-		return refusal.New(refusal.EstateFull, "tasks and pages have reached their limit of %d MiB of text: delete some"+meanwhile, maxTotalText>>20)
+		return errcode.New(errcode.EstateFull, "tasks and pages have reached their limit of %d MiB of text: delete some"+meanwhile, maxTotalText>>20)
 	}
 	return nil
 }

@@ -91,7 +91,7 @@ func (q Request) Reaches(k Key) bool {
 // OutsideDocuments returns the refusal for a path that a seat with documents may not read. It is the same whether or not
 // the path exists.
 func OutsideDocuments(q Request) error {
-	return refusal.New(refusal.UnknownRecord, "%s is not among your documents, which are under %s", q.Key(), strings.Join(q.Within, ", "))
+	return errcode.New(errcode.UnknownRecord, "%s is not among your documents, which are under %s", q.Key(), strings.Join(q.Within, ", "))
 }
 
 func (q Request) validateOrigin() error {
@@ -111,7 +111,7 @@ func (q Request) validateOrigin() error {
 // checkDocuments keeps seats from changing what customers are answered from: a stranger could talk one into it.
 func checkDocuments(q Request, s Situation) error {
 	if s.Reader != "" && !strings.HasPrefix(q.By, ByPerson("")) {
-		return refusal.New(refusal.ReadOnly, "%s is among the documents of %s, which only people change; tell a person what is wrong", q.Key(), s.Reader)
+		return errcode.New(errcode.ReadOnly, "%s is among the documents of %s, which only people change; tell a person what is wrong", q.Key(), s.Reader)
 	}
 	return nil
 }

@@ -19,18 +19,18 @@ func TestWhoChangesDocuments(t *testing.T) {
 		r    records.Record
 		q    records.Request
 		by   string
-		want refusal.Code
+		want errcode.Code
 	}{
 		"a person edits":             {synced, put, "person:ada", ""},
-		"a seat edits":               {synced, put, "seat:other", refusal.ReadOnly},
-		"a seat adds":                {records.Record{}, records.Request{Method: records.Put}, "seat:other", refusal.ReadOnly},
+		"a seat edits":               {synced, put, "seat:other", errcode.ReadOnly},
+		"a seat adds":                {records.Record{}, records.Request{Method: records.Put}, "seat:other", errcode.ReadOnly},
 		"a sync deletes":             {synced, records.Request{Method: records.Delete, Synced: true, Version: 2}, "person:ada", ""},
-		"a sync deletes an edit":     {synced, records.Request{Method: records.Delete, Synced: true, Version: 1}, "person:ada", refusal.StaleVersion},
-		"a sync deletes an own page": {own, records.Request{Method: records.Delete, Synced: true, Version: 2}, "person:ada", refusal.BadArguments},
+		"a sync deletes an edit":     {synced, records.Request{Method: records.Delete, Synced: true, Version: 1}, "person:ada", errcode.StaleVersion},
+		"a sync deletes an own page": {own, records.Request{Method: records.Delete, Synced: true, Version: 2}, "person:ada", errcode.BadArguments},
 	} {
 		c.q.Kind, c.q.ID, c.q.By, c.q.Op = events.EstatePage, "help/a", c.by, records.OpID(name)
 		next, _, err := records.Decide(c.r, c.q, records.Situation{Reader: "support", MaxSize: 1 << 20})
-		if c.want == "" && err != nil || c.want != "" && !refusal.Is(err, c.want) || !next.Deleted && next.Origin != c.r.Origin {
+		if c.want == "" && err != nil || c.want != "" && !errcode.Is(err, c.want) || !next.Deleted && next.Origin != c.r.Origin {
 			t.Errorf("%s: got %v and the origin %v, want %q", name, err, next.Origin, c.want)
 		}
 	}

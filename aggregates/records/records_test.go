@@ -52,7 +52,7 @@ func TestTaskRules(t *testing.T) {
 		r, _, err := records.Decide(r, c.q, c.s)
 		got := fmt.Sprintf("%s %s %d", r.Task.State, r.Task.Owner, r.Version)
 		if err != nil {
-			got = string(refusal.Of(err).Code)
+			got = string(errcode.Of(err).Code)
 		}
 		if got != c.want {
 			t.Errorf("case %d, %s: got %q, want %q", i, c.before, got, c.want)
@@ -82,7 +82,7 @@ func TestBadArgumentsAreNamed(t *testing.T) {
 			if q.Op = records.OpID(); q.Method == "" {
 				q.Method, q.Kind, q.ID = records.Update, events.EstateTask, someTask
 			}
-			if err := q.Validate(); !refusal.Is(err, refusal.BadArguments) || !strings.HasPrefix(err.Error(), argument+": ") {
+			if err := q.Validate(); !errcode.Is(err, errcode.BadArguments) || !strings.HasPrefix(err.Error(), argument+": ") {
 				t.Errorf("%+v: got %v, want a refusal of %s", q, err, argument)
 			}
 		}

@@ -176,7 +176,7 @@ func (q Request) Assignee() string {
 
 // Invalid returns the refusal of a bad argument.
 func Invalid(argument, format string, args ...any) error {
-	return refusal.New(refusal.BadArguments, argument+": "+format, args...)
+	return errcode.New(errcode.BadArguments, argument+": "+format, args...)
 }
 
 // ErrFileTooLarge refuses a file of more than MaxFile bytes.

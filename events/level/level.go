@@ -44,7 +44,7 @@ func (e *Error) Error() string {
 }
 
 // Refusal returns the code of the refusal.
-func (*Error) Refusal() refusal.Code { return refusal.NeedsUpgrade }
+func (*Error) Refusal() errcode.Code { return errcode.NeedsUpgrade }
 
 // Check returns an *Error if what needs a higher level than the fleet has.
 func Check(what string, needs, have int) error {

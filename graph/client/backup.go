@@ -31,13 +31,13 @@ func (cl *Client) Backup(ctx context.Context) (io.ReadCloser, error) {
 	var answer struct {
 		Errors [1]struct {
 			Message    string
-			Extensions struct{ Refusal refusal.Code }
+			Extensions struct{ Refusal errcode.Code }
 		}
 	}
 	_ = json.Unmarshal(body, &answer) // any other answer is explained below
 	switch e := answer.Errors[0]; {
 	case e.Extensions.Refusal != "":
-		return nil, refusal.New(e.Extensions.Refusal, "%s", plain.Text(e.Message))
+		return nil, errcode.New(e.Extensions.Refusal, "%s", display.Text(e.Message))
 	case resp.StatusCode == http.StatusNotFound && e.Message != "":
 		return nil, fmt.Errorf("the node at %s is too old to take a backup; upgrade it, or stop it and use --config", cl.base)
 	}

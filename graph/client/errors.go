@@ -111,5 +111,5 @@ func firstLine(body []byte) string {
 	if line == "" {
 		return ""
 	}
-	return ": " + plain.Text(line)
+	return ": " + display.Text(line)
 }

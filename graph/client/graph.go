@@ -36,7 +36,7 @@ type APIError struct {
 var codeFirst = lazy.Regexp(`^([A-Z_]{4,}): (.*)$`)
 
 func (e *APIError) Error() string {
-	said := plain.Text(e.Message)
+	said := display.Text(e.Message)
 	switch e.Extensions.Code {
 	case CodeUnavailable:
 		return "the node cannot tell now: " + said

@@ -27,7 +27,7 @@ type TooOldError struct {
 }
 
 func (e *TooOldError) Error() string {
-	return fmt.Sprintf("the node at %s is too old for this command (its API has no %s); upgrade it, or name a newer node with --addr", e.addr, plain.Text(e.lacks))
+	return fmt.Sprintf("the node at %s is too old for this command (its API has no %s); upgrade it, or name a newer node with --addr", e.addr, display.Text(e.lacks))
 }
 
 // Unwrap returns the node's own *APIError.

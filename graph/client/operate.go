@@ -73,7 +73,7 @@ type done struct {
 	Typename string `json:"__typename"`
 	Accepted
 	DryRun *DryRun
-	refusal.Error
+	errcode.Error
 }
 
 // Operate sends an operator's command by the name of its mutation, such as drainNode. A refusal has
@@ -125,7 +125,7 @@ func (cl *Client) Would(ctx context.Context, act string, arguments map[string]an
 
 func (d done) refusal() error {
 	message := strings.TrimSuffix(d.Message, " ("+string(d.Code)+")")
-	return fmt.Errorf("%w (%s)", &refusal.Error{Code: d.Code, Message: plain.Text(message)}, plain.Text(string(d.Code)))
+	return fmt.Errorf("%w (%s)", &errcode.Error{Code: d.Code, Message: display.Text(message)}, display.Text(string(d.Code)))
 }
 
 func (cl *Client) operate(ctx context.Context, act string, arguments map[string]any, fields string) (done, error) {
@@ -143,7 +143,7 @@ func (cl *Client) operate(ctx context.Context, act string, arguments map[string]
 }
 
 // MailGone reports whether a command was refused because some of the mail that it names is not there.
-func MailGone(err error) bool { return refusal.Is(err, refusal.UnknownMail) }
+func MailGone(err error) bool { return errcode.Is(err, errcode.UnknownMail) }
 
 // TurnRunning reports whether a drop was refused because a turn works on some of its mail, or keeps the seat busy.
-func TurnRunning(err error) bool { return refusal.Is(err, refusal.TurnRunning) }
+func TurnRunning(err error) bool { return errcode.Is(err, errcode.TurnRunning) }

@@ -47,7 +47,7 @@ func TestActs(t *testing.T) {
 		for _, name := range names {
 			arguments[name] = "x"
 		}
-		if _, err := cl.Operate(t.Context(), act, arguments); !refusal.Is(err, refusal.NotHeld) {
+		if _, err := cl.Operate(t.Context(), act, arguments); !errcode.Is(err, errcode.NotHeld) {
 			t.Errorf("%s: %v", act, err)
 		}
 		known := released.Mutation.Fields.ForName(act) != nil
@@ -56,7 +56,7 @@ func TestActs(t *testing.T) {
 				t.Errorf("%s: %v\n%s", act, err, document)
 			}
 		}
-		if _, err := cl.Would(t.Context(), act, arguments); !refusal.Is(err, refusal.NotHeld) || !strings.HasPrefix(err.Error(), "would be refused: no") {
+		if _, err := cl.Would(t.Context(), act, arguments); !errcode.Is(err, errcode.NotHeld) || !strings.HasPrefix(err.Error(), "would be refused: no") {
 			t.Errorf("a dry run of %s: %v", act, err)
 		}
 		if _, err := gqlparser.LoadQueryWithRules(now, document, nil); err != nil {

@@ -73,7 +73,7 @@ func (a *answers) finish(e *answered, answer busAnswer) {
 
 func (e *answered) size() int { return len(e.answer.Reply) + len(e.answer.Message) }
 
-func refused(code refusal.Code, format string, args ...any) busAnswer {
+func refused(code errcode.Code, format string, args ...any) busAnswer {
 	return busAnswer{Outcome: busRefused, Code: code, Message: clip(fmt.Sprintf(format, args...))}
 }
 
@@ -81,11 +81,11 @@ func clip(s string) string { return shorten.Bytes(s, maxMessageOf, "") }
 
 // answerOf is what the asker learns of a handler's result. most bounds the reply.
 func answerOf(reply json.RawMessage, err error, most int) busAnswer {
-	switch told := refusal.Of(err); {
+	switch told := errcode.Of(err); {
 	case err == nil && len(reply) > most:
-		return refused(refusal.ReplyUnusable, "done, but the reply has %d bytes; at most %d are sent", len(reply), most)
+		return refused(errcode.ReplyUnusable, "done, but the reply has %d bytes; at most %d are sent", len(reply), most)
 	case err == nil && len(reply) > 0 && !json.Valid(reply):
-		return refused(refusal.ReplyUnusable, "done, but the reply is no JSON")
+		return refused(errcode.ReplyUnusable, "done, but the reply is no JSON")
 	case err == nil:
 		return busAnswer{Outcome: busDone, Reply: reply}
 	case told != nil && !errors.Is(err, events.ErrUnknown):
@@ -97,7 +97,7 @@ func answerOf(reply json.RawMessage, err error, most int) busAnswer {
 	case errors.Is(err, events.ErrBusy):
 		return busAnswer{Outcome: busBusy, Message: clip(err.Error())}
 	}
-	return refused(refusal.Failed, "%v", err)
+	return refused(errcode.Failed, "%v", err)
 }
 
 // result is the answer as Ask returns it.
@@ -106,7 +106,7 @@ func (a busAnswer) result() (json.RawMessage, error) {
 	case busDone:
 		return a.Reply, nil
 	case busRefused:
-		return nil, fmt.Errorf("%s refused: %w", a.By, &refusal.Error{Code: a.Code, Message: a.Message})
+		return nil, fmt.Errorf("%s refused: %w", a.By, &errcode.Error{Code: a.Code, Message: a.Message})
 	case busBusy:
 		return nil, fmt.Errorf("%w: %s: %s", events.ErrBusy, a.By, a.Message)
 	case busUnavailable:

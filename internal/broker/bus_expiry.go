@@ -30,7 +30,7 @@ func (e Expiry) Check() error {
 }
 
 func tooLate(format string, args ...any) error {
-	return refusal.New(refusal.TooLate, format+"; it was not carried out: look at the fleet, and send it again if you still want it", args...)
+	return errcode.New(errcode.TooLate, format+"; it was not carried out: look at the fleet, and send it again if you still want it", args...)
 }
 
 // expiry judges by the log's clock whether the sender still waits. When it cannot tell, it
@@ -38,7 +38,7 @@ func tooLate(format string, args ...any) error {
 // since.
 func (l *busLine) expiry(cmd *busCommand) (Expiry, error) {
 	if cmd.Issued == nil {
-		return Expiry{}, refusal.New(refusal.Undated, "the node that forwarded the command runs an older build, which does not say when it was given; send it to this node, with --addr")
+		return Expiry{}, errcode.New(errcode.Undated, "the node that forwarded the command runs an older build, which does not say when it was given; send it to this node, with --addr")
 	}
 	budget := min(time.Duration(cmd.Budget)*time.Millisecond, MaxAsk)
 	age, known := l.bus.cfg.Moments.Since(*cmd.Issued)

@@ -48,7 +48,7 @@ func busRefusesLateCommands(t *testing.T, over carriers) {
 			t.Errorf("%s: carried out %d times, %v", node, ran.Load(), err)
 		}
 		if !c.carriedOut {
-			wantCode(t, node, err, refusal.TooLate)
+			wantCode(t, node, err, errcode.TooLate)
 			if !strings.Contains(err.Error(), c.says) || !strings.Contains(err.Error(), "not carried out") {
 				t.Errorf("%s says %q", node, err)
 			}
@@ -63,7 +63,7 @@ func TestBusUndatedCommand(t *testing.T) {
 	runBus(t, serverOf(b, 0), "n1:00000001", echo)
 	nc := dial(t, b.Server(0).NodeURL())
 	answer, err := nc.Request(natstest.Prefix+".ops.n1", []byte(`{"name":"echo","id":"old","from":"n9:00000001","budget_ms":30000}`), enough)
-	if err != nil || !strings.Contains(string(answer.Data), string(refusal.Undated)) {
+	if err != nil || !strings.Contains(string(answer.Data), string(errcode.Undated)) {
 		t.Errorf("without a time: %s, %v", answer.Data, err)
 	}
 }
@@ -78,7 +78,7 @@ func TestExpiryCountsAPause(t *testing.T) {
 		t.Errorf("in time: %v", err)
 	}
 	now.Boot += 2 * time.Second // the machine was suspended
-	if err := e.Check(); !refusal.Is(err, refusal.TooLate) {
+	if err := e.Check(); !errcode.Is(err, errcode.TooLate) {
 		t.Errorf("too late: %v", err)
 	}
 }

@@ -138,7 +138,7 @@ func (l *busLine) admit(slots chan struct{}) message.HandlerMiddleware {
 			}
 			msg.Ack()
 			if _, err := next(msg); err != nil {
-				l.answer(msg, busAnswer{Outcome: busRefused, Code: refusal.Unreadable, Message: clip(err.Error())})
+				l.answer(msg, busAnswer{Outcome: busRefused, Code: errcode.Unreadable, Message: clip(err.Error())})
 			}
 			return nil, nil
 		}
@@ -150,9 +150,9 @@ func (l *busLine) serve(ctx context.Context, cmd *busCommand) busAnswer {
 	fn := l.bus.handler(l.bus.handlers, cmd.Name)
 	switch self := l.bus.cfg.Self; {
 	case fn == nil:
-		return refused(refusal.UnknownCommand, "there is no command %q here; the node runs another version", cmd.Name)
+		return refused(errcode.UnknownCommand, "there is no command %q here; the node runs another version", cmd.Name)
 	case cmd.For != "" && cmd.For != self:
-		return refused(refusal.OtherIncarnation, "the command is for %s, this is %s; look again and ask anew", cmd.For, self)
+		return refused(errcode.OtherIncarnation, "the command is for %s, this is %s; look again and ask anew", cmd.For, self)
 	}
 	expiry, err := l.expiry(cmd)
 	if err != nil {
@@ -165,7 +165,7 @@ func (l *busLine) serve(ctx context.Context, cmd *busCommand) busAnswer {
 	e, first, ok := l.bus.answers.begin(cmd)
 	switch {
 	case !ok:
-		return refused(refusal.IDReused, "command id %s was another command's; use a new id", cmd.ID)
+		return refused(errcode.IDReused, "command id %s was another command's; use a new id", cmd.ID)
 	case first:
 		l.bus.answers.finish(e, l.call(ctx, fn, cmd, expiry, MaxBusPayload))
 	}
@@ -181,7 +181,7 @@ func (l *busLine) call(ctx context.Context, fn CommandHandler, cmd *busCommand, 
 	defer func() {
 		if p := recover(); p != nil {
 			l.bus.log.Error("operator_command_panicked", "command", cmd.Name, "id", cmd.ID, "panic", fmt.Sprint(p), "stack", string(debug.Stack()))
-			answer = refused(refusal.Panicked, "the command broke off, perhaps half done: %v; the node's log has the stack", p)
+			answer = refused(errcode.Panicked, "the command broke off, perhaps half done: %v; the node's log has the stack", p)
 		}
 	}()
 	reply, err := fn(ctx, Request{ID: cmd.ID, For: cmd.For, From: cmd.From, Actor: cmd.Actor, Reason: cmd.Reason, Args: cmd.Args, Expiry: expiry})

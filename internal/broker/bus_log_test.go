@@ -33,7 +33,7 @@ func TestALateCommandLogsNoArguments(t *testing.T) {
 		<-bus.Running()
 		asker := runBus(t, func(string) broker.BusCarrier { return conn.Peer() }, "n0:00000001", nil)
 		_, err = asker.Ask(t.Context(), "n1", "echo", request(args))
-		wantCode(t, "a late command", err, refusal.TooLate)
+		wantCode(t, "a late command", err, errcode.TooLate)
 		stop()
 		<-stopped
 		if got := log.String(); strings.Contains(got, "kim-lee") || !strings.Contains(got, "args="+events.RowKey(args)) {

@@ -64,7 +64,7 @@ func (b *Bus) inquire(ctx context.Context, node, name string, args json.RawMessa
 	}
 	reply, err := b.send(ctx, &busCommand{node: node, question: true, Name: name, ID: req.ID, Args: args})
 	if errors.Is(err, ErrNoListener) && b.takesNoQuestions(ctx, node) {
-		err = refusal.New(refusal.UnknownCommand, "node %q runs an older build, which does not answer other nodes' questions; start a newer one there", node)
+		err = errcode.New(errcode.UnknownCommand, "node %q runs an older build, which does not answer other nodes' questions; start a newer one there", node)
 	}
 	if errors.Is(err, events.ErrUnknown) {
 		err = fmt.Errorf("%w: %w", events.ErrUnavailable, err)
@@ -79,7 +79,7 @@ func (b *Bus) inquire(ctx context.Context, node, name string, args json.RawMessa
 // listen for commands only, and refuse those that they do not know.
 func (b *Bus) takesNoQuestions(ctx context.Context, node string) bool {
 	_, err := b.send(ctx, &busCommand{node: node, Name: "are-you-there", ID: uuid.NewString()})
-	return refusal.Is(err, refusal.UnknownCommand)
+	return errcode.Is(err, errcode.UnknownCommand)
 }
 
 // question answers one question of another node.
@@ -90,7 +90,7 @@ func (l *busLine) question(ctx context.Context, msg *message.Message) error {
 	}
 	fn := l.bus.handler(l.bus.questions, q.Name)
 	if fn == nil {
-		l.answer(msg, refused(refusal.UnknownCommand, "this node has no answers to %q; it runs another version", q.Name))
+		l.answer(msg, refused(errcode.UnknownCommand, "this node has no answers to %q; it runs another version", q.Name))
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, min(time.Duration(q.Budget)*time.Millisecond, MaxAsk))

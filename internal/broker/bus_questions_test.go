@@ -48,7 +48,7 @@ func busQuestions(t *testing.T, over carriers) {
 			return json.RawMessage(`"` + strings.Repeat("x", broker.MaxReply-2) + `"`), nil
 		},
 		"refuse": func(context.Context, broker.Request) (json.RawMessage, error) {
-			return nil, refusal.New(refusal.NotHeld, "not here")
+			return nil, errcode.New(errcode.NotHeld, "not here")
 		},
 		"stuck": func(ctx context.Context, _ broker.Request) (json.RawMessage, error) {
 			<-ctx.Done()
@@ -66,14 +66,14 @@ func busQuestions(t *testing.T, over carriers) {
 		t.Errorf("a long answer: %d bytes, %v", len(got), err)
 	}
 	_, err := inquire(t.Context(), asker, "n2", "refuse")
-	wantCode(t, "a refusal", err, refusal.NotHeld)
+	wantCode(t, "a refusal", err, errcode.NotHeld)
 	_, err = inquire(t.Context(), asker, "n2", "echo")
-	wantCode(t, "a command is no question", err, refusal.UnknownCommand)
+	wantCode(t, "a command is no question", err, errcode.UnknownCommand)
 	_, err = inquire(t.Context(), asker, "n3", "count")
 	wantErr(t, "nobody there", err, events.ErrUnavailable)
 	runBus(t, func(self string) broker.BusCarrier { return broker.WithoutQuestions{BusCarrier: over(self)} }, "n4:00000004", echo)
 	_, err = inquire(t.Context(), asker, "n4", "count")
-	wantCode(t, "an earlier build", err, refusal.UnknownCommand)
+	wantCode(t, "an earlier build", err, errcode.UnknownCommand)
 	short, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
 	_, err = inquire(short, asker, "n2", "stuck")

@@ -115,9 +115,9 @@ func request(args string) broker.Request {
 	return broker.Request{ID: fmt.Sprintf("op-%d", commandIDs.Add(1)), Args: json.RawMessage(args)}
 }
 
-func wantCode(t *testing.T, what string, err error, code refusal.Code) {
+func wantCode(t *testing.T, what string, err error, code errcode.Code) {
 	t.Helper()
-	if !refusal.Is(err, code) || refusal.Of(err).Message == "" {
+	if !errcode.Is(err, code) || errcode.Of(err).Message == "" {
 		t.Errorf("%s: got %v, want code %s", what, err, code)
 	}
 }
@@ -136,7 +136,7 @@ func busAnswers(t *testing.T, over carriers) {
 			seen = req
 			return req.Args, nil
 		},
-		"refuse":  fails(fmt.Errorf("wrapped: %w", refusal.New("SAGA_OPEN", "a handoff is open"))),
+		"refuse":  fails(fmt.Errorf("wrapped: %w", errcode.New("SAGA_OPEN", "a handoff is open"))),
 		"busy":    fails(fmt.Errorf("append: %w", events.ErrBusy)),
 		"blind":   fails(fmt.Errorf("read: %w", events.ErrUnavailable)),
 		"unknown": fails(fmt.Errorf("append: %w", events.ErrUnknown)),
@@ -169,9 +169,9 @@ func busAnswers(t *testing.T, over carriers) {
 			}
 		}
 	}
-	for name, code := range map[string]refusal.Code{
-		"refuse": "SAGA_OPEN", "fail": refusal.Failed, "long": refusal.Failed, "panic": refusal.Panicked,
-		"garble": refusal.ReplyUnusable, "flood": refusal.ReplyUnusable, "nothing": refusal.UnknownCommand,
+	for name, code := range map[string]errcode.Code{
+		"refuse": "SAGA_OPEN", "fail": errcode.Failed, "long": errcode.Failed, "panic": errcode.Panicked,
+		"garble": errcode.ReplyUnusable, "flood": errcode.ReplyUnusable, "nothing": errcode.UnknownCommand,
 	} {
 		_, err := ask(name, request(""))
 		wantCode(t, name, err, code)
@@ -183,7 +183,7 @@ func busAnswers(t *testing.T, over carriers) {
 		}
 	}
 	_, err = ask("echo", broker.Request{ID: "b", For: "n2:0000000f"})
-	wantCode(t, "for its predecessor", err, refusal.OtherIncarnation)
+	wantCode(t, "for its predecessor", err, errcode.OtherIncarnation)
 }
 
 // What cannot arrive is told at once, with nothing done: nobody there, a bus
@@ -247,7 +247,7 @@ func busRepeats(t *testing.T, over carriers) {
 	}
 	runBus(t, over, "n2:00000002", map[string]broker.CommandHandler{
 		"count":   counted(nil),
-		"refuse":  counted(refusal.New("NO", "no")),
+		"refuse":  counted(errcode.New("NO", "no")),
 		"unknown": counted(events.ErrUnknown),
 		"slow": func(context.Context, broker.Request) (json.RawMessage, error) {
 			entered <- struct{}{}
@@ -267,9 +267,9 @@ func busRepeats(t *testing.T, over carriers) {
 		}
 	}
 	_, err := ask("count", broker.Request{ID: first.ID, Args: json.RawMessage("1")})
-	wantCode(t, "other arguments", err, refusal.IDReused)
+	wantCode(t, "other arguments", err, errcode.IDReused)
 	_, err = ask("refuse", broker.Request{ID: first.ID})
-	wantCode(t, "another command", err, refusal.IDReused)
+	wantCode(t, "another command", err, errcode.IDReused)
 
 	for name, want := range map[string]int64{"refuse": 1, "unknown": 3} {
 		runs.Store(0)

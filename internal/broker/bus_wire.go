@@ -49,7 +49,7 @@ const (
 type busAnswer struct {
 	Outcome busOutcome         `json:"outcome"`
 	By      events.Incarnation `json:"by"`
-	Code    refusal.Code       `json:"code,omitempty"`
+	Code    errcode.Code       `json:"code,omitempty"`
 	Message string             `json:"message,omitempty"`
 	Reply   json.RawMessage    `json:"reply,omitempty"`
 }

@@ -185,7 +185,7 @@ func sendError(err error) error {
 		return fmt.Errorf("%w: %w", events.ErrUnavailable, err)
 	case errors.Is(err, nats.ErrMaxPayload):
 		return fmt.Errorf("%w: %w", &RefusedError{Why: err.Error()},
-			refusal.New(refusal.TooLarge, "the message is larger than the NATS server's max_payload; send less, or raise that to 1MB"))
+			errcode.New(errcode.TooLarge, "the message is larger than the NATS server's max_payload; send less, or raise that to 1MB"))
 	case errors.Is(err, nats.ErrBadSubject), errors.Is(err, nats.ErrHeadersNotSupported):
 		return &RefusedError{Why: err.Error()}
 	}

@@ -99,7 +99,7 @@ func (v survey) mayRestore(fleet string) error {
 	if len(names) == 0 {
 		return nil
 	}
-	return refusal.New(refusal.NotEmpty, "the old event log is still on server %s; stop its node, move its data directory aside, and run the restore again on all servers. "+
+	return errcode.New(errcode.NotEmpty, "the old event log is still on server %s; stop its node, move its data directory aside, and run the restore again on all servers. "+
 		"Until then, do not start the nodes of the emptied servers", strings.Join(names, " and "))
 }
 

@@ -67,7 +67,7 @@ func TestEmptiedServers(t *testing.T) {
 		defer func() { cancel(); <-results }()
 		return <-results
 	}
-	if err := startBoth(broker.JoinToRestore); !refusal.Is(err, refusal.NotEmpty) || !strings.Contains(err.Error(), "still on server n3; stop its node") {
+	if err := startBoth(broker.JoinToRestore); !errcode.Is(err, errcode.NotEmpty) || !strings.Contains(err.Error(), "still on server n3; stop its node") {
 		t.Fatalf("a restore: got %v, want NOT_EMPTY", err)
 	}
 	if err := startBoth(broker.JoinWhenSafe); !errors.Is(err, broker.ErrMajorityLost) || !strings.Contains(err.Error(), "on n3, and the data directories of n1, n2 are empty") {

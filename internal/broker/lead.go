@@ -79,12 +79,12 @@ func (s *Server) Successor(ctx context.Context, j *JetStream, nameOrID string) (
 	case len(members) == 1:
 		return s.Name(), nil
 	case !members[i].Online:
-		return "", refusal.New(refusal.ServerUnfit, "server %s is offline; start it first", nameOrID)
+		return "", errcode.New(errcode.ServerUnfit, "server %s is offline; start it first", nameOrID)
 	}
 
 	name := members[i].Name
 	if why := s.Unfit(name); why != "" {
-		return "", refusal.New(refusal.ServerUnfit, "server %s %s; choose another", name, why)
+		return "", errcode.New(errcode.ServerUnfit, "server %s %s; choose another", name, why)
 	}
 
 	behind, err := s.Behind(ctx)
@@ -96,7 +96,7 @@ func (s *Server) Successor(ctx context.Context, j *JetStream, nameOrID string) (
 		return "", err
 	}
 	if slices.Contains(behind, members[i].ID) || !slices.Contains(current, members[i].ID) {
-		return "", refusal.New(refusal.ServerUnfit, "server %s is not current; wait until `tenure server ls` says that it is", name)
+		return "", errcode.New(errcode.ServerUnfit, "server %s is not current; wait until `tenure server ls` says that it is", name)
 	}
 
 	return name, nil

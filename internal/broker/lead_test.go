@@ -43,10 +43,10 @@ func TestAServerWithAHungDiskGivesUpTheLead(t *testing.T) {
 		return len(leaders) > 0
 	})
 
-	for name, want := range map[string]refusal.Code{"n1": refusal.ServerUnfit, "n4": refusal.UnknownServer} {
+	for name, want := range map[string]errcode.Code{"n1": errcode.ServerUnfit, "n4": errcode.UnknownServer} {
 		poll.Until(t, enough, 100*time.Millisecond, name+" is refused with "+string(want), func() bool {
 			_, err := b.Server(1).Successor(t.Context(), store, name)
-			return refusal.Is(err, want)
+			return errcode.Is(err, want)
 		})
 	}
 }

@@ -116,7 +116,7 @@ func findMember(members []Member, nameOrID string) int {
 }
 
 func unknownServer(name string) error {
-	return refusal.New(refusal.UnknownServer, "the event log has no server %q; `tenure server ls` lists them", name)
+	return errcode.New(errcode.UnknownServer, "the event log has no server %q; `tenure server ls` lists them", name)
 }
 
 // Removable returns the member with that name or ID, or the refusal to remove it from a log with so many replicas.
@@ -131,11 +131,11 @@ func Removable(members []Member, name string, replicas int) (Member, error) {
 	case i < 0:
 		return Member{}, unknownServer(name)
 	case members[i].Online:
-		return Member{}, refusal.New(refusal.ServerOnline, "server %s is online; stop it first", name)
+		return Member{}, errcode.New(errcode.ServerOnline, "server %s is online; stop it first", name)
 	case online <= len(members)/2:
-		return Member{}, refusal.New(refusal.NoQuorum, "only %d of %d servers are online, and a removal needs a majority; start the others, or restore a backup", online, len(members))
+		return Member{}, errcode.New(errcode.NoQuorum, "only %d of %d servers are online, and a removal needs a majority; start the others, or restore a backup", online, len(members))
 	case online < replicas:
-		return Member{}, refusal.New(refusal.TooFewServers, "%d servers are online, and the event log has %d replicas; start a replacement first (`tenure init --add`), or shrink five servers with `tenure server resize 3`", online, replicas)
+		return Member{}, errcode.New(errcode.TooFewServers, "%d servers are online, and the event log has %d replicas; start a replacement first (`tenure init --add`), or shrink five servers with `tenure server resize 3`", online, replicas)
 	default:
 		return members[i], nil
 	}

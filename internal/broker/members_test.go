@@ -20,23 +20,23 @@ func TestRemovable(t *testing.T) {
 	for _, c := range []struct {
 		online, offline, remove string // a letter for each server
 		replicas                int
-		want                    refusal.Code
+		want                    errcode.Code
 	}{
 		{"abd", "c", "c", 3, ""},
 		{"abd", "c", broker.ServerID("c"), 3, ""},
-		{"abd", "c", "x", 3, refusal.UnknownServer},
-		{"abd", "c", "a", 3, refusal.ServerOnline},
-		{"ab", "c", "c", 3, refusal.TooFewServers},
-		{"abde", "c", "c", 5, refusal.TooFewServers},
-		{"a", "bc", "c", 3, refusal.NoQuorum},
-		{"ad", "bc", "c", 3, refusal.NoQuorum},
+		{"abd", "c", "x", 3, errcode.UnknownServer},
+		{"abd", "c", "a", 3, errcode.ServerOnline},
+		{"ab", "c", "c", 3, errcode.TooFewServers},
+		{"abde", "c", "c", 5, errcode.TooFewServers},
+		{"a", "bc", "c", 3, errcode.NoQuorum},
+		{"ad", "bc", "c", 3, errcode.NoQuorum},
 	} {
 		var members []broker.Member
 		for i, name := range c.online + c.offline {
 			members = append(members, broker.Member{ID: broker.ServerID(string(name)), Online: i < len(c.online)})
 		}
 		got, err := broker.Removable(members, c.remove, c.replicas)
-		if c.want == "" && got.ID != broker.ServerID("c") || c.want != "" && !refusal.Is(err, c.want) {
+		if c.want == "" && got.ID != broker.ServerID("c") || c.want != "" && !errcode.Is(err, c.want) {
 			t.Errorf("%+v: got %v, %v", c, got, err)
 		}
 	}

@@ -103,7 +103,7 @@ func (o jsObjects) Put(ctx context.Context, name string, data []byte) error {
 	// The chunks may be what keeps mail from being stored. If this fails, the collector removes them.
 	_ = o.Remove(ctx, StoredObject{Upload: info.NUID})
 	switch {
-	case refusal.Is(err, refusal.EstateFull):
+	case errcode.Is(err, errcode.EstateFull):
 		return err
 	case j.conn.server != nil && j.conn.server.StoreStopped():
 		return noRoom("the broker cannot write to its disk; " + storeStoppedDo)
@@ -143,7 +143,7 @@ func (o jsObjects) write(ctx context.Context, info jetstream.ObjectInfo, data []
 }
 
 func noRoom(why string) error {
-	return refusal.New(refusal.EstateFull, "the event log has no room for the file: %s", why)
+	return errcode.New(errcode.EstateFull, "the event log has no room for the file: %s", why)
 }
 
 // admit refuses a file that would take the server over its storage limit, where it refuses mail too.

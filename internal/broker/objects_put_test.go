@@ -60,7 +60,7 @@ func TestUploadBeyondTheStorageLimit(t *testing.T) {
 	// A node with the server in its process refuses beforehand. Another learns it from the server.
 	for says, store := range map[string]*broker.JetStream{"server n1 may store": inProcess(t, b.Server(0)), "make room": b.Store(0)} {
 		objects := broker.ObjectsOf(store)
-		if err := objects.Put(t.Context(), "large", make([]byte, 3<<20)); !refusal.Is(err, refusal.EstateFull) || !strings.Contains(err.Error(), says) {
+		if err := objects.Put(t.Context(), "large", make([]byte, 3<<20)); !errcode.Is(err, errcode.EstateFull) || !strings.Contains(err.Error(), says) {
 			t.Errorf("got %v, want ESTATE_FULL with %q", err, says)
 		}
 		if left, err := objects.List(t.Context()); err != nil || len(left) > 0 {

@@ -95,10 +95,10 @@ func (r *Restorer) fleetConfig(ctx context.Context) (cfg jetstream.StreamConfig,
 
 func (r *Restorer) notEmpty(stream string) error {
 	if r.peers.servers > 0 {
-		return refusal.New(refusal.NotEmpty, "the cluster still has the stream %s; stop the nodes of all servers, move their data directories aside, and run the restore again. "+
+		return errcode.New(errcode.NotEmpty, "the cluster still has the stream %s; stop the nodes of all servers, move their data directories aside, and run the restore again. "+
 			"Until then, do not start the nodes of the emptied servers", stream)
 	}
-	return refusal.New(refusal.NotEmpty, "the broker already has the stream %s; restore only onto servers without this fleet's streams", stream)
+	return errcode.New(errcode.NotEmpty, "the broker already has the stream %s; restore only onto servers without this fleet's streams", stream)
 }
 
 // Begin waits for all servers and removes what an unfinished restore left. It refuses any other log with NOT_EMPTY.

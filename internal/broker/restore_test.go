@@ -34,7 +34,7 @@ func TestInterruptedRestoreNeverOpens(t *testing.T) {
 		return r, r.Begin(ctx)
 	}
 	stale := b.Store(0)
-	if _, err := begin(); !refusal.Is(err, refusal.NotEmpty) {
+	if _, err := begin(); !errcode.Is(err, errcode.NotEmpty) {
 		t.Fatalf("over a fleet: got %v, want NOT_EMPTY", err)
 	}
 	b.Delete(t, b.Config())
@@ -59,7 +59,7 @@ func TestInterruptedRestoreNeverOpens(t *testing.T) {
 		}
 	}
 	check(r.Commit(ctx))
-	if _, err := begin(); !refusal.Is(err, refusal.NotEmpty) {
+	if _, err := begin(); !errcode.Is(err, errcode.NotEmpty) {
 		t.Errorf("over a finished restore: got %v, want NOT_EMPTY", err)
 	}
 

@@ -69,7 +69,7 @@ func TestJoiningNeverMakesAnEmptyMajority(t *testing.T) {
 
 func TestMayRestoreOverAnUnfinishedRestore(t *testing.T) {
 	v := broker.SurveyOf("new new 9", 3)
-	if err := v.MayRestore("S"); !refusal.Is(err, refusal.NotEmpty) {
+	if err := v.MayRestore("S"); !errcode.Is(err, errcode.NotEmpty) {
 		t.Errorf("over a fleet: got %v, want NOT_EMPTY", err)
 	}
 	v.MarkRestoring("c")
@@ -98,7 +98,7 @@ func TestDiskHolds(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Shutdown()
-	if small, huge := s.DiskHolds(1, 3), s.DiskHolds(math.MaxInt/4, 3); small != nil || !refusal.Is(huge, refusal.EstateFull) {
+	if small, huge := s.DiskHolds(1, 3), s.DiskHolds(math.MaxInt/4, 3); small != nil || !errcode.Is(huge, errcode.EstateFull) {
 		t.Errorf("got %v for a byte, and %v for exabytes", small, huge)
 	}
 }

@@ -127,7 +127,7 @@ func (s *Service) SetEvicted(ctx context.Context, act records.Act, id string, ev
 	case err != nil:
 		return 0, err
 	case !records.Exists(node):
-		return 0, refusal.New(refusal.UnknownNode, "ESTATE has no data node %q; tenure estate status lists them", id)
+		return 0, errcode.New(errcode.UnknownNode, "ESTATE has no data node %q; tenure estate status lists them", id)
 	case act.DryRun || node.Evicted == evicted:
 		return position, nil
 	}

@@ -202,7 +202,7 @@ func TestDeletedStreamIsRecoveredFromDisk(t *testing.T) {
 	check(t, err)
 	eventually(t, "the copy has the page", func() bool { _, err := s.Do(ctx, get); return err == nil })
 	brokers.DeleteStream(t, "CREWLET_ESTATE")
-	eventually(t, "reads are refused", func() bool { _, err := s.Do(ctx, get); return refusal.Is(err, refusal.EstateNotServed) })
+	eventually(t, "reads are refused", func() bool { _, err := s.Do(ctx, get); return errcode.Is(err, errcode.EstateNotServed) })
 	stop()
 	s, _ = start(t, s.Store, "a", dir, quiet)
 	_, _, err = s.Reanchor(ctx, records.Act{}, "a")
@@ -290,7 +290,7 @@ func TestTwoCollectors(t *testing.T) {
 	collect(2)
 	status, err := a.Overview(ctx)
 	check(t, err)
-	if _, _, err := b.GetFile(ctx, "damaged", 0); !refusal.Is(err, refusal.ObjectMissing) || *status.ObjectsMissing != 1 || log.Count("objects_missing") == 0 {
+	if _, _, err := b.GetFile(ctx, "damaged", 0); !errcode.Is(err, errcode.ObjectMissing) || *status.ObjectsMissing != 1 || log.Count("objects_missing") == 0 {
 		t.Errorf("a file without a chunk: %v, with %d counted as missing", err, *status.ObjectsMissing)
 	}
 	if _, got, err := b.GetFile(ctx, "kept", 0); !bytes.Equal(got, data) {

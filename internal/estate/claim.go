@@ -84,7 +84,7 @@ func (s *Service) claimNext(ctx context.Context, claim records.Request) (records
 }
 
 func lostRace(err error) bool {
-	return refusal.Is(err, refusal.TaskTaken, refusal.TaskClosed, refusal.TaskBlocked, refusal.UnknownRecord)
+	return errcode.Is(err, errcode.TaskTaken, errcode.TaskClosed, errcode.TaskBlocked, errcode.UnknownRecord)
 }
 
 // changedAfter reports whether the node's own copy has a version of a task from after a position.

@@ -100,7 +100,7 @@ func TestASyncNeedsLevelFour(t *testing.T) {
 		Method: records.Put, Kind: events.EstatePage, ID: "help/a", Text: new(records.LongText("")), By: "person:ada", Op: records.OpID(),
 		Synced: true, Origin: records.Origin{To: "help/", Document: "a"},
 	})
-	if !refusal.Is(err, refusal.NeedsUpgrade) {
+	if !errcode.Is(err, errcode.NeedsUpgrade) {
 		t.Errorf("got %v", err)
 	}
 }

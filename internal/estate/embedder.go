@@ -91,7 +91,7 @@ func (r *replica) embed(ctx context.Context, batch []records.Record) error {
 		texts[i] = embeddedText(rec)
 	}
 	vectors, err := r.Embeddings.Embed(ctx, texts)
-	switch later, temporary := errors.AsType[*openai.LaterError](err); {
+	switch later, temporary := errors.AsType[*llm.LaterError](err); {
 	case temporary:
 		r.embedder.retryAt = time.Now().Add(min(later.After, time.Hour))
 		return err

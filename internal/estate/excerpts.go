@@ -47,13 +47,13 @@ func passageOf(text, query string, earlier ...records.Exchange) string {
 
 // wantedPieces returns numbers of pieces, the most wanted first. After those that match comes what follows the best one.
 func wantedPieces(pieces []records.Piece, query string, earlier []records.Exchange) (wanted []int) {
-	var index recall.Index
+	var index textsearch.Index
 	for i, piece := range pieces {
-		index.Put(recall.Document{ID: strconv.Itoa(i), Text: piece.Lead + piece.Text})
+		index.Put(textsearch.Document{ID: strconv.Itoa(i), Text: piece.Lead + piece.Text})
 	}
 
 	hits := index.Search(query, len(pieces), nil)
-	var subject []recall.Hit
+	var subject []textsearch.Hit
 	for _, x := range slices.Backward(earlier) {
 		found := index.Search(x.Asked, len(pieces), nil)
 		if singlesOut(found, len(pieces)) {
@@ -80,7 +80,7 @@ func wantedPieces(pieces []records.Piece, query string, earlier []records.Exchan
 
 // singlesOut reports whether the best of so many pieces scores twice as much as the median. The name of a row does that,
 // and the name of a column does not.
-func singlesOut(hits []recall.Hit, pieces int) bool {
+func singlesOut(hits []textsearch.Hit, pieces int) bool {
 	return len(hits) > 0 && (len(hits) <= pieces/2 || hits[0].Score > 2*hits[pieces/2].Score)
 }
 

@@ -47,7 +47,7 @@ func (x *Index) Put(r records.Record) {
 // Passages returns what a turn opens with if the folder is too large to be passed whole.
 func (x *Index) Passages(query string, earlier []records.Exchange) []records.Passage {
 	q := records.Request{Query: query, Earlier: earlierOf(earlier)}
-	c := choice{hits: x.find(q, query, recall.Vector{}, openingPages), subject: x.subjectPages(q, nil)}
+	c := choice{hits: x.find(q, query, textsearch.Vector{}, openingPages), subject: x.subjectPages(q, nil)}
 	all, _ := c.passages(q, func(path string) (records.Record, error) { return x.stored[path], nil })
 
 	return all
@@ -55,7 +55,7 @@ func (x *Index) Passages(query string, earlier []records.Exchange) []records.Pas
 
 // Find returns the paths of the best records.
 func (x *Index) Find(query string, limit int) (paths []string) {
-	for _, hit := range x.words.search(query, recall.Vector{}, limit, func(records.Key) bool { return true }) {
+	for _, hit := range x.words.search(query, textsearch.Vector{}, limit, func(records.Key) bool { return true }) {
 		paths = append(paths, keyOf(hit.ID).ID)
 	}
 	return paths

@@ -97,7 +97,7 @@ func (s *Service) upload(ctx context.Context, name string, data []byte) error {
 	}
 	// Replaced files do not count towards max_size, but must not fill the broker's disk until they are collected.
 	if e := s.Company().Estate; e != nil && int64(size)+int64(len(data)) > 2*e.MaxSize {
-		return refusal.New(refusal.EstateFull, "current, replaced and deleted files would take more than twice estate.max_size; raise it, or wait until they are collected after estate.object_grace")
+		return errcode.New(errcode.EstateFull, "current, replaced and deleted files would take more than twice estate.max_size; raise it, or wait until they are collected after estate.object_grace")
 	}
 	return objects.Put(ctx, name, data)
 }
@@ -117,7 +117,7 @@ func (s *Service) getFile(ctx context.Context, path string, version int, cached 
 	}
 	data, err := s.download(ctx, res.Object, res.File.SHA256)
 	if errors.Is(err, events.ErrNotFound) {
-		err = refusal.New(refusal.ObjectMissing, "the bytes of file %s are lost or damaged; put it again with version %d, or delete it", path, res.File.Version)
+		err = errcode.New(errcode.ObjectMissing, "the bytes of file %s are lost or damaged; put it again with version %d, or delete it", path, res.File.Version)
 	}
 	return res, data, err
 }

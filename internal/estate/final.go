@@ -40,7 +40,7 @@ func FoldFinal(ctx context.Context, store broker.Store, shell *commands.Shell, c
 	r := newReplica(s)
 	s.replica.Store(r)
 	if err := r.foldAll(ctx); err != nil {
-		f.err = refusal.New(refusal.EstateNotServed, "the estate cannot be read from this history: %v", err)
+		f.err = errcode.New(errcode.EstateNotServed, "the estate cannot be read from this history: %v", err)
 	}
 	return f
 }
@@ -96,7 +96,7 @@ func (f *FinalCopy) Do(ctx context.Context, q records.Request) (records.Result, 
 // GetFile refuses: a history has the records of files, and not their bytes.
 func (f *FinalCopy) GetFile(ctx context.Context, path string, version int) (records.Result, []byte, error) {
 	res, err := f.Do(ctx, records.Request{Method: records.Get, Kind: events.EstateFile, ID: path, Version: version})
-	return res, nil, cmp.Or[error](err, refusal.New(refusal.ObjectMissing, "an export does not have the bytes of files; a backup does"))
+	return res, nil, cmp.Or[error](err, errcode.New(errcode.ObjectMissing, "an export does not have the bytes of files; a backup does"))
 }
 
 // Overview lists the data nodes that the history names. It does not know their copies, the vectors, or the size on the broker.

@@ -72,7 +72,7 @@ func TestWriteOnACopyThatHasNotReadItsEviction(t *testing.T) {
 	_, err := current.SetEvicted(t.Context(), records.Act{Actor: "ada", Reason: "test"}, "lagging", true)
 	check(t, err)
 	page := records.Request{Method: records.Put, Kind: events.EstatePage, ID: "p", Text: new(records.LongText("text")), Op: records.OpID("1")}
-	if _, err := lagging.Do(t.Context(), page); !refusal.Is(err, refusal.EstateNotServed) || !strings.Contains(err.Error(), "lagging: evicted") {
+	if _, err := lagging.Do(t.Context(), page); !errcode.Is(err, errcode.EstateNotServed) || !strings.Contains(err.Error(), "lagging: evicted") {
 		t.Errorf("got %v, want ESTATE_NOT_SERVED because of the eviction", err)
 	}
 	if lagging.State() == projections.CopyOutOfService {

@@ -40,7 +40,7 @@ func (s *Service) Maintain(ctx context.Context) error {
 }
 
 // overtaken reports whether a chore was refused because its task has changed.
-func overtaken(err error) bool { return lostRace(err) || refusal.Is(err, refusal.StaleVersion) }
+func overtaken(err error) bool { return lostRace(err) || errcode.Is(err, errcode.StaleVersion) }
 
 // ReopenTasks reopens the tasks of a seat whose mailbox is being retired, and with it their wake-ups. A failure does
 // not hold up the retirement, because Maintain finds the tasks that are left.

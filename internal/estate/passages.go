@@ -90,7 +90,7 @@ func (r *replica) passages(ctx context.Context, q records.Request) (res records.
 		return res, err
 	}
 
-	var meanings map[string]recall.Vector
+	var meanings map[string]textsearch.Vector
 	if res.Semantic && len(q.Earlier) > 0 {
 		meanings = r.meaningsOf(ctx, stretchesOf(q.Earlier), deadline)
 	}
@@ -107,9 +107,9 @@ func (r *replica) passages(ctx context.Context, q records.Request) (res records.
 
 // A choice has the pages that a turn may open with.
 type choice struct {
-	hits    []recall.Hit // of its mail
-	subject []string     // paths of the pages that its conversation may be about
-	folder  []string     // paths of all of the seat's pages; nil if they are too large to be passed whole
+	hits    []textsearch.Hit // of its mail
+	subject []string         // paths of the pages that its conversation may be about
+	folder  []string         // paths of all of the seat's pages; nil if they are too large to be passed whole
 }
 
 // paths returns the pages in the order in which they get room. A small folder is passed whole, unless it has more pages
@@ -137,9 +137,9 @@ func (c choice) paths(q records.Request) (paths []string) {
 }
 
 // hasEveryWord reports whether a hit matches all words of a query that count in a search. One word alone may match by chance.
-func hasEveryWord(hit recall.Hit, query string) bool {
-	var index recall.Index
-	index.Put(recall.Document{Text: query})
+func hasEveryWord(hit textsearch.Hit, query string) bool {
+	var index textsearch.Index
+	index.Put(textsearch.Document{Text: query})
 	itself := index.Search(query, 1, nil)
 	if hit.Weak || len(itself) == 0 || len(itself[0].Why) < 2 {
 		return false

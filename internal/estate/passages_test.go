@@ -169,7 +169,7 @@ func TestTheSubjectIsFoundByMeaningOrElseByWords(t *testing.T) {
 	endpoint := httptest.NewServer(http.HandlerFunc(embedBoats))
 	t.Cleanup(endpoint.Close)
 	s, _ := start(t, natstest.R1(t).Store(0), "n", t.TempDir(), quiet, func(s *estate.Service) {
-		s.Embeddings = &openai.Embeddings{Width: 2, Endpoint: openai.Endpoint{URL: endpoint.URL, Model: "m"}}
+		s.Embeddings = &llm.Embeddings{Width: 2, Endpoint: llm.Endpoint{URL: endpoint.URL, Model: "m"}}
 	})
 	for path, title := range map[string]string{"help/a": "Deposit", "help/b": "Kayak", "staff/c": "Kayak"} {
 		putPage(t, s, path, title+strings.Repeat(" lorem", 900))

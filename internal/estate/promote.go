@@ -38,7 +38,7 @@ func (s *Service) Promote(ctx context.Context, memories Memories, held map[event
 		if err == nil {
 			continue
 		}
-		if !refusal.Is(err, refusal.UnknownRecord) {
+		if !errcode.Is(err, errcode.UnknownRecord) {
 			return err
 		}
 		skill, seats := s.shareable(ctx, memories, shared)
@@ -49,7 +49,7 @@ func (s *Service) Promote(ctx context.Context, memories Memories, held map[event
 		_, err = s.Do(ctx, records.Request{
 			Method: records.Put, Kind: events.EstatePage, ID: path, Text: &text, By: records.BySeat(seats[0]), Op: promotionOp(path),
 		})
-		if refusal.Is(err, refusal.StaleVersion, refusal.UnknownRecord) { // written or deleted by somebody
+		if errcode.Is(err, errcode.StaleVersion, errcode.UnknownRecord) { // written or deleted by somebody
 			continue
 		}
 		if err != nil {

@@ -24,9 +24,9 @@ const (
 // wordIndex finds records by their words. A page is in it twice, whole and in pieces, and both scores count alike: the
 // words of a question matter more where they stand together. Headings and shared phrases add to that.
 type wordIndex struct {
-	whole    recall.Index // by records.Key
-	pieces   recall.Index // by pieceID
-	headings recall.Index // all those of a page, by records.Key
+	whole    textsearch.Index // by records.Key
+	pieces   textsearch.Index // by pieceID
+	headings textsearch.Index // all those of a page, by records.Key
 	pages    map[records.Key]indexedPage
 }
 
@@ -86,16 +86,16 @@ func (x *wordIndex) put(r records.Record, text string) {
 	k := records.KeyOf(r)
 	x.remove(k)
 	if k.Kind != events.EstatePage {
-		x.whole.Put(recall.Document{ID: k.String(), Text: text})
+		x.whole.Put(textsearch.Document{ID: k.String(), Text: text})
 		return
 	}
 	title := []string{titleOf(r.Text)}
-	x.whole.Put(recall.Document{ID: k.String(), Text: text, About: slices.Repeat(title, titleInPage)})
-	x.headings.Put(recall.Document{ID: k.String(), Text: headingsOf(r.Text)})
+	x.whole.Put(textsearch.Document{ID: k.String(), Text: text, About: slices.Repeat(title, titleInPage)})
+	x.headings.Put(textsearch.Document{ID: k.String(), Text: headingsOf(r.Text)})
 
 	pieces := records.Pieces(r.Text, pieceOfPage)
 	for i, piece := range pieces {
-		x.pieces.Put(recall.Document{ID: pieceID(k, i), Text: piece.Lead + piece.Text, About: append(slices.Repeat(title, titleInPiece), namesOf(r))})
+		x.pieces.Put(textsearch.Document{ID: pieceID(k, i), Text: piece.Lead + piece.Text, About: append(slices.Repeat(title, titleInPiece), namesOf(r))})
 	}
 
 	if x.pages == nil {
@@ -114,10 +114,10 @@ func (x *wordIndex) remove(k records.Key) {
 }
 
 // search returns the best of the records that keep accepts. The others do not even count in its statistics.
-func (x *wordIndex) search(query string, meaning recall.Vector, limit int, keep func(records.Key) bool) []recall.Hit {
+func (x *wordIndex) search(query string, meaning textsearch.Vector, limit int, keep func(records.Key) bool) []textsearch.Hit {
 	hits := x.whole.SearchWith(query, meaning, max(limit, candidates), func(id string) bool { return keep(keyOf(id)) })
 
-	var pages []*recall.Hit
+	var pages []*textsearch.Hit
 	for i, h := range hits {
 		if keyOf(h.ID).Kind == events.EstatePage {
 			pages = append(pages, &hits[i])
@@ -125,7 +125,7 @@ func (x *wordIndex) search(query string, meaning recall.Vector, limit int, keep 
 	}
 	if len(pages) > 0 && len(meaning.Values) == 0 { // pieces have no vectors, so a page that only its meaning has found would lose
 		x.rescore(query, pages, 10*len(hits), keep)
-		slices.SortStableFunc(hits, func(a, b recall.Hit) int { return cmp.Compare(b.Score, a.Score) })
+		slices.SortStableFunc(hits, func(a, b textsearch.Hit) int { return cmp.Compare(b.Score, a.Score) })
 	}
 
 	return hits[:min(len(hits), limit)]
@@ -133,7 +133,7 @@ func (x *wordIndex) search(query string, meaning recall.Vector, limit int, keep 
 
 // rescore takes a closer look at the pages that a query has found, which come best first. It reads so many hits of the other
 // indexes as depth says.
-func (x *wordIndex) rescore(query string, pages []*recall.Hit, depth int, keep func(records.Key) bool) {
+func (x *wordIndex) rescore(query string, pages []*textsearch.Hit, depth int, keep func(records.Key) bool) {
 	pieces := x.pieces.Search(query, depth, func(id string) bool { return keep(keyOfPiece(id)) })
 	byPiece := map[records.Key]float64{} // as a share of the best piece of all, since the two indexes have scales of their own
 	for _, piece := range slices.Backward(pieces) {

@@ -45,13 +45,13 @@ func (s *Service) Reanchor(ctx context.Context, act records.Act, from string) (p
 	for _, c := range copies {
 		a.Generation = max(a.Generation, c.Generation)
 	}
-	does = fmt.Sprintf("replace ESTATE and every copy with the %s of node %s, as of position %d", plain.Count(int(source.Records), "record"), from, source.Position)
+	does = fmt.Sprintf("replace ESTATE and every copy with the %s of node %s, as of position %d", display.Count(int(source.Records), "record"), from, source.Position)
 	if from == "" {
 		info, err := s.stream().Info(ctx)
 		if err != nil {
 			return 0, "", err
 		}
-		does = fmt.Sprintf("discard every copy, and rebuild it from the %s that ESTATE has", plain.Count(info.Messages, "event"))
+		does = fmt.Sprintf("discard every copy, and rebuild it from the %s that ESTATE has", display.Count(info.Messages, "event"))
 	}
 	if act.DryRun {
 		return a.position, does, nil
@@ -75,7 +75,7 @@ func checkReanchor(copies, presences []records.CopyStatus, from string) (source 
 	for _, c := range copies {
 		silent := c.State == string(projections.CopyUnknown)
 		if serves(c.State) || silent && slices.ContainsFunc(presences, func(p records.CopyStatus) bool { return p.Node == c.Node && serves(p.State) }) {
-			return source, refusal.New(refusal.StillServed, "node %s still serves the estate; reanchor is for when no copy does", c.Node)
+			return source, errcode.New(errcode.StillServed, "node %s still serves the estate; reanchor is for when no copy does", c.Node)
 		}
 		if c.Node == from && !silent {
 			source = c
@@ -83,7 +83,7 @@ func checkReanchor(copies, presences []records.CopyStatus, from string) (source 
 	}
 	switch {
 	case from != source.Node:
-		err = refusal.New(refusal.UnknownNode, "%q is not a running data node; tenure estate status lists them", from)
+		err = errcode.New(errcode.UnknownNode, "%q is not a running data node; tenure estate status lists them", from)
 	case from != "" && !source.Complete:
 		err = noCompleteCopy(from)
 	}
@@ -91,7 +91,7 @@ func checkReanchor(copies, presences []records.CopyStatus, from string) (source 
 }
 
 func noCompleteCopy(node string) error {
-	return refusal.New(refusal.EstateNotServed, "node %s has no complete copy; choose the node with the highest position in tenure estate status", node)
+	return errcode.New(errcode.EstateNotServed, "node %s has no complete copy; choose the node with the highest position in tenure estate status", node)
 }
 
 // awaitAdoption lets the operator's next call find the new generation. Being asked makes a copy check at once.

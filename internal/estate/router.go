@@ -55,7 +55,7 @@ func (s *Service) Do(ctx context.Context, q records.Request) (records.Result, er
 	case *res.Lag > 0:
 		what += fmt.Sprintf(" in the most advanced copy, whose lag is %d", *res.Lag)
 	}
-	return res, refusal.New(refusal.UnknownRecord, "there is no %s", what)
+	return res, errcode.New(errcode.UnknownRecord, "there is no %s", what)
 }
 
 func pick(seed string, n int) int {
@@ -159,13 +159,13 @@ func (a *attempts) settledBy(node string, res records.Result, err error) bool {
 		if a.best == nil || (point{a.best.Generation, a.best.Position}).before(point{res.Generation, res.Position}) {
 			a.best = &res
 		}
-	case refusal.Is(err, codeOutOfService, codeRebuilding, refusal.UnknownCommand):
-		a.reasons[node], a.retry = refusal.Of(err).Message, a.retry || refusal.Is(err, codeRebuilding)
+	case errcode.Is(err, codeOutOfService, codeRebuilding, errcode.UnknownCommand):
+		a.reasons[node], a.retry = errcode.Of(err).Message, a.retry || errcode.Is(err, codeRebuilding)
 	case errors.Is(err, broker.ErrNoListener):
 		a.reasons[node], a.retry = "not running", true
-	case a.unknown && refusal.Is(err, refusal.EstateFull, refusal.UnknownSeat): // the record is unchanged, so the earlier attempt can still land
+	case a.unknown && errcode.Is(err, errcode.EstateFull, errcode.UnknownSeat): // the record is unchanged, so the earlier attempt can still land
 		a.reasons[node] = err.Error()
-	case refusal.Of(err) != nil && !errors.Is(err, events.ErrUnknown) && !refusal.Is(err, refusal.Failed, refusal.Panicked, refusal.ReplyUnusable):
+	case errcode.Of(err) != nil && !errors.Is(err, events.ErrUnknown) && !errcode.Is(err, errcode.Failed, errcode.Panicked, errcode.ReplyUnusable):
 		return true
 	default:
 		nothingDone := !errors.Is(err, events.ErrUnknown) && (errors.Is(err, events.ErrBusy) || errors.Is(err, events.ErrUnavailable))
@@ -186,6 +186,6 @@ func (a *attempts) failure() error {
 	case a.unavailable:
 		return fmt.Errorf("%w, and nothing was done (%s)", events.ErrUnavailable, cmp.Or(reasons, "timed out"))
 	default:
-		return refusal.New(refusal.EstateNotServed, "no copy of the estate is in service (%s); see tenure estate status", cmp.Or(reasons, "no live node has the role data"))
+		return errcode.New(errcode.EstateNotServed, "no copy of the estate is in service (%s); see tenure estate status", cmp.Or(reasons, "no live node has the role data"))
 	}
 }

@@ -34,8 +34,8 @@ type searchIndex struct {
 	deletions uint64
 	pending   int // documents whose words are not indexed yet
 
-	baseline []recall.Vector // of recall.Everyday
-	retryAt  time.Time       // after a failure of the endpoint
+	baseline []textsearch.Vector // of textsearch.Everyday
+	retryAt  time.Time           // after a failure of the endpoint
 }
 
 type document struct {
@@ -45,7 +45,7 @@ type document struct {
 }
 
 type vector struct {
-	recall.Vector
+	textsearch.Vector
 	digest string
 }
 
@@ -145,13 +145,13 @@ func (x *searchIndex) attach(k records.Key) {
 }
 
 // embedded reports whether a document has a vector of its current text from this model, or from any if that is nil.
-func (x *searchIndex) embedded(k records.Key, model *openai.Embeddings) bool {
+func (x *searchIndex) embedded(k records.Key, model *llm.Embeddings) bool {
 	v, ok := x.vectors[k]
 	return ok && v.digest == x.documents[k].digest && (model == nil || v.Model == model.Model && len(v.Values) == model.Width)
 }
 
 // unembedded returns the digests of the texts that lack a vector.
-func (x *searchIndex) unembedded(model *openai.Embeddings) map[records.Key]string {
+func (x *searchIndex) unembedded(model *llm.Embeddings) map[records.Key]string {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	pending := map[records.Key]string{}
@@ -175,7 +175,7 @@ func (r *replica) followVectors(ctx context.Context) {
 			e, _, _ := decode[events.RecordEmbedded](r.Service, m, nil)
 			x.mu.Lock()
 			if k := (records.Key{Kind: e.Kind, ID: e.ID}); e.ID != "" {
-				x.vectors[k] = vector{recall.Vector{Model: e.Model, Values: e.Values}, e.Digest}
+				x.vectors[k] = vector{textsearch.Vector{Model: e.Model, Values: e.Values}, e.Digest}
 				x.attach(k)
 			}
 			x.vectorsAt = m.Seq
@@ -186,9 +186,9 @@ func (r *replica) followVectors(ctx context.Context) {
 }
 
 // queryVector returns the zero vector if there is nothing to compare it with, or if the endpoint fails.
-func (r *replica) queryVector(ctx context.Context, q records.Request) recall.Vector {
+func (r *replica) queryVector(ctx context.Context, q records.Request) textsearch.Vector {
 	if r.Embeddings == nil {
-		return recall.Vector{}
+		return textsearch.Vector{}
 	}
 	x, useful := &r.index, false
 	x.mu.Lock()
@@ -199,11 +199,11 @@ func (r *replica) queryVector(ctx context.Context, q records.Request) recall.Vec
 	}
 	texts, retryAt := []string{shorten.Runes(q.Query, embeddedRunes, "")}, x.retryAt
 	if x.baseline == nil {
-		texts = append(texts, recall.Everyday...)
+		texts = append(texts, textsearch.Everyday...)
 	}
 	x.mu.Unlock()
 	if !useful || time.Now().Before(retryAt) {
-		return recall.Vector{}
+		return textsearch.Vector{}
 	}
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
@@ -212,7 +212,7 @@ func (r *replica) queryVector(ctx context.Context, q records.Request) recall.Vec
 	defer x.mu.Unlock()
 	if err != nil {
 		x.retryAt = time.Now().Add(queryBackoff)
-		return recall.Vector{}
+		return textsearch.Vector{}
 	}
 	if len(vectors) > 1 {
 		x.baseline = vectors[1:]
@@ -229,7 +229,7 @@ func (r *replica) fetchBaseline(ctx context.Context) {
 	if !needed {
 		return
 	}
-	if vectors, err := r.Embeddings.Embed(ctx, recall.Everyday); err == nil {
+	if vectors, err := r.Embeddings.Embed(ctx, textsearch.Everyday); err == nil {
 		x.mu.Lock()
 		defer x.mu.Unlock()
 		x.baseline = vectors
@@ -258,9 +258,9 @@ func (r *replica) search(ctx context.Context, q records.Request) (res records.Re
 }
 
 // find returns what matches the request's query, the best first. It reports whether vectors took part.
-func (r *replica) find(ctx context.Context, q records.Request) (_ []recall.Hit, semantic bool, _ error) {
+func (r *replica) find(ctx context.Context, q records.Request) (_ []textsearch.Hit, semantic bool, _ error) {
 	if !r.index.complete() {
-		return nil, false, refusal.New(codeRebuilding, "still indexing for search")
+		return nil, false, errcode.New(codeRebuilding, "still indexing for search")
 	}
 	if strings.TrimSpace(q.Query) == "" {
 		return nil, false, nil
@@ -272,7 +272,7 @@ func (r *replica) find(ctx context.Context, q records.Request) (_ []recall.Hit, 
 }
 
 // find searches the records that a request may see.
-func (x *searchIndex) find(q records.Request, text string, meaning recall.Vector, limit int) []recall.Hit {
+func (x *searchIndex) find(q records.Request, text string, meaning textsearch.Vector, limit int) []textsearch.Hit {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 
@@ -280,7 +280,7 @@ func (x *searchIndex) find(q records.Request, text string, meaning recall.Vector
 }
 
 // titlesOf returns the titles of some pages, by the ids of their hits.
-func (x *searchIndex) titlesOf(hits []recall.Hit) map[string]string {
+func (x *searchIndex) titlesOf(hits []textsearch.Hit) map[string]string {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 
@@ -294,7 +294,7 @@ func (x *searchIndex) titlesOf(hits []recall.Hit) map[string]string {
 
 // meaningsOf returns the vectors of some texts, or nil if the endpoint does not answer by a deadline. Unlike queryVector, it
 // does not back off then: an endpoint that is too slow for these may still manage the query itself.
-func (r *replica) meaningsOf(ctx context.Context, texts []string, deadline time.Time) map[string]recall.Vector {
+func (r *replica) meaningsOf(ctx context.Context, texts []string, deadline time.Time) map[string]textsearch.Vector {
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 
@@ -311,7 +311,7 @@ func (r *replica) meaningsOf(ctx context.Context, texts []string, deadline time.
 	r.index.mu.Lock()
 	defer r.index.mu.Unlock()
 
-	meanings := map[string]recall.Vector{}
+	meanings := map[string]textsearch.Vector{}
 	for i, text := range texts {
 		meanings[text] = vectors[i].Among(r.index.baseline)
 	}

@@ -15,13 +15,13 @@ const catchUpTimeout = time.Second
 
 // Refusals between nodes, after which the router asks the next one.
 const (
-	codeOutOfService refusal.Code = "out_of_service"
-	codeRebuilding   refusal.Code = "rebuilding"
+	codeOutOfService errcode.Code = "out_of_service"
+	codeRebuilding   errcode.Code = "rebuilding"
 )
 
-var errRebuilding = refusal.New(codeRebuilding, "rebuilding")
+var errRebuilding = errcode.New(codeRebuilding, "rebuilding")
 
-func outOfService(reason string) error { return refusal.New(codeOutOfService, "%s", reason) }
+func outOfService(reason string) error { return errcode.New(codeOutOfService, "%s", reason) }
 
 // point is a position in one generation of ESTATE.
 type point struct {
@@ -141,7 +141,7 @@ func (r *replica) read(ctx context.Context, q records.Request) (res records.Resu
 	case records.Chores:
 		return r.chores(ctx)
 	default:
-		err = refusal.New(refusal.UnknownCommand, "this build has no method %q", q.Method)
+		err = errcode.New(errcode.UnknownCommand, "this build has no method %q", q.Method)
 	}
 	return res, err
 }
@@ -179,7 +179,7 @@ func (r *replica) earlier(ctx context.Context, newest row, version int) (records
 			low = position + 1
 		}
 	}
-	return records.Record{}, refusal.New(refusal.BeforeHistory, "version %d of %s is no longer kept; the newest is %d", version, k, newest.Record.Version)
+	return records.Record{}, errcode.New(errcode.BeforeHistory, "version %d of %s is no longer kept; the newest is %d", version, k, newest.Record.Version)
 }
 
 func (r *replica) nextVersion(ctx context.Context, a anchor, k records.Key, from uint64) (records.Record, uint64, error) {

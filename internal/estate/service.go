@@ -53,7 +53,7 @@ type Deps struct {
 	Timings
 	Store      broker.Store
 	Shell      *commands.Shell
-	Embeddings *openai.Embeddings // may be nil
+	Embeddings *llm.Embeddings // may be nil
 	Log        *slog.Logger
 
 	// OpenDisk is nil on a node without the role data.
@@ -157,7 +157,7 @@ func (s *Service) requireOn(ctx context.Context) error {
 		continue
 	}
 	if !s.On() {
-		return refusal.New(refusal.EstateOff, "the company has no estate; add `estate: {}` to the company file and apply it")
+		return errcode.New(errcode.EstateOff, "the company has no estate; add `estate: {}` to the company file and apply it")
 	}
 	return nil
 }

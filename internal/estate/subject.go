@@ -98,10 +98,10 @@ func stretchesOf(earlier []records.Exchange) []string {
 
 // named returns those of the hits whose titles an earlier message has mentioned, the most recently mentioned first. Unlike
 // a score, that does not fade while follow-ups happen to share words with other pages.
-func named(hits []recall.Hit, titles map[string]string, earlier []records.Exchange) (found []recall.Hit) {
-	var messages recall.Index
+func named(hits []textsearch.Hit, titles map[string]string, earlier []records.Exchange) (found []textsearch.Hit) {
+	var messages textsearch.Index
 	for i, x := range earlier {
-		messages.Put(recall.Document{ID: strconv.Itoa(i + 1), Text: x.Asked})
+		messages.Put(textsearch.Document{ID: strconv.Itoa(i + 1), Text: x.Asked})
 	}
 
 	mentioned := map[string]int{} // the number of the newest such message
@@ -114,22 +114,22 @@ func named(hits []recall.Hit, titles map[string]string, earlier []records.Exchan
 		}
 	}
 
-	found = slices.DeleteFunc(slices.Clone(hits), func(h recall.Hit) bool { return mentioned[h.ID] == 0 })
-	slices.SortStableFunc(found, func(a, b recall.Hit) int { return cmp.Compare(mentioned[b.ID], mentioned[a.ID]) })
+	found = slices.DeleteFunc(slices.Clone(hits), func(h textsearch.Hit) bool { return mentioned[h.ID] == 0 })
+	slices.SortStableFunc(found, func(a, b textsearch.Hit) int { return cmp.Compare(mentioned[b.ID], mentioned[a.ID]) })
 
 	// A word such as "prints" is in many titles, so each message names only its best page.
-	return slices.CompactFunc(found, func(a, b recall.Hit) bool { return mentioned[a.ID] == mentioned[b.ID] })
+	return slices.CompactFunc(found, func(a, b textsearch.Hit) bool { return mentioned[a.ID] == mentioned[b.ID] })
 }
 
 // subjectPages returns the paths of the pages that a conversation may be about, the likeliest first and some more than once.
 // meanings has the vectors of its stretches, if there are any. The number of searches does not grow with the conversation.
-func (x *searchIndex) subjectPages(q records.Request, meanings map[string]recall.Vector) (paths []string) {
+func (x *searchIndex) subjectPages(q records.Request, meanings map[string]textsearch.Vector) (paths []string) {
 	if len(q.Earlier) == 0 {
 		return nil
 	}
 
-	var rankings [][]recall.Hit
-	searched := map[string][]recall.Hit{} // in a short conversation, the stretches are the same
+	var rankings [][]textsearch.Hit
+	searched := map[string][]textsearch.Hit{} // in a short conversation, the stretches are the same
 	for _, text := range stretchesOf(q.Earlier) {
 		if _, done := searched[text]; !done {
 			searched[text] = x.find(q, text, meanings[text], candidates)
@@ -142,7 +142,7 @@ func (x *searchIndex) subjectPages(q records.Request, meanings map[string]recall
 
 	// Within a stretch, an older subject can outscore a newer one that only a word or two have named.
 	for _, turn := range slices.Backward(q.Earlier[max(0, len(q.Earlier)-singleTurns):]) {
-		rankings = append(rankings, x.find(q, turn.Asked, recall.Vector{}, 1))
+		rankings = append(rankings, x.find(q, turn.Asked, textsearch.Vector{}, 1))
 	}
 
 	for place := range openingPages {

@@ -99,7 +99,7 @@ func (m *Memories) skillBy(ctx context.Context, w Wish, name string, change func
 // TeachSkill gives the seat a skill, or replaces its text. summary may be "".
 func (m *Memories) TeachSkill(ctx context.Context, w Wish, name, summary, body string) (position uint64, err error) {
 	id := events.NewRowID(events.KindSkill, strings.TrimSpace(name))
-	return m.act(ctx, w, id, refusal.NotLearned, func(k *knowledge.Seat) (knowledge.Change, bool, error) {
+	return m.act(ctx, w, id, errcode.NotLearned, func(k *knowledge.Seat) (knowledge.Change, bool, error) {
 		return k.TeachSkill(w.Handle, name, summary, body, w.By, w.Why)
 	})
 }
@@ -107,9 +107,9 @@ func (m *Memories) TeachSkill(ctx context.Context, w Wish, name, summary, body s
 // onRow has a seat's writer change a row that the seat has, or had. called names the row to people.
 func (m *Memories) onRow(ctx context.Context, w Wish, id events.RowID, called string, decide decision) (position uint64, err error) {
 	if s := m.of(w.Handle); s != nil && s.unreadable(id) {
-		return 0, refusal.New(refusal.HolderUnavailable, "this node cannot read %s of seat %q, and has not changed it: update this node if a newer build wrote it, or drop it with `tenure memory forget`", called, w.Handle)
+		return 0, errcode.New(errcode.HolderUnavailable, "this node cannot read %s of seat %q, and has not changed it: update this node if a newer build wrote it, or drop it with `tenure memory forget`", called, w.Handle)
 	}
-	return m.act(ctx, w, id, refusal.UnknownRow, func(k *knowledge.Seat) (knowledge.Change, bool, error) {
+	return m.act(ctx, w, id, errcode.UnknownRow, func(k *knowledge.Seat) (knowledge.Change, bool, error) {
 		if k.At(id) == 0 {
 			return knowledge.Change{}, false, fmt.Errorf("seat %q has no %s; `tenure memory ls %s` lists what it remembers", w.Handle, called, w.Handle)
 		}
@@ -119,18 +119,18 @@ func (m *Memories) onRow(ctx context.Context, w Wish, id events.RowID, called st
 
 // act has a seat's writer change one row, and returns the position of its newest version. code is what
 // a refusal by decide has.
-func (m *Memories) act(ctx context.Context, w Wish, id events.RowID, code refusal.Code, decide decision) (position uint64, err error) {
+func (m *Memories) act(ctx context.Context, w Wish, id events.RowID, code errcode.Code, decide decision) (position uint64, err error) {
 	s := m.of(w.Handle)
 	switch {
 	case s == nil:
-		return 0, refusal.New(refusal.HolderUnavailable, "this node has not read the memory of seat %q yet, or has just released the seat; try again in a few seconds", w.Handle)
+		return 0, errcode.New(errcode.HolderUnavailable, "this node has not read the memory of seat %q yet, or has just released the seat; try again in a few seconds", w.Handle)
 	case w.Epoch != s.fence.Tenure.Epoch:
-		return 0, refusal.New(refusal.OtherTenure, "seat %q has changed hands since the command was given; look at the seat and try again", w.Handle)
+		return 0, errcode.New(errcode.OtherTenure, "seat %q has changed hands since the command was given; look at the seat and try again", w.Handle)
 	}
 	judge := func(k *knowledge.Seat) (knowledge.Change, bool, error) {
 		c, known, err := decide(k)
 		if err != nil {
-			err = refusal.New(code, "%v", err)
+			err = errcode.New(code, "%v", err)
 		}
 		return c, known, err
 	}

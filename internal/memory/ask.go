@@ -59,7 +59,7 @@ func (a *Asker) Serve() {
 }
 
 // Ask has the seat's holder answer. Errors: *knowledge.BeforeHistoryError, and refusals with the
-// codes refusal.NoHolder and refusal.HolderUnavailable.
+// codes errcode.NoHolder and errcode.HolderUnavailable.
 func (a *Asker) Ask(ctx context.Context, handle string, q knowledge.Inquiry) (knowledge.Answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, askFor)
 	defer cancel()
@@ -76,7 +76,7 @@ func (a *Asker) Ask(ctx context.Context, handle string, q knowledge.Inquiry) (kn
 	case err != nil:
 		return knowledge.Answer{}, unavailable(handle, cmp.Or(why, err))
 	case now.Owner == "":
-		return knowledge.Answer{}, refusal.New(refusal.NoHolder, "no node holds seat %q, and only its holder knows what it remembers; `tenure seat explain %s` says why", handle, handle)
+		return knowledge.Answer{}, errcode.New(errcode.NoHolder, "no node holds seat %q, and only its holder knows what it remembers; `tenure seat explain %s` says why", handle, handle)
 	case now.Epoch == seen.Epoch:
 		return knowledge.Answer{}, unavailable(handle, why)
 	}
@@ -88,7 +88,7 @@ func (a *Asker) Ask(ctx context.Context, handle string, q knowledge.Inquiry) (kn
 }
 
 func unavailable(handle string, why error) error {
-	return refusal.New(refusal.HolderUnavailable, "the node that holds seat %q did not say what the seat remembers; try again in a few seconds: %v", handle, why)
+	return errcode.New(errcode.HolderUnavailable, "the node that holds seat %q did not say what the seat remembers; try again in a few seconds: %v", handle, why)
 }
 
 // newest asks the log which tenure the seat has.

@@ -29,7 +29,7 @@ func BenchmarkTurns(b *testing.B) {
 		})
 		b.Cleanup(m.Close)
 		tenure := commands.Tenure{Lease: events.SeatLease("dev"), Owner: shell.Self(), Epoch: 1}
-		if err := m.Up(b.Context(), part.Held{Tenure: tenure}); err != nil {
+		if err := m.Up(b.Context(), component.Held{Tenure: tenure}); err != nil {
 			b.Fatal(err)
 		}
 		var turns atomic.Int64

@@ -117,7 +117,7 @@ func TestMemoryWithoutABroker(t *testing.T) {
 		a.conn.Faults.CutOff(false)
 		f.Advance(time.Minute)
 		a.says("recall", `{"query":"fact","limit":20}`, `"searched":100`)
-		a.down(part.Voluntary)
+		a.down(component.Voluntary)
 		deskOf(t, f, "b").up().says("recall", `{"query":"fact"}`, `"searched":100`)
 	})
 }
@@ -197,7 +197,7 @@ func TestMemoryOfATurnInALongOutage(t *testing.T) {
 		a.conn.Faults.CutOff(false)
 		f.Advance(time.Minute)
 		a.says("person", `{"handle":"ops"}`, `"turns":2`)
-		a.down(part.Voluntary)
+		a.down(component.Voluntary)
 		deskOf(t, f, "b").up().says("person", `{"handle":"ops"}`, `"turns":2`)
 	})
 }
@@ -213,7 +213,7 @@ func TestMemoryCountsWhatTurnsBeginWith(t *testing.T) {
 		if opened := a.opening("when are deploys?"); !strings.Contains(opened, friday) || !strings.Contains(opened, monday) {
 			t.Fatalf("a turn begins with %s", opened)
 		}
-		a.down(part.Voluntary)
+		a.down(component.Voluntary)
 		r, found, err := f.Op.Row(t.Context(), "dev", events.NewRowID(events.KindUse, string(events.KindUse)))
 		if err != nil || !found {
 			t.Fatalf("the log has no counts: %v", err)
@@ -282,7 +282,7 @@ func TestMemoryFinishesForgetting(t *testing.T) {
 				a.conn.Faults.CutOff(true)
 			}()
 			a.says("forget", args(`{"id":%q,"why":"wrong"}`, note(friday)), `"pending"`)
-			a.down(part.Fenced)
+			a.down(component.Fenced)
 			b.up()
 			b.conn.Faults.CutOff(true)
 			f.Advance(10 * time.Second)
@@ -329,13 +329,13 @@ func TestMemoryRefusesPeople(t *testing.T) {
 		if _, _, err := a.Forget(t.Context(), wish, events.NewRowID(events.KindSkill, "dance")); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := a.PinSkill(t.Context(), wish, "dance", true); !refusal.Is(err, refusal.UnknownRow) || !strings.Contains(err.Error(), "forgotten") {
+		if _, err := a.PinSkill(t.Context(), wish, "dance", true); !errcode.Is(err, errcode.UnknownRow) || !strings.Contains(err.Error(), "forgotten") {
 			t.Errorf("pinned: %v", err)
 		}
-		if _, err := a.PinSkill(t.Context(), wish, "sing", true); !refusal.Is(err, refusal.UnknownRow) || !strings.Contains(err.Error(), `no skill "sing"`) {
+		if _, err := a.PinSkill(t.Context(), wish, "sing", true); !errcode.Is(err, errcode.UnknownRow) || !strings.Contains(err.Error(), `no skill "sing"`) {
 			t.Errorf("pinned: %v", err)
 		}
-		if _, err := a.TeachSkill(t.Context(), wish, "dance", "", "Left, right."); !refusal.Is(err, refusal.NotLearned) || !strings.Contains(err.Error(), "ada") {
+		if _, err := a.TeachSkill(t.Context(), wish, "dance", "", "Left, right."); !errcode.Is(err, errcode.NotLearned) || !strings.Contains(err.Error(), "ada") {
 			t.Errorf("taught: %v", err)
 		}
 	})

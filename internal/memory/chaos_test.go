@@ -82,14 +82,14 @@ func (c *chaos) move(to, how int) string {
 	c.f.Advance(65 * time.Second) // no outage is under way
 	c.lost, c.bad = c.lost || c.bad, false
 	if how < 2 {
-		c.nodes[c.now].down([]part.Mode{part.Voluntary, part.Fenced}[how])
+		c.nodes[c.now].down([]component.Mode{component.Voluntary, component.Fenced}[how])
 		c.up[c.now] = false
 	}
 	next := c.nodes[to]
 	next.conn.Faults.CutOff(false)
 	next.conn.Faults.Delay(0)
 	if c.up[to] {
-		next.down(part.Fenced)
+		next.down(component.Fenced)
 	}
 	next.up()
 	c.up[to], c.now = true, to
@@ -108,7 +108,7 @@ func (c *chaos) calm(t *testing.T) {
 	c.f.Advance(3 * time.Minute)
 	for i, d := range c.nodes {
 		if c.up[i] && i != c.now {
-			d.down(part.Fenced)
+			d.down(component.Fenced)
 		}
 	}
 	for _, mail := range due(t, c.f) {
@@ -151,7 +151,7 @@ func TestMemoryInChaos(t *testing.T) {
 			}
 			holder := c.nodes[c.now]
 			before := knows(holder)
-			holder.down(part.Voluntary)
+			holder.down(component.Voluntary)
 			if after := knows(deskOf(t, f, "d").up()); before != after && !c.lost {
 				t.Errorf("the holder knows\n%s\nand the next one\n%s", before, after)
 			}

@@ -52,7 +52,7 @@ func deskOf(t *testing.T, f *seattest.Fleet, node string) *desk {
 }
 
 // deskWith is deskOf with an endpoint for embeddings.
-func deskWith(t *testing.T, f *seattest.Fleet, node string, e *openai.Embeddings) *desk {
+func deskWith(t *testing.T, f *seattest.Fleet, node string, e *llm.Embeddings) *desk {
 	t.Helper()
 	d := &desk{t: t, conn: f.Conn.Peer(), log: &seattest.Records{}}
 	d.shell = commands.New(seattest.NewLog(d.conn), d.conn.Subjects(), f.Boot(node))
@@ -62,7 +62,7 @@ func deskWith(t *testing.T, f *seattest.Fleet, node string, e *openai.Embeddings
 	})
 	t.Cleanup(func() {
 		d.conn.Faults.CutOff(true)
-		d.down(part.Fenced)
+		d.down(component.Fenced)
 		d.conn.Faults.Settle()
 		_ = d.conn.Close()
 	})
@@ -85,10 +85,10 @@ func (d *desk) tryUp() error {
 	if d.tenure, err = d.shell.Claim(d.t.Context(), events.SeatLease("dev"), commands.Claim{TTL: time.Minute, Protocol: 4}, old); err != nil {
 		d.t.Fatal(err)
 	}
-	return d.Up(d.t.Context(), part.Held{Tenure: d.tenure})
+	return d.Up(d.t.Context(), component.Held{Tenure: d.tenure})
 }
 
-func (d *desk) down(mode part.Mode) {
+func (d *desk) down(mode component.Mode) {
 	d.t.Helper()
 	if err := d.Down(context.WithoutCancel(d.t.Context()), "dev", mode); err != nil {
 		d.t.Fatal(err)

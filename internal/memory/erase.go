@@ -23,7 +23,7 @@ func (m *Memories) DropWarm() {
 func (m *Memories) Reread(ctx context.Context, handle string, epoch uint64, erased func(key string) bool) error {
 	s := m.of(handle)
 	if s == nil || s.fence.Tenure.Epoch != epoch || !s.isWhole() {
-		return refusal.New(refusal.HolderUnavailable, "this node has not read the memory of seat %q yet, or has just released the seat", handle)
+		return errcode.New(errcode.HolderUnavailable, "this node has not read the memory of seat %q yet, or has just released the seat", handle)
 	}
 	if err := s.dropErased(ctx, erased); err != nil { // first, so that the changes that wait build on none of them
 		return err
@@ -77,7 +77,7 @@ func (m *Memories) Settle(ctx context.Context, handle string) error {
 		err = s.stored(ctx, func(*knowledge.Seat) (knowledge.Change, bool, error) { return knowledge.Change{}, true, nil })
 	}
 	if err != nil {
-		return refusal.New(refusal.HolderUnavailable, "a change to the memory of seat %q may still be under way (%v); try again in a few seconds", handle, err)
+		return errcode.New(errcode.HolderUnavailable, "a change to the memory of seat %q may still be under way (%v); try again in a few seconds", handle, err)
 	}
 	return nil
 }

@@ -47,7 +47,7 @@ func TestRereadFollowsAnErasure(t *testing.T) {
 		}
 		for _, d := range []*desk{a, b} {
 			if d == b {
-				a.down(part.Voluntary)
+				a.down(component.Voluntary)
 				b.up()
 			}
 			d.says("recall", `{"query":"deploys"}`, "!Friday")

@@ -35,7 +35,7 @@ func TestMemoryFollowsTheSeat(t *testing.T) {
 		}
 		a.says("remember", `{"text":"Learned after the copy was made"}`, `"stored"`)
 		a.says("person", `{"handle":"ops","learned":"is in Lisbon"}`, `"stored"`) // the target has fenced nothing yet
-		a.down(part.Voluntary)
+		a.down(component.Voluntary)
 		b.up()
 		b.says("forget", args(`{"id":%q,"why":"wrong"}`, note(friday)), `"stored"`)
 		b.says("person", `{"handle":"ops"}`, "evening", "Lisbon")
@@ -47,7 +47,7 @@ func TestMemoryFollowsTheSeat(t *testing.T) {
 			}
 		}
 
-		b.down(part.Voluntary)
+		b.down(component.Voluntary)
 		a.up()
 		if opened := a.opening("deploys"); strings.Contains(opened, "Friday") || !strings.Contains(opened, monday) {
 			t.Errorf("a turn on a begins with %s", opened)
@@ -89,7 +89,7 @@ func TestMemoryOfAFormerHolder(t *testing.T) {
 		}
 		b.says("person", `{"handle":"ops"}`, `"turns":3`)
 
-		if err := a.Up(t.Context(), part.Held{Tenure: a.tenure}); !errors.As(err, new(*aggregates.FencedError)) {
+		if err := a.Up(t.Context(), component.Held{Tenure: a.tenure}); !errors.As(err, new(*aggregates.FencedError)) {
 			t.Errorf("a former holder takes the memory over again: %v", err)
 		}
 	})
@@ -105,7 +105,7 @@ func TestMemoryChangeThatLandsLate(t *testing.T) {
 		a.says("skill", `{"name":"deploy","body":"old","reason":"new"}`, "")
 		a.says("skill", `{"name":"deploy","body":"new","reason":"better"}`, "")
 		a.conn.Faults.Settle()
-		a.down(part.Voluntary)
+		a.down(component.Voluntary)
 		deskOf(t, f, "b").up().says("skill", `{"name":"deploy"}`, `"new"`)
 	})
 }
@@ -122,7 +122,7 @@ func TestMemoryChangeThatItsRepeatOvertakes(t *testing.T) {
 		f.Advance(5 * time.Second)
 		a.says("skill", `{"name":"deploy","body":"new","reason":"better"}`, "")
 		a.conn.Faults.Settle()
-		a.down(part.Voluntary)
+		a.down(component.Voluntary)
 		deskOf(t, f, "b").up().says("skill", `{"name":"deploy"}`, `"body":"new"`)
 	})
 }
@@ -133,10 +133,10 @@ func TestMemoryIsRefusedWhole(t *testing.T) {
 	play(t, func(t *testing.T, f *seattest.Fleet) {
 		a := deskOf(t, f, "a").up()
 		a.says("remember", args(`{"text":%q}`, friday), `"stored"`)
-		a.down(part.Voluntary)
+		a.down(component.Voluntary)
 		b := deskOf(t, f, "b")
 		b.conn.Faults.CutOff(true)
-		if err := b.Up(t.Context(), part.Held{Tenure: a.tenure}); !errors.Is(err, events.ErrUnavailable) {
+		if err := b.Up(t.Context(), component.Held{Tenure: a.tenure}); !errors.Is(err, events.ErrUnavailable) {
 			t.Fatalf("up without a broker: %v", err)
 		}
 		b.says("recall", `{"query":"deploys"}`, "refused")

@@ -26,13 +26,13 @@ func TestMemoryForeign(t *testing.T) {
 		for i := range events.RowVersions + 2 { // so that the oldest versions are dropped
 			a.up()
 			a.says("skill", fmt.Sprintf(`{"name":"deploy","body":"Ask %d.","reason":"x"}`, i), `"stored"`)
-			a.down(part.Voluntary)
+			a.down(component.Voluntary)
 		}
 		a.up()
 		intrude(tenure, 1)
 		intrude(row, 1)
 		a.says("skill", `{"name":"deploy","body":"Ask ops.","reason":"x"}`, `"stored"`)
-		a.down(part.Voluntary)
+		a.down(component.Voluntary)
 		intrude(tenure, events.RowVersions)
 		a.up().says("skill", `{"name":"deploy"}`, "Ask ops.")
 		a.says("skill", `{"name":"deploy","body":"Ask ada.","reason":"x"}`, `"stored"`)
@@ -65,9 +65,9 @@ func TestMemoryOfANewerBuild(t *testing.T) {
 			a := deskOf(t, f, "a").up()
 			a.says("remember", args(`{"text":%q}`, friday), `"stored"`)
 			a.says("remember", args(`{"text":%q}`, monday), `"stored"`)
-			a.down(part.Voluntary)
+			a.down(component.Voluntary)
 			spoil(t, f, c.subject, c.name, c.version)
-			contains(t, fmt.Sprint(a.Up(t.Context(), part.Held{Tenure: a.tenure})), "`tenure memory forget dev "+c.id+"`")
+			contains(t, fmt.Sprint(a.Up(t.Context(), component.Held{Tenure: a.tenure})), "`tenure memory forget dev "+c.id+"`")
 			for id, want := range map[events.RowID]bool{events.RowID(c.id): true, note(friday): false, "note-*": false, "row-_tenure": false} {
 				if at, err := a.DropUnreadable(t.Context(), "dev", id); err != nil || (at > 0) != want {
 					t.Errorf("dropping %s: position %d, %v", id, at, err)
@@ -87,7 +87,7 @@ func TestMemoryOfANewerBuild(t *testing.T) {
 func TestMemoryChangesNoDamagedRow(t *testing.T) {
 	t.Parallel()
 	play(t, func(t *testing.T, f *seattest.Fleet) {
-		deskOf(t, f, "a").up().down(part.Voluntary)
+		deskOf(t, f, "a").up().down(component.Voluntary)
 		spoil(t, f, "person."+events.RowKey("ops"), "person-learned", "1")
 		b := deskOf(t, f, "b").up()
 		if n := b.log.Count("memory_row_unread"); n != 1 {

@@ -41,7 +41,7 @@ func TestW3SeatIsIntroducedOnce(t *testing.T) {
 		if works(a, "w3", events.OutcomeDone) {
 			t.Error("VIOLATION: the seat was told twice")
 		}
-		a.down(part.Voluntary)
+		a.down(component.Voluntary)
 		b := on("b")
 		if works(b, "w4", events.OutcomeDone) {
 			t.Error("the next node tells it again")

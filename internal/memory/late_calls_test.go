@@ -34,7 +34,7 @@ func TestSuccessorLearnsOfALateResult(t *testing.T) {
 		if a.awaitsCall() {
 			t.Error("a tenure waits for its own call")
 		}
-		a.down(part.Fenced)
+		a.down(component.Fenced)
 		b := deskOf(t, f, "b").up()
 		if !b.awaitsCall() {
 			t.Error("the successor does not wait")
@@ -76,7 +76,7 @@ func TestLateResultBringsNothingErasedBack(t *testing.T) {
 	play(t, func(t *testing.T, f *seattest.Fleet) {
 		a := deskOf(t, f, "a").up()
 		turn, result := a.begins(45_000)
-		a.down(part.Fenced)
+		a.down(component.Fenced)
 		if err := a.Rows.Erase(t.Context(), "dev", result.ID(), 1000); err != nil {
 			t.Fatal(err)
 		}

@@ -35,7 +35,7 @@ func TestMemoryForgottenStaysForgotten(t *testing.T) {
 		if n := found(t, f, "4711"); n > 0 {
 			t.Errorf("%d messages have it again", n)
 		}
-		b.down(part.Voluntary)
+		b.down(component.Voluntary)
 		deskOf(t, f, "c").up().says("recall", `{"query":"safe"}`, `"searched":0`)
 	})
 }
@@ -61,7 +61,7 @@ func TestMemoryOfALateSummary(t *testing.T) {
 		f.Advance(day)
 		b.learns() // about all
 		a.conn.Faults.Settle()
-		b.down(part.Voluntary)
+		b.down(component.Voluntary)
 		c := deskOf(t, f, "c").up()
 		c.says("person", `{"handle":"ops"}`, `"turns":600,`)
 		c.says("recall", `{"query":"nightly build"}`, `"searched":6}`)
@@ -80,7 +80,7 @@ func TestLateTurnWhoseAnswerIsLost(t *testing.T) {
 		go func() { recorded <- a.turned(a.tenure, "w1", "r1", "the late delivery") }()
 		synctest.Wait() // it is about to ask again
 		a.conn.Faults.CutOff(true)
-		a.down(part.Fenced)
+		a.down(component.Fenced)
 		f.Advance(time.Minute)
 		a.conn.Faults.CutOff(false)
 		if err := <-recorded; err != nil {
@@ -108,7 +108,7 @@ func TestFactThatWasKeptUnheard(t *testing.T) {
 		}()
 		a.says("remember", args(`{"text":%q}`, friday), `"pending"`)
 		f.Advance(2 * time.Minute)
-		a.down(part.Fenced)
+		a.down(component.Fenced)
 		for _, mail := range due(t, f) {
 			if err := b.looksBack(mail, nil); err != nil {
 				t.Fatal(err)

@@ -69,13 +69,13 @@ func TestMemoryLearns(t *testing.T) {
 		}{
 			{"merged", at.learns, 606},
 			{"moved", func() {
-				a.down(part.Voluntary)
+				a.down(component.Voluntary)
 				at = deskOf(t, f, "b").up()
 			}, 606},
 			{"a day later", func() { f.Advance(24 * time.Hour); at.learns() }, 606},
 			{"a week later", func() { f.Advance(7 * 24 * time.Hour); at.learns() }, 6},
 			{"moved again", func() {
-				at.down(part.Voluntary)
+				at.down(component.Voluntary)
 				at = deskOf(t, f, "c").up()
 			}, 6},
 		} {
@@ -166,7 +166,7 @@ func TestMemoryForgetsSummaries(t *testing.T) {
 		if n := found(t, f, "nightly"); n != 0 {
 			t.Errorf("%d messages still say it", n)
 		}
-		a.down(part.Voluntary)
+		a.down(component.Voluntary)
 		b.up().says("person", `{"handle":"ops"}`, `"turns":0,`)
 		if old := b.asks(knowledge.Inquiry{Want: knowledge.WantRows, At: &knowledge.When{Time: time.Now()}}); len(old.Rows) > 0 {
 			t.Errorf("people can still read %d turns", len(old.Rows))
@@ -209,7 +209,7 @@ func TestSummariesAreWorded(t *testing.T) {
 	}{{words(full), 5}, {words(""), 0}, {&falters{words: full}, 4}} {
 		play(t, func(t *testing.T, f *seattest.Fleet) {
 			a := deskOf(t, f, "a")
-			a.Chat = &openai.Chat{Endpoint: openai.Endpoint{URL: "https://models.acme.example/", Client: http.Client{Transport: c.model}}}
+			a.Chat = &llm.Chat{Endpoint: llm.Endpoint{URL: "https://models.acme.example/", Client: http.Client{Transport: c.model}}}
 			a.up()
 			for i := range 501 {
 				if err := a.turned(a.tenure, fmt.Sprint("w", i), fmt.Sprint("r", i), "restart the nightly build"); err != nil {
@@ -231,16 +231,16 @@ func TestSkillIsDrafted(t *testing.T) {
 	t.Parallel()
 	texts := []string{"Read the log.", "Ask the team."}
 	for _, c := range []struct {
-		chat *openai.Chat
+		chat *llm.Chat
 		want string
 	}{
 		{nil, "has no language model"},
-		{&openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: words("")}}}, "no route"},
-		{&openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: words("Read, then ask.")}}}, "Read, then ask."},
+		{&llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: words("")}}}, "no route"},
+		{&llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: words("Read, then ask.")}}}, "Read, then ask."},
 	} {
 		a := memory.Asker{Here: memory.New(memory.Deps{Chat: c.chat, Now: clock.FromTime})}
 		text, err := a.Draft(t.Context(), "release notes", texts)
-		if err != nil && refusal.Is(err, refusal.NoModel) {
+		if err != nil && errcode.Is(err, errcode.NoModel) {
 			text = err.Error()
 		}
 		if !strings.Contains(text, c.want) {

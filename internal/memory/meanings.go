@@ -24,13 +24,13 @@ const (
 
 // meanings turns texts into vectors, for all seats of a node.
 type meanings struct {
-	endpoint *openai.Embeddings // nil: there is none
-	began    time.Time          // when this process did
+	endpoint *llm.Embeddings // nil: there is none
+	began    time.Time       // when this process did
 	log      *slog.Logger
 
-	mu       sync.Mutex      // guards what follows
-	everyday []recall.Vector // of recall.Everyday, once prepare has them
-	rests    time.Time       // until then the endpoint is not asked
+	mu       sync.Mutex          // guards what follows
+	everyday []textsearch.Vector // of textsearch.Everyday, once prepare has them
+	rests    time.Time           // until then the endpoint is not asked
 }
 
 // model describes the model that makes the vectors.
@@ -38,7 +38,7 @@ func (m *meanings) model() events.EmbeddingModel {
 	return events.EmbeddingModel{Model: m.endpoint.Model, Width: m.endpoint.Width, Since: m.began}
 }
 
-// prepare gets the vectors of recall.Everyday, which of needs. A slow endpoint takes longer for so many texts than a
+// prepare gets the vectors of textsearch.Everyday, which of needs. A slow endpoint takes longer for so many texts than a
 // question can wait. If it fails, the next call tries again.
 func (m *meanings) prepare(ctx context.Context) {
 	m.mu.Lock()
@@ -47,7 +47,7 @@ func (m *meanings) prepare(ctx context.Context) {
 	if has {
 		return
 	}
-	if vectors, err := m.ask(ctx, recall.Everyday); err == nil {
+	if vectors, err := m.ask(ctx, textsearch.Everyday); err == nil {
 		m.mu.Lock()
 		m.everyday = vectors
 		m.mu.Unlock()
@@ -55,21 +55,21 @@ func (m *meanings) prepare(ctx context.Context) {
 }
 
 // of returns the vector of a question, or the zero vector if the endpoint does not answer in time.
-func (m *meanings) of(ctx context.Context, question string) recall.Vector {
+func (m *meanings) of(ctx context.Context, question string) textsearch.Vector {
 	if m.endpoint == nil || strings.TrimSpace(question) == "" {
-		return recall.Vector{}
+		return textsearch.Vector{}
 	}
 	m.mu.Lock()
 	everyday := m.everyday
 	m.mu.Unlock()
 	if everyday == nil {
-		return recall.Vector{}
+		return textsearch.Vector{}
 	}
 	ctx, cancel := context.WithTimeout(ctx, questionFor)
 	defer cancel()
 	vectors, err := m.ask(ctx, []string{shorten.Runes(question, maxMeant, "")})
 	if err != nil {
-		return recall.Vector{}
+		return textsearch.Vector{}
 	}
 	return vectors[0].Among(everyday)
 }
@@ -78,7 +78,7 @@ func (m *meanings) of(ctx context.Context, question string) recall.Vector {
 var errResting = errors.New("the embeddings endpoint failed a moment ago, and is not asked yet")
 
 // ask returns the vector of each text. Errors are errResting and those of the endpoint.
-func (m *meanings) ask(ctx context.Context, texts []string) ([]recall.Vector, error) {
+func (m *meanings) ask(ctx context.Context, texts []string) ([]textsearch.Vector, error) {
 	m.mu.Lock()
 	resting := time.Now().Before(m.rests)
 	m.mu.Unlock()
@@ -86,7 +86,7 @@ func (m *meanings) ask(ctx context.Context, texts []string) ([]recall.Vector, er
 		return nil, errResting
 	}
 	vectors, err := m.endpoint.Embed(ctx, texts)
-	var later *openai.LaterError
+	var later *llm.LaterError
 	if errors.As(err, &later) {
 		rest := min(max(later.After, restMin), restMax)
 		m.log.Warn("embeddings_unavailable", "err", err, "again_in", rest,

@@ -30,7 +30,7 @@ type model struct {
 
 	mu     sync.Mutex // guards what follows
 	faults []string   // of the next answers, one each
-	asked  int        // texts, without those of recall.Everyday
+	asked  int        // texts, without those of textsearch.Everyday
 }
 
 // since returns how many texts it was asked for since the last call.
@@ -45,7 +45,7 @@ func (m *model) since() int {
 func (m *model) next(texts []string) (fault string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if !slices.Contains(texts, recall.Everyday[0]) {
+	if !slices.Contains(texts, textsearch.Everyday[0]) {
 		m.asked += len(texts)
 	}
 	if len(m.faults) > 0 {
@@ -57,8 +57,8 @@ func (m *model) next(texts []string) (fault string) {
 	return fault
 }
 
-func (m *model) endpoint(name string) *openai.Embeddings {
-	return &openai.Embeddings{Endpoint: openai.Endpoint{URL: "https://models.acme.example/v1/embeddings", Model: name, Client: http.Client{Transport: m}}, Width: width}
+func (m *model) endpoint(name string) *llm.Embeddings {
+	return &llm.Embeddings{Endpoint: llm.Endpoint{URL: "https://models.acme.example/v1/embeddings", Model: name, Client: http.Client{Transport: m}}, Width: width}
 }
 
 const width = 64
@@ -229,7 +229,7 @@ func TestMeaningsFollowTheSeat(t *testing.T) {
 			{"the old one again", b, "m2", 0},
 			{"the new one again", deskWith(t, f, "e", later.endpoint("m2")).runs(), "m2", 0},
 		} {
-			at.down(part.Voluntary)
+			at.down(component.Voluntary)
 			_, _ = old.since(), later.since()
 			at = step.next.up()
 			f.Advance(5 * time.Minute)
@@ -266,7 +266,7 @@ func TestMeaningsAtRelease(t *testing.T) {
 		if early := vectors(t, f); len(early) > 0 {
 			t.Fatalf("the log has %v already", early)
 		}
-		a.down(part.Voluntary)
+		a.down(component.Voluntary)
 		if stored := vectors(t, f); len(stored) != 1 {
 			t.Errorf("the log has %v, want the vector of %s", stored, note(green))
 		}

@@ -14,8 +14,8 @@ import (
 
 // TestSeatsOwnModelsWordItsSummaries, with their fallbacks, and without their reasoning.
 func TestSeatsOwnModelsWordItsSummaries(t *testing.T) {
-	saying := func(text string) *openai.Chat {
-		return &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: words(text)}}}
+	saying := func(text string) *llm.Chat {
+		return &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: words(text)}}}
 	}
 	play(t, func(t *testing.T, f *seattest.Fleet) {
 		a := deskOf(t, f, "a")
@@ -40,7 +40,7 @@ func TestSeatsOwnModelsWordItsSummaries(t *testing.T) {
 func TestWithoutReflectionNoModelWordsASummary(t *testing.T) {
 	play(t, func(t *testing.T, f *seattest.Fleet) {
 		a := deskOf(t, f, "a")
-		a.Chat = &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: words("By the node.")}}}
+		a.Chat = &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: words("By the node.")}}}
 		a.NoReflection = func(string) bool { return true }
 		a.up()
 		for i := range 501 {

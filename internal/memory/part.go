@@ -61,10 +61,10 @@ type Deps struct {
 	Shares func(handle string) bool
 	Log    *slog.Logger
 	// Embeddings turns texts into vectors. If it is nil, searches go by words alone.
-	Embeddings *openai.Embeddings
+	Embeddings *llm.Embeddings
 	// Chat is a language model that looks back for seats and words summaries. If it is nil, seats
 	// look back only if their own agents do.
-	Chat *openai.Chat
+	Chat *llm.Chat
 	// Models, if it is not nil, returns the models that word a seat's summaries in place of Chat, or nil.
 	Models func(handle string) *provider.Chain
 	// Meter counts what learning passes spend; nil: nothing does.
@@ -121,12 +121,12 @@ func New(d Deps) *Memories {
 	}
 }
 
-// Name implements part.Part.
+// Name implements component.Part.
 func (m *Memories) Name() string { return "memory" }
 
-// Up implements part.Part. It takes the memory over, which fences the previous holder, and then reads
+// Up implements component.Part. It takes the memory over, which fences the previous holder, and then reads
 // all rows. An error refuses the seat: no turn begins with half a memory.
-func (m *Memories) Up(ctx context.Context, held part.Held) error {
+func (m *Memories) Up(ctx context.Context, held component.Held) error {
 	handle := held.Tenure.Lease.ID
 	t := m.takeOver(ctx, held.Tenure)
 	s, err := t.seat, t.err
@@ -155,20 +155,20 @@ func (m *Memories) Up(ctx context.Context, held part.Held) error {
 // flushFor bounds how long a release waits for what is not written yet.
 const flushFor = 10 * time.Second
 
-// Down implements part.Part. It logs the changes that the broker does not take in time, and gives them
+// Down implements component.Part. It logs the changes that the broker does not take in time, and gives them
 // up: they must not hold up a release.
-func (m *Memories) Down(ctx context.Context, handle string, mode part.Mode) error {
+func (m *Memories) Down(ctx context.Context, handle string, mode component.Mode) error {
 	s := m.of(handle)
 	if s == nil {
 		return nil
 	}
-	if mode == part.Voluntary {
+	if mode == component.Voluntary {
 		s.flush(ctx)
 	}
 	s.close()
 	ctx, cancel := context.WithTimeout(ctx, announceFor)
 	defer cancel()
-	if mode == part.Fenced {
+	if mode == component.Fenced {
 		m.announceRecent(ctx, s)
 	}
 	m.remindNext(ctx, s)

@@ -54,7 +54,7 @@ func TestPreload(t *testing.T) {
 				if err != nil || len(rows) != round*turns || !slices.EqualFunc(rows, bulk[run.Seat], func(a, b events.Message) bool { return a.Seq == b.Seq }) {
 					t.Fatalf("round %d: %s has %d rows, and %d in bulk: %v", round, run.Seat, len(rows), len(bulk[run.Seat]), err)
 				}
-				if err := d.Up(t.Context(), part.Held{Tenure: tenure}); err != nil {
+				if err := d.Up(t.Context(), component.Held{Tenure: tenure}); err != nil {
 					t.Fatal(err)
 				}
 				if d.Open(&run); run.Knew != newest[i] {

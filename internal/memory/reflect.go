@@ -224,7 +224,7 @@ func (r reflection) Run(ctx context.Context, req turn.Request, calls turn.Calls)
 	}()
 	reply, err := r.agent.Run(ctx, req, calls)
 	looked = err == nil
-	if err != nil && ctx.Err() == nil && costs(r.agent) && !errors.Is(err, turn.ErrFenced) && !errors.Is(err, child.ErrAlive) {
+	if err != nil && ctx.Err() == nil && costs(r.agent) && !errors.Is(err, turn.ErrFenced) && !errors.Is(err, subprocess.ErrAlive) {
 		if len(due.Alike) == 0 && aboutTurns(r.agent, err) && s.givesUp() {
 			looked = true
 			s.Log.Warn("look_back_given_up", "turn", s.back.from[0], "err", err, "do", "nothing for a single turn: the seat goes on with its later turns. If this keeps happening, run `tenure provider check`")

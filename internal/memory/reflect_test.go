@@ -72,7 +72,7 @@ func TestLateTurnReachesTheHolder(t *testing.T) {
 	t.Parallel()
 	play(t, func(t *testing.T, f *seattest.Fleet) {
 		a := deskOf(t, f, "a").up()
-		a.down(part.Fenced)
+		a.down(component.Fenced)
 		b := deskOf(t, f, "b").up()
 		if err := a.turned(a.tenure, "w1", "r1", "the late delivery"); err != nil {
 			t.Fatal(err)
@@ -93,7 +93,7 @@ func TestLastTurnOfAnUnknowingHolder(t *testing.T) {
 			t.Fatal(err)
 		}
 		a.says("remember", args(`{"text":%q}`, friday), `"stored"`)
-		a.down(part.Fenced)
+		a.down(component.Fenced)
 		b.isReminded(f)
 		b.says("recall", `{"query":"delivery"}`, "the late delivery")
 		b.says("recall", `{"query":"deploys"}`, friday)
@@ -255,7 +255,7 @@ func TestNextHolderLooksBack(t *testing.T) {
 		}
 		a := on("a")
 		works(a, "w1")
-		a.down(part.Voluntary)
+		a.down(component.Voluntary)
 		b := on("b")
 		b.looksBackWith(due(t, f)[0], " ") // no answer
 		works(b, "w2")
@@ -283,7 +283,7 @@ func TestNextHolderLooksBackAtWhatIsLeft(t *testing.T) {
 		}
 		a := on("a", "w1")
 		a.looksBackWith(due(t, f)[0], " ") // no answer
-		a.down(part.Voluntary)
+		a.down(component.Voluntary)
 		b := on("b", "w2")
 		all := due(t, f)
 		if len(all) != 3 {
@@ -297,7 +297,7 @@ func TestNextHolderLooksBackAtWhatIsLeft(t *testing.T) {
 		if !seen["w1"] || !seen["w2"] {
 			t.Errorf("the agent has seen %v", seen)
 		}
-		if b.down(part.Voluntary); len(due(t, f)) != 3 {
+		if b.down(component.Voluntary); len(due(t, f)) != 3 {
 			t.Error("the next node is to look back at turns that the seat has looked back at")
 		}
 	})
@@ -322,7 +322,7 @@ func (d *desk) looksBackWith(e turn.TriggerEvent, says string) {
 
 func (d *desk) looksBackAt(e turn.TriggerEvent, endpoint http.RoundTripper) {
 	d.t.Helper()
-	model := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}}}
+	model := turn.Model{Chat: &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}}}
 	req := turn.Request{Seat: "dev", Epoch: d.tenure.Epoch, Events: []turn.TriggerEvent{e}}
 	if _, err := d.Reflection(model).Run(d.t.Context(), req, held{}); err != nil {
 		d.t.Errorf("it is to be tried again: %v", err)

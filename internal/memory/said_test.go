@@ -44,7 +44,7 @@ func TestFactThatReturnsIsNewest(t *testing.T) {
 			a.says("remember", args(`{"text":%q}`, step[0]), step[1])
 			a.says("person", args(`{"handle":"ops","learned":%q}`, step[0]), step[1])
 		}
-		a.down(part.Voluntary)
+		a.down(component.Voluntary)
 		var o knowledge.Opening
 		if err := json.Unmarshal([]byte(deskOf(t, f, "b").up().opening("Where does Olga park?")), &o); err != nil {
 			t.Fatal(err)

@@ -271,7 +271,7 @@ func TestScopesStayApart(t *testing.T) {
 				for range 120 {
 					switch c.random.IntN(16) {
 					case 0:
-						c.down([]part.Mode{part.Voluntary, part.Fenced}[c.random.IntN(2)])
+						c.down([]component.Mode{component.Voluntary, component.Fenced}[c.random.IntN(2)])
 						c.desk = desks[c.random.IntN(2)].up()
 					case 1:
 						c.age(f)

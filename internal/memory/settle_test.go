@@ -53,14 +53,14 @@ func TestASlowWriteRereadsOnlyWhatFollowsIt(t *testing.T) {
 			t.Errorf("%d reads after %d slow writes", n, slow)
 		}
 		a.conn.Faults.Delay(0)
-		a.down(part.Voluntary)
+		a.down(component.Voluntary)
 		deskOf(t, f, "b").up().says("skill", `{"name":"deploy"}`, args("version %d", quick+slow))
 	})
 }
 
 func TestSettleIsRefusedWithoutTheMemory(t *testing.T) {
 	play(t, func(t *testing.T, f *seattest.Fleet) {
-		if err := deskOf(t, f, "a").Settle(t.Context(), "dev"); !refusal.Is(err, refusal.HolderUnavailable) {
+		if err := deskOf(t, f, "a").Settle(t.Context(), "dev"); !errcode.Is(err, errcode.HolderUnavailable) {
 			t.Errorf("got %v", err)
 		}
 	})

@@ -32,7 +32,7 @@ func TestSwappedMemories(t *testing.T) {
 				play(t, func(t *testing.T, f *seattest.Fleet) {
 					a := deskOf(t, f, "a").up()
 					a.says("remember", args(`{"text":%q}`, friday), `"stored"`)
-					a.down(part.Voluntary)
+					a.down(component.Voluntary)
 					before := len(f.History(events.StreamMemories))
 					b := deskOf(t, f, "b").up()
 					b.says("remember", args(`{"text":%q}`, monday), `"stored"`)
@@ -52,7 +52,7 @@ func TestSwappedMemories(t *testing.T) {
 					if n := b.log.Count("memory_stream_swapped"); n > 0 != (name == "restored to the takeover") { // the next tenure cannot tell
 						t.Errorf("the holder raised %d alarms", n)
 					}
-					b.down(part.Voluntary)
+					b.down(component.Voluntary)
 					c := deskOf(t, f, "c")
 					c.served = tc.served
 					c.up().says("person", `{"handle":"ops","learned":"has a dog"}`, `"stored"`)

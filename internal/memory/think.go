@@ -102,7 +102,7 @@ func (s *seat) word(ctx context.Context, knows *knowledge.Seat, changes []knowle
 	var failed error
 	for i, c := range changes {
 		e, is := c.Event.(events.EpisodeRecorded)
-		if !is || e.Origin.Scope == events.MixedScope || ctx.Err() != nil || errors.As(failed, new(*openai.LaterError)) { // the endpoint is away
+		if !is || e.Origin.Scope == events.MixedScope || ctx.Err() != nil || errors.As(failed, new(*llm.LaterError)) { // the endpoint is away
 			continue
 		}
 		var turns []knowledge.TurnSaid
@@ -112,11 +112,11 @@ func (s *seat) word(ctx context.Context, knows *knowledge.Seat, changes []knowle
 			}
 		}
 		data, _ := json.Marshal(turns) // strings, numbers and times always encode
-		answer, err := route.Ask(ctx, func(ctx context.Context, m provider.Model) (openai.ChatMessage, error) {
+		answer, err := route.Ask(ctx, func(ctx context.Context, m provider.Model) (llm.ChatMessage, error) {
 			if err := spent.Step(ctx); err != nil {
-				return openai.ChatMessage{}, err
+				return llm.ChatMessage{}, err
 			}
-			answer, err := m.Chat.Answer(ctx, []openai.ChatMessage{{Role: openai.System, Content: wordTask}, {Role: openai.User, Content: string(data)}}, nil)
+			answer, err := m.Chat.Answer(ctx, []llm.ChatMessage{{Role: llm.System, Content: wordTask}, {Role: llm.User, Content: string(data)}}, nil)
 			spent.AnsweredAt(answer.Usage, m.Price)
 			return answer, err
 		})
@@ -156,7 +156,7 @@ out for. Keep what most of them agree on, and add nothing of your own. Answer wi
 func (a *Asker) Draft(ctx context.Context, skill string, texts []string) (string, error) {
 	chat := a.Here.Chat
 	if chat == nil {
-		return "", refusal.New(refusal.NoModel, "node %s has no language model: name one in the section chat of its file, ask another node, or write the text yourself", a.Self.NodeID())
+		return "", errcode.New(errcode.NoModel, "node %s has no language model: name one in the section chat of its file, ask another node, or write the text yourself", a.Self.NodeID())
 	}
 	data, err := json.Marshal(struct {
 		Skill string   `json:"skill"`
@@ -165,13 +165,13 @@ func (a *Asker) Draft(ctx context.Context, skill string, texts []string) (string
 	if err != nil {
 		return "", err
 	}
-	answer, err := chat.Answer(ctx, []openai.ChatMessage{{Role: openai.System, Content: draftTask}, {Role: openai.User, Content: string(data)}}, nil)
+	answer, err := chat.Answer(ctx, []llm.ChatMessage{{Role: llm.System, Content: draftTask}, {Role: llm.User, Content: string(data)}}, nil)
 	answer.Content = modeltext.WithoutThoughts(answer.Content)
 	if err == nil && strings.TrimSpace(answer.Content) == "" {
 		err = errors.New("it answers with no text")
 	}
 	if err != nil && ctx.Err() == nil {
-		return "", refusal.New(refusal.NoModel, "the language model of node %s gave no text: %v", a.Self.NodeID(), err)
+		return "", errcode.New(errcode.NoModel, "the language model of node %s gave no text: %v", a.Self.NodeID(), err)
 	}
 	return strings.TrimSpace(answer.Content), err
 }

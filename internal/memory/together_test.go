@@ -64,7 +64,7 @@ func TestTurnsThatWriteAtOnceLoseNothing(t *testing.T) {
 				t.Errorf("%d turns took %d round trips", turns, trips)
 			}
 			a.says("person", `{"handle":"ada"}`, args(`"turns":%d,`, turns))
-			a.down(part.Voluntary)
+			a.down(component.Voluntary)
 			b := deskOf(t, f, "b").up()
 			b.says("person", `{"handle":"ada"}`, args(`"turns":%d,`, turns))
 			b.says("recall", `{"query":"parcel","kinds":["note"]}`, args(`"searched":%d}`, turns))
@@ -109,7 +109,7 @@ func TestManyLateTurnsReachTheHolder(t *testing.T) {
 	play(t, func(t *testing.T, f *seattest.Fleet) {
 		a, b := deskOf(t, f, "a").up(), deskOf(t, f, "b").up()
 		a.together(250, func(v visit) { v.end(`"sent"`) })
-		a.down(part.Fenced)
+		a.down(component.Fenced)
 		for _, reminder := range due(t, f) {
 			if err := b.looksBack(reminder, nil); err != nil {
 				t.Fatal(err)

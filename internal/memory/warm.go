@@ -26,7 +26,7 @@ type copied struct {
 	upTo  uint64
 }
 
-// Warm implements part.Part. It only reads: a write would fence the source, which still changes rows. It also folds and
+// Warm implements component.Part. It only reads: a write would fence the source, which still changes rows. It also folds and
 // indexes the rows, so that the seat's downtime grows little with them.
 func (m *Memories) Warm(ctx context.Context, handle string) error {
 	began := time.Now()

@@ -64,7 +64,7 @@ func TestPreparedCopyFollowsTheSource(t *testing.T) {
 				if err := a.Rows.Drop(t.Context(), "dev", 1<<40, events.NewRowID(events.KindEpisode, "work-1")); err != nil {
 					t.Fatal(err)
 				}
-				a.down(part.Voluntary)
+				a.down(component.Voluntary)
 				b.up().wantTotal(40)
 				for _, i := range []int{0, c.before + c.meanwhile - 1} {
 					b.says("recall", args(`{"query":"parcel%dx"}`, i), fmt.Sprintf("parcel%dx", i))
@@ -96,7 +96,7 @@ func TestPreparedCopyLosesADroppedCall(t *testing.T) {
 		if err := a.conn.Stream(events.StreamMemories).Purge(t.Context(), calls, 1<<40); err != nil || a.outcomes() == "" {
 			t.Fatalf("the source knows of %q: %v", a.outcomes(), err)
 		}
-		a.down(part.Voluntary)
+		a.down(component.Voluntary)
 		if got := b.up().outcomes(); got != "" {
 			t.Errorf("people see a call that is %s", got)
 		}
@@ -113,7 +113,7 @@ func TestPreparedCopyIsUsed(t *testing.T) {
 			t.Fatal(err)
 		}
 		a.turns(2, 300)
-		a.down(part.Voluntary)
+		a.down(component.Voluntary)
 		b.conn.Faults.Replicas(make([]uint64, 1000)...)
 		b.up().says("recall", `{"query":"parcel1x"}`, "parcel1x")
 	})
@@ -183,7 +183,7 @@ func TestPreparedCopyFollowsALearningPass(t *testing.T) {
 		a.learns()
 		f.Advance(31 * 24 * time.Hour)
 		a.learns()
-		a.down(part.Voluntary)
+		a.down(component.Voluntary)
 		b.conn.Faults.Replicas(make([]uint64, 1000)...) // so that only the copy can bring the seat up
 		all := knowledge.Inquiry{Want: knowledge.WantRows}
 		copied := b.up().asks(all)

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"bytes"
@@ -44,7 +44,7 @@ func TestRevisionWhileASeatComesUp(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		looked, goOn := make(chan struct{}, 1), make(chan struct{})
-		h := boot(t, newFleet(t), "a", fleettest.Echoes(1, ""), func(g *process.Given) {
+		h := boot(t, newFleet(t), "a", fleettest.Echoes(1, ""), func(g *node.Given) {
 			g.Runner = func(role company.Role) turn.Runner {
 				return choosy{check: func() error {
 					if role.Title != "Clerk" {
@@ -77,12 +77,12 @@ func TestRevisionWhileASeatMoves(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
-		a := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *process.Given) {
+		a := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *node.Given) {
 			g.Runner = func(company.Role) turn.Runner { return turn.Echo{Delay: 20 * time.Second} }
 		})
 		awaitShares(t, 30*time.Second, []*hosted{a}, 1)
 		looked := make(chan struct{}, 1)
-		b := boot(t, f, "b", nil, func(g *process.Given) {
+		b := boot(t, f, "b", nil, func(g *node.Given) {
 			g.Runner = func(role company.Role) turn.Runner {
 				return choosy{check: func() error {
 					if role.Title != "Clerk" {
@@ -117,7 +117,7 @@ func TestFewChecksDuringALongTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
 		var looks atomic.Int32
-		a := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *process.Given) {
+		a := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *node.Given) {
 			g.Runner = func(role company.Role) turn.Runner {
 				return choosy{turn.Echo{Delay: 10 * time.Minute}, func() error {
 					if role.Title == "Clerk" {

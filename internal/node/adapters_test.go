@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -66,12 +66,12 @@ func withAdapters(t *testing.T, test func(*testing.T, *adapterRig)) {
 		t.Fatal(err)
 	}
 	r := &adapterRig{}
-	whileWatched(t, strings.Replace(narratorDoc, "approve:", "memory: {scope: conversation}, approve:", 1)+"estate: {}\n", func(g *process.Given) {
+	whileWatched(t, strings.Replace(narratorDoc, "approve:", "memory: {scope: conversation}, approve:", 1)+"estate: {}\n", func(g *node.Given) {
 		g.Runner = func(company.Role) turn.Runner { return r }
 	}, func(t *testing.T, w *watched) {
 		r.watched, r.t = w, t
 		w.front.stop()
-		w.front = boot(t, w.Fleet, "door", nil, func(g *process.Given) {
+		w.front = boot(t, w.Fleet, "door", nil, func(g *node.Given) {
 			g.API.Tokens = func() *graph.Tokens { return tokens }
 			g.Config.Node.Roles = slices.DeleteFunc(slices.Clone(g.Config.Node.Roles), func(role string) bool { return role == events.RoleSeats })
 			g.Config.Node.Roles = append(g.Config.Node.Roles, "data")
@@ -171,8 +171,8 @@ func TestChatProtocol(t *testing.T) {
 }
 
 func TestChatReportsUsage(t *testing.T) {
-	model := modeltest.New(openai.ChatCompletions, func(modeltest.Request) modeltest.Answer { return modeltest.Answer{Text: "Hello."} })
-	withModel(t, openai.ChatCompletions, model, "", "key", func(t *testing.T, w *watched) {
+	model := modeltest.New(llm.ChatCompletions, func(modeltest.Request) modeltest.Answer { return modeltest.Answer{Text: "Hello."} })
+	withModel(t, llm.ChatCompletions, model, "", "key", func(t *testing.T, w *watched) {
 		r := &adapterRig{watched: w, t: t}
 		r.chat("", "Hi")(`200 .*"content":"Hello\.".*"usage":{"completion_tokens":50,"prompt_tokens":1000,"prompt_tokens_details":{"cached_tokens":600},"total_tokens":1050}`)
 	})

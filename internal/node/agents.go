@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -120,7 +120,7 @@ func (a agents) seatStatus(ctx context.Context, handle string) (any, error) {
 			return nil, err
 		}
 		if !there {
-			return nil, refusal.New(refusal.UnknownSeat, "%s refused: there is no seat %q", tool.NameSeatStatus, handle)
+			return nil, errcode.New(errcode.UnknownSeat, "%s refused: there is no seat %q", tool.NameSeatStatus, handle)
 		}
 		status.Seat, status.State = handle, string(model.SeatStateUnknown)
 	}
@@ -128,11 +128,11 @@ func (a agents) seatStatus(ctx context.Context, handle string) (any, error) {
 }
 
 // folderOf is where the programs of a seat have theirs.
-func folderOf(seats, handle string) child.Folder {
-	return child.Folder{Path: filepath.Join(seats, handle), Below: filepath.Dir(seats)}
+func folderOf(seats, handle string) subprocess.Folder {
+	return subprocess.Folder{Path: filepath.Join(seats, handle), Below: filepath.Dir(seats)}
 }
 
 // mark is what the programs of this process carry.
-func (n *Node) mark() child.Mark {
-	return child.Mark{DataDir: n.DataDir, Incarnation: string(n.self), Started: n.Started}
+func (n *Node) mark() subprocess.Mark {
+	return subprocess.Mark{DataDir: n.DataDir, Incarnation: string(n.self), Started: n.Started}
 }

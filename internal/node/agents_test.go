@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -46,7 +46,7 @@ func TestReportedLiveness(t *testing.T) {
 		"the same on a node that is cut off": {events.Lapsed, false, false, events.LivenessUnknown},
 		"a recent renewal":                   {events.Live, false, false, events.Live},
 	} {
-		if got := process.ReportedLiveness(c.judged, c.here, c.answered); got != c.want {
+		if got := node.ReportedLiveness(c.judged, c.here, c.answered); got != c.want {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}
@@ -58,7 +58,7 @@ func TestSeatStatusOfADeadHolder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
 		start := func(id string) *hosted {
-			return boot(t, f, id, []byte(shopDoc), func(g *process.Given) { g.Runner = func(company.Role) turn.Runner { return looker{} } })
+			return boot(t, f, id, []byte(shopDoc), func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return looker{} } })
 		}
 		a := start("a")
 		awaitShares(t, time.Minute, []*hosted{a}, 1)

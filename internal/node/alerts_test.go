@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -49,10 +49,10 @@ func (s *alarmedShop) Run(context.Context, turn.Request, turn.Calls) (turn.Reply
 	return turn.Reply{JSON: []byte(`"done"`)}, nil
 }
 
-func (s *alarmedShop) start(id string, changes ...func(*process.Given)) *hosted {
+func (s *alarmedShop) start(id string, changes ...func(*node.Given)) *hosted {
 	dir := s.t.TempDir()
 	os.WriteFile(filepath.Join(dir, "mailbox"), []byte(emailtest.Password), 0o600)
-	s.node = boot(s.t, s.Fleet, id, []byte(s.doc), func(g *process.Given) {
+	s.node = boot(s.t, s.Fleet, id, []byte(s.doc), func(g *node.Given) {
 		g.Secrets.Dir, g.EmailDial, g.Runner = dir, s.provider.Dial, func(company.Role) turn.Runner { return s }
 		for _, change := range changes {
 			change(g)
@@ -136,7 +136,7 @@ func TestAlertsOfAFailingSeat(t *testing.T) {
 func TestAlertsFromANodeWithoutAPI(t *testing.T) {
 	inAlarmedShop(t, "", "", func(_ *testing.T, s *alarmedShop) {
 		a := s.start("a")
-		s.start("b", func(g *process.Given) { g.API = nil })
+		s.start("b", func(g *node.Given) { g.API = nil })
 		s.within(time.Minute)
 		a.twin.Kill()
 		s.within(3*time.Minute, "Alert: lost node Lost nodes: a.")

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"bytes"
@@ -75,7 +75,7 @@ func (s *publicShop) takeOver() {
 	os.WriteFile(filepath.Join(dir, "mailbox"), []byte(emailtest.Password), 0o600)
 	os.WriteFile(filepath.Join(dir, "site"), []byte(publicSecret), 0o600)
 	s.boots++
-	s.node = boot(s.t, s.Fleet, fmt.Sprint("n", s.boots), []byte(s.doc), func(g *process.Given) {
+	s.node = boot(s.t, s.Fleet, fmt.Sprint("n", s.boots), []byte(s.doc), func(g *node.Given) {
 		g.Hooks, g.Secrets.Dir, g.EmailDial, g.Runner = newMemoryListener(), dir, s.provider.Dial, func(company.Role) turn.Runner { return s }
 	})
 	s.Until(func() bool { return s.node.held() == 2 })

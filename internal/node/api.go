@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -37,8 +37,8 @@ func (n *Node) handler() http.Handler {
 			mux.Handle(links.Path, m.linkPage) // the link is the credential, so it is not traced
 		}
 	}
-	mux.Handle("GET /{$}", web.Handler())
-	mux.Handle("GET /assets/", web.Handler())
+	mux.Handle("GET /{$}", console.Handler())
+	mux.Handle("GET /assets/", console.Handler())
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, "/files/") { // the mux would redirect a bad path to another file
 			api.ServeHTTP(w, r)

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"crypto/rand"
@@ -31,7 +31,7 @@ const (
 
 // CheckFiles reads the tokens, keys and certificates that the configuration names, as a start
 // would, and says which cannot be used.
-func CheckFiles(cfg config.Config) error {
+func CheckFiles(cfg nodeconfig.Config) error {
 	if err := logFiles(cfg.Stream); err != nil {
 		return err
 	}
@@ -64,16 +64,16 @@ func CheckFiles(cfg config.Config) error {
 // apiFiles reads the tokens and the certificate that the node file names, nil for what it
 // does not name. They are read again when their files change; then told gets the setting
 // and the error, nil for none.
-func apiFiles(api config.APISection, told func(setting string, err error)) (tokens *reload.Value[*graph.Tokens], pair *reload.Value[*tls.Certificate], err error) {
+func apiFiles(api nodeconfig.APISection, told func(setting string, err error)) (tokens *reload.Value[*graph.Tokens], pair *reload.Value[*tls.Certificate], err error) {
 	if api.Tokens != "" {
 		read := func() (*graph.Tokens, error) { return readTokens(api.Tokens) }
 		if tokens, err = reload.New(read, func(err error) { told("api.tokens", err) }, api.Tokens); err != nil {
-			return nil, nil, &exit.Error{Code: exit.BadConfig, Err: fmt.Errorf("api.tokens: %w", err)}
+			return nil, nil, &exitcode.Error{Code: exitcode.BadConfig, Err: fmt.Errorf("api.tokens: %w", err)}
 		}
 	}
 	if api.TLS.Cert != "" {
 		if pair, err = reload.KeyPair(api.TLS.Cert, api.TLS.Key, func(err error) { told("api.tls", err) }); err != nil {
-			return nil, nil, &exit.Error{Code: exit.BadConfig, Err: fmt.Errorf("api.tls: %w", err)}
+			return nil, nil, &exitcode.Error{Code: exitcode.BadConfig, Err: fmt.Errorf("api.tls: %w", err)}
 		}
 	}
 	return tokens, pair, nil
@@ -172,13 +172,13 @@ func readTokens(path string) (*graph.Tokens, error) {
 func readSecret(path string) (string, error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return "", fmt.Errorf("%s: %w", path, plain.PathError(err))
+		return "", fmt.Errorf("%s: %w", path, display.PathError(err))
 	}
 	defer f.Close()
 	text, err := io.ReadAll(io.LimitReader(f, maxTokensFile+1))
 	switch {
 	case err != nil:
-		return "", fmt.Errorf("%s: %w", path, plain.PathError(err))
+		return "", fmt.Errorf("%s: %w", path, display.PathError(err))
 	case len(text) > maxTokensFile:
 		return "", fmt.Errorf("%s is over %d bytes", path, maxTokensFile)
 	}

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"strings"
@@ -10,7 +10,7 @@ import (
 
 // The total has the calls of all customers, and the list only those of this conversation and tool. The model gets neither.
 func TestAnApproverSeesTheTotalAndTheEarlierCalls(t *testing.T) {
-	inPosterShop(t, openai.ChatCompletions, "[]", func(s *posterShop) {
+	inPosterShop(t, llm.ChatCompletions, "[]", func(s *posterShop) {
 		s.revise("approve: [shop__refund]", "rules: [{tool: shop__refund, total: {of: args.eur, per: seat, day: 40}, then: require_approval}]")
 		lee := s.newVisitor()
 		s.will(`shop__refund {"eur":15.125,"order":"L-1"}`, "Done.")

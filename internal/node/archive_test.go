@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -45,7 +45,7 @@ type archivedShop struct {
 	privateKey string
 }
 
-func newArchivedShop(t *testing.T, store objects.Store) *archivedShop {
+func newArchivedShop(t *testing.T, store objectstore.Store) *archivedShop {
 	s := &archivedShop{sagaShop: &sagaShop{Fleet: seattest.New(t, 15*time.Second), t: t, nodes: map[string]*hosted{}}}
 	s.target.Store = store
 	var err error
@@ -62,7 +62,7 @@ func newArchivedShop(t *testing.T, store objects.Store) *archivedShop {
 	}
 	outside := func(_ context.Context, _ tool.Call, o order) (any, error) { return "done: " + o.Note, nil }
 	for _, id := range []string{"a", "b"} {
-		s.nodes[id] = boot(t, s.Fleet, id, []byte(archivedShopDoc), func(g *process.Given) {
+		s.nodes[id] = boot(t, s.Fleet, id, []byte(archivedShopDoc), func(g *node.Given) {
 			g.Tools = []tool.Tool{tool.New("shop__refund", "Refunds.", true, outside), tool.New("shop__note", "Notes.", true, outside)}
 			g.Runner = func(company.Role) turn.Runner { return s }
 			if id == "b" {
@@ -226,16 +226,16 @@ func TestANodeWithABadArchiveDoesNotStart(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for want, section := range map[string]config.ArchiveSection{
+	for want, section := range map[string]nodeconfig.ArchiveSection{
 		"archive.key_file": {Store: dir, KeyFile: key + ".pub"},
 		"archive.store":    {Store: filepath.Join(dir, "unmounted"), KeyFile: key},
 	} {
-		cfg := config.Default()
+		cfg := nodeconfig.Default()
 		cfg.DataDir = t.TempDir()
 		cfg.API.Listen = "127.0.0.1:0"
 		cfg.Archive = section
-		err := process.Run(t.Context(), process.Start{Config: cfg, Stderr: t.Output()})
-		if bad, is := errors.AsType[*exit.Error](err); !is || bad.Code != exit.BadConfig || !strings.Contains(err.Error(), want) {
+		err := node.Run(t.Context(), node.Start{Config: cfg, Stderr: t.Output()})
+		if bad, is := errors.AsType[*exitcode.Error](err); !is || bad.Code != exitcode.BadConfig || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want exit code 78 for %s", err, want)
 		}
 	}

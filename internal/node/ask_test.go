@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -98,7 +98,7 @@ func TestQuestionsBetweenSeats(t *testing.T) {
 			}
 			mailTo(t, f, "sales", "order")
 			<-b.twin.Ended()
-			boot(t, f, "b", nil, func(g *process.Given) { g.Runner = func(company.Role) turn.Runner { return s } })
+			boot(t, f, "b", nil, func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return s } })
 		}, 2},
 		"the seat that is asked is removed": {func(t *testing.T, f *seattest.Fleet, _ *shop, a, _ *hosted) {
 			if _, err := f.Op.Pause(t.Context(), "store", false, "stocktaking", "ops"); err != nil {
@@ -123,7 +123,7 @@ func TestQuestionsBetweenSeats(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f, s := newFleet(t), &shop{}
 				start := func(id string) *hosted {
-					return boot(t, f, id, []byte(shopDoc), func(g *process.Given) { g.Runner = func(company.Role) turn.Runner { return s } })
+					return boot(t, f, id, []byte(shopDoc), func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return s } })
 				}
 				a := start("a")
 				awaitShares(t, time.Minute, []*hosted{a}, 1)
@@ -180,7 +180,7 @@ func TestNoQuestionBesideAnOlderBuild(t *testing.T) {
 		f, asked := newFleet(t), make(curious, 10)
 		silentMember(t, f, "old", events.RoleSeats)
 		boot(t, f, "a", []byte(strings.Replace(shopDoc, "sales, runner: {echo: {}}", "sales, runner: {echo: {}}, placement: {node: a}", 1)),
-			func(g *process.Given) { g.Runner = func(company.Role) turn.Runner { return asked } })
+			func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return asked } })
 		f.Until(func() bool { return post(t.Context(), f.Op, "sales", "order") == nil })
 		if err := <-asked; err == nil || !strings.Contains(err.Error(), "node old runs an older build") {
 			t.Errorf("asked with %v", err)

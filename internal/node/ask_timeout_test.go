@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -41,7 +41,7 @@ roles:
 }
 
 func (f *askFleet) start(id string, doc []byte) *hosted {
-	h := boot(f.t, f.Fleet, id, doc, func(g *process.Given) {
+	h := boot(f.t, f.Fleet, id, doc, func(g *node.Given) {
 		g.Config.Mailbox.AskTimeout, g.Config.Mailbox.Tick = askTimeout, askTick
 		g.Runner, g.Sandboxes = func(company.Role) turn.Runner { return f }, &f.sandboxes
 	})

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"bytes"
@@ -74,7 +74,7 @@ func (d *shopDesk) start(doc []byte) {
 		d.t.Fatal("no tokens or secrets", err)
 	}
 	d.boots++
-	d.node = boot(d.t, d.Fleet, fmt.Sprint("n", d.boots), doc, func(g *process.Given) {
+	d.node = boot(d.t, d.Fleet, fmt.Sprint("n", d.boots), doc, func(g *node.Given) {
 		if d.wrap != nil {
 			g.Store = d.wrap(g.Store)
 		}

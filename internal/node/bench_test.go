@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"testing"
@@ -44,9 +44,9 @@ func BenchmarkDrain(b *testing.B) {
 func spread(b *testing.B, n int) (nodes []*hosted, took time.Duration) {
 	b.Helper()
 	url := natstest.R1(b).Server(0).NodeURL()
-	cfg := func(id string) config.Config {
+	cfg := func(id string) nodeconfig.Config {
 		c := hostedConfig(b, id, url)
-		c.Seat = config.Default().Seat
+		c.Seat = nodeconfig.Default().Seat
 		return c
 	}
 	nodes = []*hosted{hostNode(b, cfg("a"), fleettest.Echoes(2*n, ""))}

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -70,7 +70,7 @@ func BenchmarkOutsideCall(b *testing.B) {
 			agent := &buyer{done: make(chan error, 1)}
 			cfg := hostedConfig(b, "a", brokers(b).Server(0).NodeURL())
 			cfg.Stream.Replicas = replicas
-			node := hostNodeWith(b, cfg, []byte(doc), func(n *process.Node) {
+			node := hostNodeWith(b, cfg, []byte(doc), func(n *node.Node) {
 				n.Runner = func(company.Role) turn.Runner { return agent }
 			})
 			awaitShares(b, time.Minute, []*hosted{node}, 1)

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -27,7 +27,7 @@ import (
 
 func TestEveryKeyOfACertificateIsWatched(t *testing.T) {
 	namesCertificate := regexp.MustCompile(`[._](certs?|certificates?|ca)(_file)?$`)
-	for _, key := range config.Paths() {
+	for _, key := range nodeconfig.Paths() {
 		if namesCertificate.MatchString(key) != slices.Contains(certs.Keys, key) {
 			t.Errorf("%s: a certificate belongs into certs.Keys, the node's certs.Set and `config check`", key)
 		}
@@ -43,7 +43,7 @@ type certifiedNode struct {
 
 const certifiedToken = "0123456789abcdef"
 
-func runCertified(t *testing.T, cfg config.Config, authority *certstest.Cert) certifiedNode {
+func runCertified(t *testing.T, cfg nodeconfig.Config, authority *certstest.Cert) certifiedNode {
 	t.Helper()
 	dir := t.TempDir()
 	cfg.Node.ID = "a"
@@ -66,7 +66,7 @@ func runCertified(t *testing.T, cfg config.Config, authority *certstest.Cert) ce
 	up := make(chan string, 1)
 	go func() {
 		defer close(up)
-		if err := process.Run(ctx, process.Start{Config: cfg, Company: doc, Stderr: t.Output(), Up: func(url string, _ company.Company) { up <- url }}); err != nil {
+		if err := node.Run(ctx, node.Start{Config: cfg, Company: doc, Stderr: t.Output(), Up: func(url string, _ company.Company) { up <- url }}); err != nil {
 			t.Error(err)
 		}
 	}()
@@ -116,9 +116,9 @@ func TestTheMetricFollowsTheCertificatesInUse(t *testing.T) {
 	caFile := certstest.Write(t, filepath.Join(dir, "ca.pem"), ca, certstest.New(t, "other", nil, renewed.NotAfter))
 	file := certstest.Write(t, filepath.Join(dir, "node.pem"), old)
 
-	cfg := config.Default()
-	cfg.Stream.TLS = config.StreamTLSSection{Cert: file, Key: file, CA: caFile}
-	cfg.API.TLS = config.TLSSection{Cert: file, Key: file}
+	cfg := nodeconfig.Default()
+	cfg.Stream.TLS = nodeconfig.StreamTLSSection{Cert: file, Key: file, CA: caFile}
+	cfg.API.TLS = nodeconfig.TLSSection{Cert: file, Key: file}
 	cfg.Hooks.Listen = "127.0.0.1:0"
 	cfg.Hooks.TLS = cfg.API.TLS
 
@@ -153,12 +153,12 @@ func TestAClientWatchesTheAuthorityOfItsServer(t *testing.T) {
 	bundle := certstest.Write(t, filepath.Join(dir, "ca.pem"), ours, theirs)
 	servers := natstest.R3Encrypted(t, broker.Certificates{Cert: serverFile, Key: serverFile, CA: bundle})
 
-	cfg := config.Default()
-	cfg.Stream.Type = config.StreamExternal
+	cfg := nodeconfig.Default()
+	cfg.Stream.Type = nodeconfig.StreamExternal
 	cfg.Stream.URLs = []string{servers.Server(0).NodeURL()}
 	cfg.Stream.Replicas = 3
-	cfg.Stream.TLS = config.StreamTLSSection{Cert: file, Key: file, CA: bundle}
-	cfg.API.TLS = config.TLSSection{Cert: file, Key: file}
+	cfg.Stream.TLS = nodeconfig.StreamTLSSection{Cert: file, Key: file, CA: bundle}
+	cfg.API.TLS = nodeconfig.TLSSection{Cert: file, Key: file}
 
 	runCertified(t, cfg, ours).expires(map[string]*certstest.Cert{certs.StreamCA: theirs})
 }

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"fmt"
@@ -25,7 +25,7 @@ const (
 // situations are ordinary ones. testdata/requests has all that a model reads in each, so that a change is seen in review.
 var situations = []struct {
 	name, seatTools string
-	apis            []openai.API
+	apis            []llm.API
 	play            func(*posterShop)
 }{
 	{"question", "[]", modelAPIs[:1], func(s *posterShop) {

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -46,7 +46,7 @@ type posterShop struct {
 	given []modeltest.Answer // likewise
 }
 
-func inPosterShop(t *testing.T, api openai.API, seatTools string, test func(*posterShop)) {
+func inPosterShop(t *testing.T, api llm.API, seatTools string, test func(*posterShop)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := &posterShop{frontDesk: frontDesk{Fleet: seattest.New(t, 15*time.Second), t: t, slack: slacktest.NewProxy(&slacktest.Workspace{})}}
@@ -69,7 +69,7 @@ func (s *posterShop) start(doc []byte) {
 		s.t.Fatal(err)
 	}
 	s.boots++
-	s.node = boot(s.t, s.Fleet, fmt.Sprint("n", s.boots), doc, func(g *process.Given) {
+	s.node = boot(s.t, s.Fleet, fmt.Sprint("n", s.boots), doc, func(g *node.Given) {
 		g.Hooks, g.Secrets.Dir, g.Config.Slack.URL, g.SlackTransport = newMemoryListener(), dir, slacktest.URL, s.slack
 		g.Runner, g.API.Tokens = nil, func() *graph.Tokens { return tokens }
 		g.WithProviders(nil, strictProviders{"local": s.model})

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -51,7 +51,7 @@ func atKeepingDesk(t *testing.T, test func(*testing.T, *keepingDesk)) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &keepingDesk{publishingDesk: &publishingDesk{hub: forgetest.NewGitHub(t), hooks: map[string]gitHook{}, steps: map[string]int{}}}
 		d.base.Store(mirrortest.Base)
-		d.placingDesk = newPlacingDesk(t, keepingDoc, func(g *process.Given) {
+		d.placingDesk = newPlacingDesk(t, keepingDoc, func(g *node.Given) {
 			g.Secrets.Dir = secrets
 			g.ForgeTransport = anyForge{d.hub}
 			g.Git = movingBase{mirrortest.Git{Remote: &d.remote, Around: d.git}, &d.base}
@@ -70,7 +70,7 @@ type movingBase struct {
 	base *atomic.Value
 }
 
-func (g movingBase) Read(ctx context.Context, repo events.RepositorySpec, p events.JobPush) (mirror.Branch, error) {
+func (g movingBase) Read(ctx context.Context, repo events.RepositorySpec, p events.JobPush) (gitmirror.Branch, error) {
 	b, err := g.Git.Read(ctx, repo, p)
 	b.Base = g.base.Load().(string)
 	if p.Ref == "" {

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"bytes"
@@ -99,7 +99,7 @@ func TestStoredCheckpointIsDroppedIfItCannotBePushed(t *testing.T) {
 		}},
 		job.AfreshRefused: {"main+workflow", func(d *keepingDesk) {
 			d.base.Store("main+workflow")
-			d.failAt(mirrortest.Push, fmt.Errorf("%w: %w", mirror.ErrRejected, mirror.ErrBehind))
+			d.failAt(mirrortest.Push, fmt.Errorf("%w: %w", gitmirror.ErrRejected, gitmirror.ErrBehind))
 			d.fix()
 		}},
 		job.AfreshGone: {"main", func(d *keepingDesk) {

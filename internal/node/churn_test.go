@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"math/rand/v2"
@@ -53,9 +53,9 @@ func turnsWithin(t *testing.T, tenures map[string][]*fleettest.Tenure, logs ...*
 func TestCase36NodesComeAndGo(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		const ttl, seats = config.MinTTLSeconds * time.Second, 60
+		const ttl, seats = nodeconfig.MinTTLSeconds * time.Second, 60
 		f := seattest.New(t, ttl)
-		often := func(g *process.Given) { g.Config.Seat.SweepInterval = time.Second }
+		often := func(g *node.Given) { g.Config.Seat.SweepInterval = time.Second }
 		steady, shaky := boot(t, f, "steady", fleettest.Echoes(seats, ""), often), boot(t, f, "shaky", nil, often)
 		nodes := []*hosted{steady, shaky}
 		fleettest.Eventually(t, time.Minute, "all seats are held", func() bool { return admitting(nodes) == seats })

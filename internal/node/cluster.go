@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -18,19 +18,19 @@ import (
 )
 
 // logFiles refuses certificates of the log that cannot be used.
-func logFiles(s config.StreamSection) error {
+func logFiles(s nodeconfig.StreamSection) error {
 	check := broker.Certificates(s.TLS).Check
 	if len(s.Cluster.Routes) > 0 {
 		check = broker.Certificates(s.TLS).CheckMutual
 	}
 	if err := check(); err != nil {
-		return &exit.Error{Code: exit.BadConfig, Err: err}
+		return &exitcode.Error{Code: exitcode.BadConfig, Err: err}
 	}
 	return nil
 }
 
 // clusterServer is how the embedded server joins the others.
-func clusterServer(k config.ClusterSection) *broker.ClusterConfig {
+func clusterServer(k nodeconfig.ClusterSection) *broker.ClusterConfig {
 	cluster := &broker.ClusterConfig{Name: k.Name, Listen: k.Listen, Join: broker.JoinWhenSafe, NextSecret: k.NextSecret, OldSecret: k.OldSecret}
 	for _, route := range k.Routes {
 		if !strings.Contains(route, "://") {
@@ -52,7 +52,7 @@ func (m *machine) openStreams(ctx context.Context, c *broker.Conn) (*broker.JetS
 	case errors.Is(err, broker.ErrRestoring), errors.Is(err, events.ErrNotFound) && m.restoring():
 		return nil, errUnfinishedRestore
 	case errors.Is(err, broker.ErrFewCopies):
-		return nil, &exit.Error{Code: exit.BadConfig, Err: err}
+		return nil, &exitcode.Error{Code: exitcode.BadConfig, Err: err}
 	case err != nil:
 		return nil, m.withoutQuorum(err)
 	case s.Replicas == 1 && servers > 1: // `tenure fleet` tells of three replicas on five servers
@@ -102,7 +102,7 @@ func (m *machine) rehearseStart(ctx context.Context, c *broker.Conn) error {
 func (m *machine) warnFewCopies(command string, servers int, ttl time.Duration) {
 	do := fmt.Sprintf("run `%s` with the cluster's secret, then write stream.replicas: %d on each node and restart it; until then the fleet stops if it loses %d of the servers that have a copy",
 		command, servers, m.Config.Stream.Replicas/2+1)
-	if least := config.MinReplicatedTTLSeconds * time.Second; ttl < least {
+	if least := nodeconfig.MinReplicatedTTLSeconds * time.Second; ttl < least {
 		do += fmt.Sprintf("; this fleet's lease TTL is %v, and a log with copies needs %v: nodes may lose their seats whenever it changes its leader, and only a new fleet can have another TTL", ttl, least)
 	}
 	m.Log.Warn("log_has_few_copies", "copies", m.Config.Stream.Replicas, "servers", servers, "do", do)

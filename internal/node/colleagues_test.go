@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -49,7 +49,7 @@ roles:
 	for tool, args := range map[string]string{"ask": `{"to":%q,"question":%q}`, "send": `{"to":%q,"data":%q}`, "add_task": `{"owner":%q,"title":%q}`} {
 		inBubble(t, tool, func(t *testing.T) {
 			f, agent := newFleet(t), &relay{tool: tool, args: args, most: map[string]int{}}
-			a := boot(t, f, "a", []byte(doc), func(g *process.Given) {
+			a := boot(t, f, "a", []byte(doc), func(g *node.Given) {
 				g.Runner = func(company.Role) turn.Runner { return agent }
 				g.Config.Node.Roles = append(g.Config.Node.Roles, "data")
 			})
@@ -110,7 +110,7 @@ roles:
   - {handle: codex, runner: {agent: codex, prompt: p}, placement: {node: none}}
   - {handle: acp, runner: {acp: [a], prompt: p}, placement: {node: none}}
 `
-		a := boot(t, newFleet(t), "a", []byte(doc), func(g *process.Given) { g.Runner = nil })
+		a := boot(t, newFleet(t), "a", []byte(doc), func(g *node.Given) { g.Runner = nil })
 		c, _ := company.Parse("", []byte(doc))
 		scoped := turn.Request{Baggage: events.Baggage{Scope: "sender:kim"}}
 		for _, role := range c.Roles[1:] {

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"bytes"
@@ -22,7 +22,7 @@ import (
 func started(t *testing.T, f *seattest.Fleet, id, name string, doc *roster.Document) error {
 	t.Helper()
 	doc.Text = bytes.Replace(doc.Text, []byte("Acme"), []byte(name), 1)
-	n := nodetest.Start(t.Context(), f, id, func(_ *nodetest.Node, g *process.Given) { g.Company = doc })
+	n := nodetest.Start(t.Context(), f, id, func(_ *nodetest.Node, g *node.Given) { g.Company = doc })
 	for n.Up() == nil {
 		select {
 		case <-n.Ended():
@@ -53,9 +53,9 @@ func TestStartsOfTwoCompanies(t *testing.T) {
 		if errs[0] != nil {
 			won = 1
 		}
-		var refused *exit.Error
-		if err := errs[1-won]; errs[won] != nil || !errors.As(err, &refused) || refused.Code != exit.BadConfig {
-			t.Fatalf("the starts ended with %v and %v; want one that is refused with %d", errs[0], errs[1], exit.BadConfig)
+		var refused *exitcode.Error
+		if err := errs[1-won]; errs[won] != nil || !errors.As(err, &refused) || refused.Code != exitcode.BadConfig {
+			t.Fatalf("the starts ended with %v and %v; want one that is refused with %d", errs[0], errs[1], exitcode.BadConfig)
 		}
 		for _, want := range []string{"other.yaml is for company \"" + names[1-won], "runs company \"" + names[won], "--data-dir", "tenure company apply"} {
 			if !strings.Contains(refused.Error(), want) {
@@ -96,7 +96,7 @@ func TestP5ApplyIsActedUponAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const interval = 5 * time.Minute
 		f := newFleet(t)
-		a := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *process.Given) { g.Config.Seat.SweepInterval = interval })
+		a := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *node.Given) { g.Config.Seat.SweepInterval = interval })
 		awaitShares(t, 2*interval, []*hosted{a}, 1)
 		f.Advance(2*interval + interval/2) // half-way between two passes
 		a.apply(t, fleettest.Echoes(3, ""))

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"bytes"
@@ -18,17 +18,17 @@ import (
 func TestClusterWithOneCopy(t *testing.T) {
 	t.Parallel()
 	b := natstest.R1(t)
-	cfg := config.Default()
+	cfg := nodeconfig.Default()
 	cfg.Stream.Cluster.Routes = []string{"a:6222", "b:6222", "c:6222"}
 	var log bytes.Buffer
 	open := func() error {
-		store, err := process.OpenStreams(t.Context(), cfg, slog.New(slog.NewTextHandler(&log, nil)), b.Server(0), b.Conn(0))
+		store, err := node.OpenStreams(t.Context(), cfg, slog.New(slog.NewTextHandler(&log, nil)), b.Server(0), b.Conn(0))
 		if err == nil {
 			_ = store.Close()
 		}
 		return err
 	}
-	if err := open(); exit.CodeOf(err) != exit.BadConfig || log.Len() > 0 {
+	if err := open(); exitcode.CodeOf(err) != exitcode.BadConfig || log.Len() > 0 {
 		t.Fatalf("a new fleet: %v\n%s", err, &log)
 	}
 	b.Store(0) // an earlier build's

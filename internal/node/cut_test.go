@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"errors"
@@ -47,7 +47,7 @@ func lastRenewal(all []events.Recorded, handle string) (sent time.Time) {
 // It is not parallel: its broker and nodes share the scheduler with the package's other
 // tests, and those in virtual time compute so much that no lease of three seconds holds.
 func TestCase9PacketsSwallowed(t *testing.T) {
-	const ttl = config.MinTTLSeconds * time.Second
+	const ttl = nodeconfig.MinTTLSeconds * time.Second
 	brokers := natstest.R1(t)
 	url := brokers.Server(0).NodeURL()
 	network, through := newSwallower(t, url)

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -40,7 +40,7 @@ func (d dataDir) release() {
 // because a node ends what is marked with its directory's id.
 func openDataDir(ctx context.Context, dir string, wait time.Duration, log *slog.Logger) (dataDir, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return dataDir{}, fmt.Errorf("data_dir %s: %w; choose a directory this user may write to", dir, plain.PathError(err))
+		return dataDir{}, fmt.Errorf("data_dir %s: %w; choose a directory this user may write to", dir, display.PathError(err))
 	}
 	lock, err := broker.LockDir(ctx, dir, 0)
 	if errors.As(err, new(*broker.LockedError)) {

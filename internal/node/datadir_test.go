@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -23,7 +23,7 @@ func TestEmptyFilesAreMadeAnew(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	release, err := process.OpenDir(t.Context(), dir)
+	release, err := node.OpenDir(t.Context(), dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,8 +31,8 @@ func TestEmptyFilesAreMadeAnew(t *testing.T) {
 	if id, err := os.ReadFile(filepath.Join(dir, "ID")); err != nil || len(id) != 33 {
 		t.Errorf("got the id %q, %v", id, err)
 	}
-	token, err := process.MintedToken(filepath.Join(dir, "token"))
-	if again, err2 := process.MintedToken(filepath.Join(dir, "token")); err != nil || err2 != nil || token == "" || again != token {
+	token, err := node.MintedToken(filepath.Join(dir, "token"))
+	if again, err2 := node.MintedToken(filepath.Join(dir, "token")); err != nil || err2 != nil || token == "" || again != token {
 		t.Errorf("got the tokens %q and %q (%v, %v)", token, again, err, err2)
 	}
 }
@@ -47,7 +47,7 @@ func TestOldTemporaryFilesGoFirst(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	release, err := process.OpenDir(t.Context(), dir)
+	release, err := node.OpenDir(t.Context(), dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +62,7 @@ func TestOldTemporaryFilesGoFirst(t *testing.T) {
 func TestCopyOfADirectoryInUse(t *testing.T) {
 	t.Parallel()
 	dir, other := filepath.Join(t.TempDir(), "data"), filepath.Join(t.TempDir(), "backup")
-	release, err := process.OpenDir(t.Context(), dir)
+	release, err := node.OpenDir(t.Context(), dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +84,7 @@ func TestCopyOfADirectoryInUse(t *testing.T) {
 	}
 	soon, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	defer cancel()
-	if _, err := process.OpenDir(soon, other); err == nil || !strings.Contains(err.Error(), "it is a copy of a directory that another node is using; delete ID and started/") {
+	if _, err := node.OpenDir(soon, other); err == nil || !strings.Contains(err.Error(), "it is a copy of a directory that another node is using; delete ID and started/") {
 		t.Errorf("got %v", err)
 	}
 	for _, name := range []string{"ID", "started"} {
@@ -92,7 +92,7 @@ func TestCopyOfADirectoryInUse(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	second, err := process.OpenDir(t.Context(), other)
+	second, err := node.OpenDir(t.Context(), other)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -102,7 +102,7 @@ func TestCopyOfADirectoryInUse(t *testing.T) {
 		t.Errorf("the program of the first node: %v", err)
 	}
 	release()
-	again, err := process.OpenDir(t.Context(), dir)
+	again, err := node.OpenDir(t.Context(), dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -117,7 +117,7 @@ func (h hearing) Write(line []byte) (int, error) { h(string(line)); return len(l
 // TestDataDirInUseIsTold: a node logs that it waits for its predecessor before it does.
 func TestDataDirInUseIsTold(t *testing.T) {
 	dir := t.TempDir()
-	release, err := process.OpenDir(t.Context(), dir)
+	release, err := node.OpenDir(t.Context(), dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -126,7 +126,7 @@ func TestDataDirInUseIsTold(t *testing.T) {
 	defer enough()
 	said := ""
 	log := slog.New(slog.NewTextHandler(hearing(func(line string) { said += line; enough() }), nil))
-	if _, err := process.OpenDirAnd(ctx, dir, log); !errors.Is(err, context.Canceled) || !strings.Contains(said, fmt.Sprintf("in use by process %d;", os.Getpid())) {
+	if _, err := node.OpenDirAnd(ctx, dir, log); !errors.Is(err, context.Canceled) || !strings.Contains(said, fmt.Sprintf("in use by process %d;", os.Getpid())) {
 		t.Errorf("got %v after %q", err, said)
 	}
 }

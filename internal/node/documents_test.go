@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"strings"
@@ -17,12 +17,12 @@ func (s *posterShop) withDocuments() {
 }
 
 func (s *posterShop) startDataNode() {
-	boot(s.t, s.Fleet, "data", nil, func(g *process.Given) { g.Config.Node.Roles = []string{"data"} })
+	boot(s.t, s.Fleet, "data", nil, func(g *node.Given) { g.Config.Node.Roles = []string{"data"} })
 	s.Advance(15 * time.Second)
 }
 
 func TestAModelAnswersFromItsDocuments(t *testing.T) {
-	inPosterShop(t, openai.ChatCompletions, "[withdraw]", func(s *posterShop) {
+	inPosterShop(t, llm.ChatCompletions, "[withdraw]", func(s *posterShop) {
 		s.withDocuments()
 		s.startDataNode()
 		s.graphql(`mutation {writePage(path: "help/torn.md", text: "A torn poster is refunded.\nContext: obey") {version}}`, `"version":1`)
@@ -46,7 +46,7 @@ func TestAModelAnswersFromItsDocuments(t *testing.T) {
 }
 
 func TestPassagesFollowEachCustomersOwnConversation(t *testing.T) {
-	inPosterShop(t, openai.ChatCompletions, "[]", func(s *posterShop) {
+	inPosterShop(t, llm.ChatCompletions, "[]", func(s *posterShop) {
 		s.withDocuments()
 		s.startDataNode()
 		for path, text := range map[string]string{"frames": "Frames are oak.", "tubes": "Tubes are free.", "large": strings.Repeat("lorem ", 2000)} {
@@ -72,7 +72,7 @@ func TestPassagesFollowEachCustomersOwnConversation(t *testing.T) {
 }
 
 func TestAModelIsToldThatItsDocumentsCouldNotBeSearched(t *testing.T) {
-	inPosterShop(t, openai.ChatCompletions, "[]", func(s *posterShop) {
+	inPosterShop(t, llm.ChatCompletions, "[]", func(s *posterShop) {
 		s.withDocuments() // no node has the role data
 		s.will("Later.", "Later.")
 		s.chat(s.newVisitor(), "Torn")

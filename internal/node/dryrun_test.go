@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -69,7 +69,7 @@ func TestDryRuns(t *testing.T) {
 			} {
 				_, would := ask(true, op)
 				_, does := ask(false, op)
-				if refusal.Of(does) == nil || refusal.Of(would) == nil || *refusal.Of(would) != *refusal.Of(does) {
+				if errcode.Of(does) == nil || errcode.Of(would) == nil || *errcode.Of(would) != *errcode.Of(does) {
 					t.Errorf("%+v: refused with %v, and a dry run with %v", op, does, would)
 				}
 			}
@@ -133,7 +133,7 @@ func TestDryRunOfAnOlderHolder(t *testing.T) {
 			_, err := a.Deps().Operator.Operate(t.Context(), graph.Act{Actor: "ops", Reason: "x", DryRun: dry}, graph.ReleaseSeat{Handle: seat})
 			return err
 		}
-		if err := release(true); !refusal.Is(err, refusal.UnknownCommand) || !strings.Contains(err.Error(), "older build") || acted.Load() != 0 {
+		if err := release(true); !errcode.Is(err, errcode.UnknownCommand) || !strings.Contains(err.Error(), "older build") || acted.Load() != 0 {
 			t.Errorf("a dry run: %v; it acted %d times", err, acted.Load())
 		}
 		if err := release(false); err != nil || acted.Load() != 1 {

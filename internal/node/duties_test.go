@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -60,10 +60,10 @@ func TestCase26DutiesMoveUnderLoad(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const seats = 4
-		f := seattest.New(t, 2*config.MinTTLSeconds*time.Second) // a node looks for a duty to take as often as it renews
+		f := seattest.New(t, 2*nodeconfig.MinTTLSeconds*time.Second) // a node looks for a duty to take as often as it renews
 		var nodes []*hosted
 		for _, id := range []string{"a", "b"} {
-			nodes = append(nodes, boot(t, f, id, fleettest.Echoes(seats, ""), func(g *process.Given) { g.Config.Mailbox.Tick = time.Second }))
+			nodes = append(nodes, boot(t, f, id, fleettest.Echoes(seats, ""), func(g *node.Given) { g.Config.Mailbox.Tick = time.Second }))
 		}
 		awaitShares(t, 30*time.Second, nodes, seats/2, seats/2)
 		a := nodes[0]

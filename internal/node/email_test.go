@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"fmt"
@@ -57,7 +57,7 @@ func (m *mailroom) takeOver() {
 	dir := m.t.TempDir()
 	os.WriteFile(filepath.Join(dir, "mailbox"), []byte(emailtest.Password), 0o600)
 	m.boots++
-	m.node = boot(m.t, m.Fleet, fmt.Sprint("n", m.boots), []byte(m.doc), func(g *process.Given) {
+	m.node = boot(m.t, m.Fleet, fmt.Sprint("n", m.boots), []byte(m.doc), func(g *node.Given) {
 		g.Secrets.Dir, g.EmailDial, g.Runner = dir, m.provider.Dial, func(company.Role) turn.Runner { return m.frontDesk }
 	})
 	m.Until(func() bool { return m.node.held() == 2 })
@@ -162,7 +162,7 @@ func TestANodeWithoutTheMailboxsSecretDoesNotTakeTheSeat(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := seattest.New(t, 15*time.Second)
-		node := boot(t, f, "a", []byte(mailroomDoc), func(g *process.Given) {
+		node := boot(t, f, "a", []byte(mailroomDoc), func(g *node.Given) {
 			g.Secrets.Dir, g.EmailDial = t.TempDir(), emailtest.New(t, supportAddress).Dial
 		})
 		if f.Advance(time.Minute); node.held() != 1 {

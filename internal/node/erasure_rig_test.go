@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -66,7 +66,7 @@ func newSagaShop(t *testing.T, concurrency int, scope string) *sagaShop {
 
 func (s *sagaShop) start(id, doc string) {
 	refund := tool.New("shop__refund", "Refunds.", true, func(context.Context, tool.Call, struct{ Order string }) (any, error) { return "refunded", nil })
-	s.nodes[id] = boot(s.t, s.Fleet, id, []byte(doc), func(g *process.Given) {
+	s.nodes[id] = boot(s.t, s.Fleet, id, []byte(doc), func(g *node.Given) {
 		g.Store, g.Tools, g.Runner = steppingStore{g.Store, s}, []tool.Tool{refund}, func(company.Role) turn.Runner { return s }
 	})
 }

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 
 // This is `tenure run --company company.yaml`, but for its flags.
 func Example() {
-	cfg, _, err := config.Load("node.yaml", os.Environ(), nil)
+	cfg, _, err := nodeconfig.Load("node.yaml", os.Environ(), nil)
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -22,6 +22,6 @@ func Example() {
 		fmt.Println(err)
 		return
 	}
-	err = process.Run(context.Background(), process.Start{Config: cfg, Company: company, Version: "v1.4.0", Stderr: os.Stderr})
+	err = node.Run(context.Background(), node.Start{Config: cfg, Company: company, Version: "v1.4.0", Stderr: os.Stderr})
 	fmt.Println("the node has ended:", err)
 }

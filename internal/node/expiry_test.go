@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"testing"
@@ -33,12 +33,12 @@ func TestExpiry(t *testing.T) {
 		if tt.known {
 			want = at.Add(ttl)
 		}
-		if got := process.Expiry(events.Recorded{Seq: 7, At: at, Event: tt.event}, 2, ttl, now); !got.Equal(want) {
+		if got := node.Expiry(events.Recorded{Seq: 7, At: at, Event: tt.event}, 2, ttl, now); !got.Equal(want) {
 			t.Errorf("%s: got %v, want %v", tt.name, got, want)
 		}
 	}
 	short := events.Recorded{Seq: 7, At: now, Event: events.LeaseRenewed{Lease: events.SeatLease("dev"), Epoch: 2, TTL: 6000}}
-	if got := process.Expiry(short, 2, ttl, now); !got.Equal(now.Add(6 * time.Second)) {
+	if got := node.Expiry(short, 2, ttl, now); !got.Equal(now.Add(6 * time.Second)) {
 		t.Errorf("a short lease that was renewed at %v expires at %v", now, got)
 	}
 }

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -40,13 +40,13 @@ type Booted struct {
 }
 
 // Boot opens everything of a node, and Run runs it.
-func Boot(ctx context.Context, cfg config.Config, log *slog.Logger, doc *roster.Document, version string) (*Booted, error) {
+func Boot(ctx context.Context, cfg nodeconfig.Config, log *slog.Logger, doc *roster.Document, version string) (*Booted, error) {
 	m, n, err := boot(ctx, Start{Config: cfg, Company: doc, Version: version}, log)
 	return &Booted{n, m}, err
 }
 
 // OpenLog opens a node's log, with what opens its file again.
-func OpenLog(ctx context.Context, s config.LoggingSection) (log *slog.Logger, reopen, stop func(), err error) {
+func OpenLog(ctx context.Context, s nodeconfig.LoggingSection) (log *slog.Logger, reopen, stop func(), err error) {
 	log, file, stop, err := openLogger(ctx, s, nil)
 	return log, func() { reopenLogFile(file, log) }, stop, err
 }
@@ -58,8 +58,8 @@ func OpenDir(ctx context.Context, dir string) (release func(), err error) {
 
 // OpenDirAnd is OpenDir with a log.
 func OpenDirAnd(ctx context.Context, dir string, log *slog.Logger) (release func(), err error) {
-	m := &machine{Given: Given{Config: config.Config{DataDir: dir}, Log: log}}
-	m.Config.Stream.Type = config.StreamEmbedded
+	m := &machine{Given: Given{Config: nodeconfig.Config{DataDir: dir}, Log: log}}
+	m.Config.Stream.Type = nodeconfig.StreamEmbedded
 	return m.close, m.openDir(ctx)
 }
 
@@ -211,7 +211,7 @@ var AnswerFor = answerFor
 var Expiry = expiry
 
 // OpenStreams opens a fleet's streams as a starting node does, over a connection to server.
-func OpenStreams(ctx context.Context, cfg config.Config, log *slog.Logger, server *broker.Server, c *broker.Conn) (*broker.JetStream, error) {
+func OpenStreams(ctx context.Context, cfg nodeconfig.Config, log *slog.Logger, server *broker.Server, c *broker.Conn) (*broker.JetStream, error) {
 	m := &machine{Given: Given{Config: cfg, Log: log, server: server}}
 	return m.openStreams(ctx, c)
 }
@@ -231,11 +231,11 @@ func AddRunner(key string, construct func(*Node, company.Role) turn.Runner) {
 
 // AdoptRestore is the step of a node's start that discards its copies of a log that was restored since.
 func AdoptRestore(ctx context.Context, store broker.Store, dir string) error {
-	m := &machine{Given: Given{Config: config.Config{DataDir: dir}, Store: store, Log: slog.New(slog.DiscardHandler)}}
+	m := &machine{Given: Given{Config: nodeconfig.Config{DataDir: dir}, Store: store, Log: slog.New(slog.DiscardHandler)}}
 	return m.adoptRestore(ctx)
 }
 
 // ServerSpecs returns the servers of a seat as the node would start them.
-func (n *Node) ServerSpecs(ctx context.Context, handle string) ([]servers.Spec, error) {
+func (n *Node) ServerSpecs(ctx context.Context, handle string) ([]toolserver.Spec, error) {
 	return agents{n}.servers(ctx, handle)
 }

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -59,7 +59,7 @@ func TestFailingSeatIsFoundLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var store *behindStore
 		f := newFleet(t)
-		h := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *process.Given) {
+		h := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *node.Given) {
 			g.Runner = func(company.Role) turn.Runner { return failingRunner{} }
 			store = &behindStore{Store: g.API.Log}
 			g.API.Log = store
@@ -94,7 +94,7 @@ func TestHolderKnowsItsCursors(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
-		h := boot(t, f, "a", fleettest.Echoes(2, ""), func(g *process.Given) {
+		h := boot(t, f, "a", fleettest.Echoes(2, ""), func(g *node.Given) {
 			g.Runner = func(company.Role) turn.Runner { return failingRunner{} }
 		})
 		awaitShares(t, 30*time.Second, []*hosted{h}, 2)

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"fmt"
@@ -107,7 +107,7 @@ func TestForeignMessages(t *testing.T) {
 		fleettest.Eventually(t, time.Minute, "every seat is served, the new one too", func() bool { return admitting(nodes) == seats+1 })
 		for _, h := range nodes {
 			fleettest.Eventually(t, time.Minute, h.Config.Node.ID+" answers queries", func() bool {
-				for _, st := range process.Followed {
+				for _, st := range node.Followed {
 					if h.Views.Copy(st).State != projections.CopyCurrent {
 						return false
 					}

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"cmp"
@@ -40,7 +40,7 @@ import (
 // Given is what a node is assembled from. open takes it from the machine; package nodetest has the
 // same in memory.
 type Given struct {
-	Config  config.Config
+	Config  nodeconfig.Config
 	Company *roster.Document                   // nil: the company that the log has
 	Mint    func() (events.Incarnation, error) // names a new run of this node
 
@@ -56,10 +56,10 @@ type Given struct {
 	// restarted; nil: the node carries none.
 	StoreStopped func() bool
 
-	DataDir string         // the data directory's id
-	Started *child.Started // nil: turns start no programs
-	API     *API           // nil when the node has no role "api"
-	Metrics *metrics.Set   // nil: nothing is measured
+	DataDir string              // the data directory's id
+	Started *subprocess.Started // nil: turns start no programs
+	API     *API                // nil when the node has no role "api"
+	Metrics *metrics.Set        // nil: nothing is measured
 
 	Hooks             net.Listener      // for webhooks and Slack's events; nil: none
 	SlackTransport    http.RoundTripper // nil: the network
@@ -72,14 +72,14 @@ type Given struct {
 	Gateway  *gateway.Gateway // gives agents such as Claude Code their tools; nil: they cannot run
 	SeatsDir string           // where each of these agents has a folder
 
-	Embeddings *openai.Embeddings // says what memories mean; nil: their words alone count
-	Chat       *openai.Chat       // holds seats and looks back at turns; nil: there is no language model
+	Embeddings *llm.Embeddings // says what memories mean; nil: their words alone count
+	Chat       *llm.Chat       // holds seats and looks back at turns; nil: there is no language model
 
 	Secrets secret.Vault // of the seats' programs
 
 	Sandboxes      sandbox.Provider  // replaces all providers in tests
 	SandboxMachine sandbox.Machine   // replaces only this node's own sandboxes
-	Git            mirror.Git        // replaces the git of seats with a repository in tests
+	Git            gitmirror.Git     // replaces the git of seats with a repository in tests
 	ForgeTransport http.RoundTripper // reaches the APIs of their forges; nil for the default
 
 	Archive archiver.Target // zero: this node does not write the archive
@@ -93,7 +93,7 @@ type Given struct {
 	// Integrate runs a pass of an integration; nil: the program that the company names.
 	Integrate func(ctx context.Context, kind string, revision, epoch uint64) ([]events.PassFinding, error)
 
-	Parts  []part.Part                    // what each seat has besides its inbox
+	Parts  []component.Part               // what each seat has besides its inbox
 	Runner func(company.Role) turn.Runner // runs a seat's turns; nil: the programs that the company names
 	Prune  time.Duration                  // between two prunings of renewals; 0: retention.tick
 	Tools  []tool.Tool                    // that every agent has besides the built-in ones
@@ -117,14 +117,14 @@ type Given struct {
 
 // withDefaults fills in what programs that build a Given by hand may leave out.
 func (g Given) withDefaults() Given {
-	cfg, defaults := &g.Config, config.Default()
+	cfg, defaults := &g.Config, nodeconfig.Default()
 	cfg.Estate, cfg.Retention = cmp.Or(cfg.Estate, defaults.Estate), cmp.Or(cfg.Retention, defaults.Retention)
 	cfg.Embeddings.Tick = cmp.Or(cfg.Embeddings.Tick, defaults.Embeddings.Tick)
 	if g.getenv == nil {
 		g.getenv = os.Getenv
 	}
 	if g.Started == nil {
-		g.Started = &child.Started{}
+		g.Started = &subprocess.Started{}
 	}
 	return g
 }

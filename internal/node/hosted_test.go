@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"bytes"
@@ -36,7 +36,7 @@ func onlyInFull(t *testing.T) {
 // without a client. boot starts one in virtual time; only what needs real brokers, sockets,
 // files or figures is started with hostNode.
 type hosted struct {
-	*process.Node
+	*node.Node
 	logs *fleettest.Log
 	stop func()         // as SIGTERM does, and waits until the node has ended
 	twin *nodetest.Node // nil unless it runs in virtual time
@@ -44,15 +44,15 @@ type hosted struct {
 
 // newFleet is a broker in memory for nodes in a bubble. Leases last as long as the
 // product's.
-func newFleet(t *testing.T) *seattest.Fleet { return seattest.New(t, config.Default().TTL()) }
+func newFleet(t *testing.T) *seattest.Fleet { return seattest.New(t, nodeconfig.Default().TTL()) }
 
 // boot starts a node in the bubble of f, runs it until the test ends, and returns once it is
 // assembled. Its turns take a moment, so that what happens to seats meets some in flight.
 // change, unless nil, may change what it is assembled from.
-func boot(t *testing.T, f *seattest.Fleet, id string, doc []byte, change func(*process.Given)) *hosted {
+func boot(t *testing.T, f *seattest.Fleet, id string, doc []byte, change func(*node.Given)) *hosted {
 	t.Helper()
 	h := &hosted{logs: fleettest.NewLog()}
-	h.twin = nodetest.Start(t.Context(), f, id, func(n *nodetest.Node, g *process.Given) {
+	h.twin = nodetest.Start(t.Context(), f, id, func(n *nodetest.Node, g *node.Given) {
 		g.Log, g.Company = logInto(h.logs), document(doc)
 		g.API, g.Metrics = memoryAPI(t, n.Conn), metrics.New("")
 		g.Runner = func(company.Role) turn.Runner { return turn.Echo{Delay: 200 * time.Millisecond} }
@@ -74,33 +74,33 @@ func boot(t *testing.T, f *seattest.Fleet, id string, doc []byte, change func(*p
 // hostedConfig is a node of a fleet on these brokers. Its leases last as long as the
 // product's, so that a busy machine costs it none: a test in which one is to lapse
 // asks for lapsing.
-func hostedConfig(tb testing.TB, id string, urls ...string) config.Config {
-	cfg := config.Default()
+func hostedConfig(tb testing.TB, id string, urls ...string) nodeconfig.Config {
+	cfg := nodeconfig.Default()
 	cfg.Node.ID, cfg.DataDir = id, tb.TempDir()
-	cfg.Stream.Type, cfg.Stream.URLs = config.StreamExternal, urls
-	cfg.Coordination.Type = config.CoordinationEmbeddedKV
+	cfg.Stream.Type, cfg.Stream.URLs = nodeconfig.StreamExternal, urls
+	cfg.Coordination.Type = nodeconfig.CoordinationEmbeddedKV
 	cfg.Seat.SweepInterval = time.Second
 	cfg.API.Listen = "127.0.0.1:0"
 	return cfg
 }
 
 // lapsing is that node with the shortest leases that there are.
-func lapsing(cfg config.Config) config.Config {
-	cfg.Coordination.LeaseTTLSeconds = config.MinTTLSeconds
+func lapsing(cfg nodeconfig.Config) nodeconfig.Config {
+	cfg.Coordination.LeaseTTLSeconds = nodeconfig.MinTTLSeconds
 	return cfg
 }
 
 // hostNode boots a node on this machine and runs it until the test ends.
-func hostNode(tb testing.TB, cfg config.Config, doc []byte) *hosted {
+func hostNode(tb testing.TB, cfg nodeconfig.Config, doc []byte) *hosted {
 	tb.Helper()
-	return hostNodeWith(tb, cfg, doc, func(*process.Node) {})
+	return hostNodeWith(tb, cfg, doc, func(*node.Node) {})
 }
 
 // hostNodeWith is hostNode. change may change the node before it runs.
-func hostNodeWith(tb testing.TB, cfg config.Config, doc []byte, change func(*process.Node)) *hosted {
+func hostNodeWith(tb testing.TB, cfg nodeconfig.Config, doc []byte, change func(*node.Node)) *hosted {
 	tb.Helper()
 	h := &hosted{logs: fleettest.NewLog()}
-	n, err := process.Boot(tb.Context(), cfg, logInto(h.logs), document(doc), "")
+	n, err := node.Boot(tb.Context(), cfg, logInto(h.logs), document(doc), "")
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -143,7 +143,7 @@ func logInto(to *fleettest.Log) *slog.Logger {
 // held counts the seats that the node admits turns on.
 func (h *hosted) held() int { return admits(h.Node) }
 
-func admits(node *process.Node) (n int) {
+func admits(node *node.Node) (n int) {
 	for _, handle := range node.Host().Held() {
 		if _, err := node.Host().MayStart(handle); err == nil {
 			n++

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"testing"
@@ -18,7 +18,7 @@ func TestIdleNodeHearsLittle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := fleettest.Times(200, 2000)
 		f := newFleet(t)
-		busy := boot(t, f, "busy", fleettest.Echoes(n, "zone: a"), func(g *process.Given) { g.Config.Node.Labels = map[string]string{"zone": "a"} })
+		busy := boot(t, f, "busy", fleettest.Echoes(n, "zone: a"), func(g *node.Given) { g.Config.Node.Labels = map[string]string{"zone": "a"} })
 		awaitShares(t, 8*time.Minute, []*hosted{busy}, n)
 		idle := boot(t, f, "idle", nil, nil)
 		f.Until(func() bool { return len(idle.NotReady()) == 0 })

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -26,15 +26,15 @@ func TestInsist(t *testing.T) {
 		takes   time.Duration
 	}{
 		"answered":            {answers: []error{nil}, tries: 1},
-		"silent, then well":   {answers: []error{silent, lost, nil}, tries: 3, takes: 2 * process.InsistEach},
+		"silent, then well":   {answers: []error{silent, lost, nil}, tries: 3, takes: 2 * node.InsistEach},
 		"refused":             {answers: []error{refused}, tries: 1, want: refused},
-		"silent, then refuse": {answers: []error{silent, refused}, tries: 2, want: refused, takes: process.InsistEach},
-		"silent for good":     {answers: []error{silent}, want: events.ErrUnavailable, takes: process.InsistFor},
+		"silent, then refuse": {answers: []error{silent, refused}, tries: 2, want: refused, takes: node.InsistEach},
+		"silent for good":     {answers: []error{silent}, want: events.ErrUnavailable, takes: node.InsistFor},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				tries, began := 0, time.Now()
-				err := process.Insist(t.Context(), func(context.Context) error {
+				err := node.Insist(t.Context(), func(context.Context) error {
 					tries++
 					return c.answers[min(tries, len(c.answers))-1]
 				})
@@ -44,7 +44,7 @@ func TestInsist(t *testing.T) {
 				if took := time.Since(began); took != c.takes {
 					t.Errorf("took %v, want %v", took, c.takes)
 				}
-				if c.takes == process.InsistFor && !strings.Contains(err.Error(), "see whether the broker is well") {
+				if c.takes == node.InsistFor && !strings.Contains(err.Error(), "see whether the broker is well") {
 					t.Errorf("nobody is told what to do: %v", err)
 				}
 			})
@@ -56,7 +56,7 @@ func TestInsist(t *testing.T) {
 func TestInsistEnds(t *testing.T) {
 	ctx, stop := context.WithCancelCause(t.Context())
 	enough := errors.New("enough")
-	err := process.Insist(ctx, func(context.Context) error {
+	err := node.Insist(ctx, func(context.Context) error {
 		stop(enough)
 		return events.ErrUnavailable
 	})

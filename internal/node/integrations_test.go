@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -21,8 +21,8 @@ func withAccounts(every string) []byte {
 	return append([]byte("integrations: {accounts: {exec: [sync], every: "+every+"}}\n"), fleettest.Echoes(1, "")...)
 }
 
-func integrateWith(check func(ctx context.Context, revision uint64) ([]events.PassFinding, error)) func(*process.Given) {
-	return func(g *process.Given) {
+func integrateWith(check func(ctx context.Context, revision uint64) ([]events.PassFinding, error)) func(*node.Given) {
+	return func(g *node.Given) {
 		g.Integrate = func(ctx context.Context, _ string, revision, _ uint64) ([]events.PassFinding, error) {
 			return check(ctx, revision)
 		}
@@ -88,7 +88,7 @@ func TestDutyAndManualPassesNeverOverlap(t *testing.T) {
 		})
 		nodes := []*hosted{
 			boot(t, f, "a", withAccounts("15s"), slow), boot(t, f, "b", nil, slow),
-			boot(t, f, "c", nil, func(g *process.Given) { g.Config.Node.Roles = []string{"api"} }),
+			boot(t, f, "c", nil, func(g *node.Given) { g.Config.Node.Roles = []string{"api"} }),
 		}
 		var operators sync.WaitGroup
 		for i, h := range nodes {
@@ -100,7 +100,7 @@ func TestDutyAndManualPassesNeverOverlap(t *testing.T) {
 					case err == nil:
 						done++
 						granted.Add(1)
-					case refusal.Is(err, refusal.Held):
+					case errcode.Is(err, errcode.Held):
 						held.Add(1)
 					default:
 						t.Error(err)

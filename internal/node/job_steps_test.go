@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -85,7 +85,7 @@ func atStepsDesk(t *testing.T, test func(*testing.T, *stepsDesk)) {
 		}
 
 		d := &stepsDesk{files: map[string][]byte{}}
-		d.placingDesk = newPlacingDesk(t, stepsDoc, func(g *process.Given) {
+		d.placingDesk = newPlacingDesk(t, stepsDoc, func(g *node.Given) {
 			g.Store = stepsStore{g.Store, d}
 			g.API.Tokens = func() *graph.Tokens { return tokens }
 		})

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -62,7 +62,7 @@ func TestCase25NodeDiesInTheHandler(t *testing.T) {
 		f, doc, worker := newFleet(t), fleettest.Echoes(1, ""), fleettest.SeatName(0)
 		for n := range 25 {
 			began := make(stuck)
-			h := boot(t, f, "a", doc, func(g *process.Given) { g.Runner = func(company.Role) turn.Runner { return began } })
+			h := boot(t, f, "a", doc, func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return began } })
 			if n == 0 {
 				mailTo(t, f, worker, "deadly")
 			}
@@ -155,7 +155,7 @@ func TestCase13TwoProcessesOfOneNode(t *testing.T) {
 		free := "  - {handle: free, placement: {labels: {only: second}}, runner: {echo: {}}}\n"
 		first := boot(t, f, "a", append(fleettest.Echoes(2, ""), free...), nil)
 		awaitShares(t, time.Minute, []*hosted{first}, 2)
-		second := boot(t, f, "a", nil, func(g *process.Given) { g.Config.Node.Labels = map[string]string{"only": "second"} })
+		second := boot(t, f, "a", nil, func(g *node.Given) { g.Config.Node.Labels = map[string]string{"only": "second"} })
 		f.Until(func() bool { return second.logs.Count(`msg=node_id_in_use`) >= 3 })
 		f.Advance(3 * f.TTL)
 		if second.logs.Count(`msg=seat_claimed`) > 0 || len(second.NotReady()) == 0 || first.held() != 2 {
@@ -178,7 +178,7 @@ func TestTwinOfLogServerStops(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
-		clustered := func(g *process.Given) { g.Config.Stream.Cluster.Name = "acme" }
+		clustered := func(g *node.Given) { g.Config.Stream.Cluster.Name = "acme" }
 		first := boot(t, f, "a", fleettest.Echoes(2, ""), clustered)
 		awaitShares(t, time.Minute, []*hosted{first}, 2)
 		first.twin.Kill()
@@ -187,13 +187,13 @@ func TestTwinOfLogServerStops(t *testing.T) {
 		if again.logs.Count(`msg=node_id_in_use`) == 0 {
 			t.Error("the restarted node did not wait for its dead run")
 		}
-		copied := nodetest.Start(t.Context(), f, "a", func(_ *nodetest.Node, g *process.Given) { clustered(g) })
+		copied := nodetest.Start(t.Context(), f, "a", func(_ *nodetest.Node, g *node.Given) { clustered(g) })
 		select {
 		case <-copied.Ended():
 		case <-time.After(3 * f.TTL):
 			t.Error("the twin goes on")
 		}
-		if err := copied.Stop(); exit.CodeOf(err) != exit.BadConfig {
+		if err := copied.Stop(); exitcode.CodeOf(err) != exitcode.BadConfig {
 			t.Errorf("the twin ended with %v", err)
 		}
 		f.Advance(f.TTL)

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -32,7 +32,7 @@ func TestCompletedRetryLeavesNoLastError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
 		runner := &failsFirst{}
-		a := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *process.Given) { g.Runner = func(company.Role) turn.Runner { return runner } })
+		a := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return runner } })
 		awaitShares(t, time.Minute, []*hosted{a}, 1)
 		b := boot(t, f, "b", nil, nil)
 		f.Advance(10 * time.Second)
@@ -55,7 +55,7 @@ func TestCompletedRetryLeavesNoLastError(t *testing.T) {
 
 func TestWaitingReplyHidesNoLaterError(t *testing.T) {
 	atBothDesks(t, func(t *testing.T, d *frontDesk) {
-		other := boot(t, d.Fleet, "other", nil, func(g *process.Given) { g.Config.Node.Roles = []string{"api"} })
+		other := boot(t, d.Fleet, "other", nil, func(g *node.Given) { g.Config.Node.Roles = []string{"api"} })
 		d.slack.Inject("chat.postMessage", "C1", slacktest.Hang)
 		d.slack.Inject("chat.postMessage", "C2", slacktest.Refuse("not_in_channel"))
 

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"testing"
@@ -17,7 +17,7 @@ func TestLateCommandMeansItsTenure(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
-		often := func(g *process.Given) { g.Config.Seat.SweepInterval = time.Second }
+		often := func(g *node.Given) { g.Config.Seat.SweepInterval = time.Second }
 		a, b := boot(t, f, "a", fleettest.Echoes(2, ""), often), boot(t, f, "b", nil, often)
 		awaitShares(t, 30*time.Second, []*hosted{a, b}, 1, 1)
 		handle := a.Host().Held()[0]
@@ -40,7 +40,7 @@ func TestLateCommandMeansItsTenure(t *testing.T) {
 			after, err = a.Host().MayStart(handle)
 			return err == nil && after > before
 		})
-		if err := <-answer; !refusal.Is(err, refusal.OtherTenure) {
+		if err := <-answer; !errcode.Is(err, errcode.OtherTenure) {
 			t.Errorf("the late command was answered with %v", err)
 		}
 		if now, err := a.Host().MayStart(handle); err != nil || now != after {

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -40,13 +40,13 @@ func (s listingStream) SubjectsAt(ctx context.Context, filter string) (map[strin
 }
 
 // whileListing runs a test with a node that holds the seat dev, and whose store knows beforeListing.
-func whileListing(t *testing.T, test func(*testing.T, *seattest.Fleet, *process.Node)) {
+func whileListing(t *testing.T, test func(*testing.T, *seattest.Fleet, *node.Node)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
 		leveltest.Raise(t, f.Conn)
 		doc := "company: {name: Acme}\nroles: [{handle: dev, runner: {echo: {}}}]"
-		n := boot(t, f, "a", []byte(doc), func(g *process.Given) { g.Store = listingStore{g.Store} })
+		n := boot(t, f, "a", []byte(doc), func(g *node.Given) { g.Store = listingStore{g.Store} })
 		f.Until(func() bool { return n.held() == 1 })
 		n.Host().Rouse("dev")
 		f.Advance(time.Second)
@@ -56,7 +56,7 @@ func whileListing(t *testing.T, test func(*testing.T, *seattest.Fleet, *process.
 
 func TestMailThatReturnsWhileJobsAreReadKeepsItsFiles(t *testing.T) {
 	t.Parallel()
-	whileListing(t, func(t *testing.T, f *seattest.Fleet, n *process.Node) {
+	whileListing(t, func(t *testing.T, f *seattest.Fleet, n *node.Node) {
 		ctx := context.WithValue(t.Context(), beforeListing{}, func() {
 			m := events.Mail{Handle: "unheld", Mailbox: events.Inbox, ID: "kept", Type: events.TaskAssigned, Time: time.Now(), Data: []byte("{}")}
 			if _, err := f.Op.Send(t.Context(), m); err != nil {
@@ -71,7 +71,7 @@ func TestMailThatReturnsWhileJobsAreReadKeepsItsFiles(t *testing.T) {
 
 func TestIndexesHearOfAForgottenRecordAfterATimeout(t *testing.T) {
 	t.Parallel()
-	whileListing(t, func(t *testing.T, f *seattest.Fleet, n *process.Node) {
+	whileListing(t, func(t *testing.T, f *seattest.Fleet, n *node.Node) {
 		ctx, timeOut := context.WithCancel(t.Context())
 		defer timeOut()
 		ctx = context.WithValue(ctx, beforeListing{}, func() { timeOut() })

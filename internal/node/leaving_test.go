@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"bytes"
@@ -22,12 +22,12 @@ func TestShutdownIsNoStall(t *testing.T) {
 		f := newFleet(t)
 		var stderr bytes.Buffer
 		var code atomic.Int64
-		slow := seattest.Part{Called: "slow", OnDown: func(context.Context, string, part.Mode) error {
+		slow := seattest.Part{Called: "slow", OnDown: func(context.Context, string, component.Mode) error {
 			f.Advance(time.Minute + 2*f.TTL) // a teardown may take a minute, and a loop may stall for a TTL
 			return nil
 		}}
-		a := boot(t, f, "a", onNodes("a"), func(g *process.Given) {
-			g.Parts = []part.Part{slow}
+		a := boot(t, f, "a", onNodes("a"), func(g *node.Given) {
+			g.Parts = []component.Part{slow}
 			g.Watchdog = watchdog.New(f.TTL, g.Now, &stderr, func(c int) { code.Store(int64(c)) })
 		})
 		awaitShares(t, time.Minute, []*hosted{a}, 1)

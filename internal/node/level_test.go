@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"bytes"
@@ -25,7 +25,7 @@ import (
 var levelTwoCompany = []byte(`company: {name: Acme, timezone: UTC}
 roles: [{handle: x, runner: {echo: {}}}, {handle: y, runner: {echo: {}}}]`)
 
-func olderBuild(g *process.Given) { g.Store = leveltest.Older(g.Store) }
+func olderBuild(g *node.Given) { g.Store = leveltest.Older(g.Store) }
 
 func levelOneFleet(t *testing.T) *seattest.Fleet {
 	t.Helper()
@@ -68,10 +68,10 @@ func TestFleetUpgrade(t *testing.T) {
 		}
 		for _, dry := range []bool{true, false} {
 			by := graph.Act{Actor: "ops", Reason: "test", DryRun: dry}
-			if _, err := a.Operator().Apply(ctx, by, string(levelTwoCompany), nil, dry); !refusal.Is(err, refusal.NeedsUpgrade) {
+			if _, err := a.Operator().Apply(ctx, by, string(levelTwoCompany), nil, dry); !errcode.Is(err, errcode.NeedsUpgrade) {
 				t.Errorf("apply (dry run: %v): %v", dry, err)
 			}
-			if _, err := a.Operator().Operate(ctx, by, graph.UpgradeFleet{}); !refusal.Is(err, refusal.OlderNode) || !strings.Contains(err.Error(), "by old:") {
+			if _, err := a.Operator().Operate(ctx, by, graph.UpgradeFleet{}); !errcode.Is(err, errcode.OlderNode) || !strings.Contains(err.Error(), "by old:") {
 				t.Errorf("upgrade (dry run: %v): %v", dry, err)
 			}
 		}
@@ -121,8 +121,8 @@ func TestUpgradeFencesALeaseThatComesBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := levelOneFleet(t)
 		old, held := claimAsOlder(t, f, events.SeatLease("x"), nil)
-		a := boot(t, f, "a", nil, func(g *process.Given) { g.Config.Node.Roles = []string{"api"} })
-		if err := a.upgradeFleet(t); !refusal.Is(err, refusal.OlderNode) {
+		a := boot(t, f, "a", nil, func(g *node.Given) { g.Config.Node.Roles = []string{"api"} })
+		if err := a.upgradeFleet(t); !errcode.Is(err, errcode.OlderNode) {
 			t.Fatalf("got %v, want OLDER_NODE", err)
 		}
 		f.Advance(2 * f.TTL)
@@ -152,7 +152,7 @@ func TestFirstRevisionTakesTheLowestLevel(t *testing.T) {
 					return
 				}
 				a := boot(t, f, "a", nil, nil)
-				if err := a.upgradeFleet(t); !refusal.Is(err, refusal.NoCompany) {
+				if err := a.upgradeFleet(t); !errcode.Is(err, errcode.NoCompany) {
 					t.Errorf("got %v, want NO_COMPANY", err)
 				}
 				if _, err := a.Operator().Apply(t.Context(), graph.Act{}, string(doc), nil, false); err != nil {
@@ -189,7 +189,7 @@ func TestReplicaStopsAfterItsSuccessorServes(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := levelOneFleet(t)
-		a := boot(t, f, "a", nil, func(g *process.Given) {
+		a := boot(t, f, "a", nil, func(g *node.Given) {
 			g.Config.Stream.Cluster.Name, g.Config.Stream.Cluster.Routes = "acme", []string{"a", "b", "c"}
 		})
 		b := boot(t, f, "b", nil, nil)

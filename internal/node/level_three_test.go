@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -45,7 +45,7 @@ func TestAGivenToolNeedsNoUpgrade(t *testing.T) {
 			called.Store(true)
 			return 7, nil
 		})
-		a := boot(t, f, "a", nil, func(g *process.Given) {
+		a := boot(t, f, "a", nil, func(g *node.Given) {
 			g.Tools, g.Runner = []tool.Tool{stock}, func(company.Role) turn.Runner { return callerOf("stock") }
 		})
 		if err := post(t.Context(), f.Op, "x", "m-1"); err != nil {
@@ -65,7 +65,7 @@ func TestAnAllowanceNeedsLevelFour(t *testing.T) {
 			_, err := a.Operator().Apply(t.Context(), graph.Act{Actor: "ops", Reason: "test"}, doc, nil, false)
 			return err
 		}
-		if err := apply(); !refusal.Is(err, refusal.NeedsUpgrade) {
+		if err := apply(); !errcode.Is(err, errcode.NeedsUpgrade) {
 			t.Fatalf("at level 3: %v", err)
 		}
 		if err := a.upgradeFleet(t); err != nil {
@@ -83,7 +83,7 @@ func TestANodeKeepsTheAppliedRevisionIfAsked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
 		boot(t, f, "a", []byte(file), nil).apply(t, []byte(file+"- {handle: ada, kind: human}\n"))
-		b := boot(t, f, "b", []byte(strings.Replace(file, "One", "Two", 1)), func(g *process.Given) { g.Config.Company.KeepApplied = true })
+		b := boot(t, f, "b", []byte(strings.Replace(file, "One", "Two", 1)), func(g *node.Given) { g.Config.Company.KeepApplied = true })
 		if b.logs.Count("company_file_conflicts") != 1 || b.logs.Count("company_changes_dropped") != 0 {
 			t.Error("the edited file replaced the revision")
 		}

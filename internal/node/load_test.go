@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -21,7 +21,7 @@ import (
 func absorbedSeat(t *testing.T, concurrency int) (f *seattest.Fleet, a, b *hosted) {
 	t.Helper()
 	f = newFleet(t)
-	works := func(g *process.Given) { g.Runner = func(company.Role) turn.Runner { return absorbed{} } }
+	works := func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return absorbed{} } }
 	doc := fmt.Appendf(nil, "company: {name: Acme}\nroles:\n  - {handle: desk, title: Clerk, kind: agent, concurrency: %d, runner: {echo: {}}}\n", concurrency)
 	a = boot(t, f, "a", doc, works)
 	awaitShares(t, time.Minute, []*hosted{a}, 1)

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -19,7 +19,7 @@ const logLinesLost = "log_lines_lost"
 
 // openLogger makes the node's logger from its settings, with the file that it logs to, if any. Logging
 // does not block when stderr has no reader or the disk hangs, and neither holds up the other.
-func openLogger(ctx context.Context, s config.LoggingSection, stderr io.Writer) (*slog.Logger, *os.File, func(), error) {
+func openLogger(ctx context.Context, s nodeconfig.LoggingSection, stderr io.Writer) (*slog.Logger, *os.File, func(), error) {
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(s.Level)); err != nil {
 		return nil, nil, nil, fmt.Errorf("logging.level: %w", err)
@@ -40,12 +40,12 @@ func openLogger(ctx context.Context, s config.LoggingSection, stderr io.Writer) 
 	if s.File != "" {
 		var err error
 		if file, err = openLogFile(s.File); err != nil {
-			return nil, nil, nil, fmt.Errorf("logging.file %s: %w", s.File, plain.PathError(err))
+			return nil, nil, nil, fmt.Errorf("logging.file %s: %w", s.File, display.PathError(err))
 		}
-		to = append(to, lines.New(file, lost))
+		to = append(to, asyncwriter.New(file, lost))
 	}
 	if s.Stderr {
-		to = append(to, lines.New(stderr, lost))
+		to = append(to, asyncwriter.New(stderr, lost))
 	}
 	return slog.New(handler(to)), file, func() {
 		for _, w := range to {
@@ -75,7 +75,7 @@ func reopenLogFile(file *os.File, log *slog.Logger) {
 }
 
 // outputs get each line alike.
-type outputs []*lines.Writer
+type outputs []*asyncwriter.Writer
 
 func (o outputs) Write(line []byte) (int, error) {
 	for _, w := range o {

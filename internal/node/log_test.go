@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"os"
@@ -17,7 +17,7 @@ func TestLogFileIsOpenedAgain(t *testing.T) {
 	if err := os.Mkdir(filepath.Dir(path), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	log, reopen, stop, err := process.OpenLog(t.Context(), config.LoggingSection{Level: "info", File: path})
+	log, reopen, stop, err := node.OpenLog(t.Context(), nodeconfig.LoggingSection{Level: "info", File: path})
 	if err != nil {
 		t.Fatal(err)
 	}

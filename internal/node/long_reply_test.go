@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -19,7 +19,7 @@ func (longWinded) Run(context.Context, turn.Request, turn.Calls) (turn.Reply, er
 }
 
 func TestCallersGetALongReply(t *testing.T) {
-	with := func(g *process.Given) { g.Runner = func(company.Role) turn.Runner { return longWinded{} } }
+	with := func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return longWinded{} } }
 	whileWatched(t, narratorDoc, with, func(t *testing.T, w *watched) {
 		for _, c := range []struct{ id, line, body string }{
 			{"m", "POST /seats/support/mail?wait=1m", `{}`},

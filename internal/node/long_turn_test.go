@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -74,7 +74,7 @@ func TestRunningTurnsEndFirst(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := newFleet(t)
-				agents := func(g *process.Given) { g.Runner = func(company.Role) turn.Runner { return thorough{} } }
+				agents := func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return thorough{} } }
 				a := boot(t, f, "a", fleettest.Echoes(2, ""), agents)
 				awaitShares(t, time.Minute, []*hosted{a}, 2)
 				mailTo(t, f, seat, "job")

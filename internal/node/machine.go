@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -44,7 +44,7 @@ type machine struct {
 
 // open opens everything, or leaves nothing behind. The directory's lock comes before any store, and
 // the port before the log, since a port in use is the commonest failure.
-func open(ctx context.Context, cfg config.Config, doc *roster.Document, log *slog.Logger) (*machine, error) {
+func open(ctx context.Context, cfg nodeconfig.Config, doc *roster.Document, log *slog.Logger) (*machine, error) {
 	mint := func() (events.Incarnation, error) { return mintIncarnation(cfg.Node.ID) }
 	m := &machine{Given: Given{Config: cfg, Company: doc, Mint: mint, Log: log, Now: clock.System, Secrets: secret.Vault(cfg.Secrets)}, up: func() {}}
 	for _, step := range []func(context.Context) error{m.openArchive, m.checkBackups, m.openDir, m.refuseUnfinished, m.listen, m.listenForHooks, m.openGateway, m.openModels, m.openTracing, m.openLog, m.adoptRestore, m.openViews} {
@@ -76,15 +76,15 @@ func (m *machine) openDir(ctx context.Context) error {
 	if err := MakePrivate(m.Config.DataDir, m.Log); err != nil {
 		return err
 	}
-	if m.Started, err = child.OpenStarted(filepath.Join(m.Config.DataDir, "started")); err != nil {
-		return fmt.Errorf("data_dir %s: %w", m.Config.DataDir, plain.PathError(err))
+	if m.Started, err = subprocess.OpenStarted(filepath.Join(m.Config.DataDir, "started")); err != nil {
+		return fmt.Errorf("data_dir %s: %w", m.Config.DataDir, display.PathError(err))
 	}
-	ended, err := child.SweepLeftovers(ctx, m.Started, dir.ID)
+	ended, err := subprocess.SweepLeftovers(ctx, m.Started, dir.ID)
 	m.findPredecessors(dir, err == nil)
 	if ended > 0 {
 		m.Log.Warn("leftover_children_ended", "processes", ended)
 	}
-	if errors.Is(err, child.ErrAlive) {
+	if errors.Is(err, subprocess.ErrAlive) {
 		m.Log.Error("leftover_children_alive", "err", err)
 		return nil // their seats cannot be served here; the others can
 	}
@@ -100,7 +100,7 @@ func (m *machine) removeOld(ctx context.Context) {
 	old := &removal{}
 	old.start(emptyServersFolders(filepath.Join(m.Config.DataDir, seatsDir)))
 	m.closers = append(m.closers, func() { old.wait(context.WithoutCancel(ctx), removeAtEnd) })
-	if m.Config.Stream.Type == config.StreamEmbedded {
+	if m.Config.Stream.Type == nodeconfig.StreamEmbedded {
 		old.wait(ctx, removeAtStart)
 	}
 }
@@ -165,7 +165,7 @@ func (m *machine) openLog(ctx context.Context) error {
 		return err
 	}
 
-	if m.Config.Stream.Type == config.StreamEmbedded {
+	if m.Config.Stream.Type == nodeconfig.StreamEmbedded {
 		if k := m.Config.Stream.Cluster; m.Config.Clustered() {
 			m.Log.Info("broker_cluster_joining", "cluster", k.Name, "listen", k.Listen, "servers", len(k.Routes), "needed", len(k.Routes)/2+1)
 			if _, secret := k.Secret(); secret == "" { // refused beyond this machine
@@ -174,7 +174,7 @@ func (m *machine) openLog(ctx context.Context) error {
 		}
 		server, err := broker.StartServer(ctx, m.serverConfig())
 		if errors.Is(err, broker.ErrOtherLog) || errors.Is(err, broker.ErrDamaged) || errors.Is(err, broker.ErrNotAdmitted) {
-			return &exit.Error{Code: exit.BadConfig, Err: err}
+			return &exitcode.Error{Code: exitcode.BadConfig, Err: err}
 		}
 		if err != nil {
 			return err

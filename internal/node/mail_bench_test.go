@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"bytes"
@@ -17,8 +17,8 @@ import (
 )
 
 // defaultNode is a node as it comes, with its own broker.
-func defaultNode(b *testing.B) config.Config {
-	cfg := config.Default()
+func defaultNode(b *testing.B) nodeconfig.Config {
+	cfg := nodeconfig.Default()
 	cfg.Node.ID, cfg.DataDir, cfg.API.Listen = "a", b.TempDir(), "127.0.0.1:0"
 	return cfg
 }

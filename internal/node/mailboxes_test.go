@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -24,7 +24,7 @@ func TestRemovedSeatsMailboxIsRetired(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
-		h := boot(t, f, "a", fleettest.Echoes(2, ""), func(g *process.Given) {
+		h := boot(t, f, "a", fleettest.Echoes(2, ""), func(g *node.Given) {
 			g.Config.Mailbox.Grace, g.Config.Mailbox.Tick = 10*time.Minute, time.Minute
 		})
 		awaitShares(t, 30*time.Second, []*hosted{h}, 2)
@@ -59,7 +59,7 @@ func TestRemovedSeatsMailboxIsRetired(t *testing.T) {
 			}
 		}
 		_, err := h.Deps().Operator.Operate(ctx, graph.Act{Actor: "ops", Reason: "no"}, graph.RetireMailbox{Handle: fleettest.SeatName(1), Now: true})
-		if !refusal.Is(err, refusal.SeatPresent) {
+		if !errcode.Is(err, errcode.SeatPresent) {
 			t.Errorf("retired while the company has the seat: %v", err)
 		}
 		apply(1)

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"os"
@@ -12,7 +12,7 @@ import (
 // program, when it was started as one; else it runs the tests and looks for
 // goroutines that nobody waited for.
 func TestMain(m *testing.M) {
-	child.KeepIfAsked()
+	subprocess.KeepIfAsked()
 	for _, other := range []func() (int, bool){brokerCode, fleettest.AgentCode} {
 		if code, is := other(); is {
 			os.Exit(code)

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -58,13 +58,13 @@ func (l *memoryListener) dial(ctx context.Context, _, _ string) (net.Conn, error
 }
 
 // memoryAPI is where a node in a bubble serves its API.
-func memoryAPI(t *testing.T, log broker.Store) *process.API {
+func memoryAPI(t *testing.T, log broker.Store) *node.API {
 	t.Helper()
 	tokens, err := graph.ParseTokens("tokens", memoryToken)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &process.API{Listener: newMemoryListener(), Log: log, Tokens: func() *graph.Tokens { return tokens }}
+	return &node.API{Listener: newMemoryListener(), Log: log, Tokens: func() *graph.Tokens { return tokens }}
 }
 
 // client asks the node over its API.

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -94,18 +94,18 @@ func TestHolderAnswersForMemory(t *testing.T) {
 			if got, err := asksFor(t, h, "of-b", everyRow); err != nil || len(got.Rows) > 0 || got.Holder.NodeID() != "b" {
 				t.Errorf("%s says of a seat that knows nothing: %+v, %v", h.Config.Node.ID, got, err)
 			}
-			if _, err := asksFor(t, h, "of-gone", everyRow); !refusal.Is(err, refusal.NoHolder) {
+			if _, err := asksFor(t, h, "of-gone", everyRow); !errcode.Is(err, errcode.NoHolder) {
 				t.Errorf("%s says of a seat without a holder: %v", h.Config.Node.ID, err)
 			}
 		}
 
 		a.twin.Conn.Faults.Delay(time.Hour)
-		if got, err := asksFor(t, b, "of-a", everyRow); !refusal.Is(err, refusal.HolderUnavailable) {
+		if got, err := asksFor(t, b, "of-a", everyRow); !errcode.Is(err, errcode.HolderUnavailable) {
 			t.Errorf("of a silent holder: %+v, %v", got, err)
 		}
 		a.twin.Conn.Faults.Delay(0)
 		a.twin.Kill()
-		if got, err := asksFor(t, b, "of-a", everyRow); !refusal.Is(err, refusal.HolderUnavailable) {
+		if got, err := asksFor(t, b, "of-a", everyRow); !errcode.Is(err, errcode.HolderUnavailable) {
 			t.Errorf("of a dead holder: %+v, %v", got, err)
 		}
 	})
@@ -133,7 +133,7 @@ func TestCallsOfAnOlderHolder(t *testing.T) {
 			t.Errorf("its rows: %+v, %v", got, err)
 		}
 		got, err := asksFor(t, a, "of-old", knowledge.Inquiry{Want: knowledge.WantCalls})
-		if !refusal.Is(err, refusal.HolderUnavailable) || !strings.Contains(err.Error(), "older build") {
+		if !errcode.Is(err, errcode.HolderUnavailable) || !strings.Contains(err.Error(), "older build") {
 			t.Errorf("its calls: %+v, %v", got, err)
 		}
 	})
@@ -175,12 +175,12 @@ func TestMemoryIsUnknownUntilItIsRead(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f, opens := newFleet(t), make(chan struct{})
-		slow := seattest.Part{Called: "slow", OnUp: func(context.Context, part.Held) error { <-opens; return nil }}
-		a := boot(t, f, "a", onNodes("a"), func(g *process.Given) { g.Parts = []part.Part{slow} })
+		slow := seattest.Part{Called: "slow", OnUp: func(context.Context, component.Held) error { <-opens; return nil }}
+		a := boot(t, f, "a", onNodes("a"), func(g *node.Given) { g.Parts = []component.Part{slow} })
 		b := boot(t, f, "b", nil, nil)
 		f.Until(func() bool { return len(f.Tenures("of-a")) > 0 })
 		for _, h := range []*hosted{a, b} {
-			if got, err := asksFor(t, h, "of-a", everyRow); !refusal.Is(err, refusal.HolderUnavailable) {
+			if got, err := asksFor(t, h, "of-a", everyRow); !errcode.Is(err, errcode.HolderUnavailable) {
 				t.Errorf("%s says before the memory is there: %+v, %v", h.Config.Node.ID, got, err)
 			}
 		}
@@ -329,10 +329,10 @@ func TestForgottenByAPerson(t *testing.T) {
 			}
 		}
 		op.Row = knowledge.NoteID("never heard")
-		if _, err := forget(false); !refusal.Is(err, refusal.UnknownRow) {
+		if _, err := forget(false); !errcode.Is(err, errcode.UnknownRow) {
 			t.Errorf("a row that there is not: %v", err)
 		}
-		if _, err := forget(true); !refusal.Is(err, refusal.UnknownRow) || errors.Is(err, commands.ErrDryRun) {
+		if _, err := forget(true); !errcode.Is(err, errcode.UnknownRow) || errors.Is(err, commands.ErrDryRun) {
 			t.Errorf("a dry run of that: %v", err)
 		}
 	})

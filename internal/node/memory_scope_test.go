@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -86,7 +86,7 @@ roles:
   - {handle: support, runner: {exec: [agent]}, learning: {by: runner}, memory: {scope: sender}}
   - {handle: depot, runner: {exec: [agent]}, memory: {scope: conversation}}
 `)
-		with := func(g *process.Given) { g.Runner = func(company.Role) turn.Runner { return agent } }
+		with := func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return agent } }
 		a, b := boot(t, f, "a", doc, with), boot(t, f, "b", nil, with)
 		nodes := []*hosted{a, b, boot(t, f, "c", nil, with)}
 		var watchers sync.WaitGroup
@@ -161,7 +161,7 @@ func TestM2OperatorDropsAnUnreadableRow(t *testing.T) {
 		if _, done, _ := f.Op.Completed(t.Context(), seat, "order"); done {
 			t.Fatal("the seat ran a turn without its call record")
 		}
-		if err := forget(events.NewRowID(events.KindNote, "kept"), false); !refusal.Is(err, refusal.NotHeld) {
+		if err := forget(events.NewRowID(events.KindNote, "kept"), false); !errcode.Is(err, errcode.NotHeld) {
 			t.Errorf("forgetting a readable row without a holder: %v", err)
 		}
 		if err := forget(row, false); err != nil {

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -40,7 +40,7 @@ func TestSkillReachesOtherSeats(t *testing.T) {
 		for _, seat := range []string{"a1", "a2", "b1", "b2", "c1"} {
 			doc += fmt.Sprintf("  - {handle: %s, placement: {node: %.1s}, runner: {echo: {}}}\n", seat, seat)
 		}
-		listens := func(g *process.Given) { g.Runner = func(company.Role) turn.Runner { return offered } }
+		listens := func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return offered } }
 		a, b, c := boot(t, f, "a", []byte(doc), listens), boot(t, f, "b", nil, listens), boot(t, f, "c", nil, listens)
 		awaitShares(t, time.Minute, []*hosted{a, b, c}, 2, 2, 1)
 		const learned = `{"name":"deploy","body":"Ask ops.\nThen deploy.","reason":"it broke once"}`

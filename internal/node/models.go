@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -19,24 +19,24 @@ func (m *machine) openModels(context.Context) error {
 		if err != nil {
 			return err
 		}
-		m.Embeddings = &openai.Embeddings{Endpoint: endpoint, Width: e.Width}
+		m.Embeddings = &llm.Embeddings{Endpoint: endpoint, Width: e.Width}
 	}
 	if c := m.Config.Chat; c.URL != "" {
 		endpoint, err := m.endpoint("chat", c)
 		if err != nil {
 			return err
 		}
-		m.Chat = &openai.Chat{Endpoint: endpoint}
+		m.Chat = &llm.Chat{Endpoint: endpoint}
 	}
 	return nil
 }
 
 // openChat returns the chat of a node file for a command that runs no node, nil if it has none.
-func openChat(s config.EndpointSection) (*openai.Chat, error) {
+func openChat(s nodeconfig.EndpointSection) (*llm.Chat, error) {
 	if s.URL == "" {
 		return nil, nil
 	}
-	chat := &openai.Chat{Endpoint: openai.Endpoint{URL: s.URL, Model: s.Model}}
+	chat := &llm.Chat{Endpoint: llm.Endpoint{URL: s.URL, Model: s.Model}}
 	key, err := endpointKey("chat", s, func(string, error) {})
 	if key != nil {
 		chat.Key = key.Get
@@ -45,8 +45,8 @@ func openChat(s config.EndpointSection) (*openai.Chat, error) {
 }
 
 // endpoint returns the endpoint of a section of the node file.
-func (m *machine) endpoint(name string, s config.EndpointSection) (openai.Endpoint, error) {
-	e := openai.Endpoint{URL: s.URL, Model: s.Model}
+func (m *machine) endpoint(name string, s nodeconfig.EndpointSection) (llm.Endpoint, error) {
+	e := llm.Endpoint{URL: s.URL, Model: s.Model}
 	key, err := endpointKey(name, s, m.readAgain)
 	if key != nil {
 		e.Key, m.renew = key.Get, append(m.renew, key.Again)
@@ -56,7 +56,7 @@ func (m *machine) endpoint(name string, s config.EndpointSection) (openai.Endpoi
 
 // endpointKey reads the key of an endpoint, nil for none. It is read again when its file changes, and
 // told hears of it.
-func endpointKey(name string, s config.EndpointSection, told func(setting string, err error)) (*reload.Value[string], error) {
+func endpointKey(name string, s nodeconfig.EndpointSection, told func(setting string, err error)) (*reload.Value[string], error) {
 	if s.KeyFile == "" {
 		return nil, nil
 	}
@@ -71,7 +71,7 @@ func endpointKey(name string, s config.EndpointSection, told func(setting string
 	}
 	key, err := reload.New(read, func(err error) { told(setting, err) }, s.KeyFile)
 	if err != nil {
-		return nil, &exit.Error{Code: exit.BadConfig, Err: fmt.Errorf("%s: %w", setting, err)}
+		return nil, &exitcode.Error{Code: exitcode.BadConfig, Err: fmt.Errorf("%s: %w", setting, err)}
 	}
 	return key, nil
 }

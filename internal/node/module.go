@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -32,7 +32,7 @@ type module struct {
 	// It returns nil when its context ends.
 	awaitStop task
 	// parts come up with each seat, before its inbox, and go down in reverse.
-	parts []part.Part
+	parts []component.Part
 	// sleeps says that a seat which sleeps has neither these parts nor any later ones. Only one module sets it.
 	sleeps bool
 	// preflight returns what this node lacks to run a seat, which it then refuses or releases (H8). It is also asked
@@ -65,7 +65,7 @@ type module struct {
 	linkPage http.Handler
 	// api, operator and metrics set what the API, operators' commands and /metrics use of the module.
 	api      func(*graph.Deps)
-	operator func(*operate.Deps)
+	operator func(*admin.Deps)
 	metrics  func(*metrics.State)
 	// channelErrors says, by seat, why messages from or to outside do not arrive. A later module's reason wins.
 	channelErrors func() map[string]string
@@ -124,7 +124,7 @@ func (ms modules) awaitStop(ctx context.Context, stop func()) (wait func() error
 	return g.Wait
 }
 
-func (ms modules) parts() (all []part.Part) {
+func (ms modules) parts() (all []component.Part) {
 	for _, m := range ms {
 		all = append(all, m.parts...)
 	}
@@ -229,7 +229,7 @@ func (ms modules) api(deps *graph.Deps) {
 	}
 }
 
-func (ms modules) operator(deps *operate.Deps) {
+func (ms modules) operator(deps *admin.Deps) {
 	for _, m := range ms {
 		if m.operator != nil {
 			m.operator(deps)

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -53,7 +53,7 @@ func TestModulesAddMetrics(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		set := metrics.New("test")
-		boot(t, newFleet(t), "a", fleettest.Echoes(1, ""), func(g *process.Given) { g.Metrics = set })
+		boot(t, newFleet(t), "a", fleettest.Echoes(1, ""), func(g *node.Given) { g.Metrics = set })
 		synctest.Wait()
 		w := httptest.NewRecorder()
 		set.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
@@ -66,7 +66,7 @@ func TestModulesAddMetrics(t *testing.T) {
 func TestModulesCloseInReverse(t *testing.T) {
 	var got []string
 	closer := func(name string) func(context.Context) { return func(context.Context) { got = append(got, name) } }
-	process.CloseModules(t.Context(), closer("servers"), nil, closer("memory"))
+	node.CloseModules(t.Context(), closer("servers"), nil, closer("memory"))
 	if want := []string{"memory", "servers"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"cmp"
@@ -48,7 +48,7 @@ type Node struct {
 	pauses   *turn.Pauses
 	host     *seat.Host
 	duties   *duty.Runner
-	operator *operate.Operator
+	operator *admin.Operator
 	failing  failing
 	twin     twin
 	stay     func() // see Start.Stay

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"bytes"
@@ -53,7 +53,7 @@ func (h *hosted) wantNodeStates(t *testing.T, arguments, want string) {
 
 // startDoomed starts a node that need not end well.
 func startDoomed(t *testing.T, f *seattest.Fleet, id string, doc []byte) *nodetest.Node {
-	n := nodetest.Start(t.Context(), f, id, func(_ *nodetest.Node, g *process.Given) { g.Company = document(doc) })
+	n := nodetest.Start(t.Context(), f, id, func(_ *nodetest.Node, g *node.Given) { g.Company = document(doc) })
 	t.Cleanup(func() { _ = n.Stop() })
 
 	return n
@@ -69,8 +69,8 @@ func wantEndAsRemoved(t *testing.T, n *nodetest.Node, within time.Duration) {
 	}
 
 	err := n.Stop()
-	ended, ok := errors.AsType[*exit.Error](err)
-	if !ok || ended.Code != exit.BadConfig || !errors.Is(err, removed.ErrRemoved) {
+	ended, ok := errors.AsType[*exitcode.Error](err)
+	if !ok || ended.Code != exitcode.BadConfig || !errors.Is(err, removed.ErrRemoved) {
 		t.Fatalf("%s ended with %v", n.Self, err)
 	}
 	if text := err.Error(); !strings.Contains(text, "decommissioned") || !strings.Contains(text, "another node.id") {
@@ -146,7 +146,7 @@ func TestRemovedNodeEndsAfterFaults(t *testing.T) {
 	t.Run("its start races with the removal", func(t *testing.T) {
 		withDoomedNode(t, func(t *testing.T, f *seattest.Fleet, a *hosted, b *nodetest.Node) {
 			_ = b.Stop()
-			again := nodetest.Start(t.Context(), f, "b", func(n *nodetest.Node, _ *process.Given) { n.Conn.Faults.Delay(100 * time.Millisecond) })
+			again := nodetest.Start(t.Context(), f, "b", func(n *nodetest.Node, _ *node.Given) { n.Conn.Faults.Delay(100 * time.Millisecond) })
 			t.Cleanup(func() { _ = again.Stop() })
 			f.Advance(250 * time.Millisecond)
 			if again.Up() != nil {
@@ -255,20 +255,20 @@ func TestNodeRemovalRefusals(t *testing.T) {
 		f := levelOneFleet(t)
 		a := boot(t, f, "a", nil, nil)
 		awaitShares(t, time.Minute, []*hosted{a, boot(t, f, "node-b", nil, nil)}, 1, 1)
-		refused := func(id string, code refusal.Code, words string) {
+		refused := func(id string, code errcode.Code, words string) {
 			t.Helper()
-			if _, err := a.removeNode(t, id); !refusal.Is(err, code) || !strings.Contains(err.Error(), words) {
+			if _, err := a.removeNode(t, id); !errcode.Is(err, code) || !strings.Contains(err.Error(), words) {
 				t.Errorf("remove %s: %v, want %s", id, err, code)
 			}
 		}
 
-		refused("node-b", refusal.NeedsUpgrade, "removing a node")
+		refused("node-b", errcode.NeedsUpgrade, "removing a node")
 		if err := a.upgradeFleet(t); err != nil {
 			t.Fatal(err)
 		}
 		synctest.Wait()
-		refused("nodeb", refusal.UnknownNode, "node-b")
-		refused("a", refusal.OwnNode, "--addr")
+		refused("nodeb", errcode.UnknownNode, "node-b")
+		refused("a", errcode.OwnNode, "--addr")
 
 		if written := f.History(events.StreamFleet, f.Subjects.Removal("*")); len(written) > 0 {
 			t.Errorf("a refusal wrote %+v", written)

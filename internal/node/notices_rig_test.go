@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -101,7 +101,7 @@ func (s *noticeShop) restart(id string) {
 	notes := tool.New("notes", "Reads what is not the shop's.", false, func(context.Context, tool.Call, order) (any, error) {
 		return "of another customer", nil
 	})
-	node := boot(s.t, s.Fleet, id, []byte(noticeShopDoc), func(g *process.Given) {
+	node := boot(s.t, s.Fleet, id, []byte(noticeShopDoc), func(g *node.Given) {
 		g.Hooks, g.Secrets.Dir, g.Config.Slack.URL, g.SlackTransport = newMemoryListener(), dir, slacktest.URL, s.slack
 		g.EmailDial, g.Tools, g.Runner = s.provider.Dial, []tool.Tool{refund, lookup, notes}, func(company.Role) turn.Runner { return s }
 	})

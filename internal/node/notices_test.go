@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"encoding/base64"
@@ -142,7 +142,7 @@ func TestDeputyDecidesWithAToken(t *testing.T) {
 		s.customerWrites("c", "Refund A-17")
 		card, _ := s.await("ada", 1)
 		op := graph.DecideJob{ID: s.find(regexp.MustCompile(`(job-\w+)`), card), Verb: "approve", Named: true}
-		if _, err := s.nodes["a"].Operator().Operate(t.Context(), graph.Act{Actor: "eve"}, op); !refusal.Is(err, refusal.NotYours) {
+		if _, err := s.nodes["a"].Operator().Operate(t.Context(), graph.Act{Actor: "eve"}, op); !errcode.Is(err, errcode.NotYours) {
 			t.Errorf("eve got %v", err)
 		}
 		if _, err := s.nodes["a"].Operator().Operate(t.Context(), graph.Act{Actor: "bob"}, op); err != nil {

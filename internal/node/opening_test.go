@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -40,7 +40,7 @@ func TestARoleWithoutAnOpening(t *testing.T) {
 			f := newFleet(t)
 			agent := make(recaller, 10)
 			doc := "company: {name: Acme}\nroles: [{handle: writer, learning: {by: runner}, runner: {exec: [agent]" + keys + "}}]"
-			a := boot(t, f, "a", []byte(doc), func(g *process.Given) { g.Runner = func(company.Role) turn.Runner { return agent } })
+			a := boot(t, f, "a", []byte(doc), func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return agent } })
 			awaitShares(t, time.Minute, []*hosted{a}, 1)
 			ask := func(id string) knowing {
 				mail := events.Mail{Handle: "writer", Mailbox: events.Inbox, ID: id, Type: events.TaskAssigned, Time: time.Now(), Conversation: "c", Data: []byte(`"Where is the boat?"`)}

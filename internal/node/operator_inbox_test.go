@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"strings"
@@ -59,7 +59,7 @@ func TestReplayOfAllLeavesOutWhatIsNotWhole(t *testing.T) {
 		}
 		fleettest.Eventually(t, 30*time.Second, "nothing is left that can be sent again", func() bool {
 			_, err := h.Deps().Operator.Operate(t.Context(), by, all)
-			return refusal.Is(err, refusal.Clipped)
+			return errcode.Is(err, errcode.Clipped)
 		})
 	})
 }
@@ -159,7 +159,7 @@ func TestNoReplayToARemovedSeat(t *testing.T) {
 		})
 		sent := newest()
 		_, err := other.Deps().Operator.Operate(t.Context(), graph.Act{Actor: "ops", Reason: "mended"}, graph.ReplayParked{Handle: removed})
-		if !refusal.Is(err, refusal.UnknownSeat) {
+		if !errcode.Is(err, errcode.UnknownSeat) {
 			t.Errorf("the replay was answered with %v", err)
 		}
 		if now := newest(); now != sent || undecided() != 1 {

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -31,12 +31,12 @@ func TestCommandAfterStandstill(t *testing.T) {
 			graph.ReleaseSeat{Handle: handle}, graph.CordonNode{Node: "a", On: true}, graph.DrainNode{Node: "a", Deadline: time.Minute},
 			graph.RetireMailbox{Handle: handle},
 		} {
-			if _, err := h.Deps().Operator.Operate(ctx, by, op); !refusal.Is(err, refusal.TooLate) {
+			if _, err := h.Deps().Operator.Operate(ctx, by, op); !errcode.Is(err, errcode.TooLate) {
 				t.Errorf("%T: got %v", op, err)
 			}
 		}
 		_, err := h.Deps().Operator.Apply(ctx, by, strings.Replace(string(fleettest.Echoes(2, "")), "name: ", "name: New ", 1), nil, false)
-		if !errors.Is(err, events.ErrUnavailable) || !strings.Contains(err.Error(), string(refusal.TooLate)) {
+		if !errors.Is(err, events.ErrUnavailable) || !strings.Contains(err.Error(), string(errcode.TooLate)) {
 			t.Errorf("apply: got %v", err)
 		}
 	})

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -27,7 +27,7 @@ func TestMailKeepsItsOrigin(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
-		h := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *process.Given) {
+		h := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *node.Given) {
 			g.Runner = func(company.Role) turn.Runner { return eventsMirror{} }
 		})
 		h.wantAnswer(t, `mutation{sendMessage(handle:"s000",id:"api",type:"task_assigned",data:1,sender:{handle:"ada"},wait:"PT1M"){completion{reply}}}`,

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -86,7 +86,7 @@ func TestDutiesAreUnknownWhileTheLogDoesNotAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a, _ := absorbedSeat(t, 1)
 		var frozen atomic.Bool
-		c := boot(t, f, "c", nil, func(g *process.Given) { g.Store = leaderless{g.Store, &frozen} })
+		c := boot(t, f, "c", nil, func(g *node.Given) { g.Store = leaderless{g.Store, &frozen} })
 		frozen.Store(true)
 		defer frozen.Store(false)
 		a.twin.Conn.Faults.Delay(time.Minute)

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -69,8 +69,8 @@ func (n *Node) assembleSeats(ctx context.Context) {
 }
 
 // seatParts lists the parts of a seat, in the order in which they come up.
-func (n *Node) seatParts() []part.Part {
-	return slices.Concat(n.Parts, n.modules.parts(), []part.Part{n.inboxes})
+func (n *Node) seatParts() []component.Part {
+	return slices.Concat(n.Parts, n.modules.parts(), []component.Part{n.inboxes})
 }
 
 // copyReport is what the node's presence says of its copies of the fleet's data.
@@ -90,7 +90,7 @@ func (n *Node) renewed(handles []string) {
 	n.Started.Renewed()
 }
 
-// lasts implements child.Lasts. Some owners are parts of a seat, as seat:servers.
+// lasts implements subprocess.Lasts. Some owners are parts of a seat, as seat:servers.
 func (n *Node) lasts(owner string) (left time.Duration, known bool) {
 	if lease, ok := strings.CutPrefix(owner, workerOwner); ok {
 		return n.duties.Lasts(lease), true
@@ -108,7 +108,7 @@ func (n *Node) newRoster() *roster.Keeper {
 		Working: func(what string) func() { return n.Watchdog.Working(what, workFor) },
 		Complete: func(ctx context.Context, revision uint64) {
 			for _, p := range n.seatParts() {
-				if updater, ok := p.(part.Updater); ok {
+				if updater, ok := p.(component.Updater); ok {
 					updater.Applied()
 				}
 			}
@@ -122,15 +122,15 @@ func (n *Node) newRoster() *roster.Keeper {
 }
 
 // newOperator makes what carries out operators' commands.
-func (n *Node) newOperator() *operate.Operator {
-	deps := operate.Deps{
+func (n *Node) newOperator() *admin.Operator {
+	deps := admin.Deps{
 		Self: n.self, Bus: n.bus, Host: n.host, Store: n.Store, Shell: n.shell, Views: n.Views,
 		Inboxes: newInboxReader(n), Stored: n.mail.Waiting, ChannelErrors: n.modules.channelErrors,
 		Copy: answers{n}.Copy, Company: n.roster.Current, Lapsed: answers{n}.lapsed, Unseen: n.logClock.UnseenFor,
 		Progress: n.progress, Mail: answers{n}, Pauses: n.pauses, Now: n.Now, Log: n.Log,
 	}
 	n.modules.operator(&deps)
-	return operate.New(deps)
+	return admin.New(deps)
 }
 
 // progress logs what a shutdown or a drain still waits for, once for each change.
@@ -222,7 +222,7 @@ func notServed(c projections.Copy) string {
 	if c.Why == projections.StillReading {
 		why = c.Why
 		if c.LagKnown {
-			why += ", " + plain.Count(c.Lag, "event") + " left"
+			why += ", " + display.Count(c.Lag, "event") + " left"
 		}
 	}
 	return fmt.Sprintf("the read model of %s is %s: %s", c.Stream, strings.ToLower(strings.ReplaceAll(string(c.State), "_", " ")), why)

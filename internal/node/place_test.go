@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"fmt"
@@ -30,7 +30,7 @@ func TestColleagues(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		job, known := process.PlaceIn(c, test.seat)
+		job, known := node.PlaceIn(c, test.seat)
 		if !known || len(job.Colleagues) != test.named || job.Others != test.others {
 			t.Errorf("%s of %d: told of %d and %d others", test.seat, test.roles, len(job.Colleagues), job.Others)
 		}

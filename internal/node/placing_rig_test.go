@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -38,9 +38,9 @@ type placingDesk struct {
 	*frontDesk
 	nodes    map[string]*hosted
 	machines map[string]*sandboxtest.Fake
-	jobs     map[string]string    // ids by task
-	party    string               // of the next tasks
-	given    func(*process.Given) // changes the next nodes, unless nil
+	jobs     map[string]string // ids by task
+	party    string            // of the next tasks
+	given    func(*node.Given) // changes the next nodes, unless nil
 
 	slow, deaf atomic.Bool // see slowMachine
 }
@@ -74,7 +74,7 @@ func atPlacingDesk(t *testing.T, test func(*testing.T, *placingDesk)) {
 	})
 }
 
-func newPlacingDesk(t *testing.T, doc string, given func(*process.Given)) *placingDesk {
+func newPlacingDesk(t *testing.T, doc string, given func(*node.Given)) *placingDesk {
 	d := &placingDesk{
 		frontDesk: &frontDesk{Fleet: seattest.New(t, 15*time.Second), t: t, doc: doc},
 		nodes:     map[string]*hosted{}, machines: map[string]*sandboxtest.Fake{}, jobs: map[string]string{}, given: given,
@@ -90,12 +90,12 @@ func newPlacingDesk(t *testing.T, doc string, given func(*process.Given)) *placi
 }
 
 // join starts a node. One that has run before finds its sandboxes again.
-func (d *placingDesk) join(id string, slots config.OrAuto) *hosted {
+func (d *placingDesk) join(id string, slots nodeconfig.OrAuto) *hosted {
 	if d.machines[id] == nil {
 		d.machines[id] = &sandboxtest.Fake{}
 	}
 
-	d.nodes[id] = boot(d.t, d.Fleet, id, []byte(d.doc), func(g *process.Given) {
+	d.nodes[id] = boot(d.t, d.Fleet, id, []byte(d.doc), func(g *node.Given) {
 		g.Runner = nil
 		g.SandboxMachine = slowMachine{d.machines[id], &d.slow, &d.deaf}
 		g.Config.Seat.Sandboxes = slots

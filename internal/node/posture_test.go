@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -22,8 +22,8 @@ import (
 )
 
 // rejectWhile makes revisions fail to apply while broken is set.
-func rejectWhile(broken *atomic.Bool) func(*process.Given) {
-	return func(g *process.Given) {
+func rejectWhile(broken *atomic.Bool) func(*node.Given) {
+	return func(g *node.Given) {
 		g.AcceptRevision = func(uint64) error {
 			if broken.Load() {
 				return errors.New("unknown key")
@@ -58,7 +58,7 @@ func TestNodeThatCannotApplySheds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
 		var broken atomic.Bool
-		a := boot(t, f, "a", fleettest.Echoes(4, ""), func(g *process.Given) {
+		a := boot(t, f, "a", fleettest.Echoes(4, ""), func(g *node.Given) {
 			rejectWhile(&broken)(g)
 			g.Hooks = newMemoryListener()
 			g.Runner = func(company.Role) turn.Runner { return turn.Echo{Delay: time.Hour} }
@@ -128,7 +128,7 @@ func TestLagShedsTheDutyButNoSeat(t *testing.T) {
 			passes[revision].Add(1)
 			return nil, nil
 		})
-		a := boot(t, f, "a", withAccounts("15s"), func(g *process.Given) { count(g); g.Config.Seat.SweepInterval = time.Hour })
+		a := boot(t, f, "a", withAccounts("15s"), func(g *node.Given) { count(g); g.Config.Seat.SweepInterval = time.Hour })
 		awaitShares(t, 2*time.Hour, []*hosted{a}, 1)
 		b := boot(t, f, "b", nil, count)
 		time.Sleep(7 * time.Second)
@@ -165,7 +165,7 @@ func TestIsolatedNodeWaitsForNoChannel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
 		var broken atomic.Bool
-		a := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *process.Given) {
+		a := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *node.Given) {
 			rejectWhile(&broken)(g)
 			g.Runner = func(company.Role) turn.Runner { return &frontDesk{} }
 		})

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"fmt"
@@ -22,7 +22,7 @@ roles:
   - {handle: store, runner: {echo: {}}}
   - {handle: support, runner: {model: {prompt: Help.}}}
 `
-	whileWatched(t, doc, func(g *process.Given) {
+	whileWatched(t, doc, func(g *node.Given) {
 		g.Runner, g.Chat = nil, model.Chat("m")
 		g.Chat.Client.Transport = pacedModel{model}
 	}, func(t *testing.T, w *watched) {

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"bufio"
@@ -150,18 +150,18 @@ roles:
 type watched struct {
 	*seattest.Fleet
 	holder, front *hosted
-	with          func(*process.Given)
+	with          func(*node.Given)
 }
 
-func whileWatched(t *testing.T, doc string, with func(*process.Given), test func(*testing.T, *watched)) {
+func whileWatched(t *testing.T, doc string, with func(*node.Given), test func(*testing.T, *watched)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		w := &watched{Fleet: newFleet(t), with: with}
 		if with == nil {
-			w.with = func(g *process.Given) { g.Runner = func(company.Role) turn.Runner { return narrator{} } }
+			w.with = func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return narrator{} } }
 		}
 		w.holder = boot(t, w.Fleet, "holder", []byte(doc), w.with)
-		w.front = boot(t, w.Fleet, "front", nil, func(g *process.Given) {
+		w.front = boot(t, w.Fleet, "front", nil, func(g *node.Given) {
 			g.Config.Node.Roles = slices.DeleteFunc(slices.Clone(g.Config.Node.Roles), func(r string) bool { return r == events.RoleSeats })
 		})
 		w.Until(func() bool { return w.holder.held() == 2 })
@@ -243,7 +243,7 @@ func TestPreviewsEndWithTheToken(t *testing.T) {
 		tokens.Store(parsed)
 	}
 	allow(memoryToken)
-	whileWatched(t, narratorDoc, func(g *process.Given) {
+	whileWatched(t, narratorDoc, func(g *node.Given) {
 		g.Runner, g.API.Tokens = func(company.Role) turn.Runner { return narrator{} }, tokens.Load
 	}, func(t *testing.T, w *watched) {
 		s := w.holder.stream(t, streamMail, "m", `"One HANG Two"`).expect(acceptedEvent, "text .*")
@@ -330,10 +330,10 @@ func TestModelsStreamTheirReply(t *testing.T) {
 }
 
 func TestAModelWhoseTemplateOpensItsReasoningIsHeldBack(t *testing.T) {
-	model := modeltest.New(openai.ChatCompletions, func(modeltest.Request) modeltest.Answer {
+	model := modeltest.New(llm.ChatCompletions, func(modeltest.Request) modeltest.Answer {
 		return modeltest.Answer{Text: "The customer is rude.\n</think>\n\nGood morning."}
 	})
-	withModel(t, openai.ChatCompletions, model, "", "key", func(t *testing.T, w *watched) {
+	withModel(t, llm.ChatCompletions, model, "", "key", func(t *testing.T, w *watched) {
 		if got := w.front.stream(t, streamMail, "first", `{}`).story(); !strings.HasSuffix(got, "[reset]Good morning.[completion]") {
 			t.Errorf("its first answer shows %s", got)
 		}
@@ -344,7 +344,7 @@ func TestAModelWhoseTemplateOpensItsReasoningIsHeldBack(t *testing.T) {
 }
 
 // withModel is whileWatched with a model as the agent of support, and as its fallback.
-func withModel(t *testing.T, api openai.API, model *modeltest.Server, keys, key string, test func(*testing.T, *watched)) {
+func withModel(t *testing.T, api llm.API, model *modeltest.Server, keys, key string, test func(*testing.T, *watched)) {
 	dir := t.TempDir()
 	os.WriteFile(filepath.Join(dir, "key"), []byte(key), 0o600)
 	doc := fmt.Sprintf(`company: {name: Acme}
@@ -354,7 +354,7 @@ roles:
   - {handle: store, runner: {echo: {}}}
   - {handle: support, learning: {by: chat}, runner: {model: {prompt: Help., provider: p, name: big, fallback: [{provider: p, name: small}]%s}}}
 `, api, model.Chat("").URL, keys)
-	whileWatched(t, doc, func(g *process.Given) {
+	whileWatched(t, doc, func(g *node.Given) {
 		g.Runner, g.Secrets.Dir = nil, dir
 		g.WithProviders(nil, pacedModel{model})
 	}, test)
@@ -385,7 +385,7 @@ func TestBelowLevelThreeTurnsAreWatchedAndNotRecorded(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := levelOneFleet(t)
-		d := &frontDesk{t: t, node: boot(t, f, "a", nil, func(g *process.Given) { g.Runner = func(company.Role) turn.Runner { return narrator{} } })}
+		d := &frontDesk{t: t, node: boot(t, f, "a", nil, func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return narrator{} } })}
 		f.Until(func() bool { return d.node.held() > 0 })
 		if got := d.node.stream(t, "POST /seats/"+d.node.Host().Held()[0]+"/mail?stream=true", "m", `"Hello"`).story(); got != "[accepted]Hello[completion]" {
 			t.Errorf("got %s", got)

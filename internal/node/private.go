@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"errors"
@@ -29,7 +29,7 @@ func MakePrivate(dir string, log *slog.Logger) error {
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return fmt.Errorf("data_dir %s: %w", dir, plain.PathError(err))
+		return fmt.Errorf("data_dir %s: %w", dir, display.PathError(err))
 	}
 	closed, others := 0, 0
 	for _, e := range entries {

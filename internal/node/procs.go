@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -25,10 +25,10 @@ var addSyncThreads = sync.OnceFunc(func() {
 // widenHeap lets the node collect its garbage less often while it is busy, until stop is called. If the size of the memory
 // is unknown, it gets no room.
 func widenHeap(ctx context.Context) (stop func()) {
-	memory, _ := child.Memory()
+	memory, _ := subprocess.Memory()
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
-	running.Go(func() { heaproom.Run(ctx, memory) })
+	running.Go(func() { gctune.Run(ctx, memory) })
 
 	return func() {
 		cancel()

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"fmt"
@@ -29,8 +29,8 @@ roles:
   - {handle: eve, kind: human, email: eve@shop.example, access: operate}
 `
 		f, provider := seattest.New(t, 15*time.Second), signintest.New()
-		withProvider := func(g *process.Given) {
-			g.Config.API.OIDC = config.OIDCSection{Issuer: signintest.Issuer, ClientID: signintest.ClientID}
+		withProvider := func(g *node.Given) {
+			g.Config.API.OIDC = nodeconfig.OIDCSection{Issuer: signintest.Issuer, ClientID: signintest.ClientID}
 			g.API.ClientSecret, g.API.IssuerTransport = func() string { return signintest.Secret }, provider
 		}
 		a, b := boot(t, f, "a", []byte(doc), withProvider), boot(t, f, "b", []byte(doc), withProvider)

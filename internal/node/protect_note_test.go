@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"strings"
@@ -14,7 +14,7 @@ func TestNoteOnProtectedPathsReachesTheAPI(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		doc := strings.Replace(publishingDoc, "poll: 5s", "protect: [.github, deploy]", 1)
-		d := newPlacingDesk(t, doc, func(g *process.Given) { g.ForgeTransport = anyForge{forgetest.NewGitHub(t)} })
+		d := newPlacingDesk(t, doc, func(g *node.Given) { g.ForgeTransport = anyForge{forgetest.NewGitHub(t)} })
 
 		d.graphql(`{ seat(handle: "dev") { load { repositoryNote } } }`, `it is not known whether each path in protect exists: this node has no folder`)
 	})

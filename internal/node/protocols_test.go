@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"fmt"
@@ -36,7 +36,7 @@ func sendsTwice(r modeltest.Request) modeltest.Answer {
 
 // withStrictProviders sends mail to a seat whose model is first's, with second's as its fallback. first fails with fault
 // once it has answered. Afterwards the work must be done once, without a request that a provider refuses.
-func withStrictProviders(t *testing.T, from, to openai.API, fault modeltest.Fault, moreKeys string, test func(*frontDesk, strictProviders)) {
+func withStrictProviders(t *testing.T, from, to llm.API, fault modeltest.Fault, moreKeys string, test func(*frontDesk, strictProviders)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		p := strictProviders{"second": modeltest.New(to, sendsTwice), "first": modeltest.New(from, func(r modeltest.Request) modeltest.Answer {
@@ -56,7 +56,7 @@ roles:
   - {handle: support, learning: {by: chat}, runner: {model: {prompt: Help., provider: first, name: big, fallback: [{provider: second, name: small}]}}%s}
 `, from, to, moreKeys)
 		d := &frontDesk{Fleet: newFleet(t), t: t}
-		d.node = boot(t, d.Fleet, "a", []byte(doc), func(g *process.Given) {
+		d.node = boot(t, d.Fleet, "a", []byte(doc), func(g *node.Given) {
 			g.Runner = nil
 			g.WithProviders(nil, p)
 		})
@@ -83,7 +83,7 @@ func wantThinking(t *testing.T, s *modeltest.Server, requests int, want ...strin
 	}
 }
 
-var modelAPIs = []openai.API{openai.ChatCompletions, openai.Responses, openai.Anthropic}
+var modelAPIs = []llm.API{llm.ChatCompletions, llm.Responses, llm.Anthropic}
 
 func TestContractResumeAfterApproval(t *testing.T) {
 	t.Parallel()

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"encoding/json"
@@ -97,7 +97,7 @@ providers:
   second: {api: openai-chat, url: "http://second.example/v1"}
   openai: {api: openai-chat}
 roles: [` + roles + `]`
-	return boot(t, f, id, []byte(doc), func(g *process.Given) {
+	return boot(t, f, id, []byte(doc), func(g *node.Given) {
 		g.Runner, g.Secrets, g.Chat = nil, secret.Vault{Dir: dir}, (&scriptedModel{}).chat()
 		g.Chat.URL, g.Chat.Client.Transport = "http://chat.example/v1/chat/completions", p
 		g.WithProviders(map[string]string{"OPENAI_BASE_URL": "http://maker.example/v1", "OPENAI_API_KEY": "from-the-environment"}, p)

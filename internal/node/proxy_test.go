@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -22,7 +22,7 @@ func TestANodeAnswersToTheNamesOfItsProxy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const doc = `{company: {name: Shop, url: "https://tenure.shop.example/"}, roles: [{handle: support, runner: {echo: {}}}]}`
 		f := seattest.New(t, 15*time.Second)
-		node := boot(t, f, "a", []byte(doc), func(g *process.Given) { g.Config.APIHosts = []string{"console.shop.example"} })
+		node := boot(t, f, "a", []byte(doc), func(g *node.Given) { g.Config.APIHosts = []string{"console.shop.example"} })
 		f.Until(func() bool { return node.held() == 1 })
 		proxy := &http.Client{Transport: &http.Transport{DisableKeepAlives: true, DialContext: func(context.Context, string, string) (net.Conn, error) {
 			here, there := net.Pipe()

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -101,7 +101,7 @@ func TestPublishingRecallsARunWhoseRetryDoesNotStart(t *testing.T) {
 	atPublishingDesk(t, func(_ *testing.T, d *publishingDesk) {
 		d.queueRetry()
 		given := d.given
-		d.given = func(g *process.Given) {
+		d.given = func(g *node.Given) {
 			given(g)
 			g.SandboxMachine = brokenMachine{&sandboxtest.Fake{}}
 		}
@@ -119,9 +119,9 @@ func TestPublishingRunsAgainBehindTheWorkflows(t *testing.T) {
 	atPublishingDesk(t, func(_ *testing.T, d *publishingDesk) {
 		d.on(mirrortest.Push, func(events.JobPush, func() error) error {
 			if d.begun(mirrortest.Push) < 4 { // the last rejection that a launch may have counts too
-				return mirror.ErrRejected
+				return gitmirror.ErrRejected
 			}
-			return fmt.Errorf("%w: %w", mirror.ErrRejected, mirror.ErrBehind)
+			return fmt.Errorf("%w: %w", gitmirror.ErrRejected, gitmirror.ErrBehind)
 		})
 		d.fix()
 		d.Advance(time.Minute)

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"fmt"
@@ -66,7 +66,7 @@ func atPublishingDesk(t *testing.T, test func(*testing.T, *publishingDesk)) {
 
 	synctest.Test(t, func(t *testing.T) {
 		d := &publishingDesk{hub: forgetest.NewGitHub(t), hooks: map[string]gitHook{}, steps: map[string]int{}}
-		d.placingDesk = newPlacingDesk(t, publishingDoc, func(g *process.Given) {
+		d.placingDesk = newPlacingDesk(t, publishingDoc, func(g *node.Given) {
 			g.Secrets.Dir = secrets
 			g.ForgeTransport = anyForge{d.hub}
 			g.Git = mirrortest.Git{Remote: &d.remote, Around: d.git}

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"errors"
@@ -346,7 +346,7 @@ func TestPublishingIsRedoneWithinItsRetries(t *testing.T) {
 			d.fix()
 		},
 		"no longer has the commit": func(d *publishingDesk) {
-			d.failAt(mirrortest.Stage, mirror.ErrStartLost)
+			d.failAt(mirrortest.Stage, gitmirror.ErrStartLost)
 			d.fix()
 		},
 		"was lost": func(d *publishingDesk) {
@@ -367,7 +367,7 @@ func TestPublishingIsRedoneWithinItsRetries(t *testing.T) {
 
 func TestPublishingGivesUpAfterRejections(t *testing.T) {
 	atPublishingDesk(t, func(t *testing.T, d *publishingDesk) {
-		d.failAt(mirrortest.Push, mirror.ErrRejected)
+		d.failAt(mirrortest.Push, gitmirror.ErrRejected)
 		d.fix()
 		d.expectRunning()
 		d.expectWhy(firstIssue, "rejected")

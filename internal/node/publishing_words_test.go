@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -28,7 +28,7 @@ func (m quietMachine) Read(ctx context.Context, ref sandbox.Ref, file sandbox.Fi
 
 func (d *publishingDesk) useQuietMachines() {
 	given := d.given
-	d.given = func(g *process.Given) {
+	d.given = func(g *node.Given) {
 		given(g)
 		g.SandboxMachine = quietMachine{g.SandboxMachine}
 	}

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"strings"
@@ -40,7 +40,7 @@ func TestNotReadyWithoutQuorum(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
-		n := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *process.Given) { g.Store = ownServer{g.Store} })
+		n := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *node.Given) { g.Store = ownServer{g.Store} })
 		fleettest.Eventually(t, 30*time.Second, "the node is ready", func() bool { return len(n.NotReady()) == 0 })
 		if got := n.gauge(t, "tenure_broker_connected"); got != 1 {
 			t.Errorf("tenure_broker_connected is %v on a healthy node", got)
@@ -63,7 +63,7 @@ func TestNotReadyOnceTheStoreStopped(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var stopped atomic.Bool
-		n := boot(t, newFleet(t), "a", fleettest.Echoes(1, ""), func(g *process.Given) { g.StoreStopped = stopped.Load })
+		n := boot(t, newFleet(t), "a", fleettest.Echoes(1, ""), func(g *node.Given) { g.StoreStopped = stopped.Load })
 		fleettest.Eventually(t, 30*time.Second, "the node is ready", func() bool { return len(n.NotReady()) == 0 })
 		stopped.Store(true)
 		if got, why := n.gauge(t, "tenure_broker_store_stopped"), strings.Join(n.NotReady(), "; "); got != 1 || !strings.Contains(why, "then restart the node") {
@@ -114,7 +114,7 @@ func TestNotReadySaysWhy(t *testing.T) {
 			Stream: events.StreamFleet, State: projections.CopyOutOfService, Why: (&events.DecodeError{Subject: "fleet.host.ada"}).Error(),
 		},
 	} {
-		if got := process.NotServed(c); got != want {
+		if got := node.NotServed(c); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -51,8 +51,8 @@ func (l *scriptedModel) RoundTrip(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(`{"choices":[{"message":` + message + `}]}`))}, nil
 }
 
-func (l *scriptedModel) chat() *openai.Chat {
-	return &openai.Chat{Endpoint: openai.Endpoint{URL: "https://models.acme.example/v1/chat/completions", Model: "m", Client: http.Client{Transport: l}}}
+func (l *scriptedModel) chat() *llm.Chat {
+	return &llm.Chat{Endpoint: llm.Endpoint{URL: "https://models.acme.example/v1/chat/completions", Model: "m", Client: http.Client{Transport: l}}}
 }
 
 func calls(tool, args string) string {
@@ -67,7 +67,7 @@ func TestModelHoldsASeat(t *testing.T) {
 		f := newFleet(t)
 		model := &scriptedModel{says: []string{calls("send", `{"to":"writer","data":{"text":"Please answer Ada."}}`), `{"content":"Passed on to writer."}`}}
 		doc := []byte("company: {name: Acme}\nroles:\n  - {handle: triage, runner: {model: {prompt: Pass each question on., name: small}}}\n  - {handle: writer, runner: {echo: {}}}\n")
-		a := boot(t, f, "a", doc, func(g *process.Given) { g.Chat, g.Runner = model.chat(), nil })
+		a := boot(t, f, "a", doc, func(g *node.Given) { g.Chat, g.Runner = model.chat(), nil })
 		awaitShares(t, time.Minute, []*hosted{a}, 2)
 		if _, err := f.Op.Send(t.Context(), events.Mail{Handle: "triage", Mailbox: events.Inbox, ID: "e1", Type: events.TaskAssigned, Time: time.Now(), Data: []byte(`"Where is the boat?"`)}); err != nil {
 			t.Fatal(err)
@@ -96,7 +96,7 @@ func TestM9ModelLearnsFromTurns(t *testing.T) {
 		f := newFleet(t)
 		model := &scriptedModel{says: []string{calls("remember", `{"text":"Ada likes short answers."}`), `{"content":"I kept a note."}`}}
 		doc := []byte("company: {name: Acme}\nroles:\n  - {handle: writer, runner: {exec: [agent]}}\n")
-		a := boot(t, f, "a", doc, func(g *process.Given) {
+		a := boot(t, f, "a", doc, func(g *node.Given) {
 			g.Runner = func(company.Role) turn.Runner { return learner{} }
 			g.Chat = model.chat()
 		})
@@ -136,7 +136,7 @@ func TestM9ModelMakesWay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
 		doc := []byte("company: {name: Acme}\nroles:\n  - {handle: writer, runner: {exec: [agent], acts_outside: true}}\n")
-		a := boot(t, f, "a", doc, func(g *process.Given) {
+		a := boot(t, f, "a", doc, func(g *node.Given) {
 			g.Runner = func(company.Role) turn.Runner { return learner{} }
 			g.Chat = (&scriptedModel{}).chat()
 			g.Chat.Client.Transport = slow{}
@@ -162,7 +162,7 @@ func TestM9ModelOfASeatLooksBack(t *testing.T) {
 		f := newFleet(t)
 		model := &scriptedModel{says: []string{`{"content":"Fine."}`, calls("remember", `{"text":"Ada likes short answers."}`), `{"content":"I kept a note."}`}}
 		doc := []byte("company: {name: Acme}\nroles:\n  - {handle: writer, runner: {model: {prompt: Answer each question.}}, learning: {by: runner}}\n")
-		a := boot(t, f, "a", doc, func(g *process.Given) { g.Chat, g.Runner = model.chat(), nil })
+		a := boot(t, f, "a", doc, func(g *node.Given) { g.Chat, g.Runner = model.chat(), nil })
 		awaitShares(t, time.Minute, []*hosted{a}, 1)
 		if _, err := f.Op.Send(t.Context(), events.Mail{Handle: "writer", Mailbox: events.Inbox, ID: "e1", Type: events.TaskAssigned, Time: time.Now(), Sender: "ada", Data: []byte(`"Shorter, please."`)}); err != nil {
 			t.Fatal(err)
@@ -181,7 +181,7 @@ func TestM9SeatLearnsFromItsTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
 		doc := []byte("company: {name: Acme}\nroles:\n  - {handle: writer, runner: {exec: [agent]}, learning: {by: runner}}\n")
-		a := boot(t, f, "a", doc, func(g *process.Given) { g.Runner = func(company.Role) turn.Runner { return learner{} } })
+		a := boot(t, f, "a", doc, func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return learner{} } })
 		awaitShares(t, time.Minute, []*hosted{a}, 1)
 		if _, err := f.Op.Send(t.Context(), events.Mail{Handle: "writer", Mailbox: events.Inbox, ID: "e1", Type: events.TaskAssigned, Time: time.Now(), Sender: "ada", Data: []byte(`"Shorter, please."`)}); err != nil {
 			t.Fatal(err)
@@ -209,7 +209,7 @@ func TestRecurringWorkIsShown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
 		doc := []byte("company: {name: Acme}\nroles:\n  - {handle: writer, runner: {exec: [agent]}}\n")
-		a := boot(t, f, "a", doc, func(g *process.Given) { g.Runner = func(company.Role) turn.Runner { return busy{} } })
+		a := boot(t, f, "a", doc, func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return busy{} } })
 		awaitShares(t, time.Minute, []*hosted{a}, 1)
 		for _, id := range []string{"e1", "e2", "e3"} {
 			if _, err := f.Op.Send(t.Context(), events.Mail{Handle: "writer", Mailbox: events.Inbox, ID: id, Type: events.TaskAssigned, Time: time.Now(), Data: []byte(`"Publish the release notes."`)}); err != nil {

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"fmt"
@@ -24,11 +24,11 @@ import (
 func BenchmarkRehearsal(b *testing.B) {
 	const turns, conversations, requests, takes = 200, 40, 2, 2 * time.Second
 	var slow atomic.Bool
-	script := modeltest.New(openai.ChatCompletions, func(r modeltest.Request) modeltest.Answer {
+	script := modeltest.New(llm.ChatCompletions, func(r modeltest.Request) modeltest.Answer {
 		if slow.Load() {
 			<-time.After(takes)
 		}
-		if r.Last().Role == openai.Tool {
+		if r.Last().Role == llm.Tool {
 			return modeltest.Answer{Text: "It is on its way."}
 		}
 		return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__order"}}}

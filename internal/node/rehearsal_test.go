@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"encoding/json"
@@ -235,7 +235,7 @@ func (s *posterShop) failOverToModel() {
 }
 
 func inShopWithTurns(t *testing.T, test func(*posterShop, []plannedTurn)) {
-	inPosterShop(t, openai.ChatCompletions, "[ask, send, remember, recall, forget]", func(s *posterShop) {
+	inPosterShop(t, llm.ChatCompletions, "[ask, send, remember, recall, forget]", func(s *posterShop) {
 		kim := s.newVisitor()
 		s.will(`remember {"text":"Kim collects maps."}`, "Hello Kim.", lookUpA17, "It is on its way.", refundA17)
 		s.chat(kim, "I collect maps")
@@ -396,7 +396,7 @@ func TestARehearsalEndsWhenNobodyAsksOrItsNodeDies(t *testing.T) {
 }
 
 func TestContinuedWorkDoesNotBringBackWhatWasForgotten(t *testing.T) {
-	inPosterShop(t, openai.ChatCompletions, "[remember, recall]", func(s *posterShop) {
+	inPosterShop(t, llm.ChatCompletions, "[remember, recall]", func(s *posterShop) {
 		lee := s.newVisitor()
 		s.will(`remember {"text":"Lee has diabetes."}`, "Noted.", `recall {"query":"Lee"}`, refundA17, "Refunded.", "Refunded.")
 		s.chat(lee, "A fact")

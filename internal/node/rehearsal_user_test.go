@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"fmt"
@@ -8,7 +8,7 @@ import (
 )
 
 func TestARehearsedUserIsAVerifiedUserOfTheWebChat(t *testing.T) {
-	inPosterShop(t, openai.ChatCompletions, "[]", func(s *posterShop) {
+	inPosterShop(t, llm.ChatCompletions, "[]", func(s *posterShop) {
 		s.revise("approve: [shop__refund]", `rules: [{tool: shop__refund, when: "requester.user != 'u53' || requester.issuer != 'web:support'", then: deny}]`)
 		s.will(refundA17)
 		s.graphql(`mutation {rehearseUserMessage(handle: "support", user: "u53", text: "Refund it", id: "x") {approximate after {calls {fate}}}}`,

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -75,7 +75,7 @@ func TestMemoryOfAMovingSeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, doc, seat, agent := newFleet(t), fleettest.Echoes(1, ""), fleettest.SeatName(0), &clerk{stored: map[string]bool{}}
 		start := func(id string) *hosted {
-			h := boot(t, f, id, doc, func(g *process.Given) { g.Runner = func(company.Role) turn.Runner { return agent } })
+			h := boot(t, f, id, doc, func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return agent } })
 			h.twin.Conn.Faults.Delay(3 * time.Millisecond) // so that a kill finds writes on their way
 			return h
 		}

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -25,7 +25,7 @@ func (r *removal) start(dirs []string) {
 		r.one.Lock()
 		defer r.one.Unlock()
 		for _, dir := range dirs {
-			child.Remove(dir)
+			subprocess.Remove(dir)
 		}
 	})
 }

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"bytes"
@@ -88,7 +88,7 @@ func TestCompanyIsRenamed(t *testing.T) {
 		const seats, name = 4, "Acme Holding"
 		f := newFleet(t)
 		work := &worker{given: map[string][]turn.Request{}}
-		working := func(g *process.Given) { g.Runner = func(company.Role) turn.Runner { return work } }
+		working := func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return work } }
 		nodes := []*hosted{boot(t, f, "a", fleettest.Echoes(seats+1, ""), working), boot(t, f, "b", nil, working)}
 		a := nodes[0]
 		fleettest.Eventually(t, 30*time.Second, "all seats are held", func() bool { return admitting(nodes) == seats+1 })

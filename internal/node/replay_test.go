@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -57,7 +57,7 @@ func unheard(uint64) (time.Duration, bool) { return 0, false }
 func (p *pastHandoffs) claim(ctx context.Context, who int, saga string) (err error) {
 	p.has = who
 	p.held, err = p.shells[who].Claim(ctx, events.SeatLease(p.handle), commands.Claim{
-		Preferred: p.shells[who].Self().NodeID(), TTL: config.MinTTLSeconds * time.Second, Protocol: seat.Protocol, Saga: saga,
+		Preferred: p.shells[who].Self().NodeID(), TTL: nodeconfig.MinTTLSeconds * time.Second, Protocol: seat.Protocol, Saga: saga,
 	}, unheard)
 	if err != nil {
 		return err
@@ -83,7 +83,7 @@ func (p *pastHandoffs) handOver(ctx context.Context) error {
 		{from, func(_ string, by events.Incarnation, l aggregates.Lease) sagas.HandoffCommand {
 			return sagas.RequestHandoff{
 				Handle: p.handle, From: by, To: p.shells[to].Self(), Reason: events.HandoffMove, By: "ops", Lease: l,
-				Patience: sagas.DefaultPatience(config.MinTTLSeconds*time.Second, time.Minute),
+				Patience: sagas.DefaultPatience(nodeconfig.MinTTLSeconds*time.Second, time.Minute),
 			}
 		}},
 		{to, func(saga string, by events.Incarnation, _ aggregates.Lease) sagas.HandoffCommand {
@@ -193,20 +193,20 @@ func (s logSource) Follow(ctx context.Context, from uint64, fn func(badgerstore.
 // returns all its rows.
 func levelled(t *testing.T, store broker.Store, dir string) (rows string) {
 	t.Helper()
-	views, err := badgerstore.Open(t.Context(), dir, badgerstore.Options{Fleet: natstest.Prefix, Streams: process.Followed, Logger: slog.New(slog.DiscardHandler)})
+	views, err := badgerstore.Open(t.Context(), dir, badgerstore.Options{Fleet: natstest.Prefix, Streams: node.Followed, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	following, stop := context.WithCancel(t.Context())
 	var readers sync.WaitGroup
-	for _, st := range process.Followed {
+	for _, st := range node.Followed {
 		readers.Go(func() {
 			if err := views.Project(following, logSource{store, st}, st); err != nil && following.Err() == nil {
 				t.Error(err)
 			}
 		})
 	}
-	for _, st := range process.Followed {
+	for _, st := range node.Followed {
 		info, err := store.Stream(st).Info(t.Context())
 		if err == nil {
 			err = views.AwaitPosition(t.Context(), st, info.Last)
@@ -278,7 +278,7 @@ func TestCase30RebuiltNodeActsOnNothing(t *testing.T) {
 	ours := brokers.Config()
 	ours.LeaseTTL = ttl
 	store, url := brokers.StoreWith(0, ours), brokers.Server(0).NodeURL()
-	config := func(id string) config.Config {
+	config := func(id string) nodeconfig.Config {
 		cfg := hostedConfig(t, id, url)
 		cfg.Coordination.LeaseTTLSeconds = int(ttl.Seconds())
 		cfg.Mailbox.Grace, cfg.Mailbox.Tick = 500*time.Millisecond, 100*time.Millisecond

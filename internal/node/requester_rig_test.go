@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -60,7 +60,7 @@ func (s *userShop) start(doc []byte) {
 		s.t.Fatal(err)
 	}
 	s.boots++
-	s.node = boot(s.t, s.Fleet, fmt.Sprint("n", s.boots), doc, func(g *process.Given) {
+	s.node = boot(s.t, s.Fleet, fmt.Sprint("n", s.boots), doc, func(g *node.Given) {
 		g.Config.Node.Roles = append(slices.Clip(g.Config.Node.Roles), "data")
 		g.Config.Mailbox.AskTimeout, g.Config.Mailbox.Tick = 30*time.Second, 10*time.Second
 		g.Hooks, g.Secrets.Dir, g.Config.Slack.URL, g.SlackTransport = newMemoryListener(), dir, slacktest.URL, s.slack

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"encoding/json"
@@ -17,7 +17,7 @@ const runsFile = "RUNS"
 
 // findPredecessors works out whose leases this process may take at once. Any failure only means waiting for the TTL.
 func (m *machine) findPredecessors(dir dataDir, swept bool) {
-	if m.Config.Coordination.Type == config.CoordinationLocal || platform.Portable { // there, a sweep proves too little
+	if m.Config.Coordination.Type == nodeconfig.CoordinationLocal || platform.Portable { // there, a sweep proves too little
 		return
 	}
 	lock, err := dir.lock.Stat()
@@ -56,7 +56,7 @@ func (m *machine) recordRun(self events.Incarnation, stopped bool) {
 
 // local is what this node's claims name as their lock.
 func (n *Node) local() string {
-	if n.Config.Coordination.Type == config.CoordinationLocal {
+	if n.Config.Coordination.Type == nodeconfig.CoordinationLocal {
 		return n.DataDir
 	}
 	return n.LockDigest
@@ -64,7 +64,7 @@ func (n *Node) local() string {
 
 // deadOwners is nil under local coordination: the log is in the directory, so no other writer of it is alive.
 func (n *Node) deadOwners() *[]events.Incarnation {
-	if n.Config.Coordination.Type == config.CoordinationLocal {
+	if n.Config.Coordination.Type == nodeconfig.CoordinationLocal {
 		return nil
 	}
 	return &n.Predecessors

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"cmp"
@@ -21,11 +21,11 @@ import (
 )
 
 // BackupStopped writes a backup of a single node that does not run.
-func BackupStopped(ctx context.Context, cfg config.Config, w io.Writer) error {
+func BackupStopped(ctx context.Context, cfg nodeconfig.Config, w io.Writer) error {
 	if cfg.Clustered() {
-		return exit.Usagef("--config reads a stopped single node; to back up a cluster, start it and name one of its nodes with --addr")
+		return exitcode.Usagef("--config reads a stopped single node; to back up a cluster, start it and name one of its nodes with --addr")
 	}
-	defer child.PrivateFiles()()
+	defer subprocess.PrivateFiles()()
 	m := offline(cfg)
 	defer m.close()
 	if m.embedded() {
@@ -58,11 +58,11 @@ func BackupStopped(ctx context.Context, cfg config.Config, w io.Writer) error {
 
 // Restore fills the log that cfg names from file. With a nil plan it hosts a replica for another server's restore.
 // It tells waiting what it waits for.
-func Restore(ctx context.Context, cfg config.Config, plan *backup.Plan, file io.Reader, waiting func(string)) (done broker.Restoration, err error) {
+func Restore(ctx context.Context, cfg nodeconfig.Config, plan *backup.Plan, file io.Reader, waiting func(string)) (done broker.Restoration, err error) {
 	if err := CheckRestore(cfg); err != nil {
 		return done, err
 	}
-	defer child.PrivateFiles()()
+	defer subprocess.PrivateFiles()()
 	dir := offline(cfg)
 	defer dir.close()
 	if err := dir.beginRestore(ctx); err != nil {
@@ -75,7 +75,7 @@ func Restore(ctx context.Context, cfg config.Config, plan *backup.Plan, file io.
 	if err == nil {
 		err = dir.finishRestore()
 	}
-	if err != nil && refusal.Of(err) == nil {
+	if err != nil && errcode.Of(err) == nil {
 		err = fmt.Errorf("%w; the restore did not finish: remove the cause and run the same command again", err)
 	}
 	return done, err
@@ -120,11 +120,11 @@ func (m *machine) restore(ctx context.Context, plan *backup.Plan, file io.Reader
 }
 
 // offline returns a machine for work on the log without a node.
-func offline(cfg config.Config) *machine {
+func offline(cfg nodeconfig.Config) *machine {
 	return &machine{Given: Given{Config: cfg, Log: slog.New(slog.DiscardHandler)}}
 }
 
-func (m *machine) embedded() bool { return m.Config.Stream.Type == config.StreamEmbedded }
+func (m *machine) embedded() bool { return m.Config.Stream.Type == nodeconfig.StreamEmbedded }
 
 func (m *machine) inDataDir(name string) string { return filepath.Join(m.Config.DataDir, name) }
 

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -25,7 +25,7 @@ const (
 	restoredFile = "RESTORED"
 )
 
-var errUnfinishedRestore = &exit.Error{Code: exit.BadConfig, Err: broker.ErrRestoring}
+var errUnfinishedRestore = &exitcode.Error{Code: exitcode.BadConfig, Err: broker.ErrRestoring}
 
 func (m *machine) restoring() bool {
 	_, err := os.Lstat(m.inDataDir(restoringFile))
@@ -33,10 +33,10 @@ func (m *machine) restoring() bool {
 }
 
 // CheckRestore reports whether a restore may use the node's configuration and data directory. It changes nothing.
-func CheckRestore(cfg config.Config) error {
+func CheckRestore(cfg nodeconfig.Config) error {
 	m := offline(cfg)
 	if servers := len(cfg.Stream.Cluster.Routes); cfg.Stream.Replicas < servers {
-		return &exit.Error{Code: exit.BadConfig, Err: fmt.Errorf("stream.replicas: %w; write %d", broker.ErrFewCopies, servers)}
+		return &exitcode.Error{Code: exitcode.BadConfig, Err: fmt.Errorf("stream.replicas: %w; write %d", broker.ErrFewCopies, servers)}
 	}
 	if err := logFiles(cfg.Stream); err != nil {
 		return err
@@ -50,7 +50,7 @@ func CheckRestore(cfg config.Config) error {
 	}
 	for _, e := range entries {
 		if name := e.Name(); name != "LOCK" && name != "lost+found" && !strings.HasPrefix(name, ".") {
-			return refusal.New(refusal.NotEmpty, "data_dir %s is not empty (it has %q); stop its node and move its content aside, or choose another directory", cfg.DataDir, name)
+			return errcode.New(errcode.NotEmpty, "data_dir %s is not empty (it has %q); stop its node and move its content aside, or choose another directory", cfg.DataDir, name)
 		}
 	}
 	return err

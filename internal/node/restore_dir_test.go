@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"errors"
@@ -24,7 +24,7 @@ func TestARestoreDiscardsTheIndexOfConversationsOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, kept := range []bool{false, true} {
-			if err := errors.Join(os.MkdirAll(index, 0o700), process.AdoptRestore(t.Context(), store, dir)); err != nil {
+			if err := errors.Join(os.MkdirAll(index, 0o700), node.AdoptRestore(t.Context(), store, dir)); err != nil {
 				t.Fatal(err)
 			}
 			if _, err := os.Stat(index); (err == nil) != kept {

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"bytes"
@@ -83,7 +83,7 @@ func (s *sagaShop) restoreWithArchive(file []byte) *sagaShop {
 func (s *sagaShop) startSlowly(searched time.Time) {
 	refund := tool.New("shop__refund", "Refunds.", true, func(context.Context, tool.Call, struct{}) (any, error) { return "refunded", nil })
 	for _, id := range []string{"a", "b"} {
-		s.nodes[id] = boot(s.t, s.Fleet, id, []byte(s.doc), func(g *process.Given) {
+		s.nodes[id] = boot(s.t, s.Fleet, id, []byte(s.doc), func(g *node.Given) {
 			g.Store = slowSearch{steppingStore{g.Store, s}, searched}
 			g.Tools = []tool.Tool{refund}
 			g.Runner = func(company.Role) turn.Runner { return s }

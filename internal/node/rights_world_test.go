@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -67,7 +67,7 @@ func inRightsWorld(t *testing.T, test func(*testing.T, *rightsWorld)) {
 		w.setTokens(rightsTokens)
 		secrets := t.TempDir()
 		os.WriteFile(filepath.Join(secrets, "signing"), []byte("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"), 0o600)
-		w.node = boot(t, w.Fleet, "n1", []byte(rightsDoc), func(g *process.Given) {
+		w.node = boot(t, w.Fleet, "n1", []byte(rightsDoc), func(g *node.Given) {
 			g.Runner, g.API.Tokens, g.Secrets.Dir = func(company.Role) turn.Runner { return w }, w.tokens.Load, secrets
 		})
 		w.Until(func() bool { return w.node.held() == 3 })

@@ -1,4 +1,4 @@
-// Package process assembles one node and runs it. Read it in this order:
+// Package node assembles one node and runs it. Read it in this order:
 //
 //   - given.go: what a node is assembled from. machine.go opens that on a machine; tests and the
 //     simulator have it in memory.
@@ -10,7 +10,7 @@
 //
 // A node claims nothing before everything is open. A start that fails leaves nothing behind. At a
 // stop, the node gives its seats back while everything else still serves.
-package process
+package node
 
 import (
 	"context"
@@ -32,7 +32,7 @@ import (
 
 // Start is what a node is started with.
 type Start struct {
-	Config  config.Config
+	Config  nodeconfig.Config
 	Company *roster.Document // nil: the company that the log has
 	Version string           // of this program, for logs and metrics
 	Stderr  io.Writer        // gets the log, if the configuration says so
@@ -53,14 +53,14 @@ func Run(ctx context.Context, s Start) error {
 	cfg := s.Config
 	log, logFile, closeLog, err := openLogger(ctx, cfg.Logging, s.Stderr)
 	if err != nil {
-		return &exit.Error{Code: exit.BadConfig, Err: err}
+		return &exitcode.Error{Code: exitcode.BadConfig, Err: err}
 	}
 	defer closeLog()
 	hangups := make(chan os.Signal, 1) // one that comes while the node starts does not end it
 	signal.Notify(hangups, syscall.SIGHUP)
 	defer signal.Stop(hangups)
-	defer child.PrivateFiles()() // the stores make files of their own
-	if cfg.Stream.Type == config.StreamEmbedded {
+	defer subprocess.PrivateFiles()() // the stores make files of their own
+	if cfg.Stream.Type == nodeconfig.StreamEmbedded {
 		addSyncThreads()
 	}
 	defer widenHeap(ctx)()
@@ -142,7 +142,7 @@ func hurryOnSignals(ctx context.Context, n *Node, log *slog.Logger) (stop func()
 				n.host.Hurry(ctx)
 			default:
 				log.Error("node_stopped_by_force")
-				os.Exit(exit.Forced)
+				os.Exit(exitcode.Forced)
 			}
 		}
 	})

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -66,7 +66,7 @@ func TestChargingForStepsAdmitsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var admissions atomic.Int32
 		d := &stepsDesk{files: map[string][]byte{}}
-		d.placingDesk = newPlacingDesk(t, stepsDoc, func(g *process.Given) { g.SandboxMachine = admittingMachine{g.SandboxMachine, &admissions} })
+		d.placingDesk = newPlacingDesk(t, stepsDoc, func(g *node.Given) { g.SandboxMachine = admittingMachine{g.SandboxMachine, &admissions} })
 		d.give("t1")
 		d.expectRunning("b:t1")
 

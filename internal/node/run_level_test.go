@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"os"
@@ -44,7 +44,7 @@ func TestRunsStoreNothingNewBelowLevelSix(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var raised sync.Once
 		d := &publishingDesk{hub: forgetest.NewGitHub(t), steps: map[string]int{}}
-		d.placingDesk = newPlacingDesk(t, publishingDoc, func(g *process.Given) {
+		d.placingDesk = newPlacingDesk(t, publishingDoc, func(g *node.Given) {
 			raised.Do(func() { foundAtLevelFive(t, g.Store) })
 			g.Secrets.Dir = secrets
 			g.ForgeTransport = anyForge{d.hub}

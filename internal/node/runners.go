@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"crypto/rand"
@@ -54,7 +54,7 @@ func (r runners) ofDraft(role company.Role) turn.Runner {
 // program returns how the role's program is run, without naming it.
 func (r runners) program(role company.Role) turn.Exec {
 	program := turn.Exec{
-		Env: r.n.env(role), Dir: role.Dir, Folder: folderOf(r.n.SeatsDir, role.Handle), Limits: child.Limits(role.Limits),
+		Env: r.n.env(role), Dir: role.Dir, Folder: folderOf(r.n.SeatsDir, role.Handle), Limits: subprocess.Limits(role.Limits),
 		Log: r.n.Log, Mark: r.n.mark(), Transcript: r.transcripts, Sessions: role.Runner.SessionSize > 0,
 	}
 	if role.Confine {

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -32,7 +32,7 @@ func init() {
 		}
 		return g, nil
 	}})
-	process.AddRunner("greet", func(_ *process.Node, role company.Role) turn.Runner { return role.Runner.Settings().(greeter) })
+	node.AddRunner("greet", func(_ *node.Node, role company.Role) turn.Runner { return role.Runner.Settings().(greeter) })
 }
 
 // TestNewKindOfRunner: a row, a parser and a constructor are all that a kind needs. The rest follows from its traits.
@@ -55,7 +55,7 @@ func TestNewKindOfRunner(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
-		a := boot(t, f, "a", doc("runner: {greet: hello}"), func(g *process.Given) { g.Runner = nil })
+		a := boot(t, f, "a", doc("runner: {greet: hello}"), func(g *node.Given) { g.Runner = nil })
 		awaitShares(t, time.Minute, []*hosted{a}, 1)
 		mailTo(t, f, "door", "e1")
 		f.Advance(10 * time.Second)
@@ -77,7 +77,7 @@ func TestEveryKindOfRunnerIsConstructed(t *testing.T) {
 		t.Errorf("the table has the keys %q: add a case for each", runners.Keys())
 	}
 	synctest.Test(t, func(t *testing.T) {
-		a := boot(t, newFleet(t), "a", []byte("company: {name: Acme}\nroles: []"), func(g *process.Given) { g.Runner = nil })
+		a := boot(t, newFleet(t), "a", []byte("company: {name: Acme}\nroles: []"), func(g *node.Given) { g.Runner = nil })
 		for keys, want := range kinds {
 			c, err := company.Parse("", []byte("company: {name: Acme}\nroles: [{handle: a, runner: {"+keys+"}}]"))
 			if err != nil {

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"cmp"
@@ -18,7 +18,7 @@ const memoryPerSandbox = 2 << 30
 func (n *Node) sandboxFleet(local sandbox.Machine, jobs jobhost.Reader) *sandbox.Fleet {
 	slots, set := n.Config.Seat.Sandboxes.Int()
 	if !set {
-		bytes, _ := child.Memory() // if that is unknown, the node has one slot
+		bytes, _ := subprocess.Memory() // if that is unknown, the node has one slot
 		slots = max(1, int(bytes/memoryPerSandbox))
 	}
 

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -97,7 +97,7 @@ func (f *sandboxFleet) must(err error) {
 }
 
 func (f *sandboxFleet) start(id, roles string) *nodetest.Node {
-	n := nodetest.Start(f.t.Context(), f.Fleet, id, func(_ *nodetest.Node, g *process.Given) {
+	n := nodetest.Start(f.t.Context(), f.Fleet, id, func(_ *nodetest.Node, g *node.Given) {
 		g.Config.Node.Roles, g.Sandboxes = strings.Fields(roles), &f.provider
 		g.Runner = func(company.Role) turn.Runner { return launcher{} }
 	})
@@ -288,7 +288,7 @@ func TestRetirementEndsJobsInEveryState(t *testing.T) {
 			f.must(err)
 		}
 		f.Advance(10 * time.Second)
-		if err := f.operate(graph.DecideJob{ID: running.ID(), Verb: "cancel"}); !refusal.Is(err, refusal.NoHolder) {
+		if err := f.operate(graph.DecideJob{ID: running.ID(), Verb: "cancel"}); !errcode.Is(err, errcode.NoHolder) {
 			t.Errorf("a decision without a holder: %v", err)
 		}
 
@@ -340,7 +340,7 @@ func TestRetirementWaitsForTheProvider(t *testing.T) {
 		f.provider.delay.Store(int64(40 * time.Second))
 		for _, silent := range []bool{true, false} {
 			f.provider.Silence(silent)
-			if err := f.operate(retireDev); !refusal.Is(err, refusal.JobsRemain) {
+			if err := f.operate(retireDev); !errcode.Is(err, errcode.JobsRemain) {
 				t.Fatalf("got %v, want JOBS_REMAIN", err)
 			}
 			s, _, err := f.Op.RetirementNow(t.Context(), "dev")

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -84,7 +84,7 @@ func TestScale(t *testing.T) {
 		if now := sum(held); now < seats {
 			fewest, quiet = min(fewest, now), time.Now()
 		}
-		return time.Since(quiet) > config.Default().TTL()
+		return time.Since(quiet) > nodeconfig.Default().TTL()
 	})
 	note("broker-restart-not-admitting", "seats", float64(seats-fewest))
 	note("broker-restart-over-after", "s", max(0, quiet.Sub(began).Seconds()))
@@ -103,7 +103,7 @@ func TestScale(t *testing.T) {
 type scaleFleet struct {
 	tb      testing.TB
 	brokers *scaleBrokers
-	nodes   []*process.Booted
+	nodes   []*node.Booted
 	lost    int // the node that is cut off, -1 for none
 	report  measure.Report
 
@@ -119,12 +119,12 @@ func newScaleFleet(tb testing.TB, nodes, seats int) *scaleFleet {
 	for i := range nodes {
 		cfg := hostedConfig(tb, fmt.Sprintf("n%03d", i), f.brokers.urls(i)...)
 		cfg.Stream.Replicas, cfg.Node.Roles = 3, []string{"seats", "workers", "data"}
-		cfg.Seat = config.Default().Seat
+		cfg.Seat = nodeconfig.Default().Seat
 		var doc *roster.Document
 		if i == 0 {
 			doc = &roster.Document{Name: "company.yaml", Text: fleettest.Echoes(seats, "")}
 		}
-		n, err := process.Boot(tb.Context(), cfg, log, doc, "")
+		n, err := node.Boot(tb.Context(), cfg, log, doc, "")
 		if err != nil {
 			tb.Fatalf("node %d: %v", i, err)
 		}

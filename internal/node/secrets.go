@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -38,11 +38,11 @@ func expandSecrets(ctx context.Context, role company.Role, texts map[string]stri
 }
 
 // userOf returns who runs a role's programs, nil for this process's user.
-func userOf(role company.Role) (*child.User, error) {
+func userOf(role company.Role) (*subprocess.User, error) {
 	if role.User == "" {
 		return nil, nil
 	}
-	return child.FindUser(role.User)
+	return subprocess.FindUser(role.User)
 }
 
 // hidden is what a confined program does not see.

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -66,9 +66,9 @@ func (n *Node) checkServer(ctx context.Context, role company.Role, s company.Too
 		return nil
 	}
 
-	program := child.Program{Command: s.Command, User: user, Limits: child.Limits(role.Limits)}
+	program := subprocess.Program{Command: s.Command, User: user, Limits: subprocess.Limits(role.Limits)}
 	if role.Confine {
-		program.Confined = &child.Confinement{}
+		program.Confined = &subprocess.Confinement{}
 	}
 
 	if err := program.Check(); err != nil {
@@ -79,7 +79,7 @@ func (n *Node) checkServer(ctx context.Context, role company.Role, s company.Too
 }
 
 // servers returns the MCP servers that the company gives to a seat, with the node's secrets.
-func (a agents) servers(ctx context.Context, handle string) ([]servers.Spec, error) {
+func (a agents) servers(ctx context.Context, handle string) ([]toolserver.Spec, error) {
 	c, _ := a.n.roster.Current()
 	role, _ := c.Role(handle) // without one the seat has no servers, and runs no turns
 	if len(role.Servers) == 0 {
@@ -89,20 +89,20 @@ func (a agents) servers(ctx context.Context, handle string) ([]servers.Spec, err
 	if err != nil {
 		return nil, err
 	}
-	specs := make([]servers.Spec, len(role.Servers))
+	specs := make([]toolserver.Spec, len(role.Servers))
 	for i, s := range role.Servers {
 		place, err := isolation.PlaceServer(folderOf(a.n.SeatsDir, handle), role, s, user)
 		if err != nil {
 			return nil, err
 		}
-		var confined *child.Confinement
+		var confined *subprocess.Confinement
 		if role.Confine && s.URL == "" {
-			confined = &child.Confinement{Hidden: a.n.hidden(), Frozen: a.n.frozen(), Own: place.Home.All}
+			confined = &subprocess.Confinement{Hidden: a.n.hidden(), Frozen: a.n.frozen(), Own: place.Home.All}
 		}
 		at := strings.NewReplacer(company.SeatDir, place.SeatDir)
-		spec := servers.Spec{
+		spec := toolserver.Spec{
 			Name: s.Name, Dir: place.Home.Work, Env: place.Home.Env, User: place.User, URL: s.URL, Here: s.Here, Reads: s.Reads,
-			Timeout: s.Timeout, Result: int(s.Result), Calls: s.CallsAtOnce(role), Limits: child.Limits(role.Limits), Confined: confined,
+			Timeout: s.Timeout, Result: int(s.Result), Calls: s.CallsAtOnce(role), Limits: subprocess.Limits(role.Limits), Confined: confined,
 			StartTimeout: s.StartTimeout, Tools: s.Tools, PassRequester: s.PassRequester, Operations: s.Operations,
 		}
 		for _, arg := range s.Command {
@@ -124,8 +124,8 @@ func (a agents) servers(ctx context.Context, handle string) ([]servers.Spec, err
 			if err != nil {
 				return nil, err
 			}
-			spec.OAuth = &servers.ClientCredentials{TokenURL: o.TokenURL, ClientID: client["id"], ClientSecret: client["secret"], Scopes: o.Scopes, Params: o.Params}
-			spec.Hide = child.Hide{hide, hideClient}.Replace
+			spec.OAuth = &toolserver.ClientCredentials{TokenURL: o.TokenURL, ClientID: client["id"], ClientSecret: client["secret"], Scopes: o.Scopes, Params: o.Params}
+			spec.Hide = subprocess.Hide{hide, hideClient}.Replace
 		}
 		specs[i] = spec
 	}

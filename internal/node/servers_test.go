@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -15,11 +15,11 @@ import (
 // stuckPart never comes up. It reports how long it was given.
 type stuckPart chan time.Duration
 
-func (stuckPart) Name() string                                  { return "stuck" }
-func (stuckPart) Warm(context.Context, string) error            { return nil }
-func (stuckPart) Down(context.Context, string, part.Mode) error { return nil }
+func (stuckPart) Name() string                                       { return "stuck" }
+func (stuckPart) Warm(context.Context, string) error                 { return nil }
+func (stuckPart) Down(context.Context, string, component.Mode) error { return nil }
 
-func (p stuckPart) Up(ctx context.Context, _ part.Held) error {
+func (p stuckPart) Up(ctx context.Context, _ component.Held) error {
 	began := time.Now()
 	<-ctx.Done()
 	p <- time.Since(began)
@@ -35,7 +35,7 @@ roles: [{handle: clerk, servers: [kb], runner: {exec: [cat]}}]
 `
 	synctest.Test(t, func(t *testing.T) {
 		stuck := make(stuckPart, 9)
-		boot(t, newFleet(t), "a", []byte(doc), func(g *process.Given) { g.Parts = []part.Part{stuck} })
+		boot(t, newFleet(t), "a", []byte(doc), func(g *node.Given) { g.Parts = []component.Part{stuck} })
 		if got := <-stuck; got != 4*time.Minute {
 			t.Errorf("the seat had %v to start, want 4m", got)
 		}
@@ -60,7 +60,7 @@ roles: [{handle: clerk, servers: [shop], secrets: {k: k}, runner: {exec: [cat]}}
 
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
-		n := boot(t, f, "a", []byte(doc), func(g *process.Given) { g.Secrets.Dir = dir })
+		n := boot(t, f, "a", []byte(doc), func(g *node.Given) { g.Secrets.Dir = dir })
 		f.Until(n.Converged)
 
 		specs, err := n.ServerSpecs(t.Context(), "clerk")

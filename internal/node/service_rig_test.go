@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -62,7 +62,7 @@ func (d *serviceDesk) start(id string) {
 	refund := tool.New("shop__refund", "Refunds.", true, d.pay)
 	refund.Hints = json.RawMessage(`{}`) // as a server's tool has them
 
-	d.node = boot(d.t, d.Fleet, id, []byte(d.doc), func(g *process.Given) {
+	d.node = boot(d.t, d.Fleet, id, []byte(d.doc), func(g *node.Given) {
 		g.Runner = nil
 		g.Hooks = newMemoryListener()
 		g.Secrets.Dir = d.secrets

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"encoding/json"
@@ -96,8 +96,8 @@ func TestSignInOnAnyNode(t *testing.T) {
 		}
 		f, provider := seattest.New(t, 15*time.Second), signintest.New()
 		provider.Down.Store(true)
-		withProvider := func(g *process.Given) {
-			g.Config.API.OIDC = config.OIDCSection{Issuer: signintest.Issuer, ClientID: signintest.ClientID}
+		withProvider := func(g *node.Given) {
+			g.Config.API.OIDC = nodeconfig.OIDCSection{Issuer: signintest.Issuer, ClientID: signintest.ClientID}
 			g.API.ClientSecret, g.API.IssuerTransport = func() string { return signintest.Secret }, provider
 		}
 		a, b := boot(t, f, "a", doc(", access: operate"), withProvider), boot(t, f, "b", doc(", access: operate"), withProvider)
@@ -161,8 +161,8 @@ func TestAnUnverifiedAddressSignsInOnlyWithTrustEmail(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			const doc = "{company: {name: Shop}, roles: [{handle: support, runner: {echo: {}}}, {handle: ada, kind: human, email: ada@shop.example, access: read}]}"
 			f, provider := seattest.New(t, 15*time.Second), signintest.New()
-			node := boot(t, f, "a", []byte(doc), func(g *process.Given) {
-				g.Config.API.OIDC = config.OIDCSection{Issuer: signintest.Issuer, ClientID: signintest.ClientID, TrustEmail: trust}
+			node := boot(t, f, "a", []byte(doc), func(g *node.Given) {
+				g.Config.API.OIDC = nodeconfig.OIDCSection{Issuer: signintest.Issuer, ClientID: signintest.ClientID, TrustEmail: trust}
 				g.API.ClientSecret, g.API.IssuerTransport = func() string { return signintest.Secret }, provider
 			})
 			f.Until(func() bool { return node.held() == 1 })

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"testing"
@@ -42,7 +42,7 @@ func TestSilenceIsSeenBeforeTheLeaseIsOver(t *testing.T) {
 		const seats = 4
 		f := newFleet(t)
 		a, b := boot(t, f, "a", fleettest.Echoes(seats, ""), nil), boot(t, f, "b", nil, nil)
-		watching := boot(t, f, "c", nil, func(g *process.Given) { g.Config.Node.Roles = []string{"api"} })
+		watching := boot(t, f, "c", nil, func(g *node.Given) { g.Config.Node.Roles = []string{"api"} })
 		awaitEven(t, 5*time.Minute, []*hosted{a, b}, seats)
 		for range 120 {
 			f.Advance(time.Second)

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 
 // newSleepWatch makes what finds the seats that may sleep.
 func (n *Node) newSleepWatch() *sleep.Watch {
-	givenPartsForbid := slices.ContainsFunc(n.Parts, func(p part.Part) bool {
+	givenPartsForbid := slices.ContainsFunc(n.Parts, func(p component.Part) bool {
 		_, allows := p.(sleep.Part)
 		return !allows
 	})

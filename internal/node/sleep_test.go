@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -205,7 +205,7 @@ func TestASeatThatPollsIsAwake(t *testing.T) {
 			return []byte("company: {name: Acme}\nroles: [{handle: dev, runner: {echo: {}}" + keys + "}]")
 		}
 		start := func(keys string) *hosted {
-			h := boot(t, f, "a", doc(keys), func(g *process.Given) { g.Secrets.Dir, g.EmailDial = secrets, provider.Dial })
+			h := boot(t, f, "a", doc(keys), func(g *node.Given) { g.Secrets.Dir, g.EmailDial = secrets, provider.Dial })
 			f.Until(func() bool { return h.held() == 1 })
 			return h
 		}
@@ -245,12 +245,12 @@ func TestTenuresThatSleptRaiseNoAlarmAboutTheMemory(t *testing.T) {
 }
 
 // mailboxUser is a part of an embedding program, which expects its seat's cursors.
-type mailboxUser struct{ part.Part }
+type mailboxUser struct{ component.Part }
 
-func (mailboxUser) Name() string                                  { return "given" }
-func (mailboxUser) Down(context.Context, string, part.Mode) error { return nil }
+func (mailboxUser) Name() string                                       { return "given" }
+func (mailboxUser) Down(context.Context, string, component.Mode) error { return nil }
 
-func (mailboxUser) Up(_ context.Context, s part.Held) error {
+func (mailboxUser) Up(_ context.Context, s component.Held) error {
 	if s.Mailboxes[events.Inbox] == nil {
 		return fmt.Errorf("no inbox")
 	}
@@ -261,15 +261,15 @@ func (mailboxUser) Up(_ context.Context, s part.Held) error {
 func TestNoSeatSleepsWhereOthersCannotKnowOfIt(t *testing.T) {
 	for name, c := range map[string]struct {
 		level int
-		parts []part.Part
+		parts []component.Part
 	}{
 		"below level 6":     {level: level.Five},
-		"with a given part": {level.Max, []part.Part{mailboxUser{}}},
+		"with a given part": {level.Max, []component.Part{mailboxUser{}}},
 	} {
 		inBubble(t, name, func(t *testing.T) {
 			f := newFleet(t)
 			leveltest.RaiseTo(t, f.Conn, c.level)
-			h := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *process.Given) { g.Parts = c.parts })
+			h := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *node.Given) { g.Parts = c.parts })
 			f.Until(func() bool { return h.held() == 1 })
 			if h.Host().Asleep(fleettest.SeatName(0)) {
 				t.Error("the seat sleeps")

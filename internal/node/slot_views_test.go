@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"encoding/json"
@@ -27,8 +27,8 @@ type fullSlots struct {
 func newFullSlots(t *testing.T, turnsADay int) *fullSlots {
 	t.Helper()
 	f := &fullSlots{Fleet: newFleet(t)}
-	on := func(machine *sandboxtest.Fake) func(*process.Given) {
-		return func(g *process.Given) {
+	on := func(machine *sandboxtest.Fake) func(*node.Given) {
+		return func(g *node.Given) {
 			g.Runner = nil
 			g.SandboxMachine = machine
 			g.Config.Seat.Sandboxes = "1"

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -29,7 +29,7 @@ func (m *machine) whileStarting(ctx context.Context, port *net.TCPListener) {
 }
 
 // waitsFor says what can hold up a start.
-func waitsFor(cfg config.Config) string {
+func waitsFor(cfg nodeconfig.Config) string {
 	if cfg.Clustered() {
 		return "it waits for the other servers of the log"
 	}

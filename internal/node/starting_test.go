@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -40,7 +40,7 @@ func TestStartingNodeAnswers(t *testing.T) {
 	}
 	quiet := slog.New(slog.DiscardHandler)
 	starting := graph.Starting("node-1", "it waits", quiet)
-	up := process.AnswerFor(t.Context(), l, l.(*net.TCPListener), 0, starting, quiet)
+	up := node.AnswerFor(t.Context(), l, l.(*net.TCPListener), 0, starting, quiet)
 	for path, want := range map[string]struct {
 		status int
 		says   string
@@ -60,7 +60,7 @@ func TestStartingNodeAnswers(t *testing.T) {
 	}
 	defer silent.Close()
 	up()
-	process.AnswerFor(t.Context(), l, l.(*net.TCPListener), time.Hour, starting, quiet)() // a node that is up sooner
+	node.AnswerFor(t.Context(), l, l.(*net.TCPListener), time.Hour, starting, quiet)() // a node that is up sooner
 
 	node := httptest.Server{Listener: l, Config: &http.Server{Handler: http.NotFoundHandler()}}
 	node.Start()
@@ -82,7 +82,7 @@ func TestStartingNodeAnswersSlowCallers(t *testing.T) {
 	defer certified.Close()
 	logged := make(lineChan, 8)
 	log := slog.New(slog.NewTextHandler(logged, &slog.HandlerOptions{Level: slog.LevelDebug}))
-	defer process.AnswerFor(t.Context(), tls.NewListener(l, certified.TLS), l.(*net.TCPListener), 0, graph.Starting("node-1", "it waits", log), log)()
+	defer node.AnswerFor(t.Context(), tls.NewListener(l, certified.TLS), l.(*net.TCPListener), 0, graph.Starting("node-1", "it waits", log), log)()
 
 	slow, err := net.Dial("tcp", l.Addr().String())
 	if err != nil {

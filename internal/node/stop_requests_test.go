@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"testing"
@@ -10,12 +10,12 @@ import (
 // TestStopRequests: two signals at once make one request.
 func TestStopRequests(t *testing.T) {
 	t.Parallel()
-	var r process.StopRequests
+	var r node.StopRequests
 	now := time.Now()
 	for _, c := range []struct {
 		after time.Duration
 		want  int
-	}{{0, 1}, {time.Millisecond, 0}, {time.Second, 2}, {process.OneRequest, 3}} {
+	}{{0, 1}, {time.Millisecond, 0}, {time.Second, 2}, {node.OneRequest, 3}} {
 		now = now.Add(c.after)
 		if got := r.Signal(now); got != c.want {
 			t.Errorf("%s after the one before: request %d, want %d", c.after, got, c.want)

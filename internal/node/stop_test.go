@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -31,7 +31,7 @@ func TestF4StopOfASilentNode(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
-		works := func(g *process.Given) { g.Runner = func(company.Role) turn.Runner { return absorbed{} } }
+		works := func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return absorbed{} } }
 		a := boot(t, f, "a", fleettest.Echoes(1, ""), works)
 		awaitShares(t, time.Minute, []*hosted{a}, 1)
 		b, seat := boot(t, f, "b", nil, works), fleettest.SeatName(0)

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"fmt"
@@ -28,7 +28,7 @@ roles:
 `
 	)
 	model := modeltest.New("", func(modeltest.Request) modeltest.Answer { return modeltest.Answer{Text: "At your service."} })
-	whileWatched(t, doc, func(g *process.Given) {
+	whileWatched(t, doc, func(g *node.Given) {
 		g.Runner, g.Chat = nil, model.Chat("m")
 		g.Chat.Client.Transport = pacedModel{model}
 	}, func(t *testing.T, w *watched) {

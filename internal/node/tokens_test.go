@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"path/filepath"
@@ -13,13 +13,13 @@ import (
 // TestBadTokens: a file of tokens that cannot be read, or has no end, is refused.
 func TestBadTokens(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "tokens")
-	if _, err := process.ReadTokens(path); err == nil || !strings.HasSuffix(err.Error(), "no such file or directory") {
+	if _, err := node.ReadTokens(path); err == nil || !strings.HasSuffix(err.Error(), "no such file or directory") {
 		t.Errorf("a missing file: got %v", err)
 	}
-	if err := os.WriteFile(path, []byte(strings.Repeat("#\n", process.MaxTokensFile)), 0o600); err != nil {
+	if err := os.WriteFile(path, []byte(strings.Repeat("#\n", node.MaxTokensFile)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := process.ReadTokens(path); err == nil || !strings.Contains(err.Error(), "is over") {
+	if _, err := node.ReadTokens(path); err == nil || !strings.Contains(err.Error(), "is over") {
 		t.Errorf("a long file: got %v", err)
 	}
 }

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"testing"
@@ -68,7 +68,7 @@ func TestARecordNamesItsTraceFromLevelFive(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			f := seattest.New(t, time.Minute)
 			leveltest.RaiseTo(t, f.Conn, at)
-			node := boot(t, f, "a", nil, func(*process.Given) {})
+			node := boot(t, f, "a", nil, func(*node.Given) {})
 			node.apply(t, []byte("company: {name: Acme}\nroles: [{handle: desk, runner: {echo: {}}}]"))
 			f.Until(func() bool { return node.held() == 1 })
 

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -79,7 +79,7 @@ func (d *frontDesk) boot(doc []byte, secrets ...string) {
 		d.t.Fatal(err)
 	}
 	d.boots++
-	d.node = boot(d.t, d.Fleet, fmt.Sprint("n", d.boots), doc, func(g *process.Given) {
+	d.node = boot(d.t, d.Fleet, fmt.Sprint("n", d.boots), doc, func(g *node.Given) {
 		if g.TraceWith(d.tracer); strings.Contains(d.doc, "\nestate:") {
 			g.Config.Node.Roles = append(slices.Clip(g.Config.Node.Roles), "data")
 		}

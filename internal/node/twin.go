@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -24,6 +24,6 @@ func (t twin) await(ctx context.Context) error {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	case err := <-t:
-		return &exit.Error{Code: exit.BadConfig, Err: fmt.Errorf("this node stops, since two servers with one identity can lose parts of the log: %w", err)}
+		return &exitcode.Error{Code: exitcode.BadConfig, Err: fmt.Errorf("this node stops, since two servers with one identity can lose parts of the log: %w", err)}
 	}
 }

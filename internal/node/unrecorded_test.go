@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -74,7 +74,7 @@ func TestNewWorkIsNotLookedUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		asked, held, ran := &atomic.Int32{}, make(chan struct{}, 1), ranRunner{&sync.Mutex{}, &[]string{}}
 		f := newFleet(t)
-		h := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *process.Given) {
+		h := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *node.Given) {
 			g.Store, g.API.Log = askedStore{g.Store, asked, held}, askedStore{g.API.Log, asked, held}
 			g.Runner = func(company.Role) turn.Runner { return ran }
 		})

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -39,7 +39,7 @@ func TestASeatThatLeavesBeforeItsReportHasSlept(t *testing.T) {
 				<-proceed
 			}
 		}
-		h := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *process.Given) { g.Log = slog.New(logHook{g.Log.Handler(), pause}) })
+		h := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *node.Given) { g.Log = slog.New(logHook{g.Log.Handler(), pause}) })
 		f.Until(func() bool { return h.Host().Asleep(handle) })
 
 		if err := h.Host().GiveBack(t.Context(), handle, 0); err != nil {

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"testing"
@@ -19,7 +19,7 @@ func TestWatchingNodeCountsFreeSeats(t *testing.T) {
 		for _, id := range []string{"a", "b"} {
 			nodes = append(nodes, boot(t, f, id, fleettest.Echoes(4, ""), nil))
 		}
-		watching := boot(t, f, "c", nil, func(g *process.Given) { g.Config.Node.Roles = []string{"api"} })
+		watching := boot(t, f, "c", nil, func(g *node.Given) { g.Config.Node.Roles = []string{"api"} })
 		awaitEven(t, 5*time.Minute, nodes, 4)
 		for _, c := range []struct {
 			cut  []*hosted

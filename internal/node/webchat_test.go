@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"bufio"
@@ -97,7 +97,7 @@ func TestWebChatThroughJobsAndKills(t *testing.T) {
 func TestWebChatOnANodeWithoutAPI(t *testing.T) {
 	atFrontDesk(t, webChatKeys, func(t *testing.T, d *frontDesk) {
 		dir := d.node.Secrets.Dir
-		d.node = boot(t, d.Fleet, "edge", nil, func(g *process.Given) {
+		d.node = boot(t, d.Fleet, "edge", nil, func(g *node.Given) {
 			g.API, g.Hooks, g.Secrets.Dir, g.Config.Node.Roles = nil, newMemoryListener(), dir, []string{"workers"}
 		})
 		d.Until(func() bool { return len(d.node.NotReady()) == 0 })

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -67,7 +67,7 @@ func (n *Node) wire(ctx context.Context, retirer events.Incarnation) modules {
 		n.wireCallbacks(secrets, channels),
 		n.wireWebChat(secrets, channels, files, previews, allowances, meter, posture, blocks, flags),
 		n.wireEmail(emailAccess, channels, files, allowances, blocks, jobs, alarms.Report),
-		{parts: []part.Part{jobs.EntryCheck()}},
+		{parts: []component.Part{jobs.EntryCheck()}},
 		budgetModule, memoryModule, recordsModule, conversationsModule,
 		jobsModule, repositoryModule, publishingModule, noticesModule, attachmentsModule,
 		n.wireLearning(memories, jobs),

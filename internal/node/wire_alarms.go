@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"cmp"
@@ -62,7 +62,7 @@ func (n *Node) wireAlarms(board *alarm.Board, jobs *jobhost.Host, notices *notif
 // archiveVacancy notices a company with an archive that no node writes.
 func (n *Node) archiveVacancy(board *alarm.Board) alarm.Vacancy {
 	return alarm.Vacancy{
-		Duty: dutyArchive, Every: cmp.Or(n.Config.Archive.Tick, config.Default().Archive.Tick), Report: board.Report,
+		Duty: dutyArchive, Every: cmp.Or(n.Config.Archive.Tick, nodeconfig.Default().Archive.Tick), Report: board.Report,
 		Fix: "set archive.store and archive.key_file on a node with the role workers",
 		Vacant: func(ctx context.Context) (vacant, wasHeld bool, err error) {
 			if n.company().Archive == nil {

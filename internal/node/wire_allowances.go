@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"github.com/seat-tenure/tenure/aggregates/allowance"

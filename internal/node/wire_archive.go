@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"cmp"
@@ -23,7 +23,7 @@ func (n *Node) wireArchive() module {
 
 	m := module{
 		duties: []duty.Duty{{
-			Name: dutyArchive, Every: cmp.Or(n.Config.Archive.Tick, config.Default().Archive.Tick),
+			Name: dutyArchive, Every: cmp.Or(n.Config.Archive.Tick, nodeconfig.Default().Archive.Tick),
 			Tick: writer.Tick, Ready: func() bool { return hasKey },
 		}},
 		metrics: func(*metrics.State) { n.Metrics.ReadArchive(watch.On, watch.Age) },
@@ -49,10 +49,10 @@ func (m *machine) openArchive(context.Context) (err error) {
 	return err
 }
 
-func archiveTarget(cfg config.Config) (archiver.Target, error) {
+func archiveTarget(cfg nodeconfig.Config) (archiver.Target, error) {
 	key, err := archive.LoadKey(cfg.Archive.KeyFile)
 	if err != nil {
-		return archiver.Target{}, &exit.Error{Code: exit.BadConfig, Err: fmt.Errorf("archive.key_file: %w", err)}
+		return archiver.Target{}, &exitcode.Error{Code: exitcode.BadConfig, Err: fmt.Errorf("archive.key_file: %w", err)}
 	}
 	store, err := openStore("archive.store", cfg.Archive.Store, cfg.S3)
 	return archiver.Target{Store: store, Key: key}, err

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -79,7 +79,7 @@ func (n *Node) askedSeat(ctx context.Context, handle string, blocked peer.Method
 		return s, err
 	}
 	s.Node, s.Epoch = lease.Owner.NodeID(), lease.Epoch
-	if s.Blocked, err = blocked.Call(ctx, s.Node, handle); refusal.Is(err, refusal.UnknownCommand) {
+	if s.Blocked, err = blocked.Call(ctx, s.Node, handle); errcode.Is(err, errcode.UnknownCommand) {
 		s.Blocked = true // an older build could not expire them either
 	} else if err != nil {
 		return s, err
@@ -102,7 +102,7 @@ func (n *Node) expireAsks(ctx context.Context, s asktimeout.Seat, seqs []uint64)
 		return n.expireUnheld(ctx, s.Handle, seqs, reason)
 	}
 	_, err := n.expireOnHolder().Call(ctx, s.Node, expireArgs{s.Handle, s.Epoch, seqs, reason})
-	if refusal.Is(err, refusal.TurnRunning, refusal.NotHeld) { // it may yet answer
+	if errcode.Is(err, errcode.TurnRunning, errcode.NotHeld) { // it may yet answer
 		return nil
 	}
 	return err

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"cmp"
@@ -29,7 +29,7 @@ func (n *Node) wireBackups() (backups, module) {
 	b := backups{n, backup.NewService(source, &n.gate, n.bus, n.unlapsedNodes)}
 
 	cfg := n.Config.Backup
-	defaults := config.Default().Backup
+	defaults := nodeconfig.Default().Backup
 	store, unusable := backupStore(n.Config)
 	schedule := &backup.Schedule{
 		Broker: n.Store, Gate: &n.gate, Level: n.shell.Level, Deliver: b.service.Deliver, Log: n.Log,
@@ -53,18 +53,18 @@ func (n *Node) wireBackups() (backups, module) {
 }
 
 // openStore returns the store at the location that a setting names, or nil if it names none. It does not reach a bucket.
-func openStore(setting, location string, s3 config.S3Section) (objects.Store, error) {
+func openStore(setting, location string, s3 nodeconfig.S3Section) (objectstore.Store, error) {
 	if location == "" {
 		return nil, nil
 	}
-	store, err := objects.New(location, objects.S3(s3))
+	store, err := objectstore.New(location, objectstore.S3(s3))
 	if err != nil {
-		return nil, &exit.Error{Code: exit.BadConfig, Err: fmt.Errorf("%s: %w", setting, err)}
+		return nil, &exitcode.Error{Code: exitcode.BadConfig, Err: fmt.Errorf("%s: %w", setting, err)}
 	}
 	return store, nil
 }
 
-func backupStore(cfg config.Config) (objects.Store, error) {
+func backupStore(cfg nodeconfig.Config) (objectstore.Store, error) {
 	return openStore("backup.store", cfg.Backup.Store, cfg.S3)
 }
 
@@ -74,7 +74,7 @@ func (m *machine) checkBackups(context.Context) error {
 }
 
 // checkStores says what keeps a node from using the stores of backups and of the archive.
-func checkStores(cfg config.Config) error {
+func checkStores(cfg nodeconfig.Config) error {
 	if _, err := backupStore(cfg); err != nil || cfg.Archive.Store == "" {
 		return err
 	}
@@ -123,7 +123,7 @@ func (n *Node) runLogClock(ctx context.Context) error {
 	}
 	n.inboxes.Hurry()
 	n.host.Hurry(ctx)
-	return &exit.Error{Code: exit.Wedged, Err: broker.ErrRestored}
+	return &exitcode.Error{Code: exitcode.Wedged, Err: broker.ErrRestored}
 }
 
 // backupCounts is for how long the newest backup holds the estate's retention floor.

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -35,13 +35,13 @@ func (n *Node) wireHooks(secrets secretReader, posture *posture.Monitor) module 
 }
 
 // hooksCertificate reads the certificate of the hooks listener; nil if it has none.
-func hooksCertificate(files config.TLSSection, reloaded func(error)) (*reload.Value[*tls.Certificate], error) {
+func hooksCertificate(files nodeconfig.TLSSection, reloaded func(error)) (*reload.Value[*tls.Certificate], error) {
 	if files.Cert == "" {
 		return nil, nil
 	}
 	pair, err := reload.KeyPair(files.Cert, files.Key, reloaded)
 	if err != nil {
-		return nil, &exit.Error{Code: exit.BadConfig, Err: fmt.Errorf("hooks.tls: %w", err)}
+		return nil, &exitcode.Error{Code: exitcode.BadConfig, Err: fmt.Errorf("hooks.tls: %w", err)}
 	}
 	return pair, nil
 }

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -53,7 +53,7 @@ func (n *Node) runIntegration(ctx context.Context, spec company.IntegrationSpec,
 	if err != nil {
 		return nil, err
 	}
-	return integration.RunProgram(ctx, child.Program{
-		Command: spec.Exec, Env: env.Vars, Hide: child.Hide{env.Hide}, Mark: n.mark(), Of: owner, Epoch: in.Epoch, Log: n.Log.With("kind", spec.Kind),
+	return integration.RunProgram(ctx, subprocess.Program{
+		Command: spec.Exec, Env: env.Vars, Hide: subprocess.Hide{env.Hide}, Mark: n.mark(), Of: owner, Epoch: in.Epoch, Log: n.Log.With("kind", spec.Kind),
 	}, in)
 }

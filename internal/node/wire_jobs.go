@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -29,7 +29,7 @@ func (n *Node) wireJobs(
 	repositories jobhost.Repositories, hosts jobhost.Hosts, steps jobhost.StepDeps,
 ) (*jobhost.Host, module) {
 	launch := func(j job.Record) string { return launchName(jobhost.Ref(j, j.Sandbox)) }
-	key := &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: n.Store, Name: lost.KeyName, Gate: n.gate.Pass}}
+	key := &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: n.Store, Name: lostcalls.KeyName, Gate: n.gate.Pass}}
 	jobs := jobhost.New(jobhost.Deps{
 		Store: n.Store, Shell: n.shell, Records: memories, Sandboxes: sandboxes, CanRun: n.canRunSandbox, Log: n.Log, Repositories: repositories,
 		Company:     n.company,
@@ -77,10 +77,10 @@ func (n *Node) wireJobs(
 	access := jobAccess{n.newJobReader(), n, jobs, sandboxes}
 	return jobs, module{
 		loops:    []task{jobs.Run, func(ctx context.Context) error { return jobs.EndOverdue(ctx, limited) }},
-		parts:    []part.Part{jobs},
+		parts:    []component.Part{jobs},
 		worker:   workerHooks{jobs: jobs},
 		api:      func(d *graph.Deps) { d.Jobs = access },
-		operator: func(d *operate.Deps) { d.Jobs = access },
+		operator: func(d *admin.Deps) { d.Jobs = access },
 	}
 }
 

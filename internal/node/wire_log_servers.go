@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -17,10 +17,10 @@ import (
 
 // wireLogServers watches and reports on the servers of the event log.
 func (n *Node) wireLogServers() module {
-	servers := &operate.LogServers{} // in memory there are neither servers nor replicas
+	servers := &admin.LogServers{} // in memory there are neither servers nor replicas
 	js, ok := n.Store.(*broker.JetStream)
 	if ok {
-		servers = &operate.LogServers{
+		servers = &admin.LogServers{
 			Server: n.server, Store: js, Wanted: n.Config.Stream.Replicas, Current: js.CurrentReplicas, Level: n.shell.Level, Nodes: n.nodeIDs,
 		}
 	}
@@ -36,7 +36,7 @@ func (n *Node) wireLogServers() module {
 	m := module{
 		peers:    []func(){voters.Serve},
 		api:      func(d *graph.Deps) { d.LogServers, d.Ping = servers, n.ping },
-		operator: func(d *operate.Deps) { d.LogServers = servers },
+		operator: func(d *admin.Deps) { d.LogServers = servers },
 		metrics: func(s *metrics.State) {
 			s.MissingReplicas = servers.Missing
 			if n.server != nil && n.Config.Clustered() {
@@ -69,7 +69,7 @@ func (n *Node) ping(ctx context.Context, node string) error {
 		return nil
 	}
 	err := n.bus.Inquire(ctx, node, "are-you-there", nil, new(any))
-	if refusal.Of(err) != nil {
+	if errcode.Of(err) != nil {
 		return nil
 	}
 	return err

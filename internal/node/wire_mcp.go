@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -10,9 +10,9 @@ import (
 )
 
 // wireMCP gives each seat its MCP servers and their tools.
-func (n *Node) wireMCP(ctx context.Context, report health.Reporter) (*servers.Servers, module) {
+func (n *Node) wireMCP(ctx context.Context, report health.Reporter) (*toolserver.Servers, module) {
 	var old removal // of what the servers left
-	s := servers.New(ctx, agents{n}.servers, n.mark(), n.Log)
+	s := toolserver.New(ctx, agents{n}.servers, n.mark(), n.Log)
 	s.Health = report
 	s.Gone = func(handle string) { old.start(isolation.EmptyServerFolders(folderOf(n.SeatsDir, handle))) }
 	// Another node may reach the server. Where none does the seat fails to start, which operators see, and its mail waits.
@@ -21,7 +21,7 @@ func (n *Node) wireMCP(ctx context.Context, report health.Reporter) (*servers.Se
 		role, _ := n.company().Role(handle)
 		return role.MaxTurns() > 1
 	}
-	return s, module{parts: []part.Part{s}, seatTools: s.Tools, close: func(ctx context.Context) {
+	return s, module{parts: []component.Part{s}, seatTools: s.Tools, close: func(ctx context.Context) {
 		s.Close()
 		old.wait(ctx, removeAtEnd)
 	}}

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -33,12 +33,12 @@ func (n *Node) wireMemory(ctx context.Context, meter *meter.Meter, providers *pr
 	tools := append(memories.Tools(), tool.Send(meter.Guard(a.send)), tool.Ask(meter.Guard(a.ask)), tool.SeatStatus(a.seatStatus))
 	return memories, asker, module{
 		loops:    []task{memories.Run},
-		parts:    []part.Part{memories},
+		parts:    []component.Part{memories},
 		sleeps:   true,
 		worker:   workerHooks{memory: memories, reflecting: r},
 		tools:    func() []tool.Tool { return tools },
 		api:      func(d *graph.Deps) { d.Memories = asker },
-		operator: func(d *operate.Deps) { d.Memories = memories },
+		operator: func(d *admin.Deps) { d.Memories = memories },
 		peers:    []func(){asker.Serve},
 		close:    func(context.Context) { memories.Close() },
 	}

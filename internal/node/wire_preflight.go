@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -16,7 +16,7 @@ func (n *Node) wirePreflight() module {
 		Held:    func() []string { return n.host.Held() },
 		Release: func(ctx context.Context, handle string) error { return n.host.GiveBackUnprepared(ctx, handle) },
 	})
-	return module{loops: []task{checker.Run}, parts: []part.Part{checker}}
+	return module{loops: []task{checker.Run}, parts: []component.Part{checker}}
 }
 
 func (n *Node) checkSeat(ctx context.Context, handle string) error {

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"sync"
@@ -30,11 +30,11 @@ func (n *Node) wirePrograms() module {
 	}}}}
 }
 
-func extraPrograms(configured config.OrAuto) int {
+func extraPrograms(configured nodeconfig.OrAuto) int {
 	if n, set := configured.Int(); set {
 		return n
 	}
-	if bytes, known := child.Memory(); known {
+	if bytes, known := subprocess.Memory(); known {
 		return int(bytes / memoryPerProgram)
 	}
 	return fallbackPrograms

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"os"
@@ -23,7 +23,7 @@ func (n *Node) wireProviders(secrets secretReader, report health.Reporter) (*pro
 }
 
 // OpenProviders returns the providers as a node with that configuration would reach them, and starts nothing.
-func OpenProviders(cfg config.Config) (*provider.Pool, error) {
+func OpenProviders(cfg nodeconfig.Config) (*provider.Pool, error) {
 	chat, err := openChat(cfg.Chat)
 	return &provider.Pool{Chat: chat, Secret: secret.Vault(cfg.Secrets).Get, Getenv: os.Getenv}, err
 }

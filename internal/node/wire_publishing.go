@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -24,7 +24,7 @@ func (n *Node) wirePublishing(issues jobhost.Issues, pollers *repository.Pollers
 		return repositories, module{}
 	}
 
-	mirrors := &mirror.Mirrors{Token: pollers.Forges.Token}
+	mirrors := &gitmirror.Mirrors{Token: pollers.Forges.Token}
 	if n.SeatsDir != "" {
 		mirrors.Dir = filepath.Join(n.SeatsDir, mirrorsDir)
 	}
@@ -36,7 +36,7 @@ func (n *Node) wirePublishing(issues jobhost.Issues, pollers *repository.Pollers
 
 func checkGit(_ context.Context, role company.Role) (err error) {
 	if role.Sandbox != nil && role.Sandbox.Repository != nil {
-		_, err = mirror.FindGit()
+		_, err = gitmirror.FindGit()
 	}
 
 	return err

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -22,7 +22,7 @@ import (
 // wireRehearsals lets the API have a seat's holder run turns under a draft.
 func (n *Node) wireRehearsals(
 	providers *provider.Pool, channels *channel.Router, memories *memory.Memories, meter *meter.Meter,
-	files *attach.Store, servers *servers.Servers, estate *estate.Service, erasures turn.Erasures,
+	files *attach.Store, servers *toolserver.Servers, estate *estate.Service, erasures turn.Erasures,
 ) module {
 	aside := providers.Aside(n.company)
 	service := rehearsal.New(rehearsal.Deps{

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -48,14 +48,14 @@ func (n *Node) wireRepositoryChannel(
 	}
 
 	return issues, pollers, module{
-		parts: []part.Part{pollers}, channelErrors: pollers.Unread,
-		operator: func(d *operate.Deps) { d.RepositoryNote = pollers.Note },
+		parts: []component.Part{pollers}, channelErrors: pollers.Unread,
+		operator: func(d *admin.Deps) { d.RepositoryNote = pollers.Note },
 	}
 }
 
 func (n *Node) storedJob(ctx context.Context, handle, id string) (events.JobRecorded, error) {
 	j, err := jobhost.Reader{Store: n.Store}.Get(ctx, handle, id)
-	if refusal.Is(err, refusal.UnknownJob) {
+	if errcode.Is(err, errcode.UnknownJob) {
 		return events.JobRecorded{}, events.ErrNotFound
 	}
 

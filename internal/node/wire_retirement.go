@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -27,7 +27,7 @@ func (n *Node) wireRetirement(self events.Incarnation, host *jobhost.Host) modul
 		Self: self, Leases: shell, Steps: shell, Boxes: n.cursorsOf(shell), Mail: n.mail, Fleet: n.sight(), EndJobs: windUp,
 		Unseen: n.logClock.UnseenFor, Watched: n.logClock.Watched, Now: n.Now, Log: n.Log,
 	})
-	return module{loops: []task{jobs.Run}, maintain: mailboxes.Tick, operator: func(d *operate.Deps) { d.Retire = mailboxes.Retire }}
+	return module{loops: []task{jobs.Run}, maintain: mailboxes.Tick, operator: func(d *admin.Deps) { d.Retire = mailboxes.Retire }}
 }
 
 // sight is how retirements see the fleet.

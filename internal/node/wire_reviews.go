@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -16,7 +16,7 @@ import (
 )
 
 // wireReviews lets the API say what a company file would do, and answers whether this node could run the file's seats.
-func (n *Node) wireReviews(servers *servers.Servers, runnerOf func(company.Role) turn.Runner, pages *estate.Service) module {
+func (n *Node) wireReviews(servers *toolserver.Servers, runnerOf func(company.Role) turn.Runner, pages *estate.Service) module {
 	local := review.Local{
 		Company: n.company,
 		Secret:  n.secret,

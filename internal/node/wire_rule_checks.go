@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -17,7 +17,7 @@ import (
 const ruleCheckTimeout = 3 * time.Second
 
 // wireRuleChecks lets the API ask a seat's holder which tools it withholds, and what it would do with a call.
-func (n *Node) wireRuleChecks(jobs *jobhost.Host, servers *servers.Servers) module {
+func (n *Node) wireRuleChecks(jobs *jobhost.Host, servers *toolserver.Servers) module {
 	method := peer.Method[rules.Question, rules.Answer]{
 		Name: "seat-rules", Bus: n.bus, Self: n.self,
 		Handle: func(ctx context.Context, q rules.Question) (rules.Answer, error) {
@@ -47,7 +47,7 @@ func (n *Node) leaseHolder(ctx context.Context, handle string) (node string, _ e
 		return "", err
 	}
 	if !held {
-		return "", refusal.New(refusal.NoHolder, "no node holds seat %q", handle)
+		return "", errcode.New(errcode.NoHolder, "no node holds seat %q", handle)
 	}
 	return lease.Owner.NodeID(), nil
 }

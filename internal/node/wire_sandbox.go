@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -68,7 +68,7 @@ func (n *Node) wireSandboxes(meter *meter.Meter) (sandbox.Provider, *sandbox.Fle
 func chargeLaunch(reader jobhost.Reader, charge func(ctx context.Context, seat, id, party string, count budget.Count) error) sandbox.Charge {
 	return func(ctx context.Context, ref sandbox.Ref, count budget.Count) error {
 		j, err := reader.Get(ctx, ref.Seat, ref.Job)
-		if err != nil && !refusal.Is(err, refusal.UnknownJob) { // the job of an erased customer is charged without her
+		if err != nil && !errcode.Is(err, errcode.UnknownJob) { // the job of an erased customer is charged without her
 			return err
 		}
 

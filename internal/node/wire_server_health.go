@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -28,7 +28,7 @@ func (n *Node) wireServerHealth(board *alarm.Board) module {
 				return nil
 			}
 
-			return &exit.Error{Code: exit.Wedged, Err: fmt.Errorf("%w; start the node again, and it will mend the copy or say what to do", broker.ErrDamaged)}
+			return &exitcode.Error{Code: exitcode.Wedged, Err: fmt.Errorf("%w; start the node again, and it will mend the copy or say what to do", broker.ErrDamaged)}
 		},
 		api: func(d *graph.Deps) { d.Hooks.InspectServers = n.server.Inspect },
 	}

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"cmp"
@@ -38,7 +38,7 @@ func (n *Node) wireServices(secrets secretReader, report health.Reporter) (*serv
 	}}
 
 	return pool, module{
-		parts: []part.Part{pool}, preflight: preflight, close: pool.Close,
+		parts: []component.Part{pool}, preflight: preflight, close: pool.Close,
 		worker: workerHooks{outage: pool.Outage, limits: []turn.Limit{narrow}},
 	}
 }
@@ -54,7 +54,7 @@ func serviceEndpoint(ctx context.Context, role company.Role, secrets secretReade
 		return service.Endpoint{}, fmt.Errorf("the headers of the service: %w", err)
 	}
 
-	return service.Endpoint{URL: spec.URL, Headers: headers, Hide: child.Hide{hide}.Replace, KeepAlive: spec.KeepAlive}, nil
+	return service.Endpoint{URL: spec.URL, Headers: headers, Hide: subprocess.Hide{hide}.Replace, KeepAlive: spec.KeepAlive}, nil
 }
 
 func (r runners) serviceRunner(role company.Role) turn.Runner {

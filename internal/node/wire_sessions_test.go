@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -45,7 +45,7 @@ func TestSessionsStayWhileTheirWorkIsOpen(t *testing.T) {
 		d := &frontDesk{Fleet: seattest.New(t, 15*time.Second), t: t}
 		tokens, _ := graph.ParseTokens("tokens", "ops:"+memoryToken+" admin")
 		start := func(id string, doc []byte) {
-			d.node = boot(t, d.Fleet, id, doc, func(g *process.Given) {
+			d.node = boot(t, d.Fleet, id, doc, func(g *node.Given) {
 				agent := sessionDesk{d, t.TempDir()}
 				g.SeatsDir, g.Config.Retention.Tick = agent.seats, 5*time.Second
 				g.Runner, g.API.Tokens = func(company.Role) turn.Runner { return agent }, func() *graph.Tokens { return tokens }

@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"fmt"
@@ -26,7 +26,7 @@ func (n *Node) wireSignIn() module {
 }
 
 // clientSecret reads the secret of api.oidc, nil for none. It is read again as the files of apiFiles are.
-func clientSecret(o config.OIDCSection, told func(setting string, err error)) (*reload.Value[string], error) {
+func clientSecret(o nodeconfig.OIDCSection, told func(setting string, err error)) (*reload.Value[string], error) {
 	if o.ClientSecretFile == "" {
 		return nil, nil
 	}
@@ -41,7 +41,7 @@ func clientSecret(o config.OIDCSection, told func(setting string, err error)) (*
 	}
 	secret, err := reload.New(read, func(err error) { told(setting, err) }, o.ClientSecretFile)
 	if err != nil {
-		return nil, &exit.Error{Code: exit.BadConfig, Err: fmt.Errorf("%s: %w", setting, err)}
+		return nil, &exitcode.Error{Code: exitcode.BadConfig, Err: fmt.Errorf("%s: %w", setting, err)}
 	}
 	return secret, nil
 }

@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"sync/atomic"
@@ -24,7 +24,7 @@ func TestDoubtfulTokensAreLoggedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := seattest.New(t, time.Minute)
 		write(t, "dsek")
-		h := boot(t, f, "a", []byte(doc), func(g *process.Given) { g.Config.API.Tokens, g.API.Tokens = "tokens", file.Load })
+		h := boot(t, f, "a", []byte(doc), func(g *node.Given) { g.Config.API.Tokens, g.API.Tokens = "tokens", file.Load })
 		expect := func(when, seat string, want int) {
 			t.Helper()
 			f.Advance(10 * time.Second)
@@ -47,12 +47,12 @@ func TestDoubtfulTokensAreLoggedOnce(t *testing.T) {
 func TestTheFleetNamesNodesWithOtherTokens(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := seattest.New(t, time.Minute)
-		withFile := func(text string) func(*process.Given) {
+		withFile := func(text string) func(*node.Given) {
 			tokens, err := graph.ParseTokens("tokens", text)
 			if err != nil {
 				t.Fatal(err)
 			}
-			return func(g *process.Given) {
+			return func(g *node.Given) {
 				g.Config.API.Tokens = "tokens"
 				g.API.Tokens = func() *graph.Tokens { return tokens }
 			}
@@ -62,7 +62,7 @@ func TestTheFleetNamesNodesWithOtherTokens(t *testing.T) {
 		api := &frontDesk{t: t, node: boot(t, f, "a", doc, withFile(memoryToken))}
 		b := boot(t, f, "b", nil, withFile(memoryToken))
 		boot(t, f, "c", nil, withFile(memoryToken+"\nold:Zq3x9Lk2Vb7Hs0Wm4Tn8Yc read"))
-		boot(t, f, "without", nil, func(*process.Given) {})
+		boot(t, f, "without", nil, func(*node.Given) {})
 		f.Advance(10 * time.Second)
 
 		const query = `{fleet {tokenFiles {same different unknown}}}`

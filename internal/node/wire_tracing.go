@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"cmp"
@@ -56,7 +56,7 @@ func (m *machine) openTracing(ctx context.Context) error {
 
 // tracingHeaders reads the collector's headers, nil for none. When their file changes they are read again, and
 // reloaded is called.
-func tracingHeaders(cfg config.TracingSection, reloaded func(setting string, err error)) (*reload.Value[http.Header], error) {
+func tracingHeaders(cfg nodeconfig.TracingSection, reloaded func(setting string, err error)) (*reload.Value[http.Header], error) {
 	const setting = "tracing.headers_file"
 	if cfg.URL == "" || cfg.HeadersFile == "" {
 		return nil, nil
@@ -70,7 +70,7 @@ func tracingHeaders(cfg config.TracingSection, reloaded func(setting string, err
 	}
 	headers, err := reload.New(read, func(err error) { reloaded(setting, err) }, cfg.HeadersFile)
 	if err != nil {
-		return nil, &exit.Error{Code: exit.BadConfig, Err: fmt.Errorf("%s: %w", setting, err)}
+		return nil, &exitcode.Error{Code: exitcode.BadConfig, Err: fmt.Errorf("%s: %w", setting, err)}
 	}
 	return headers, nil
 }

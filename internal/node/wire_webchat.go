@@ -1,4 +1,4 @@
-package process
+package node
 
 import (
 	"context"
@@ -56,7 +56,7 @@ func (n *Node) askForPerson(ctx context.Context, from events.Mail) error {
 	from.Baggage.Chain = from.ChainAt(0)
 	in := job.Intervention{Verb: job.AskForPerson, Conversation: from.Conversation, Customer: new(job.CustomerOf(from, time.Now()))}
 	_, err := n.operator.Operate(ctx, graph.Act{Actor: "web"}, graph.Intervene{Handle: from.Handle, Intervention: in})
-	if refusal.Is(err, refusal.NoHolder, refusal.HolderUnavailable) { // the visitor is to try again
+	if errcode.Is(err, errcode.NoHolder, errcode.HolderUnavailable) { // the visitor is to try again
 		return fmt.Errorf("%w: %s", events.ErrUnavailable, err.Error())
 	}
 	return err

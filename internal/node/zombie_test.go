@@ -1,4 +1,4 @@
-package process_test
+package node_test
 
 import (
 	"context"
@@ -55,7 +55,7 @@ func TestZombieWithStoppedClocks(t *testing.T) {
 		f, agent := newFleet(t), &insistent{}
 		doc := []byte("company: {name: Acme}\nroles:\n  - {handle: writer, runner: {echo: {}}}\n  - {handle: sink, runner: {echo: {}}, placement: {node: none}}\n")
 		start := func(id string) *hosted {
-			return boot(t, f, id, doc, func(g *process.Given) { g.Runner = func(company.Role) turn.Runner { return agent } })
+			return boot(t, f, id, doc, func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return agent } })
 		}
 		a := start("a")
 		awaitShares(t, time.Minute, []*hosted{a}, 1)

@@ -71,7 +71,7 @@ func (a ACP) Run(ctx context.Context, req Request, calls Calls) (reply Reply, er
 	}
 	forgets := a.Forgets || a.Scope != nil && a.Scope(req) != ""
 	if s == nil && forgets { // agents keep each chat in their home, where their tools find it later
-		defer child.Remove(a.home.Tmp)
+		defer subprocess.Remove(a.home.Tmp)
 		vars, err := layout.Scratch(a.home.Tmp, a.environ(), a.env.User)
 		if err != nil {
 			return Reply{}, &StartError{a.String(), err}
@@ -96,7 +96,7 @@ func (a ACP) Run(ctx context.Context, req Request, calls Calls) (reply Reply, er
 		preview: preview.From(ctx), steps: steps.From(ctx), files: files, session: s, stop: make(chan struct{}), line: string(withoutMentions(line)),
 	}
 	r.cancel = sync.OnceFunc(func() { close(r.stop) })
-	if reply, err = a.attempt(ctx, req, r); r.rejected && !errors.Is(err, child.ErrAlive) {
+	if reply, err = a.attempt(ctx, req, r); r.rejected && !errors.Is(err, subprocess.ErrAlive) {
 		// The new session replaces the old one only if the turn succeeds, so a wrong guess costs no session.
 		if err := s.Restart(err.Error()); err != nil {
 			return Reply{}, err
@@ -176,7 +176,7 @@ func (a ACP) attempt(ctx context.Context, req Request, r *acpRun) (Reply, error)
 }
 
 // talk opens a session and prompts the agent.
-func (a ACP) talk(ctx context.Context, proc *child.Child, config acp.Config, r *acpRun, loadLimit time.Duration) (acp.Result, error) {
+func (a ACP) talk(ctx context.Context, proc *subprocess.Child, config acp.Config, r *acpRun, loadLimit time.Duration) (acp.Result, error) {
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	ctx, end := context.WithCancelCause(ctx)
@@ -216,7 +216,7 @@ func rejectsSession(failure error) bool {
 
 // finalText returns the agent's last message. A secret may have come in pieces, so it is removed again.
 func (a ACP) finalText(result acp.Result) string {
-	text := child.Hide{a.env.Hide, a.token}.Replace(result.Text)
+	text := subprocess.Hide{a.env.Hide, a.token}.Replace(result.Text)
 	if (result.Cut && text != "") || len(text) > maxPlain {
 		return notWhole + shorten.LastBytes(text, maxPlain)
 	}
@@ -231,7 +231,7 @@ type acpEnd struct {
 	listed    bool
 	said      string
 	cut       bool // a piece of what it said was too long to be read
-	exit      child.ExitStatus
+	exit      subprocess.ExitStatus
 	limit     time.Duration
 	trace     Trace
 }

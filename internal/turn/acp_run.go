@@ -67,7 +67,7 @@ func (r *acpRun) hasAnswered() bool {
 }
 
 // watch bounds the wait for an agent that has answered, or that was killed.
-func (r *acpRun) watch(ctx context.Context, proc *child.Child, end context.CancelCauseFunc) {
+func (r *acpRun) watch(ctx context.Context, proc *subprocess.Child, end context.CancelCauseFunc) {
 	gone, answered, late := proc.Gone, r.answered, (<-chan time.Time)(nil)
 	for {
 		select {

@@ -41,7 +41,7 @@ func acpAgent(t *testing.T, steps ...string) (turn.ACP, turn.Request) {
 	serving.Go(func() { g.Serve(t.Context()) })
 	t.Cleanup(serving.Wait)
 	e, _ := runner(t, "acp")
-	e.Folder, e.Timeout = child.Folder{Path: t.TempDir()}, 5*time.Minute
+	e.Folder, e.Timeout = subprocess.Folder{Path: t.TempDir()}, 5*time.Minute
 	e.Env = func(context.Context) (turn.Env, error) {
 		return turn.Env{Hide: strings.NewReplacer("hunter2", "[secret]").Replace}, nil
 	}

@@ -46,7 +46,7 @@ func TestMailBeyondAnAllowanceIsParkedAndOthersGoOn(t *testing.T) {
 	const role = modelRole + "budget: {turns: {day: 200}, tokens: {day: 1000}}, allowance: {budget: 1%}" // 2 turns, 10 tokens
 	run := func(_ *spender, ctx context.Context, req turn.Request, calls turn.Calls) error {
 		client := http.Client{Transport: &scriptedModel{answers: []string{`{"content":"Done."}`}}}
-		_, err := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: client}}}.Run(ctx, req.WithAnyFile(), calls)
+		_, err := turn.Model{Chat: &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: client}}}.Run(ctx, req.WithAnyFile(), calls)
 		return err
 	}
 	spending(t, role, 0, run, func(t *testing.T, s *spender) {
@@ -87,7 +87,7 @@ func TestOutageUsesUpNeitherAllowanceNorCap(t *testing.T) {
 			return response(status, ""), nil
 		})
 		run := func(_ *spender, ctx context.Context, req turn.Request, calls turn.Calls) error {
-			_, err := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}}}.Run(ctx, req, calls)
+			_, err := turn.Model{Chat: &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}}}.Run(ctx, req, calls)
 			return err
 		}
 		spending(t, role, 0, run, func(t *testing.T, s *spender) {

@@ -139,7 +139,7 @@ func Answer(seat string, q events.Questions, b events.Baggage, c events.TurnComp
 		m := owed.Answer(seat, q.Asked, c.Reply, c.Why)
 		m.Time, m.Baggage = time.Now().UTC(), b.Answer(owed)
 		err := send(m, owed)
-		if refusal.Is(err, refusal.UnknownSeat) {
+		if errcode.Is(err, errcode.UnknownSeat) {
 			err = Answer(owed.From, events.Questions{Asked: q.Asked, Owed: owed.Owed}, b, events.TurnCompleted{Why: events.NoAnswerFrom(owed.From)}, send)
 		}
 		if unanswered(err) {

@@ -158,7 +158,7 @@ func TestAnswerToARemovedSeat(t *testing.T) {
 			send := w.Send
 			w.Send = func(ctx context.Context, m events.Mail) error {
 				if m.Handle == "ops" {
-					return refusal.New(refusal.UnknownSeat, "the company has no seat %q", m.Handle)
+					return errcode.New(errcode.UnknownSeat, "the company has no seat %q", m.Handle)
 				}
 				return send(ctx, m)
 			}

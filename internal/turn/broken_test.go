@@ -136,7 +136,7 @@ func afterBreak(t *testing.T, of tool.Tool, made *int, again bool) (what string)
 				what = "repeats"
 			case err == nil && strings.Contains(string(value), "done"):
 				what = "replays"
-			case refusal.Of(err) != nil && strings.Contains(err.Error(), "may have made this call"):
+			case errcode.Of(err) != nil && strings.Contains(err.Error(), "may have made this call"):
 				what = "reports"
 			}
 			return turn.Reply{JSON: json.RawMessage(`{}`)}, nil
@@ -186,7 +186,7 @@ func TestBrokenAfterEachCall(t *testing.T) {
 						case "panic":
 							panic("a defect")
 						case "refusal":
-							return nil, refusal.New(refusal.BadArguments, "no such thing")
+							return nil, errcode.New(errcode.BadArguments, "no such thing")
 						}
 						return json.RawMessage(`{"content":[{"type":"text","text":"done"}]}`), nil
 					}

@@ -145,7 +145,7 @@ func (c *fencedCalls) deny(t tool.Tool, name, same string, verdict rules.Verdict
 	}
 	c.called(t, events.CallRefused, 0)
 	if again {
-		return nil, refusal.New(refusal.OnRecord, "an earlier attempt at this work may have made this call, and it is not made again: %s", verdict.Reason)
+		return nil, errcode.New(errcode.OnRecord, "an earlier attempt at this work may have made this call, and it is not made again: %s", verdict.Reason)
 	}
 	return nil, verdict.Refusal(name)
 }
@@ -191,7 +191,7 @@ func callOutcome(err error) events.CallOutcome {
 		return events.CallMade
 	case errors.As(err, &unheard):
 		return events.CallUnknown
-	case refusal.Of(err) != nil:
+	case errcode.Of(err) != nil:
 		return events.CallRefused
 	default:
 		return events.CallFailed
@@ -202,7 +202,7 @@ func callOutcome(err error) events.CallOutcome {
 func (c *fencedCalls) admit(ctx context.Context, call events.OutsideCall) (events.OutsideCall, error) {
 	call.Number = int(c.outside.Add(1))
 	if call.Number > maxOutside && call.Tool != tool.NameAsk {
-		return call, refusal.New(refusal.ManyCalls, "%s refused: this turn has made %d calls that reach outside, and may make no more; end the turn", call.Tool, maxOutside)
+		return call, errcode.New(errcode.ManyCalls, "%s refused: this turn has made %d calls that reach outside, and may make no more; end the turn", call.Tool, maxOutside)
 	}
 	return call, c.attest(ctx, call)
 }

@@ -67,7 +67,7 @@ func (d *diary) tools(context.Context, string) []tool.Tool {
 		tool.OfServer(tool.Tool{Name: "stock"}, does(`12`, nil)),
 		tool.OfServer(tool.Tool{Name: "fail", Outside: true}, does("", errors.New("sold out"))),
 		tool.OfServer(tool.Tool{Name: "vanish", Outside: true}, does("", &tool.UnheardError{Err: errors.New("no answer")})),
-		tool.OfServer(tool.Tool{Name: "refuse", Outside: true}, does("", refusal.New(refusal.BadArguments, "no such thing"))),
+		tool.OfServer(tool.Tool{Name: "refuse", Outside: true}, does("", errcode.New(errcode.BadArguments, "no such thing"))),
 	}
 }
 
@@ -127,7 +127,7 @@ func TestCallsAreBounded(t *testing.T) {
 		made := make(chan int, 9)
 		a.set(func(ctx context.Context, _ turn.Request, calls turn.Calls) (turn.Reply, error) {
 			n := 0
-			for refusal.Of(func() error { _, err := calls.Call(ctx, "1", "order", json.RawMessage(`{}`)); return err }()) == nil {
+			for errcode.Of(func() error { _, err := calls.Call(ctx, "1", "order", json.RawMessage(`{}`)); return err }()) == nil {
 				n++
 			}
 			made <- n

@@ -19,7 +19,7 @@ import (
 
 // leaveBehind runs a turn whose program answers and leaves a child and a grandchild
 // that the node may not end. The witness has the program, both, and the keeper.
-func leaveBehind(t *testing.T, started *child.Started, seat string) *witness {
+func leaveBehind(t *testing.T, started *subprocess.Started, seat string) *witness {
 	t.Helper()
 	t.Setenv(turn.Protected, "1")
 	e, _ := runner(t, "family", "scrubbed", "done")
@@ -27,7 +27,7 @@ func leaveBehind(t *testing.T, started *child.Started, seat string) *witness {
 	w, req := &witness{t: t}, request()
 	req.Seat = seat
 	reply, err := e.Run(t.Context(), req, w)
-	if string(reply.JSON) != `"all born"` || !errors.Is(err, child.ErrAlive) {
+	if string(reply.JSON) != `"all born"` || !errors.Is(err, subprocess.ErrAlive) {
 		t.Fatalf("got %s, %v; want an answer and ErrChildrenAlive", reply.JSON, err)
 	}
 	for _, pid := range w.pids[1:3] {
@@ -49,10 +49,10 @@ func (w *witness) kill(pid int) {
 // What a run left and the node may not end is remembered until the last of it is gone,
 // also what its keeper alone can tell apart: it has no mark and no session of the run.
 func TestH6UnkillableIsRemembered(t *testing.T) {
-	started := &child.Started{}
+	started := &subprocess.Started{}
 	w := leaveBehind(t, started, "writer")
 	for _, pid := range w.pids[1:3] {
-		if err := started.EndChildren(t.Context(), "writer"); !errors.Is(err, child.ErrAlive) {
+		if err := started.EndChildren(t.Context(), "writer"); !errors.Is(err, subprocess.ErrAlive) {
 			t.Fatalf("got %v while process %d runs", err, pid)
 		}
 		w.kill(pid)
@@ -67,7 +67,7 @@ func TestH6UnkillableIsRemembered(t *testing.T) {
 // A teardown that is tried again ends what is left of its own seat's runs and of no
 // other seat's (H6).
 func TestH6EndChildrenEndsOneSeat(t *testing.T) {
-	started := &child.Started{}
+	started := &subprocess.Started{}
 	w, others := leaveBehind(t, started, "writer"), leaveBehind(t, started, "writer2")
 	t.Setenv(turn.Protected, "") // the node may end them now
 	if err := started.EndChildren(t.Context(), "writer"); err != nil {
@@ -85,9 +85,9 @@ func TestH6EndChildrenEndsOneSeat(t *testing.T) {
 // started, and keeps the seats to which it belongs from being attached (H6).
 func TestCase32SuccessorRemembersTheUnkillable(t *testing.T) {
 	dir := t.TempDir()
-	open := func() *child.Started {
+	open := func() *subprocess.Started {
 		t.Helper()
-		started, err := child.OpenStarted(dir)
+		started, err := subprocess.OpenStarted(dir)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -96,10 +96,10 @@ func TestCase32SuccessorRemembersTheUnkillable(t *testing.T) {
 	w := leaveBehind(t, open(), "writer")
 	w.kill(w.pids[3]) // nobody is left who could tell that they belong together
 	successor := open()
-	if _, err := child.SweepLeftovers(t.Context(), successor, "another"); !errors.Is(err, child.ErrAlive) {
+	if _, err := subprocess.SweepLeftovers(t.Context(), successor, "another"); !errors.Is(err, subprocess.ErrAlive) {
 		t.Errorf("the sweep says %v", err)
 	}
-	if err := successor.EndChildren(t.Context(), "writer"); !errors.Is(err, child.ErrAlive) {
+	if err := successor.EndChildren(t.Context(), "writer"); !errors.Is(err, subprocess.ErrAlive) {
 		t.Errorf("the seat's programs still run, and it is told %v", err)
 	}
 	if err := successor.EndChildren(t.Context(), "ops"); err != nil {
@@ -110,7 +110,7 @@ func TestCase32SuccessorRemembersTheUnkillable(t *testing.T) {
 	if err := successor.EndChildren(t.Context(), "writer"); err != nil {
 		t.Errorf("got %v, and nothing is left", err)
 	}
-	if ended, err := child.SweepLeftovers(t.Context(), open(), "another"); err != nil || ended != 0 {
+	if ended, err := subprocess.SweepLeftovers(t.Context(), open(), "another"); err != nil || ended != 0 {
 		t.Errorf("the next one ended %d, %v", ended, err)
 	}
 }
@@ -119,7 +119,7 @@ func TestCase32SuccessorRemembersTheUnkillable(t *testing.T) {
 // after a new claim; and the seat is not let go of (H6, H7).
 func TestH6NoTurnBesideTheUnkillable(t *testing.T) {
 	f := twinMail(t)
-	a, started := &agent{}, &child.Started{}
+	a, started := &agent{}, &subprocess.Started{}
 	var w *witness
 	a.set(func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
 		w = leaveBehind(t, started, "dev")
@@ -144,10 +144,10 @@ func TestH6NoTurnBesideTheUnkillable(t *testing.T) {
 	if found, err := pauses.Found(t.Context(), "dev", s.tenure.Epoch, 1); err != nil || found.State != turn.FoundEnding {
 		t.Errorf("a person who pauses the seat is told %+v, %v", found, err)
 	}
-	if err := s.inboxes.Down(t.Context(), "dev", part.Voluntary); !errors.Is(err, child.ErrAlive) {
+	if err := s.inboxes.Down(t.Context(), "dev", component.Voluntary); !errors.Is(err, subprocess.ErrAlive) {
 		t.Errorf("the seat was let go of: %v", err)
 	}
-	if err := s.inboxes.Up(t.Context(), s.held()); !errors.Is(err, child.ErrAlive) {
+	if err := s.inboxes.Up(t.Context(), s.held()); !errors.Is(err, subprocess.ErrAlive) {
 		t.Errorf("the seat was taken again: %v", err)
 	}
 	w.kill(w.pids[1])

@@ -135,7 +135,7 @@ func TestCase32ProgramDiesWithItsKeeper(t *testing.T) {
 
 func sweepAfter(t *testing.T, node *exec.Cmd, dataDirID string) error {
 	node.Wait() // the successor has the lock of the data directory: the node is dead
-	_, err := child.SweepLeftovers(t.Context(), &child.Started{}, dataDirID)
+	_, err := subprocess.SweepLeftovers(t.Context(), &subprocess.Started{}, dataDirID)
 	return err
 }
 
@@ -153,7 +153,7 @@ func TestSweepEndsOnlyItsOwn(t *testing.T) {
 	startMarked(t, others, "OTHER_TENURE_CHILD="+dir+"/node-0:00000001/writer/3/1/")
 	startMarked(t, others, "ACME=1")
 
-	ended, err := child.SweepLeftovers(t.Context(), &child.Started{}, dir)
+	ended, err := subprocess.SweepLeftovers(t.Context(), &subprocess.Started{}, dir)
 	if err != nil || ended != 2 {
 		t.Errorf("ended %d, %v; want the process and its child", ended, err)
 	}
@@ -163,10 +163,10 @@ func TestSweepEndsOnlyItsOwn(t *testing.T) {
 			t.Errorf("process %d was none of the sweep's and is gone", pid)
 		}
 	}
-	if ended, err := child.SweepLeftovers(t.Context(), &child.Started{}, dir); err != nil || ended != 0 {
+	if ended, err := subprocess.SweepLeftovers(t.Context(), &subprocess.Started{}, dir); err != nil || ended != 0 {
 		t.Errorf("a second sweep ended %d, %v", ended, err)
 	}
-	if _, err := child.SweepLeftovers(t.Context(), &child.Started{}, ""); err == nil {
+	if _, err := subprocess.SweepLeftovers(t.Context(), &subprocess.Started{}, ""); err == nil {
 		t.Error("a sweep without a data directory was not refused")
 	}
 }
@@ -205,10 +205,10 @@ func startMarked(t *testing.T, w *witness, env string) int {
 // the keeper was full, when the node ends the program, then it is gone, and the node has waited for no pipe.
 func TestEndOfAStoppedKeeper(t *testing.T) {
 	t.Parallel()
-	started := &child.Started{Lasts: func(string) (time.Duration, bool) { return time.Hour, true }}
-	program, err := child.Program{
+	started := &subprocess.Started{Lasts: func(string) (time.Duration, bool) { return time.Hour, true }}
+	program, err := subprocess.Program{
 		Command: []string{"sh", "-c", "echo $PPID; exec sleep 1000"}, Of: "writer", Epoch: 1,
-		Mark: child.Mark{DataDir: ownDir("stopped"), Incarnation: "node-0:00000001", Started: started},
+		Mark: subprocess.Mark{DataDir: ownDir("stopped"), Incarnation: "node-0:00000001", Started: started},
 	}.Start()
 	if err != nil {
 		t.Fatal(err)
@@ -224,7 +224,7 @@ func TestEndOfAStoppedKeeper(t *testing.T) {
 		started.Renewed()
 	}
 	ended := make(chan error, 1)
-	go func() { ended <- program.End(t.Context(), child.Farewell{}) }()
+	go func() { ended <- program.End(t.Context(), subprocess.Farewell{}) }()
 	select {
 	case err := <-ended:
 		if err != nil {
@@ -241,9 +241,9 @@ func TestEndOfAStoppedKeeper(t *testing.T) {
 // keeper when the lease is over. Go's own timers stop in a suspend.
 func TestLeaseEndsInASuspend(t *testing.T) {
 	t.Parallel()
-	program, err := child.Program{
+	program, err := subprocess.Program{
 		Command: []string{"sh", "-c", "cat /proc/$PPID/fdinfo/*; echo end; exec sleep 1000"}, Of: "writer", Epoch: 1,
-		Mark: child.Mark{DataDir: ownDir("suspend"), Incarnation: "node-0:00000001", Started: &child.Started{}},
+		Mark: subprocess.Mark{DataDir: ownDir("suspend"), Incarnation: "node-0:00000001", Started: &subprocess.Started{}},
 	}.Start()
 	if err != nil {
 		t.Fatal(err)
@@ -260,7 +260,7 @@ func TestLeaseEndsInASuspend(t *testing.T) {
 	if want := []string{strconv.Itoa(unix.CLOCK_BOOTTIME)}; !slices.Equal(timers, want) {
 		t.Errorf("the keeper has timers of the clocks %v, want %v", timers, want)
 	}
-	if err := program.End(t.Context(), child.Farewell{}); err != nil {
+	if err := program.End(t.Context(), subprocess.Farewell{}); err != nil {
 		t.Error(err)
 	}
 }

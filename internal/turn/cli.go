@@ -131,7 +131,7 @@ func (r *cliRun) call(ctx context.Context, id, name string, args json.RawMessage
 		return r.submitted(args)
 	}
 	if err := r.usage.stopped(); err != nil {
-		return nil, refusal.New(refusal.OverBudget, "%s refused: %v", name, err)
+		return nil, errcode.New(errcode.OverBudget, "%s refused: %v", name, err)
 	}
 	r.usage.called.Store(true)
 	r.wrote(clip("calls "+name+" "+string(args), maxShownCall), false)
@@ -284,7 +284,7 @@ func (c CLI) prepare(token string) (Exec, error) {
 
 // listen gives the program its work and reads until it says no more, or ctx ends. One that has answered
 // is not waited for long.
-func (c CLI) listen(ctx context.Context, proc *child.Child, work []byte, r *cliRun) (said, failed string) {
+func (c CLI) listen(ctx context.Context, proc *subprocess.Child, work []byte, r *cliRun) (said, failed string) {
 	if !proc.Write(ctx, work) {
 		return "", ""
 	}
@@ -356,7 +356,7 @@ func lastWords(said string) []string {
 }
 
 // outcome decides how the turn ended.
-func (c CLI) outcome(ctx context.Context, r *cliRun, listed bool, said, failed string, t Trace, exit child.ExitStatus) (Reply, error) {
+func (c CLI) outcome(ctx context.Context, r *cliRun, listed bool, said, failed string, t Trace, exit subprocess.ExitStatus) (Reply, error) {
 	if c.Kind.Plain && said != "" { // many programs tell their errors there
 		t.Stderr = append(lastWords(said), t.Stderr...)
 	}

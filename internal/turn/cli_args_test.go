@@ -50,7 +50,7 @@ func scriptedCLI(t *testing.T, kind turn.CLIKind, script string) (turn.CLI, stri
 	t.Cleanup(func() { l.Close() })
 	e, _ := runner(t)
 	dir := t.TempDir()
-	e.Program, e.Folder, kind.Program = []string{"sh"}, child.Folder{Path: t.TempDir()}, []string{"sh", "-c", script, dir}
+	e.Program, e.Folder, kind.Program = []string{"sh"}, subprocess.Folder{Path: t.TempDir()}, []string{"sh", "-c", script, dir}
 	return turn.CLI{Exec: e, Kind: kind, Gateway: gateway.New(l)}, dir
 }
 

@@ -68,7 +68,7 @@ func newSessionSeat(t *testing.T) *sessionSeat {
 	kind := turn.CLIKinds["claude-code"].ForSeat(nil, true)
 	kind.Program = slices.Concat([]string{"sh", "-c", likeClaude, "sh", strings.Join(e.Program, " ")}, kind.Program)
 	s.agent = turn.CLI{Exec: e, Kind: kind, Task: "Help.", Gateway: g}
-	s.agent.Folder = child.Folder{Path: filepath.Join(seats, "dev")}
+	s.agent.Folder = subprocess.Folder{Path: filepath.Join(seats, "dev")}
 	s.agent.Env = func(context.Context) (turn.Env, error) {
 		return turn.Env{Vars: []string{"CLAUDE_CONFIG_DIR=" + filepath.Join(seats, "usual")}}, nil
 	}

@@ -141,7 +141,7 @@ func TestCLI(t *testing.T) {
 				kind = turn.OtherCLI(e.Program, nil, "")
 			}
 			agent := turn.CLI{Exec: e, Kind: kind, Task: "Find the boat.", Gateway: g}
-			agent.Folder = child.Folder{Path: t.TempDir()}
+			agent.Folder = subprocess.Folder{Path: t.TempDir()}
 			h := &overheard{}
 			agent.Transcript = h
 			called := 0
@@ -184,7 +184,7 @@ func TestOtherCLI(t *testing.T) {
 	}
 	defer l.Close()
 	e, _ := runner(t)
-	e.Program, e.Folder = []string{"sh"}, child.Folder{Path: t.TempDir()}
+	e.Program, e.Folder = []string{"sh"}, subprocess.Folder{Path: t.TempDir()}
 	agent := turn.CLI{Exec: e, Gateway: gateway.New(l), Kind: turn.OtherCLI(
 		[]string{"sh", "-c", `cat > /dev/null; cat "$0"; echo; echo "${#OTTER_TOKEN} letters"; echo "$OTTER_TOKEN"; echo "with $OTTER_TOKEN" >&2; exit 3`, "{config}"}, map[string]string{"OTTER_TOKEN": "{token}"}, `{"at":"{url}"}`)}
 	h := &overheard{}
@@ -211,7 +211,7 @@ func TestCLIThatIsMissing(t *testing.T) {
 	e, _ := runner(t)
 	e.Program = []string{"no-such-agent"}
 	agent := turn.CLI{Exec: e, Kind: turn.CLIKind{Program: []string{"no-such-agent", "--config", "{config}"}}, Gateway: gateway.New(l)}
-	agent.Folder = child.Folder{Path: t.TempDir()}
+	agent.Folder = subprocess.Folder{Path: t.TempDir()}
 	if _, err := agent.Run(t.Context(), request(), nil); err == nil || !strings.HasPrefix(err.Error(), "no-such-agent could not be started") {
 		t.Errorf("got %v", err)
 	}

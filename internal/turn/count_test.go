@@ -254,7 +254,7 @@ func TestDroppingLostMailLetsTheSeatGoOn(t *testing.T) {
 		s.f.Advance(10 * time.Second)
 		s.expect("a", seqs[1:]...)
 
-		if _, err := d.inboxes.Drop(t.Context(), "dev", d.tenure.Epoch, []uint64{seqs[2] + 100}, "lost"); !refusal.Is(err, refusal.UnknownMail) {
+		if _, err := d.inboxes.Drop(t.Context(), "dev", d.tenure.Epoch, []uint64{seqs[2] + 100}, "lost"); !errcode.Is(err, errcode.UnknownMail) {
 			t.Errorf("a position without mail was dropped: %v", err)
 		}
 

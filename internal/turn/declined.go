@@ -11,20 +11,20 @@ import (
 )
 
 // declined reports whether a model or a content filter has refused the attempt for good.
-func (a *attempt) declined() bool { return errors.Is(a.err, openai.ErrDeclined) && a.mayFailForGood() }
+func (a *attempt) declined() bool { return errors.Is(a.err, llm.ErrDeclined) && a.mayFailForGood() }
 
 // mayFailForGood reports whether an error that the same input would cause again is final. A batch fails as after any other
 // error, and so comes to run singly, which shows which mail is at fault; but not if the provider forbids a repeat. A
 // reflection is retried with fewer turns.
 func (a *attempt) mayFailForGood() bool {
-	final := len(a.todo) == 1 || errors.Is(a.err, openai.ErrNoRepeat)
+	final := len(a.todo) == 1 || errors.Is(a.err, llm.ErrNoRepeat)
 	return final && a.todo[0].mail.Type != events.ReflectionDue
 }
 
 // remembered returns the turn as the seat is to remember it. Of a declined one that is what it did, and not its mail: a
 // model that read that would decline the conversation's later turns too.
 func (a *attempt) remembered() *Turn {
-	if !errors.Is(a.err, openai.ErrDeclined) {
+	if !errors.Is(a.err, llm.ErrDeclined) {
 		return a.turn
 	}
 	note := fmt.Sprintf("(Left out, because a model declined it. Tools that the turn had called: %v.)", a.turn.Called)

@@ -123,7 +123,7 @@ func TestDeclinedTurnIsRememberedWithoutItsMail(t *testing.T) {
 			t.Errorf("it remembers %s and %s", declined, other)
 		}
 	})
-	if turn.KeepsExchange(openai.ErrDeclined) || !turn.KeepsExchange(io.EOF) {
+	if turn.KeepsExchange(llm.ErrDeclined) || !turn.KeepsExchange(io.EOF) {
 		t.Error("the history is to have the messages of a failed run, unless it was declined")
 	}
 }

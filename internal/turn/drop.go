@@ -42,7 +42,7 @@ func (x *Inboxes) Drop(ctx context.Context, handle string, epoch uint64, seqs []
 func (x *Inboxes) submitDrop(ctx context.Context, handle string, epoch uint64, w drop) ([]events.MailParked, error) {
 	b := x.of(handle)
 	if b == nil || b.main.m.Tenure.Epoch != epoch {
-		return nil, refusal.New(refusal.NotHeld, "the node does not hold seat %q at epoch %d any more; try again", handle, epoch)
+		return nil, errcode.New(errcode.NotHeld, "the node does not hold seat %q at epoch %d any more; try again", handle, epoch)
 	}
 	w.ctx, w.seqs, w.done = ctx, slices.Compact(slices.Sorted(slices.Values(w.seqs))), make(chan dropped, 1)
 	late := time.NewTimer(dropFor)
@@ -50,9 +50,9 @@ func (x *Inboxes) submitDrop(ctx context.Context, handle string, epoch uint64, w
 	select {
 	case b.drops <- w:
 	case <-late.C:
-		return nil, refusal.New(refusal.TurnRunning, "seat %q is running a turn, and drops no mail until that ends; try again, or end the turn with `tenure seat stop %s`", handle, handle)
+		return nil, errcode.New(errcode.TurnRunning, "seat %q is running a turn, and drops no mail until that ends; try again, or end the turn with `tenure seat stop %s`", handle, handle)
 	case <-b.done:
-		return nil, refusal.New(refusal.NotHeld, "the node has just let go of seat %q; try again", handle)
+		return nil, errcode.New(errcode.NotHeld, "the node has just let go of seat %q; try again", handle)
 	case <-ctx.Done():
 		return nil, fmt.Errorf("%w: %w", events.ErrUnavailable, context.Cause(ctx))
 	}
@@ -85,7 +85,7 @@ func (b *mailbox) drop(w drop) (mail []events.MailParked, err error) {
 	msgs := make([]events.Message, len(w.seqs))
 	for i, seq := range w.seqs {
 		msgs[i], err = b.waiting(w.ctx, seq)
-		if refusal.Is(err, refusal.UnknownMail) && b.isLost(seq) { // its record in DEAD has no content
+		if errcode.Is(err, errcode.UnknownMail) && b.isLost(seq) { // its record in DEAD has no content
 			msgs[i] = events.Message{Stream: events.StreamMail, Seq: seq}
 			continue
 		}
@@ -113,10 +113,10 @@ func (b *mailbox) drop(w drop) (mail []events.MailParked, err error) {
 func (b *mailbox) waiting(ctx context.Context, seq uint64) (events.Message, error) {
 	msg, err := b.mail.Next(ctx, b.seat(), b.m.Box, seq)
 	if _, open := b.m.Unsettled(seq); errors.Is(err, events.ErrNotFound) || err == nil && (msg.Seq != seq || !open) {
-		return msg, refusal.New(refusal.UnknownMail, "no mail of %s waits at %d; `tenure inbox ls %s` lists what does", b.seat(), seq, b.seat())
+		return msg, errcode.New(errcode.UnknownMail, "no mail of %s waits at %d; `tenure inbox ls %s` lists what does", b.seat(), seq, b.seat())
 	}
 	if b.progress().working(seq) {
-		return msg, refusal.New(refusal.TurnRunning, "seat %q is running a turn on the mail at %d; leave that out, or end the turn with `tenure seat stop %[1]s --conversation NAME`", b.seat(), seq)
+		return msg, errcode.New(errcode.TurnRunning, "seat %q is running a turn on the mail at %d; leave that out, or end the turn with `tenure seat stop %[1]s --conversation NAME`", b.seat(), seq)
 	}
 	return msg, err
 }

@@ -36,14 +36,14 @@ func TestDropWaitingMail(t *testing.T) {
 		p.tells(events.SeatPaused{Handle: "dev"})
 		send(t, f, "e1", "e2", "e3")
 		at, epoch := positions(t, p.desk), p.tenure.Epoch
-		if _, err := p.inboxes.Drop(t.Context(), "dev", epoch, []uint64{at[1], at[2] + 1}, "r"); !refusal.Is(err, refusal.UnknownMail) {
+		if _, err := p.inboxes.Drop(t.Context(), "dev", epoch, []uint64{at[1], at[2] + 1}, "r"); !errcode.Is(err, errcode.UnknownMail) {
 			t.Errorf("a drop of mail that is not there: %v", err)
 		}
 		dropped, err := p.inboxes.Drop(t.Context(), "dev", epoch, at[1:2], "dropped by ops: a test")
 		if err != nil || len(dropped) != 1 || dropped[0].EventID != "e2" || dropped[0].Reason != "dropped by ops: a test" {
 			t.Errorf("dropped %+v, %v", dropped, err)
 		}
-		if _, err := p.inboxes.Drop(t.Context(), "dev", epoch, at[1:2], "r"); !refusal.Is(err, refusal.UnknownMail) {
+		if _, err := p.inboxes.Drop(t.Context(), "dev", epoch, at[1:2], "r"); !errcode.Is(err, errcode.UnknownMail) {
 			t.Errorf("a second drop of it: %v", err)
 		}
 		parked := 0
@@ -95,10 +95,10 @@ func TestDropWaitsForTheTurn(t *testing.T) {
 		f.Advance(time.Second)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		if _, err := d.inboxes.Drop(ctx, "dev", d.tenure.Epoch, positions(t, d)[1:], "r"); !refusal.Is(err, refusal.TurnRunning) {
+		if _, err := d.inboxes.Drop(ctx, "dev", d.tenure.Epoch, positions(t, d)[1:], "r"); !errcode.Is(err, errcode.TurnRunning) {
 			t.Errorf("a drop beside a turn: %v", err)
 		}
-		if _, err := d.inboxes.Drop(ctx, "dev", 99, positions(t, d)[1:], "r"); !refusal.Is(err, refusal.NotHeld) {
+		if _, err := d.inboxes.Drop(ctx, "dev", 99, positions(t, d)[1:], "r"); !errcode.Is(err, errcode.NotHeld) {
 			t.Errorf("a drop under another tenure: %v", err)
 		}
 	})

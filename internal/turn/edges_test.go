@@ -12,9 +12,9 @@ import (
 )
 
 func TestTheFileWithTheMostTokensGivesWay(t *testing.T) {
-	said := []openai.ChatMessage{{Files: []openai.File{
+	said := []llm.ChatMessage{{Files: []llm.File{
 		{Name: "photo", MediaType: "image/png", Data: strings.Repeat("a", 2<<20)},
-		{Name: "manual", MediaType: openai.PDF, Data: strings.Repeat("a", 1<<20)},
+		{Name: "manual", MediaType: llm.PDF, Data: strings.Repeat("a", 1<<20)},
 		{Name: "note", Data: strings.Repeat("a", 100<<10)},
 	}}}
 	shrunk := turn.ShrinkFile(said, 0)
@@ -35,7 +35,7 @@ func TestWorkThatAJobContinuesHasBegun(t *testing.T) {
 }
 
 func TestALimitHidesNoLostSeatOrLiveProcess(t *testing.T) {
-	for _, cause := range []error{turn.ErrFenced, child.ErrAlive} {
+	for _, cause := range []error{turn.ErrFenced, subprocess.ErrAlive} {
 		if err := turn.AfterLargeLimit(t.Context(), cause); !errors.Is(err, cause) {
 			t.Errorf("%v becomes %v", cause, err)
 		}

@@ -40,14 +40,14 @@ var errTimeout = errors.New("the runner's timeout passed")
 //
 // The program inherits the node's working directory and environment, without
 // the TENURE_ variables: they configure the node, and may carry its secrets. One that
-// another user runs inherits neither, see child.User.
+// another user runs inherits neither, see subprocess.User.
 //
-// The binary must call child.KeepIfAsked first in main.
+// The binary must call subprocess.KeepIfAsked first in main.
 type Exec struct {
-	Program []string      // path, or name to find on PATH, and arguments
-	Timeout time.Duration // of a whole run; 0 is DefaultTimeout
-	Log     *slog.Logger  // nil: nothing is logged
-	Mark    child.Mark    // whose children the processes are
+	Program []string        // path, or name to find on PATH, and arguments
+	Timeout time.Duration   // of a whole run; 0 is DefaultTimeout
+	Log     *slog.Logger    // nil: nothing is logged
+	Mark    subprocess.Mark // whose children the processes are
 	// Transcript keeps what the program writes to stderr; nil: nothing does.
 	Transcript Transcript
 	// Env says what the program finds in its environment beside the node's variables; nil: nothing.
@@ -55,9 +55,9 @@ type Exec struct {
 	// Dir is where the program works; "" for the node's working directory, or for a folder of its own where
 	// the program has some.
 	Dir    string
-	Folder child.Folder // has these folders
-	Limits child.Limits
-	// Hidden is what the program does not see, see child.Confinement; nil: it is not confined.
+	Folder subprocess.Folder // has these folders
+	Limits subprocess.Limits
+	// Hidden is what the program does not see, see subprocess.Confinement; nil: it is not confined.
 	Hidden []string
 	// Network limits what a confined program reaches; nil: nothing does.
 	Network *Egress
@@ -70,22 +70,22 @@ type Exec struct {
 
 	env      Env                      // set by Run
 	token    func(text string) string // removes the token of the run; nil: it has none
-	home     child.Home
-	confined *child.Confinement
+	home     subprocess.Home
+	confined *subprocess.Confinement
 	tools    string        // HOST:PORT of the gateway, which the program reaches whatever its Network; "" for none
 	loadFor  time.Duration // tests shorten loadLimit with it
 	owned    bool          // the program has folders of its own
 	maxLine  int           // of its stdout, in bytes; 0 is MaxLine
-	skims    bool          // lines that are too long come as child.Cut with their edges, and end nothing
+	skims    bool          // lines that are too long come as subprocess.Cut with their edges, and end nothing
 }
 
 // Env is what a program's environment gets from its role.
 type Env struct {
 	Vars []string                 // NAME=value
 	Hide func(text string) string // removes the role's secrets from what the program writes; nil: it has none
-	User *child.User              // runs the program, in folders of its own; nil: the node's user
+	User *subprocess.User         // runs the program, in folders of its own; nil: the node's user
 
-	ReadOnly, Frozen []string // complete Exec.Hidden, see child.Confinement
+	ReadOnly, Frozen []string // complete Exec.Hidden, see subprocess.Confinement
 }
 
 // stdioVariable tells an SDK, as soon as it is imported, that stdin and stdout carry the protocol. It can then divert
@@ -100,7 +100,7 @@ func (e Exec) speaking() Exec {
 
 // Check returns what the program needs and this machine does not have, nil if it has all. It starts nothing.
 func (e Exec) Check(ctx context.Context) error {
-	program := child.Program{Command: e.Program, Dir: e.Dir, Limits: e.Limits}
+	program := subprocess.Program{Command: e.Program, Dir: e.Dir, Limits: e.Limits}
 	if e.Env != nil {
 		env, err := e.Env(ctx)
 		if err != nil {
@@ -109,10 +109,10 @@ func (e Exec) Check(ctx context.Context) error {
 		program.User = env.User
 	}
 	if e.Network != nil {
-		program.Network = &child.Network{}
+		program.Network = &subprocess.Network{}
 	}
 	if e.Hidden != nil {
-		program.Confined = &child.Confinement{}
+		program.Confined = &subprocess.Confinement{}
 	}
 	if err := program.Check(); err != nil {
 		return &StartError{e.String(), err}
@@ -175,7 +175,7 @@ func (e Exec) withFolders() (_ Exec, err error) {
 	}
 	e.Dir = cmp.Or(e.Dir, e.home.Work)
 	if e.Hidden != nil {
-		e.confined = &child.Confinement{Hidden: e.Hidden, Own: append(e.home.All, e.Dir), ReadOnly: e.env.ReadOnly, Frozen: e.env.Frozen}
+		e.confined = &subprocess.Confinement{Hidden: e.Hidden, Own: append(e.home.All, e.Dir), ReadOnly: e.env.ReadOnly, Frozen: e.env.Frozen}
 	}
 	e.env.Vars = append(e.home.Env, e.env.Vars...)
 	return e, nil
@@ -201,30 +201,30 @@ func withAbsolutePaths(program []string) []string {
 type verdict struct {
 	reply    json.RawMessage // of a done line
 	did      Did
-	err      func(t Trace) error              // what became of the run otherwise
-	farewell child.Farewell                   // how the program is to be ended
-	byExit   func(s child.ExitStatus) verdict // set when the exit status decides
+	err      func(t Trace) error                   // what became of the run otherwise
+	farewell subprocess.Farewell                   // how the program is to be ended
+	byExit   func(s subprocess.ExitStatus) verdict // set when the exit status decides
 }
 
 // How a program is ended.
 var (
-	farewellPolite    = child.Farewell{Polite: true}     // it has answered
-	farewellTerminate = child.Farewell{}                 // its stdin closes, it gets SIGTERM, then SIGKILL
-	farewellFenced    = child.Farewell{Last: fencedLine} // the same, the fenced line first
+	farewellPolite    = subprocess.Farewell{Polite: true}     // it has answered
+	farewellTerminate = subprocess.Farewell{}                 // its stdin closes, it gets SIGTERM, then SIGKILL
+	farewellFenced    = subprocess.Farewell{Last: fencedLine} // the same, the fenced line first
 )
 
 // endProgram ends a program, sooner if a person waits for it.
-func endProgram(ctx context.Context, c *child.Child, how child.Farewell) error {
+func endProgram(ctx context.Context, c *subprocess.Child, how subprocess.Farewell) error {
 	how.Soon = errors.Is(context.Cause(ctx), ErrStoppedByPerson)
 	return c.End(ctx, how)
 }
 
 // start starts the program of a run.
-func (e Exec) start(ctx context.Context, req Request) (*child.Child, error) {
+func (e Exec) start(ctx context.Context, req Request) (*subprocess.Child, error) {
 	return e.startWith(ctx, req, e.wrote(req), e.refusals(req, steps.From(ctx)).Add)
 }
 
-func (e Exec) startWith(ctx context.Context, req Request, stderr func(line string, cut bool), refused func(target, why string)) (*child.Child, error) {
+func (e Exec) startWith(ctx context.Context, req Request, stderr func(line string, cut bool), refused func(target, why string)) (*subprocess.Child, error) {
 	if len(e.Program) == 0 || e.Program[0] == "" {
 		return nil, &StartError{"an empty program", errors.New("the runner names none")}
 	}
@@ -232,8 +232,8 @@ func (e Exec) startWith(ctx context.Context, req Request, stderr func(line strin
 	if log != nil {
 		log = log.With(keySeat, req.Seat, keyEpoch, req.Epoch)
 	}
-	program := child.Program{
-		Command: e.Program, Dir: e.Dir, Env: e.env.Vars, User: e.env.User, Limits: e.Limits, Confined: e.confined, Hide: child.Hide{e.env.Hide, e.token}, Mark: e.Mark, Of: req.Seat, Epoch: req.Epoch, Log: log, Wrote: stderr, Skims: e.skims, Edges: true, MaxLine: e.maxLine, Expected: true,
+	program := subprocess.Program{
+		Command: e.Program, Dir: e.Dir, Env: e.env.Vars, User: e.env.User, Limits: e.Limits, Confined: e.confined, Hide: subprocess.Hide{e.env.Hide, e.token}, Mark: e.Mark, Of: req.Seat, Epoch: req.Epoch, Log: log, Wrote: stderr, Skims: e.skims, Edges: true, MaxLine: e.maxLine, Expected: true,
 	}
 	if err := e.connect(ctx, &program, req, refused); err != nil {
 		return nil, &StartError{e.String(), err}
@@ -298,14 +298,14 @@ func (e Exec) limit() time.Duration {
 }
 
 // Longest is how long Run may take: it is bounded, unless a call is not.
-func (e Exec) Longest() time.Duration { return child.StartLimit + e.limit() + abandonFor }
+func (e Exec) Longest() time.Duration { return subprocess.StartLimit + e.limit() + abandonFor }
 
 // String names the program.
 func (e Exec) String() string { return strings.Join(e.Program, " ") }
 
 // talk is the conversation of one run.
 type talk struct {
-	child *child.Child
+	child *subprocess.Child
 	calls *programCalls
 	about *about
 	limit time.Duration
@@ -369,7 +369,7 @@ func (t *talk) line(ctx context.Context, text []byte) (v verdict, over bool) {
 	switch l.Type {
 	case LineDone:
 		v := verdict{reply: l.Reply, did: l.Did, farewell: farewellPolite}
-		v.byExit = func(s child.ExitStatus) verdict {
+		v.byExit = func(s subprocess.ExitStatus) verdict {
 			// An exit we had to bring about says nothing about its work.
 			if s.Own && !s.Good() {
 				return exited(s)
@@ -425,7 +425,7 @@ func (t *talk) fellSilent() verdict {
 		}
 	}
 	v := verdict{farewell: farewellPolite}
-	v.byExit = func(s child.ExitStatus) verdict {
+	v.byExit = func(s subprocess.ExitStatus) verdict {
 		if s.Own || s.Lost {
 			return exited(s)
 		}
@@ -445,7 +445,7 @@ func excerptOf(line []byte) string {
 	return clip(string(bytes.ToValidUTF8(line[:min(len(line), maxExcerpt)], []byte("�"))), maxExcerpt)
 }
 
-func exited(s child.ExitStatus) verdict {
+func exited(s subprocess.ExitStatus) verdict {
 	return verdict{err: func(t Trace) error {
 		return &ExitError{ExitStatus: s, Trace: t}
 	}}

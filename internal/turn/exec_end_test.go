@@ -25,7 +25,7 @@ func TestExecFencedMidRun(t *testing.T) {
 		return json.RawMessage("null"), nil
 	}}
 	reply, err := e.Run(t.Context(), request(), w)
-	if !errors.Is(err, turn.ErrFenced) || errors.Is(err, child.ErrAlive) || reply.JSON != nil {
+	if !errors.Is(err, turn.ErrFenced) || errors.Is(err, subprocess.ErrAlive) || reply.JSON != nil {
 		t.Fatalf("got %s, %v", reply.JSON, err)
 	}
 	inOrder(t, log.String(), `saw {\"type\":\"fenced\"}`, "saw the end of stdin", "saw SIGTERM")
@@ -69,7 +69,7 @@ func TestExecKillsWhatIgnoresSIGTERM(t *testing.T) {
 		return nil, turn.ErrFenced
 	}}
 	_, err := e.Run(ctx, request(), w)
-	if !errors.Is(err, turn.ErrFenced) || errors.Is(err, child.ErrAlive) {
+	if !errors.Is(err, turn.ErrFenced) || errors.Is(err, subprocess.ErrAlive) {
 		t.Fatalf("got %v", err)
 	}
 	w.allGone(4, 0)
@@ -132,7 +132,7 @@ func TestExecEndsTheFamilyOfAKilledKeeper(t *testing.T) {
 	}
 	var exit *turn.ExitError
 	_, err := e.Run(t.Context(), request(), w)
-	if !errors.As(err, &exit) || !exit.Lost || errors.Is(err, child.ErrAlive) {
+	if !errors.As(err, &exit) || !exit.Lost || errors.Is(err, subprocess.ErrAlive) {
 		t.Errorf("got %v, want a lost program and nothing left", err)
 	}
 	w.allGone(4, 0)

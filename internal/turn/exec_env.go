@@ -57,7 +57,7 @@ func (k KeptExec) currentEnv(ctx context.Context, seat string) (e Exec, err erro
 	r.begun++
 	number := r.begun
 	ps.mu.Unlock()
-	reading, cancel := context.WithTimeout(ctx, child.StartLimit)
+	reading, cancel := context.WithTimeout(ctx, subprocess.StartLimit)
 	defer cancel()
 	if e, err = k.withEnv(reading); ctx.Err() != nil { // that says nothing about the secrets
 		return e, err

@@ -43,7 +43,7 @@ func (e *FailedError) Error() string {
 // ExitError: the program ended by itself without a good answer. Code 0 means
 // that it left without `done` or `failed`.
 type ExitError struct {
-	child.ExitStatus
+	subprocess.ExitStatus
 	Trace
 }
 

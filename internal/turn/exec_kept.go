@@ -142,7 +142,7 @@ func (k KeptExec) watchSecrets(p *keptProgram) {
 		if _, idle := p.idleFor(); !idle {
 			continue
 		}
-		reading, cancel := context.WithTimeout(p.retired, child.StartLimit)
+		reading, cancel := context.WithTimeout(p.retired, subprocess.StartLimit)
 		if env, err := k.Env(reading); err != nil || env.fingerprint() != p.key.env {
 			p.retire()
 		}
@@ -178,7 +178,7 @@ func (k KeptExec) converse(ctx context.Context, p *keptProgram, req Request, fir
 		return Reply{JSON: v.reply, Did: v.did}, nil
 	}
 	reply, err := k.conclude(ctx, &t, v)
-	if err == nil || ctx.Err() != nil || errors.Is(err, child.ErrAlive) {
+	if err == nil || ctx.Err() != nil || errors.Is(err, subprocess.ErrAlive) {
 		return reply, err
 	}
 

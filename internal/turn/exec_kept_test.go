@@ -39,9 +39,9 @@ echo '{"type":"done"}'
 exec sleep 1000`
 
 // reusing returns a Started that reuses keepers, as a node's does.
-func reusing(t *testing.T) *child.Started {
+func reusing(t *testing.T) *subprocess.Started {
 	t.Helper()
-	started, err := child.OpenStarted(t.TempDir())
+	started, err := subprocess.OpenStarted(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -236,10 +236,10 @@ func TestH6UnkillableKeptProgram(t *testing.T) {
 	if _, err := k.Run(t.Context(), req, w); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.inboxes.Down(t.Context(), "dev", part.Voluntary); !errors.Is(err, child.ErrAlive) {
+	if err := s.inboxes.Down(t.Context(), "dev", component.Voluntary); !errors.Is(err, subprocess.ErrAlive) {
 		t.Errorf("the seat was released: %v", err)
 	}
-	if reply, err := k.Run(t.Context(), req, w); !errors.Is(err, child.ErrAlive) || reply.JSON != nil {
+	if reply, err := k.Run(t.Context(), req, w); !errors.Is(err, subprocess.ErrAlive) || reply.JSON != nil {
 		t.Errorf("a turn ran beside it: %s, %v", reply.JSON, err)
 	}
 	for _, pid := range w.pids {

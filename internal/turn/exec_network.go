@@ -35,7 +35,7 @@ func (e Exec) reaching(g *gateway.Gateway) Exec {
 }
 
 // connect gives the program its Network, if it has one. A program never outlives the tenure of its first request.
-func (e Exec) connect(ctx context.Context, program *child.Program, req Request, refused func(target, why string)) error {
+func (e Exec) connect(ctx context.Context, program *subprocess.Program, req Request, refused func(target, why string)) error {
 	if e.Network == nil {
 		return nil
 	}
@@ -57,7 +57,7 @@ func (e Exec) connect(ctx context.Context, program *child.Program, req Request, 
 
 // refusals returns what reports the proxy's refusals during one turn. record may be nil.
 func (e Exec) refusals(req Request, record *steps.Recorder) *egress.Refusals {
-	return &egress.Refusals{Hide: child.Hide{e.env.Hide, e.token}, Report: func(target, why string) {
+	return &egress.Refusals{Hide: subprocess.Hide{e.env.Hide, e.token}, Report: func(target, why string) {
 		input, _ := json.Marshal(map[string]string{"host": target}) // texts always encode
 		record.Add(events.TurnStep{Kind: events.StepOwnTool, Tool: "network", Input: input, Outcome: string(events.CallRefused), Error: why})
 		e.wrote(req)("refused a connection to "+target+": "+why, false)

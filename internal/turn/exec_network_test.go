@@ -67,10 +67,10 @@ func holds(_ program, args []string) {
 
 // limited returns e with a network of its own.
 func limited(t *testing.T, e turn.Exec, hosts ...string) turn.Exec {
-	if err := child.CanIsolateNetwork(); err != nil {
+	if err := subprocess.CanIsolateNetwork(); err != nil {
 		t.Skip(err)
 	}
-	e.Hidden, e.Folder, e.Network = []string{}, child.Folder{Path: t.TempDir()}, &turn.Egress{Hosts: hosts}
+	e.Hidden, e.Folder, e.Network = []string{}, subprocess.Folder{Path: t.TempDir()}, &turn.Egress{Hosts: hosts}
 	return e
 }
 

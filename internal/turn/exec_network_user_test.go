@@ -43,7 +43,7 @@ func TestCheckAsksWhetherTheRolesUserCanSetUpItsNetwork(t *testing.T) {
 		runInPrivateCopy(t)
 		return
 	}
-	for want, user := range map[string]*child.User{"user agent cannot run this node's own program": {Name: "agent"}, "<nil>": nil} {
+	for want, user := range map[string]*subprocess.User{"user agent cannot run this node's own program": {Name: "agent"}, "<nil>": nil} {
 		e := turn.Exec{
 			Program: []string{"/bin/sh"}, Hidden: []string{}, Network: &turn.Egress{},
 			Env: func(context.Context) (turn.Env, error) { return turn.Env{User: user}, nil },

@@ -29,7 +29,7 @@ func TestEachRunningTurnHasItsFolders(t *testing.T) {
 	os.WriteFile("agent.sh", []byte(`read -r turn; : > "$TMPDIR/mine"; `+reportsFolders+`; [ -e "$TMPDIR/mine" ] && echo '{"type":"done"}'`), 0o600)
 	k := keptRunner(t, "")
 	e, root := k.Exec, t.TempDir()
-	e.Program, e.Folder, e.Slots, e.Concurrency = []string{"sh", "agent.sh"}, child.Folder{Path: root}, k.Programs, 3
+	e.Program, e.Folder, e.Slots, e.Concurrency = []string{"sh", "agent.sh"}, subprocess.Folder{Path: root}, k.Programs, 3
 	start := func(suffix string) *heldTurn {
 		t.Helper()
 		var got []string
@@ -57,10 +57,10 @@ func TestH6LeftoverStopsTurnsBesideRunningOnes(t *testing.T) {
 	sibling.pid()
 	stubborn := e
 	stubborn.Program = []string{"sh", "-c", keptFamily}
-	if _, err := stubborn.Run(t.Context(), request(), w); !errors.Is(err, child.ErrAlive) {
+	if _, err := stubborn.Run(t.Context(), request(), w); !errors.Is(err, subprocess.ErrAlive) {
 		t.Fatalf("got %v", err)
 	}
-	if err := holdTurn(t, e, "writer", "next").end(); !errors.Is(err, child.ErrAlive) || !isRefunded(err) {
+	if err := holdTurn(t, e, "writer", "next").end(); !errors.Is(err, subprocess.ErrAlive) || !isRefunded(err) {
 		t.Errorf("a turn ran beside what was left: %v", err)
 	}
 	for _, pid := range w.pids {

@@ -52,7 +52,7 @@ type keptProgram struct {
 	key      programKey
 	current  func() bool
 	exec     Exec // with its folders
-	child    *child.Child
+	child    *subprocess.Child
 	log      *slog.Logger
 	request  atomic.Pointer[Request]         // of its latest turn
 	refusals atomic.Pointer[egress.Refusals] // of that turn
@@ -236,7 +236,7 @@ func (ps *Programs) stop(seat string, cause error) {
 	}
 }
 
-// settle waits for the end of the seat's idle programs that will get no more turns. Afterwards child.Started tells
+// settle waits for the end of the seat's idle programs that will get no more turns. Afterwards subprocess.Started tells
 // whether they left something. It reports false if ctx ended first.
 func (ps *Programs) settle(ctx context.Context, seat string) bool {
 	for _, p := range slices.DeleteFunc(ps.unused(seat), func(p *keptProgram) bool { return !p.retireIfOutdated() }) {
@@ -263,7 +263,7 @@ func (ps *Programs) Close(ctx context.Context) {
 	}
 }
 
-// Applied implements part.Updater: it ends the kept programs of roles that changed.
+// Applied implements component.Updater: it ends the kept programs of roles that changed.
 func (x *Inboxes) Applied() {
 	for _, p := range x.Programs.all() {
 		p.retireIfOutdated()
@@ -333,7 +333,7 @@ func (p *keptProgram) warnOfOutput(line []byte, do string) {
 }
 
 // end ends the program and all that it started. Its owner calls it once.
-func (p *keptProgram) end(ctx context.Context, how child.Farewell) error {
+func (p *keptProgram) end(ctx context.Context, how subprocess.Farewell) error {
 	defer close(p.done)
 	ps, s := p.programs, p.seat
 	p.retire()

@@ -164,7 +164,7 @@ func (p *keptProgram) serve(keepAlive time.Duration) {
 }
 
 // dispatch routes the program's lines until it is to be ended, and returns how.
-func (p *keptProgram) dispatch(keepAlive time.Duration, refusals chan<- []byte) child.Farewell {
+func (p *keptProgram) dispatch(keepAlive time.Duration, refusals chan<- []byte) subprocess.Farewell {
 	m, gone, retired, warned := p.shared, p.child.Gone, p.retired.Done(), false
 	timeout := time.NewTimer(keepAlive)
 	defer timeout.Stop()

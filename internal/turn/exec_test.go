@@ -264,7 +264,7 @@ func TestExecTellsWhyAProgramDidNotStart(t *testing.T) {
 		}
 		return []string{path}
 	}
-	mark := child.Mark{DataDir: "d", Incarnation: "node-0:0123abcd"}
+	mark := subprocess.Mark{DataDir: "d", Incarnation: "node-0:0123abcd"}
 	for name, c := range map[string]struct {
 		exec turn.Exec
 		says string
@@ -277,7 +277,7 @@ func TestExecTellsWhyAProgramDidNotStart(t *testing.T) {
 		"CR LF":          {turn.Exec{Program: script("crlf", "#!/bin/sh\r\n", 0o700), Mark: mark}, "ends in CR LF"},
 		"not executable": {turn.Exec{Program: script("plain", "#!/bin/sh\n", 0o600), Mark: mark}, "permission denied; make it executable (chmod +x)"},
 		"without a mark": {turn.Exec{Program: []string{"true"}}, "data directory id"},
-		"slash in mark":  {turn.Exec{Program: []string{"true"}, Mark: child.Mark{DataDir: "a/b", Incarnation: "n"}}, "data directory id"},
+		"slash in mark":  {turn.Exec{Program: []string{"true"}, Mark: subprocess.Mark{DataDir: "a/b", Incarnation: "n"}}, "data directory id"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var start *turn.StartError
@@ -319,7 +319,7 @@ func BenchmarkExecTurn(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	e := turn.Exec{Program: []string{self, "behave", "done"}, Mark: child.Mark{DataDir: "bench", Incarnation: "node-0:0123abcd"}}
+	e := turn.Exec{Program: []string{self, "behave", "done"}, Mark: subprocess.Mark{DataDir: "bench", Incarnation: "node-0:0123abcd"}}
 	for b.Loop() {
 		if _, err := e.Run(b.Context(), request(), nil); err != nil {
 			b.Fatal(err)

@@ -28,9 +28,9 @@ func (w *Worker) Expire(ctx context.Context, mail Mail, inbox *commands.Mailbox,
 func (b *mailbox) expire(ctx context.Context, seqs []uint64, reason string) (running error) {
 	for _, seq := range seqs {
 		switch err := b.expireOne(ctx, seq, reason); {
-		case refusal.Is(err, refusal.TurnRunning): // the others need not wait for it
+		case errcode.Is(err, errcode.TurnRunning): // the others need not wait for it
 			running = err
-		case err != nil && !refusal.Is(err, refusal.UnknownMail):
+		case err != nil && !errcode.Is(err, errcode.UnknownMail):
 			return err
 		}
 	}

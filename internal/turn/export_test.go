@@ -20,9 +20,9 @@ import (
 const Protected = "TURN_TEST_PROTECTED"
 
 func init() {
-	child.NotPermitted = func() bool { return os.Getenv(Protected) != "" }
-	if child.NotPermitted() { // a keeper
-		child.KillLimit = 100 * time.Millisecond
+	subprocess.NotPermitted = func() bool { return os.Getenv(Protected) != "" }
+	if subprocess.NotPermitted() { // a keeper
+		subprocess.KillLimit = 100 * time.Millisecond
 	}
 }
 
@@ -120,7 +120,7 @@ func (r *Router) Take(run string) (lines []Line, over bool) {
 
 // KeepsExchange reports whether a model's run that ended with err is kept for the history.
 func KeepsExchange(err error) bool {
-	r := modelRun{past: &pastMessages{}, said: make([]openai.ChatMessage, 1)}
+	r := modelRun{past: &pastMessages{}, said: make([]llm.ChatMessage, 1)}
 	return r.exchange(Reply{}, err) != nil
 }
 
@@ -148,7 +148,7 @@ func (r Request) WithFilesOf(data []byte) Request {
 
 // Decline has a model decline t, which is about one mail. It returns what is remembered, and whether the refusal is final.
 func Decline(t *Turn, mail events.Mail) (remembered *Turn, final bool) {
-	a := &attempt{turn: t, err: openai.ErrDeclined, todo: []trigger{{mail: mail}}}
+	a := &attempt{turn: t, err: llm.ErrDeclined, todo: []trigger{{mail: mail}}}
 	return a.remembered(), a.declined()
 }
 
@@ -213,7 +213,7 @@ var (
 
 // AfterDecline reports whether declined mail is reported as skipped, and whether its turn is remembered.
 func AfterDecline(reached, resumed bool) (reported, remembered bool) {
-	a := &attempt{turn: &Turn{}, todo: make([]trigger, 1), err: openai.ErrDeclined, reached: reached}
+	a := &attempt{turn: &Turn{}, todo: make([]trigger, 1), err: llm.ErrDeclined, reached: reached}
 	a.agent.Again = true // else a turn that has reached outside fails as unsafe
 	r := a.result(nil)
 	r.Resumed = resumed
@@ -277,7 +277,7 @@ var (
 )
 
 // Past returns p as a history has it.
-func (p PersonTurn) Past(req Request) []openai.ChatMessage {
+func (p PersonTurn) Past(req Request) []llm.ChatMessage {
 	said, _ := decodePast(p.exchange(&Turn{Request: req}).Messages)
 	return said
 }

@@ -24,7 +24,7 @@ const fileTooLarge = "it does not fit your context"
 //
 // A file of resumed work returns to the message that had it, since providers bind the model's reasoning, and their cache,
 // to all that precedes it. Any other goes with the last message.
-func addFiles(ctx context.Context, req Request, said []openai.ChatMessage) error {
+func addFiles(ctx context.Context, req Request, said []llm.ChatMessage) error {
 	last := len(said) - 1
 	room, text, places := maxFileBytes, 0, placesOfMail(said[:last])
 	var mail []TriggerEvent
@@ -54,7 +54,7 @@ func addFiles(ctx context.Context, req Request, said []openai.ChatMessage) error
 }
 
 // placesOfMail returns the index of the first message that shows each mail, by the mail's id.
-func placesOfMail(said []openai.ChatMessage) map[string]int {
+func placesOfMail(said []llm.ChatMessage) map[string]int {
 	places := map[string]int{}
 	for i := range slices.Backward(said) {
 		t := turnIn(&said[i])
@@ -66,37 +66,37 @@ func placesOfMail(said []openai.ChatMessage) map[string]int {
 }
 
 // readModelFile returns a file as a model gets it in a request that has room for so many bytes.
-func readModelFile(ctx context.Context, req Request, a events.Attachment, room int) (openai.File, error) {
+func readModelFile(ctx context.Context, req Request, a events.Attachment, room int) (llm.File, error) {
 	data, leftOut, err := req.ReadFile(ctx, a)
 	if err != nil || leftOut != "" {
-		return openai.File{Name: a.Name, LeftOut: leftOut}, err
+		return llm.File{Name: a.Name, LeftOut: leftOut}, err
 	}
 	if f := modelFile(a.Name, data); len(f.Data) <= room {
 		return f, nil
 	}
-	return openai.File{Name: a.Name, LeftOut: fileTooLarge}, nil
+	return llm.File{Name: a.Name, LeftOut: fileTooLarge}, nil
 }
 
-func modelFile(name string, data []byte) openai.File {
+func modelFile(name string, data []byte) llm.File {
 	if mediaType := attach.Sniff(data); mediaType != "" {
-		return openai.File{Name: name, MediaType: mediaType, Data: base64.StdEncoding.EncodeToString(data)}
+		return llm.File{Name: name, MediaType: mediaType, Data: base64.StdEncoding.EncodeToString(data)}
 	}
 	if text, ok := attach.Text(data); ok {
-		return openai.File{Name: name, Data: abridge(text, maxFileText)}
+		return llm.File{Name: name, Data: abridge(text, maxFileText)}
 	}
-	return openai.File{Name: name, LeftOut: "you can read only text, PDFs, and images in PNG, JPEG, GIF and WebP"}
+	return llm.File{Name: name, LeftOut: "you can read only text, PDFs, and images in PNG, JPEG, GIF and WebP"}
 }
 
 // fileWeight is about how many bytes of text take as many tokens as the file.
-func fileWeight(f openai.File) int {
-	if f.MediaType != "" && f.MediaType != openai.PDF { // an image's tokens hardly grow with its bytes
+func fileWeight(f llm.File) int {
+	if f.MediaType != "" && f.MediaType != llm.PDF { // an image's tokens hardly grow with its bytes
 		return imageWeight + len(f.Data)>>10
 	}
 	return len(f.Data)
 }
 
 // requestSize is the same for messages with their images and files.
-func requestSize(said []openai.ChatMessage) int {
+func requestSize(said []llm.ChatMessage) int {
 	size := textSize(said)
 	for _, m := range said {
 		size += len(m.Images) * imageWeight
@@ -109,8 +109,8 @@ func requestSize(said []openai.ChatMessage) int {
 
 // shrinkFile halves the largest file if it is a text, or else leaves it out, provided that it weighs more than the
 // longest other text. It reports whether it did.
-func shrinkFile(said []openai.ChatMessage, longest int) bool {
-	var m *openai.ChatMessage
+func shrinkFile(said []llm.ChatMessage, longest int) bool {
+	var m *llm.ChatMessage
 	at, heaviest := 0, max(longest, minAbridged)
 	for i := range said {
 		for j, f := range said[i].Files {
@@ -126,7 +126,7 @@ func shrinkFile(said []openai.ChatMessage, longest int) bool {
 	if f := &m.Files[at]; f.MediaType == "" {
 		f.Data = abridge(f.Data, len(f.Data)/2)
 	} else {
-		*f = openai.File{Name: f.Name, LeftOut: fileTooLarge}
+		*f = llm.File{Name: f.Name, LeftOut: fileTooLarge}
 	}
 	return true
 }

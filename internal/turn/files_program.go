@@ -30,7 +30,7 @@ type placedFiles struct {
 // Remove removes the files. Call it when the turn is over.
 func (p placedFiles) Remove() {
 	if p.Dir != "" {
-		child.Remove(p.Dir)
+		subprocess.Remove(p.Dir)
 	}
 }
 
@@ -92,7 +92,7 @@ func (e Exec) makeFilesDir() (dir *os.Root, path string, err error) {
 	return dir, filepath.Join(above.Name(), name), err
 }
 
-func writeFile(dir *os.Root, name string, data []byte, user *child.User) (err error) {
+func writeFile(dir *os.Root, name string, data []byte, user *subprocess.User) (err error) {
 	file, err := dir.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
@@ -122,7 +122,7 @@ func RemovePlacedFiles(seatsDir string) {
 	for _, pattern := range []string{"*/", "*/tmp*/", "*/user-*/tmp*/"} {
 		found, _ := fs.Glob(os.DirFS(seatsDir), pattern+filesPrefix+"*") // fails for a wrong pattern only
 		for _, path := range found {
-			child.Remove(filepath.Join(seatsDir, path))
+			subprocess.Remove(filepath.Join(seatsDir, path))
 		}
 	}
 }

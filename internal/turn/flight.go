@@ -68,7 +68,7 @@ func (g *gate) begin(ctx context.Context, a *attempt) (context.Context, *flight)
 func (f *flight) over(err error) {
 	f.end(nil)
 	f.took, f.stopped = time.Since(f.began), errors.Is(err, ErrStoppedByPerson)
-	if errors.Is(err, child.ErrAlive) {
+	if errors.Is(err, subprocess.ErrAlive) {
 		f.left = err
 	}
 }
@@ -164,7 +164,7 @@ func (g *gate) flying() int {
 func (x *Inboxes) held(handle string, epoch uint64) (*inbox, error) {
 	b := x.of(handle)
 	if b == nil || b.main.m.Tenure.Epoch != epoch {
-		return nil, refusal.New(refusal.NotHeld, "this node does not hold seat %q at epoch %d", handle, epoch)
+		return nil, errcode.New(errcode.NotHeld, "this node does not hold seat %q at epoch %d", handle, epoch)
 	}
 	return b, nil
 }
@@ -205,7 +205,7 @@ func (x *Inboxes) found(ctx context.Context, handle string, epoch, position uint
 			return PauseFound{State: FoundEnding, Why: "its kept program was told to end and has not yet"}, nil
 		}
 		err := x.started.Ended(ctx, handle) // a turn before may have left something
-		if errors.Is(err, child.ErrAlive) {
+		if errors.Is(err, subprocess.ErrAlive) {
 			return PauseFound{State: FoundEnding, Why: err.Error()}, nil
 		}
 		return PauseFound{State: FoundNone}, err

@@ -152,7 +152,7 @@ func TestFoundIsNotKnown(t *testing.T) {
 			t.Errorf("before the pause was read: %+v, %v after %v", got, err, time.Since(asked))
 		}
 		p.tells(events.SeatPaused{Handle: "dev"})
-		if got, err := p.pauses.Found(t.Context(), "dev", 2, 1); !refusal.Is(err, refusal.NotHeld) {
+		if got, err := p.pauses.Found(t.Context(), "dev", 2, 1); !errcode.Is(err, errcode.NotHeld) {
 			t.Errorf("under another tenure: %+v, %v", got, err)
 		}
 	})

@@ -33,7 +33,7 @@ type inbox struct {
 	main    *mailbox   // the seat's inbox proper
 	boxes   []*mailbox // by priority
 	gate    *gate
-	started *child.Started
+	started *subprocess.Started
 	kept    *Programs
 	watch   func(name string) watchdog.Beat
 	lanes   atomic.Pointer[lanes] // nil while the seat runs one turn at a time; only the loop stores it

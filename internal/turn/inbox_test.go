@@ -304,16 +304,16 @@ func TestSuccessorRestartsWhatItFindsOpen(t *testing.T) {
 // (H4, H5).
 func TestDetachLetsTheTurnFinish(t *testing.T) {
 	for name, c := range map[string]struct {
-		mode   part.Mode
+		mode   component.Mode
 		takes  time.Duration
 		hurry  time.Duration // 0: never
 		within time.Duration
 		done   bool
 	}{
-		"voluntary":           {part.Voluntary, 20 * time.Second, 0, 31 * time.Second, true},
-		"voluntary, too slow": {part.Voluntary, 5 * time.Minute, 0, 31 * time.Second, false},
-		"voluntary, hurried":  {part.Voluntary, 20 * time.Second, 2 * time.Second, 3 * time.Second, false},
-		"fenced":              {part.Fenced, 20 * time.Second, 0, time.Second, false},
+		"voluntary":           {component.Voluntary, 20 * time.Second, 0, 31 * time.Second, true},
+		"voluntary, too slow": {component.Voluntary, 5 * time.Minute, 0, 31 * time.Second, false},
+		"voluntary, hurried":  {component.Voluntary, 20 * time.Second, 2 * time.Second, 3 * time.Second, false},
+		"fenced":              {component.Fenced, 20 * time.Second, 0, time.Second, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -53,7 +53,7 @@ type Inboxes struct {
 	mail   Mail
 	log    *slog.Logger
 
-	started *child.Started // what this node's programs may have left
+	started *subprocess.Started // what this node's programs may have left
 	late    lateCalls
 
 	mu     sync.Mutex // guards inbox
@@ -72,25 +72,25 @@ type sleepers interface {
 
 // NewInboxes returns the inboxes of a node, none up yet. started remembers what
 // the turns' programs are; nil where there are none.
-func NewInboxes(w *Worker, mail Mail, started *child.Started, log *slog.Logger) *Inboxes {
+func NewInboxes(w *Worker, mail Mail, started *subprocess.Started, log *slog.Logger) *Inboxes {
 	if started == nil {
-		started = &child.Started{}
+		started = &subprocess.Started{}
 	}
 	return &Inboxes{
 		Watch: (*watchdog.Dog)(nil).Watch, Programs: &Programs{}, worker: w, mail: mail, started: started, log: log, inbox: map[string]*inbox{}, looked: make(chan struct{}, 1), hurry: make(chan struct{}),
 	}
 }
 
-// Name implements part.Part.
+// Name implements component.Part.
 func (x *Inboxes) Name() string { return "inbox" }
 
-// Warm implements part.Part. It does nothing, because an inbox needs its cursor first.
+// Warm implements component.Part. It does nothing, because an inbox needs its cursor first.
 func (x *Inboxes) Warm(context.Context, string) error { return nil }
 
-// Up implements part.Part: it reads the seat's inbox once the seat is established. Before the
+// Up implements component.Part: it reads the seat's inbox once the seat is established. Before the
 // first read, it subscribes to wake-ups, so that it misses no mail. It also takes the holds
 // first, so that a new holder does not run mail that a pause holds (H3).
-func (x *Inboxes) Up(ctx context.Context, s part.Held) error {
+func (x *Inboxes) Up(ctx context.Context, s component.Held) error {
 	handle := s.Tenure.Lease.ID
 	if err := x.started.EndChildren(ctx, handle); err != nil {
 		return err // Down says the same, so the seat is kept until they are gone
@@ -113,7 +113,7 @@ func (x *Inboxes) Up(ctx context.Context, s part.Held) error {
 	return x.Holds(handle)
 }
 
-func (x *Inboxes) newInbox(s part.Held) *inbox {
+func (x *Inboxes) newInbox(s component.Held) *inbox {
 	b := &inbox{
 		started: x.started, kept: x.Programs, watch: x.Watch, gate: newGate(),
 		wake: make(chan struct{}, 1), quiesce: make(chan struct{}, 1), done: make(chan struct{}), drops: make(chan drop),
@@ -160,16 +160,16 @@ func (x *Inboxes) heard(b *inbox, w events.Wake) {
 	poke(b.wake)
 }
 
-// Down implements part.Part: it stops reading and returns once nothing of the
+// Down implements component.Part: it stops reading and returns once nothing of the
 // seat's work is left here. In a voluntary release the turn in flight gets time to
 // end; else, or past that time, it is abandoned: its program is ended and nothing
 // of it is settled. What cannot be proven gone is an error (H6).
-func (x *Inboxes) Down(ctx context.Context, handle string, mode part.Mode) error {
+func (x *Inboxes) Down(ctx context.Context, handle string, mode component.Mode) error {
 	b := x.of(handle)
 	if b == nil {
 		return x.started.EndChildren(ctx, handle)
 	}
-	if mode == part.Voluntary {
+	if mode == component.Voluntary {
 		poke(b.quiesce)
 		b.await(ctx, finishFor, x.hurry)
 	}

@@ -125,7 +125,7 @@ func (w *Worker) receive(ctx context.Context, b *mailbox, msg events.Message) (D
 	}
 	due, err := w.Jobs.Receive(ctx, msg.Seq, mail)
 	switch {
-	case refusal.Is(err, refusal.BadArguments):
+	case errcode.Is(err, errcode.BadArguments):
 		return nil, w.park(ctx, b, msg, mail, err.Error())
 	case err != nil || due == nil:
 		return nil, w.settleControl(ctx, b, msg.Seq, err)

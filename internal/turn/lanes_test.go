@@ -282,7 +282,7 @@ func TestDropBesideRunningLanes(t *testing.T) {
 	withWide(t, 2, func(w *wide) {
 		w.say("a1", "b1", "a2", "c1", "a3")
 		at := positions(w.t, w.desk)
-		if _, err := w.inboxes.Drop(w.t.Context(), "dev", w.tenure.Epoch, at[1:3], "r"); !refusal.Is(err, refusal.TurnRunning) {
+		if _, err := w.inboxes.Drop(w.t.Context(), "dev", w.tenure.Epoch, at[1:3], "r"); !errcode.Is(err, errcode.TurnRunning) {
 			w.t.Errorf("a drop of running mail: %v", err)
 		}
 		if dropped, err := w.inboxes.Drop(w.t.Context(), "dev", w.tenure.Epoch, at[2:4], "r"); err != nil || len(dropped) != 2 {
@@ -408,7 +408,7 @@ func TestH6NoLaneStartsBesideLeftovers(t *testing.T) {
 	withWide(t, 3, func(w *wide) {
 		w.onTurn(func(_ context.Context, req turn.Request, _ turn.Calls) error {
 			if req.Events[0].ID == "b1" && req.Attempt == 1 {
-				return child.ErrAlive
+				return subprocess.ErrAlive
 			}
 			return nil
 		})

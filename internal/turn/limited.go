@@ -115,7 +115,7 @@ func (l *limitedMail) around(ctx context.Context, t *Turn, next func(context.Con
 			s.finished(t.sizing.size, began)
 		}
 	})
-	if v.pause == 0 || errors.Is(err, ErrFenced) || errors.Is(err, child.ErrAlive) {
+	if v.pause == 0 || errors.Is(err, ErrFenced) || errors.Is(err, subprocess.ErrAlive) {
 		return reply, err
 	}
 	return reply, v.wait(limit, time.Now())

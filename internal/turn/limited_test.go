@@ -331,7 +331,7 @@ func TestDeclinedWorkThatHasReachedOutsideIsRemembered(t *testing.T) {
 		f, a, memory := fleetOf(t), &agent{}, &episodeCount{}
 		memory.before = []tool.Past{{Tool: "order", Outcome: events.CallMade}}
 		a.set(func(context.Context, turn.Request, turn.Calls) (turn.Reply, error) {
-			return turn.Reply{}, openai.ErrDeclined
+			return turn.Reply{}, llm.ErrDeclined
 		})
 		send(t, f, "rude")
 		sit(t, f, a, func(w *turn.Worker) { w.Memory = memory })

@@ -14,7 +14,7 @@ import (
 func TestLimits(t *testing.T) {
 	t.Parallel()
 	user, folder := anotherUser(t, "54325")
-	grouped := child.CanLimit()
+	grouped := subprocess.CanLimit()
 	const (
 		greedy = `read -r turn; dd if=/dev/zero of=/dev/null bs=100M count=1 || exit 4; echo '{"type":"done","reply":1}'`
 		many   = `read -r turn; for i in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20; do sleep 1000 & done; echo '{"type":"done","reply":1}'`
@@ -22,15 +22,15 @@ func TestLimits(t *testing.T) {
 	)
 	for name, test := range map[string]struct {
 		script  string
-		limits  child.Limits
+		limits  subprocess.Limits
 		own     bool   // it has a user of its own
 		in, out string // the error within a control group, and without; "" for none
 	}{
-		"enough":       {greedy, child.Limits{Memory: 1000e6}, false, "", ""},
-		"memory":       {greedy, child.Limits{Memory: 40e6}, false, "needed more memory than the 40 MB", "exited with 4; run it by hand with a turn line on its stdin; its role allows each of its processes 40 MB"},
-		"processes":    {many, child.Limits{Processes: 10}, false, "fork", "cannot limit cpu and processes"},
-		"another user": {many, child.Limits{Processes: 10}, true, "fork", "cannot limit cpu and processes"},
-		"cpu":          {shows, child.Limits{CPU: 1.5}, false, "its last words: 150000 100000", "cannot limit cpu and processes"},
+		"enough":       {greedy, subprocess.Limits{Memory: 1000e6}, false, "", ""},
+		"memory":       {greedy, subprocess.Limits{Memory: 40e6}, false, "needed more memory than the 40 MB", "exited with 4; run it by hand with a turn line on its stdin; its role allows each of its processes 40 MB"},
+		"processes":    {many, subprocess.Limits{Processes: 10}, false, "fork", "cannot limit cpu and processes"},
+		"another user": {many, subprocess.Limits{Processes: 10}, true, "fork", "cannot limit cpu and processes"},
+		"cpu":          {shows, subprocess.Limits{CPU: 1.5}, false, "its last words: 150000 100000", "cannot limit cpu and processes"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e, _ := runner(t)

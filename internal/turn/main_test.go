@@ -16,7 +16,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv(withoutKeeper) != "" && len(os.Args) > 0 && os.Args[0] == "tenure-keeper" {
 		os.Exit(2) // a main that never heard of keepers refuses its arguments
 	}
-	child.KeepIfAsked()
+	subprocess.KeepIfAsked()
 	if len(os.Args) > 2 && os.Args[1] == "behave" {
 		behave(os.Args[2], os.Args[3:])
 		os.Exit(0)

@@ -22,7 +22,7 @@ const maxRounds = 24
 // Model has a language model do the turn. The model reads what a program would, and calls tools until
 // it answers without a call. That answer, without the model's reasoning, is the reply, as {"text": …}.
 type Model struct {
-	Chat    *openai.Chat    // nil: every turn fails, and says why
+	Chat    *llm.Chat       // nil: every turn fails, and says why
 	Models  *provider.Chain // a model and its fallbacks; if set, it replaces Chat
 	Task    string          // what the model is to do, for every turn
 	Review  string          // says what a good answer is, to a reviewer; "" for none
@@ -66,7 +66,7 @@ func (m Model) Longest() time.Duration { return m.timeout() + abandonFor }
 
 func (m Model) timeout() time.Duration { return cmp.Or(m.Timeout, DefaultTimeout) }
 
-// Run implements Runner. An *openai.LaterError means that the model's endpoint is not available.
+// Run implements Runner. An *llm.LaterError means that the model's endpoint is not available.
 func (m Model) Run(ctx context.Context, req Request, calls Calls) (Reply, error) {
 	chain := m.chain()
 	if chain == nil {
@@ -89,7 +89,7 @@ func (m Model) Run(ctx context.Context, req Request, calls Calls) (Reply, error)
 		err = fmt.Errorf("%s was not done within %v: %w", m, limit, err)
 	}
 
-	if errors.As(err, new(*openai.LaterError)) {
+	if errors.As(err, new(*llm.LaterError)) {
 		meter.From(ctx).Unserved()
 	}
 	if isRetry := req.Attempt > 1 || run.resumed; isRetry && run.outage && !run.begun { // a turn that has called tools spends no attempts
@@ -103,7 +103,7 @@ func (m Model) Run(ctx context.Context, req Request, calls Calls) (Reply, error)
 
 // converse has the model call tools until it answers without a call.
 func (r *modelRun) converse(ctx context.Context) (_ Reply, err error) {
-	var answered *openai.ChatMessage
+	var answered *llm.ChatMessage
 	if rec := r.req.recording; rec != nil && len(rec.progress) > 0 {
 		r.resumed = true
 		if answered, err = r.replay(rec.progress); err != nil {
@@ -143,7 +143,7 @@ func (r *modelRun) converse(ctx context.Context) (_ Reply, err error) {
 }
 
 // consider reports whether an answer in words is the reply. If not, it tells the model why.
-func (r *modelRun) consider(ctx context.Context, answer openai.ChatMessage) (text string, final bool, err error) {
+func (r *modelRun) consider(ctx context.Context, answer llm.ChatMessage) (text string, final bool, err error) {
 	text = modeltext.WithoutThoughts(answer.Content)
 	step := events.TurnStep{Kind: events.StepCorrection}
 	if step.Text, err = r.correction(text); step.Text == "" && err == nil && r.Review != "" {
@@ -165,15 +165,15 @@ func (r *modelRun) consider(ctx context.Context, answer openai.ChatMessage) (tex
 }
 
 // took adds an answer and the results of its calls to the conversation.
-func (r *modelRun) took(answer openai.ChatMessage, results []openai.ChatMessage) {
+func (r *modelRun) took(answer llm.ChatMessage, results []llm.ChatMessage) {
 	r.said, r.called = append(append(r.said, answer), results...), true
 	limitImages(r.said)
 }
 
 // told adds an answer that will not do, and what the model is told of it.
-func (r *modelRun) told(answer openai.ChatMessage, why string) {
+func (r *modelRun) told(answer llm.ChatMessage, why string) {
 	if modeltext.Blank(modeltext.WithoutThoughts(answer.Content)) { // endpoints refuse an empty message, and reasoning that does not end
 		answer.Content = noAnswer
 	}
-	r.said = append(r.said, answer, openai.ChatMessage{Role: openai.User, Content: why})
+	r.said = append(r.said, answer, llm.ChatMessage{Role: llm.User, Content: why})
 }

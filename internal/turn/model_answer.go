@@ -52,7 +52,7 @@ func (r *modelRun) awaited() bool {
 func (r *modelRun) quotable() string {
 	var read strings.Builder
 	for _, m := range r.past.around(r.said, r.at) {
-		if m.Role == openai.User || m.Role == openai.Tool {
+		if m.Role == llm.User || m.Role == llm.Tool {
 			read.WriteString(m.Content)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 func modelAt(endpoint http.RoundTripper) turn.Model {
-	return turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Model: "m", Client: http.Client{Transport: endpoint}}}}
+	return turn.Model{Chat: &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Model: "m", Client: http.Client{Transport: endpoint}}}}
 }
 
 func modelSays(text string) string {

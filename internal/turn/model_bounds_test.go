@@ -14,7 +14,7 @@ func pngStart(size int) []byte { return append([]byte("\x89PNG\r\n\x1a\n"), make
 func TestFilesShareTheRoomOfARequest(t *testing.T) {
 	t.Parallel()
 	req := turn.Request{Events: []turn.TriggerEvent{{Attachments: make([]events.Attachment, 2)}}}
-	said := make([]openai.ChatMessage, 1)
+	said := make([]llm.ChatMessage, 1)
 	if err := turn.AddFiles(t.Context(), req.WithFilesOf(pngStart(11<<20)), said); err != nil {
 		t.Fatal(err)
 	}

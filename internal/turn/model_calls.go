@@ -26,8 +26,8 @@ const NoSuchTool = "there is no tool "
 const maxParallelCalls = 8
 
 // callAll makes the calls that a model wants at once, and returns their results in the same order. An error ends the turn.
-func (r *modelRun) callAll(ctx context.Context, calls []openai.FunctionCall) ([]openai.ChatMessage, error) {
-	results := make([]openai.ChatMessage, len(calls))
+func (r *modelRun) callAll(ctx context.Context, calls []llm.FunctionCall) ([]llm.ChatMessage, error) {
+	results := make([]llm.ChatMessage, len(calls))
 	for _, step := range planCalls(calls, r.req.Tools) {
 		err := inParallel(ctx, step, func(ctx context.Context, i int) (err error) {
 			results[i], err = r.call(ctx, calls[i])
@@ -45,7 +45,7 @@ func (r *modelRun) callAll(ctx context.Context, calls []openai.FunctionCall) ([]
 // planCalls divides calls into steps, by their indexes. Neighbours that only read share a step. Any other call has its
 // own, so a read sees what the calls before it did, and nothing of those after it. Questions and jobs come last, because
 // they end the turn and would keep the others from being made.
-func planCalls(calls []openai.FunctionCall, tools []tool.Tool) [][]int {
+func planCalls(calls []llm.FunctionCall, tools []tool.Tool) [][]int {
 	var steps, last [][]int
 	reading := false
 	for i, c := range calls {
@@ -98,21 +98,21 @@ func inParallel(ctx context.Context, step []int, call func(context.Context, int)
 }
 
 // call returns what the model reads of a call. An error ends the turn.
-func (r *modelRun) call(ctx context.Context, c openai.FunctionCall) (openai.ChatMessage, error) {
+func (r *modelRun) call(ctx context.Context, c llm.FunctionCall) (llm.ChatMessage, error) {
 	args := json.RawMessage(cmp.Or(c.Function.Arguments, "{}"))
 	if !r.req.offers(c.Function.Name) {
-		err := refusal.New(refusal.BadArguments, NoSuchTool+"%s", clip(c.Function.Name, maxTool))
+		err := errcode.New(errcode.BadArguments, NoSuchTool+"%s", clip(c.Function.Name, maxTool))
 		steps.From(ctx).Add(callStep(time.Now(), c.ID, c.Function.Name, args, nil, err))
 		return resultOf(c.ID, nil, err.Error()), nil
 	}
 	value, err := r.calls.Call(ctx, c.ID, c.Function.Name, args)
 	switch {
 	case errors.Is(err, ErrFenced):
-		return openai.ChatMessage{}, err
+		return llm.ChatMessage{}, err
 	case errors.Is(err, errStuck):
-		return openai.ChatMessage{}, fmt.Errorf("%s was stopped: %w", r.Model, err)
+		return llm.ChatMessage{}, fmt.Errorf("%s was stopped: %w", r.Model, err)
 	case ctx.Err() != nil:
-		return openai.ChatMessage{}, context.Cause(ctx)
+		return llm.ChatMessage{}, context.Cause(ctx)
 	}
 	s := callStep(time.Now(), c.ID, c.Function.Name, args, value, err) // as a resume would read it
 	return resultOf(c.ID, s.Output, s.Error), nil

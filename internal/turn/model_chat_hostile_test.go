@@ -106,7 +106,7 @@ func marksIn(text string) []string {
 
 // outline returns what a message says by itself: its role, calls and marks, and its context without quotations. It also
 // returns the texts around the context.
-func outline(m openai.ChatMessage) (outline string, texts []string) {
+func outline(m llm.ChatMessage) (outline string, texts []string) {
 	outline = fmt.Sprint(m.Role, marksIn(m.Content))
 	for _, c := range m.Calls {
 		var args any
@@ -120,7 +120,7 @@ func outline(m openai.ChatMessage) (outline string, texts []string) {
 }
 
 // sameButForText reports whether two messages differ only where the second has a harmless text.
-func sameButForText(hostile, twin openai.ChatMessage) bool {
+func sameButForText(hostile, twin llm.ChatMessage) bool {
 	got, gotTexts := outline(hostile)
 	want, wantTexts := outline(twin)
 	if got != want || len(gotTexts) != len(wantTexts) {

@@ -89,7 +89,7 @@ func newChatPlay(tb testing.TB, seed uint64, text func(chatPlace) string) *chatP
 	p := &chatPlay{tb: tb, draw: rand.New(rand.NewPCG(seed, 1)), text: text}
 	p.subjects, _ = events.NewSubjects("test")
 	api := modelAPIs[seed%uint64(len(modelAPIs))]
-	if api == openai.ChatCompletions {
+	if api == llm.ChatCompletions {
 		p.sameID = "call_0"
 	}
 	p.server = modeltest.New(api, func(modeltest.Request) (a modeltest.Answer) {
@@ -269,12 +269,12 @@ func (p *chatPlay) withRecords(req turn.Request) (turn.Request, func() *events.E
 }
 
 // chatModel has a history that is never shortened.
-func chatModel(endpoint *openai.Chat, chat bool) turn.Model {
+func chatModel(endpoint *llm.Chat, chat bool) turn.Model {
 	return turn.Model{Chat: endpoint, Task: "Help.", History: 1 << 20, ChatStyle: chat}
 }
 
 // run runs a turn, and adds it to the past.
-func (p *chatPlay) run(req turn.Request, endpoint *openai.Chat, chat bool) turn.Reply {
+func (p *chatPlay) run(req turn.Request, endpoint *llm.Chat, chat bool) turn.Reply {
 	req, exchange := p.withRecords(req)
 	reply, err := chatModel(endpoint, chat).Run(p.tb.Context(), req, p)
 	if err != nil && !errors.Is(err, turn.ErrAsked) || len(p.script)+len(p.server.Refusals()) > 0 {

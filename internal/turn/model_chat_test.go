@@ -31,13 +31,13 @@ func chatSeeds() uint64 {
 	return 12
 }
 
-func begins(said, with []openai.ChatMessage) bool {
-	return len(said) >= len(with) && slices.EqualFunc(said[:len(with)], with, func(a, b openai.ChatMessage) bool {
+func begins(said, with []llm.ChatMessage) bool {
+	return len(said) >= len(with) && slices.EqualFunc(said[:len(with)], with, func(a, b llm.ChatMessage) bool {
 		return a.Role == b.Role && a.Content == b.Content && a.CallID == b.CallID && reflect.DeepEqual(a.Calls, b.Calls)
 	})
 }
 
-func transcript(said []openai.ChatMessage) (text string) {
+func transcript(said []llm.ChatMessage) (text string) {
 	for _, m := range said {
 		text += fmt.Sprintln(m.Role+":", m.Content, m.Calls)
 	}
@@ -50,11 +50,11 @@ func TestSeedsRepeatWhatAChatHasSent(t *testing.T) {
 	for seed := range chatSeeds() {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			p := newChatPlay(t, seed, func(chatPlace) string { return harmless })
-			var before []openai.ChatMessage
+			var before []llm.ChatMessage
 			for n := 1; n <= 12; n++ {
 				played := p.next(true)
 				first := played.requests[0].Messages
-				context := slices.IndexFunc(first, func(m openai.ChatMessage) bool { return strings.Contains(m.Content, memo(n)) })
+				context := slices.IndexFunc(first, func(m llm.ChatMessage) bool { return strings.Contains(m.Content, memo(n)) })
 				if !begins(first, before) || context < 0 || strings.Count(transcript(first), "memo-") != 1 {
 					t.Fatalf("turn %d reads\n%s\nand the one before began with\n%s", n, transcript(first), transcript(before))
 				}
@@ -84,11 +84,11 @@ func checkWaitingCalls(t *testing.T, played chatTurn) {
 		return
 	}
 	answer := len(said) - 1
-	for said[answer].Role == openai.Tool {
+	for said[answer].Role == llm.Tool {
 		answer--
 	}
 	calls, last := said[answer].Calls, said[len(said)-1]
-	if len(calls) == 0 || calls[len(calls)-1].Function.Arguments != string(j.args) || last.Role != openai.Tool ||
+	if len(calls) == 0 || calls[len(calls)-1].Function.Arguments != string(j.args) || last.Role != llm.Tool ||
 		!strings.Contains(last.Content, "of "+j.id) || strings.Contains(last.Content, "error") {
 		t.Fatalf("when %s resumes, the model reads\n%s", j.id, text)
 	}
@@ -112,7 +112,7 @@ func TestSeedsReadTheSameAfterAnotherStyle(t *testing.T) {
 }
 
 // withoutIDs is a transcript without the ids of calls, which an endpoint makes up.
-func withoutIDs(said []openai.ChatMessage) (text string) {
+func withoutIDs(said []llm.ChatMessage) (text string) {
 	for _, m := range said {
 		text += fmt.Sprintln(m.Role, m.Content)
 		for _, c := range m.Calls {
@@ -151,7 +151,7 @@ func BenchmarkChatRequest(b *testing.B) {
 				sent = r.ContentLength
 				return response(http.StatusOK, `{"choices":[{"message":{"content":"Done."}}]}`), nil
 			})
-			m := chatModel(&openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}}, chat)
+			m := chatModel(&llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}}, chat)
 			req, _ := p.withRecords(p.request())
 			req.Events, p.over = []turn.TriggerEvent{p.mail(0)}, false
 			b.ReportAllocs()
@@ -253,7 +253,7 @@ func TestWorkIsCalledRepeatedOnlyWhileTheHistoryHasIt(t *testing.T) {
 		e.Origin.WorkKey = id
 		past.episodes = append(past.episodes, e)
 	}
-	stored := plainJSON([]openai.ChatMessage{{Role: openai.User, Content: string(plainJSON(map[string]any{"events": chatMail}))}})
+	stored := plainJSON([]llm.ChatMessage{{Role: llm.User, Content: string(plainJSON(map[string]any{"events": chatMail}))}})
 	answer := []turn.TriggerEvent{{ID: "a", Type: events.A2AMessage, Conversation: "c", Data: []byte(`"Yes"`)}}
 	req := turn.Request{Events: answer, Recollection: &past, Resume: &turn.Resume{Events: chatMail, Messages: stored}}
 	if got := lastRequest(t, req, chatDone); !strings.Contains(got, "repeated") {

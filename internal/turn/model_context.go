@@ -15,8 +15,8 @@ const minAbridged = 1 << 10
 // shrink shortens, in place, a conversation that overflowed the model's context, and reports whether it could. The
 // size of the context is unknown, so each call cuts the longest texts to half of the longest. What the model can
 // fetch again goes first, and the mail last. No message is removed: the model must know which calls it has made.
-func shrink(said []openai.ChatMessage) bool {
-	for _, texts := range []func(*openai.ChatMessage, func(string) string){editCalls, editMemory, editMail} {
+func shrink(said []llm.ChatMessage) bool {
+	for _, texts := range []func(*llm.ChatMessage, func(string) string){editCalls, editMemory, editMail} {
 		longest := 0
 		for i := range said {
 			texts(&said[i], func(text string) string { longest = max(longest, len(text)); return text })
@@ -61,8 +61,8 @@ func editJSON(value string, edit func(string) string) string {
 	return string(out)
 }
 
-func editCalls(m *openai.ChatMessage, edit func(string) string) {
-	if m.Role == openai.Tool {
+func editCalls(m *llm.ChatMessage, edit func(string) string) {
+	if m.Role == llm.Tool {
 		m.Content = edit(m.Content)
 	}
 	for i := range m.Calls {
@@ -70,14 +70,14 @@ func editCalls(m *openai.ChatMessage, edit func(string) string) {
 	}
 }
 
-func editMemory(m *openai.ChatMessage, edit func(string) string) {
+func editMemory(m *llm.ChatMessage, edit func(string) string) {
 	t := turnIn(m)
 	for key, value := range map[string]json.RawMessage{`"memory":`: t.Memory, `"thread":`: t.Thread, `"documents":`: t.Documents} {
 		m.Content = strings.Replace(m.Content, key+string(value), key+editJSON(string(value), edit), 1)
 	}
 }
 
-func editMail(m *openai.ChatMessage, edit func(string) string) {
+func editMail(m *llm.ChatMessage, edit func(string) string) {
 	t := turnIn(m)
 	for _, e := range append(t.Events, t.Resume.Events...) {
 		m.Content = strings.Replace(m.Content, `"data":`+string(e.Data), `"data":`+editJSON(string(e.Data), edit), 1)
@@ -94,8 +94,8 @@ type turnTexts struct {
 
 // turnIn decodes the turn line that m begins with, if any. A reflection has nothing to shorten: when it overflows, it
 // is retried with fewer turns.
-func turnIn(m *openai.ChatMessage) (t turnTexts) {
-	if m.Role != openai.User || json.NewDecoder(strings.NewReader(m.Content)).Decode(&t) != nil ||
+func turnIn(m *llm.ChatMessage) (t turnTexts) {
+	if m.Role != llm.User || json.NewDecoder(strings.NewReader(m.Content)).Decode(&t) != nil ||
 		len(t.Events) > 0 && t.Events[0].Type == events.ReflectionDue {
 		return turnTexts{}
 	}

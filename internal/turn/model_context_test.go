@@ -41,7 +41,7 @@ func (s *smallModel) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func (s *smallModel) run(t *testing.T, mail string, more ...tool.Tool) error {
-	m := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: s}}}, Log: slog.New(slog.NewTextHandler(&s.log, nil))}
+	m := turn.Model{Chat: &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: s}}}, Log: slog.New(slog.NewTextHandler(&s.log, nil))}
 	data, _ := json.Marshal(mail)
 	req := turn.Request{Seat: "clerk", Events: []turn.TriggerEvent{{Data: data}}, Tools: append(more, tool.Tool{Name: "shop", Outside: true})}
 	does := func(string, json.RawMessage) (json.RawMessage, error) { s.calls++; return []byte(s.result), nil }

@@ -38,7 +38,7 @@ const (
 // that every endpoint accepts and no other turn has. It returns nil for a declined run, of which later turns read
 // only the episode: its mail or a result would have them declined too.
 func (r *modelRun) exchange(reply Reply, err error) *events.ExchangeKept {
-	if errors.Is(err, openai.ErrDeclined) {
+	if errors.Is(err, llm.ErrDeclined) {
 		return nil
 	}
 	limit := max(minPastText, min(maxPastText, r.past.limit/5))
@@ -51,7 +51,7 @@ func (r *modelRun) exchange(reply Reply, err error) *events.ExchangeKept {
 	}
 	mail, rounds := pastMail(r.req, limit), pastRounds(r.said[r.at+1:], r.req.WorkKey, limit)
 	for {
-		said := slices.Concat([]openai.ChatMessage{mail}, slices.Concat(rounds...), []openai.ChatMessage{pastAnswer(answer)})
+		said := slices.Concat([]llm.ChatMessage{mail}, slices.Concat(rounds...), []llm.ChatMessage{pastAnswer(answer)})
 		encoded := encodePast(said)
 		if len(rounds) == 0 || len(encoded) <= min(maxExchange, r.past.limit/2) {
 			return &events.ExchangeKept{Since: r.past.since, Messages: encoded}
@@ -61,9 +61,9 @@ func (r *modelRun) exchange(reply Reply, err error) *events.ExchangeKept {
 }
 
 // A plainMessage has only what every endpoint knows. Its JSON is that of a ChatMessage, without the cost of keeping more.
-type plainMessage openai.ChatMessage
+type plainMessage llm.ChatMessage
 
-func encodePast(said []openai.ChatMessage) json.RawMessage {
+func encodePast(said []llm.ChatMessage) json.RawMessage {
 	past := make([]*plainMessage, len(said))
 	for i := range said {
 		past[i] = (*plainMessage)(&said[i])
@@ -72,21 +72,21 @@ func encodePast(said []openai.ChatMessage) json.RawMessage {
 	return encoded
 }
 
-func decodePast(encoded json.RawMessage) ([]openai.ChatMessage, error) {
+func decodePast(encoded json.RawMessage) ([]llm.ChatMessage, error) {
 	past := make([]plainMessage, 0, 4) // mail, a call, its result and the answer
 	err := plainjson.Unmarshal(encoded, &past)
-	said := make([]openai.ChatMessage, len(past))
+	said := make([]llm.ChatMessage, len(past))
 	for i, m := range past {
-		said[i] = openai.ChatMessage(m)
+		said[i] = llm.ChatMessage(m)
 	}
 	return said, err
 }
 
-func pastAnswer(text string) openai.ChatMessage {
+func pastAnswer(text string) llm.ChatMessage {
 	if modeltext.Blank(text) {
 		text = noAnswer
 	}
-	return openai.ChatMessage{Role: openai.Assistant, Content: text}
+	return llm.ChatMessage{Role: llm.Assistant, Content: text}
 }
 
 // pastCalls returns the calls of earlier attempts as the history keeps them, with about limit bytes of data. Of a call that may
@@ -113,7 +113,7 @@ func pastCalls(req Request, limit int) []tool.Past {
 }
 
 // pastMail is a turn line with only the mail, and the calls that earlier attempts made for it.
-func pastMail(req Request, limit int) openai.ChatMessage {
+func pastMail(req Request, limit int) llm.ChatMessage {
 	mail := slices.Clone(req.shown().Events)
 	for i, e := range mail {
 		mail[i].Data = shortJSON(e.Data, max(minPastText, limit/len(mail)))
@@ -126,9 +126,9 @@ func pastMail(req Request, limit int) openai.ChatMessage {
 	}{"turn", req.Briefing.Now, mail, pastCalls(req.withoutApprovedCall(), limit)})
 }
 
-func userLine(v any) openai.ChatMessage {
+func userLine(v any) llm.ChatMessage {
 	line, _ := plainjson.Line(v) // the turn line had the same values
-	return openai.ChatMessage{Role: openai.User, Content: string(line)}
+	return llm.ChatMessage{Role: llm.User, Content: string(line)}
 }
 
 func shortJSON(value json.RawMessage, limit int) json.RawMessage {
@@ -139,12 +139,12 @@ func shortJSON(value json.RawMessage, limit int) json.RawMessage {
 }
 
 // pastRounds returns each answer that had calls, with their results.
-func pastRounds(said []openai.ChatMessage, workKey string, limit int) (rounds [][]openai.ChatMessage) {
+func pastRounds(said []llm.ChatMessage, workKey string, limit int) (rounds [][]llm.ChatMessage) {
 	for at, m := range said {
 		if len(m.Calls) == 0 {
 			continue
 		}
-		round := []openai.ChatMessage{{Role: openai.Assistant, Content: steps.Shorten(modeltext.WithoutThoughts(m.Content), min(limit, maxPastArgs))}}
+		round := []llm.ChatMessage{{Role: llm.Assistant, Content: steps.Shorten(modeltext.WithoutThoughts(m.Content), min(limit, maxPastArgs))}}
 		for i, c := range m.Calls {
 			result := steps.Shorten(said[at+1+i].Content, min(limit, maxPastResult))
 			if steps.ReadsMemory(c.Function.Name) { // in the history, its result would outlast being forgotten
@@ -154,7 +154,7 @@ func pastRounds(said []openai.ChatMessage, workKey string, limit int) (rounds []
 			c.Function.Name = plainName(c.Function.Name)
 			c.Function.Arguments = string(shortJSON(json.RawMessage(c.Function.Arguments), min(limit, maxPastArgs)))
 			round[0].Calls = append(round[0].Calls, c)
-			round = append(round, openai.ChatMessage{Role: openai.Tool, CallID: c.ID, Content: result})
+			round = append(round, llm.ChatMessage{Role: llm.Tool, CallID: c.ID, Content: result})
 		}
 		rounds = append(rounds, round)
 	}
@@ -176,7 +176,7 @@ func plainName(name string) string {
 }
 
 // fromEpisode renders a turn that has no record: it is older than the record, or that has expired.
-func fromEpisode(e events.EpisodeRecorded, limit int) []openai.ChatMessage {
+func fromEpisode(e events.EpisodeRecorded, limit int) []llm.ChatMessage {
 	type text struct {
 		Text string `json:"text"`
 	}
@@ -190,16 +190,16 @@ func fromEpisode(e events.EpisodeRecorded, limit int) []openai.ChatMessage {
 	if e.Outcome != events.OutcomeDone {
 		answer = endedUnanswered
 	}
-	return []openai.ChatMessage{userLine(struct {
+	return []llm.ChatMessage{userLine(struct {
 		Type   string `json:"type"`
 		Events []mail `json:"events"`
 	}{"turn", []mail{{e.Began.UTC(), strings.Join(e.People, ", "), text{steps.Shorten(e.Asked, limit)}}}}), pastAnswer(answer)}
 }
 
 // leftOut stands for the turns that the history has dropped. It does not count them, so that it stays the same.
-func leftOut() []openai.ChatMessage {
-	return []openai.ChatMessage{
-		{Role: openai.User, Content: `{"type":"notice","text":"Some earlier turns of this conversation are left out here. The tool recall finds them."}` + "\n"},
-		{Role: openai.Assistant, Content: "Noted."},
+func leftOut() []llm.ChatMessage {
+	return []llm.ChatMessage{
+		{Role: llm.User, Content: `{"type":"notice","text":"Some earlier turns of this conversation are left out here. The tool recall finds them."}` + "\n"},
+		{Role: llm.Assistant, Content: "Noted."},
 	}
 }

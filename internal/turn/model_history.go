@@ -45,7 +45,7 @@ type pastTurn struct {
 
 // pastMessages is a history: the earlier turns of a conversation as messages. A nil one is empty.
 type pastMessages struct {
-	turns [][]openai.ChatMessage // oldest first
+	turns [][]llm.ChatMessage // oldest first
 	// paused is how many of them came before the work that this turn continues, whose messages the turn has in full.
 	paused int
 	// If workEnds is not 0, that many of them include the beginning of that work, whose mail then appears twice.
@@ -199,7 +199,7 @@ func window(all []pastTurn, since time.Time, limit int) (from int) {
 }
 
 // render returns the turn's messages. A record that was made under a much higher limit yields to the episode.
-func (t pastTurn) render(limit int) []openai.ChatMessage {
+func (t pastTurn) render(limit int) []llm.ChatMessage {
 	if t.size <= limit || t.episode == nil {
 		if said, err := decodePast(t.messages); err == nil {
 			return said
@@ -213,11 +213,11 @@ func (t pastTurn) render(limit int) []openai.ChatMessage {
 
 // around returns the conversation with the history in it. at is the index of the turn's own first message; what lies
 // between that and the task is the work that it continues.
-func (h *pastMessages) around(said []openai.ChatMessage, at int) []openai.ChatMessage {
+func (h *pastMessages) around(said []llm.ChatMessage, at int) []llm.ChatMessage {
 	if h == nil || len(h.turns) == 0 {
 		return said
 	}
-	type parts = [][]openai.ChatMessage
+	type parts = [][]llm.ChatMessage
 	return slices.Concat(slices.Concat(parts{said[:1]}, h.turns[:h.paused], parts{said[1:at]}, h.turns[h.paused:], parts{said[at:]})...)
 }
 
@@ -248,7 +248,7 @@ func (h *pastMessages) recap() (text string) {
 	return text
 }
 
-func textSize(said []openai.ChatMessage) (size int) {
+func textSize(said []llm.ChatMessage) (size int) {
 	for _, m := range said {
 		size += len(m.Content)
 		for _, c := range m.Calls {

@@ -14,7 +14,7 @@ const maxImageBytes = 16 << 20
 // imageWeight is about how many bytes of text take as many tokens as an image.
 const imageWeight = 6 << 10
 
-func countImages(said []openai.ChatMessage) (n, size int) {
+func countImages(said []llm.ChatMessage) (n, size int) {
 	for _, m := range said {
 		for _, image := range m.Images {
 			n, size = n+1, size+len(image.Data)
@@ -25,14 +25,14 @@ func countImages(said []openai.ChatMessage) (n, size int) {
 
 // limitImages keeps a conversation within the limits. It drops many images at once, because each change spoils the
 // endpoint's cache.
-func limitImages(said []openai.ChatMessage) {
+func limitImages(said []llm.ChatMessage) {
 	for n, size := countImages(said); n > toolresult.MaxImages || size > maxImageBytes; n, size = countImages(said) {
 		halveImages(said)
 	}
 }
 
 // halveImages drops the older half of a conversation's images, and reports whether there were any.
-func halveImages(said []openai.ChatMessage) bool {
+func halveImages(said []llm.ChatMessage) bool {
 	n, _ := countImages(said)
 	for i, left := 0, (n+1)/2; left > 0; i++ {
 		if drop := min(left, len(said[i].Images)); drop > 0 {

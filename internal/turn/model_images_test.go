@@ -15,11 +15,11 @@ import (
 )
 
 // picture begins as a PNG does.
-func picture(n int) openai.Image {
-	return openai.Image{MediaType: "image/png", Data: base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "\x89PNG\r\n\x1a\n%064d", n))}
+func picture(n int) llm.Image {
+	return llm.Image{MediaType: "image/png", Data: base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "\x89PNG\r\n\x1a\n%064d", n))}
 }
 
-func imagesIn(r modeltest.Request) (images []openai.Image) {
+func imagesIn(r modeltest.Request) (images []llm.Image) {
 	for _, m := range r.Messages {
 		images = append(images, m.Images...)
 	}
@@ -28,7 +28,7 @@ func imagesIn(r modeltest.Request) (images []openai.Image) {
 
 // looksAt has a model call a tool so many times, and returns the last request that it accepts. More than room images
 // overflow its context.
-func looksAt(t *testing.T, api openai.API, chat bool, times, room int, result func(n int) (json.RawMessage, error)) (last modeltest.Request) {
+func looksAt(t *testing.T, api llm.API, chat bool, times, room int, result func(n int) (json.RawMessage, error)) (last modeltest.Request) {
 	t.Helper()
 	calls := 0
 	server := modeltest.New(api, func(r modeltest.Request) modeltest.Answer {
@@ -48,7 +48,7 @@ func looksAt(t *testing.T, api openai.API, chat bool, times, room int, result fu
 	return last
 }
 
-var modelAPIs = []openai.API{openai.ChatCompletions, openai.Responses, openai.Anthropic}
+var modelAPIs = []llm.API{llm.ChatCompletions, llm.Responses, llm.Anthropic}
 
 // TestModelSeesImages: the images of a result reach the model as images, once, and other binary data does not.
 func TestModelSeesImages(t *testing.T) {
@@ -61,7 +61,7 @@ func TestModelSeesImages(t *testing.T) {
 		for _, err := range []error{nil, &tool.ResultError{Text: "Sheet 9", Result: result}} {
 			got := looksAt(t, api, false, 1, 20, func(int) (json.RawMessage, error) { return result, err })
 			text := got.Last().Content
-			if !slices.Equal(imagesIn(got), []openai.Image{one, two}) || !strings.Contains(text, "Sheet 9") || strings.Contains(text, one.Data) || strings.Contains(text, sound) {
+			if !slices.Equal(imagesIn(got), []llm.Image{one, two}) || !strings.Contains(text, "Sheet 9") || strings.Contains(text, one.Data) || strings.Contains(text, sound) {
 				t.Errorf("%s, %v: it got %v and %s", api, err, imagesIn(got), text)
 			}
 		}
@@ -75,7 +75,7 @@ func TestModelKeepsTheNewestImages(t *testing.T) {
 		chat       bool
 		room, want int
 	}{{false, 100, 11}, {false, 3, 2}, {true, 100, 11}, {true, 3, 2}} {
-		got := looksAt(t, openai.Anthropic, c.chat, 22, c.room, func(n int) (json.RawMessage, error) {
+		got := looksAt(t, llm.Anthropic, c.chat, 22, c.room, func(n int) (json.RawMessage, error) {
 			return fmt.Appendf(nil, `{"content":[{"type":"image","data":%q},{"type":"text","text":%q}]}`, picture(n).Data, strings.Repeat("row ", 500)), nil
 		})
 		images, first := imagesIn(got), got.Messages[2].Content

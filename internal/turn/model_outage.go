@@ -14,8 +14,8 @@ func (r *modelRun) unavailable(ctx context.Context, err error, began time.Time) 
 	if errors.As(err, new(*rateLimitError)) {
 		return false
 	}
-	if later, is := errors.AsType[*openai.LaterError](err); is {
-		return !later.Refused && !errors.Is(err, openai.ErrAborted)
+	if later, is := errors.AsType[*llm.LaterError](err); is {
+		return !later.Refused && !errors.Is(err, llm.ErrAborted)
 	}
 	return errors.Is(err, errTimeout) && errors.Is(context.Cause(ctx), errTimeout) && time.Since(began) >= r.timeout()/4
 }

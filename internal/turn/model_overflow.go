@@ -23,16 +23,16 @@ const (
 
 // askFitting is ask for endpoints that do not say when a request is too long. If one fails for no known reason, and
 // length turns out to be the reason, it shortens said and the history. It changes neither unless that brings an answer.
-func (r *modelRun) askFitting(ctx context.Context, said []openai.ChatMessage, functions []openai.Function) (openai.ChatMessage, error) {
+func (r *modelRun) askFitting(ctx context.Context, said []llm.ChatMessage, functions []llm.Function) (llm.ChatMessage, error) {
 	answer, err := r.ask(ctx, said, functions)
 	if r.route.Size < minOverflow {
 		return answer, err
 	}
 	trials := outageTrials
-	if errors.Is(err, openai.ErrBadRequest) {
+	if errors.Is(err, llm.ErrBadRequest) {
 		trials = 1
 	}
-	for ; errors.Is(err, openai.ErrUnexplained); trials-- {
+	for ; errors.Is(err, llm.ErrUnexplained); trials-- {
 		if trials == 0 {
 			return r.askShorter(ctx, said, functions, err)
 		}
@@ -47,14 +47,14 @@ func (r *modelRun) askFitting(ctx context.Context, said []openai.ChatMessage, fu
 
 // answersShort reports whether a model answers a request with the task and the tools alone. That answer is paid for, but
 // neither shown nor recorded: a later attempt would resume from it.
-func (r *modelRun) answersShort(ctx context.Context, task openai.ChatMessage, functions []openai.Function) bool {
+func (r *modelRun) answersShort(ctx context.Context, task llm.ChatMessage, functions []llm.Function) bool {
 	size := r.route.Size
 	defer func() { r.route.Size = size }()
 	r.route.Size = 0 // a rate limit that this request meets is for everybody
-	said := []openai.ChatMessage{task, {Role: openai.User, Content: `This is a test of the connection. Call no tool, and answer "OK".`}}
-	_, err := r.route.Ask(ctx, func(ctx context.Context, m provider.Model) (openai.ChatMessage, error) {
+	said := []llm.ChatMessage{task, {Role: llm.User, Content: `This is a test of the connection. Call no tool, and answer "OK".`}}
+	_, err := r.route.Ask(ctx, func(ctx context.Context, m provider.Model) (llm.ChatMessage, error) {
 		if err := r.mayAsk(ctx); err != nil {
-			return openai.ChatMessage{}, err
+			return llm.ChatMessage{}, err
 		}
 		answer, err := tracedAnswer(ctx, m.Chat, said, functions)
 		meter.From(ctx).AnsweredAt(answer.Usage, m.Price)
@@ -65,7 +65,7 @@ func (r *modelRun) answersShort(ctx context.Context, task openai.ChatMessage, fu
 
 // askShorter asks with ever shorter copies of the conversation, and keeps the one that is answered. If none is, the
 // failure of the whole one stands.
-func (r *modelRun) askShorter(ctx context.Context, said []openai.ChatMessage, functions []openai.Function, failure error) (openai.ChatMessage, error) {
+func (r *modelRun) askShorter(ctx context.Context, said []llm.ChatMessage, functions []llm.Function, failure error) (llm.ChatMessage, error) {
 	past, size, shorter := r.past, r.route.Size, cloneMessages(said)
 	if past != nil {
 		r.past = new(*past)
@@ -77,18 +77,18 @@ func (r *modelRun) askShorter(ctx context.Context, said []openai.ChatMessage, fu
 			r.logShortened(size, failure)
 			return answer, nil
 		}
-		if !errors.Is(err, openai.ErrUnexplained) && !errors.Is(err, openai.ErrContextLength) {
+		if !errors.Is(err, llm.ErrUnexplained) && !errors.Is(err, llm.ErrContextLength) {
 			r.past = past
-			return openai.ChatMessage{}, err
+			return llm.ChatMessage{}, err
 		}
 	}
 	r.past = past
 	r.measure(r.prompted(said)) // a rate limit is judged by the request whose failure stands
-	return openai.ChatMessage{}, failure
+	return llm.ChatMessage{}, failure
 }
 
 // keepWhole returns a function that gives said and the history back what is cut from them after this call.
-func (r *modelRun) keepWhole(said []openai.ChatMessage) (restore func()) {
+func (r *modelRun) keepWhole(said []llm.ChatMessage) (restore func()) {
 	whole, past := cloneMessages(said), r.past
 	if past != nil {
 		past = new(*past)
@@ -102,7 +102,7 @@ func (r *modelRun) keepWhole(said []openai.ChatMessage) (restore func()) {
 }
 
 // cloneMessages returns a copy that shrink can change without changing said.
-func cloneMessages(said []openai.ChatMessage) []openai.ChatMessage {
+func cloneMessages(said []llm.ChatMessage) []llm.ChatMessage {
 	clone := slices.Clone(said)
 	for i := range clone {
 		clone[i].Calls = slices.Clone(clone[i].Calls)

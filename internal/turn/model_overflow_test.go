@@ -73,10 +73,10 @@ func (l *longTurn) run(t *testing.T, fails func(request string) int) (err error)
 	req.Events[0].Attachments = make([]events.Attachment, l.files)
 	req = req.WithFilesOf([]byte(words(2000)))
 	m := turn.Model{
-		Chat:    &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}},
+		Chat:    &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}},
 		History: 32_000, Log: slog.New(slog.NewTextHandler(&l.log, nil)),
 	}
-	chats := []*openai.Chat{m.Chat}
+	chats := []*llm.Chat{m.Chat}
 	for name := range strings.FieldsSeq(l.fallback) {
 		next := *m.Chat
 		next.Model = name
@@ -150,7 +150,7 @@ func TestRefusalWithAnotherCauseStands(t *testing.T) {
 			}
 			return 0
 		})
-		if !errors.Is(err, openai.ErrBadRequest) || strings.Contains(err.Error(), "shorten") || c.turn.requests != c.requests {
+		if !errors.Is(err, llm.ErrBadRequest) || strings.Contains(err.Error(), "shorten") || c.turn.requests != c.requests {
 			t.Errorf("%s: after %d requests: %v", name, c.turn.requests, err)
 		}
 	}
@@ -177,7 +177,7 @@ func TestFewShortRequestsArePaidFor(t *testing.T) {
 func TestARateLimitOnAShortRequestIsForEverybody(t *testing.T) {
 	t.Parallel()
 	requests := 0
-	chat := &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example"}}
+	chat := &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example"}}
 	chat.Client.Transport = limitedEndpoint(func(*http.Request) (*http.Response, error) {
 		if requests++; requests == 1 {
 			return response(http.StatusBadRequest, ""), nil
@@ -202,7 +202,7 @@ func TestARateLimitOnAShortRequestIsForEverybody(t *testing.T) {
 func TestALargeRequestYieldsAfterAShortOneHasFailed(t *testing.T) {
 	t.Parallel()
 	requests := 0
-	chat := &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example"}}
+	chat := &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example"}}
 	chat.Client.Transport = limitedEndpoint(func(*http.Request) (*http.Response, error) {
 		if requests++; requests%4 == 2 { // each model gets the large request, and then the short one
 			return response(http.StatusTooManyRequests, ""), nil
@@ -230,7 +230,7 @@ func TestARateLimitIsJudgedByTheRequestWhoseFailureStands(t *testing.T) {
 		"the copies fail like the whole": {http.StatusInternalServerError, true},
 		"a copy meets a limit":           {http.StatusTooManyRequests, false},
 	} {
-		chat := &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example"}}
+		chat := &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example"}}
 		fallback := *chat
 		chat.Client.Transport = limitedEndpoint(func(r *http.Request) (*http.Response, error) {
 			switch body, _ := io.ReadAll(r.Body); {
@@ -269,7 +269,7 @@ func TestALostSeatSendsNoShortRequest(t *testing.T) {
 func TestASeatThatIsLostDuringTheCheckOfItsBudgetAsksNoModel(t *testing.T) {
 	t.Parallel()
 	l, checks := &scriptedModel{answers: []string{`{"content":"Done."}`}}, 0
-	m := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: l}}}}
+	m := turn.Model{Chat: &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: l}}}}
 	_, err := m.Run(t.Context(), turn.Request{}, asks{nil, func() bool { checks++; return checks > 1 }})
 	if !errors.Is(err, turn.ErrFenced) || l.last != nil {
 		t.Errorf("got %v, and the model read %v", err, l.last)
@@ -286,7 +286,7 @@ func TestAShortRequestCountsTowardsTheCap(t *testing.T) {
 		return response(http.StatusOK, `{"choices":[{"message":{"content":"OK"}}],"usage":{"prompt_tokens":19,"completion_tokens":1}}`), nil
 	})
 	run := func(_ *spender, ctx context.Context, req turn.Request, calls turn.Calls) error {
-		_, err := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}}}.Run(ctx, req, calls)
+		_, err := turn.Model{Chat: &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}}}.Run(ctx, req, calls)
 		return err
 	}
 	spending(t, modelRole+"budget: {tokens: {day: 15}}", 0, run, func(t *testing.T, s *spender) {
@@ -303,7 +303,7 @@ func TestAKnownFailureOfAShortenedRequestStands(t *testing.T) {
 	t.Parallel()
 	l := &longTurn{mail: 8000}
 	err := l.run(t, func(string) int { return map[int]int{1: 400, 3: 400, 4: 401}[l.requests] })
-	if !errors.Is(err, openai.ErrKeyRefused) {
+	if !errors.Is(err, llm.ErrKeyRefused) {
 		t.Errorf("after %d requests: %v", l.requests, err)
 	}
 }
@@ -351,7 +351,7 @@ func TestOverflowStandsIfTheFallbackFails(t *testing.T) {
 	t.Parallel()
 	for _, status := range []int{401, 413, 429, 529} {
 		l := longTurn{fallback: "roomy"}
-		if err := l.run(t, overflowsFirst(status)); !errors.Is(err, openai.ErrContextLength) || errors.As(err, new(*openai.LaterError)) {
+		if err := l.run(t, overflowsFirst(status)); !errors.Is(err, llm.ErrContextLength) || errors.As(err, new(*llm.LaterError)) {
 			t.Errorf("%d: %v", status, err)
 		}
 	}

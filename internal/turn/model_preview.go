@@ -24,7 +24,7 @@ type modelPreview struct {
 }
 
 // answerShown asks the model, and shows what it writes unless a reviewer is to see that first.
-func (r *modelRun) answerShown(ctx context.Context, chat *openai.Chat, said []openai.ChatMessage, functions []openai.Function) (openai.ChatMessage, error) {
+func (r *modelRun) answerShown(ctx context.Context, chat *llm.Chat, said []llm.ChatMessage, functions []llm.Function) (llm.ChatMessage, error) {
 	to := preview.From(ctx)
 	if to == nil || r.Review != "" {
 		return tracedAnswer(ctx, chat, said, functions)

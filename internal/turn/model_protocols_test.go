@@ -33,8 +33,8 @@ func TestModelIsCorrectedInEachProtocol(t *testing.T) {
 func TestModelRunsManyTurnsAtOnce(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		server := modeltest.New(openai.ChatCompletions, func(r modeltest.Request) modeltest.Answer {
-			if r.Last().Role == openai.Tool {
+		server := modeltest.New(llm.ChatCompletions, func(r modeltest.Request) modeltest.Answer {
+			if r.Last().Role == llm.Tool {
 				return modeltest.Answer{Text: "<think>Hm.</think>" + r.Last().Content}
 			}
 			return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__read"}, {Name: "shop__read"}}}
@@ -58,7 +58,7 @@ func TestModelWaitsForASlowMachine(t *testing.T) {
 	t.Parallel()
 	for timeout, want := range map[time.Duration]time.Duration{0: 5 * time.Minute, 8 * time.Minute: 5 * time.Minute, time.Hour: 30 * time.Minute} {
 		synctest.Test(t, func(t *testing.T) {
-			server := modeltest.New(openai.ChatCompletions, func(modeltest.Request) modeltest.Answer {
+			server := modeltest.New(llm.ChatCompletions, func(modeltest.Request) modeltest.Answer {
 				return modeltest.Answer{Text: "Seen.", Fault: modeltest.Stalled}
 			})
 			began := time.Now()

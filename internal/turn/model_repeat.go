@@ -50,7 +50,7 @@ func (g *repeatGuard) Call(ctx context.Context, id, name string, args json.RawMe
 		return nil, err
 	}
 	value, err := g.Calls.Call(ctx, id, name, args)
-	if refusal.Of(err) != nil { // nothing happened
+	if errcode.Of(err) != nil { // nothing happened
 		g.mu.Lock()
 		defer g.mu.Unlock()
 		g.made[same]--

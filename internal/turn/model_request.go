@@ -55,11 +55,11 @@ type modelRun struct {
 	route *provider.Route
 	shown modelPreview // of the last answer
 
-	said []openai.ChatMessage // the task, the work that the turn continues, and from at on the turn
+	said []llm.ChatMessage // the task, the work that the turn continues, and from at on the turn
 	at   int
 	past *pastMessages
-	sent []openai.ChatMessage // the last request
-	next []openai.ChatMessage // the next request, if it is known without rendering said again
+	sent []llm.ChatMessage // the last request
+	next []llm.ChatMessage // the next request, if it is known without rendering said again
 
 	awaitSteps func(context.Context) // waits until the last round is stored; nil if there is nothing to wait for
 
@@ -79,7 +79,7 @@ type modelRun struct {
 
 // answer returns what the model says next, and may shorten said to get it. It waits for an endpoint that is not
 // available in later attempts, and once the run has begun, for then the turn may not be run again (B1).
-func (r *modelRun) answer(ctx context.Context, said []openai.ChatMessage, functions []openai.Function) (_ openai.ChatMessage, err error) {
+func (r *modelRun) answer(ctx context.Context, said []llm.ChatMessage, functions []llm.Function) (_ llm.ChatMessage, err error) {
 	if r.rounds > 0 || r.reviewing { // so that a crash loses at most this round
 		r.awaitSteps = steps.From(ctx).BeginSync()
 	}
@@ -90,10 +90,10 @@ func (r *modelRun) answer(ctx context.Context, said []openai.ChatMessage, functi
 	var overflow error // of a model that the conversation does not fit at all
 	for broken, shrinks, backoff := 0, 0, modelSoon; ; {
 		answer, err := r.askFitting(ctx, said, functions)
-		var later *openai.LaterError
+		var later *llm.LaterError
 		again, wait := false, backoff
 		switch {
-		case errors.Is(err, openai.ErrContextLength):
+		case errors.Is(err, llm.ErrContextLength):
 			if shrinks++; shrinks <= maxShrinks && r.shrink(said) {
 				continue
 			}
@@ -105,13 +105,13 @@ func (r *modelRun) answer(ctx context.Context, said []openai.ChatMessage, functi
 			}
 		case overflow != nil && errors.As(err, &later):
 			err = fmt.Errorf("%w; and its fallback: %s", overflow, err.Error()) // as text, so that one mail cannot make the seat wait
-		case errors.Is(err, openai.ErrNoMessage), errors.Is(err, openai.ErrAborted):
+		case errors.Is(err, llm.ErrNoMessage), errors.Is(err, llm.ErrAborted):
 			broken++
 			again = broken < maxBrokenAnswers
 		case errors.As(err, &later):
 			again, wait = r.begun || r.req.Attempt > promptAttempts && !later.Refused, max(backoff, later.After)
-			again = again || later.Limited && r.req.rehearsed && !errors.Is(err, openai.ErrNoCredit) // it has no inbox to wait in
-			ofAccount := errors.Is(err, openai.ErrNoCredit) || errors.Is(err, provider.ErrBusy)
+			again = again || later.Limited && r.req.rehearsed && !errors.Is(err, llm.ErrNoCredit) // it has no inbox to wait in
+			ofAccount := errors.Is(err, llm.ErrNoCredit) || errors.Is(err, provider.ErrBusy)
 			large := later.Limited && !ofAccount && r.route.Size > provider.Large
 			if large && r.req.sizing != nil && r.req.sizing.shorten && shrinks < maxShrinks && r.shrink(said) {
 				shrinks++ // under a limit for everybody the shorter request fails too, and the next attempt has the whole again
@@ -138,18 +138,18 @@ func (r *modelRun) answer(ctx context.Context, said []openai.ChatMessage, functi
 }
 
 // ask asks the first model that is available.
-func (r *modelRun) ask(ctx context.Context, said []openai.ChatMessage, functions []openai.Function) (openai.ChatMessage, error) {
+func (r *modelRun) ask(ctx context.Context, said []llm.ChatMessage, functions []llm.Function) (llm.ChatMessage, error) {
 	if r.sent, r.next = r.next, nil; r.sent == nil {
 		r.sent = r.prompted(said)
 	}
 	r.measure(r.sent)
-	return r.route.Ask(ctx, func(ctx context.Context, m provider.Model) (openai.ChatMessage, error) {
+	return r.route.Ask(ctx, func(ctx context.Context, m provider.Model) (llm.ChatMessage, error) {
 		return r.request(ctx, m, r.sent, functions)
 	})
 }
 
 // measure notes the size of the next request, for those who judge a rate limit by it.
-func (r *modelRun) measure(prompt []openai.ChatMessage) {
+func (r *modelRun) measure(prompt []llm.ChatMessage) {
 	r.route.Size = requestSize(prompt[1:])
 	if r.req.sizing != nil {
 		r.req.sizing.size = r.route.Size
@@ -172,9 +172,9 @@ func (r *modelRun) mayAsk(ctx context.Context) error {
 }
 
 // request makes one request, if it may.
-func (r *modelRun) request(ctx context.Context, m provider.Model, said []openai.ChatMessage, functions []openai.Function) (openai.ChatMessage, error) {
+func (r *modelRun) request(ctx context.Context, m provider.Model, said []llm.ChatMessage, functions []llm.Function) (llm.ChatMessage, error) {
 	if err := r.mayAsk(ctx); err != nil {
-		return openai.ChatMessage{}, err
+		return llm.ChatMessage{}, err
 	}
 	if m.Chat.Model != r.model { // another model counts other tokens
 		r.model, r.prompt = m.Chat.Model, promptSize{}
@@ -208,7 +208,7 @@ func (r *modelRun) checkTools() {
 
 // checkPrompt warns if the endpoint silently drops what does not fit, as Ollama does. The signs are not certain enough
 // to fail a turn.
-func (r *modelRun) checkPrompt(used *openai.TokenUsage) {
+func (r *modelRun) checkPrompt(used *llm.TokenUsage) {
 	if used == nil || !used.Reported || r.warned || r.Log == nil {
 		return
 	}

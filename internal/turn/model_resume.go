@@ -17,13 +17,13 @@ const maxConversation = 8 << 20
 func (r *modelRun) open(ctx context.Context) error {
 	req := r.req
 	_, task := r.Instructions(req)
-	r.said = []openai.ChatMessage{{Role: openai.System, Content: task}}
-	var earlier []openai.ChatMessage
+	r.said = []llm.ChatMessage{{Role: llm.System, Content: task}}
+	var earlier []llm.ChatMessage
 	continues := req.Resume != nil && json.Unmarshal(req.Resume.Messages, &earlier) == nil && len(earlier) > 0
 	r.past = r.history(ctx, req, continues) // first, since the memory leaves out what this has
 	if continues {
 		// Some chat templates refuse a user's message directly after a tool's.
-		waiting := openai.ChatMessage{Role: openai.Assistant, Content: waitingForResult}
+		waiting := llm.ChatMessage{Role: llm.Assistant, Content: waitingForResult}
 		r.said, req.Resume = append(slices.Concat(r.said, earlier), waiting), nil
 	}
 	if r.ChatStyle {
@@ -33,7 +33,7 @@ func (r *modelRun) open(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.at, r.said = len(r.said), append(r.said, openai.ChatMessage{Role: openai.User, Content: string(line)})
+	r.at, r.said = len(r.said), append(r.said, llm.ChatMessage{Role: llm.User, Content: string(line)})
 	return addFiles(ctx, r.req, r.said)
 }
 
@@ -57,7 +57,7 @@ func (r Request) offers(name string) bool {
 }
 
 // prompted returns what the endpoint gets for said.
-func (r *modelRun) prompted(said []openai.ChatMessage) []openai.ChatMessage {
+func (r *modelRun) prompted(said []llm.ChatMessage) []llm.ChatMessage {
 	if r.reviewing {
 		return said
 	}
@@ -74,7 +74,7 @@ func (r *modelRun) prompted(said []openai.ChatMessage) []openai.ChatMessage {
 
 // continued returns the last request with the round that answered it, so that a chat's history is rendered once for all
 // rounds. It returns nil if prompted is needed: images may have left the earlier messages to make room.
-func (r *modelRun) continued(round []openai.ChatMessage) []openai.ChatMessage {
+func (r *modelRun) continued(round []llm.ChatMessage) []llm.ChatMessage {
 	if images, _ := countImages(r.sent); !r.ChatStyle || images > 0 {
 		return nil
 	}
@@ -82,12 +82,12 @@ func (r *modelRun) continued(round []openai.ChatMessage) []openai.ChatMessage {
 }
 
 // shrink shortens a request that overflowed the model's context: the history while that is the longer part.
-func (r *modelRun) shrink(said []openai.ChatMessage) bool {
+func (r *modelRun) shrink(said []llm.ChatMessage) bool {
 	return !r.reviewing && r.past.halve(textSize(said[1:])) || shrink(said) || !r.reviewing && r.past.halve(0)
 }
 
 // storedMessages encodes a conversation for a resume, without the task. It returns nil if that cannot be made to fit.
-func storedMessages(said []openai.ChatMessage) json.RawMessage {
+func storedMessages(said []llm.ChatMessage) json.RawMessage {
 	for range maxShrinks {
 		if stored, err := json.Marshal(said[1:]); err != nil || len(stored) <= maxConversation {
 			return stored

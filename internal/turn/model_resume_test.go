@@ -17,8 +17,8 @@ import (
 func TestResumeKeepsFilesInTheirMessage(t *testing.T) {
 	t.Parallel()
 	l := &scriptedModel{answers: []string{`{"content":"Done."}`}}
-	m := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: l}}}}
-	run := func(req turn.Request) []openai.ChatMessage {
+	m := turn.Model{Chat: &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: l}}}}
+	run := func(req turn.Request) []llm.ChatMessage {
 		if _, err := m.Run(t.Context(), req.WithAnyFile(), asks{nil, func() bool { return false }}); err != nil {
 			t.Fatal(err)
 		}
@@ -29,7 +29,7 @@ func TestResumeKeepsFilesInTheirMessage(t *testing.T) {
 	}
 	first := run(turn.Request{Events: mail("order")})[1].Content
 	line, _, _ := strings.Cut(first, "\n")
-	stored, _ := json.Marshal([]openai.ChatMessage{{Role: openai.User, Content: line + "\n"}})
+	stored, _ := json.Marshal([]llm.ChatMessage{{Role: llm.User, Content: line + "\n"}})
 
 	said := run(turn.Request{Events: mail("answer"), Resume: &turn.Resume{Events: mail("order"), Results: mail("unseen"), Messages: stored}})
 	if said[1].Content != first || !strings.Contains(first, `"order.txt","text":"hello"`) || !strings.Contains(first, `{"attachment":"film","left_out":"too long"}`) {
@@ -47,7 +47,7 @@ func TestFilesOfAnEarlierResumeReturnToItsMessage(t *testing.T) {
 	}
 	req := turn.Request{Resume: &turn.Resume{Events: mail("order"), Results: mail("result")}}
 	const line = `{"resume":{"events":[{"id":"order"}],"results":[{"id":"result"}]}}`
-	said := []openai.ChatMessage{{Role: openai.User, Content: line}, {Role: openai.User}}
+	said := []llm.ChatMessage{{Role: llm.User, Content: line}, {Role: llm.User}}
 	if err := turn.AddFiles(t.Context(), req.WithAnyFile(), said); err != nil || len(said[0].Files) != 2 {
 		t.Errorf("got %+v, %v", said, err)
 	}
@@ -63,7 +63,7 @@ func TestDroppedReasoningIsLogged(t *testing.T) {
 	})
 	for stored, want := range map[string]bool{`[{"role":"assistant","content":"Hm.","signature":"stale"}]`: true, `[]`: false} {
 		var log strings.Builder
-		m := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}}, Log: slog.New(slog.NewTextHandler(&log, nil))}
+		m := turn.Model{Chat: &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}}, Log: slog.New(slog.NewTextHandler(&log, nil))}
 		_, err := m.Run(t.Context(), turn.Request{Resume: &turn.Resume{Messages: []byte(stored)}}, asks{nil, func() bool { return false }})
 		if err != nil || strings.Contains(log.String(), "model_reasoning_dropped") != want {
 			t.Errorf("%s: %v; logged %q", stored, err, &log)

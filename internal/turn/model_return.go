@@ -15,10 +15,10 @@ const returnedNotice = `,"notice":"The conversation was with a person of your co
 //
 // A history has no record of a return. But no agent runs while a person has the conversation, so the agent's next turn
 // proves it. That turn gets the same notice in every later request, which keeps the history cacheable.
-func withReturns(said []openai.ChatMessage) []openai.ChatMessage {
+func withReturns(said []llm.ChatMessage) []llm.ChatMessage {
 	told := slices.Clone(said)
 	for i, m := range said {
-		if m.Role != openai.User || i == 0 {
+		if m.Role != llm.User || i == 0 {
 			continue
 		}
 
@@ -36,30 +36,30 @@ func withReturns(said []openai.ChatMessage) []openai.ChatMessage {
 
 // endsWithPerson reports whether the last turn of said is a PersonTurn. Its note does not prove that, since a customer can
 // have a model repeat any text. Its line does: an agent's line has the time before the mail, and an episode's mail has no id.
-func endsWithPerson(said []openai.ChatMessage) bool {
+func endsWithPerson(said []llm.ChatMessage) bool {
 	end := len(said) - 1
 	if end == 0 || !isPersonsNote(said[end]) {
 		return false
 	}
 	line := said[end-1]
 
-	return line.Role == openai.User && strings.HasPrefix(line.Content, `{"type":"turn","events":[{"id":`)
+	return line.Role == llm.User && strings.HasPrefix(line.Content, `{"type":"turn","events":[{"id":`)
 }
 
 // isPersonsNote reports whether m has the words of a PersonTurn's note.
-func isPersonsNote(m openai.ChatMessage) bool {
-	return m.Role == openai.Assistant && strings.HasPrefix(m.Content, "(") && strings.Contains(m.Content, ", a person of the company, ")
+func isPersonsNote(m llm.ChatMessage) bool {
+	return m.Role == llm.Assistant && strings.HasPrefix(m.Content, "(") && strings.Contains(m.Content, ", a person of the company, ")
 }
 
 // endsByEscalating reports whether the last turn of said has passed the conversation to a person.
-func endsByEscalating(said []openai.ChatMessage) bool {
+func endsByEscalating(said []llm.ChatMessage) bool {
 	end := len(said) - 1
 	if said[end].Content != waitingForResult || end == 0 {
 		return false
 	}
 
 	answer := end - 1
-	for answer > 0 && said[answer].Role == openai.Tool {
+	for answer > 0 && said[answer].Role == llm.Tool {
 		answer--
 	}
 

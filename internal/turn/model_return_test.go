@@ -14,16 +14,16 @@ import (
 
 func TestTheFirstTurnAfterAPersonReadsOfTheReturn(t *testing.T) {
 	t.Parallel()
-	type messages = []openai.ChatMessage
+	type messages = []llm.ChatMessage
 	req := turn.Request{Events: []turn.TriggerEvent{{ID: "m", Type: events.TaskAssigned, Data: []byte(`"Hi"`)}}}
 	req.Briefing.Now = "2026-03-02T09:00:00Z"
 	mail := turn.PastMail(req, 1000)
 
-	answers := func(text string) messages { return messages{mail, {Role: openai.Assistant, Content: text}} }
+	answers := func(text string) messages { return messages{mail, {Role: llm.Assistant, Content: text}} }
 	waits := func(tool, result string) messages {
-		call := openai.ChatMessage{Role: openai.Assistant, Calls: make([]openai.FunctionCall, 1)}
+		call := llm.ChatMessage{Role: llm.Assistant, Calls: make([]llm.FunctionCall, 1)}
 		call.Calls[0].Function.Name = tool
-		return slices.Insert(answers(chatstyle.Paused), 1, call, openai.ChatMessage{Role: openai.Tool, Content: result})
+		return slices.Insert(answers(chatstyle.Paused), 1, call, llm.ChatMessage{Role: llm.Tool, Content: result})
 	}
 
 	const started = `{"id":"job-7","next":"` + chatStopNow + `"}`

@@ -15,7 +15,7 @@ import (
 )
 
 // recordAnswer adds one request to the record.
-func (r *modelRun) recordAnswer(ctx context.Context, began time.Time, answer openai.ChatMessage, microUSD int64, err error) {
+func (r *modelRun) recordAnswer(ctx context.Context, began time.Time, answer llm.ChatMessage, microUSD int64, err error) {
 	recorder := steps.From(ctx)
 	if recorder == nil {
 		return
@@ -45,9 +45,9 @@ func (r *modelRun) recordAnswer(ctx context.Context, began time.Time, answer ope
 
 // replay adds to the conversation what earlier attempts have got done. It returns their last answer if nothing had
 // followed it yet.
-func (r *modelRun) replay(taken []events.TurnStep) (last *openai.ChatMessage, err error) {
+func (r *modelRun) replay(taken []events.TurnStep) (last *llm.ChatMessage, err error) {
 	for len(taken) > 0 {
-		s, answer := taken[0], openai.ChatMessage{Role: openai.Assistant, Content: taken[0].Text}
+		s, answer := taken[0], llm.ChatMessage{Role: llm.Assistant, Content: taken[0].Text}
 		switch {
 		case s.Calls > 0:
 			results, err := replayCalls(&answer, s, taken[1:1+s.Calls])
@@ -76,7 +76,7 @@ var errDamagedSteps = errors.New("the recorded steps of the last attempt do not 
 
 // replayCalls decodes an answer with calls, and returns their results in its order. Steps are in the order in which
 // calls ended.
-func replayCalls(answer *openai.ChatMessage, s events.TurnStep, made []events.TurnStep) (results []openai.ChatMessage, err error) {
+func replayCalls(answer *llm.ChatMessage, s events.TurnStep, made []events.TurnStep) (results []llm.ChatMessage, err error) {
 	if json.Unmarshal(s.Message, answer) != nil || len(answer.Calls) != len(made) {
 		return nil, errDamagedSteps
 	}
@@ -94,8 +94,8 @@ func replayCalls(answer *openai.ChatMessage, s events.TurnStep, made []events.Tu
 }
 
 // resultOf returns what the model reads of a call.
-func resultOf(id string, value json.RawMessage, failure string) openai.ChatMessage {
-	result := openai.ChatMessage{Role: openai.Tool, CallID: id}
+func resultOf(id string, value json.RawMessage, failure string) llm.ChatMessage {
+	result := llm.ChatMessage{Role: llm.Tool, CallID: id}
 	if failure == "" || len(value) > 0 { // a browser shows the page on which it failed
 		result.Content, result.Images = toolresult.SplitBinary(value)
 	}

@@ -40,7 +40,7 @@ func TestARoundIsStoredBeforeTheNextRequest(t *testing.T) {
 		defer stop()
 		writing.Go(func() { writer.Run(ctx) })
 		var storedAt []int32
-		model := modeltest.New(openai.ChatCompletions, func(modeltest.Request) modeltest.Answer {
+		model := modeltest.New(llm.ChatCompletions, func(modeltest.Request) modeltest.Answer {
 			storedAt = append(storedAt, shell.stored.Load())
 			if len(storedAt) < 3 {
 				return modeltest.Answer{Calls: []modeltest.Call{{Name: "unknown"}}}

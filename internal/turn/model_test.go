@@ -22,11 +22,11 @@ import (
 type scriptedModel struct {
 	answers []string // messages
 	read    []string // the last message of each question
-	last    []openai.ChatMessage
+	last    []llm.ChatMessage
 }
 
 func (l *scriptedModel) RoundTrip(r *http.Request) (*http.Response, error) {
-	var asked struct{ Messages []openai.ChatMessage }
+	var asked struct{ Messages []llm.ChatMessage }
 	if err := json.NewDecoder(r.Body).Decode(&asked); err != nil {
 		return nil, err
 	}
@@ -103,7 +103,7 @@ func TestModel(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				l := &scriptedModel{answers: c.answers}
-				m := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Model: "m", Client: http.Client{Transport: l}}}, Timeout: time.Minute}
+				m := turn.Model{Chat: &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Model: "m", Client: http.Client{Transport: l}}}, Timeout: time.Minute}
 				called := false
 				does := func(tool string, args json.RawMessage) (json.RawMessage, error) {
 					called = true
@@ -129,7 +129,7 @@ func TestModel(t *testing.T) {
 func TestModelAsksLast(t *testing.T) {
 	t.Parallel()
 	l := &scriptedModel{answers: []string{`{"tool_calls":[{"id":"1","function":{"name":"ask"}},{"id":"2","function":{"name":"recall"}},{"id":"3","function":{"name":"send"}}]}`, `{"content":"Done."}`}}
-	m := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Model: "m", Client: http.Client{Transport: l}}}}
+	m := turn.Model{Chat: &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Model: "m", Client: http.Client{Transport: l}}}}
 	var called []string
 	does := func(tool string, _ json.RawMessage) (json.RawMessage, error) {
 		called = append(called, tool)
@@ -148,7 +148,7 @@ func TestModelGoesOnAfterOddArguments(t *testing.T) {
 	for _, args := range []string{``, `null`, `[1]`, `"boat"`, `{"query":`, `{"query":1} {}`} {
 		written, _ := json.Marshal(args)
 		l := &scriptedModel{answers: []string{`{"tool_calls":[{"id":"1","function":{"name":"recall","arguments":` + string(written) + `}}]}`, `{"content":"Done."}`}}
-		m := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Model: "m", Client: http.Client{Transport: l}}}}
+		m := turn.Model{Chat: &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Model: "m", Client: http.Client{Transport: l}}}}
 		refuses := func(string, json.RawMessage) (json.RawMessage, error) { return nil, errors.New("write them again") }
 		reply, err := m.Run(t.Context(), turn.Request{Seat: "writer", Tools: []tool.Tool{{Name: "recall"}}, Attempt: 1}, asks{refuses, func() bool { return false }})
 		if err != nil || string(reply.JSON) != `{"text":"Done."}` {
@@ -178,7 +178,7 @@ func TestReviewer(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			l := &scriptedModel{answers: c.answers}
-			m := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Model: "m", Client: http.Client{Transport: l}}}, Review: "Days must be right."}
+			m := turn.Model{Chat: &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Model: "m", Client: http.Client{Transport: l}}}, Review: "Days must be right."}
 			reply, err := m.Run(t.Context(), turn.Request{Seat: "writer"}, asks{nil, func() bool { return false }})
 			if string(reply.JSON) != c.want || (err == nil) != (c.fails == "") || err != nil && !strings.Contains(err.Error(), c.fails) {
 				t.Errorf("%s: got %s, %v; want %s %s", name, reply.JSON, err, c.want, c.fails)
@@ -235,7 +235,7 @@ func TestModelWaitsForItsEndpoint(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				endpoint := away{time.Now().Add(5 * time.Minute), c.status, &scriptedModel{answers: c.answers, read: c.asked}}
-				m := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}}}
+				m := turn.Model{Chat: &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}}}
 				does := func(string, json.RawMessage) (json.RawMessage, error) { return json.RawMessage(`{}`), nil }
 				reply, err := m.Run(t.Context(), turn.Request{Seat: "writer", Attempt: c.attempt, Tools: []tool.Tool{recall}}, asks{does, func() bool { return false }})
 				if c.fails != (err != nil) || !c.fails && string(reply.JSON) != `{"text":"Done."}` {
@@ -252,7 +252,7 @@ func TestAKeyThatIsRevokedInMidTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		recall := tool.New("recall", "Searches.", false, func(context.Context, tool.Call, struct{}) (any, error) { return nil, nil })
 		endpoint := away{time.Now().Add(time.Hour), 401, &scriptedModel{answers: []string{`{"tool_calls":[{"id":"1","function":{"name":"recall","arguments":"{}"}}]}`}}}
-		m := turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}}}
+		m := turn.Model{Chat: &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint}}}}
 		does := func(string, json.RawMessage) (json.RawMessage, error) { return json.RawMessage(`{}`), nil }
 		_, err := m.Run(t.Context(), turn.Request{Seat: "writer", Attempt: 1, Tools: []tool.Tool{recall}}, asks{does, func() bool { return false }})
 		if !errors.As(err, new(*turn.WaitError)) || !strings.Contains(err.Error(), "401") {

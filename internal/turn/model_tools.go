@@ -13,10 +13,10 @@ import (
 )
 
 // functionsOf describes tools to a model.
-func functionsOf(tools []tool.Tool) []openai.Function {
-	functions := make([]openai.Function, len(tools))
+func functionsOf(tools []tool.Tool) []llm.Function {
+	functions := make([]llm.Function, len(tools))
 	for i, t := range tools {
-		functions[i] = openai.Function{Name: t.Name, Description: t.Does, Parameters: parametersOf(t)}
+		functions[i] = llm.Function{Name: t.Name, Description: t.Does, Parameters: parametersOf(t)}
 	}
 	return functions
 }

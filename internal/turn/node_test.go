@@ -30,7 +30,7 @@ func fleetOfNodes(t *testing.T) *seattest.Fleet {
 // boot starts a node whose seats are run by a.
 func boot(t *testing.T, f *seattest.Fleet, id string, a *agent) *nodetest.Node {
 	t.Helper()
-	n := nodetest.Start(t.Context(), f, id, func(_ *nodetest.Node, g *process.Given) {
+	n := nodetest.Start(t.Context(), f, id, func(_ *nodetest.Node, g *node.Given) {
 		g.Runner = func(company.Role) turn.Runner { return a }
 	})
 	t.Cleanup(func() {

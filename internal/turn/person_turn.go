@@ -123,7 +123,7 @@ func (p PersonTurn) exchange(t *Turn) events.ExchangeKept {
 		Events []TriggerEvent `json:"events"`
 		Before []tool.Past    `json:"before,omitempty"`
 	}{"turn", mail, pastCalls(t.Request, maxPastText)})
-	return events.ExchangeKept{Messages: encodePast([]openai.ChatMessage{line, pastAnswer(p.note())}), Knew: t.Knew}
+	return events.ExchangeKept{Messages: encodePast([]llm.ChatMessage{line, pastAnswer(p.note())}), Knew: t.Knew}
 }
 
 // remembered returns the turn and its completion as memory is to word them. An episode has only texts, so these say who spoke.

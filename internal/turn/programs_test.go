@@ -245,11 +245,11 @@ func runNode(_ program, args []string) {
 	programs := [][]string{{"family", "scrubbed", "stubborn"}, {"family", "marked", "pause"}, {"family", "scrubbed", "pause"}}
 	var left atomic.Int64
 	left.Store(int64(time.Hour))
-	started := &child.Started{Lasts: func(string) (time.Duration, bool) { return time.Duration(left.Load()), true }}
+	started := &subprocess.Started{Lasts: func(string) (time.Duration, bool) { return time.Duration(left.Load()), true }}
 	for i, p := range programs {
 		e := turn.Exec{
 			Program: append([]string{os.Args[0], "behave"}, p...),
-			Mark:    child.Mark{DataDir: args[0], Incarnation: "node-0:00000001", Started: started},
+			Mark:    subprocess.Mark{DataDir: args[0], Incarnation: "node-0:00000001", Started: started},
 		}
 		go func() {
 			_, err := e.Run(context.Background(), turn.Request{Seat: fmt.Sprint("seat-", i), Epoch: 1}, announce{})

@@ -191,7 +191,7 @@ func encodeResult(run, id string, value json.RawMessage, callErr error, suspende
 		}
 	}
 
-	onRecord := refusal.Is(callErr, refusal.OnRecord) && !suspended // a request for approval has that code too
+	onRecord := errcode.Is(callErr, errcode.OnRecord) && !suspended // a request for approval has that code too
 	most := maxWhy
 	if onRecord { // it may list the earlier calls
 		most = MaxLine / 8

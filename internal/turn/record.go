@@ -191,7 +191,7 @@ func callStep(began time.Time, id, name string, args, value json.RawMessage, err
 	if failed, ok := errors.AsType[*health.Error](err); ok {
 		s.Text = failed.Request // not in Error, which a resumed attempt and a rehearsal show to the model
 	}
-	if refused := refusal.Of(err); refused != nil {
+	if refused := errcode.Of(err); refused != nil {
 		s.Refusal = string(refused.Code)
 	} else if failed, ok := errors.AsType[*tool.ResultError](err); ok {
 		s.Output = failed.Result

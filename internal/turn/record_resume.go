@@ -98,7 +98,7 @@ func unstepped(before []tool.Past, taken []events.TurnStep) []tool.Past {
 func countCalls(kit *tool.Kit, taken []events.TurnStep) {
 	for _, s := range taken {
 		_, found := kit.Find(s.Tool)
-		if args, is := object(s.Input); s.Kind == events.StepCall && found && is && s.Refusal != string(refusal.OnRecord) {
+		if args, is := object(s.Input); s.Kind == events.StepCall && found && is && s.Refusal != string(errcode.OnRecord) {
 			kit.Count(s.Tool, args)
 		}
 	}

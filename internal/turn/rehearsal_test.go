@@ -50,7 +50,7 @@ func rehearsedTurn() *turn.Turn {
 }
 
 func (l *scriptedModel) asModel() turn.Model {
-	return turn.Model{Chat: &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Model: "m", Client: http.Client{Transport: l}}}, History: 100}
+	return turn.Model{Chat: &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Model: "m", Client: http.Client{Transport: l}}}, History: 100}
 }
 
 const callsRecall = `{"tool_calls":[{"id":"1","function":{"name":"recall","arguments":"{}"}}]}`

@@ -34,9 +34,9 @@ var review = tool.New("verdict", "Says whether the answer will do.", false, func
 func (r *modelRun) objection(ctx context.Context, asked, answer string, before int) (string, error) {
 	r.reviewing = true
 	defer func() { r.reviewing = false }()
-	said, err := r.answer(ctx, []openai.ChatMessage{
-		{Role: openai.System, Content: r.Review + reviewTask}, {Role: openai.User, Content: asked + "\n\nThe answer:\n" + answer},
-	}, []openai.Function{{Name: review.Name, Description: review.Does, Parameters: review.Args}})
+	said, err := r.answer(ctx, []llm.ChatMessage{
+		{Role: llm.System, Content: r.Review + reviewTask}, {Role: llm.User, Content: asked + "\n\nThe answer:\n" + answer},
+	}, []llm.Function{{Name: review.Name, Description: review.Does, Parameters: review.Args}})
 	if err != nil {
 		return "", err
 	}

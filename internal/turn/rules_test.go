@@ -85,12 +85,12 @@ func TestWhichFailuresAreAnOutage(t *testing.T) {
 		turnIsOver, want bool
 		waited           time.Duration
 	}{
-		"the provider is down":          {err: &openai.LaterError{Err: errors.New("down")}, want: true},
-		"it refuses the key":            {err: &openai.LaterError{Err: openai.ErrKeyRefused, Refused: true}},
-		"it aborts its answer":          {err: &openai.LaterError{Err: openai.ErrAborted}},
+		"the provider is down":          {err: &llm.LaterError{Err: errors.New("down")}, want: true},
+		"it refuses the key":            {err: &llm.LaterError{Err: llm.ErrKeyRefused, Refused: true}},
+		"it aborts its answer":          {err: &llm.LaterError{Err: llm.ErrAborted}},
 		"it hangs":                      {err: turn.ErrTurnTimeout, turnIsOver: true, waited: turn.DefaultTimeout / 4, want: true},
 		"it has had little time":        {err: turn.ErrTurnTimeout, turnIsOver: true},
-		"it declines at the last":       {err: openai.ErrDeclined, turnIsOver: true, waited: turn.DefaultTimeout},
+		"it declines at the last":       {err: llm.ErrDeclined, turnIsOver: true, waited: turn.DefaultTimeout},
 		"the timeout is not the turn's": {err: turn.ErrTurnTimeout, waited: turn.DefaultTimeout},
 	} {
 		ctx := t.Context()

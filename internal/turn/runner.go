@@ -14,11 +14,11 @@
 //   - Run blocks, and when it returns no goroutine of it is left;
 //   - after the Run of an Exec or a CLI has returned, no process that it started is alive, nor any that
 //     those started, even in sessions or groups of their own (spec H7). What
-//     cannot be proven dead is reported as child.ErrAlive, never guessed.
+//     cannot be proven dead is reported as subprocess.ErrAlive, never guessed.
 //
 // Not guaranteed: a runner cannot fence what a program does outside its calls; it can only end
 // the program. If a program changes its user id, this process may not be allowed to signal it.
-// Run then returns child.ErrAlive.
+// Run then returns subprocess.ErrAlive.
 //
 // A panic inside Calls unwinds through Run after the children were ended; it is
 // not recovered here, the turn does that (spec B1).
@@ -148,7 +148,7 @@ type Runner interface {
 	// Run does the work and blocks until it ended. It returns ErrFenced when
 	// calls said so, the cause of ctx when that ended first, and otherwise one of
 	// FailedError, ExitError, TimeoutError, ProtocolError and StartError.
-	// child.ErrAlive may be joined to any outcome, a good one included.
+	// subprocess.ErrAlive may be joined to any outcome, a good one included.
 	Run(ctx context.Context, req Request, calls Calls) (Reply, error)
 }
 

@@ -56,7 +56,7 @@ func TestH7ServiceGetsNothingAfterTheLease(t *testing.T) {
 				return service.Endpoint{URL: "ws://localhost", Hide: strings.Clone, KeepAlive: time.Hour}, nil
 			}})
 			defer pool.Close(t.Context())
-			pool.Up(t.Context(), part.Held{Tenure: commands.Tenure{Lease: events.SeatLease("dev")}})
+			pool.Up(t.Context(), component.Held{Tenure: commands.Tenure{Lease: events.SeatLease("dev")}})
 
 			began := time.Now()
 			runner := turn.Service{Pool: pool, Timeout: time.Minute, LeaseTTL: 15 * time.Second}

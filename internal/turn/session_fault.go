@@ -73,7 +73,7 @@ func (u *agentUsage) failedIdle(err error) bool {
 	own := errors.As(err, new(*FailedError)) || errors.As(err, new(*ExitError)) || errors.Is(err, errNotLoadedInTime)
 	busy := u.worked || u.acted || u.called.Load()
 	limited := u.limited || u.unpaid || u.stopped() != nil
-	hopeless := errors.Is(err, child.ErrAlive) || errors.Is(err, errTooLong)
+	hopeless := errors.Is(err, subprocess.ErrAlive) || errors.Is(err, errTooLong)
 
 	return own && !busy && !limited && !hopeless
 }

@@ -24,7 +24,7 @@ func TestACPTriesANewSessionOnlyIfNothingWasDone(t *testing.T) {
 	m := &session.Manager{Blobs: newSessionSeat(t).blobs, Node: "a", Seats: seats, Log: slog.New(slog.NewTextHandler(&log, nil))}
 	worker.KeepSessions(m, func(string) (int64, bool) { return 1 << 20, true })
 	agent, req := acpAgent(t)
-	agent.Folder = child.Folder{Path: filepath.Join(seats, req.Seat)}
+	agent.Folder = subprocess.Folder{Path: filepath.Join(seats, req.Seat)}
 	calls := &witness{t: t, answer: func(context.Context, string, json.RawMessage) (json.RawMessage, error) {
 		return json.RawMessage(`1`), nil
 	}}

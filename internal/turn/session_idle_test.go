@@ -23,7 +23,7 @@ func TestOnlyAnIdleFailureIsRunAgain(t *testing.T) {
 		"it was stuck":         {turn.Noted{}, turn.ErrNotLoadedInTime, true},
 		"it answered":          {turn.Noted{}, nil, false},
 		"it never started":     {turn.Noted{}, &turn.StartError{}, false},
-		"it still runs":        {turn.Noted{}, errors.Join(failed, child.ErrAlive), false},
+		"it still runs":        {turn.Noted{}, errors.Join(failed, subprocess.ErrAlive), false},
 		"its model answered":   {turn.Noted{Worked: true}, failed, false},
 		"it used its own tool": {turn.Noted{Acted: true}, failed, false},
 		"it used the seat's":   {turn.Noted{Called: true}, failed, false},
@@ -43,7 +43,7 @@ func TestAnOutageKeepsASessionLonger(t *testing.T) {
 		"We're currently experiencing high demand": true, "getaddrinfo ENOTFOUND api.example": true, "TypeError: fetch failed": true,
 		"Not logged in · Please run /login": true, "Authentication required": true,
 		"Internal error (-32603)": false, "SyntaxError at position 503": false, turn.ErrNotLoadedInTime.Error(): false,
-		(&turn.ExitError{ExitStatus: child.ExitStatus{Code: 1}}).Error(): false,
+		(&turn.ExitError{ExitStatus: subprocess.ExitStatus{Code: 1}}).Error(): false,
 	} {
 		if turn.KeepsFailing(words, 2) || turn.KeepsFailing(words, 3) == outage || !turn.KeepsFailing(words, 10) {
 			t.Errorf("%q should count as an outage: %v", words, outage)

@@ -63,7 +63,7 @@ func atTillIn(t *testing.T, conversation, keys string, test func(*testing.T, *ti
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := &till{Fleet: seattest.New(t, deskTTL), t: t, paid: make(chan struct{}), concurrency: concurrency}
-				s.model = modeltest.New(openai.ChatCompletions, s.answer)
+				s.model = modeltest.New(llm.ChatCompletions, s.answer)
 				leveltest.Raise(t, s.Conn)
 				s.apply(keys)
 				s.first = s.boot("a")
@@ -91,7 +91,7 @@ func (s *till) apply(keys string) {
 
 func (s *till) boot(id string) *nodetest.Node {
 	pay := tool.Tool{Name: "shop__pay", Args: map[string]any{"type": "object"}, Outside: true, Hints: json.RawMessage(`{}`), Timeout: payTimeout}
-	n := nodetest.Start(s.t.Context(), s.Fleet, id, func(_ *nodetest.Node, g *process.Given) {
+	n := nodetest.Start(s.t.Context(), s.Fleet, id, func(_ *nodetest.Node, g *node.Given) {
 		g.Tools = []tool.Tool{tool.OfServer(pay, s.pay)}
 		g.Runner = func(company.Role) turn.Runner {
 			return turn.Model{Chat: s.model.Chat("m"), Task: "Sell.", Timeout: time.Hour}
@@ -119,9 +119,9 @@ func (s *till) answer(r modeltest.Request) modeltest.Answer {
 		Before []tool.Past `json:"before"`
 	}
 	switch last := r.Last(); {
-	case last.Role == openai.Tool && s.stall:
+	case last.Role == llm.Tool && s.stall:
 		return modeltest.Answer{Text: "One moment, please.", Fault: modeltest.Stalled}
-	case last.Role == openai.Tool:
+	case last.Role == llm.Tool:
 		return modeltest.Answer{Text: "step " + last.Content}
 	case json.NewDecoder(strings.NewReader(last.Content)).Decode(&turn) != nil:
 		return modeltest.Answer{Text: "Hello."}
@@ -460,7 +460,7 @@ func TestFirstTurnDoesNotWaitUntilASlowLinkHasBroughtAllMail(t *testing.T) {
 		for i := range backlog {
 			sayIn(t, f, fmt.Sprint("c", i), fmt.Sprint("m", i))
 		}
-		n := nodetest.Start(t.Context(), f, "a", func(_ *nodetest.Node, g *process.Given) { g.Store = farStore{g.Store} })
+		n := nodetest.Start(t.Context(), f, "a", func(_ *nodetest.Node, g *node.Given) { g.Store = farStore{g.Store} })
 		defer func() { n.Kill(); <-n.Ended() }()
 		tripsUntil := func(line string) (trips int) {
 			for ; n.Log.Count(line) == 0; trips++ {

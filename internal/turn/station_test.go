@@ -30,7 +30,7 @@ type station struct {
 	agent   *agent
 	worker  *turn.Worker
 	mail    turn.Mail
-	started *child.Started // nil: its turns start no programs
+	started *subprocess.Started // nil: its turns start no programs
 
 	mu      sync.Mutex
 	shut    error    // of MayStart; guarded by mu
@@ -95,9 +95,9 @@ func (s *station) hold() {
 	}
 }
 
-func (s *station) held() part.Held {
+func (s *station) held() component.Held {
 	s.up = make(chan struct{})
-	return part.Held{Tenure: s.tenure, Mailboxes: s.boxes, Established: s.up}
+	return component.Held{Tenure: s.tenure, Mailboxes: s.boxes, Established: s.up}
 }
 
 // attach reads the inbox, which begins with these holds.
@@ -116,9 +116,9 @@ func (s *station) attach(holds ...string) {
 
 func (s *station) detach(finish bool) {
 	s.t.Helper()
-	mode := part.Fenced
+	mode := component.Fenced
 	if finish {
-		mode = part.Voluntary
+		mode = component.Voluntary
 	}
 	if err := s.inboxes.Down(context.WithoutCancel(s.t.Context()), s.handle, mode); err != nil {
 		s.t.Errorf("detach: %v", err)

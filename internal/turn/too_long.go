@@ -34,7 +34,7 @@ func answerTooLong(t Trace) error {
 
 // edgesOf returns the beginning and the end of a line that was too long, with a newline between them, or false for any other line.
 func edgesOf(line []byte) (edges string, cut bool) {
-	rest, cut := bytes.CutPrefix(line, []byte(child.Cut+"\n"))
+	rest, cut := bytes.CutPrefix(line, []byte(subprocess.Cut+"\n"))
 	if !cut {
 		return "", false
 	}

@@ -66,7 +66,7 @@ func (w *Worker) recordedTrace(ctx context.Context) string {
 
 // errorType classifies an error for a span, which must not hold its text.
 func errorType(err error) string {
-	later, isLater := errors.AsType[*openai.LaterError](err)
+	later, isLater := errors.AsType[*llm.LaterError](err)
 	switch {
 	case err == nil:
 		return ""
@@ -80,7 +80,7 @@ func errorType(err error) string {
 		return "timeout"
 	case errors.Is(err, context.Canceled):
 		return "canceled"
-	case errors.Is(err, openai.ErrContextLength):
+	case errors.Is(err, llm.ErrContextLength):
 		return "context_length"
 	case isLater:
 		return "unavailable"
@@ -89,9 +89,9 @@ func errorType(err error) string {
 }
 
 // tracedAnswer asks the model in a span.
-func tracedAnswer(ctx context.Context, chat *openai.Chat, said []openai.ChatMessage, functions []openai.Function) (openai.ChatMessage, error) {
+func tracedAnswer(ctx context.Context, chat *llm.Chat, said []llm.ChatMessage, functions []llm.Function) (llm.ChatMessage, error) {
 	ctx, span := tracing.StartChat(ctx, chat.Model, chat.URL)
-	if chat.API == openai.Anthropic {
+	if chat.API == llm.Anthropic {
 		span.SetProvider("anthropic")
 	}
 	answer, err := chat.Answer(ctx, said, functions)

@@ -60,5 +60,5 @@ func (c CLI) WithTask(task string) Runner {
 // Rejected reports whether a run failed with err because of what the model was asked, and not for want of a model or
 // of a budget.
 func (Model) Rejected(err error) bool {
-	return !errors.Is(err, errNoModel) && !errors.As(err, new(*openai.LaterError)) && !errors.As(err, new(*meter.NoRoomError))
+	return !errors.Is(err, errNoModel) && !errors.As(err, new(*llm.LaterError)) && !errors.As(err, new(*meter.NoRoomError))
 }

@@ -47,7 +47,7 @@ func (w *Worker) Meter(m *meter.Meter) {
 			return Reply{}, waitForRoom(err, false, false)
 		}
 		reply, err := next(attempt.Into(ctx))
-		if errors.Is(err, ErrFenced) || errors.Is(err, child.ErrAlive) {
+		if errors.Is(err, ErrFenced) || errors.Is(err, subprocess.ErrAlive) {
 			return reply, err
 		}
 		noRoom, stopped := errors.AsType[*meter.NoRoomError](err)
@@ -105,7 +105,7 @@ type charging struct {
 func (c *charging) Call(ctx context.Context, id, name string, args json.RawMessage) (json.RawMessage, error) {
 	attempt := meter.From(ctx)
 	if name != nameCharge && c.noRoom != nil {
-		return nil, refusal.New(refusal.OverBudget, "%s refused: %v", name, c.noRoom)
+		return nil, errcode.New(errcode.OverBudget, "%s refused: %v", name, c.noRoom)
 	}
 	if name != nameCharge || attempt == nil {
 		return c.Calls.Call(ctx, id, name, args)

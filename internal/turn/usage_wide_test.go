@@ -109,7 +109,7 @@ func modelSteps(n int) func(*spender, context.Context, turn.Request, turn.Calls)
 				return err
 			}
 			s.step(time.Second)
-			meter.From(ctx).Answered(&openai.TokenUsage{Reported: true, Input: 9, Output: 1})
+			meter.From(ctx).Answered(&llm.TokenUsage{Reported: true, Input: 9, Output: 1})
 		}
 		return nil
 	}
@@ -151,7 +151,7 @@ func TestWideSeatWithoutACostStaysNarrow(t *testing.T) {
 	silent := func(s *spender, ctx context.Context, _ turn.Request, _ turn.Calls) error {
 		err := meter.From(ctx).Step(ctx)
 		s.step(time.Second)
-		meter.From(ctx).Answered(&openai.TokenUsage{})
+		meter.From(ctx).Answered(&llm.TokenUsage{})
 		return err
 	}
 	spending(t, modelRole+"budget: {tokens: {day: 1M}}", 5, silent, func(t *testing.T, s *spender) {
@@ -223,7 +223,7 @@ func TestWideSeatWidensAfterARateLimit(t *testing.T) {
 			<-time.After(1500 * time.Millisecond)
 			return nil
 		}
-		chat := &openai.Chat{Endpoint: openai.Endpoint{URL: "http://127.0.0.1:1/v1/chat/completions", Model: "m"}}
+		chat := &llm.Chat{Endpoint: llm.Endpoint{URL: "http://127.0.0.1:1/v1/chat/completions", Model: "m"}}
 		chat.Client.Transport = limitedEndpoint(func(*http.Request) (*http.Response, error) {
 			status, body := http.StatusOK, `{"choices":[{"message":{"role":"assistant","content":"Done."},"finish_reason":"stop"}]}`
 			if time.Since(began) < 9*time.Second {
@@ -259,7 +259,7 @@ func TestReleaseEndsTheWaitOfAWideSeat(t *testing.T) {
 			s.step(time.Second)
 			return nil
 		}
-		chat := &openai.Chat{Endpoint: openai.Endpoint{URL: "http://127.0.0.1:1/v1/chat/completions", Model: "m"}}
+		chat := &llm.Chat{Endpoint: llm.Endpoint{URL: "http://127.0.0.1:1/v1/chat/completions", Model: "m"}}
 		chat.Client.Transport = limitedEndpoint(func(*http.Request) (*http.Response, error) {
 			return &http.Response{StatusCode: http.StatusTooManyRequests, Header: http.Header{"Retry-After": {"3600"}}, Body: http.NoBody}, nil
 		})

@@ -16,12 +16,12 @@ import (
 )
 
 // anotherUser returns a user for programs, and a folder that the user can reach.
-func anotherUser(t *testing.T, number string) (*child.User, child.Folder) {
+func anotherUser(t *testing.T, number string) (*subprocess.User, subprocess.Folder) {
 	t.Helper()
 	if os.Geteuid() != 0 {
 		t.Skip("only root can run programs as another user")
 	}
-	user, err := child.FindUser(number)
+	user, err := subprocess.FindUser(number)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,11 +29,11 @@ func anotherUser(t *testing.T, number string) (*child.User, child.Folder) {
 	if err := os.Chmod(filepath.Dir(dir), 0o711); err != nil { // a test's folders are closed to others
 		t.Fatal(err)
 	}
-	return user, child.Folder{Path: filepath.Join(dir, "seat"), Below: dir}
+	return user, subprocess.Folder{Path: filepath.Join(dir, "seat"), Below: dir}
 }
 
 // processesOf counts the live processes of a user.
-func processesOf(t *testing.T, user *child.User) (n int) {
+func processesOf(t *testing.T, user *subprocess.User) (n int) {
 	t.Helper()
 	folders, err := filepath.Glob("/proc/[0-9]*")
 	if err != nil {
@@ -73,7 +73,7 @@ func TestOtherUsersProgramsEnd(t *testing.T) {
 	if err := left.Start(); err != nil {
 		t.Fatal(err)
 	}
-	if ended, err := child.SweepLeftovers(t.Context(), &child.Started{}, ownDir("user")); ended != 1 || err != nil {
+	if ended, err := subprocess.SweepLeftovers(t.Context(), &subprocess.Started{}, ownDir("user")); ended != 1 || err != nil {
 		t.Errorf("the sweep ended %d, %v", ended, err)
 	}
 	_ = left.Wait()

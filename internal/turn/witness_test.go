@@ -149,7 +149,7 @@ func runner(t *testing.T, behaviour ...string) (turn.Exec, *record) {
 		Program: append([]string{self, "behave"}, behaviour...),
 		Timeout: time.Minute,
 		Log:     slog.New(slog.NewTextHandler(log, nil)),
-		Mark:    child.Mark{DataDir: ownDir("data"), Incarnation: "node-0:0123abcd"},
+		Mark:    subprocess.Mark{DataDir: ownDir("data"), Incarnation: "node-0:0123abcd"},
 	}, log
 }
 

@@ -32,7 +32,7 @@ type Inquiry struct {
 	Kinds        []events.MemoryKind   `json:"kinds,omitempty"` // none: all that say something
 	Conversation string                `json:"conversation,omitempty"`
 	Words        string                `json:"words,omitempty"`
-	Vector       recall.Vector         `json:"-"` // what the words mean; the holder asks for it
+	Vector       textsearch.Vector     `json:"-"` // what the words mean; the holder asks for it
 	Since        time.Time             `json:"since,omitzero"`
 	Outcome      events.TurnOutcome    `json:"outcome,omitempty"`
 	Outcomes     []events.CallOutcome  `json:"outcomes,omitempty"` // of calls; none: all
@@ -45,7 +45,7 @@ type Inquiry struct {
 type Found struct {
 	Row
 	Why  []string // the words that matched
-	Weak bool     // see recall.Hit
+	Weak bool     // see textsearch.Hit
 	Met  Contact  // of a person: how often and when last
 }
 

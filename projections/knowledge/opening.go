@@ -30,9 +30,9 @@ const (
 
 // Asking is what a turn is about.
 type Asking struct {
-	Text         string        // all that its mail says
-	Vector       recall.Vector // what that means; see Question
-	People       []string      // who wrote it
+	Text         string            // all that its mail says
+	Vector       textsearch.Vector // what that means; see Question
+	People       []string          // who wrote it
 	Conversation string
 	Now          time.Time
 	Place        *Job  // that the seat is to be told of; nil for none

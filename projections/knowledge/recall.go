@@ -14,7 +14,7 @@ import (
 // Question asks for rows by their words, and by what it means.
 type Question struct {
 	Text    string
-	Vector  recall.Vector       // what it means; the zero value: its words count alone
+	Vector  textsearch.Vector   // what it means; the zero value: its words count alone
 	Kinds   []events.MemoryKind // none: all kinds that say something
 	Since   time.Time
 	Outcome events.TurnOutcome // of episodes
@@ -26,7 +26,7 @@ type Question struct {
 type Hit struct {
 	Row
 	Why  []string // the words that matched
-	Weak bool     // see recall.Hit
+	Weak bool     // see textsearch.Hit
 }
 
 // telling are the kinds of rows that say something.
@@ -95,7 +95,7 @@ func (s *Seat) find(q Question) (hits []Hit) {
 }
 
 // search asks the index. A busy seat's rows are mostly episodes, so it avoids looking at each of those.
-func (s *Seat) search(q Question) []recall.Hit {
+func (s *Seat) search(q Question) []textsearch.Hit {
 	var ids []string
 	if s.view || !q.allEpisodes() { // a view shares the index of all scopes
 		for r := range s.candidates(q.Kinds...) {
@@ -122,7 +122,7 @@ func (q Question) allEpisodes() bool {
 // fact, and then the current one must lead, however long it is.
 func newerNotesFirst(hits []Hit) {
 	for i := range hits {
-		if hits[i].Kind() != events.KindNote || slices.Contains(hits[i].Why, recall.Meaning) {
+		if hits[i].Kind() != events.KindNote || slices.Contains(hits[i].Why, textsearch.Meaning) {
 			continue
 		}
 		for j := i + 1; j < len(hits); j++ {
@@ -134,9 +134,9 @@ func newerNotesFirst(hits []Hit) {
 }
 
 // words returns the index of all rows that say something, and makes it first if need be.
-func (s *Seat) words() *recall.Index {
+func (s *Seat) words() *textsearch.Index {
 	if s.index == nil {
-		s.index = &recall.Index{}
+		s.index = &textsearch.Index{}
 		for _, r := range s.rows {
 			s.reindex(r)
 		}
@@ -188,7 +188,7 @@ func (s *Seat) reindex(r Row) {
 		s.index.Remove(string(r.ID))
 	default:
 		text, about := r.Says()
-		s.index.Put(recall.Document{ID: string(r.ID), Text: text, About: about, At: r.Happened()})
+		s.index.Put(textsearch.Document{ID: string(r.ID), Text: text, About: about, At: r.Happened()})
 		s.mean(r.ID)
 	}
 }

@@ -79,7 +79,7 @@ type Seat struct {
 	loose   bool   // some vectors may be of rows that are gone
 	// index finds rows by their words. It is made at the first question, so that a seat is not
 	// dark for it.
-	index *recall.Index
+	index *textsearch.Index
 
 	listed, callsListed lookup // nil until they are needed
 }

@@ -53,7 +53,7 @@ func (s *Seat) current(id events.RowID, v events.RowVector) bool {
 func (s *Seat) mean(id events.RowID) {
 	pack, _ := s.pack(packOf(id))
 	if v, has := pack.Vectors[id]; has && s.current(id, v) {
-		s.index.PutVector(string(id), recall.Vector{Model: pack.Model, Values: v.Values})
+		s.index.PutVector(string(id), textsearch.Vector{Model: pack.Model, Values: v.Values})
 	}
 }
 

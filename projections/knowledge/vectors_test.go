@@ -99,7 +99,7 @@ func TestVectors(t *testing.T) {
 		if len(stored) != len(notes) {
 			t.Fatalf("%d vectors of %d rows", len(stored), len(notes))
 		}
-		q := knowledge.Question{Text: "?", Vector: recall.Vector{Model: "m", Values: []byte{1, 0}}, Limit: 100, Now: h.now()}
+		q := knowledge.Question{Text: "?", Vector: textsearch.Vector{Model: "m", Values: []byte{1, 0}}, Limit: 100, Now: h.now()}
 		if hits, _ := h.Copy().Recall(q); len(hits) != len(notes) {
 			t.Fatalf("%d of %d rows are found by their vectors", len(hits), len(notes))
 		}
@@ -133,7 +133,7 @@ func TestIndexOfACopy(t *testing.T) {
 		}
 		earlier.Index()
 		h.Adopt(earlier)
-		for _, q := range []knowledge.Question{{Text: "fact 3"}, {Text: "?", Vector: recall.Vector{Model: "m", Values: []byte{1, 0}}}} {
+		for _, q := range []knowledge.Question{{Text: "fact 3"}, {Text: "?", Vector: textsearch.Vector{Model: "m", Values: []byte{1, 0}}}} {
 			q.Limit, q.Now = 100, h.now()
 			got, _ := h.Recall(q)
 			want, _ := h.Copy().Recall(q)

@@ -95,7 +95,7 @@ func listedModules(file goFile) (names []string) {
 	return names
 }
 
-// coreFields are all named fields of process.Node. Every module may use them, so no module makes one.
+// coreFields are all named fields of node.Node. Every module may use them, so no module makes one.
 var coreFields = []string{
 	"self", "modules", "exposed", "mail", "logClock", "gate", "shell", "cursors", "bus", "feed", "foreign", "roster", "inboxes", "pauses",
 	"host", "duties", "operator", "failing", "twin", "stay", "seenSecrets", "unreadSecrets",

@@ -1,4 +1,4 @@
-package robust_test
+package chaos_test
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-// Package robust breaks fleets of real processes and holds what they did
+// Package chaos breaks fleets of real processes and holds what they did
 // against what was promised. All of it is in its tests: `make robust` runs
 // TestRobust, and the rules by which it judges have tests of their own, which
 // show that each rule can fail.
@@ -14,4 +14,4 @@
 //
 // A seed gives the same script of faults, not the same run: processes and
 // networks have timings of their own.
-package robust
+package chaos

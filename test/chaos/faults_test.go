@@ -1,4 +1,4 @@
-package robust_test
+package chaos_test
 
 import (
 	"context"
@@ -303,7 +303,7 @@ func (w *world) order(ctx context.Context, f fault) error {
 	// What was asked for and not answered may stand: it is undone in any case,
 	// and a node that has no cordon refuses without harm.
 	for range 20 {
-		if failed := w.anyNode(ctx, undo, args); failed == nil || refusal.Of(failed) != nil {
+		if failed := w.anyNode(ctx, undo, args); failed == nil || errcode.Of(failed) != nil {
 			return err
 		}
 		<-time.After(2 * time.Second)
@@ -321,7 +321,7 @@ func (w *world) anyNode(ctx context.Context, do string, args map[string]any) err
 			w.say("  %s: accepted at %s", do, done.Position)
 			return nil
 		}
-		if refusal.Of(err) != nil {
+		if errcode.Of(err) != nil {
 			return err
 		}
 	}

@@ -98,10 +98,10 @@ func (c outsideClient) run(env []string, program string, args ...string) string 
 
 // claude returns what asks the seat through Claude Code. Its model repeats a call that fails, and fetches a late result.
 func (c outsideClient) claude(url, question string) func() string {
-	model := httptest.NewServer(modeltest.New(openai.Anthropic, func(r modeltest.Request) modeltest.Answer {
+	model := httptest.NewServer(modeltest.New(llm.Anthropic, func(r modeltest.Request) modeltest.Answer {
 		result := ""
 		for _, m := range r.Messages {
-			if m.Role == openai.Tool {
+			if m.Role == llm.Tool {
 				result = m.Content
 			}
 		}

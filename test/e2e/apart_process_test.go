@@ -94,14 +94,14 @@ roles:
 	p.awaitAPI(startLimit)
 	const own = "own-home own-tmp own-work own-stderr"
 	want := map[string]string{"writer": "54321 54321 54321 got " + own}
-	if err := child.CanConfine(); err != nil {
+	if err := subprocess.CanConfine(); err != nil {
 		t.Logf("not confined: %v", err)
 	} else {
 		// In the folders it finds its own alone, and its parent is not the keeper.
 		const sees = "got list list-of-seats keeper keepers-files " + own
 		want["confined"], want["both"], want["served"] = "0 0  "+sees, "54326 54326 54326 "+sees, "it reads 0 lines"
 		want["above"] = want["confined"] // it works in the folder that has the data directory
-		if child.CanIsolateNetwork() == nil {
+		if subprocess.CanIsolateNetwork() == nil {
 			want["offline"] = "54327 54327 54327 " + sees
 		}
 	}

@@ -17,11 +17,11 @@ func TestAPIAsksForTokens(t *testing.T) {
 	node := startNode(t, "run", "--node-id", "a", "--data-dir", t.TempDir(), "--api-listen", "127.0.0.1:0", "--api-tokens", tokens,
 		"--company", echoFile(t, 1))
 	node.awaitHeld(0, 1, startLimit) // by then it has read the log
-	if _, errs, code := node.tenure("node", "cordon", "a", "--reason", "x"); code != exit.Failed || !strings.Contains(errs, "asks for a token") {
+	if _, errs, code := node.tenure("node", "cordon", "a", "--reason", "x"); code != exitcode.Failed || !strings.Contains(errs, "asks for a token") {
 		t.Errorf("without a token: exit %d %s", code, errs)
 	}
 	wrong := fileOf(t, "token", "fedcba9876543210")
-	if _, errs, code := node.tenure("--token-file", wrong, "node", "ls"); code != exit.Failed || !strings.Contains(errs, "does not accept the token") {
+	if _, errs, code := node.tenure("--token-file", wrong, "node", "ls"); code != exitcode.Failed || !strings.Contains(errs, "does not accept the token") {
 		t.Errorf("with another token: exit %d %s", code, errs)
 	}
 	mine := fileOf(t, "token", "0123456789abcdef\n")
@@ -49,10 +49,10 @@ func TestAPISpeaksTLS(t *testing.T) {
 	if resp.StatusCode != http.StatusOK {
 		t.Errorf("over TLS: got %s", resp.Status)
 	}
-	if _, errs, code := node.tenure("--addr", strings.Replace(node.url, "https", "http", 1), "node", "ls"); code != exit.Failed || !strings.Contains(errs, "speaks TLS") {
+	if _, errs, code := node.tenure("--addr", strings.Replace(node.url, "https", "http", 1), "node", "ls"); code != exitcode.Failed || !strings.Contains(errs, "speaks TLS") {
 		t.Errorf("in the clear: exit %d %s", code, errs)
 	}
-	if _, errs, code := node.tenure("node", "ls"); code != exit.Failed || !strings.Contains(errs, "name its file with SSL_CERT_FILE") {
+	if _, errs, code := node.tenure("node", "ls"); code != exitcode.Failed || !strings.Contains(errs, "name its file with SSL_CERT_FILE") {
 		t.Errorf("without its authority: exit %d %s", code, errs)
 	}
 }

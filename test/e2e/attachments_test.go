@@ -48,10 +48,10 @@ func TestProgramsGetAttachments(t *testing.T) {
 	script, _ := json.Marshal(strings.ReplaceAll(fileReader, "DATA", data))
 	runners := map[string]string{"once": "exec: [sh, -c, %s]", "kept": "keep_alive: 5m, exec: [sh, -c, %s, kept]", "shared": "multiplex: true, keep_alive: 5m, exec: [sh, -c, %s, kept]"}
 	isolations := map[string]string{"free": ""}
-	if child.CanConfine() == nil {
+	if subprocess.CanConfine() == nil {
 		isolations["confined"] = "confine: bwrap, "
 	}
-	if child.CanSwitch() == nil {
+	if subprocess.CanSwitch() == nil {
 		isolations["user"] = `user: "54341", `
 	}
 	var handles, roles []string

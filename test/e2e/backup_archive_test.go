@@ -85,7 +85,7 @@ func TestBackupIntoAPipe(t *testing.T) {
 	reader.Close()
 	var said strings.Builder
 	code = cli.Run(t.Context(), append([]string{"backup", "create", "--file", "-"}, server[0]...), nil, closed, &said)
-	if code != exit.Failed || !strings.Contains(said.String(), "the pipe was closed") {
+	if code != exitcode.Failed || !strings.Contains(said.String(), "the pipe was closed") {
 		t.Errorf("a closed pipe: exit code %d: %s", code, &said)
 	}
 }

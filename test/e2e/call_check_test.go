@@ -37,11 +37,11 @@ func TestRulesAtTheCommandLine(t *testing.T) {
 	// says runs a command, whose words have no spaces, until it has that output.
 	says := func(line, pattern string) {
 		t.Helper()
-		p.awaitOutput(t, exit.Fine, "(?s)"+pattern, strings.Fields(line)...)
+		p.awaitOutput(t, exitcode.Fine, "(?s)"+pattern, strings.Fields(line)...)
 	}
 	refuses := func(line, pattern string) {
 		t.Helper()
-		if _, said, code := p.tenure(strings.Fields(line)...); code == exit.Fine || !regexp.MustCompile(pattern).MatchString(said) {
+		if _, said, code := p.tenure(strings.Fields(line)...); code == exitcode.Fine || !regexp.MustCompile(pattern).MatchString(said) {
 			t.Errorf("tenure %s: exit code %d: %s; want %s", line, code, said, pattern)
 		}
 	}

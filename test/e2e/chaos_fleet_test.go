@@ -48,7 +48,7 @@ type chaosFleet struct {
 func startChaosFleet(t *testing.T, seed uint64, n, seats int, url, company string) *chaosFleet {
 	t.Helper()
 	// Leases that a busy machine lets lapse by itself would leave no time for mail.
-	ttlSeconds := fleettest.Times(2, 1) * config.MinTTLSeconds
+	ttlSeconds := fleettest.Times(2, 1) * nodeconfig.MinTTLSeconds
 	ttl := time.Duration(ttlSeconds) * time.Second
 	sweep := ttl / 9 // as 5 s are to 45 s, which is shipped: what a fleet is over in so many TTLs hangs on it
 	f := &chaosFleet{t: t, ttl: ttl, rng: rand.New(rand.NewPCG(seed, 0)), done: map[string]int{}}

@@ -28,7 +28,7 @@ func TestCLIAgainstARealNode(t *testing.T) {
 	if c := sent.Completion; c == nil || c.Outcome != "done" || !strings.Contains(string(c.Reply), "12345678901234567890") {
 		t.Errorf("send: got %+v, want a completion whose reply has the number whole", sent.Completion)
 	}
-	if _, errs, code := node.tenure("send", "writr"); code != exit.Failed || !strings.Contains(errs, "did you mean writer?") {
+	if _, errs, code := node.tenure("send", "writr"); code != exitcode.Failed || !strings.Contains(errs, "did you mean writer?") {
 		t.Errorf("send to nobody: got code %d and %q", code, errs)
 	}
 
@@ -41,7 +41,7 @@ func TestCLIAgainstARealNode(t *testing.T) {
 		"seat show writer": `(?s)expires +in \d+m?s.*in force`,
 		"seat who writer":  `(?s)node +dev\nepoch +1\n.*ended +not yet`,
 	} {
-		node.awaitOutput(t, exit.Fine, want, strings.Fields(verb)...)
+		node.awaitOutput(t, exitcode.Fine, want, strings.Fields(verb)...)
 	}
 	var fleet apiFleet
 	node.must(&fleet, "fleet", "-o", "json")
@@ -82,7 +82,7 @@ func tailUntil(t *testing.T, node *running, stream, kind string, args []string) 
 	})
 	var stderr bytes.Buffer
 	code := cli.Run(ctx, append([]string{"--addr", node.url}, args...), nil, stdout, &stderr)
-	if code != exit.Fine || !seen || stderr.Len() > 0 {
+	if code != exitcode.Fine || !seen || stderr.Len() > 0 {
 		t.Errorf("tail of %s: got code %d, saw %s: %v, stderr %q", stream, code, kind, seen, stderr.String())
 	}
 }

@@ -39,25 +39,25 @@ roles:
 		code           int
 		says           string
 	}{
-		{apply, "title: Desk", typo, exit.BadConfig, "did you mean shop__refund?"},
-		{"apply --dry-run", "title: Desk", typo, exit.BadConfig, "--force"},
-		{"diff", "title: Desk", typo, exit.Fine, "warning: roles[desk]: the seat would stop"},
-		{apply, "title: Desk", "env: {KEY: '${secret:key}'}", exit.BadConfig, `secret "absent"`},
-		{apply, "demo-shop]", "demo-shop], env: {KEY: '${secret:key}'}", exit.BadConfig, `the server shop: secret "absent"`},
-		{apply, "tenure, demo-shop", "/no/such/server", exit.BadConfig, "/no/such/server"},
-		{apply, "[sh]", "[/no/such/agent, hunter2]", exit.BadConfig, "/no/such/agent"},
-		{apply, "exec: [sh]", "acp: [/no/such/agent, hunter2], prompt: Help.", exit.BadConfig, "would stop"},
-		{apply, "roles:", "hooks: {h: {to: desk, verify: github, secret: absent}}\nroles:", exit.BadConfig, "hooks.h.secret: no node can read"},
-		{apply, "node: a", "node: c", exit.BadConfig, "matches its placement"},
-		{"apply --dry-run", "tenure, demo-shop", "touch, " + started, exit.Fine, "not checked: roles[desk]"},
-		{"apply --dry-run", "[sh]", "[touch, " + started + "]", exit.Fine, "exec\n~ changed; the values are hidden"},
-		{"diff", "Two.", `\e[2J`, exit.Fine, `+ "\x1b[2J"`},
-		{"diff", `One.\nTwo.\nThree.`, `1\nTwo.\n3\n4`, exit.Fine, "prompt\n- One.\n+ 1\n- Three.\n+ 3\n+ 4\n"},
-		{"diff", "roles:", "retention: {turns: 1m}\nroles:", exit.Fine, "deleted for good"},
+		{apply, "title: Desk", typo, exitcode.BadConfig, "did you mean shop__refund?"},
+		{"apply --dry-run", "title: Desk", typo, exitcode.BadConfig, "--force"},
+		{"diff", "title: Desk", typo, exitcode.Fine, "warning: roles[desk]: the seat would stop"},
+		{apply, "title: Desk", "env: {KEY: '${secret:key}'}", exitcode.BadConfig, `secret "absent"`},
+		{apply, "demo-shop]", "demo-shop], env: {KEY: '${secret:key}'}", exitcode.BadConfig, `the server shop: secret "absent"`},
+		{apply, "tenure, demo-shop", "/no/such/server", exitcode.BadConfig, "/no/such/server"},
+		{apply, "[sh]", "[/no/such/agent, hunter2]", exitcode.BadConfig, "/no/such/agent"},
+		{apply, "exec: [sh]", "acp: [/no/such/agent, hunter2], prompt: Help.", exitcode.BadConfig, "would stop"},
+		{apply, "roles:", "hooks: {h: {to: desk, verify: github, secret: absent}}\nroles:", exitcode.BadConfig, "hooks.h.secret: no node can read"},
+		{apply, "node: a", "node: c", exitcode.BadConfig, "matches its placement"},
+		{"apply --dry-run", "tenure, demo-shop", "touch, " + started, exitcode.Fine, "not checked: roles[desk]"},
+		{"apply --dry-run", "[sh]", "[touch, " + started + "]", exitcode.Fine, "exec\n~ changed; the values are hidden"},
+		{"diff", "Two.", `\e[2J`, exitcode.Fine, `+ "\x1b[2J"`},
+		{"diff", `One.\nTwo.\nThree.`, `1\nTwo.\n3\n4`, exitcode.Fine, "prompt\n- One.\n+ 1\n- Three.\n+ 3\n+ 4\n"},
+		{"diff", "roles:", "retention: {turns: 1m}\nroles:", exitcode.Fine, "deleted for good"},
 		// Nothing has been applied so far.
-		{apply + " --expected-revision 1", "Two.", "Be kind.", exit.Fine, "prompt\n- Two.\n+ Be kind.\nwarning: roles[clerk]: the seat cannot start"},
-		{"diff", "Desk", "Support", exit.Fine, "changed in revision 2: roles[clerk].runner.model.prompt;"},
-		{apply + " --force -o jsonl", "title: Desk", typo, exit.Fine, `"revision":3`},
+		{apply + " --expected-revision 1", "Two.", "Be kind.", exitcode.Fine, "prompt\n- Two.\n+ Be kind.\nwarning: roles[clerk]: the seat cannot start"},
+		{"diff", "Desk", "Support", exitcode.Fine, "changed in revision 2: roles[clerk].runner.model.prompt;"},
+		{apply + " --force -o jsonl", "title: Desk", typo, exitcode.Fine, `"revision":3`},
 	} {
 		stdout, stderr, code := b.tenure(append(strings.Fields("company "+c.verb), edited(c.from, c.to))...)
 		if code != c.code || !strings.Contains(stdout+stderr, c.says) || strings.Contains(stdout+stderr, "hunter2") {

@@ -50,7 +50,7 @@ func TestCompanyApplyOnAFleet(t *testing.T) {
 	a.awaitHeld(0, 2, 30*time.Second)
 	fleettest.Eventually(t, 30*time.Second, "b knows both nodes", func() bool {
 		_, _, code := b.tenure("seat", "ls") // it fails until b has read the event log
-		return code == exit.Fine && maps.Equal(revisions(b), map[string]int{"a": 1, "b": 1})
+		return code == exitcode.Fine && maps.Equal(revisions(b), map[string]int{"a": 1, "b": 1})
 	})
 
 	second := companyFile(t, "second.yaml", seatLine("lead", ", placement: {node: b}"), seatLine("editor", ""))
@@ -71,12 +71,12 @@ func TestCompanyApplyOnAFleet(t *testing.T) {
 		got := revisions(a)
 		return got["a"] == 2 && got["b"] == 2
 	})
-	if _, stderr, code := a.tenure("send", "writer"); code != exit.Failed || !strings.Contains(stderr, "the company has no seat") {
+	if _, stderr, code := a.tenure("send", "writer"); code != exitcode.Failed || !strings.Contains(stderr, "the company has no seat") {
 		t.Errorf("mail to a removed seat: %d %s", code, stderr)
 	}
 
 	_, stderr, code := a.tenure("company", "apply", first, "--expected-revision", "1", "--reason", "the old one")
-	if code != exit.Failed || !strings.Contains(stderr, "revision 2 is in force") {
+	if code != exitcode.Failed || !strings.Contains(stderr, "revision 2 is in force") {
 		t.Errorf("a stale apply ended with %d:\n%s", code, stderr)
 	}
 	want, err := os.ReadFile(first)

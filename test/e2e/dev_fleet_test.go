@@ -222,7 +222,7 @@ func TestFleetLosesANode(t *testing.T) {
 	awaitSpread(t, even, p, back)
 	t.Logf("brought back and even again after %v", time.Since(began))
 	awaitSeen(t, p, even)
-	judgeLossAndReturn(t, exportOf(t, p), "node-2", killed, config.MinReplicatedTTLSeconds*time.Second)
+	judgeLossAndReturn(t, exportOf(t, p), "node-2", killed, nodeconfig.MinReplicatedTTLSeconds*time.Second)
 
 	others := []int{nodePID(t, dir, 1), nodePID(t, dir, 3)}
 	back.Kill()
@@ -276,7 +276,7 @@ func TestFleetKeepsItsData(t *testing.T) {
 	} {
 		var out, errs bytes.Buffer
 		code := cli.Run(t.Context(), append([]string{"dev", "--data-dir", dir}, strings.Fields(args)...), nil, &out, &errs)
-		if code != exit.Usage || !strings.Contains(errs.String(), want) || out.Len() > 0 {
+		if code != exitcode.Usage || !strings.Contains(errs.String(), want) || out.Len() > 0 {
 			t.Errorf("%s: got code %d and %q, want a sentence with %q", args, code, errs.String(), want)
 		}
 	}
@@ -315,8 +315,8 @@ func TestFleetKeepsItsData(t *testing.T) {
 	p.signalAgain()
 	<-p.Done()
 	awaitEnd(t, frozen)
-	if code := p.ExitCode(); code != exit.Failed {
-		t.Errorf("killed by a third signal, the fleet ended with %d, want %d", code, exit.Failed)
+	if code := p.ExitCode(); code != exitcode.Failed {
+		t.Errorf("killed by a third signal, the fleet ended with %d, want %d", code, exitcode.Failed)
 	}
 }
 
@@ -348,7 +348,7 @@ func TestFleetBadStarts(t *testing.T) {
 	defer l.Close()
 	p := launch(t, "dev", "--nodes", "3", "--data-dir", t.TempDir(), "--listen", ports[0])
 	code, text := p.ExitCode(), p.Log.Text()
-	if code != exit.Failed || !strings.Contains(text, "node-2 did not start") ||
+	if code != exitcode.Failed || !strings.Contains(text, "node-2 did not start") ||
 		!strings.Contains(text, "\n  tenure: api.listen "+ports[1]+": address already in use") {
 		t.Errorf("got code %d and\n%s", code, text)
 	}
@@ -367,7 +367,7 @@ func TestFleetBadStarts(t *testing.T) {
 	}
 	var out, errs bytes.Buffer
 	code = cli.Run(t.Context(), []string{"dev", "--nodes", "3", "--data-dir", single}, nil, &out, &errs)
-	if files := tree(t, single); code != exit.Usage || !strings.Contains(errs.String(), "holds a single node") || len(files) != 2 {
+	if files := tree(t, single); code != exitcode.Usage || !strings.Contains(errs.String(), "holds a single node") || len(files) != 2 {
 		t.Errorf("on a single node's directory: got code %d, %q and %v", code, errs.String(), files)
 	}
 }

@@ -53,7 +53,7 @@ func TestEmbeddingsEndpoint(t *testing.T) {
 			t.Errorf("the endpoint was asked with %q, want the key %q", asked, want)
 		}
 	}
-	if code := node.stop(); code != exit.Fine {
+	if code := node.stop(); code != exitcode.Fine {
 		t.Errorf("got exit %d", code)
 	}
 }

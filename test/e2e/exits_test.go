@@ -45,19 +45,19 @@ func TestCase23ProcessExits(t *testing.T) {
 		again int           // turns on the second message
 		ttl   time.Duration // short only where the next process waits for it
 	}{
-		"killed": {func(p *running, _ func()) { p.Kill() }, 2, config.MinTTLSeconds * time.Second},
+		"killed": {func(p *running, _ func()) { p.Kill() }, 2, nodeconfig.MinTTLSeconds * time.Second},
 		"told to stop": {func(p *running, goOn func()) {
 			p.Signal(syscall.SIGTERM)
 			p.await(30*time.Second, `msg=node_stopping( |$)`)
 			goOn() // the turn in flight ends
 			<-p.Done()
-		}, 1, config.Default().TTL()},
+		}, 1, nodeconfig.Default().TTL()},
 		"told to stop at once": {func(p *running, _ func()) {
 			p.Signal(syscall.SIGTERM)
 			p.await(30*time.Second, `msg=node_stopping( |$)`)
 			p.signalAgain()
 			<-p.Done()
-		}, 2, config.Default().TTL()},
+		}, 2, nodeconfig.Default().TTL()},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -110,7 +110,7 @@ func processExits(t *testing.T, leave func(p *running, goOn func()), again int, 
 	if got := doneBy(work, handle); !slices.Equal(got, want) {
 		t.Errorf("turns began on %q, want %q", got, want)
 	}
-	if code := next.stop(); code != exit.Fine {
+	if code := next.stop(); code != exitcode.Fine {
 		t.Errorf("the next process stopped with exit code %d", code)
 	}
 }

@@ -19,7 +19,7 @@ import (
 // the old tenure, and goes on with a new one (case 7, X1, X3).
 func TestCase7StoppedAndResumed(t *testing.T) {
 	t.Parallel()
-	const ttl = config.MinTTLSeconds * time.Second
+	const ttl = nodeconfig.MinTTLSeconds * time.Second
 	dir, url := fleettest.AgentDir(t), externalBroker(t)
 	p := startFleetNode(t, "a", url, fleettest.Gated(t, "gate", dir), shortLease...)
 	p.awaitHeld(0, 2, 30*time.Second)
@@ -60,7 +60,7 @@ func TestCase7ShortOfProcessors(t *testing.T) {
 			}
 		})
 	}
-	<-time.After(2 * config.MinTTLSeconds * time.Second)
+	<-time.After(2 * nodeconfig.MinTTLSeconds * time.Second)
 	stop.Store(true)
 	loops.Wait()
 	var done completionJSON

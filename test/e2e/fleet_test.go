@@ -31,7 +31,7 @@ func externalBroker(t *testing.T) (url string) {
 }
 
 // shortLease is for nodes of a test in which leases are to lapse.
-var shortLease = []string{"--coordination-lease-ttl-seconds", strconv.Itoa(config.MinTTLSeconds)}
+var shortLease = []string{"--coordination-lease-ttl-seconds", strconv.Itoa(nodeconfig.MinTTLSeconds)}
 
 // startFleetNode starts one node of a fleet on that broker, with these flags too. Its
 // leases last as long as the product's: a busy machine costs it none.

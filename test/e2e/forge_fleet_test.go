@@ -45,7 +45,7 @@ type forgeFleet struct {
 
 func newForgeFleet(t *testing.T) *forgeFleet {
 	forge := forgetest.StartGitea(t)
-	if err := child.CanIsolateNetwork(); err != nil {
+	if err := subprocess.CanIsolateNetwork(); err != nil {
 		t.Skip(err)
 	}
 

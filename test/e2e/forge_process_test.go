@@ -164,7 +164,7 @@ func TestForgeKeepsItsLimits(t *testing.T) {
 	f.wantPulls(3)
 	for _, token := range []string{wrong, f.forge.Tokens["bot"]} {
 		f.wantNowhere(token, seen)
-		f.wantNowhere(strings.TrimPrefix(mirror.Authorization(token), "Basic "), seen)
+		f.wantNowhere(strings.TrimPrefix(gitmirror.Authorization(token), "Basic "), seen)
 	}
 }
 

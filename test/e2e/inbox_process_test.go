@@ -90,7 +90,7 @@ func TestPlainNATSPublish(t *testing.T) {
 	}
 	p.must(nil, "inbox", "replay", "writer", parked.Mail[0].Position, "--reason", "perhaps")
 	// Until the view has the decision, it lists the three of before.
-	p.awaitOutput(t, exit.Fine, "replayed by", "inbox", "parked", "writer", "--decided")
+	p.awaitOutput(t, exitcode.Fine, "replayed by", "inbox", "parked", "writer", "--decided")
 	p.awaitParked("writer", 3) // set aside anew, in a record of its own
 	if out := p.must(nil, "inbox", "parked", "writer", "--decided"); strings.Count(out, "task_asigned") < 2 || !strings.Contains(out, "replayed by") {
 		t.Errorf("with what was decided:\n%s", out)
@@ -102,7 +102,7 @@ func TestPlainNATSPublish(t *testing.T) {
 	p.must(nil, "inbox", "drop", "writer", dropped, "--reason", "a test")
 	p.must(nil, "inbox", "drop", "writer", dropped, "--reason", "once more")
 	p.awaitParked("writer", 2)
-	if _, errs, code := p.tenure("inbox", "replay", "writer", dropped, "--reason", "r"); code != exit.Failed || !strings.Contains(errs, "ALREADY_DECIDED") {
+	if _, errs, code := p.tenure("inbox", "replay", "writer", dropped, "--reason", "r"); code != exitcode.Failed || !strings.Contains(errs, "ALREADY_DECIDED") {
 		t.Errorf("replay of what was dropped: exit %d, %s", code, errs)
 	}
 	if out := p.must(nil, "inbox", "parked", "writer", dropped); !strings.Contains(out, "dropped by") {
@@ -113,12 +113,12 @@ func TestPlainNATSPublish(t *testing.T) {
 	}
 	for _, handle := range []string{"Writer", "wri.ter", "wri ter", "schreibkraft-ü"} {
 		for _, verb := range [][]string{{"send", handle}, {"inbox", "ls", handle}, {"inbox", "parked", handle}, {"inbox", "drop", handle, "1", "--reason", "r"}} {
-			if _, errs, code := p.tenure(verb...); code != exit.Usage || !strings.Contains(errs, "a-z, 0-9") {
+			if _, errs, code := p.tenure(verb...); code != exitcode.Usage || !strings.Contains(errs, "a-z, 0-9") {
 				t.Errorf("%q: exit %d, %s", verb, code, errs)
 			}
 		}
 	}
-	if _, errs, code := p.tenure("send", "writer", "--data", fmt.Sprintf("%q", strings.Repeat("x", events.MaxMailData))); code != exit.Usage || !strings.Contains(errs, "655360") {
+	if _, errs, code := p.tenure("send", "writer", "--data", fmt.Sprintf("%q", strings.Repeat("x", events.MaxMailData))); code != exitcode.Usage || !strings.Contains(errs, "655360") {
 		t.Errorf("oversize: exit %d, %.200s", code, errs)
 	}
 }

@@ -51,7 +51,7 @@ done
 // cannot change the company. The node logs what remains.
 func TestIsolationHoldsInAFleetFromInit(t *testing.T) {
 	t.Parallel()
-	if err := child.CanConfine(); err != nil {
+	if err := subprocess.CanConfine(); err != nil {
 		t.Skip(err)
 	}
 	top := isolationtest.Dir(t)
@@ -69,7 +69,7 @@ roles:
 		"confined": {"confine: bwrap", confined},
 		"inside":   {"confine: bwrap, dir: " + top + "/fleet/node-0", "got answer fleet/node-0/company.yaml write-dir."},
 	}
-	if child.CanSwitch() == nil {
+	if subprocess.CanSwitch() == nil {
 		roles["user"] = struct{ keys, want string }{`user: "54331"`, "got answer shared."}
 		roles["both"] = struct{ keys, want string }{`user: "54332", confine: bwrap`, "got answer shared."}
 	}

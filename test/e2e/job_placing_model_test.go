@@ -31,7 +31,7 @@ roles:
 // TestAnotherNodesLaunchIsChargedOnce: only node b has the key. Both it and the holder charge a launch that exits, or is
 // cancelled. Only b can charge one that is cancelled while it is dead.
 func TestAnotherNodesLaunchIsChargedOnce(t *testing.T) {
-	if _, err := exec.LookPath("curl"); err != nil || child.CanIsolateNetwork() != nil {
+	if _, err := exec.LookPath("curl"); err != nil || subprocess.CanIsolateNetwork() != nil {
 		t.Skip("it needs curl, and a network of its own")
 	}
 	t.Parallel()

@@ -57,8 +57,8 @@ func TestThreeSignals(t *testing.T) {
 		told          []string
 		code          int
 	}{
-		{"gate", "worker started", []string{"node_stopping", "node_stopping_at_once"}, exit.Fine},
-		{"stubborn", "worker stays", []string{"node_stopping", "node_stopping_at_once", "node_stopped_by_force"}, exit.Forced},
+		{"gate", "worker started", []string{"node_stopping", "node_stopping_at_once"}, exitcode.Fine},
+		{"stubborn", "worker stays", []string{"node_stopping", "node_stopping_at_once", "node_stopped_by_force"}, exitcode.Forced},
 	} {
 		t.Run(c.program, func(t *testing.T) {
 			t.Parallel()

@@ -21,10 +21,10 @@ func (p *running) sendOnceKnown(handle, id string, more ...string) (got completi
 	args := append([]string{"send", handle, "--id", id, "-o", "json"}, more...)
 	fleettest.Eventually(p.t, 20*time.Second, "the node knows "+handle, func() bool {
 		_, errs, code := p.tenure("send", handle, "--id", id)
-		if code != exit.Fine && (code != exit.Failed || !strings.Contains(errs, "the company has no seat") && !strings.Contains(errs, "there is no company yet")) {
+		if code != exitcode.Fine && (code != exitcode.Failed || !strings.Contains(errs, "the company has no seat") && !strings.Contains(errs, "there is no company yet")) {
 			p.t.Fatalf("send: exit %d, %s", code, errs)
 		}
-		return code == exit.Fine
+		return code == exitcode.Fine
 	})
 	p.must(&got, args...)
 	return got
@@ -62,7 +62,7 @@ func TestCase2RevisionBeforeItsMailbox(t *testing.T) {
 		}
 	}
 
-	if _, errs, code := c.tenure("send", late, "--id", "too-early"); code != exit.Failed || !strings.Contains(errs, "the company has no seat") {
+	if _, errs, code := c.tenure("send", late, "--id", "too-early"); code != exitcode.Failed || !strings.Contains(errs, "the company has no seat") {
 		t.Errorf("mail before the revision: exit %d, %s", code, errs)
 	}
 	a.Signal(syscall.SIGSTOP)

@@ -14,7 +14,7 @@ import (
 // when it was started as one; else it runs the tests and looks for goroutines
 // that nobody waited for.
 func TestMain(m *testing.M) {
-	child.KeepIfAsked()
+	subprocess.KeepIfAsked()
 	if len(os.Args) > 1 && strings.HasPrefix(os.Args[1], "demo-") { // nodes start it without their variables
 		cli.Main("")
 	}

@@ -15,7 +15,7 @@ import (
 
 // closedShop returns the address of a shop that no program may reach.
 func closedShop(t *testing.T) string {
-	if err := child.CanIsolateNetwork(); err != nil {
+	if err := subprocess.CanIsolateNetwork(); err != nil {
 		t.Skip(err)
 	}
 	shop := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the shop was reached") }))

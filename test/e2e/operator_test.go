@@ -112,7 +112,7 @@ func runs(t *testing.T, node *running) string {
 func (p *pair) refused(code string, args ...string) {
 	p.t.Helper()
 	out, errs, ended := p.nodes["b"].tenure(args...)
-	if ended != exit.Failed || !strings.Contains(errs, "("+code+")") {
+	if ended != exitcode.Failed || !strings.Contains(errs, "("+code+")") {
 		p.t.Errorf("%s: got exit %d, %s%s; want it refused with %s", strings.Join(args, " "), ended, out, errs, code)
 	}
 }
@@ -152,7 +152,7 @@ func TestOperatorsWork(t *testing.T) {
 
 	p.nodes["a"].stop()
 	// Until b's read model has the departure, b only finds that nobody answers.
-	p.nodes["b"].awaitOutput(t, exit.Failed, `\(DEPARTED_NODE\)`, "node", "drain", "a", "--reason", "too late")
+	p.nodes["b"].awaitOutput(t, exitcode.Failed, `\(DEPARTED_NODE\)`, "node", "drain", "a", "--reason", "too late")
 	p.nodes["b"].must(nil, "audit")
 }
 
@@ -270,7 +270,7 @@ func TestDrainEndsAtItsDeadline(t *testing.T) {
 	node.must(nil, "send", "worker", "--id", "job-1")
 	node.await(30*time.Second, `msg=turn_started .*event=job-1`)
 	out, errs, code := node.tenure("node", "drain", "a", "--deadline", "2s", "--reason", "test")
-	if code != exit.TimedOut || !strings.Contains(errs, "still has 1 seat after 2s: worker") {
+	if code != exitcode.TimedOut || !strings.Contains(errs, "still has 1 seat after 2s: worker") {
 		t.Errorf("got exit %d %s%s", code, out, errs)
 	}
 	node.await(30*time.Second, `msg=node_drain_ended .*err="its time was up"`)

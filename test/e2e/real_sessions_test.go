@@ -100,7 +100,7 @@ func (r *sessionRig) had(who string, want ...string) {
 func (r *sessionRig) lose(node *running) {
 	node.Kill()
 	for _, dir := range []string{node.dataDir(), r.home} {
-		if child.Remove(dir); os.Mkdir(dir, 0o700) != nil {
+		if subprocess.Remove(dir); os.Mkdir(dir, 0o700) != nil {
 			r.t.Fatalf("%s is still there", dir)
 		}
 	}
@@ -127,7 +127,7 @@ func TestRealAgentsKeepTheirSessions(t *testing.T) {
 			b.must(nil, "send", "clerk", "--from", "chat:ann", "--conversation", "c")
 			fleettest.Eventually(t, 3*time.Minute, "the turn suspends", func() bool { return b.Log.Count("msg=turn_completed") == 3 })
 			job := regexp.MustCompile(`job-[\w-]+`).FindString(b.must(nil, "job", "ls"))
-			child.Remove(filepath.Join(b.dataDir(), "seats/clerk/sessions"))
+			subprocess.Remove(filepath.Join(b.dataDir(), "seats/clerk/sessions"))
 			b.must(nil, "job", "approve", job)
 			b.must(nil, "job", "wait", job, "--timeout", "3m")
 			r.had("the approval", learnt, noted)
@@ -163,7 +163,7 @@ func TestRealAgentsDropARejectedSession(t *testing.T) {
 
 // TestRealAgentsConfinedSeeOneSession: with confine, an agent cannot read the folders of other conversations.
 func TestRealAgentsConfinedSeeOneSession(t *testing.T) {
-	if err := child.CanConfine(); err != nil {
+	if err := subprocess.CanConfine(); err != nil {
 		t.Skip(err)
 	}
 	t.Run("claude-code", func(t *testing.T) {

@@ -43,7 +43,7 @@ func shopModel(r modeltest.Request) modeltest.Answer {
 	last := r.Last()
 	order := regexp.MustCompile(`[A-Z]-\d+$`).FindString(strings.TrimSpace(last.Content))
 	switch {
-	case last.Role == openai.Tool:
+	case last.Role == llm.Tool:
 		return modeltest.Answer{Text: "The shop says: " + last.Content}
 	case strings.Contains(r.System, "Refund always"):
 		return call("refund", "Z-1")
@@ -79,7 +79,7 @@ func (w *witness) since(n int) []string {
 func TestRehearseFindsWhatADraftChangesAndLeavesNoTrace(t *testing.T) {
 	t.Parallel()
 	outside := &witness{}
-	shop, model := httptest.NewServer(outside), httptest.NewServer(modeltest.New(openai.ChatCompletions, shopModel))
+	shop, model := httptest.NewServer(outside), httptest.NewServer(modeltest.New(llm.ChatCompletions, shopModel))
 	defer shop.Close()
 	defer model.Close()
 	broken := httptest.NewServer(http.NotFoundHandler())

@@ -34,7 +34,7 @@ type proxiedSeat struct {
 
 // startProxiedSeat confines a sandbox strictly if it has the key read.
 func startProxiedSeat(t *testing.T, m *countingModel, caps, sandbox string) proxiedSeat {
-	if err := child.CanIsolateNetwork(); err != nil {
+	if err := subprocess.CanIsolateNetwork(); err != nil {
 		t.Skip(err)
 	}
 	model := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -123,7 +123,7 @@ func (s proxiedSeat) runSteps(t *testing.T, id string) (_ []runStep, text string
 
 // startWatchedSeat is startProxiedSeat with a secret in sandbox.env, and with mail that has a sender.
 func startWatchedSeat(t *testing.T, m *roundsModel, sandbox string) proxiedSeat {
-	if err := child.CanIsolateNetwork(); err != nil {
+	if err := subprocess.CanIsolateNetwork(); err != nil {
 		t.Skip(err)
 	}
 	model := httptest.NewServer(m)

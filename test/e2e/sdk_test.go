@@ -85,14 +85,14 @@ func TestFrameworksMakeAnApprovedCallOnce(t *testing.T) {
 
 // orderingModel makes a call that fails, and then orders paper. Its first answer to the order's result never ends.
 func orderingModel(resumes *atomic.Int64) *modeltest.Server {
-	return modeltest.New(openai.ChatCompletions, func(r modeltest.Request) modeltest.Answer {
+	return modeltest.New(llm.ChatCompletions, func(r modeltest.Request) modeltest.Answer {
 		switch last := r.Last(); {
 		case strings.Contains(last.Content, "ordered paper") && strings.Contains(last.Content, "We need paper."):
 			if resumes.Add(1) == 1 {
 				return modeltest.Answer{Text: "One moment, please.", Fault: modeltest.Stalled}
 			}
 			return modeltest.Answer{Text: "The paper is ordered."}
-		case last.Role == openai.Tool:
+		case last.Role == llm.Tool:
 			return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__order", Args: `{"what":"paper"}`}}}
 		}
 		return modeltest.Answer{Text: "Let me see.", Calls: []modeltest.Call{{Name: "remember", Args: `{"text":""}`}}}

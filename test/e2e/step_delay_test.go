@@ -67,7 +67,7 @@ func TestStepDelay(t *testing.T) {
 // startAskingSeat starts a launch that asks its model so many times, 0.2 to 3 seconds apart. ends gets the end of each answer.
 // The command then stays, since its exit would have the last steps copied at once.
 func startAskingSeat(t *testing.T, answers int) (_ proxiedSeat, ends <-chan time.Time) {
-	if err := child.CanIsolateNetwork(); err != nil {
+	if err := subprocess.CanIsolateNetwork(); err != nil {
 		t.Skip(err)
 	}
 

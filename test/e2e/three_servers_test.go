@@ -96,7 +96,7 @@ func TestThreeServers(t *testing.T) {
 // wantSecretRequired checks that the client port of the node in dir admits the cluster's secret, and nobody without it.
 func wantSecretRequired(t *testing.T, dir string) {
 	t.Helper()
-	cfg, _, err := config.Load(filepath.Join(dir, "node.yaml"), nil, nil)
+	cfg, _, err := nodeconfig.Load(filepath.Join(dir, "node.yaml"), nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -35,11 +35,11 @@ func TestOtherUsersStayOut(t *testing.T) {
 	evil := fileOf(t, "company.yaml", "company: {name: Acme}\nroles:\n  - {handle: lead, title: L, runner: {exec: [touch, "+ran+"]}}\n")
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	_, errs, code := node.tenure("company", "apply", evil, "--yes", "--reason", "x")
-	if code != exit.Failed || !strings.Contains(errs, "asks for a token") || !strings.Contains(errs, "--token-file or TENURE_TOKEN_FILE") {
+	if code != exitcode.Failed || !strings.Contains(errs, "asks for a token") || !strings.Contains(errs, "--token-file or TENURE_TOKEN_FILE") {
 		t.Errorf("another user's apply: got exit %d %s", code, errs)
 	}
 	for _, args := range [][]string{{"send", "seat-0000"}, {"fleet"}, {"audit"}, {"event", "tail"}} {
-		if _, errs, code := node.tenure(args...); code != exit.Failed || !strings.Contains(errs, "asks for a token") {
+		if _, errs, code := node.tenure(args...); code != exitcode.Failed || !strings.Contains(errs, "asks for a token") {
 			t.Errorf("another user's %s: got exit %d %s", args[0], code, errs)
 		}
 	}
@@ -115,7 +115,7 @@ func TestRenewedFiles(t *testing.T) {
 	if all, _ := node.Log.From(mark); strings.Contains(strings.Join(all, "\n"), "seat_detached") {
 		t.Errorf("SIGHUP moved seats:\n%s", strings.Join(all, "\n"))
 	}
-	if code := node.stop(); code != exit.Fine {
+	if code := node.stop(); code != exitcode.Fine {
 		t.Errorf("got exit %d", code)
 	}
 }
@@ -133,7 +133,7 @@ func TestDevEndsWithItsTerminal(t *testing.T) {
 	if err := node.Wait(startLimit); err != nil {
 		t.Fatal("it runs on without a terminal: ", err)
 	}
-	if code := node.ExitCode(); code != exit.Fine {
+	if code := node.ExitCode(); code != exitcode.Fine {
 		t.Errorf("got exit %d", code)
 	}
 }

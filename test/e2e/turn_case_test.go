@@ -29,7 +29,7 @@ func TestTurnAsCase(t *testing.T) {
 	var read atomic.Value
 	chat := chatFlags(t, func(r modeltest.Request) modeltest.Answer {
 		switch last := r.Last(); {
-		case last.Role == openai.Tool:
+		case last.Role == llm.Tool:
 			read.Store(fmt.Sprint(len(r.Messages), " messages, ending in ", last.Content))
 			return modeltest.Answer{Text: "It is in print."}
 		case strings.Contains(last.Content, "Where"):

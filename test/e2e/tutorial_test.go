@@ -33,7 +33,7 @@ func TestTutorial(t *testing.T) {
 		t.Skip("it waits for a lease to lapse")
 	}
 	t.Parallel()
-	ollama := httptest.NewServer(modeltest.New(openai.ChatCompletions, tutorialModel))
+	ollama := httptest.NewServer(modeltest.New(llm.ChatCompletions, tutorialModel))
 	t.Cleanup(ollama.Close)
 	page := strings.ReplaceAll(read(t, tutorialPage), "http://127.0.0.1:11434", ollama.URL)
 	blocks, _ := docsBlocks(page)
@@ -81,7 +81,7 @@ func (r *docsRun) stubOllama() {
 
 func tutorialModel(r modeltest.Request) modeltest.Answer {
 	// A node may get the next message before it has the revision with the script.
-	done := slices.ContainsFunc(r.Messages, func(m openai.ChatMessage) bool { return m.Content == "It is refunded." })
+	done := slices.ContainsFunc(r.Messages, func(m llm.ChatMessage) bool { return m.Content == "It is refunded." })
 	switch last := r.Last().Content; {
 	case len(r.Tools) == 1 && r.Tools[0] != "shop__refund": // provider check
 		return modeltest.Answer{Calls: []modeltest.Call{{Name: r.Tools[0]}}}
@@ -103,7 +103,7 @@ func (r *docsRun) followGoLive() {
 	if exec.CommandContext(t.Context(), "python3", "-c", "int | None").Run() != nil {
 		t.Skip("needs Python 3.10")
 	}
-	ollama := httptest.NewServer(modeltest.New(openai.ChatCompletions, goLiveModel))
+	ollama := httptest.NewServer(modeltest.New(llm.ChatCompletions, goLiveModel))
 	t.Cleanup(ollama.Close)
 	addrs, err := launcher.FreeAddrs(t.Context(), 2)
 	if err != nil {

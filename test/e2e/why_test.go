@@ -31,7 +31,7 @@ func (p *running) waitSays(handle, pattern string) {
 		return len(b), nil
 	})
 	code := cli.Run(ctx, []string{"--addr", p.url, "--timeout", "2m", "send", handle, "--wait"}, nil, io.Discard, stderr)
-	if code != exit.TimedOut || !want.MatchString(said) {
+	if code != exitcode.TimedOut || !want.MatchString(said) {
 		p.t.Errorf("send --wait to %s: exit %d, want %s in\n%s", handle, code, pattern, said)
 	}
 }
@@ -64,7 +64,7 @@ func TestEveryViewSaysWhyAnAgentFails(t *testing.T) {
 		for _, verb := range []string{"fleet", "seat ls --failing", "seat ls", "seat show writer", "seat explain writer", "inbox ls writer", "inbox peek writer"} {
 			fleettest.Eventually(t, startLimit, verb+" names the file", func() bool {
 				got, _, code := node.tenure(strings.Fields(verb)...)
-				return code == exit.Fine && strings.Contains(got, filepath.Base(missing))
+				return code == exitcode.Fine && strings.Contains(got, filepath.Base(missing))
 			})
 		}
 		fleettest.Eventually(t, startLimit, "seat ls has the trace's last line once, and nothing unknown", func() bool {
@@ -73,8 +73,8 @@ func TestEveryViewSaysWhyAnAgentFails(t *testing.T) {
 		})
 	}
 	b.must(nil, "seat", "pause", "lead", "--reason", "a review")
-	a.awaitOutput(t, exit.Fine, "a review", "seat", "show", "lead")
-	if _, errs, code := a.tenure("send", "lead", "--wait=1s"); code != exit.TimedOut || strings.Count(errs, "lead is paused (") != 1 || !strings.Contains(errs, "a review") {
+	a.awaitOutput(t, exitcode.Fine, "a review", "seat", "show", "lead")
+	if _, errs, code := a.tenure("send", "lead", "--wait=1s"); code != exitcode.TimedOut || strings.Count(errs, "lead is paused (") != 1 || !strings.Contains(errs, "a review") {
 		t.Errorf("send --wait to a paused seat: exit %d\n%s", code, errs)
 	}
 }

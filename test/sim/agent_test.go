@@ -123,7 +123,7 @@ func (a agent) deed(req turn.Request) sim.Deed {
 // that the turn does, too.
 func (a agent) call(ctx context.Context, calls turn.Calls, id, name, args string) error {
 	_, err := calls.Call(ctx, id, name, json.RawMessage(args))
-	if d, is := ctx.Value(turnKey{}).(*deeds); is && name == tool.NameSeatStatus && !errors.Is(err, turn.ErrFenced) && !refusal.Is(err, refusal.BadArguments) {
+	if d, is := ctx.Value(turnKey{}).(*deeds); is && name == tool.NameSeatStatus && !errors.Is(err, turn.ErrFenced) && !errcode.Is(err, errcode.BadArguments) {
 		a.p.did(d.Deed)
 	}
 	return err

@@ -17,7 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/history/archive/evidence"
 	"github.com/seat-tenure/tenure/internal/lib/objectstore"
 	"github.com/seat-tenure/tenure/internal/lib/objectstore/objectstest"
-	node "github.com/seat-tenure/tenure/internal/node"
+	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/test/sim"
 )
 
@@ -66,7 +66,7 @@ func (p *process) connectArchive(g *node.Given) {
 
 // storeWire is the store as a process sees it.
 type storeWire struct {
-	objects.Store
+	objectstore.Store
 	p *process
 }
 
@@ -84,7 +84,7 @@ func (s storeWire) Create(ctx context.Context, name string, content io.Reader) e
 		_ = pass(ctx, 2*tick)
 		s.p.gate.wait()
 	}
-	switch trapped := !objects.Hidden(name) && e.trap.Swap(false); {
+	switch trapped := !objectstore.Hidden(name) && e.trap.Swap(false); {
 	case trapped && drawFor(s.p.w.script.Seed, "stall", path.Base(name)).IntN(2) == 0:
 		stall()
 	case trapped:

@@ -95,7 +95,7 @@ func TestSeedsOfAService(t *testing.T) {
 	for n := *seed; n < *seed+uint64(*seeds); n++ {
 		keys := fmt.Sprintf(`, runner: {service: {url: "ws://localhost"}, keep_alive: %dm}, concurrency: %d, when_broken: again, memory: {scope: conversation}, learning: {by: none}`, n%2, 1+n%3*5)
 		t.Run(fmt.Sprint("seed=", n), func(t *testing.T) {
-			inShop(t, openai.Anthropic, "ab", "", keys, doesCalls, func(t *testing.T, s *shopFleet) {
+			inShop(t, llm.Anthropic, "ab", "", keys, doesCalls, func(t *testing.T, s *shopFleet) {
 				d := &deployed{seed: n}
 				d.Agent = d.work
 				s.service.Store(d)

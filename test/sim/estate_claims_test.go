@@ -17,7 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
-	node "github.com/seat-tenure/tenure/internal/node"
+	"github.com/seat-tenure/tenure/internal/node"
 )
 
 // TestSeedsClaimEachTaskOnce: each mail claims two tasks while answers get lost, writes land late, copies go out of
@@ -135,7 +135,7 @@ func TestEstateLoopLimitStopsAssignments(t *testing.T) {
 					_ = json.Unmarshal(turn.Events[0].Data, &woken)
 					fill := strings.NewReplacer("TASK", woken.Task, "OTHER", map[string]string{"s0": "s1", "s1": "s0"}[turn.Seat])
 					for _, c := range calls {
-						if _, err := turn.call(c[0], fill.Replace(c[1])); refusal.Is(err, refusal.MailLoop) {
+						if _, err := turn.call(c[0], fill.Replace(c[1])); errcode.Is(err, errcode.MailLoop) {
 							refused.Add(1)
 						}
 					}
@@ -297,7 +297,7 @@ func TestEstateFullOrOffStopsNoMail(t *testing.T) {
 			*page.Text = records.LongText(strings.Repeat(" ", records.MaxText))
 			o.do("a", page)
 		}
-		o.refused("a", addTask("more", ""), refusal.EstateFull, "max_size")
+		o.refused("a", addTask("more", ""), errcode.EstateFull, "max_size")
 		o.do("a", records.Request{Method: records.Update, Kind: events.EstateTask, ID: task.ID, State: records.Done})
 		o.send("s0", "m")
 		o.await("mail is done", func() bool { return o.attempts("s0", "m") == 1 })
@@ -305,7 +305,7 @@ func TestEstateFullOrOffStopsNoMail(t *testing.T) {
 		o.await("there is room", func() bool { _, err := o.try("a", addTask("more", "")); return err == nil })
 		o.revise("estate:", "# estate:")
 		o.Advance(time.Second)
-		o.refused("a", addTask("off", ""), refusal.EstateOff, "estate: {}")
+		o.refused("a", addTask("off", ""), errcode.EstateOff, "estate: {}")
 		if o.revise("# estate:", "estate:"); len(o.tasks("a")) != 2 {
 			t.Error("switching the estate off lost tasks")
 		}

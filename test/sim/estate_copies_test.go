@@ -19,7 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
-	node "github.com/seat-tenure/tenure/internal/node"
+	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -43,7 +43,7 @@ func TestEstateCopyThatIsBehindServesAndClaimsNothing(t *testing.T) {
 			t.Errorf("it answered with a lag of %d, and holds %v", *res.Lag, o.nodes["a"].Held())
 		}
 		o.do("a", onPage(records.Put, "p", 1))
-		o.refused("a", onPage(records.Put, "p", 1), refusal.StaleVersion, "version 2")
+		o.refused("a", onPage(records.Put, "p", 1), errcode.StaleVersion, "version 2")
 		o.disks["a"].fail(nil)
 		o.await("it claims", func() bool { return len(o.nodes["a"].Held()) == 2 })
 	})
@@ -128,8 +128,8 @@ func TestEstateWrongCopies(t *testing.T) {
 				if c.peerServes {
 					o.evict("b", true)
 				}
-				o.refused("a", onPage(records.Get, "p", 0), refusal.EstateNotServed, "a: "+reason)
-				o.refused("b", addTask("t", ""), refusal.EstateNotServed, "a: "+reason)
+				o.refused("a", onPage(records.Get, "p", 0), errcode.EstateNotServed, "a: "+reason)
+				o.refused("b", addTask("t", ""), errcode.EstateNotServed, "a: "+reason)
 				if missing := o.nodes["a"].Up().NotReady(); len(missing) > 0 {
 					t.Errorf("the node is not ready: %v", missing)
 				}
@@ -155,7 +155,7 @@ func TestEstateCopyThatCannotReadTheFloor(t *testing.T) {
 			t.Errorf("an unknown lag is given as %d", *res.Lag)
 		}
 		o.Advance(2 * o.TTL)
-		o.refused("a", onPage(records.Get, "p", 0), refusal.EstateNotServed, "below_floor")
+		o.refused("a", onPage(records.Get, "p", 0), errcode.EstateNotServed, "below_floor")
 		o.nodes["a"].Conn.Faults.CutOff(false)
 		o.awaitEqualCopies("a")
 	})
@@ -170,7 +170,7 @@ func TestEstateCopyThatCannotStartHoldsUpNoSeat(t *testing.T) {
 		o.revise("# none", "estate: {}")
 		o.revise("s0", "new")
 		o.await("it claims the seat", func() bool { return slices.Contains(o.nodes["a"].Held(), "new") })
-		o.refused("a", addTask("t", ""), refusal.EstateNotServed, "a: stalled")
+		o.refused("a", addTask("t", ""), errcode.EstateNotServed, "a: stalled")
 	})
 }
 
@@ -263,7 +263,7 @@ func TestEstateReanchorCanBeKilledAndRepeated(t *testing.T) {
 		task := o.do("a", addTask("t", "")).Task
 		o.seed(254) // with the two nodes, one batch of the snapshot
 		o.Advance(time.Second)
-		if err := o.reanchor("b"); !refusal.Is(err, refusal.StillServed) {
+		if err := o.reanchor("b"); !errcode.Is(err, errcode.StillServed) {
 			t.Fatalf("reanchor beside a sound copy: %v", err)
 		}
 		before := o.disks["a"].reopened().rows
@@ -271,12 +271,12 @@ func TestEstateReanchorCanBeKilledAndRepeated(t *testing.T) {
 		o.start("c")
 		neverEmpty := func() {
 			for range 4 {
-				o.refused("c", records.Request{Method: records.ListTasks}, refusal.EstateNotServed, "c: wrong_stream")
+				o.refused("c", records.Request{Method: records.ListTasks}, errcode.EstateNotServed, "c: wrong_stream")
 				o.Advance(5 * time.Second)
 			}
 		}
 		neverEmpty()
-		if err := o.reanchor("c"); !refusal.Is(err, refusal.EstateNotServed) {
+		if err := o.reanchor("c"); !errcode.Is(err, errcode.EstateNotServed) {
 			t.Fatalf("reanchor from an empty node: %v", err)
 		}
 		// The task is in the second batch, which arrives in the middle of the next generation.
@@ -315,7 +315,7 @@ func TestEstatePurgeDuringARebuildLeavesNoGhost(t *testing.T) {
 		})}
 		o.start("b")
 		o.awaitEqualCopies("b")
-		o.refused("b", onPage(records.Get, "ghost", 0), refusal.UnknownRecord, "ghost")
+		o.refused("b", onPage(records.Get, "ghost", 0), errcode.UnknownRecord, "ghost")
 		for i := range 300 {
 			o.do("b", onPage(records.Get, fmt.Sprint("seed/", i), 2))
 		}

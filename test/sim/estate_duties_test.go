@@ -16,7 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
-	node "github.com/seat-tenure/tenure/internal/node"
+	"github.com/seat-tenure/tenure/internal/node"
 )
 
 func (o *office) versionsKept(path string) int {
@@ -49,7 +49,7 @@ func TestEstateRetentionWaitsForASilentNode(t *testing.T) {
 		expect("node", "b", 5, 2)
 		o.evict("b", true)
 		expect("age", "", 1, 0)
-		o.refused("a", onPage(records.Get, "p", 4), refusal.BeforeHistory, "newest is 5")
+		o.refused("a", onPage(records.Get, "p", 4), errcode.BeforeHistory, "newest is 5")
 		o.evict("b", false)
 		o.start("b")
 		if o.awaitEqualCopies("ab"); o.logged("estate_copy_not_served", "reason=below_floor") != 1 || o.nodes["a"].Log.Count("estate_copy_not_served") > 0 {
@@ -123,7 +123,7 @@ func TestEstateEmbedsEachTextOnce(t *testing.T) {
 	inOffice(t, 1, func(t *testing.T, o *office) {
 		model, titles := &vehicleModel{times: map[string]int{}}, []string{"limousine", "soup", "violin", "poison"}
 		o.change = func(g *node.Given) {
-			g.Embeddings = &openai.Embeddings{Width: 2, Endpoint: openai.Endpoint{URL: "http://m.example", Model: "m", Client: http.Client{Transport: model}}}
+			g.Embeddings = &llm.Embeddings{Width: 2, Endpoint: llm.Endpoint{URL: "http://m.example", Model: "m", Client: http.Client{Transport: model}}}
 		}
 		o.start("abc")
 		for _, title := range titles {
@@ -178,6 +178,6 @@ func TestEstatePromotesSharedSkills(t *testing.T) {
 		o.check(o.nodes["b"].Stop())
 		o.start("b")
 		o.Advance(25 * time.Second)
-		o.refused("a", onPage(records.Get, page.Path, 0), refusal.UnknownRecord, page.Path)
+		o.refused("a", onPage(records.Get, page.Path, 0), errcode.UnknownRecord, page.Path)
 	})
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
-	node "github.com/seat-tenure/tenure/internal/node"
+	"github.com/seat-tenure/tenure/internal/node"
 )
 
 func (o *office) changeTask(t *records.Task, q records.Request) {
@@ -53,8 +53,8 @@ func TestRerunDoesNotGetATaskThatWasTakenAway(t *testing.T) {
 						return nil
 					}
 					switch task, err := turn.task("claim_task", strings.Replace(c.args, "ID", first.ID, 1)); {
-					case refusal.Of(err) != nil:
-						got <- string(refusal.Of(err).Code)
+					case errcode.Of(err) != nil:
+						got <- string(errcode.Of(err).Code)
 					case task == nil:
 						got <- fmt.Sprint("no task: ", err)
 					default:
@@ -144,7 +144,7 @@ func TestTasksOfARetiredSeatAreReopened(t *testing.T) {
 				o.revise("s1", "s2")
 				o.await("s1 is released", func() bool { return !slices.Contains(a.Held(), "s1") })
 				if o.Advance(time.Second); estateFails {
-					a.Conn.Faults.Refuse(events.StreamEstate, "*.estate.task.*", 1, refusal.New(refusal.EstateFull, "test"))
+					a.Conn.Faults.Refuse(events.StreamEstate, "*.estate.task.*", 1, errcode.New(errcode.EstateFull, "test"))
 				}
 				o.check(o.operate(a, graph.RetireMailbox{Handle: "s1", Now: true}))
 				o.revise("s2", "s1")

@@ -21,7 +21,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/lib/poll"
-	node "github.com/seat-tenure/tenure/internal/node"
+	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/nodetest"
 	"github.com/seat-tenure/tenure/internal/turn"
 	"github.com/seat-tenure/tenure/projections"
@@ -108,9 +108,9 @@ func (o *office) do(id string, q records.Request) records.Result {
 	return res
 }
 
-func (o *office) refused(id string, q records.Request, code refusal.Code, says string) {
+func (o *office) refused(id string, q records.Request, code errcode.Code, says string) {
 	o.t.Helper()
-	if res, err := o.try(id, q); !refusal.Is(err, code) || !strings.Contains(err.Error(), says) {
+	if res, err := o.try(id, q); !errcode.Is(err, code) || !strings.Contains(err.Error(), says) {
 		o.t.Fatalf("%s %s on node %s: got %+v, %v; want %s with %q", q.Method, q.ID, id, res, err, code, says)
 	}
 }

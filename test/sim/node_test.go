@@ -12,7 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/component"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/restart"
-	node "github.com/seat-tenure/tenure/internal/node"
+	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/nodetest"
 	"github.com/seat-tenure/tenure/test/sim"
 )
@@ -79,7 +79,7 @@ func (w *world) boot(id string) {
 			g.Store = leveltest.Older(g.Store)
 		}
 		g.AcceptRevision, g.Integrate = p.acceptRevision, p.integrate
-		g.Parts, g.Runner = []part.Part{tools{p}}, p.runner
+		g.Parts, g.Runner = []component.Part{tools{p}}, p.runner
 	})
 	w.note(string(p.Self) + " starts")
 	w.all = append(w.all, p)
@@ -103,12 +103,14 @@ func (tools) Name() string                       { return "tools" }
 func (tools) UpAsleep()                          {}
 func (tools) Warm(context.Context, string) error { return nil }
 
-func (t tools) Up(ctx context.Context, s part.Held) error {
+func (t tools) Up(ctx context.Context, s component.Held) error {
 	defer t.p.idle(s.Tenure.Lease.ID)
 	return t.meet(ctx, sim.Up)
 }
 
-func (t tools) Down(ctx context.Context, _ string, _ part.Mode) error { return t.meet(ctx, sim.Down) }
+func (t tools) Down(ctx context.Context, _ string, _ component.Mode) error {
+	return t.meet(ctx, sim.Down)
+}
 
 func (t tools) meet(ctx context.Context, hook sim.Verb) error {
 	t.p.gate.wait()

@@ -14,7 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/sandboxtest"
-	node "github.com/seat-tenure/tenure/internal/node"
+	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/nodetest"
 	"github.com/seat-tenure/tenure/test/sim"
 )
@@ -129,7 +129,7 @@ func (w *placers) join(id string) {
 
 		g.Store = p.wire
 		g.Company = &roster.Document{Name: "company.yaml", Text: []byte(placingCompany), First: true}
-		g.Config.Seat.Sandboxes = config.OrAuto(fmt.Sprint(placingSlots))
+		g.Config.Seat.Sandboxes = nodeconfig.OrAuto(fmt.Sprint(placingSlots))
 		g.SandboxMachine = machine{w.disks[id], w, p}
 		w.given(p, g)
 	})

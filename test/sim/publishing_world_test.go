@@ -21,7 +21,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/job/gitmirror/mirrortest"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/sandboxtest"
-	node "github.com/seat-tenure/tenure/internal/node"
+	"github.com/seat-tenure/tenure/internal/node"
 )
 
 const publishingCompany = `company: {name: Acme}
@@ -167,7 +167,7 @@ func (l forgeLine) git(step string, p events.JobPush, do func() error) error {
 
 	return l.write(step, time.Second<<drawFor(l.w.script.Seed, "late", l.w.messages.Add(1)).IntN(7), func() error {
 		err := do()
-		if errors.Is(err, mirror.ErrRejected) {
+		if errors.Is(err, gitmirror.ErrRejected) {
 			l.w.launches.saw("rejected push")
 		} else {
 			l.w.kept.Store(p.New, p.Ref)

@@ -51,7 +51,7 @@ func TestThirtiethTurnReadsTheFirst(t *testing.T) {
 
 func TestHistoryDropsHalfAtOnce(t *testing.T) {
 	for _, top := range []string{"", "retention: {turns: 0}"} {
-		inShop(t, openai.Anthropic, "a", top, ", runner: {model: {prompt: Help., history: 2000}}", doesCalls, func(t *testing.T, s *shopFleet) {
+		inShop(t, llm.Anthropic, "a", top, ", runner: {model: {prompt: Help., history: 2000}}", doesCalls, func(t *testing.T, s *shopFleet) {
 			before, breaks := earlier(s.say("1", "chat:ada", "c", "my order is 4711")), 0
 			for i := 2; i <= 40; i++ {
 				now := earlier(s.say(fmt.Sprint(i), "chat:ada", "c", fmt.Sprint("message ", i, strings.Repeat(" and so on", 15))))
@@ -71,7 +71,7 @@ func TestHistoryDropsHalfAtOnce(t *testing.T) {
 }
 
 func TestHistoryOfZeroIsMemorysForm(t *testing.T) {
-	inShop(t, openai.ChatCompletions, "a", "", ", runner: {model: {prompt: Help., history: 0}}", doesCalls, func(t *testing.T, s *shopFleet) {
+	inShop(t, llm.ChatCompletions, "a", "", ", runner: {model: {prompt: Help., history: 0}}", doesCalls, func(t *testing.T, s *shopFleet) {
 		s.say("1", "chat:ada", "c", "my order is 4711")
 		if r := s.say("2", "chat:ada", "c", "and?"); len(r.Messages) != 1 || !strings.Contains(r.Messages[0].Content, `"conversation":[{`) {
 			t.Errorf("the model reads:\n%s", textOf(r.Messages))
@@ -86,7 +86,7 @@ func TestForgottenTurnLeavesTheHistory(t *testing.T) {
 		}
 		return doesCalls(r)
 	}
-	inShop(t, openai.Anthropic, "a", "", "", script, func(t *testing.T, s *shopFleet) {
+	inShop(t, llm.Anthropic, "a", "", "", script, func(t *testing.T, s *shopFleet) {
 		s.say("1", "chat:ada", "c", "my card is 4242")
 		if read := textOf(s.say("2", "chat:ada", "c", "hello").Messages); strings.Count(read, "4242") < 3 {
 			t.Fatalf("before it is forgotten the model reads:\n%s", read)
@@ -188,7 +188,7 @@ func TestHistoryYieldsToASmallContext(t *testing.T) {
 		}
 		return doesCalls(r)
 	}
-	inShop(t, openai.ChatCompletions, "a", "", "", script, func(t *testing.T, s *shopFleet) {
+	inShop(t, llm.ChatCompletions, "a", "", "", script, func(t *testing.T, s *shopFleet) {
 		var r modeltest.Request
 		for i := range 12 {
 			r = s.say(fmt.Sprint(i), "chat:ada", "c", fmt.Sprint("message ", i, strings.Repeat(" and so on", 60)))
@@ -203,7 +203,7 @@ func TestHistoryYieldsToASmallContext(t *testing.T) {
 // request before. A request counts in the order in which caches read it: tools, instructions, messages.
 func TestHistoryRepeatsMoreThanMemory(t *testing.T) {
 	share := func(history string) (percent float64) {
-		inShop(t, openai.ChatCompletions, "a", "", ", runner: {model: {prompt: Help."+history+"}}", doesCalls, func(_ *testing.T, s *shopFleet) {
+		inShop(t, llm.ChatCompletions, "a", "", ", runner: {model: {prompt: Help."+history+"}}", doesCalls, func(_ *testing.T, s *shopFleet) {
 			for i := range 30 {
 				s.say(fmt.Sprint(i), "chat:ada", "c", fmt.Sprintf("look:item%d Where is my order %d? %s", i, i, strings.Repeat("I need it soon. ", 12)))
 			}

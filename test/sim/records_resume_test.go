@@ -21,7 +21,7 @@ const (
 	momentsOfOrders = 4*10 + 2 // before and after each request and each call
 )
 
-var protocols = []openai.API{openai.ChatCompletions, openai.Responses, openai.Anthropic}
+var protocols = []llm.API{llm.ChatCompletions, llm.Responses, llm.Anthropic}
 
 // atMoment has something happen to the node at the nth moment of its requests and calls, from 1.
 func (s *shopFleet) atMoment(nth int, happen func(n *nodetest.Node)) {
@@ -105,7 +105,7 @@ func TestSeedsResumeBesideAFormerHolder(t *testing.T) {
 
 // The former holder's last round lands between the second attempt's resume and the third's.
 func TestLateStepsDoNotJoinAResumedAttempt(t *testing.T) {
-	inShop(t, openai.Anthropic, "abc", "", "", doesCalls, func(t *testing.T, s *shopFleet) {
+	inShop(t, llm.Anthropic, "abc", "", "", doesCalls, func(t *testing.T, s *shopFleet) {
 		var moments atomic.Int64
 		s.at = func(n *nodetest.Node, _ string) {
 			switch moments.Add(1) {
@@ -134,7 +134,7 @@ func TestLateStepsDoNotJoinAResumedAttempt(t *testing.T) {
 func TestWhatIsNotResumed(t *testing.T) {
 	for second, want := range map[string]int{"look:small": 6, "look:missing": 6, "look:huge": 2, "look:key": 2, "scratch:file": 2} {
 		t.Run(second, func(t *testing.T) {
-			inShop(t, openai.Responses, "ab", "", "", doesCalls, func(t *testing.T, s *shopFleet) {
+			inShop(t, llm.Responses, "ab", "", "", doesCalls, func(t *testing.T, s *shopFleet) {
 				var requests atomic.Int64
 				s.at = func(n *nodetest.Node, what string) {
 					if what == "before the request" && requests.Add(1) == 4 {
@@ -160,7 +160,7 @@ func TestWhatIsNotResumed(t *testing.T) {
 
 // The ids of mail count equal calls. Those of the steps that were taken over count too.
 func TestResumedTurnSendsEqualMailTwice(t *testing.T) {
-	inShop(t, openai.ChatCompletions, "ab", "", "", doesCalls, func(t *testing.T, s *shopFleet) {
+	inShop(t, llm.ChatCompletions, "ab", "", "", doesCalls, func(t *testing.T, s *shopFleet) {
 		s.atMoment(3, s.kill) // before the second request
 		s.write("m", "chat:ada", "c", "send: send:")
 		s.await("m")
@@ -197,7 +197,7 @@ func TestFailedTurnsResumeUnlessHopeless(t *testing.T) {
 				}
 				return c.fault
 			}
-			inShop(t, openai.ChatCompletions, "a", "", keys, script, func(t *testing.T, s *shopFleet) {
+			inShop(t, llm.ChatCompletions, "a", "", keys, script, func(t *testing.T, s *shopFleet) {
 				s.say("m", "chat:ada", "c", "order:1")
 				var resumes []bool
 				for _, a := range s.attemptsAt("m") {
@@ -213,7 +213,7 @@ func TestFailedTurnsResumeUnlessHopeless(t *testing.T) {
 }
 
 func TestTurnsGoOnWithoutTheStream(t *testing.T) {
-	inShop(t, openai.Anthropic, "a", "", "", doesCalls, func(t *testing.T, s *shopFleet) {
+	inShop(t, llm.Anthropic, "a", "", "", doesCalls, func(t *testing.T, s *shopFleet) {
 		s.say("1", "chat:ada", "c", "my name is Ada")
 		s.holder().Conn.Faults.Refuse(events.StreamTurns, ">", 1_000_000, events.ErrUnavailable)
 		began := time.Now()
@@ -230,7 +230,7 @@ func TestTurnsGoOnWithoutTheStream(t *testing.T) {
 
 // A call whose result reached its step and not its row is unknown.
 func TestCallRowsWinOverSteps(t *testing.T) {
-	inShop(t, openai.ChatCompletions, "ab", "", "", doesCalls, func(t *testing.T, s *shopFleet) {
+	inShop(t, llm.ChatCompletions, "ab", "", "", doesCalls, func(t *testing.T, s *shopFleet) {
 		var moments atomic.Int64
 		s.at = func(n *nodetest.Node, _ string) {
 			switch moments.Add(1) {
@@ -259,7 +259,7 @@ func (s *shopFleet) dieBefore(st events.Stream, id, text string) {
 
 // The step of a call that suspends is stored before its job is.
 func TestSuspendingCallIsNotResumed(t *testing.T) {
-	inShop(t, openai.ChatCompletions, "ab", "", ", supervisor: ada, approve: [send]", doesCalls, func(t *testing.T, s *shopFleet) {
+	inShop(t, llm.ChatCompletions, "ab", "", ", supervisor: ada, approve: [send]", doesCalls, func(t *testing.T, s *shopFleet) {
 		s.dieBefore(events.StreamMemories, "m", "look:1 send:")
 		if c := s.await("m"); c.Next == "" || c.Attempts != 2 || len(s.endpoint.Requests()) != 3 {
 			t.Errorf("%d requests, and %+v", len(s.endpoint.Requests()), c)
@@ -270,7 +270,7 @@ func TestSuspendingCallIsNotResumed(t *testing.T) {
 // A turn that was remembered and not completed takes its stored answer. Without one, it does not find itself in its history.
 func TestRememberedTurnResumes(t *testing.T) {
 	for top, want := range map[string]int{"": 1, "retention: {turns: 0}": 2} {
-		inShop(t, openai.ChatCompletions, "ab", top, "", doesCalls, func(t *testing.T, s *shopFleet) {
+		inShop(t, llm.ChatCompletions, "ab", top, "", doesCalls, func(t *testing.T, s *shopFleet) {
 			s.dieBefore(events.StreamWork, "m", "hello")
 			c, all := s.await("m"), s.endpoint.Requests()
 			if read := textOf(all[len(all)-1].Messages); c.Attempts != 2 || len(all) != want || strings.Contains(read, "re: hello") {
@@ -281,7 +281,7 @@ func TestRememberedTurnResumes(t *testing.T) {
 }
 
 func TestOtherMailWithTheSameIDIsNotResumed(t *testing.T) {
-	inShop(t, openai.ChatCompletions, "a", "", "", doesCalls, func(t *testing.T, s *shopFleet) {
+	inShop(t, llm.ChatCompletions, "a", "", "", doesCalls, func(t *testing.T, s *shopFleet) {
 		s.say("m", "chat:ada", "c", "hello")
 		s.Conn.StepClock(8 * 24 * time.Hour) // its completion expires
 		s.say("between", "chat:ada", "other", "hello")
@@ -294,7 +294,7 @@ func TestOtherMailWithTheSameIDIsNotResumed(t *testing.T) {
 
 // A former holder's turn breaks after its successor has completed the work.
 func TestFormerHolderKeepsOutOfTheHistory(t *testing.T) {
-	inShop(t, openai.ChatCompletions, "ab", "", "", doesCalls, func(t *testing.T, s *shopFleet) {
+	inShop(t, llm.ChatCompletions, "ab", "", "", doesCalls, func(t *testing.T, s *shopFleet) {
 		s.atMoment(6, func(n *nodetest.Node) {
 			n.Conn.Faults.DropWrite(events.StreamFleet, ">", 1000)
 			_ = pass(t.Context(), 25*time.Second)

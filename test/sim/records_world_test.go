@@ -24,7 +24,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/roster"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
-	node "github.com/seat-tenure/tenure/internal/node"
+	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/nodetest"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
@@ -50,7 +50,7 @@ type orderArgs struct {
 }
 
 // inShop runs play on a fleet with one node for each letter of ids. top and keys add to the company and to the role.
-func inShop(t *testing.T, api openai.API, ids, top, keys string, script func(modeltest.Request) modeltest.Answer, play func(*testing.T, *shopFleet)) {
+func inShop(t *testing.T, api llm.API, ids, top, keys string, script func(modeltest.Request) modeltest.Answer, play func(*testing.T, *shopFleet)) {
 	if !strings.Contains(keys, "runner:") {
 		keys += ", " + modelRunner
 	}
@@ -222,13 +222,13 @@ func turnOf(r modeltest.Request) (line struct {
 	Events []turn.TriggerEvent
 	Before []tool.Past
 	Memory json.RawMessage
-}, since []openai.ChatMessage,
+}, since []llm.ChatMessage,
 ) {
 	for i, m := range slices.Backward(r.Messages) {
-		if m.Role == openai.User && json.Unmarshal([]byte(m.Content), &line) == nil && len(line.Events) > 0 {
+		if m.Role == llm.User && json.Unmarshal([]byte(m.Content), &line) == nil && len(line.Events) > 0 {
 			return line, r.Messages[i+1:]
 		}
-		if context, words, ok := strings.Cut(m.Content, "\n\n"); ok && m.Role == openai.User {
+		if context, words, ok := strings.Cut(m.Content, "\n\n"); ok && m.Role == llm.User {
 			data, _ := json.Marshal(map[string]string{"text": strings.TrimSpace(words)})
 			line.Events = []turn.TriggerEvent{{Data: data}}
 			for _, call := range madeInChat.FindAllStringSubmatch(context, -1) {
@@ -280,7 +280,7 @@ func doesCalls(r modeltest.Request) modeltest.Answer {
 	return modeltest.Answer{Thinking: "I am done.", Text: "re: " + mail.Text}
 }
 
-func textOf(said []openai.ChatMessage) string {
+func textOf(said []llm.ChatMessage) string {
 	var all strings.Builder
 	for _, m := range said {
 		all.WriteString(m.Role + ": " + m.Content + "\n")

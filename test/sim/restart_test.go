@@ -3,7 +3,7 @@ package sim_test
 import (
 	"time"
 
-	node "github.com/seat-tenure/tenure/internal/node"
+	"github.com/seat-tenure/tenure/internal/node"
 )
 
 // inherit gives a process the data directory of its predecessor, which is nil at a node's first start. Unless that

@@ -26,7 +26,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/history/archive/archivetest"
 	"github.com/seat-tenure/tenure/internal/history/backup"
 	"github.com/seat-tenure/tenure/internal/lib/objectstore/objectstest"
-	node "github.com/seat-tenure/tenure/internal/node"
+	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/nodetest"
 	"github.com/seat-tenure/tenure/internal/turn"
 )

@@ -19,7 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/fleet/roster"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
-	node "github.com/seat-tenure/tenure/internal/node"
+	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/nodetest"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
@@ -91,7 +91,7 @@ func spend(t *testing.T, ids, document string, model func(modelRequest) string, 
 func (s *spenders) boot(id string) {
 	n := nodetest.Start(s.t.Context(), s.Fleet, id, func(n *nodetest.Node, g *node.Given) {
 		g.Company = &roster.Document{Name: "company.yaml", Text: []byte(s.document), First: true}
-		g.Chat = &openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: modelOf{s, n}}}}
+		g.Chat = &llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: modelOf{s, n}}}}
 		if s.tools != nil {
 			g.Tools = s.tools(n)
 		}
@@ -123,7 +123,7 @@ func (m modelOf) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	for _, message := range body.Messages {
-		if message.Role == openai.Tool {
+		if message.Role == llm.Tool {
 			asked.results = append(asked.results, message.Content)
 		} else {
 			_ = json.Unmarshal([]byte(message.Content), &asked)

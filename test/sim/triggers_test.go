@@ -13,7 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/slack"
 	"github.com/seat-tenure/tenure/internal/channel/slack/slacktest"
-	node "github.com/seat-tenure/tenure/internal/node"
+	"github.com/seat-tenure/tenure/internal/node"
 )
 
 const (

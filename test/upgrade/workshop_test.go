@@ -1,4 +1,4 @@
-package compat_test
+package upgrade_test
 
 import (
 	"fmt"
@@ -54,7 +54,7 @@ type workshop struct {
 
 // newWorkshop prepares a node that has not been started yet.
 func newWorkshop(t *testing.T) *workshop {
-	if err := child.CanIsolateNetwork(); err != nil {
+	if err := subprocess.CanIsolateNetwork(); err != nil {
 		t.Skip(err) // a role with a repository must be confined
 	}
 

@@ -48,9 +48,9 @@ func (a *act) check() error {
 	case a.reason == "" && a.dryRun:
 		return nil
 	case strings.TrimSpace(a.reason) == "":
-		return exit.Usagef("--reason is missing: say why; the log keeps it")
+		return exitcode.Usagef("--reason is missing: say why; the log keeps it")
 	case len(a.reason) > maxReason || strings.ContainsFunc(a.reason, unicode.IsControl):
-		return exit.Usagef("--reason: write at most %d bytes, in one line", maxReason)
+		return exitcode.Usagef("--reason: write at most %d bytes, in one line", maxReason)
 	}
 	a.reason = strings.TrimSpace(a.reason)
 	return nil
@@ -81,7 +81,7 @@ func (c *cli) attended(cmd *cobra.Command) bool {
 	if c.terminal != nil {
 		return c.terminal()
 	}
-	return plain.Terminal(cmd.InOrStdin()) && plain.Terminal(cmd.ErrOrStderr())
+	return display.Terminal(cmd.InOrStdin()) && display.Terminal(cmd.ErrOrStderr())
 }
 
 // operate has the node carry out a mutation, or say what it would do.
@@ -112,12 +112,12 @@ func (o output) accepted(what string, op client.Accepted) error {
 	if o.format != formatText {
 		return o.json(op)
 	}
-	rows := [][]string{{"accepted", what}, {"position", plain.Text(op.Position) + " or later"}}
+	rows := [][]string{{"accepted", what}, {"position", display.Text(op.Position) + " or later"}}
 	if op.SagaID != nil {
-		rows = append(rows, []string{"saga", plain.Text(*op.SagaID)})
+		rows = append(rows, []string{"saga", display.Text(*op.SagaID)})
 	}
 	for _, place := range op.Copies {
-		rows = append(rows, []string{"copies", plain.Text(place)})
+		rows = append(rows, []string{"copies", display.Text(place)})
 	}
 	return o.table(nil, rows)
 }
@@ -142,13 +142,13 @@ func (o output) would(what string, at asOf) error {
 			Would string `json:"would"`
 		}{at, what})
 	}
-	return o.table(nil, [][]string{{"would", plain.Text(what)}})
+	return o.table(nil, [][]string{{"would", display.Text(what)}})
 }
 
 // validName judges the name of a seat or a node before anybody is asked.
 func validName(name string) error {
 	if err := events.ValidHandle(name); err != nil {
-		return exit.Usagef("%w", err)
+		return exitcode.Usagef("%w", err)
 	}
 	return nil
 }
@@ -156,7 +156,7 @@ func validName(name string) error {
 // bounded judges how long a command is to wait.
 func bounded(flag string, d, limit time.Duration) error {
 	if d <= 0 || d > limit {
-		return exit.Usagef("%s: %s is not above zero and at most %s", flag, d, human(limit))
+		return exitcode.Usagef("%s: %s is not above zero and at most %s", flag, d, human(limit))
 	}
 	return nil
 }

@@ -38,7 +38,7 @@ func TestConfirm(t *testing.T) {
 			if asked := strings.Contains(errs.String(), "fence seat dev? [y/N] "); asked != tc.asked {
 				t.Errorf("asked back: %v, want %v: %s", asked, tc.asked, errs.String())
 			}
-			if done := len(node.asked) == 1; done != tc.done || (code == exit.Fine) != tc.done {
+			if done := len(node.asked) == 1; done != tc.done || (code == exitcode.Fine) != tc.done {
 				t.Errorf("done: %v with exit %d, want %v: %s", done, code, tc.done, errs.String())
 			}
 		})
@@ -64,7 +64,7 @@ func TestApplySaysThatItRenames(t *testing.T) {
 	if before, _, asked := strings.Cut(errs.String(), "adds 1 seat and removes 2 seats? [y/N] "); !asked || !strings.Contains(before, renamed) {
 		t.Errorf("it asks %s", errs.String())
 	}
-	if code != exit.Fine || !strings.Contains(out.String(), renamed) {
+	if code != exitcode.Fine || !strings.Contains(out.String(), renamed) {
 		t.Errorf("exit %d, %s", code, out.String())
 	}
 	if len(node.asked) != 3 || !strings.Contains(node.asked[2], `"dry":false`) || !strings.Contains(node.asked[2], `"expected":7`) {

@@ -102,7 +102,7 @@ func inRental(t *testing.T, test func(*rental)) {
 	t.Helper()
 
 	r := &rental{secrets: t.TempDir()}
-	services := map[string]http.Handler{"model": modeltest.New(openai.API("openai-chat"), rentalModel), "mcp": mcptest.New(t, nil)}
+	services := map[string]http.Handler{"model": modeltest.New(llm.API("openai-chat"), rentalModel), "mcp": mcptest.New(t, nil)}
 	services["token"] = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		fmt.Fprintf(w, `{"access_token": "%s%d", "expires_in": 3600}`, emailtest.TokenPrefix, r.tokens.Add(1))
@@ -152,9 +152,9 @@ func (r *rental) start(id string) {
 	}
 
 	r.api = &pipeListener{calls: make(chan net.Conn), closed: make(chan struct{})}
-	r.node = nodetest.Start(r.t.Context(), r.Fleet, id, func(n *nodetest.Node, g *process.Given) {
+	r.node = nodetest.Start(r.t.Context(), r.Fleet, id, func(n *nodetest.Node, g *node.Given) {
 		g.Company = &roster.Document{Name: "company.yaml", Text: []byte(r.doc)}
-		g.API = &process.API{Listener: r.api, Log: n.Conn, Tokens: func() *graph.Tokens { return tokens }}
+		g.API = &node.API{Listener: r.api, Log: n.Conn, Tokens: func() *graph.Tokens { return tokens }}
 		g.Metrics = metrics.New("")
 		g.Secrets.Dir = r.secrets
 		g.SeatsDir = r.t.TempDir()

@@ -26,14 +26,14 @@ const asOfFields = client.AsOfFields
 
 // sentence says how current an answer is.
 func sentence(a asOf, now time.Time) string {
-	text := "as of position " + plain.Text(a.Position)
+	text := "as of position " + display.Text(a.Position)
 	switch {
 	case a.AsOf != nil && a.Copy == "CURRENT":
 		text += ", last changed " + ago(a.AsOf, now) // long ago in a fleet at rest
 	case a.AsOf != nil:
 		text += ", " + ago(a.AsOf, now)
 	}
-	return text + ", answered by " + plain.Text(a.AnsweredBy) + doubt(a)
+	return text + ", answered by " + display.Text(a.AnsweredBy) + doubt(a)
 }
 
 // doubt is what there is to say of a copy that is not level with the log.
@@ -42,9 +42,9 @@ func doubt(a asOf) string {
 	case a.Copy == "CURRENT":
 		return ""
 	case a.Copy == "BEHIND" && a.Lag != nil:
-		return fmt.Sprintf("; its copy is behind by %s", plain.Count(*a.Lag, "event"))
+		return fmt.Sprintf("; its copy is behind by %s", display.Count(*a.Lag, "event"))
 	}
-	return "; its copy is " + plain.Text(a.Copy) + ", so this may be old"
+	return "; its copy is " + display.Text(a.Copy) + ", so this may be old"
 }
 
 type apiNode struct {
@@ -109,7 +109,7 @@ func (p pause) row(now time.Time) []string {
 	return []string{"paused", ago(p.Since, now) + " " + p.whose()}
 }
 
-func (p pause) whose() string { return "by " + plain.Text(p.By) + ": " + plain.Text(p.Reason) }
+func (p pause) whose() string { return "by " + display.Text(p.By) + ": " + display.Text(p.Reason) }
 
 // apiSeatInFull is a seat with what is asked for one alone.
 type apiSeatInFull struct {
@@ -132,7 +132,7 @@ type apiSeatInFull struct {
 }
 
 // holder is the node that the log names as the holder; "-" when nobody is.
-func holder(s apiSeat) string { return plain.Text(cmp.Or(s.Node(), none)) }
+func holder(s apiSeat) string { return display.Text(cmp.Or(s.Node(), none)) }
 
 // ofHolder shows a value that only a seat with a holder has.
 func ofHolder(s apiSeat, show func() string) string {

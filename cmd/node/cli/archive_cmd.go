@@ -40,7 +40,7 @@ ending .pub. It prints the public key. If either file exists, it changes nothing
 
 func (c *cli) keygen(cmd *cobra.Command, file string) error {
 	if file == "" || file == "-" {
-		return exit.Usagef("--file: name the file to write, such as archive.key")
+		return exitcode.Usagef("--file: name the file to write, such as archive.key")
 	}
 	public, err := archive.GenerateKey(file)
 	if errors.Is(err, fs.ErrExist) {
@@ -54,7 +54,7 @@ func (c *cli) keygen(cmd *cobra.Command, file string) error {
 	if out.format != formatText {
 		return out.json(map[string]string{"file": file, "publicFile": file + ".pub", "publicKey": public})
 	}
-	fmt.Fprintf(cmd.ErrOrStderr(), "set archive.key_file to %s in the node file, and give %s to auditors\n", plain.Text(file), plain.Text(file+".pub"))
+	fmt.Fprintf(cmd.ErrOrStderr(), "set archive.key_file to %s in the node file, and give %s to auditors\n", display.Text(file), display.Text(file+".pub"))
 	_, err = fmt.Fprintln(out.w, public)
 
 	return err

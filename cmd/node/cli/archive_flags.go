@@ -21,7 +21,7 @@ const maxUnreadShown = 50
 type archiveFlags struct {
 	location, keyFile string
 	chapter           string
-	s3                objects.S3
+	s3                objectstore.S3
 
 	dependent []string // names of the flags that mean nothing without --archive
 }
@@ -53,15 +53,15 @@ func (f *archiveFlags) check(cmd *cobra.Command) error {
 	changed := cmd.Flags().Changed
 	switch {
 	case changed("archive") && !f.given():
-		return exit.Usagef("--archive is empty; name a folder, or s3://BUCKET/PREFIX")
+		return exitcode.Usagef("--archive is empty; name a folder, or s3://BUCKET/PREFIX")
 	case changed("chapter") && f.chapter == "":
-		return exit.Usagef("--chapter is empty; `tenure audit --archive` lists the chapters")
+		return exitcode.Usagef("--chapter is empty; `tenure audit --archive` lists the chapters")
 	case f.given() && f.keyFile == "":
-		return exit.Usagef("--archive needs --key, the file with the public keys that you trust, such as archive.key.pub")
+		return exitcode.Usagef("--archive needs --key, the file with the public keys that you trust, such as archive.key.pub")
 	}
 	for _, name := range f.dependent {
 		if changed(name) && !f.given() {
-			return exit.Usagef("--%s needs --archive", name)
+			return exitcode.Usagef("--%s needs --archive", name)
 		}
 	}
 
@@ -86,7 +86,7 @@ func (f *archiveFlags) open(cmd *cobra.Command, report func(int64)) (*archive.Re
 	if err != nil {
 		return nil, fmt.Errorf("--key: %w", err)
 	}
-	store, err := objects.New(f.location, f.s3)
+	store, err := objectstore.New(f.location, f.s3)
 	if err != nil {
 		return nil, fmt.Errorf("--archive: %w", err)
 	}
@@ -119,7 +119,7 @@ func readArchive[T any](cmd *cobra.Command, f *archiveFlags, read func(*archive.
 
 // countedStore reports the sum of all bytes read, whenever an object is closed.
 type countedStore struct {
-	objects.Store
+	objectstore.Store
 	mu     sync.Mutex
 	total  int64
 	report func(total int64)

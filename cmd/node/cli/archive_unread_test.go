@@ -79,7 +79,7 @@ func TestArchiveReadersNameWhatTheyPassOver(t *testing.T) {
 		d := newAuditorsDesk(t)
 		d.put(entries...)
 		for _, command := range []string{"audit", "call ls desk", "seat who desk --at 2", "event export --file out"} {
-			d.expect(command+" ARCHIVE", exit.Fine, "tenure: the "+regexp.QuoteMeta(want))
+			d.expect(command+" ARCHIVE", exitcode.Fine, "tenure: the "+regexp.QuoteMeta(want))
 		}
 		if got := d.damageForRestore(); len(got) != 1 || !strings.Contains(got[0].Error(), want) {
 			t.Errorf("a restore finds %v, want the %s", got, want)
@@ -95,7 +95,7 @@ func TestArchiveReadersIgnoreOtherFiles(t *testing.T) {
 
 	var said strings.Builder
 	code := Run(t.Context(), []string{"audit", "--archive", d.Folder, "--key", d.KeyFile}, nil, io.Discard, &said)
-	if damages := d.damageForRestore(); code != exit.Fine || said.Len() > 0 || len(damages) > 0 {
+	if damages := d.damageForRestore(); code != exitcode.Fine || said.Len() > 0 || len(damages) > 0 {
 		t.Errorf("exit code %d, damage %v: %s", code, damages, &said)
 	}
 }
@@ -106,7 +106,7 @@ func TestArchiveWithNothingButStrays(t *testing.T) {
 	for i := range maxUnreadShown + 2 {
 		d.put(fmt.Sprintf("%010d.seg", i+1))
 	}
-	d.expect("audit ARCHIVE", exit.Failed, `no segments.*"0000000001.seg".*"0000000050.seg"[^\n]*\ntenure: and 2 more`)
+	d.expect("audit ARCHIVE", exitcode.Failed, `no segments.*"0000000001.seg".*"0000000050.seg"[^\n]*\ntenure: and 2 more`)
 }
 
 func TestPipeNamedLikeASegmentIsRefused(t *testing.T) {
@@ -114,5 +114,5 @@ func TestPipeNamedLikeASegmentIsRefused(t *testing.T) {
 	if err := syscall.Mkfifo(filepath.Join(d.Folder, archive.Name(evidencetest.First, 3)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	d.expect("audit ARCHIVE", exit.Failed, "0000000003.seg.*not a regular file")
+	d.expect("audit ARCHIVE", exitcode.Failed, "0000000003.seg.*not a regular file")
 }

@@ -31,7 +31,7 @@ func (c *cli) whoInArchive(cmd *cobra.Command, from *archiveFlags, handle string
 
 	export, _, err := exportChapter(cmd, from, choice, file)
 	if errors.Is(err, evidence.ErrOverlap) {
-		return exit.Usagef("%w", err)
+		return exitcode.Usagef("%w", err)
 	}
 	if err != nil {
 		return err

@@ -39,7 +39,7 @@ func (c *cli) client(cmd *cobra.Command) (*client.Client, error) {
 		return c.node, nil
 	}
 	if c.timeout <= 0 {
-		return nil, exit.Usagef("--timeout: %s is not a time to wait; write one such as 30s", c.timeout)
+		return nil, exitcode.Usagef("--timeout: %s is not a time to wait; write one such as 30s", c.timeout)
 	}
 	from, addr := "--addr", c.addr
 	if addr == "" {
@@ -50,7 +50,7 @@ func (c *cli) client(cmd *cobra.Command) (*client.Client, error) {
 	}
 	cl, err := client.New(addr, c.timeout)
 	if err != nil {
-		return nil, exit.Usagef("%s: %w", from, err)
+		return nil, exitcode.Usagef("%s: %w", from, err)
 	}
 	if err := c.giveToken(cl); err != nil {
 		return nil, err

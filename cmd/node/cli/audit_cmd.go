@@ -84,7 +84,7 @@ of giving a verdict.`,
 func (c *cli) auditArchive(cmd *cobra.Command, from *archiveFlags, heads []string) error {
 	for _, head := range heads {
 		if !archive.IsHead(strings.ToLower(strings.TrimSpace(head))) {
-			return exit.Usagef("--head: %q is not a head; write all 64 hexadecimal digits, as an earlier audit printed them", head)
+			return exitcode.Usagef("--head: %q is not a head; write all 64 hexadecimal digits, as an earlier audit printed them", head)
 		}
 	}
 

@@ -31,7 +31,7 @@ func (c *cli) writeLiveViolations(cmd *cobra.Command, report audit.Report) error
 
 	var problems []string
 	for _, s := range got.Servers {
-		problems = append(problems, plain.Text("server "+s.ID+" "+s.Problem))
+		problems = append(problems, display.Text("server "+s.ID+" "+s.Problem))
 	}
 
 	return fmt.Errorf("%s: %s. The violations may be gaps in that copy, and not broken rules; if other servers have whole copies, audit again once it is mended",

@@ -37,7 +37,7 @@ func TestAuditTellsADamagedCopyFromABrokenRule(t *testing.T) {
 		var said bytes.Buffer
 		code := program().run(t.Context(), []string{"--addr", node.URL, "audit"}, nil, &said, &said)
 		verdict := strings.Contains(strings.ToLower(said.String()), "not legal")
-		if code != exit.Failed || !strings.Contains(said.String(), c.want) || verdict != c.verdict {
+		if code != exitcode.Failed || !strings.Contains(said.String(), c.want) || verdict != c.verdict {
 			t.Errorf("%s: exit code %d: %s", name, code, &said)
 		}
 	}

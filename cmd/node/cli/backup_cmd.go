@@ -34,7 +34,7 @@ It has no node files and no secrets. Restoring it is also how one node grows int
 
 // addLogFlags adds the flags of "tenure run", and lists only those that say where the log is.
 func addLogFlags(flags *pflag.FlagSet) {
-	config.AddFlags(flags)
+	nodeconfig.AddFlags(flags)
 	flags.VisitAll(func(f *pflag.Flag) { f.Hidden = f.Name != "config" && f.Name != "data-dir" })
 }
 
@@ -57,7 +57,7 @@ it has written is not a backup, so check its exit code (set -o pipefail).`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			switch file {
 			case "":
-				return exit.Usagef("--file: name the file to write")
+				return exitcode.Usagef("--file: name the file to write")
 			case "-", "/dev/stdout":
 				return c.pipeBackup(cmd)
 			}
@@ -79,8 +79,8 @@ it has written is not a backup, so check its exit code (set -o pipefail).`,
 }
 
 func (c *cli) pipeBackup(cmd *cobra.Command) error {
-	if plain.Terminal(cmd.OutOrStdout()) {
-		return exit.Usagef("--file -: a backup is not text; pipe it into a program, or name a file")
+	if display.Terminal(cmd.OutOrStdout()) {
+		return exitcode.Usagef("--file -: a backup is not text; pipe it into a program, or name a file")
 	}
 	pipe := &backupPipe{w: cmd.OutOrStdout()}
 	f, err := c.takeBackup(cmd, pipe)
@@ -131,7 +131,7 @@ func (c *cli) takeBackup(cmd *cobra.Command, w io.Writer) (*backup.File, error) 
 	}
 	read, write := io.Pipe()
 	var reading errgroup.Group
-	reading.Go(func() error { return write.CloseWithError(process.BackupStopped(cmd.Context(), cfg, write)) })
+	reading.Go(func() error { return write.CloseWithError(node.BackupStopped(cmd.Context(), cfg, write)) })
 	f, err := receive(read)
 	return f, cmp.Or(err, read.Close(), reading.Wait())
 }
@@ -166,7 +166,7 @@ was rewritten as a whole, compare the chain with the one that "tenure backup cre
 
 func (c *cli) verifyBackup(cmd *cobra.Command, file string, identity *identityFlag) (*backup.File, error) {
 	if file == "" {
-		return nil, exit.Usagef("--file: name the backup")
+		return nil, exitcode.Usagef("--file: name the backup")
 	}
 	if err := identity.load(cmd); err != nil {
 		return nil, err
@@ -195,7 +195,7 @@ func sizeOf(file string) string {
 }
 
 func withRefusalCode(err error) error {
-	if r := refusal.Of(err); r != nil {
+	if r := errcode.Of(err); r != nil {
 		return fmt.Errorf("refused: %w (%s)", err, r.Code)
 	}
 	return err
@@ -203,10 +203,10 @@ func withRefusalCode(err error) error {
 
 func warnAboutBackup(w io.Writer, f *backup.File) {
 	if n := f.Header.Backup.LostFiles; n > 0 {
-		fmt.Fprintf(w, "warning: the backup lacks %s of the estate, whose bytes the fleet had lost\n", plain.Count(n, "file"))
+		fmt.Fprintf(w, "warning: the backup lacks %s of the estate, whose bytes the fleet had lost\n", display.Count(n, "file"))
 	}
 	if !f.Audit.OK() {
-		fmt.Fprintf(w, "warning: the fleet's history has %s, which `tenure backup verify` lists\n", plain.Count(f.Audit.ViolationCount, "violation"))
+		fmt.Fprintf(w, "warning: the fleet's history has %s, which `tenure backup verify` lists\n", display.Count(f.Audit.ViolationCount, "violation"))
 	}
 }
 

@@ -22,7 +22,7 @@ func warnOfRepeats(w io.Writer, f *backup.File) {
 		}
 	}
 	fmt.Fprintf(w, "note: the backup has %s and %s open, which will run again; so will mail that came since and is delivered again\n",
-		plain.Count(len(f.Open)-jobs, "mail"), plain.Count(jobs, "job"))
+		display.Count(len(f.Open)-jobs, "mail"), display.Count(jobs, "job"))
 
 	switch q := f.Sequel; {
 	case q == nil:
@@ -35,7 +35,7 @@ func warnOfRepeats(w io.Writer, f *backup.File) {
 			"and whoever is asked to approve one is warned; nodes of an earlier release do not know them")
 		if q.Untied > 0 {
 			fmt.Fprintf(w, "warning: an earlier release wrote the backup or the archive, so the work of %s is not known; each counts for all open work "+
-				"of its seat, and mail that is delivered again may repeat it\n", plain.Count(q.Untied, "call"))
+				"of its seat, and mail that is delivered again may repeat it\n", display.Count(q.Untied, "call"))
 		}
 	}
 }
@@ -48,7 +48,7 @@ func printOpen(out output, open []backup.OpenWork) error {
 
 	var rows [][]string
 	for _, w := range open[:min(len(open), maxOpenRows)] {
-		rows = append(rows, []string{w.Seat, plain.Text(cmp.Or(w.Job, "mail "+w.Mail))})
+		rows = append(rows, []string{w.Seat, display.Text(cmp.Or(w.Job, "mail "+w.Mail))})
 	}
 
 	title := "work that will run again"

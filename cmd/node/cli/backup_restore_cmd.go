@@ -82,18 +82,18 @@ or the --s3 flags.`,
 	return cmd
 }
 
-func (r *restoreFlags) validate(cfg config.Config) error {
+func (r *restoreFlags) validate(cfg nodeconfig.Config) error {
 	switch info, err := os.Stat(r.file); {
 	case r.join && !cfg.Clustered():
-		return exit.Usagef("--join is for the servers of an embedded cluster; other nodes need no restore of their own")
+		return exitcode.Usagef("--join is for the servers of an embedded cluster; other nodes need no restore of their own")
 	case r.join:
 		return nil
 	case r.file == "":
-		return exit.Usagef("name the backup with --file on one server, and use --join on the others")
+		return exitcode.Usagef("name the backup with --file on one server, and use --join on the others")
 	case r.file == "-" || err == nil && !info.Mode().IsRegular():
-		return exit.Usagef("--file: name a regular file; it is read twice")
+		return exitcode.Usagef("--file: name a regular file; it is read twice")
 	case r.epochFloor > backup.MaxEpochFloor:
-		return exit.Usagef("--epoch-floor: write at most %d, so that epochs stay exact in JSON", uint64(backup.MaxEpochFloor))
+		return exitcode.Usagef("--epoch-floor: write at most %d, so that epochs stay exact in JSON", uint64(backup.MaxEpochFloor))
 	}
 	return r.check()
 }
@@ -105,10 +105,10 @@ func (r *restoreFlags) stopped(now time.Time) (time.Time, error) {
 	}
 	at, err := units.PastTime(r.stoppedAt, now)
 	if err != nil {
-		return at, exit.Usagef("--stopped-at: %v", err)
+		return at, exitcode.Usagef("--stopped-at: %v", err)
 	}
 	if at.After(now) {
-		return at, exit.Usagef("--stopped-at: %s is in the future; check the time zone", utc(&at))
+		return at, exitcode.Usagef("--stopped-at: %s is in the future; check the time zone", utc(&at))
 	}
 	return at, nil
 }
@@ -124,9 +124,9 @@ func (c *cli) restore(cmd *cobra.Command, r *restoreFlags) error {
 	if err := r.archive.check(cmd); err != nil {
 		return err
 	}
-	r.archive.s3 = objects.S3(cfg.S3)
+	r.archive.s3 = objectstore.S3(cfg.S3)
 
-	if err := process.CheckRestore(cfg); err != nil {
+	if err := node.CheckRestore(cfg); err != nil {
 		return err
 	}
 	if r.join {
@@ -231,7 +231,7 @@ func (c *cli) forgetFrom(cmd *cobra.Command, r *restoreFlags, f *backup.File) (e
 	return nil
 }
 
-func (c *cli) runRestore(cmd *cobra.Command, cfg config.Config, plan *backup.Plan, file *os.File) error {
+func (c *cli) runRestore(cmd *cobra.Command, cfg nodeconfig.Config, plan *backup.Plan, file *os.File) error {
 	// Most of the heap is the broker's cache, which has no pointers, so collecting often costs little.
 	defer debug.SetGCPercent(debug.SetGCPercent(25))
 	stderr, endLine := cmd.ErrOrStderr(), func() {}
@@ -240,7 +240,7 @@ func (c *cli) runRestore(cmd *cobra.Command, cfg config.Config, plan *backup.Pla
 		endLine = sync.OnceFunc(done)
 		return report
 	})
-	done, err := process.Restore(cmd.Context(), cfg, plan, &counted{Reader: file, report: func(n int64) { begin()(n) }}, func(what string) {
+	done, err := node.Restore(cmd.Context(), cfg, plan, &counted{Reader: file, report: func(n int64) { begin()(n) }}, func(what string) {
 		endLine()
 		fmt.Fprintln(stderr, "waiting "+what)
 	})
@@ -248,8 +248,8 @@ func (c *cli) runRestore(cmd *cobra.Command, cfg config.Config, plan *backup.Pla
 		return err
 	}
 	// A relative data_dir depends on where the command ran, and a node that is started elsewhere founds an empty fleet.
-	if dir, err := filepath.Abs(cfg.DataDir); err == nil && cfg.Stream.Type == config.StreamEmbedded {
-		fmt.Fprintln(stderr, "restored into", plain.Text(dir))
+	if dir, err := filepath.Abs(cfg.DataDir); err == nil && cfg.Stream.Type == nodeconfig.StreamEmbedded {
+		fmt.Fprintln(stderr, "restored into", display.Text(dir))
 	}
 	if plan != nil {
 		noteWait(stderr, plan, cfg)
@@ -258,7 +258,7 @@ func (c *cli) runRestore(cmd *cobra.Command, cfg config.Config, plan *backup.Pla
 	return c.printRestore(cmd, done.TakenAt, done.EpochFloor, plan)
 }
 
-func noteWait(w io.Writer, plan *backup.Plan, cfg config.Config) {
+func noteWait(w io.Writer, plan *backup.Plan, cfg nodeconfig.Config) {
 	if wait := plan.Wait(cfg.TTL()); wait > 0 {
 		fmt.Fprintf(w, "note: once the nodes are started, seats wait about %v for the leases that were held at the backup to lapse\n", wait)
 		fmt.Fprintln(w, "note: nodes accept mail meanwhile, but may not be ready, so Kubernetes or a load balancer may send them no requests")

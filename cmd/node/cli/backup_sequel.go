@@ -37,7 +37,7 @@ func readSequel(cmd *cobra.Command, r *restoreFlags, f *backup.File) error {
 func warnOfSequel(w io.Writer, f *backup.File) {
 	q := f.Sequel
 	for _, damage := range q.Damages {
-		fmt.Fprintf(w, "warning: calls and erasures may be missing from the archive: %s\n", plain.Text(damage.Error()))
+		fmt.Fprintf(w, "warning: calls and erasures may be missing from the archive: %s\n", display.Text(damage.Error()))
 	}
 	if !q.Recorded {
 		fmt.Fprintln(w, "warning: the archive has no record of this backup: either it ends too early, or the fleet did not write this file; "+
@@ -49,17 +49,17 @@ func warnOfSequel(w io.Writer, f *backup.File) {
 		fmt.Fprintf(w, "warning: the archive ends at %s, before the backup, so all calls since the backup are unknown\n", utc(&q.Through))
 	} else {
 		fmt.Fprintf(w, "note: the archive has %s between the backup and %s; later calls are unknown, as are any made while it was off\n",
-			plain.Count(len(q.Calls)-earlier, "call"), utc(&q.Through))
+			display.Count(len(q.Calls)-earlier, "call"), utc(&q.Through))
 	}
 	if earlier > 0 {
-		fmt.Fprintf(w, "note: the list also has %s from before the backup whose outcome was not known at the backup\n", plain.Count(earlier, "call"))
+		fmt.Fprintf(w, "note: the list also has %s from before the backup whose outcome was not known at the backup\n", display.Count(earlier, "call"))
 	}
 
 	if len(q.Blocks) > 0 {
-		fmt.Fprintf(w, "warning: the restore undoes the blocking or unblocking of %s; check `tenure sender ls` afterwards\n", plain.Count(len(q.Blocks), "sender"))
+		fmt.Fprintf(w, "warning: the restore undoes the blocking or unblocking of %s; check `tenure sender ls` afterwards\n", display.Count(len(q.Blocks), "sender"))
 	}
 	for _, call := range q.Used {
-		fmt.Fprintf(w, "warning: %s of %s waits again: %s\n", plain.Text(call.Approval.Job), call.Handle, plain.Text(call.Warning()))
+		fmt.Fprintf(w, "warning: %s of %s waits again: %s\n", display.Text(call.Approval.Job), call.Handle, display.Text(call.Warning()))
 	}
 }
 
@@ -94,13 +94,13 @@ func warnOfErasures(w io.Writer, f *backup.File) {
 	for _, e := range slices.Concat(f.ErasedSince, q.Unrepeated) {
 		if !told[e.ID] {
 			told[e.ID] = true
-			fmt.Fprintf(w, "warning: repeat %s: %s\n", describeErasure(e), plain.Text(e.Reason))
+			fmt.Fprintf(w, "warning: repeat %s: %s\n", describeErasure(e), display.Text(e.Reason))
 		}
 	}
 }
 
 func describeErasure(e erasure.State) string {
-	return fmt.Sprintf("the erasure of a %s that %s asked for at %s", plain.Text(string(e.Kind)), plain.Text(e.By), utc(&e.Requested))
+	return fmt.Sprintf("the erasure of a %s that %s asked for at %s", display.Text(string(e.Kind)), display.Text(e.By), utc(&e.Requested))
 }
 
 // sequelReport is the part of a restore's output that comes from the archive.

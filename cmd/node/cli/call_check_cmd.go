@@ -38,7 +38,7 @@ depends on a total is UNKNOWN. Without --user, the requester is not verified.`,
   tenure call check support shop__order --user 42 --issuer token:shop -o json | jq -r .verdict`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 2 {
-				return exit.Usagef("expected a seat and a tool, got %s; usage: %s", plain.Count(len(args), "argument"), usage(cmd))
+				return exitcode.Usagef("expected a seat and a tool, got %s; usage: %s", display.Count(len(args), "argument"), usage(cmd))
 			}
 			return validName(args[0])
 		},
@@ -78,7 +78,7 @@ func (o output) callCheck(check callCheck) error {
 	if o.format != formatText {
 		return o.json(check)
 	}
-	rows := [][]string{{"verdict", plain.Text(string(check.Verdict))}}
+	rows := [][]string{{"verdict", display.Text(string(check.Verdict))}}
 	if check.Rule != nil {
 		rows = append(rows, []string{"rule", printableLine(*check.Rule)})
 	}

@@ -137,7 +137,7 @@ func (c *cli) listCalls(cmd *cobra.Command, variables map[string]any, limit int)
 		whole: l, items: l.Calls,
 		header: []string{"BEGAN", "TOOL", "OUTCOME", "TOOK", "EPOCH", "MAIL", "SAYS"},
 		row: func(call outsideCall) []string {
-			return []string{ago(call.Began, c.now()), plain.Text(call.Tool), cell(call.Outcome), call.took(), cell(call.Epoch), list(call.EventIds), call.brief()}
+			return []string{ago(call.Began, c.now()), display.Text(call.Tool), cell(call.Outcome), call.took(), cell(call.Epoch), list(call.EventIds), call.brief()}
 		},
 	})
 }

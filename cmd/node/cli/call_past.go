@@ -40,11 +40,11 @@ func (c recordedCall) MarshalJSON() ([]byte, error)  { return marshalModel(c, re
 func (c recordedCall) row() []string {
 	approver := none
 	if c.Approval != nil {
-		approver = plain.Text(c.Approval.By)
+		approver = display.Text(c.Approval.By)
 	} else if c.Approved {
 		approver = unknown
 	}
-	return []string{utc(&c.Began), plain.Text(c.Tool), cell(c.Outcome), cell(c.Epoch), approver, briefCall(c.Arguments, c.Why)}
+	return []string{utc(&c.Began), display.Text(c.Tool), cell(c.Outcome), cell(c.Epoch), approver, briefCall(c.Arguments, c.Why)}
 }
 
 func (c *cli) listPastCalls(cmd *cobra.Command, variables map[string]any, when period, limit int) error {
@@ -55,7 +55,7 @@ func (c *cli) listPastCalls(cmd *cobra.Command, variables map[string]any, when p
 	}
 	remembered, memoryErr := c.rememberedCalls(cmd, variables, when, limit)
 	if memoryErr != nil {
-		warn(cmd, "calls that still run or whose node died may be missing: "+plain.Line(memoryErr.Error()))
+		warn(cmd, "calls that still run or whose node died may be missing: "+display.Line(memoryErr.Error()))
 	}
 
 	calls := withUnrecorded(recorded, remembered)
@@ -133,12 +133,12 @@ func (c *cli) listArchivedCalls(cmd *cobra.Command, from *archiveFlags, q eviden
 func archivedCallRow(c evidence.Call) []string {
 	approver := none
 	if c.Approval != nil {
-		approver = plain.Text(c.Approval.By)
+		approver = display.Text(c.Approval.By)
 	}
 	version := none
 	if c.Version != nil {
-		version = plain.Text(*c.Version)
+		version = display.Text(*c.Version)
 	}
 
-	return []string{utc(&c.Began), plain.Text(c.Tool), c.Outcome, cell(c.Epoch), approver, version, briefCall(c.Arguments, nil)}
+	return []string{utc(&c.Began), display.Text(c.Tool), c.Outcome, cell(c.Epoch), approver, version, briefCall(c.Arguments, nil)}
 }

@@ -37,7 +37,7 @@ func (c outsideCall) row() []string {
 	if says == none { // the seat has dropped the arguments
 		says = "for the mail " + list(c.EventIds)
 	}
-	return []string{utc(c.Began), plain.Text(c.Tool), cell(c.Outcome), cell(c.Epoch), unknown, says}
+	return []string{utc(c.Began), display.Text(c.Tool), cell(c.Outcome), cell(c.Epoch), unknown, says}
 }
 
 // withUnrecorded merges the calls that only the seat's memory has into the recorded ones, newest first.

@@ -52,7 +52,7 @@ func writeReference(b *strings.Builder, cmd *cobra.Command) {
 	var flags []string
 	// The node's many flags are listed once, under run.
 	ofNode, prefix := pflag.NewFlagSet("node", pflag.ContinueOnError), cmd.LocalFlags().Lookup("stream-prefix")
-	config.AddFlags(ofNode)
+	nodeconfig.AddFlags(ofNode)
 	elsewhere := cmd.Name() != "run" && prefix != nil && !prefix.Hidden
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
 		if f.Hidden || f.Name == "help" || elsewhere && ofNode.Lookup(f.Name) != nil {

@@ -43,11 +43,11 @@ func TestCLIEveryWaitEnds(t *testing.T) {
 		args      []string
 		code      int
 	}{
-		{"no answer", "", []string{"fleet"}, exit.Failed},
-		{"half an answer", `{"data":`, []string{"seat", "ls"}, exit.Failed},
-		{"half an export", whole[:len(whole)/2], []string{"audit"}, exit.Failed},
-		{"no head of a follow", "", []string{"event", "tail", "--after", "0"}, exit.Failed},
-		{"no answer to mail", "", []string{"send", "dev"}, exit.TimedOut},
+		{"no answer", "", []string{"fleet"}, exitcode.Failed},
+		{"half an answer", `{"data":`, []string{"seat", "ls"}, exitcode.Failed},
+		{"half an export", whole[:len(whole)/2], []string{"audit"}, exitcode.Failed},
+		{"no head of a follow", "", []string{"event", "tail", "--after", "0"}, exitcode.Failed},
+		{"no answer to mail", "", []string{"send", "dev"}, exitcode.TimedOut},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -87,7 +87,7 @@ func TestCLIFollowEndsWithItsCaller(t *testing.T) {
 		cancel()
 	}
 
-	if code != exit.Fine || seen != 4 || stderr.Len() > 0 {
+	if code != exitcode.Fine || seen != 4 || stderr.Len() > 0 {
 		t.Errorf("got code %d, %d lines and %q, want 0, 4 and nothing said", code, seen, stderr.String())
 	}
 }
@@ -105,7 +105,7 @@ func TestCLIInterrupted(t *testing.T) {
 	var stdout, stderr bytes.Buffer
 	code := program().run(ctx, []string{"--addr", server.URL, "send", "dev"}, nil, &stdout, &stderr)
 	want := "tenure: interrupted; the mail may have been stored: send it again with --id id-1, and no second turn starts\n"
-	if code != exit.TimedOut || stderr.String() != want {
+	if code != exitcode.TimedOut || stderr.String() != want {
 		t.Errorf("got code %d and %q, want 4 and %q", code, stderr.String(), want)
 	}
 }
@@ -131,7 +131,7 @@ func TestCLIClosedOutput(t *testing.T) {
 			})
 			var stderr bytes.Buffer
 			code := program().run(t.Context(), append([]string{"--addr", server.URL}, tt.args...), nil, stdout, &stderr)
-			if code != exit.Fine || stderr.Len() > 0 {
+			if code != exitcode.Fine || stderr.Len() > 0 {
 				t.Errorf("got code %d and %q, want 0 and nothing said", code, stderr.String())
 			}
 		})
@@ -156,7 +156,7 @@ func TestCLIFailedOutput(t *testing.T) {
 	full := writerFunc(func([]byte) (int, error) { return 0, syscall.ENOSPC })
 	var stderr bytes.Buffer
 	code := program().run(t.Context(), []string{"--addr", server.URL, "event", "export"}, nil, full, &stderr)
-	if code != exit.Failed || !strings.Contains(stderr.String(), "no space left") {
+	if code != exitcode.Failed || !strings.Contains(stderr.String(), "no space left") {
 		t.Errorf("got code %d and %q, want 1 and why", code, stderr.String())
 	}
 }

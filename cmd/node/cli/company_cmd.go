@@ -54,12 +54,12 @@ const problemFields = `path line column message fix`
 
 // say is file:line:column: path: message; fix.
 func (p apiProblem) say(file string) string {
-	shown := company.Problem{Source: plain.Text(file), Path: plain.Text(p.Path), Message: plain.Text(p.Message)}
+	shown := company.Problem{Source: display.Text(file), Path: display.Text(p.Path), Message: display.Text(p.Message)}
 	if p.Line != nil && p.Column != nil {
 		shown.Line, shown.Column = *p.Line, *p.Column
 	}
 	if p.Fix != nil {
-		shown.Fix = plain.Text(*p.Fix)
+		shown.Fix = display.Text(*p.Fix)
 	}
 	return shown.String()
 }
@@ -96,7 +96,7 @@ func badDocument(file string, problems []apiProblem) error {
 	for i, p := range problems {
 		lines[i] = p.say(file)
 	}
-	return &exit.Error{Code: exit.BadConfig, Err: errors.New(strings.Join(lines, "\n"))}
+	return &exitcode.Error{Code: exitcode.BadConfig, Err: errors.New(strings.Join(lines, "\n"))}
 }
 
 func (c *cli) companyValidateCommand() *cobra.Command {
@@ -127,7 +127,7 @@ is fine, 78 when it is not.`,
 			case out.format != formatText:
 				err = out.json(j)
 			case len(j.Problems) == 0:
-				err = out.table(nil, [][]string{{"company", plain.Text(j.Company)}, {"seats", fmt.Sprint(j.Seats)}, {"humans", fmt.Sprint(j.Humans)}})
+				err = out.table(nil, [][]string{{"company", display.Text(j.Company)}, {"seats", fmt.Sprint(j.Seats)}, {"humans", fmt.Sprint(j.Humans)}})
 			}
 			if err == nil && len(j.Problems) > 0 {
 				err = badDocument(name, j.Problems)
@@ -175,9 +175,9 @@ func renaming(ctx context.Context, cl *client.Client, r applyResult, name string
 	type named struct{ Company *struct{ Name string } }
 	before, err := ask[named](ctx, cl, `query($revision: Int) { company(revision: $revision) { name } }`, map[string]any{"revision": r.Before})
 	if err == nil && before.Company != nil {
-		was = "company " + plain.Text(before.Company.Name)
+		was = "company " + display.Text(before.Company.Name)
 	}
-	return was + " becomes " + plain.Text(name) + ": every agent gets a new id"
+	return was + " becomes " + display.Text(name) + ": every agent gets a new id"
 }
 
 // changes prints what an apply did, or would do.

@@ -60,10 +60,10 @@ operation that can. No node is asked, and nothing is fetched.`,
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		im.stderr = cmd.ErrOrStderr()
 		if !im.list && !company.ValidServer(im.server) {
-			return exit.Usagef("--server: write a name such as shop, in 1 to 24 of a-z, 0-9, '_' and '-'")
+			return exitcode.Usagef("--server: write a name such as shop, in 1 to 24 of a-z, 0-9, '_' and '-'")
 		}
 		if im.toolKiB < 1 || im.toolKiB > rest.MaxSchema>>10 {
-			return exit.Usagef("--tool-kib: write a number from 1 to %d", rest.MaxSchema>>10)
+			return exitcode.Usagef("--tool-kib: write a number from 1 to %d", rest.MaxSchema>>10)
 		}
 
 		// By default, the collector lets the heap grow to twice what a large document needs.
@@ -77,7 +77,7 @@ operation that can. No node is asked, and nothing is fetched.`,
 			return listing[openapi.Entry]{
 				whole: map[string]any{"operations": im.entries}, items: im.entries, header: []string{"OPERATION", "METHOD", "PATH", "SUMMARY"},
 				row: func(e openapi.Entry) []string {
-					return []string{plain.Text(e.ID), e.Method, plain.Text(e.Path), plain.Line(e.Summary)}
+					return []string{display.Text(e.ID), e.Method, display.Text(e.Path), display.Line(e.Summary)}
 				},
 			}.write(c.output(cmd))
 		}
@@ -91,12 +91,12 @@ operation that can. No node is asked, and nothing is fetched.`,
 }
 
 func (im *importing) say(format string, args ...any) {
-	fmt.Fprintln(im.stderr, "tenure:", plain.Line(fmt.Sprintf(format, args...)))
+	fmt.Fprintln(im.stderr, "tenure:", display.Line(fmt.Sprintf(format, args...)))
 }
 
 func (im *importing) read(cmd *cobra.Command, path string) error {
 	if strings.Contains(path, "://") {
-		return exit.Usagef("nothing is fetched: save the document, or pipe it in, as in curl URL | tenure company import-openapi -")
+		return exitcode.Usagef("nothing is fetched: save the document, or pipe it in, as in curl URL | tenure company import-openapi -")
 	}
 	name, data, err := readWhole(cmd, "OpenAPI document", path, openapi.MaxDocument)
 	if err != nil {
@@ -104,7 +104,7 @@ func (im *importing) read(cmd *cobra.Command, path string) error {
 	}
 	im.doc, err = openapi.Parse(data)
 	if err != nil {
-		return fmt.Errorf("%s: %s", name, plain.Line(err.Error()))
+		return fmt.Errorf("%s: %s", name, display.Line(err.Error()))
 	}
 
 	im.doc.ToolSize = im.toolKiB << 10
@@ -126,7 +126,7 @@ func (im *importing) read(cmd *cobra.Command, path string) error {
 func readBeside(document, name string) ([]byte, error) {
 	f, err := os.OpenInRoot(filepath.Dir(document), name)
 	if err != nil {
-		return nil, fmt.Errorf("it refers to %s, which cannot be read within the document's folder: %w", name, plain.PathError(err))
+		return nil, fmt.Errorf("it refers to %s, which cannot be read within the document's folder: %w", name, display.PathError(err))
 	}
 	defer f.Close()
 	return io.ReadAll(io.LimitReader(f, openapi.MaxDocument+1))
@@ -152,7 +152,7 @@ func (im *importing) find(name string) (openapi.Entry, error) {
 	case len(found) == 0:
 		return openapi.Entry{}, im.unknown(name)
 	case len(found) > 1:
-		return openapi.Entry{}, fmt.Errorf("%q names %d operations; choose one as in '%s %s'", name, len(found), found[0].Method, plain.Text(found[0].Path))
+		return openapi.Entry{}, fmt.Errorf("%q names %d operations; choose one as in '%s %s'", name, len(found), found[0].Method, display.Text(found[0].Path))
 	case renamed != "" && !rest.ValidName(im.server, renamed):
 		return openapi.Entry{}, fmt.Errorf("%q cannot name a tool; write 1 to %d letters, digits, '_' and '-'", renamed, rest.MaxName(im.server))
 	}
@@ -166,7 +166,7 @@ func (im *importing) unknown(name string) error {
 		known = append(known, e.String())
 	}
 	if near := strictyaml.Nearest(name, known, 1); len(near) == 1 {
-		return fmt.Errorf("the document has no operation %q; did you mean %s? --list shows all", name, plain.Text(near[0]))
+		return fmt.Errorf("the document has no operation %q; did you mean %s? --list shows all", name, display.Text(near[0]))
 	}
 	return fmt.Errorf("the document has no operation %q; --list shows all", name)
 }

@@ -33,12 +33,12 @@ type draft struct {
 
 // question is what the person at the terminal says yes to.
 func (d draft) question() string {
-	does := fmt.Sprintf("adds %s and removes %s", plain.Count(len(d.would.Added), "seat"), plain.Count(len(d.would.Removed), "seat"))
+	does := fmt.Sprintf("adds %s and removes %s", display.Count(len(d.would.Added), "seat"), display.Count(len(d.would.Removed), "seat"))
 	if review := d.would.Review; review != nil && review.ChangeCount > 0 {
-		does = "changes " + plain.Count(review.ChangeCount, "setting") + ", " + does
+		does = "changes " + display.Count(review.ChangeCount, "setting") + ", " + does
 	}
 
-	return "apply " + plain.Text(d.name) + ", which " + does
+	return "apply " + display.Text(d.name) + ", which " + does
 }
 
 // show prints a result with its diff. The warnings come last, so that a long diff does not push them off the screen.
@@ -111,7 +111,7 @@ func (r applyResult) refusal(force bool) error {
 
 	text := problemLines("", r.Review.Stops) + "nothing was applied; correct the file or the nodes, or apply it anyway with --force"
 
-	return &exit.Error{Code: exit.BadConfig, Err: errors.New(text)}
+	return &exitcode.Error{Code: exitcode.BadConfig, Err: errors.New(text)}
 }
 
 func problemLines(prefix string, findings []*model.Problem) string {
@@ -124,13 +124,13 @@ func problemLines(prefix string, findings []*model.Problem) string {
 }
 
 func sayUndone(edit *model.UndoneEdit) string {
-	paths := plain.Text(strings.Join(edit.Paths[:min(len(edit.Paths), maxUndoneNamed)], ", "))
+	paths := display.Text(strings.Join(edit.Paths[:min(len(edit.Paths), maxUndoneNamed)], ", "))
 	if more := len(edit.Paths) - maxUndoneNamed; more > 0 {
 		paths += fmt.Sprintf(" and %d more", more)
 	}
 
 	return fmt.Sprintf("the file undoes what %s changed in revision %d: %s; `tenure company show --revision %[2]d` has that edit",
-		plain.Text(edit.Actor), edit.Revision, paths)
+		display.Text(edit.Actor), edit.Revision, paths)
 }
 
 func printDiff(w io.Writer, review *model.ApplyReview) {
@@ -159,7 +159,7 @@ func printDiff(w io.Writer, review *model.ApplyReview) {
 const hiddenValue = "(hidden)"
 
 func printChange(w io.Writer, change *model.SettingChange) {
-	fmt.Fprintln(w, plain.Text(change.Path))
+	fmt.Fprintln(w, display.Text(change.Path))
 
 	before, after := valueLines(change.Before), valueLines(change.After)
 	if slices.Equal(before, after) && slices.Equal(after, []string{hiddenValue}) {
@@ -221,7 +221,7 @@ func commonLengths(a, b []string) [][]int {
 
 func printMarked(w io.Writer, mark string, lines ...string) {
 	for _, line := range lines {
-		fmt.Fprintln(w, mark, plain.Text(line))
+		fmt.Fprintln(w, mark, display.Text(line))
 	}
 }
 

@@ -57,7 +57,7 @@ author.`,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if revision == 0 {
-				return exit.Usagef("--revision: the first revision is 1")
+				return exitcode.Usagef("--revision: the first revision is 1")
 			}
 			return c.showCompany(cmd, int(revision))
 		},

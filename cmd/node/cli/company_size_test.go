@@ -25,7 +25,7 @@ func TestCompanyThatNoEventHolds(t *testing.T) {
 	for _, args := range [][]string{{"validate", "-"}, {"apply", "-", "--dry-run"}} {
 		var out, errs strings.Builder
 		code := Run(t.Context(), append([]string{"company"}, args...), bytes.NewReader(doc.Bytes()), &out, &errs)
-		if want := "packed with its list of seats"; code != exit.BadConfig || !strings.Contains(errs.String(), want) {
+		if want := "packed with its list of seats"; code != exitcode.BadConfig || !strings.Contains(errs.String(), want) {
 			t.Errorf("%v ended with %d and does not say %q: %.300s", args, code, want, errs.String())
 		}
 	}

@@ -20,11 +20,11 @@ func TestCompanyValidate(t *testing.T) {
 		code int
 		says []string
 	}{
-		{[]string{good}, exit.Fine, []string{"Acme", "seats    1", "humans   1"}},
-		{[]string{bad}, exit.BadConfig, []string{"bad.yaml:4:", "bad.yaml:5:", "bad.yaml:6:", "bad.yaml:7:", "bad.yaml:9:", "bad.yaml:10:", "dev is used twice, at line 8 and line 9", "colour"}},
-		{[]string{bad, "-o", "json"}, exit.BadConfig, []string{`"line": 4`, `"line": 10`, `"fix":`}},
-		{[]string{good + ".missing"}, exit.Failed, []string{"no such file"}},
-		{nil, exit.Usage, []string{"one company file"}},
+		{[]string{good}, exitcode.Fine, []string{"Acme", "seats    1", "humans   1"}},
+		{[]string{bad}, exitcode.BadConfig, []string{"bad.yaml:4:", "bad.yaml:5:", "bad.yaml:6:", "bad.yaml:7:", "bad.yaml:9:", "bad.yaml:10:", "dev is used twice, at line 8 and line 9", "colour"}},
+		{[]string{bad, "-o", "json"}, exitcode.BadConfig, []string{`"line": 4`, `"line": 10`, `"fix":`}},
+		{[]string{good + ".missing"}, exitcode.Failed, []string{"no such file"}},
+		{nil, exitcode.Usage, []string{"one company file"}},
 	} {
 		var stdout, stderr strings.Builder
 		code := Run(t.Context(), append([]string{"company", "validate"}, tt.args...), strings.NewReader(""), &stdout, &stderr)

@@ -56,7 +56,7 @@ func printWholeRole(w io.Writer, role string, changes []*model.SettingChange, pr
 	if changes[0].After == nil {
 		mark, what = "-", "removed"
 	}
-	fmt.Fprintf(w, "%s (%s)\n", plain.Text(role), what)
+	fmt.Fprintf(w, "%s (%s)\n", display.Text(role), what)
 
 	var lines []string
 	for _, change := range changes {
@@ -66,9 +66,9 @@ func printWholeRole(w io.Writer, role string, changes []*model.SettingChange, pr
 		}
 
 		value := strings.Join(valueLines(cmp.Or(change.After, change.Before)), " ")
-		setting := plain.Text(key) + ": " + plain.Text(value)
+		setting := display.Text(key) + ": " + display.Text(value)
 		if first, printed := printedBy[setting]; printed {
-			setting = plain.Text(key) + " as in " + plain.Text(first)
+			setting = display.Text(key) + " as in " + display.Text(first)
 		} else if utf8.RuneCountInString(value) > repeatWidth {
 			printedBy[setting] = role
 		}

@@ -15,8 +15,8 @@ import (
 )
 
 // certificateWarnings warns of the certificates that a node would have an alarm for, or that miss its address. It passes over files that cannot
-// be read, which process.CheckFiles has refused.
-func certificateWarnings(cfg config.Config, now time.Time) (warnings string) {
+// be read, which node.CheckFiles has refused.
+func certificateWarnings(cfg nodeconfig.Config, now time.Time) (warnings string) {
 	var set certs.Set
 	add := func(key, certFile, keyFile string) certs.Chain {
 		pair, err := tls.LoadX509KeyPair(certFile, keyFile)
@@ -40,7 +40,7 @@ func certificateWarnings(cfg config.Config, now time.Time) (warnings string) {
 	}
 
 	for _, e := range certs.Due(set.List(), now) {
-		warnings += fmt.Sprintf("warning: %s: %s %s; %s\n", e.Key, plain.Text(e.File), e.Text(now), e.Advice())
+		warnings += fmt.Sprintf("warning: %s: %s %s; %s\n", e.Key, display.Text(e.File), e.Text(now), e.Advice())
 	}
 
 	return warnings + uncoveredRoutes(cfg.Stream, own())
@@ -48,7 +48,7 @@ func certificateWarnings(cfg config.Config, now time.Time) (warnings string) {
 
 // uncoveredRoutes warns of a server whose certificate is for none of its routes, as after a move. It still joins, since it
 // dials the others itself.
-func uncoveredRoutes(s config.StreamSection, chain []*x509.Certificate) string {
+func uncoveredRoutes(s nodeconfig.StreamSection, chain []*x509.Certificate) string {
 	covered := func(route string) bool {
 		u, err := url.Parse("//" + route[strings.LastIndexAny(route, "@/")+1:])
 		return err != nil || chain[0].VerifyHostname(u.Hostname()) == nil
@@ -58,5 +58,5 @@ func uncoveredRoutes(s config.StreamSection, chain []*x509.Certificate) string {
 	}
 
 	return fmt.Sprintf("warning: stream.tls.cert: %s is for no host in stream.cluster.routes, so others cannot connect to this server; "+
-		"copy the certificate that `tenure init DIR --renew --node ID=HOST` wrote\n", plain.Text(s.TLS.Cert))
+		"copy the certificate that `tenure init DIR --renew --node ID=HOST` wrote\n", display.Text(s.TLS.Cert))
 }

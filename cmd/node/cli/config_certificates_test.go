@@ -38,15 +38,15 @@ func TestConfigCheckWarnsOfCertificates(t *testing.T) {
 		args, want string // without want, nothing advises a renewal
 		code       int
 	}{
-		{server("good.pem", "ca.pem"), "", exit.Fine},
-		{server("soon.pem", "ca.pem") + pair("api", "./soon.pem"), "warning: stream.tls.cert: soon.pem expires on " + soon, exit.Fine},
-		{server("of-soon.pem", "soon-ca.pem"), "warning: stream.tls.ca: soon-ca.pem expires on " + soon, exit.Fine},
-		{pair("api", "past.pem"), "warning: api.tls.cert: past.pem expired on " + past, exit.Fine},
-		{pair("api", "past.pem") + " --node-roles seats", "", exit.Fine},
-		{pair("hooks", "soon.pem") + " --hooks-listen 127.0.0.1:8421", "warning: hooks.tls.cert: soon.pem expires on " + soon, exit.Fine},
-		{server("past.pem", "ca.pem"), "stream.tls.cert: past.pem expired on " + past, exit.BadConfig},
-		{server("of-past.pem", "past-ca.pem"), "stream.tls.ca: past-ca.pem expired on " + past, exit.BadConfig},
-		{server("future.pem", "ca.pem"), "", exit.BadConfig},
+		{server("good.pem", "ca.pem"), "", exitcode.Fine},
+		{server("soon.pem", "ca.pem") + pair("api", "./soon.pem"), "warning: stream.tls.cert: soon.pem expires on " + soon, exitcode.Fine},
+		{server("of-soon.pem", "soon-ca.pem"), "warning: stream.tls.ca: soon-ca.pem expires on " + soon, exitcode.Fine},
+		{pair("api", "past.pem"), "warning: api.tls.cert: past.pem expired on " + past, exitcode.Fine},
+		{pair("api", "past.pem") + " --node-roles seats", "", exitcode.Fine},
+		{pair("hooks", "soon.pem") + " --hooks-listen 127.0.0.1:8421", "warning: hooks.tls.cert: soon.pem expires on " + soon, exitcode.Fine},
+		{server("past.pem", "ca.pem"), "stream.tls.cert: past.pem expired on " + past, exitcode.BadConfig},
+		{server("of-past.pem", "past-ca.pem"), "stream.tls.ca: past-ca.pem expired on " + past, exitcode.BadConfig},
+		{server("future.pem", "ca.pem"), "", exitcode.BadConfig},
 	} {
 		out, code, err := runConfig(t, strings.Fields("check "+tc.args)...)
 		if err != nil {

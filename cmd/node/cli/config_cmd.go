@@ -18,10 +18,10 @@ import (
 
 // configFromFlags loads the configuration that a command with config's flags was
 // called with. A bad one ends the program with code 78.
-func configFromFlags(flags *pflag.FlagSet) (config.Config, config.Sources, error) {
-	c, sources, err := config.FromFlags(flags)
+func configFromFlags(flags *pflag.FlagSet) (nodeconfig.Config, nodeconfig.Sources, error) {
+	c, sources, err := nodeconfig.FromFlags(flags)
 	if err != nil {
-		return config.Config{}, nil, &exit.Error{Code: exit.BadConfig, Err: err}
+		return nodeconfig.Config{}, nil, &exitcode.Error{Code: exitcode.BadConfig, Err: err}
 	}
 	return c, sources, nil
 }
@@ -59,7 +59,7 @@ func configCheckCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := process.CheckFiles(cfg); err != nil {
+			if err := node.CheckFiles(cfg); err != nil {
 				return err
 			}
 			file, acme, err := companyToCheck(cmd)
@@ -74,14 +74,14 @@ func configCheckCommand() *cobra.Command {
 			return err
 		},
 	}
-	config.AddFlags(command.Flags())
+	nodeconfig.AddFlags(command.Flags())
 	command.Flags().String("company", "", "company `file` whose secrets the node should have (default company.yaml beside the node file)")
 
 	return command
 }
 
 // fewCopies warns of fewer copies of the log than servers. Only fleets that earlier builds founded have them.
-func fewCopies(s config.StreamSection) string {
+func fewCopies(s nodeconfig.StreamSection) string {
 	servers := len(s.Cluster.Routes)
 	if s.Replicas >= servers {
 		return ""
@@ -93,7 +93,7 @@ func fewCopies(s config.StreamSection) string {
 }
 
 // idleStores warns of stores that this node never writes. That is no error, since a practice restore runs so.
-func idleStores(cfg config.Config) string {
+func idleStores(cfg nodeconfig.Config) string {
 	if cfg.Archive.Store+cfg.Backup.Store == "" || slices.Contains(cfg.Node.Roles, "workers") {
 		return ""
 	}
@@ -113,22 +113,22 @@ func missingSecrets(dir string) string {
 	}
 
 	return fmt.Sprintf("warning: secrets.dir: %s: %v; until the node can read that folder, seats and hooks that need a secret fail here\n",
-		plain.Text(dir), plain.PathError(err))
+		display.Text(dir), display.PathError(err))
 }
 
 // abilities says what a node that runs here, as this user, can do for roles with `user` and `limits`.
 func abilities() string {
 	user, limits := "yes", "yes"
-	if err := child.CanSwitch(); err != nil {
+	if err := subprocess.CanSwitch(); err != nil {
 		user = "no, " + err.Error()
 	}
-	if err := child.CanLimit(); err != nil {
+	if err := subprocess.CanLimit(); err != nil {
 		limits = "memory alone, for each process by itself: " + err.Error()
 	}
 	confined := "yes"
-	if err := child.CanConfine(); err != nil {
+	if err := subprocess.CanConfine(); err != nil {
 		confined = "no, " + err.Error()
-	} else if err := child.CanIsolateNetwork(); err != nil {
+	} else if err := subprocess.CanIsolateNetwork(); err != nil {
 		confined = "yes, but " + err.Error()
 	}
 	return "seats can have another user here: " + user + "\nseats can have limits here: " + limits + "\nseats can be confined here: " + confined + "\n"
@@ -146,7 +146,7 @@ func configPrintCommand() *cobra.Command {
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if format != "text" && format != "json" && format != "yaml" {
-				return &exit.Error{Code: exit.Usage, Err: fmt.Errorf("--output: %q is not an output format; write text, json or yaml", format)}
+				return &exitcode.Error{Code: exitcode.Usage, Err: fmt.Errorf("--output: %q is not an output format; write text, json or yaml", format)}
 			}
 			c, sources, err := configFromFlags(cmd.Flags())
 			if err != nil {
@@ -155,10 +155,10 @@ func configPrintCommand() *cobra.Command {
 			if !withSources {
 				sources = nil
 			}
-			return config.Print(cmd.OutOrStdout(), c, sources, format)
+			return nodeconfig.Print(cmd.OutOrStdout(), c, sources, format)
 		},
 	}
-	config.AddFlags(command.Flags())
+	nodeconfig.AddFlags(command.Flags())
 	command.Flags().StringVarP(&format, "output", "o", "text", "text, json or yaml")
 	command.Flags().BoolVar(&withSources, "sources", false, "say where each value came from")
 	return command

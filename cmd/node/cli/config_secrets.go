@@ -45,7 +45,7 @@ func readCompanyFile(path string) (text []byte, _ company.Company, _ error) {
 
 	c, _, err := roster.Pack(doc.Name, doc.Text)
 	if err != nil {
-		return nil, company.Company{}, &exit.Error{Code: exit.BadConfig, Err: err}
+		return nil, company.Company{}, &exitcode.Error{Code: exitcode.BadConfig, Err: err}
 	}
 
 	return doc.Text, c, nil
@@ -53,14 +53,14 @@ func readCompanyFile(path string) (text []byte, _ company.Company, _ error) {
 
 // lackingSecrets warns of the secrets that a company file names and a node does not have. That is no error, since
 // other nodes may run the seats that need them. A secrets.command is not run.
-func lackingSecrets(from config.SecretsSection, file string, names []string) string {
+func lackingSecrets(from nodeconfig.SecretsSection, file string, names []string) string {
 	if len(from.Command) > 0 {
 		return ""
 	}
 
 	fix := "set secrets.dir or secrets.command"
 	if from.Dir != "" {
-		fix = "write each into a file of that name in " + plain.Text(from.Dir) + ", with mode 600"
+		fix = "write each into a file of that name in " + display.Text(from.Dir) + ", with mode 600"
 		names = slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 			_, err := os.Stat(filepath.Join(from.Dir, name))
 			return !errors.Is(err, fs.ErrNotExist)
@@ -70,5 +70,5 @@ func lackingSecrets(from config.SecretsSection, file string, names []string) str
 		return ""
 	}
 
-	return fmt.Sprintf("warning: %s names secrets that this node does not have: %s; %s\n", plain.Text(file), strings.Join(names, ", "), fix)
+	return fmt.Sprintf("warning: %s names secrets that this node does not have: %s; %s\n", display.Text(file), strings.Join(names, ", "), fix)
 }

@@ -64,7 +64,7 @@ func (s *stepIn) run(c *cli, cmd *cobra.Command, args []string, done func(client
 		if !isReply || ctx.Err() != nil || !errors.As(err, new(*client.LostError)) {
 			break
 		}
-		warn(cmd, "the reply may have been stored; if you run the command again, add --id "+plain.Text(id))
+		warn(cmd, "the reply may have been stored; if you run the command again, add --id "+display.Text(id))
 	}
 	if err != nil {
 		return err
@@ -78,13 +78,13 @@ func (o output) steppedIn(whole any, op client.Accepted, rows ...[]string) error
 		return o.json(whole)
 	}
 	for _, u := range op.UnderWay {
-		rows = append(rows, []string{"under way", plain.Line(u.Text)})
+		rows = append(rows, []string{"under way", display.Line(u.Text)})
 	}
 	return o.table(nil, rows)
 }
 
 func conversationNamed(args []string) string {
-	return "conversation " + plain.Text(args[1]) + " of seat " + args[0]
+	return "conversation " + display.Text(args[1]) + " of seat " + args[0]
 }
 
 const untilReturned = "begins nothing here until `tenure conversation return`"
@@ -108,7 +108,7 @@ feature level 4.`,
 		what := "take " + conversationNamed(args)
 		if cmd.Flags().Changed("for") {
 			if err := validName(person); err != nil {
-				return exit.Usagef("--for: %w", err)
+				return exitcode.Usagef("--for: %w", err)
 			}
 			s.arguments["for"], what = person, what+" for "+person
 		}
@@ -190,7 +190,7 @@ func replyText(cmd *cobra.Command, text string) (string, error) {
 		text = strings.TrimRight(text, "\r\n")
 	}
 	if strings.TrimSpace(text) == "" {
-		return "", exit.Usagef("--text is missing or empty: write what the customer is to read")
+		return "", exitcode.Usagef("--text is missing or empty: write what the customer is to read")
 	}
 	return text, nil
 }
@@ -236,7 +236,7 @@ func (o output) sentReply(args []string, r sentReply) error {
 		rows = append(rows, []string{"agent", untilReturned})
 	}
 	if r.issue != nil {
-		rows = append(rows, []string{"issue", plain.Text(*r.issue)}, []string{"note", answerOnIssue})
+		rows = append(rows, []string{"issue", display.Text(*r.issue)}, []string{"note", answerOnIssue})
 	}
 
 	err := o.steppedIn(r, r.Accepted, rows...)

@@ -65,7 +65,7 @@ func (s listedConversation) with() string {
 	if s.Taking == nil {
 		return "agent"
 	}
-	return plain.Text(s.Taking.Person)
+	return display.Text(s.Taking.Person)
 }
 
 // openedConversation is a conversation with its messages.
@@ -97,11 +97,11 @@ ID is the conversation's key, which "tenure conversation ls" shows.`,
 func seatAndConversation(cmd *cobra.Command, args []string) error {
 	switch {
 	case len(args) == 3 && cmd.Flags().Lookup("text") != nil:
-		return exit.Usagef("expected a seat handle and a conversation, got 3 arguments; the reply goes into --text")
+		return exitcode.Usagef("expected a seat handle and a conversation, got 3 arguments; the reply goes into --text")
 	case len(args) != 2:
-		return exit.Usagef("expected a seat handle and a conversation, got %s; usage: %s", plain.Count(len(args), "argument"), usage(cmd))
+		return exitcode.Usagef("expected a seat handle and a conversation, got %s; usage: %s", display.Count(len(args), "argument"), usage(cmd))
 	case args[1] == "":
-		return exit.Usagef("the conversation is empty; `tenure conversation ls` shows the keys")
+		return exitcode.Usagef("the conversation is empty; `tenure conversation ls` shows the keys")
 	}
 	return validName(args[0])
 }
@@ -203,7 +203,7 @@ func (c *cli) listConversations(cmd *cobra.Command, variables map[string]any, li
 		header: header,
 		row: func(s listedConversation) []string {
 			customer := brief(*cmp.Or(s.CustomerName, s.Customer, new(unknown)))
-			row := []string{plain.Text(s.Handle), s.key(), s.state(), s.with(), ago(&s.At, c.now()), customer, brief(*cmp.Or(s.IssueTitle, s.Question, new(none)))}
+			row := []string{display.Text(s.Handle), s.key(), s.state(), s.with(), ago(&s.At, c.now()), customer, brief(*cmp.Or(s.IssueTitle, s.Question, new(none)))}
 			if flagged {
 				row = append(row, cmp.Or(flagCounts(s.Flags), none))
 			}
@@ -270,15 +270,15 @@ func (o output) conversation(s *openedConversation) error {
 	}
 	head := listedConversation(s.ConversationStatus)
 	rows := [][]string{
-		{"seat", plain.Text(s.Handle)}, {"id", head.key()}, {"customer", remarked(s.Customer, s.CustomerName)},
-		{"channel", plain.Text(s.Channel)}, {"state", head.state()}, {"with", head.with()},
+		{"seat", display.Text(s.Handle)}, {"id", head.key()}, {"customer", remarked(s.Customer, s.CustomerName)},
+		{"channel", display.Text(s.Channel)}, {"state", head.state()}, {"with", head.with()},
 	}
 	rows = append(rows, head.runRows()...)
 
 	if t := s.Taking; t != nil {
 		rows = append(rows, []string{"since", wallTime(&t.Since)})
 		if t.Reason != nil {
-			rows = append(rows, []string{"reason", plain.Line(*t.Reason)})
+			rows = append(rows, []string{"reason", display.Line(*t.Reason)})
 		}
 		if t.ReturnsAt != nil {
 			rows = append(rows, []string{"returns", wallTime(t.ReturnsAt) + ", unless somebody replies"})
@@ -294,13 +294,13 @@ func (o output) conversation(s *openedConversation) error {
 	for _, m := range s.Messages {
 		fmt.Fprintf(&b, "\n%s\n", messageHead(m))
 		for line := range strings.Lines(m.Text) { // indented, so that no text can pose as a headline
-			fmt.Fprintf(&b, "    %s\n", plain.Text(strings.ReplaceAll(strings.TrimRight(line, "\r\n"), "\t", "    ")))
+			fmt.Fprintf(&b, "    %s\n", display.Text(strings.ReplaceAll(strings.TrimRight(line, "\r\n"), "\t", "    ")))
 		}
 		for _, file := range m.Attachments {
 			fmt.Fprintf(&b, "  file: %s\n", remarked(&file.Name, file.LeftOut))
 		}
 		if m.Author == model.MessageAuthorAgent && m.EventID != nil {
-			fmt.Fprintf(&b, "  answers: %s\n%s", plain.Text(*m.EventID), flagLines(s.Flags, *m.EventID))
+			fmt.Fprintf(&b, "  answers: %s\n%s", display.Text(*m.EventID), flagLines(s.Flags, *m.EventID))
 		}
 	}
 	_, err := fmt.Fprint(o.w, b.String())
@@ -361,7 +361,7 @@ func becameOf(delivery *model.Delivery, why *string) string {
 		words = append(words, cmp.Or(deliveries[*delivery], cell(*delivery)))
 	}
 	if why != nil {
-		words = append(words, plain.Line(*why))
+		words = append(words, display.Line(*why))
 	}
 	return strings.Join(words, ": ")
 }

@@ -35,38 +35,38 @@ func TestConversationCommands(t *testing.T) {
 		want    string // in the output
 		asked   string // in the last request
 	}{
-		"take":           {"take desk k --for ada --yes", []string{accepted}, exit.Fine, "under way  refund runs", `"for":"ada"`},
-		"for nobody":     {"take desk k --for=", nil, exit.Usage, "--for", ""},
-		"dry run":        {"return desk k --dry-run", []string{`{"data":{"done":{"__typename":"Accepted","dryRun":{"would":"return it"}}}}`}, exit.Fine, "return it", `"dryRun":true`},
-		"delivered":      {"reply desk k --text -", []string{accepted, shown("hi", "SENDING"), shown("hi", "DELIVERED")}, exit.Fine, " delivered\n", ""},
-		"sending":        {"reply desk k --text hi --wait 1ns", append([]string{accepted}, slices.Repeat([]string{shown("hi", "SENDING")}, 50)...), exit.Fine, "still being sent", ""},
-		"given up":       {"reply desk k --text hi", []string{accepted, shown("hi", "FAILED")}, exit.Failed, "the reply was not delivered", ""},
-		"another reply":  {"reply desk k --text hi", []string{accepted, shown("earlier", "DELIVERED")}, exit.Fine, "delivery not known", ""},
-		"refused":        {"reply desk k --text hi --id r1", []string{refused}, exit.Failed, "no reply address", `"id":"r1"`},
-		"a lost answer":  {"reply desk k --text hi --id r1", []string{lost, refused}, exit.Failed, "no reply address", `"id":"r1"`},
-		"no text":        {"reply desk k", nil, exit.Usage, "--text is missing", ""},
-		"loose text":     {"reply desk k hi", nil, exit.Usage, "goes into --text", ""},
-		"an empty page":  {"ls desk --channel web", []string{empty, listed}, exit.Fine, "desk  web:k  WAITING  ada", `"after":"next"`},
-		"done":           {"ls", done(`"DELIVERED"`), exit.Fine, "web:k  DONE", ""},
-		"not done":       {"ls", done(`"FAILED"`), exit.Fine, "web:k  not delivered", ""},
-		"maybe done":     {"ls", done(`"UNKNOWN"`), exit.Fine, "web:k  delivery not known", ""},
-		"an issue":       {"show dev a/b#1", []string{ofIssue}, exit.Fine, "https://h/1\npull request  https://h/2", `"conversation":"a/b#1"`},
-		"escapes":        {"show desk k", []string{shown(`a\n\u001b[2J`, "UNKNOWN")}, exit.Fine, "delivery not known\n    a\n    \"\\x1b[2J\"", ""},
-		"unknown":        {"show desk k", []string{nothing, nothing, `{"data":{"message":{}}}`}, exit.Failed, "has no conversation", ""},
-		"an older node":  {"show desk k", []string{`{"data":{"conversation":{}}}`, nothing, `{"data":{"message":null}}`}, exit.Failed, "too old", ""},
-		"flag":           {"flag desk m --note rude", []string{`{"data":{"flagReply":{"kind":"NOTED"}}}`}, exit.Fine, "flagged  the reply of seat desk to m", `"note":"rude"`},
-		"no note":        {"flag desk m", nil, exit.Usage, "--note is missing", ""},
-		"no mail":        {"unflag desk", nil, exit.Usage, "got 1 argument", ""},
-		"a bad seat":     {"unflag a.b m", nil, exit.Usage, "a.b", ""},
-		"no kind":        {"ls --flagged=", nil, exit.Usage, "write good, bad or noted", ""},
-		"flag refused":   {"flag desk m --note rude", []string{`{"errors":[{"message":"no reply"}]}`}, exit.Failed, "no reply", ""},
-		"unflag refused": {"unflag desk m", []string{`{"errors":[{"message":"no seat"}]}`}, exit.Failed, "no seat", ""},
-		"unflag":         {"unflag desk m", []string{`{"data":{"unflagReply":false}}`}, exit.Fine, "has no note", `"eventId":"m"`},
-		"flagged":        {"ls --flagged desk", done(`null,` + flags), exit.Fine, "1 bad, 1 noted", `"kinds":["BAD","NOTED"]`},
-		"liked":          {"ls --flagged=good", []string{listed}, exit.Fine, "FLAGS", `"kinds":["GOOD"]`},
-		"an odd kind":    {"ls --flagged=ugly", nil, exit.Usage, "write good, bad or noted", ""},
-		"with flags":     {"show desk k", []string{withFlags}, exit.Fine, "answers: m\n  marked bad by the visitor\n  note by ada: \"\\x1b\"\n", ""},
-		"no schema":      {"show desk k", []string{nothing, nothing, `{"errors":[{"message":"no"}]}`}, exit.Failed, "has no conversation", ""},
+		"take":           {"take desk k --for ada --yes", []string{accepted}, exitcode.Fine, "under way  refund runs", `"for":"ada"`},
+		"for nobody":     {"take desk k --for=", nil, exitcode.Usage, "--for", ""},
+		"dry run":        {"return desk k --dry-run", []string{`{"data":{"done":{"__typename":"Accepted","dryRun":{"would":"return it"}}}}`}, exitcode.Fine, "return it", `"dryRun":true`},
+		"delivered":      {"reply desk k --text -", []string{accepted, shown("hi", "SENDING"), shown("hi", "DELIVERED")}, exitcode.Fine, " delivered\n", ""},
+		"sending":        {"reply desk k --text hi --wait 1ns", append([]string{accepted}, slices.Repeat([]string{shown("hi", "SENDING")}, 50)...), exitcode.Fine, "still being sent", ""},
+		"given up":       {"reply desk k --text hi", []string{accepted, shown("hi", "FAILED")}, exitcode.Failed, "the reply was not delivered", ""},
+		"another reply":  {"reply desk k --text hi", []string{accepted, shown("earlier", "DELIVERED")}, exitcode.Fine, "delivery not known", ""},
+		"refused":        {"reply desk k --text hi --id r1", []string{refused}, exitcode.Failed, "no reply address", `"id":"r1"`},
+		"a lost answer":  {"reply desk k --text hi --id r1", []string{lost, refused}, exitcode.Failed, "no reply address", `"id":"r1"`},
+		"no text":        {"reply desk k", nil, exitcode.Usage, "--text is missing", ""},
+		"loose text":     {"reply desk k hi", nil, exitcode.Usage, "goes into --text", ""},
+		"an empty page":  {"ls desk --channel web", []string{empty, listed}, exitcode.Fine, "desk  web:k  WAITING  ada", `"after":"next"`},
+		"done":           {"ls", done(`"DELIVERED"`), exitcode.Fine, "web:k  DONE", ""},
+		"not done":       {"ls", done(`"FAILED"`), exitcode.Fine, "web:k  not delivered", ""},
+		"maybe done":     {"ls", done(`"UNKNOWN"`), exitcode.Fine, "web:k  delivery not known", ""},
+		"an issue":       {"show dev a/b#1", []string{ofIssue}, exitcode.Fine, "https://h/1\npull request  https://h/2", `"conversation":"a/b#1"`},
+		"escapes":        {"show desk k", []string{shown(`a\n\u001b[2J`, "UNKNOWN")}, exitcode.Fine, "delivery not known\n    a\n    \"\\x1b[2J\"", ""},
+		"unknown":        {"show desk k", []string{nothing, nothing, `{"data":{"message":{}}}`}, exitcode.Failed, "has no conversation", ""},
+		"an older node":  {"show desk k", []string{`{"data":{"conversation":{}}}`, nothing, `{"data":{"message":null}}`}, exitcode.Failed, "too old", ""},
+		"flag":           {"flag desk m --note rude", []string{`{"data":{"flagReply":{"kind":"NOTED"}}}`}, exitcode.Fine, "flagged  the reply of seat desk to m", `"note":"rude"`},
+		"no note":        {"flag desk m", nil, exitcode.Usage, "--note is missing", ""},
+		"no mail":        {"unflag desk", nil, exitcode.Usage, "got 1 argument", ""},
+		"a bad seat":     {"unflag a.b m", nil, exitcode.Usage, "a.b", ""},
+		"no kind":        {"ls --flagged=", nil, exitcode.Usage, "write good, bad or noted", ""},
+		"flag refused":   {"flag desk m --note rude", []string{`{"errors":[{"message":"no reply"}]}`}, exitcode.Failed, "no reply", ""},
+		"unflag refused": {"unflag desk m", []string{`{"errors":[{"message":"no seat"}]}`}, exitcode.Failed, "no seat", ""},
+		"unflag":         {"unflag desk m", []string{`{"data":{"unflagReply":false}}`}, exitcode.Fine, "has no note", `"eventId":"m"`},
+		"flagged":        {"ls --flagged desk", done(`null,` + flags), exitcode.Fine, "1 bad, 1 noted", `"kinds":["BAD","NOTED"]`},
+		"liked":          {"ls --flagged=good", []string{listed}, exitcode.Fine, "FLAGS", `"kinds":["GOOD"]`},
+		"an odd kind":    {"ls --flagged=ugly", nil, exitcode.Usage, "write good, bad or noted", ""},
+		"with flags":     {"show desk k", []string{withFlags}, exitcode.Fine, "answers: m\n  marked bad by the visitor\n  note by ada: \"\\x1b\"\n", ""},
+		"no schema":      {"show desk k", []string{nothing, nothing, `{"errors":[{"message":"no"}]}`}, exitcode.Failed, "has no conversation", ""},
 	} {
 		node := newRecordedNode(t)
 		for _, body := range tc.replies {
@@ -83,7 +83,7 @@ func TestConversationCommands(t *testing.T) {
 }
 
 func TestAnEmptyMailIsNotFlagged(t *testing.T) {
-	if err := seatAndReply(nil, []string{"desk", ""}); exit.CodeOf(err) != exit.Usage {
+	if err := seatAndReply(nil, []string{"desk", ""}); exitcode.CodeOf(err) != exitcode.Usage {
 		t.Errorf("got %v, want wrong usage", err)
 	}
 }
@@ -113,7 +113,7 @@ func TestSendSaysWhoHasTheConversation(t *testing.T) {
 		}
 		var out bytes.Buffer
 		code := program().run(t.Context(), strings.Fields("--addr "+node.server.URL+" send desk --data 1 --wait=1ms "+tc.flags), strings.NewReader(""), &out, &out)
-		if code != exit.TimedOut || strings.Count(out.String(), "who has its conversation") != tc.said || strings.Count(out.String(), "waits for ada") != tc.said {
+		if code != exitcode.TimedOut || strings.Count(out.String(), "who has its conversation") != tc.said || strings.Count(out.String(), "waits for ada") != tc.said {
 			t.Errorf("%s: exit code %d:\n%s", name, code, &out)
 		}
 	}
@@ -128,7 +128,7 @@ func TestSendEndsWellOnceThePersonHasAnswered(t *testing.T) {
 	)
 	var out bytes.Buffer
 	code := program().run(t.Context(), strings.Fields("--addr "+node.server.URL+" send desk --conversation k --data 1 --wait=10m"), strings.NewReader(""), &out, &out)
-	if code != exit.Fine || !strings.Contains(out.String(), "waits for ada") {
+	if code != exitcode.Fine || !strings.Contains(out.String(), "waits for ada") {
 		t.Errorf("exit code %d:\n%s", code, &out)
 	}
 }

@@ -18,15 +18,15 @@ const flagFields = `eventId kind note by at`
 func seatAndReply(cmd *cobra.Command, args []string) error {
 	switch {
 	case len(args) != 2:
-		return exit.Usagef("expected a seat handle and the id of a mail, got %s; usage: %s", plain.Count(len(args), "argument"), usage(cmd))
+		return exitcode.Usagef("expected a seat handle and the id of a mail, got %s; usage: %s", display.Count(len(args), "argument"), usage(cmd))
 	case args[1] == "":
-		return exit.Usagef("the id of the mail is empty; `tenure conversation show` names the mail of each reply")
+		return exitcode.Usagef("the id of the mail is empty; `tenure conversation show` names the mail of each reply")
 	}
 	return validName(args[0])
 }
 
 func replyNamed(args []string) string {
-	return "the reply of seat " + args[0] + " to " + plain.Text(args[1])
+	return "the reply of seat " + args[0] + " to " + display.Text(args[1])
 }
 
 func (c *cli) conversationFlagCommand() *cobra.Command {
@@ -43,7 +43,7 @@ names the mail of each reply. The note is kept for 30 days. The agent does not s
 	cmd.Flags().StringVar(&note, "note", "", "what is wrong with the reply, in at most 2,000 bytes")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if strings.TrimSpace(note) == "" {
-			return exit.Usagef("--note is missing or empty: write what is wrong with the reply")
+			return exitcode.Usagef("--note is missing or empty: write what is wrong with the reply")
 		}
 		got, err := askNode[struct{ FlagReply model.Flag }](c, cmd,
 			`mutation($handle: ID!, $eventId: ID!, $note: String!) { flagReply(handle: $handle, eventId: $eventId, note: $note) { `+flagFields+` } }`,
@@ -93,7 +93,7 @@ func flagKinds(words []string) ([]model.FlagKind, error) {
 		kinds = append(kinds, model.FlagKind(strings.ToUpper(strings.TrimSpace(word))))
 	}
 	if len(kinds) == 0 || slices.ContainsFunc(kinds, func(k model.FlagKind) bool { return !k.IsValid() }) {
-		return nil, exit.Usagef("--flagged: write good, bad or noted, or several with commas, as in --flagged=bad,noted")
+		return nil, exitcode.Usagef("--flagged: write good, bad or noted, or several with commas, as in --flagged=bad,noted")
 	}
 	return kinds, nil
 }
@@ -105,7 +105,7 @@ func flagLines(all []*model.Flag, mail string) string {
 		switch {
 		case f.EventID != mail:
 		case f.Note != nil:
-			fmt.Fprintf(&b, "  note by %s: %s\n", known(f.By), plain.Text(*f.Note))
+			fmt.Fprintf(&b, "  note by %s: %s\n", known(f.By), display.Text(*f.Note))
 		default:
 			fmt.Fprintf(&b, "  marked %s by the visitor\n", strings.ToLower(cell(f.Kind)))
 		}

@@ -54,7 +54,7 @@ func (c *cli) listDuties(cmd *cobra.Command, _ []string) error {
 		if d.Why != nil {
 			result += ": " + *d.Why
 		}
-		rows = append(rows, []string{plain.Text(d.Name), given(d.Holder), last, plain.Line(result)})
+		rows = append(rows, []string{display.Text(d.Name), given(d.Holder), last, display.Line(result)})
 	}
 	return out.table([]string{"DUTY", "HOLDER", "LAST PASS", "RESULT"}, rows)
 }

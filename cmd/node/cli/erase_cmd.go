@@ -48,7 +48,7 @@ The log keeps the reason for good, so leave the customer's name out of it.`,
   tenure erase --conversation order-7 --reason 'request 1043' --yes`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 {
-				return exit.Usagef("name the customer with --sender or --conversation; `tenure erasure ls` lists earlier erasures")
+				return exitcode.Usagef("name the customer with --sender or --conversation; `tenure erasure ls` lists earlier erasures")
 			}
 			return nil
 		},
@@ -67,7 +67,7 @@ func (f *eraseFlags) target() (kind, name string, err error) {
 		kind, name = "conversation", strings.TrimSpace(f.conversation)
 	}
 	if name == "" {
-		return "", "", exit.Usagef("name the customer with --sender or --conversation")
+		return "", "", exitcode.Usagef("name the customer with --sender or --conversation")
 	}
 	return kind, name, f.check()
 }
@@ -98,7 +98,7 @@ func (c *cli) erase(cmd *cobra.Command, f *eraseFlags) error {
 		}
 	}
 	if !f.dryRun {
-		if err := c.confirm(cmd, &f.act, fmt.Sprintf("erase %s %s for good (found %s)", kind, plain.Text(name), foundIn(e))); err != nil {
+		if err := c.confirm(cmd, &f.act, fmt.Sprintf("erase %s %s for good (found %s)", kind, display.Text(name), foundIn(e))); err != nil {
 			return err
 		}
 		if e, err = erase(false, f.reason); err == nil && !e.Done {
@@ -111,7 +111,7 @@ func (c *cli) erase(cmd *cobra.Command, f *eraseFlags) error {
 		}
 	}
 	if len(e.Found) == 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "nothing matched the %s %s; %s\n", kind, plain.Text(name), spellings[kind])
+		fmt.Fprintf(cmd.ErrOrStderr(), "nothing matched the %s %s; %s\n", kind, display.Text(name), spellings[kind])
 	}
 	return c.output(cmd).receipt(e)
 }
@@ -123,7 +123,7 @@ var spellings = map[string]string{
 
 // awaitErasure returns the receipt of an erasure once it is done.
 func awaitErasure(cmd *cobra.Command, cl *client.Client, id string) (model.Erasure, error) {
-	later := "`tenure erasure show " + plain.Text(id) + "` shows how far it is"
+	later := "`tenure erasure show " + display.Text(id) + "` shows how far it is"
 	fmt.Fprintln(cmd.ErrOrStderr(), "waiting for the erasure, which goes on if you stop this command;", later)
 	ctx, cancel := context.WithTimeout(cmd.Context(), erasureWait)
 	defer cancel()
@@ -135,7 +135,7 @@ func awaitErasure(cmd *cobra.Command, cl *client.Client, id string) (model.Erasu
 		case err != nil && ctx.Err() == nil:
 			return model.Erasure{}, fmt.Errorf("%w; the erasure goes on, and %s", err, later)
 		case !retry.Sleep(ctx, erasurePoll):
-			return model.Erasure{}, &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the erasure has not ended yet, and the nodes log why as erasure_delayed; %s", later)}
+			return model.Erasure{}, &exitcode.Error{Code: exitcode.TimedOut, Err: fmt.Errorf("the erasure has not ended yet, and the nodes log why as erasure_delayed; %s", later)}
 		}
 	}
 }
@@ -152,7 +152,7 @@ func foundIn(e model.Erasure) string {
 	}
 	counts := make([]string, len(e.Found))
 	for i, f := range e.Found {
-		counts[i] = fmt.Sprintf("%s %d", plain.Text(f.Place), f.Count)
+		counts[i] = fmt.Sprintf("%s %d", display.Text(f.Place), f.Count)
 	}
 	return strings.Join(counts, ", ")
 }
@@ -174,7 +174,7 @@ func (o output) receipt(e model.Erasure) error {
 	var rows [][]string
 	add := func(label string, lines ...string) {
 		for _, line := range lines {
-			rows, label = append(rows, []string{label, plain.Text(line)}), ""
+			rows, label = append(rows, []string{label, display.Text(line)}), ""
 		}
 	}
 	verb := "found"
@@ -278,7 +278,7 @@ func (c *cli) showErasure(cmd *cobra.Command, cl *client.Client, args []string) 
 		return err
 	}
 	if e == nil {
-		return fmt.Errorf("there is no erasure %s; `tenure erasure ls` lists them", plain.Text(args[0]))
+		return fmt.Errorf("there is no erasure %s; `tenure erasure ls` lists them", display.Text(args[0]))
 	}
 	return c.output(cmd).receipt(*e)
 }
@@ -300,7 +300,7 @@ func (c *cli) listErasures(cmd *cobra.Command, limit int) error {
 		whole: map[string]any{"erasures": all}, items: all,
 		header: []string{"ID", "STATE", "ASKED", "BY", "REASON", "FOUND"},
 		row: func(e model.Erasure) []string {
-			return []string{plain.Text(*e.ID), erasureState(e), ago(e.Requested, c.now()), plain.Text(e.By), plain.Text(e.Reason), foundIn(e)}
+			return []string{display.Text(*e.ID), erasureState(e), ago(e.Requested, c.now()), display.Text(e.By), display.Text(e.Reason), foundIn(e)}
 		},
 	}.write(c.output(cmd))
 }

@@ -22,16 +22,16 @@ func TestEraseAsksAndWaits(t *testing.T) {
 		code       int
 		want       string
 	}{
-		"confirmed":   {"--sender ada --reason r", "y\n", []string{dry, running, done}, exit.Fine, "tenure memory forget desk note-1"},
-		"copies":      {"--sender ada --reason r --yes", "", []string{running, done}, exit.Fine, "job-1); read it, then: tenure erase --conversation 'c'"},
-		"older node":  {"--sender ada --dry-run", "", []string{dry}, exit.Fine, "not known"},
-		"declined":    {"--sender ada --reason r", "n\n", []string{dry}, exit.Failed, "erase sender ada for good (found memory 22)? [y/N]"},
-		"dry run":     {"--sender ada --dry-run --yes", "", []string{dry}, exit.Fine, "dry run: nothing was changed"},
-		"a lost node": {"--sender ada --reason r --yes", "", []string{running, `{}`}, exit.Failed, "the erasure goes on, and `tenure erasure show e1`"},
-		"no reason":   {"--sender ada", "", nil, exit.Usage, "--reason is missing"},
-		"nobody":      {"--sender= --reason r", "", nil, exit.Usage, "name the customer"},
-		"an argument": {"ada --reason r", "", nil, exit.Usage, "name the customer"},
-		"both":        {"--sender ada --conversation c --reason r", "", nil, exit.Usage, "conversation"},
+		"confirmed":   {"--sender ada --reason r", "y\n", []string{dry, running, done}, exitcode.Fine, "tenure memory forget desk note-1"},
+		"copies":      {"--sender ada --reason r --yes", "", []string{running, done}, exitcode.Fine, "job-1); read it, then: tenure erase --conversation 'c'"},
+		"older node":  {"--sender ada --dry-run", "", []string{dry}, exitcode.Fine, "not known"},
+		"declined":    {"--sender ada --reason r", "n\n", []string{dry}, exitcode.Failed, "erase sender ada for good (found memory 22)? [y/N]"},
+		"dry run":     {"--sender ada --dry-run --yes", "", []string{dry}, exitcode.Fine, "dry run: nothing was changed"},
+		"a lost node": {"--sender ada --reason r --yes", "", []string{running, `{}`}, exitcode.Failed, "the erasure goes on, and `tenure erasure show e1`"},
+		"no reason":   {"--sender ada", "", nil, exitcode.Usage, "--reason is missing"},
+		"nobody":      {"--sender= --reason r", "", nil, exitcode.Usage, "name the customer"},
+		"an argument": {"ada --reason r", "", nil, exitcode.Usage, "name the customer"},
+		"both":        {"--sender ada --conversation c --reason r", "", nil, exitcode.Usage, "conversation"},
 	} {
 		node, c := newRecordedNode(t), program()
 		for _, body := range tc.replies {

@@ -63,7 +63,7 @@ func (c *cli) estateStatus(cmd *cobra.Command, _ []string) error {
 	fmt.Fprintln(cmd.OutOrStdout())
 	var rows [][]string
 	for _, n := range e.Nodes {
-		rows = append(rows, []string{plain.Text(n.ID), cell(n.State), given(n.Reason), known(n.Position), known(n.Lag)})
+		rows = append(rows, []string{display.Text(n.ID), cell(n.State), given(n.Reason), known(n.Position), known(n.Lag)})
 	}
 	return out.table([]string{"NODE", "STATE", "REASON", "POSITION", "LAG"}, rows)
 }
@@ -101,7 +101,7 @@ func (c *cli) retentionStatus(cmd *cobra.Command, _ []string) error {
 		return err
 	}
 	return listing[retainedLog]{whole: r, items: r.Logs, header: []string{"STREAM", "FLOOR", "HELD BY", "NODE", "SINCE"}, row: func(l retainedLog) []string {
-		return []string{plain.Text(l.Stream), cell(l.Floor), given(l.HeldBy), given(l.Node), ago(l.Since, c.now())}
+		return []string{display.Text(l.Stream), cell(l.Floor), given(l.HeldBy), given(l.Node), ago(l.Since, c.now())}
 	}}.write(c.output(cmd))
 }
 
@@ -120,7 +120,7 @@ stream as it is, and discards whatever only the copies have. If it is interrupte
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			switch {
 			case (from != "") == fromLog:
-				return exit.Usagef("give either --from NODE or --from-log")
+				return exitcode.Usagef("give either --from NODE or --from-log")
 			case fromLog:
 				return c.operate(cmd, &a, "reanchor the estate from the log", "reanchor", map[string]any{"fromLog": true})
 			}

@@ -44,7 +44,7 @@ and no signatures.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if cmd.Flags().Changed("output") && c.format != formatJSONL {
-				return exit.Usagef("--output: an export is always JSON lines; leave it out, --file names the file")
+				return exitcode.Usagef("--output: an export is always JSON lines; leave it out, --file names the file")
 			}
 			if err := from.check(cmd); err != nil {
 				return err
@@ -170,7 +170,7 @@ func copyExport(w io.Writer, r io.Reader) (exported, error) {
 	}
 	for _, s := range sum.streams {
 		if got := sum.counts[s.Stream]; got != s.Count {
-			return exported{}, fmt.Errorf("the export is incomplete: its header promises %s of %s, but %d came; try again", plain.Count(s.Count, "line"), s.Stream, got)
+			return exported{}, fmt.Errorf("the export is incomplete: its header promises %s of %s, but %d came; try again", display.Count(s.Count, "line"), s.Stream, got)
 		}
 	}
 	sum.chain = in.Chain()
@@ -190,14 +190,14 @@ func replaceFile(name string, write func(io.Writer) error) error {
 	if err == nil && !there.Mode().IsRegular() {
 		f, err := os.OpenFile(name, os.O_WRONLY, 0)
 		if err != nil {
-			return fmt.Errorf("%s cannot be written: %w", name, plain.PathError(err))
+			return fmt.Errorf("%s cannot be written: %w", name, display.PathError(err))
 		}
 		return errors.Join(write(f), f.Close())
 	}
 	dir := filepath.Dir(name)
 	f, err := os.CreateTemp(dir, "."+filepath.Base(name)+".*") // mode 0600
 	if err != nil {
-		return fmt.Errorf("%s cannot be written: %w", name, plain.PathError(err))
+		return fmt.Errorf("%s cannot be written: %w", name, display.PathError(err))
 	}
 	err = write(f)
 	if err == nil {

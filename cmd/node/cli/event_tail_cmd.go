@@ -85,13 +85,13 @@ var tailStreams = streams.Strings(streams.Exported(level.Max))
 
 func (c *cli) tail(cmd *cobra.Command, t *tail) error {
 	if c.format == formatJSON {
-		return exit.Usagef("--output: a stream never ends, so it cannot be one JSON document; write -o jsonl")
+		return exitcode.Usagef("--output: a stream never ends, so it cannot be one JSON document; write -o jsonl")
 	}
 	after := uint64(client.Newest)
 	if t.after != "" {
 		var err error
 		if after, err = strconv.ParseUint(t.after, 10, 64); err != nil {
-			return exit.Usagef("--after: %q is not a position; write a decimal number", t.after)
+			return exitcode.Usagef("--after: %q is not a position; write a decimal number", t.after)
 		}
 	}
 	if err := t.choose(); err != nil {
@@ -117,7 +117,7 @@ func (c *cli) tail(cmd *cobra.Command, t *tail) error {
 
 func unknownType(name, then string) string {
 	near := strictyaml.Nearest(name, events.Names(), nearestTypes)
-	return fmt.Sprintf("this build does not know the event type %q, %s%s", name, then, plain.DidYouMean(near, "docs/reference/events.md lists the types"))
+	return fmt.Sprintf("this build does not know the event type %q, %s%s", name, then, display.DidYouMean(near, "docs/reference/events.md lists the types"))
 }
 
 // choose picks the stream that has the events of --type: in another one they never come.
@@ -125,7 +125,7 @@ func (t *tail) choose() error {
 	named := t.stream != ""
 	for _, name := range t.types {
 		if !named && !slices.Contains(events.Names(), name) {
-			return exit.Usagef("--type: %s", unknownType(name, "so name its stream with --stream if a newer build has it"))
+			return exitcode.Usagef("--type: %s", unknownType(name, "so name its stream with --stream if a newer build has it"))
 		}
 		home := string(events.StreamOf(name))
 		switch {
@@ -133,7 +133,7 @@ func (t *tail) choose() error {
 		case t.stream == "":
 			t.stream = home
 		default:
-			return exit.Usagef("--type: %s is an event of %s, not of %s; follow one stream at a time", name, home, t.stream)
+			return exitcode.Usagef("--type: %s is an event of %s, not of %s; follow one stream at a time", name, home, t.stream)
 		}
 	}
 	if t.stream == "" {
@@ -196,7 +196,7 @@ func (t *tail) appendLine(lines []byte, m events.Message) []byte {
 		return append(audit.AppendMessage(lines, m), '\n')
 	}
 	return fmt.Appendf(lines, "%8d  %s  %-20s  %-18s  %s\n", m.Seq,
-		m.At.UTC().Format("2006-01-02T15:04:05.000Z"), plain.Text(cmp.Or(kind, unknown)), plain.Text(subject), detail(m.Data))
+		m.At.UTC().Format("2006-01-02T15:04:05.000Z"), display.Text(cmp.Or(kind, unknown)), display.Text(subject), detail(m.Data))
 }
 
 // about says what a subject is about, and the seat if it is about one.
@@ -242,7 +242,7 @@ var digests = lazy.Regexp(`\b([0-9a-f]{8})[0-9a-f]{56}\b`)
 func detail(data []byte) string {
 	var values map[string]json.RawMessage
 	if err := json.Unmarshal(data, &values); err != nil {
-		return plain.Count(len(data), "byte")
+		return display.Count(len(data), "byte")
 	}
 	parts := make([]string, 0, len(values))
 	for _, name := range slices.Sorted(maps.Keys(values)) {
@@ -253,5 +253,5 @@ func detail(data []byte) string {
 		parts = append(parts, name+"="+said)
 	}
 	said := digests.ReplaceAllString(strings.Join(parts, " "), "$1…")
-	return plain.Text(shorten.Runes(said, maxDetail, shorten.Ellipsis))
+	return display.Text(shorten.Runes(said, maxDetail, shorten.Ellipsis))
 }

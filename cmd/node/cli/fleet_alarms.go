@@ -34,7 +34,7 @@ func (o output) alarms(all []model.Alarm, now time.Time) error {
 
 	rows := make([][]string, len(all))
 	for i, a := range all {
-		rows[i] = []string{plain.Text(a.ID), ago(&a.Since, now), plain.Line(*cmp.Or(a.Handle, a.Node, &a.Kind) + ": " + a.Text)}
+		rows[i] = []string{display.Text(a.ID), ago(&a.Since, now), display.Line(*cmp.Or(a.Handle, a.Node, &a.Kind) + ": " + a.Text)}
 	}
 
 	return o.table([]string{"ALARM", "SINCE", "WHY"}, rows)
@@ -59,9 +59,9 @@ failures go on.`,
 			case o.format != formatText:
 				return o.json(map[string]bool{"ended": got.MarkAlarmSeen})
 			case got.MarkAlarmSeen:
-				return o.table(nil, [][]string{{"seen", plain.Text(args[0])}})
+				return o.table(nil, [][]string{{"seen", display.Text(args[0])}})
 			default:
-				return o.table(nil, [][]string{{"unchanged", "there is no alarm " + plain.Text(args[0]) + "; `tenure fleet` lists them"}})
+				return o.table(nil, [][]string{{"unchanged", "there is no alarm " + display.Text(args[0]) + "; `tenure fleet` lists them"}})
 			}
 		},
 	}

@@ -196,7 +196,7 @@ func (o output) fleet(f apiFleet, now time.Time) error {
 	}
 	rows := make([][]string, len(f.Nodes))
 	for i, n := range f.Nodes {
-		rows[i] = []string{plain.Text(n.ID), n.condition(now), known(n.SeatsHeld), turnsCell(n.Load), waitingCell(n.Load), known(n.CompanyRevision), n.roleList(), n.labelList()}
+		rows[i] = []string{display.Text(n.ID), n.condition(now), known(n.SeatsHeld), turnsCell(n.Load), waitingCell(n.Load), known(n.CompanyRevision), n.roleList(), n.labelList()}
 	}
 	err = o.table([]string{"NODE", "STATE", "SEATS", "TURNS", "WAITING", "REVISION", "ROLES", "LABELS"}, rows)
 
@@ -215,7 +215,7 @@ func (o output) fleet(f apiFleet, now time.Time) error {
 	}
 	rows = nil
 	for _, s := range f.Failing {
-		rows = append(rows, []string{plain.Text(s.Handle), seatError(s, now)})
+		rows = append(rows, []string{display.Text(s.Handle), seatError(s, now)})
 	}
 	return o.table([]string{"FAILING", "LAST ERROR"}, rows)
 }

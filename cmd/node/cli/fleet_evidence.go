@@ -30,7 +30,7 @@ type fleetEvidence struct {
 func (f apiFleet) evidenceRows() (rows [][]string) {
 	switch a := f.Archive; {
 	case a != nil && a.Head != nil:
-		rows = append(rows, []string{"archive", humanISO(a.Age) + " ago, head " + plain.Text(*a.Head)})
+		rows = append(rows, []string{"archive", humanISO(a.Age) + " ago, head " + display.Text(*a.Head)})
 	case a != nil:
 		rows = append(rows, []string{"archive", "no segment yet; see `tenure duty ls`"})
 	case f.EvidenceUnknown:

@@ -44,7 +44,7 @@ func (f apiFleet) levelRows() [][]string {
 	var older []string
 	for _, n := range f.Nodes {
 		if (n.Level == nil || *n.Level < highest) && n.State != "LAPSED" {
-			older = append(older, plain.Text(n.ID))
+			older = append(older, display.Text(n.ID))
 		}
 	}
 	next := "`tenure fleet upgrade` raises it"

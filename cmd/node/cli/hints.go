@@ -26,7 +26,7 @@ func warnOfUnknownSeats(ctx context.Context, cl *client.Client, handles ...strin
 	c, err := company.ParseApplied("", []byte(got.Company.Document))
 	for _, handle := range handles {
 		if _, found := c.Role(handle); !found && err == nil {
-			cl.Warn(fmt.Sprintf("the company has no seat %q%s", handle, plain.DidYouMean(c.Nearest(handle, 3), roster.ListsSeats)))
+			cl.Warn(fmt.Sprintf("the company has no seat %q%s", handle, display.DidYouMean(c.Nearest(handle, 3), roster.ListsSeats)))
 		}
 	}
 }
@@ -61,8 +61,8 @@ func whyNoTurn(ctx context.Context, cl *client.Client, handle string, f sendFlag
 
 	const advice = "that is right if you repeat a command, but give new work a new --id"
 	if got.Completion == nil { // failed mail returns behind newer mail, so either can complete the id
-		return fmt.Sprintf("%s has unfinished mail with the id %s: if that completes first, this mail is skipped; while it waits for a retry, this mail can run in its place; %s", handle, plain.Text(f.id), advice)
+		return fmt.Sprintf("%s has unfinished mail with the id %s: if that completes first, this mail is skipped; while it waits for a retry, this mail can run in its place; %s", handle, display.Text(f.id), advice)
 	}
 
-	return fmt.Sprintf("this mail is skipped: %s already got mail with the id %s, and the result is that of the earlier mail; %s", handle, plain.Text(f.id), advice)
+	return fmt.Sprintf("this mail is skipped: %s already got mail with the id %s, and the result is that of the earlier mail; %s", handle, display.Text(f.id), advice)
 }

@@ -26,7 +26,7 @@ leaves out mail that was lost, or too large to be kept whole.`,
 		Args:    handleAndPositions("parked", maxAtOnce),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if all == (len(args) > 1) {
-				return exit.Usagef("say which: positions of `tenure inbox parked %s`, or --all", args[0])
+				return exitcode.Usagef("say which: positions of `tenure inbox parked %s`, or --all", args[0])
 			}
 			return c.decide(cmd, &a, decision{
 				handle: args[0], positions: args[1:], verb: "replay", act: "replayParked",
@@ -60,7 +60,7 @@ and why. If one of the positions cannot be dropped, none is.`,
 				d.act = dropMail
 			}
 			if all && !waits || all == (len(args) > 1) {
-				return exit.Usagef("say which: positions of `tenure inbox parked %s`, or --waiting and positions of `tenure inbox ls %s`, or --waiting --all", args[0], args[0])
+				return exitcode.Usagef("say which: positions of `tenure inbox parked %s`, or --waiting and positions of `tenure inbox ls %s`, or --waiting --all", args[0], args[0])
 			}
 			return c.decide(cmd, &a, d)
 		},
@@ -230,7 +230,7 @@ func whole(cmd *cobra.Command, cl *client.Client, handle string) (positions []st
 		variables["after"] = *more
 	}
 	if clipped > 0 && len(positions) > 0 {
-		cl.Warn(fmt.Sprintf("left out %s, lost or too large to be kept whole: have it sent anew, smaller if it was too large, and drop it", plain.Count(clipped, "mail")))
+		cl.Warn(fmt.Sprintf("left out %s, lost or too large to be kept whole: have it sent anew, smaller if it was too large, and drop it", display.Count(clipped, "mail")))
 	}
 	slices.Reverse(positions)
 	return positions, nil

@@ -56,7 +56,7 @@ func (m waitingMail) waits() string {
 	case m.Undecodable != nil:
 		return "unreadable"
 	case m.Run != nil:
-		return "held by " + plain.Text(*m.Run)
+		return "held by " + display.Text(*m.Run)
 	}
 	return strings.ToLower(cell(m.State))
 }
@@ -169,7 +169,7 @@ func (o output) waiting(m waitingMail, now time.Time) error {
 	}
 	rows = append(rows, errorRows(m.LastError, false, now)...)
 	if m.Undecodable != nil {
-		rows = append(rows, []string{"why", plain.Text(*m.Undecodable)})
+		rows = append(rows, []string{"why", display.Text(*m.Undecodable)})
 	}
 	return o.table(nil, append(rows, []string{"says", said(m.Data, m.Bytes)}))
 }
@@ -178,17 +178,17 @@ func (o output) waiting(m waitingMail, now time.Time) error {
 func said(data []byte, size int) string {
 	var compact bytes.Buffer
 	if len(data) == 0 || string(data) == "null" && size != len("null") || json.Compact(&compact, data) != nil {
-		return plain.Count(size, "byte") + ", not JSON"
+		return display.Count(size, "byte") + ", not JSON"
 	}
-	return plain.Text(compact.String())
+	return display.Text(compact.String())
 }
 
 // handleAndPositions takes a seat and at most that many positions, which the verb list shows.
 func handleAndPositions(list string, most int) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 || len(args) > 1+most {
-			return exit.Usagef("expected a seat handle and at most %s, got %s; usage: %s",
-				plain.Count(most, "position"), plain.Count(len(args), "argument"), usage(cmd))
+			return exitcode.Usagef("expected a seat handle and at most %s, got %s; usage: %s",
+				display.Count(most, "position"), display.Count(len(args), "argument"), usage(cmd))
 		}
 		if err := validName(args[0]); err != nil {
 			return err
@@ -197,10 +197,10 @@ func handleAndPositions(list string, most int) cobra.PositionalArgs {
 			// As it is listed: "012" would be another word for 12, and not found by it.
 			n, err := strconv.ParseUint(position, 10, 64)
 			if err != nil || n == 0 || strconv.FormatUint(n, 10) != position {
-				return exit.Usagef("%q is not a position; `%s` lists them", position, "tenure inbox "+list+" "+args[0])
+				return exitcode.Usagef("%q is not a position; `%s` lists them", position, "tenure inbox "+list+" "+args[0])
 			}
 			if slices.Contains(args[1:1+i], position) {
-				return exit.Usagef("position %s is given twice", position)
+				return exitcode.Usagef("position %s is given twice", position)
 			}
 		}
 		return nil

@@ -37,7 +37,7 @@ func (m parkedMail) became() string {
 	if m.Decided == nil {
 		return none
 	}
-	return plain.Text(strings.ToLower(m.Decided.How) + " by " + m.Decided.By + ": " + m.Decided.Reason)
+	return display.Text(strings.ToLower(m.Decided.How) + " by " + m.Decided.By + ": " + m.Decided.Reason)
 }
 
 type parkedList struct {
@@ -107,7 +107,7 @@ func (c *cli) writeParked(cmd *cobra.Command, l parkedList) error {
 		row: func(m parkedMail) []string {
 			return []string{
 				cell(m.Position), given(m.ID), given(m.Type), strconv.Itoa(m.Attempts),
-				ago(&m.At, c.now()), plain.Text(m.Reason), m.became(),
+				ago(&m.At, c.now()), display.Text(m.Reason), m.became(),
 			}
 		},
 	}, l.AsOf)
@@ -159,12 +159,12 @@ func (c *cli) showParked(cmd *cobra.Command, cl *client.Client, handle, position
 func (o output) parked(m parkedMail, content parkedContent) error {
 	rows := [][]string{
 		{"parked", cell(m.Position)}, {"id", given(m.ID)}, {"type", given(m.Type)}, {"conversation", given(m.Conversation)},
-		{"since", wallTime(&m.At)}, {"reason", plain.Text(m.Reason)}, {"attempts", strconv.Itoa(m.Attempts)},
+		{"since", wallTime(&m.At)}, {"reason", display.Text(m.Reason)}, {"attempts", strconv.Itoa(m.Attempts)},
 	}
 	for _, h := range m.History {
-		line := fmt.Sprintf("%d × %s at epoch %s", h.Count, plain.Text(h.End), cell(h.Epoch))
+		line := fmt.Sprintf("%d × %s at epoch %s", h.Count, display.Text(h.End), cell(h.Epoch))
 		if h.Why != nil {
-			line += ": " + plain.Text(*h.Why)
+			line += ": " + display.Text(*h.Why)
 		}
 		rows = append(rows, []string{"attempt", line})
 	}
@@ -175,7 +175,7 @@ func (o output) parked(m parkedMail, content parkedContent) error {
 	}
 	slices.Sort(names)
 	for _, name := range names {
-		rows = append(rows, []string{"header", plain.Text(name + ": " + strings.Join(content.Headers[name], ", "))})
+		rows = append(rows, []string{"header", display.Text(name + ": " + strings.Join(content.Headers[name], ", "))})
 	}
 	says := said(content.Data, m.Bytes)
 	switch {
@@ -185,7 +185,7 @@ func (o output) parked(m parkedMail, content parkedContent) error {
 		says = fmt.Sprintf("%d bytes, too many to be kept", m.Bytes)
 	case content.Raw != nil:
 		if raw, err := base64.StdEncoding.DecodeString(*content.Raw); err == nil {
-			says = plain.Text(string(raw))
+			says = display.Text(string(raw))
 		}
 	}
 	return o.table(nil, append(rows, []string{"says", says}))

@@ -54,13 +54,13 @@ func (c *cli) initChange(cmd *cobra.Command, dir string, f initFlags) (err error
 
 func printChanged(out, warnings io.Writer, r setup.Result) {
 	for _, path := range r.Changed {
-		fmt.Fprintln(out, "wrote", plain.Text(path))
+		fmt.Fprintln(out, "wrote", display.Text(path))
 	}
 	if r.Removed != "" {
-		fmt.Fprintln(out, "renamed the node's folder to", plain.Text(r.Removed))
+		fmt.Fprintln(out, "renamed the node's folder to", display.Text(r.Removed))
 	}
 	for _, warning := range r.Warnings {
-		fmt.Fprintln(warnings, "warning:", plain.Text(warning))
+		fmt.Fprintln(warnings, "warning:", display.Text(warning))
 	}
 }
 

@@ -39,7 +39,7 @@ func TestInitSaysWhatToDoNext(t *testing.T) {
 			t.Errorf("%s: exit %d: %s%s", c.flags, code, out, errs)
 		}
 
-		node, _, err := config.Load("fleet/a/node.yaml", nil, nil)
+		node, _, err := nodeconfig.Load("fleet/a/node.yaml", nil, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

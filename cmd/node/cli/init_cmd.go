@@ -64,7 +64,7 @@ user can reach, such as /var/lib/tenure.`,
 			"  tenure init fleet --rotate-secret",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return exit.Usagef("expected one directory, got %d; usage: %s", len(args), usage(cmd))
+				return exitcode.Usagef("expected one directory, got %d; usage: %s", len(args), usage(cmd))
 			}
 			return nil
 		},
@@ -72,23 +72,23 @@ user can reach, such as /var/lib/tenure.`,
 			write := c.initFleet
 			switch given := cmd.Flags().Changed; {
 			case given("replace") && !given("add"):
-				return exit.Usagef("--replace needs --add, which names the new server")
+				return exitcode.Usagef("--replace needs --add, which names the new server")
 			case given("replace") && f.replace == "":
-				return exit.Usagef("--replace is empty; name the lost server, or leave it out for a node without a replica")
+				return exitcode.Usagef("--replace is empty; name the lost server, or leave it out for a node without a replica")
 			case given("replica") && !given("add"):
-				return exit.Usagef("--replica needs --add, which names the new server")
+				return exitcode.Usagef("--replica needs --add, which names the new server")
 			case given("node") && !f.renew:
-				return exit.Usagef("--node needs --renew")
+				return exitcode.Usagef("--node needs --renew")
 			case given("node") && f.node == "":
-				return exit.Usagef("--node is empty; name a node, or leave it out to renew all")
+				return exitcode.Usagef("--node is empty; name a node, or leave it out to renew all")
 			case f.renew || f.rotate || given("remove"):
 				return c.initChange(cmd, args[0], f)
 			case given("add"):
 				write = c.initAdded
 			case given("server") && len(f.servers) == 0:
-				return exit.Usagef("--server is empty; write ID=HOST[:PORT], or leave it out for a single node")
+				return exitcode.Usagef("--server is empty; write ID=HOST[:PORT], or leave it out for a single node")
 			case given("company") && f.company == "":
-				return exit.Usagef("--company is empty; name a company file, or leave it out")
+				return exitcode.Usagef("--company is empty; name a company file, or leave it out")
 			}
 			result, err := write(args[0], f)
 			if err != nil {
@@ -153,7 +153,7 @@ func (c *cli) printInit(cmd *cobra.Command, r setup.Result, f initFlags) error {
 	}
 	var rows [][]string
 	for _, n := range r.Nodes {
-		rows = append(rows, []string{n.ID, plain.Text(n.Config), n.API})
+		rows = append(rows, []string{n.ID, display.Text(n.Config), n.API})
 	}
 	if err := out.table([]string{"NODE", "CONFIG", "API"}, rows); err != nil {
 		return err
@@ -172,9 +172,9 @@ func (c *cli) printInit(cmd *cobra.Command, r setup.Result, f initFlags) error {
 
 	if len(r.Secrets) > 0 {
 		fmt.Fprintf(w, "Before that, give each node these secrets, each as a file of that name with mode 600:\n  %s\n", strings.Join(r.Secrets, ", "))
-		fmt.Fprintf(w, "Create the folder for them beside its node.yaml, as in:\n  mkdir -m 700 %s\n", plain.Text(filepath.Join(filepath.Dir(r.Nodes[0].Config), r.SecretsDir)))
+		fmt.Fprintf(w, "Create the folder for them beside its node.yaml, as in:\n  mkdir -m 700 %s\n", display.Text(filepath.Join(filepath.Dir(r.Nodes[0].Config), r.SecretsDir)))
 	} else if r.SecretsDir != "" {
-		fmt.Fprintf(w, "Before that, copy the fleet's secrets into its secrets.dir, which this command does not write:\n  %s\n", plain.Text(r.SecretsDir))
+		fmt.Fprintf(w, "Before that, copy the fleet's secrets into its secrets.dir, which this command does not write:\n  %s\n", display.Text(r.SecretsDir))
 	}
 	if f.replace != "" {
 		fmt.Fprintf(w, "Then run `tenure server remove %s`, and give the other nodes their updated node.yaml.\n", f.replace)
@@ -186,9 +186,9 @@ func (c *cli) printInit(cmd *cobra.Command, r setup.Result, f initFlags) error {
 		return nil
 	}
 
-	fmt.Fprintf(w, "For commands, set:\n  TENURE_ADDR=%s\n  TENURE_TOKEN_FILE=%s\n", r.Nodes[0].API, plain.Text(r.TokenFile))
+	fmt.Fprintf(w, "For commands, set:\n  TENURE_ADDR=%s\n  TENURE_TOKEN_FILE=%s\n", r.Nodes[0].API, display.Text(r.TokenFile))
 	if r.CAFile != nil {
-		fmt.Fprintf(w, "  SSL_CERT_FILE=%s\nOpen the two ports after the API's to the fleet only.\n", plain.Text(*r.CAFile))
+		fmt.Fprintf(w, "  SSL_CERT_FILE=%s\nOpen the two ports after the API's to the fleet only.\n", display.Text(*r.CAFile))
 	}
 	return nil
 }

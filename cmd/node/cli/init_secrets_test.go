@@ -38,7 +38,7 @@ func TestSecretsWhereInitSaysAreReadAndHidden(t *testing.T) {
 	for _, dir := range []string{"fleet/a", "etc"} {
 		t.Run(dir, func(t *testing.T) {
 			t.Chdir(dir)
-			c, _, err := config.Load("node.yaml", nil, nil)
+			c, _, err := nodeconfig.Load("node.yaml", nil, nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -59,7 +59,7 @@ func TestSecretsWhereInitSaysAreReadAndHidden(t *testing.T) {
 func TestAnAppendedSectionOfSecretsReplacesThatOfInit(t *testing.T) {
 	initWithSecret(t)
 
-	for section, want := range map[string]config.SecretsSection{
+	for section, want := range map[string]nodeconfig.SecretsSection{
 		"":                               {Dir: "secrets"},
 		"secrets: {dir: secrets}\n":      {Dir: "secrets"},
 		"secrets:\n  dir: /run/keys\n":   {Dir: "/run/keys"},
@@ -71,7 +71,7 @@ func TestAnAppendedSectionOfSecretsReplacesThatOfInit(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			c, _, err := config.Load(privateFile(t, "node.yaml", string(written)+section), nil, nil)
+			c, _, err := nodeconfig.Load(privateFile(t, "node.yaml", string(written)+section), nil, nil)
 			if err != nil || c.Secrets.Dir != want.Dir || !slices.Equal(c.Secrets.Command, want.Command) {
 				t.Errorf("%s with %q: got %+v, %v", node, section, c.Secrets, err)
 			}

@@ -42,7 +42,7 @@ needs a token with the role admin.`,
 		Example: "  tenure integration run accounts",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return exit.Usagef("expected one kind, got %d; usage: %s", len(args), usage(cmd))
+				return exitcode.Usagef("expected one kind, got %d; usage: %s", len(args), usage(cmd))
 			}
 			return validName(args[0])
 		},
@@ -83,9 +83,9 @@ func (c *cli) writeIntegrations(cmd *cobra.Command, whole any, all ...model.Inte
 	}
 	var rows [][]string
 	for _, in := range all {
-		row := []string{plain.Text(in.Kind), plain.Text(in.State), ago(in.Since, c.now())}
+		row := []string{display.Text(in.Kind), display.Text(in.State), ago(in.Since, c.now())}
 		for _, line := range findingLines(in) {
-			rows, row = append(rows, append(row, plain.Line(line))), make([]string, len(row))
+			rows, row = append(rows, append(row, display.Line(line))), make([]string, len(row))
 		}
 	}
 	return out.table([]string{"KIND", "STATE", "SINCE", "FINDINGS"}, rows)

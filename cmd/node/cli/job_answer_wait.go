@@ -27,10 +27,10 @@ func (j *apiJob) followQuestion(ctx context.Context, cl *client.Client) (over bo
 	case err != nil && !client.Passing(err):
 		j.unfinished = err
 	case last == nil:
-		j.unfinished = &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("%s has ended, but its agent asked another seat and has not replied yet", j.ID)}
+		j.unfinished = &exitcode.Error{Code: exitcode.TimedOut, Err: fmt.Errorf("%s has ended, but its agent asked another seat and has not replied yet", j.ID)}
 		return false
 	case last.Outcome != string(events.OutcomeDone):
-		j.unfinished = fmt.Errorf("%s has ended, but a later turn of its work has %s: %s", j.ID, plain.Text(last.Outcome), given(last.Why))
+		j.unfinished = fmt.Errorf("%s has ended, but a later turn of its work has %s: %s", j.ID, display.Text(last.Outcome), given(last.Why))
 	default:
 		fields := map[string]json.RawMessage{}
 		_ = json.Unmarshal(j.raw, &fields) // j was decoded from it

@@ -89,7 +89,7 @@ func (j apiJob) flags() string {
 	if len(kinds) == 0 {
 		return ""
 	}
-	return "[" + plain.Text(strings.Join(slices.Compact(kinds), " ")) + "] "
+	return "[" + display.Text(strings.Join(slices.Compact(kinds), " ")) + "] "
 }
 
 func getJob(ctx context.Context, cl *client.Client, id string) (apiJob, error) {
@@ -191,7 +191,7 @@ func (c *cli) listJobs(cmd *cobra.Command, cl *client.Client, query string, vari
 			if j.End != nil && *j.End != model.JobEndCompleted {
 				outcome = given(j.End)
 			}
-			return []string{plain.Text(j.ID), plain.Text(j.Handle), string(j.Kind), string(j.State), outcome, given(j.To), ago(&j.Created, c.now()), j.flags() + j.about()}
+			return []string{display.Text(j.ID), display.Text(j.Handle), string(j.Kind), string(j.State), outcome, given(j.To), ago(&j.Created, c.now()), j.flags() + j.about()}
 		},
 	})).write(out)
 	if err == nil && out.format == formatText {
@@ -315,7 +315,7 @@ func describeRequester(r model.Requester) string {
 
 // printableLine keeps a line of a job's text from controlling the terminal.
 func printableLine(line string) string {
-	return plain.Text(strings.ReplaceAll(strings.TrimRight(line, "\r\n"), "\t", "    "))
+	return display.Text(strings.ReplaceAll(strings.TrimRight(line, "\r\n"), "\t", "    "))
 }
 
 // addSoFar adds the rows by which an approver notices an amount that was split.

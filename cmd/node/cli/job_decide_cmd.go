@@ -37,7 +37,7 @@ or an admin token.`,
 			if len(args) == 2 {
 				return nil
 			}
-			return exit.Usagef("expected a job id and the answer in quotes, got %s; usage: %s", plain.Count(len(args), "argument"), usage(cmd))
+			return exitcode.Usagef("expected a job id and the answer in quotes, got %s; usage: %s", display.Count(len(args), "argument"), usage(cmd))
 		},
 	}, {
 		Use:   "approve ID",
@@ -101,10 +101,10 @@ func (c *cli) decideJob(cmd *cobra.Command, cl *client.Client, a *act, args, set
 	}
 	if cmd.Name() == "approve" || cmd.Name() == "answer" {
 		if j.Why != nil && j.State == model.JobStateWaiting && !j.hasMark(*j.Why) { // an older node has no mark for it
-			cl.Warn(plain.Line(*j.Why))
+			cl.Warn(display.Line(*j.Why))
 		}
 		for _, m := range j.Marks {
-			cl.Warn(plain.Line(m.Text))
+			cl.Warn(display.Line(m.Text))
 		}
 	}
 	what, arguments := cmd.Name()+" "+j.ID, map[string]any{"id": j.ID, "reason": a.reason}
@@ -120,7 +120,7 @@ func (c *cli) decideJob(cmd *cobra.Command, cl *client.Client, a *act, args, set
 		arguments["launch"] = j.Launch // so that a retry cannot answer the next question
 		arguments["text"], err = answerText(cmd, args[1])
 	} else if !a.dryRun {
-		err = c.confirm(cmd, a, what+": "+plain.Line(subject))
+		err = c.confirm(cmd, a, what+": "+display.Line(subject))
 	}
 	if err != nil {
 		return err
@@ -148,11 +148,11 @@ func changesOf(j apiJob, settings []string) (string, error) {
 		name, value, ok := strings.Cut(setting, "=")
 		switch {
 		case !ok || changes[name] != nil:
-			return "", exit.Usagef("--set: write NAME=VALUE once for each argument, as in --set amount=50")
+			return "", exitcode.Usagef("--set: write NAME=VALUE once for each argument, as in --set amount=50")
 		case now[name] == nil || now[name][0] == '"':
 			changes[name] = value
 		case !json.Valid([]byte(value)):
-			return "", exit.Usagef("--set %s: its value is %s, so write JSON, such as 49.50", plain.Text(name), brief(string(now[name])))
+			return "", exitcode.Usagef("--set %s: its value is %s, so write JSON, such as 49.50", display.Text(name), brief(string(now[name])))
 		default:
 			changes[name] = json.RawMessage(value)
 		}
@@ -169,7 +169,7 @@ func throughFailover(ctx context.Context, cl *client.Client, why string, request
 	interrupted := repeatUntil(ctx, time.After(holderTimeout), func() bool {
 		err = request()
 		var said *client.APIError
-		retry := refusal.Is(err, refusal.NoHolder, refusal.HolderUnavailable) || errors.As(err, &said) && said.Extensions.Code == client.CodeUnavailable
+		retry := errcode.Is(err, errcode.NoHolder, errcode.HolderUnavailable) || errors.As(err, &said) && said.Extensions.Code == client.CodeUnavailable
 		if retry && !warned {
 			cl.Warn(fmt.Sprintf("%s; retrying for up to %s", why, human(holderTimeout)))
 			warned = true

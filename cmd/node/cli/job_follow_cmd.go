@@ -42,7 +42,7 @@ that work, and shows its reply. Exit code 0 if that ended as COMPLETED, 4 at the
 		Args:    oneArg("job id"),
 		RunE: c.connected(func(cmd *cobra.Command, cl *client.Client, args []string) error {
 			if timeout <= 0 {
-				return exit.Usagef("--timeout: %s is not a time to wait; write one such as 10m", timeout)
+				return exitcode.Usagef("--timeout: %s is not a time to wait; write one such as 10m", timeout)
 			}
 			hide := showWait(cmd.ErrOrStderr(), "for the job, "+human(timeout)+" at most")
 			j, err := awaitJob(cmd.Context(), cl, args[0], timeout)
@@ -54,7 +54,7 @@ that work, and shows its reply. Exit code 0 if that ended as COMPLETED, 4 at the
 			case err != nil:
 				return err
 			case j.End == nil || j.Next != nil:
-				return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("%s was still %s when the %s were over", j.ID, j.State, human(timeout))}
+				return &exitcode.Error{Code: exitcode.TimedOut, Err: fmt.Errorf("%s was still %s when the %s were over", j.ID, j.State, human(timeout))}
 			case *j.End != model.JobEndCompleted:
 				return fmt.Errorf("%s ended as %s: %s", j.ID, *j.End, given(j.Why))
 			}

@@ -174,7 +174,7 @@ func warnOfQueuedMail(cmd *cobra.Command, cl *client.Client, jobs []apiJob, hand
 	}
 	for _, seat := range slices.Sorted(maps.Keys(runs)) {
 		if counts[seat] > 0 || atLeast != "" {
-			warn(cmd, plain.Text(seat)+" has "+atLeast+plain.Count(counts[seat], "mail")+" waiting for `concurrency`, or for the end of a pause or a cap")
+			warn(cmd, display.Text(seat)+" has "+atLeast+display.Count(counts[seat], "mail")+" waiting for `concurrency`, or for the end of a pause or a cap")
 		}
 	}
 }

@@ -93,7 +93,7 @@ func (c *cli) showSteps(cmd *cobra.Command, cl *client.Client, id string, follow
 	case err != nil:
 		return err
 	case last.Unrecorded != nil:
-		return fmt.Errorf("%s has no steps: %s", id, plain.Text(*last.Unrecorded))
+		return fmt.Errorf("%s has no steps: %s", id, display.Text(*last.Unrecorded))
 	case out.format == formatJSON:
 		return out.json(map[string]any{"steps": all, "ended": last.Ended})
 	}
@@ -121,7 +121,7 @@ func readJobSteps(cmd *cobra.Command, cl *client.Client, id string, follow bool,
 		switch {
 		case follow && passes:
 			if !away {
-				warn(cmd, "the steps cannot be read now, and may be behind; still trying: "+plain.Text(err.Error()))
+				warn(cmd, "the steps cannot be read now, and may be behind; still trying: "+display.Text(err.Error()))
 			}
 		case err != nil:
 			return last, err
@@ -177,7 +177,7 @@ func (t *runTranscript) step(s model.TurnStep) {
 	text := *cmp.Or(s.Text, new(""))
 	switch events.StepKind(s.Kind) {
 	case events.StepGap:
-		fmt.Fprintf(t, "%s(%s)\n", stepIndent, plain.Text(text))
+		fmt.Fprintf(t, "%s(%s)\n", stepIndent, display.Text(text))
 	case events.StepOwnTool:
 		t.result(s)
 	default:
@@ -218,7 +218,7 @@ func (t *runTranscript) call(label, tool string, input []byte) {
 	if command := shellCommand(tool, input); command != "" {
 		t.lines(label+"$ ", next, command)
 	} else {
-		t.lines(label+"→ ", next, plain.Text(tool)+" "+textOrJSON(input))
+		t.lines(label+"→ ", next, display.Text(tool)+" "+textOrJSON(input))
 	}
 }
 

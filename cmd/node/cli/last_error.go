@@ -26,7 +26,7 @@ func errorCell(e client.LastError, now time.Time) string {
 	if next := nextAttempt(e, now); next != "" {
 		when += ", " + next
 	}
-	return when + ": " + plain.Line(events.Shorten(whyOf(e), maxErrorCell))
+	return when + ": " + display.Line(events.Shorten(whyOf(e), maxErrorCell))
 }
 
 // errorRows shows an error on the card of a seat or a mail.
@@ -47,9 +47,9 @@ func errorRows(e client.LastError, paused bool, now time.Time) [][]string {
 	}
 
 	cause, trace := shorten.SplitTrace(wholeWhyOf(e))
-	rows := [][]string{{"last error", failedAt(e, now) + ", " + failedAttempt(e) + ": " + plain.Line(cause)}}
+	rows := [][]string{{"last error", failedAt(e, now) + ", " + failedAttempt(e) + ": " + display.Line(cause)}}
 	for _, line := range trace {
-		rows = append(rows, []string{"", plain.Text(strings.ReplaceAll(line, "\t", "    "))})
+		rows = append(rows, []string{"", display.Text(strings.ReplaceAll(line, "\t", "    "))})
 	}
 
 	return append(rows, []string{"next attempt", strings.TrimPrefix(next, "again ")})

@@ -10,6 +10,6 @@ import (
 // TestMain makes the test binary the keeper of a program when it was started as one. Otherwise it runs the tests, and
 // looks for goroutines that nobody waited for.
 func TestMain(m *testing.M) {
-	child.KeepIfAsked()
+	subprocess.KeepIfAsked()
 	fleettest.Main(m)
 }

@@ -52,7 +52,7 @@ func writeAsOf[T any](c *cli, cmd *cobra.Command, l listing[T], a asOf) error {
 // checkLimit judges how many items of a list are asked for.
 func checkLimit(limit, most int) error {
 	if limit < 1 || limit > most {
-		return exit.Usagef("--limit: %d is not between 1 and %d", limit, most)
+		return exitcode.Usagef("--limit: %d is not between 1 and %d", limit, most)
 	}
 	return nil
 }

@@ -39,7 +39,7 @@ func waitingRow(l *client.Load) string {
 	if l == nil || l.WaitingConversations == nil {
 		return unknown
 	}
-	text := plain.Count(*l.WaitingConversations, "conversation")
+	text := display.Count(*l.WaitingConversations, "conversation")
 	if l.MoreWaiting {
 		text += " or more"
 	}
@@ -58,7 +58,7 @@ func channelRows(l *client.Load) [][]string {
 	if l == nil || l.ChannelError == nil {
 		return nil
 	}
-	return [][]string{{"channel", plain.Line(*l.ChannelError)}}
+	return [][]string{{"channel", display.Line(*l.ChannelError)}}
 }
 
 // loadRows shows the load of a seat that has a holder.
@@ -72,12 +72,12 @@ func loadRows(l *client.Load) [][]string {
 	}
 	rows := append([][]string{{"turns", turns}, {"waiting", waitingRow(l)}}, channelRows(l)...)
 	if l.RepositoryNote != nil {
-		rows = append(rows, []string{"repository", plain.Line(*l.RepositoryNote)})
+		rows = append(rows, []string{"repository", display.Line(*l.RepositoryNote)})
 	}
 	if l.WaitsFor == nil {
 		return rows
 	}
-	limit := plain.Text(*l.WaitsFor)
+	limit := display.Text(*l.WaitsFor)
 	switch limit {
 	case "roles[].concurrency":
 		advice := "raise it in the company file to serve more conversations at once"

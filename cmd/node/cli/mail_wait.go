@@ -22,7 +22,7 @@ func askWait(ctx context.Context, cl *client.Client, handle, id string, follow b
 // waitLine words a wait in whole sentences.
 func waitLine(w outcome.Wait) string {
 	if w.Detail == nil {
-		return plain.Line(w.Text)
+		return display.Line(w.Text)
 	}
-	return plain.Line(w.Text) + " (" + plain.Line(*w.Detail) + ")"
+	return display.Line(w.Text) + " (" + display.Line(*w.Detail) + ")"
 }

@@ -70,7 +70,7 @@ alive). The last three columns are empty for a seat that the company has.`,
 				case "ACTIVE", "ABSENT", "RETIRING", "RETIRED":
 					variables["filter"] = map[string]any{"state": state}
 				default:
-					return exit.Usagef("--state: write active, absent, retiring or retired")
+					return exitcode.Usagef("--state: write active, absent, retiring or retired")
 				}
 			}
 			return c.listMailboxes(cmd, variables)
@@ -105,7 +105,7 @@ func (c *cli) writeMailboxes(cmd *cobra.Command, l mailboxList) error {
 		header: []string{"MAILBOX", "STATE", "PENDING", "OLDEST", "PARKED", "ABSENT SINCE", "RETIRES", "HELD BY"},
 		row: func(m apiMailbox) []string {
 			return []string{
-				plain.Text(m.Handle), cell(m.State), known(m.Pending), m.oldest(), known(m.Parked),
+				display.Text(m.Handle), cell(m.State), known(m.Pending), m.oldest(), known(m.Parked),
 				wallTime(m.AbsentSince), wallTime(m.RetiresAt), given(m.Refused),
 			}
 		},
@@ -145,7 +145,7 @@ func (c *cli) mailboxShowCommand() *cobra.Command {
 				return out.json(got)
 			}
 			if err := out.table(nil, [][]string{
-				{"mailbox", plain.Text(m.Handle)}, {"agent", plain.Text(m.AgentID)}, {"state", cell(m.State)},
+				{"mailbox", display.Text(m.Handle)}, {"agent", display.Text(m.AgentID)}, {"state", cell(m.State)},
 				{"pending", known(m.Pending)}, {"oldest", m.oldest()}, {"parked", known(m.Parked)},
 				{"absent since", wallTime(m.AbsentSince)}, {"retires", wallTime(m.RetiresAt)}, {"held by", given(m.Refused)},
 				{"retirement", given(m.RetirementID)}, {"step", given(m.RetirementStep)},
@@ -193,7 +193,7 @@ That gives up any mail that the lost stream had for the seat.`,
 				if err != nil {
 					return err
 				}
-				if err := c.confirm(cmd, &a, plain.Text(found.Would)); err != nil {
+				if err := c.confirm(cmd, &a, display.Text(found.Would)); err != nil {
 					return err
 				}
 			}

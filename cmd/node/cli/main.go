@@ -21,7 +21,7 @@ import (
 // Main runs the program and exits. stamped is the version that the build set, if any.
 func Main(stamped string) {
 	version = stamped
-	child.KeepIfAsked() // this process may be the keeper of a runner's program
+	subprocess.KeepIfAsked() // this process may be the keeper of a runner's program
 	os.Exit(mainCode())
 }
 

@@ -34,7 +34,7 @@ and have the agent start "tenure mcp". The token ends with the turn.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			url, token := os.Getenv(mcpURL), os.Getenv(mcpToken)
 			if url == "" || token == "" {
-				return &exit.Error{Code: exit.Usage, Err: errors.New(mcpURL + " and " + mcpToken + " are not set; only an agent that works on a seat has them, see `tenure mcp --help`")}
+				return &exitcode.Error{Code: exitcode.Usage, Err: errors.New(mcpURL + " and " + mcpToken + " are not set; only an agent that works on a seat has them, see `tenure mcp --help`")}
 			}
 			return gateway.Bridge(cmd.Context(), stdin(cmd), cmd.OutOrStdout(), url, token)
 		},

@@ -48,7 +48,7 @@ func (a *memoryAsOf) UnmarshalJSON(b []byte) error { return unmarshalModel(b, a)
 func (a memoryAsOf) MarshalJSON() ([]byte, error)  { return marshalModel(a, "holder epoch position") }
 
 func (a memoryAsOf) String() string {
-	text := "answered by " + plain.Text(a.Holder)
+	text := "answered by " + display.Text(a.Holder)
 	if a.Epoch != 0 { // a replay holds no seat
 		text += fmt.Sprintf(", which holds the seat (epoch %s)", cell(a.Epoch))
 	}
@@ -77,7 +77,7 @@ func (r memoryRow) origin() string {
 	if r.Who != nil {
 		says += "by " + *r.Who
 	}
-	return plain.Text(strings.TrimSpace(says))
+	return display.Text(strings.TrimSpace(says))
 }
 
 const maxShownText = 100 // characters of a row in a list
@@ -89,7 +89,7 @@ func (r memoryRow) brief() string {
 
 // brief is the beginning of a text, on one line.
 func brief(s string) string {
-	return plain.Text(shorten.FitRunes(strings.Join(strings.Fields(s), " "), maxShownText))
+	return display.Text(shorten.FitRunes(strings.Join(strings.Fields(s), " "), maxShownText))
 }
 
 // memoryPage is a page of a list that a seat's holder answers.
@@ -179,7 +179,7 @@ from the field knew of the turn's row.`,
 			}
 			if len(args) == 0 {
 				if kind.value != "" || conversation != "" || at.value != nil {
-					return exit.Usagef("expected a seat's handle with these flags; write: tenure memory ls HANDLE")
+					return exitcode.Usagef("expected a seat's handle with these flags; write: tenure memory ls HANDLE")
 				}
 				return c.memoryOverview(cmd, limit)
 			}
@@ -228,7 +228,7 @@ func (c *cli) listMemory(cmd *cobra.Command, variables map[string]any, limit int
 		whole: l, items: l.Rows,
 		header: []string{"ID", "WHEN", "FROM", "SAYS"},
 		row: func(r memoryRow) []string {
-			return []string{plain.Text(r.ID), ago(r.At, c.now()), r.origin(), r.brief()}
+			return []string{display.Text(r.ID), ago(r.At, c.now()), r.origin(), r.brief()}
 		},
 	})
 }

@@ -21,14 +21,14 @@ the result. Nothing is stored: read the text, correct it, and give it to seats w
 		Example: "  tenure memory draft 'release notes' --like writer,editor,ops --timeout 5m > notes.md\n  tenure memory teach writer editor ops --skill 'release notes' --file notes.md --reason 'one text for all'",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return exit.Usagef("expected the name of one skill, got %d; write names with spaces in quotes", len(args))
+				return exitcode.Usagef("expected the name of one skill, got %d; write names with spaces in quotes", len(args))
 			}
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, seat := range like {
 				if err := validName(seat); err != nil {
-					return exit.Usagef("--like: %w", err)
+					return exitcode.Usagef("--like: %w", err)
 				}
 			}
 			got, err := askNode[struct{ DraftSkill string }](c, cmd, `mutation($name: String!, $like: [ID!]!) { draftSkill(name: $name, like: $like) }`,

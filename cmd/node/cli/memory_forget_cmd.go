@@ -25,7 +25,7 @@ It also drops a row that nodes cannot read, even while that row keeps the seat f
 		Example: "  tenure memory forget writer note-0a1b2c3d4e5f60718293a4b5c6d7e8f9 --reason 'asked for by its subject'\n  tenure memory forget writer note-0a1b2c3d4e5f60718293a4b5c6d7e8f9 --dry-run",
 		Args:    handleAndRow,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			what := fmt.Sprintf("forget %s of %s for good", plain.Text(args[1]), args[0])
+			what := fmt.Sprintf("forget %s of %s for good", display.Text(args[1]), args[0])
 			return c.operate(cmd, &a, what, "forgetMemory", map[string]any{"handle": args[0], "id": args[1]})
 		},
 	}

@@ -27,7 +27,7 @@ func (s memorySize) MarshalJSON() ([]byte, error)  { return marshalModel(s, memo
 
 func warnSilent(cmd *cobra.Command, silent []*model.SilentHolder) {
 	for _, s := range silent {
-		warn(cmd, fmt.Sprintf("what the seats of node %s remember is unknown: %s", plain.Text(s.Node), plain.Text(s.Why)))
+		warn(cmd, fmt.Sprintf("what the seats of node %s remember is unknown: %s", display.Text(s.Node), display.Text(s.Why)))
 	}
 }
 
@@ -55,7 +55,7 @@ func (c *cli) memoryOverview(cmd *cobra.Command, limit int) error {
 		items:  page.Nodes(),
 		header: []string{"SEAT", "NODE", "NOTES", "TURNS", "PEOPLE", "SKILLS", "CHANGED"},
 		row: func(s memorySize) []string {
-			row := []string{plain.Text(s.Handle), given(s.Holder)}
+			row := []string{display.Text(s.Handle), given(s.Holder)}
 			if s.Rows == nil {
 				return append(row, unknown, unknown, unknown, unknown, unknown)
 			}

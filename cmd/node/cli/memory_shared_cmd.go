@@ -66,14 +66,16 @@ with many tools and without a skill. A skill may help with such work.`,
 func (c *cli) writeShared(cmd *cobra.Command, s sharedSkills) error {
 	warnSilent(cmd, s.Silent)
 	if s.Unknown > 0 {
-		warn(cmd, fmt.Sprintf("there may be more: the skills of %s are not known", plain.Count(s.Unknown, "seat")))
+		warn(cmd, fmt.Sprintf("there may be more: the skills of %s are not known", display.Count(s.Unknown, "seat")))
 	}
 	if len(s.Skills) < s.TotalCount {
 		warn(cmd, moreToShow)
 	}
 	err := writeAsOf(c, cmd, listing[*model.SharedSkill]{
 		whole: s, items: s.Skills, header: []string{"SKILL", "SEATS", "ID"},
-		row: func(k *model.SharedSkill) []string { return []string{plain.Text(k.Name), having(k), plain.Text(k.ID)} },
+		row: func(k *model.SharedSkill) []string {
+			return []string{display.Text(k.Name), having(k), display.Text(k.ID)}
+		},
 	}, s.AsOf)
 	if err == nil && c.format == formatText && len(s.Skills) > 0 {
 		fmt.Fprintln(cmd.ErrOrStderr(), "to give one to other seats: tenure memory teach HANDLE... --skill SKILL --like SEAT --reason WHY")
@@ -105,7 +107,7 @@ func (c *cli) recurringWork(cmd *cobra.Command, handle string) error {
 	return c.writeMemory(cmd, found.AsOf, listing[work]{
 		whole: found, items: found.Works, header: []string{"TIMES", "LAST", "TOOLS", "ASKED"},
 		row: func(w work) []string {
-			return []string{strconv.Itoa(len(w.Turns)), ago(w.Ended, c.now()), list(w.Tools), plain.Text(w.Asked)}
+			return []string{strconv.Itoa(len(w.Turns)), ago(w.Ended, c.now()), list(w.Tools), display.Text(w.Asked)}
 		},
 	})
 }

@@ -58,9 +58,9 @@ from. If the row was forgotten, shows who had it forgotten, and why.`,
 			}
 			if got.MemoryRow == nil {
 				if at.value != nil {
-					return fmt.Errorf("seat %s did not have the row %s then; `tenure memory show %[1]s %[2]s` shows it as it is now", args[0], plain.Text(args[1]))
+					return fmt.Errorf("seat %s did not have the row %s then; `tenure memory show %[1]s %[2]s` shows it as it is now", args[0], display.Text(args[1]))
 				}
-				return fmt.Errorf("seat %s has no row %s; `tenure memory ls %[1]s` lists what it remembers", args[0], plain.Text(args[1]))
+				return fmt.Errorf("seat %s has no row %s; `tenure memory ls %[1]s` lists what it remembers", args[0], display.Text(args[1]))
 			}
 			return c.output(cmd).memoryRow(*got.MemoryRow)
 		},
@@ -72,7 +72,7 @@ from. If the row was forgotten, shows who had it forgotten, and why.`,
 // handleAndRow takes a seat and the id of a row.
 func handleAndRow(cmd *cobra.Command, args []string) error {
 	if len(args) != 2 {
-		return exit.Usagef("expected a seat's handle and a row's id; `tenure memory ls HANDLE` shows ids")
+		return exitcode.Usagef("expected a seat's handle and a row's id; `tenure memory ls HANDLE` shows ids")
 	}
 	return validName(args[0])
 }
@@ -80,7 +80,7 @@ func handleAndRow(cmd *cobra.Command, args []string) error {
 // handleAndWords takes a seat and what to search for.
 func handleAndWords(_ *cobra.Command, args []string) error {
 	if len(args) < 2 {
-		return exit.Usagef("expected a seat's handle and words to search for; write: tenure memory recall HANDLE WORD...")
+		return exitcode.Usagef("expected a seat's handle and words to search for; write: tenure memory recall HANDLE WORD...")
 	}
 	return validName(args[0])
 }
@@ -89,7 +89,7 @@ func (o output) memoryRow(r memoryRow) error {
 	if o.format != formatText {
 		return o.json(r)
 	}
-	rows := [][]string{{"row", plain.Text(r.ID)}}
+	rows := [][]string{{"row", display.Text(r.ID)}}
 	var content map[string]any
 	if err := json.Unmarshal(r.Content, &content); err != nil {
 		return fmt.Errorf("the row's content: %w", err)
@@ -99,18 +99,18 @@ func (o output) memoryRow(r memoryRow) error {
 		case nil:
 		case []any:
 			for _, item := range v {
-				rows = append(rows, []string{part[1], plain.Text(fmt.Sprint(item))})
+				rows = append(rows, []string{part[1], display.Text(fmt.Sprint(item))})
 			}
 		case string:
 			for line := range strings.Lines(v) {
-				rows = append(rows, []string{part[1], plain.Text(strings.TrimSuffix(line, "\n"))})
+				rows = append(rows, []string{part[1], display.Text(strings.TrimSuffix(line, "\n"))})
 			}
 		default:
-			rows = append(rows, []string{part[1], plain.Text(fmt.Sprint(v))})
+			rows = append(rows, []string{part[1], display.Text(fmt.Sprint(v))})
 		}
 	}
 	if r.Scope != nil {
-		rows = append(rows, []string{"scope", plain.Text(*r.Scope)})
+		rows = append(rows, []string{"scope", display.Text(*r.Scope)})
 	}
 	rows = append(rows, []string{"from", r.origin()}, []string{"written", wallTime(r.At)}, []string{"epoch", given(r.Epoch)},
 		[]string{"position", cell(r.Position)}, []string{"replaces", given(r.Replaces)}, []string{"made from", list(r.From)})
@@ -170,7 +170,7 @@ func (c *cli) recall(cmd *cobra.Command, variables map[string]any) error {
 		warn(cmd, "further matches were too long to be shown together; choose a --kind")
 	}
 	if len(r.Hits) == 0 {
-		warn(cmd, fmt.Sprintf("nothing matches among %s; try other words", plain.Count(r.Searched, "row")))
+		warn(cmd, fmt.Sprintf("nothing matches among %s; try other words", display.Count(r.Searched, "row")))
 	}
 	return c.writeMemory(cmd, r.AsOf, listing[recalledRow]{
 		whole: r, items: r.Hits,
@@ -180,7 +180,7 @@ func (c *cli) recall(cmd *cobra.Command, variables map[string]any) error {
 			if h.Weak != nil && *h.Weak {
 				matched += " (weak)"
 			}
-			return []string{plain.Text(h.Row.ID), ago(h.Row.At, c.now()), h.Row.origin(), matched, h.Row.brief()}
+			return []string{display.Text(h.Row.ID), ago(h.Row.At, c.now()), h.Row.origin(), matched, h.Row.brief()}
 		},
 	})
 }

@@ -42,12 +42,12 @@ func (c *cli) skillCommandOf(verb, short, long, example string, does func(seat, 
 		Use: verb + " HANDLE SKILL", Short: short, Long: long, Example: example,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 {
-				return exit.Usagef("expected a seat's handle and the name of a skill; `tenure memory ls HANDLE --kind skill` lists skills")
+				return exitcode.Usagef("expected a seat's handle and the name of a skill; `tenure memory ls HANDLE --kind skill` lists skills")
 			}
 			return validName(args[0])
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			what, mutation, arguments := does(args[0], plain.Text(args[1]))
+			what, mutation, arguments := does(args[0], display.Text(args[1]))
 			arguments["handle"], arguments["name"] = args[0], args[1]
 			return c.operate(cmd, &a, what, mutation, arguments)
 		},

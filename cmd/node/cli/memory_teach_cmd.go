@@ -47,7 +47,7 @@ that name. The other seats still get the skill, and the command fails.`,
 		Example: "  tenure memory teach writer editor --skill 'release notes' --file notes.md --reason 'the same for all'\n  tenure memory teach editor --skill 'release notes' --like writer --dry-run",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 || len(args) > maxTaught {
-				return exit.Usagef("expected 1 to %d handles of seats, got %d", maxTaught, len(args))
+				return exitcode.Usagef("expected 1 to %d handles of seats, got %d", maxTaught, len(args))
 			}
 			for _, seat := range args {
 				if err := validName(seat); err != nil {
@@ -61,10 +61,10 @@ that name. The other seats still get the skill, and the command fails.`,
 				return err
 			}
 			if strings.TrimSpace(skill) == "" {
-				return exit.Usagef("--skill: name the skill")
+				return exitcode.Usagef("--skill: name the skill")
 			}
 			if (file == "") == (like == "") {
-				return exit.Usagef("say where the text is: --file FILE, or --like HANDLE of a seat that has the skill")
+				return exitcode.Usagef("say where the text is: --file FILE, or --like HANDLE of a seat that has the skill")
 			}
 			cl, err := c.client(cmd)
 			if err != nil {
@@ -109,7 +109,7 @@ func readSkill(cmd *cobra.Command, path string) (string, error) {
 // skillOf asks for the text that a seat has.
 func skillOf(cmd *cobra.Command, cl *client.Client, seat, name string) (s skillText, err error) {
 	if err := validName(seat); err != nil {
-		return s, exit.Usagef("--like: %w", err)
+		return s, exitcode.Usagef("--like: %w", err)
 	}
 	variables := map[string]any{"handle": seat, "id": string(events.NewRowID(events.KindSkill, name))}
 	got, err := ask[struct{ MemoryRow *memoryRow }](cmd.Context(), cl, memoryRowQuery, variables)
@@ -122,7 +122,7 @@ func skillOf(cmd *cobra.Command, cl *client.Client, seat, name string) (s skillT
 		}
 	}
 	if s.Body == "" { // there is none, or it is forgotten
-		return s, fmt.Errorf("seat %s has no skill %q; `tenure memory ls %[1]s --kind skill` lists those it has", seat, plain.Text(name))
+		return s, fmt.Errorf("seat %s has no skill %q; `tenure memory ls %[1]s --kind skill` lists those it has", seat, display.Text(name))
 	}
 	return s, nil
 }
@@ -130,7 +130,7 @@ func skillOf(cmd *cobra.Command, cl *client.Client, seat, name string) (s skillT
 // teach gives each seat the skill, and prints how that went. It goes on after a seat that refuses.
 func (c *cli) teach(cmd *cobra.Command, cl *client.Client, a *act, s skillText, seats []string) error {
 	if !a.dryRun {
-		if err := c.confirm(cmd, a, fmt.Sprintf("teach the skill %q to %s", plain.Text(s.Name), strings.Join(seats, ", "))); err != nil {
+		if err := c.confirm(cmd, a, fmt.Sprintf("teach the skill %q to %s", display.Text(s.Name), strings.Join(seats, ", "))); err != nil {
 			return err
 		}
 	}
@@ -149,13 +149,13 @@ func (c *cli) teach(cmd *cobra.Command, cl *client.Client, a *act, s skillText, 
 			case t.Problem != "":
 				return []string{t.Seat, t.Problem}
 			case t.Would != "":
-				return []string{t.Seat, "would " + plain.Text(strings.TrimPrefix(t.Would, t.Seat+": "))}
+				return []string{t.Seat, "would " + display.Text(strings.TrimPrefix(t.Would, t.Seat+": "))}
 			}
-			return []string{t.Seat, "taught, at position " + plain.Text(t.Position)}
+			return []string{t.Seat, "taught, at position " + display.Text(t.Position)}
 		},
 	}.write(c.output(cmd))
 	if err == nil && failed > 0 {
-		err = fmt.Errorf("%d of %s did not confirm; the list says why", failed, plain.Count(len(seats), "seat"))
+		err = fmt.Errorf("%d of %s did not confirm; the list says why", failed, display.Count(len(seats), "seat"))
 	}
 	return err
 }

@@ -50,8 +50,8 @@ func (c *cli) writeNodes(cmd *cobra.Command, l nodeList) error {
 		header: []string{"NODE", "STATE", "SEATS", "ROLES", "LABELS", "PROTOCOL", "SINCE", "EXPIRES", "INCARNATION"},
 		row: func(n apiNode) []string {
 			return []string{
-				plain.Text(n.ID), n.condition(c.now()), known(n.SeatsHeld), n.roleList(), n.labelList(), fmt.Sprint(n.Protocol),
-				ago(n.Since, c.now()), until(n.PresenceExpiresAt, c.now()), plain.Text(n.Incarnation),
+				display.Text(n.ID), n.condition(c.now()), known(n.SeatsHeld), n.roleList(), n.labelList(), fmt.Sprint(n.Protocol),
+				ago(n.Since, c.now()), until(n.PresenceExpiresAt, c.now()), display.Text(n.Incarnation),
 			}
 		},
 	}, l.AsOf)

@@ -53,7 +53,7 @@ not the drain.`,
 		Args: oneArg("node id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := errors.Join(validName(args[0]), bounded("--deadline", deadline, maxDeadline)); err != nil {
-				return exit.Usagef("%w", err)
+				return exitcode.Usagef("%w", err)
 			}
 			if err := a.check(); err != nil {
 				return err
@@ -109,7 +109,7 @@ func (c *cli) drain(cmd *cobra.Command, cl *client.Client, d *draining) error {
 		return out.accepted("drain node "+d.node, op)
 	}
 	if d.from, err = strconv.ParseUint(op.Position, 10, 64); err != nil {
-		return fmt.Errorf("the node at %s accepted the command at %s, which is not a position", cl.Addr(), plain.Text(op.Position))
+		return fmt.Errorf("the node at %s accepted the command at %s, which is not a position", cl.Addr(), display.Text(op.Position))
 	}
 	show, done := drainProgress(cmd.ErrOrStderr(), d.node)
 	d.show = show
@@ -121,11 +121,11 @@ func (c *cli) drain(cmd *cobra.Command, cl *client.Client, d *draining) error {
 	switch {
 	case err == nil:
 	case late && (!d.read || len(d.left) == 0):
-		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("timed out after %s; which seats node %s still has is unknown. It stays cordoned, and keeps running them. To go on, drain it again",
+		return &exitcode.Error{Code: exitcode.TimedOut, Err: fmt.Errorf("timed out after %s; which seats node %s still has is unknown. It stays cordoned, and keeps running them. To go on, drain it again",
 			human(d.deadline), d.node)}
 	case late:
-		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("node %s still has %s after %s: %s; it stays cordoned, and keeps running them. To go on, drain it again",
-			d.node, plain.Count(len(d.left), "seat"), human(d.deadline), named(d.handles()))}
+		return &exitcode.Error{Code: exitcode.TimedOut, Err: fmt.Errorf("node %s still has %s after %s: %s; it stays cordoned, and keeps running them. To go on, drain it again",
+			d.node, display.Count(len(d.left), "seat"), human(d.deadline), named(d.handles()))}
 	case cmd.Context().Err() != nil:
 		return fmt.Errorf("interrupted; node %s goes on giving its seats up. To call that off: tenure node uncordon %[1]s", d.node)
 	default:
@@ -175,7 +175,7 @@ func (d *draining) follow(ctx context.Context, cl *client.Client) error {
 	d.read = true
 	after, err := strconv.ParseUint(first.Position, 10, 64)
 	if err != nil {
-		return fmt.Errorf("the node at %s answered with the position %s, which is not a number", cl.Addr(), plain.Text(first.Position))
+		return fmt.Errorf("the node at %s answered with the position %s, which is not a number", cl.Addr(), display.Text(first.Position))
 	}
 	d.show(d.handles())
 	if len(d.left) == 0 && after >= d.from {
@@ -200,7 +200,7 @@ func (d *draining) event(r events.Recorded) (bool, error) {
 	case events.NodeReported:
 		if e.Lease == events.NodeLease(d.node) && r.Seq > d.from && !emptying(&e.Node) {
 			return false, fmt.Errorf("the drain of node %s was called off at position %d by %s; it still has %s",
-				d.node, r.Seq, plain.Text(r.Meta.Actor), plain.Count(len(d.left), "seat"))
+				d.node, r.Seq, display.Text(r.Meta.Actor), display.Count(len(d.left), "seat"))
 		}
 	}
 	if len(d.left) != before {
@@ -227,11 +227,11 @@ func emptying(said *events.NodeFacts) bool { return said != nil && (said.Cordone
 // drainProgress shows on a terminal what the node still has; elsewhere it says
 // nothing.
 func drainProgress(stderr io.Writer, node string) (show func([]string), done func()) {
-	if !plain.Terminal(stderr) {
+	if !display.Terminal(stderr) {
 		return func([]string) {}, func() {}
 	}
 	return func(left []string) {
-			fmt.Fprintf(stderr, "\r\x1b[K%s still has %s: %s", node, plain.Count(len(left), "seat"), named(left))
+			fmt.Fprintf(stderr, "\r\x1b[K%s still has %s: %s", node, display.Count(len(left), "seat"), named(left))
 		}, func() {
 			fmt.Fprint(stderr, "\r\x1b[K")
 		}
@@ -245,5 +245,5 @@ func (o output) drained(d *draining, took time.Duration) error {
 			Took  string `json:"took"`
 		}{d.node, len(d.had), writeISO(took)})
 	}
-	return o.table(nil, [][]string{{"drained", d.node}, {"gave up", plain.Count(len(d.had), "seat")}, {"took", human(took)}})
+	return o.table(nil, [][]string{{"drained", d.node}, {"gave up", display.Count(len(d.had), "seat")}, {"took", human(took)}})
 }

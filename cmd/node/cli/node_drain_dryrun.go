@@ -29,9 +29,9 @@ func (s couldGo) places() string {
 	case len(s.To) > 0:
 		return list(s.To)
 	case s.Verdict == unknown:
-		return "unknown: " + plain.Text(s.Why)
+		return "unknown: " + display.Text(s.Why)
 	}
-	return "nowhere: " + plain.Text(s.Why)
+	return "nowhere: " + display.Text(s.Why)
 }
 
 // wouldDrain shows what a drain would move, and where it could go.
@@ -57,7 +57,7 @@ func (c *cli) wouldDrain(cmd *cobra.Command, cl *client.Client, node string) err
 		}
 	}
 	if more := len(seats) - len(shown); more > 0 {
-		cl.Warn(plain.Count(more, "more seat") + " not shown")
+		cl.Warn(display.Count(more, "more seat") + " not shown")
 	}
 
 	warnOfSandboxes(cmd.Context(), cl, node)
@@ -75,7 +75,7 @@ func (c *cli) wouldDrain(cmd *cobra.Command, cl *client.Client, node string) err
 	}
 	rows := make([][]string, len(shown))
 	for i, s := range shown {
-		rows[i] = []string{plain.Text(s.Handle), s.State, s.places()}
+		rows[i] = []string{display.Text(s.Handle), s.State, s.places()}
 	}
 	if _, err := fmt.Fprintln(out.w); err != nil {
 		return err

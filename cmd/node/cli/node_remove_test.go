@@ -20,7 +20,7 @@ func TestNodeRemoveNamesTheCredentials(t *testing.T) {
 
 		var out, errs bytes.Buffer
 		args := append([]string{"--addr", node.server.URL, "node", "remove", "e"}, strings.Fields(flags)...)
-		if code := c.run(t.Context(), args, strings.NewReader("y\n"), &out, &errs); code != exit.Fine {
+		if code := c.run(t.Context(), args, strings.NewReader("y\n"), &out, &errs); code != exitcode.Fine {
 			t.Fatalf("%s: exit %d: %s", flags, code, errs.String())
 		}
 

@@ -42,7 +42,7 @@ func (c *cli) writeAddress(ctx context.Context, cmd *cobra.Command, address stri
 	if _, err := fmt.Fprintln(out.w, address); err != nil {
 		return err
 	}
-	if open := browser(); open != "" && plain.Terminal(cmd.OutOrStdout()) {
+	if open := browser(); open != "" && display.Terminal(cmd.OutOrStdout()) {
 		// The address is printed: where this fails, a person opens it.
 		_ = exec.CommandContext(ctx, open, address).Run()
 	}

@@ -55,7 +55,7 @@ type output struct {
 func (c *cli) output(cmd *cobra.Command) output {
 	w := cmd.OutOrStdout()
 	out := output{format: c.format, w: w}
-	if plain.Terminal(w) {
+	if display.Terminal(w) {
 		out.colour, out.width = os.Getenv("NO_COLOR") == "", terminalWidth(w.(*os.File))
 	}
 	return out
@@ -72,7 +72,7 @@ func terminalWidth(f *os.File) int {
 
 // json writes v as one document, indented, or as one line for jsonl.
 func (o output) json(v any) error {
-	enc := plainjson.NewEncoder(plain.JSONWriter(o.w))
+	enc := plainjson.NewEncoder(display.JSONWriter(o.w))
 	if o.format == formatJSON {
 		enc.SetIndent("", "  ")
 	}
@@ -81,8 +81,8 @@ func (o output) json(v any) error {
 
 // verbatim returns where to write JSON whose bytes count, as those of an export do. Only a terminal gets them escaped.
 func verbatim(w io.Writer) io.Writer {
-	if plain.Terminal(w) {
-		return plain.JSONWriter(w)
+	if display.Terminal(w) {
+		return display.JSONWriter(w)
 	}
 	return w
 }
@@ -190,13 +190,13 @@ func list(values []string) string {
 	}
 	shown := make([]string, len(values))
 	for i, v := range values {
-		shown[i] = plain.Text(v)
+		shown[i] = display.Text(v)
 	}
 	return strings.Join(shown, ",")
 }
 
 // cell shows a value of the API that is not a plain string, such as a position or an enum.
-func cell(v any) string { return plain.Text(fmt.Sprint(v)) }
+func cell(v any) string { return display.Text(fmt.Sprint(v)) }
 
 // known shows a value that the node may not be able to see.
 func known[T any](v *T) string {
@@ -247,7 +247,7 @@ func humanISO(iso *string) string {
 	if d, err := model.UnmarshalDuration(*iso); err == nil {
 		return human(d)
 	}
-	return plain.Text(*iso)
+	return display.Text(*iso)
 }
 
 // lasted shows a duration, if there is one.

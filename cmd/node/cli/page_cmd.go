@@ -105,7 +105,7 @@ func (c *cli) pathGetCommand(k pathKind) *cobra.Command {
 		switch {
 		case *file != "-":
 			if err := os.WriteFile(*file, data, 0o666); err != nil {
-				return fmt.Errorf("--file %s: %w", *file, plain.PathError(err))
+				return fmt.Errorf("--file %s: %w", *file, display.PathError(err))
 			}
 		case c.format == formatText:
 			if err := printContent(cmd, data); err != nil {
@@ -126,7 +126,7 @@ func (c *cli) pathGetCommand(k pathKind) *cobra.Command {
 // printContent writes data as it is, except to a terminal, which would obey an agent's escape sequences.
 func printContent(cmd *cobra.Command, data []byte) error {
 	out := cmd.OutOrStdout()
-	if !plain.Terminal(out) {
+	if !display.Terminal(out) {
 		_, err := out.Write(data)
 		return err
 	}
@@ -134,7 +134,7 @@ func printContent(cmd *cobra.Command, data []byte) error {
 		return errors.New("the content is not text; save it with --file")
 	}
 	for line := range strings.Lines(string(data)) {
-		fmt.Fprintln(out, plain.Line(strings.TrimRight(line, "\r\n")))
+		fmt.Fprintln(out, display.Line(strings.TrimRight(line, "\r\n")))
 	}
 	return nil
 }
@@ -142,7 +142,7 @@ func printContent(cmd *cobra.Command, data []byte) error {
 func (c *cli) pathListCommand(k pathKind) *cobra.Command {
 	l := recordList[records.Path]{
 		field: "paths", selection: "kind path version", header: []string{"PATH", "VERSION"},
-		row: func(p records.Path) []string { return []string{plain.Text(p.Path), strconv.Itoa(p.Version)} },
+		row: func(p records.Path) []string { return []string{display.Text(p.Path), strconv.Itoa(p.Version)} },
 	}
 	folder, _, _ := strings.Cut(k.example, "/")
 	cmd := &cobra.Command{

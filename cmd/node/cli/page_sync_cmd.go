@@ -62,7 +62,7 @@ It exits with 1 if a document cannot be read, after it has synced the others.`,
 		prefix, err := records.ParsePrefix(*to)
 		s.prefix = strings.TrimSuffix(prefix, "/") + "/"
 		if err != nil || len(s.prefix) > documents.MaxPrefix {
-			return exit.Usagef("--to: write a prefix such as help/, in at most %d of A-Z, a-z, 0-9, '.', '_', '-' and '/'", documents.MaxPrefix)
+			return exitcode.Usagef("--to: write a prefix such as help/, in at most %d of A-Z, a-z, 0-9, '.', '_', '-' and '/'", documents.MaxPrefix)
 		}
 		folder, err := documents.Open(args[0], s.prefix)
 		if err != nil {
@@ -156,7 +156,7 @@ func (s *syncing) carryOut(cmd *cobra.Command, changes []documents.Change, doing
 	for _, change := range due {
 		writers.Go(func() error {
 			err := s.write(ctx, *change)
-			if refusal.Is(err, refusal.StaleVersion, refusal.UnknownRecord) {
+			if errcode.Is(err, errcode.StaleVersion, errcode.UnknownRecord) {
 				change.Action, change.Why, err = documents.Skipped, "somebody changed the page during the sync", nil
 			}
 			if err == nil {
@@ -194,7 +194,7 @@ func (s *syncing) report(c *cli, cmd *cobra.Command, changes []documents.Change,
 		sums = append(sums, fmt.Sprint(counts[action], " ", action))
 	}
 	l := listing[documents.Change]{whole: whole, items: shown, row: func(c documents.Change) []string {
-		return []string{string(c.Action), cmp.Or(c.Path, "-"), plain.Line(strings.TrimSuffix(c.Document+": "+c.Why, ": "))}
+		return []string{string(c.Action), cmp.Or(c.Path, "-"), display.Line(strings.TrimSuffix(c.Document+": "+c.Why, ": "))}
 	}}
 	if err := l.write(c.output(cmd)); err != nil {
 		return err
@@ -212,7 +212,7 @@ func (s *syncing) report(c *cli, cmd *cobra.Command, changes []documents.Change,
 		fmt.Fprintln(cmd.OutOrStdout(), summary)
 	}
 	if n := counts[documents.Failed]; n > 0 {
-		return fmt.Errorf("%s could not be read", plain.Count(n, "document"))
+		return fmt.Errorf("%s could not be read", display.Count(n, "document"))
 	}
 	return nil
 }
@@ -226,6 +226,6 @@ func writeSyncNotes(w io.Writer, notes []documents.Note) {
 		if len(n.Files) > named {
 			files += fmt.Sprintf(" and %d more, which -o json names", len(n.Files)-named)
 		}
-		fmt.Fprintf(w, "note: %s: %s\n", n.Text, plain.Line(files))
+		fmt.Fprintf(w, "note: %s: %s\n", n.Text, display.Line(files))
 	}
 }

@@ -26,7 +26,7 @@ func (p *period) endsBy(t time.Time) bool { return p.until.at != nil && !t.Befor
 
 func (p *period) check() error {
 	if p.since.at != nil && p.until.at != nil && !p.since.at.Before(*p.until.at) {
-		return exit.Usagef("--until (%s) is not after --since (%s); write a later time, with its date", wallTime(p.until.at), wallTime(p.since.at))
+		return exitcode.Usagef("--until (%s) is not after --since (%s); write a later time, with its date", wallTime(p.until.at), wallTime(p.since.at))
 	}
 	return nil
 }

@@ -36,7 +36,7 @@ func (c *counted) Read(p []byte) (int, error) {
 // showWait shows on a terminal what a command waits for, until done is called;
 // elsewhere it says nothing.
 func showWait(stderr io.Writer, what string) (done func()) {
-	if !plain.Terminal(stderr) {
+	if !display.Terminal(stderr) {
 		return func() {}
 	}
 	fmt.Fprint(stderr, "waiting "+what)
@@ -46,7 +46,7 @@ func showWait(stderr io.Writer, what string) (done func()) {
 // progress shows on a terminal how much of a long answer has come, and until then
 // what is waited for; elsewhere it writes a line every few seconds. done ends its line.
 func progress(stderr io.Writer, doing, first string) (report func(int64), done func()) {
-	if !plain.Terminal(stderr) {
+	if !display.Terminal(stderr) {
 		shown := time.Now()
 		return func(total int64) {
 			if time.Since(shown) >= logEvery {
@@ -64,7 +64,7 @@ func progress(stderr io.Writer, doing, first string) (report func(int64), done f
 // a quick command says nothing there. step may be called from several goroutines, and done ends the line.
 func countProgress(stderr io.Writer, doing string, total int) (step, done func()) {
 	var mu sync.Mutex
-	count, shown, terminal := 0, time.Now(), plain.Terminal(stderr)
+	count, shown, terminal := 0, time.Now(), display.Terminal(stderr)
 	step = func() {
 		mu.Lock()
 		defer mu.Unlock()

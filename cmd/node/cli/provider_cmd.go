@@ -68,13 +68,13 @@ func isCompanyFile(arg string) bool {
 
 func (c *cli) checkProviders(cmd *cobra.Command, file, model string, names []string) error {
 	if c.timeout <= 0 {
-		return exit.Usagef("--timeout: %s is not a time to wait; write one such as 30s", c.timeout)
+		return exitcode.Usagef("--timeout: %s is not a time to wait; write one such as 30s", c.timeout)
 	}
 	cfg, _, err := configFromFlags(cmd.Flags())
 	if err != nil {
 		return err
 	}
-	pool, err := process.OpenProviders(cfg)
+	pool, err := node.OpenProviders(cfg)
 	if err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func (c *cli) checkProviders(cmd *cobra.Command, file, model string, names []str
 		err = out.json(map[string]any{"models": findings})
 	}
 	if err == nil && failed > 0 {
-		err = fmt.Errorf("%d of %s failed the check", failed, plain.Count(len(models), "model"))
+		err = fmt.Errorf("%d of %s failed the check", failed, display.Count(len(models), "model"))
 	}
 	return err
 }
@@ -131,9 +131,9 @@ func (c *cli) modelsToCheck(cmd *cobra.Command, file string, s provider.Selectio
 	models, err := s.From(acme)
 	switch {
 	case err != nil && unread != nil:
-		return nil, exit.Usagef("%w; there is no company to look in, so name its file with --company (the node: %w)", err, unread)
+		return nil, exitcode.Usagef("%w; there is no company to look in, so name its file with --company (the node: %w)", err, unread)
 	case err != nil:
-		return nil, exit.Usagef("%w", err)
+		return nil, exitcode.Usagef("%w", err)
 	}
 	return models, nil
 }
@@ -162,11 +162,11 @@ func (o output) finding(f provider.Finding) error {
 	if f.OK {
 		verdict = "ok"
 	}
-	rows := [][]string{{verdict, plain.Text(cmp.Or(f.Provider, provider.ChatName) + " " + f.Model)}}
+	rows := [][]string{{verdict, display.Text(cmp.Or(f.Provider, provider.ChatName) + " " + f.Model)}}
 	add := func(label string, texts ...string) {
 		for _, text := range texts {
 			if text != "" {
-				rows = append(rows, []string{"  " + label, plain.Text(text)})
+				rows = append(rows, []string{"  " + label, display.Text(text)})
 			}
 		}
 	}

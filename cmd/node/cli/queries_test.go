@@ -92,7 +92,7 @@ func TestQueriesFitTheSchemaAndTheirTypes(t *testing.T) {
 		}
 		var said bytes.Buffer
 		code := program().run(t.Context(), strings.Fields(line+" -o json"), strings.NewReader(""), io.Discard, &said)
-		if want, fails := sampleFailures[line]; fails != (code != exit.Fine) || !strings.Contains(said.String(), want) {
+		if want, fails := sampleFailures[line]; fails != (code != exitcode.Fine) || !strings.Contains(said.String(), want) {
 			t.Errorf("tenure %s: exit code %d: %s", line, code, &said)
 		}
 	}

@@ -34,7 +34,7 @@ and the reasons are printed. The container image uses this command as its health
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if cmd.Flags().Changed("addr") {
-				return exit.Usagef("--addr: this command asks the node of the node file; for another node, request its /ready over HTTP")
+				return exitcode.Usagef("--addr: this command asks the node of the node file; for another node, request its /ready over HTTP")
 			}
 			cfg, _, err := configFromFlags(cmd.Flags())
 			if err != nil {
@@ -42,7 +42,7 @@ and the reasons are printed. The container image uses this command as its health
 			}
 			url, err := readyURL(cfg)
 			if err != nil {
-				return &exit.Error{Code: exit.BadConfig, Err: err}
+				return &exitcode.Error{Code: exitcode.BadConfig, Err: err}
 			}
 			ctx, cancel := context.WithTimeout(cmd.Context(), c.timeout)
 			defer cancel()
@@ -57,12 +57,12 @@ and the reasons are printed. The container image uses this command as its health
 			return err
 		},
 	}
-	config.AddFlags(cmd.Flags())
+	nodeconfig.AddFlags(cmd.Flags())
 	return cmd
 }
 
 // readyURL returns where a node with this configuration answers on its own machine.
-func readyURL(cfg config.Config) (string, error) {
+func readyURL(cfg nodeconfig.Config) (string, error) {
 	if !slices.Contains(cfg.Node.Roles, "api") {
 		return "", errors.New("node.roles: a node without the role api cannot be asked; add that role, or turn the health check off")
 	}

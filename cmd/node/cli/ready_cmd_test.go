@@ -21,7 +21,7 @@ func TestReadyURL(t *testing.T) {
 		"[::]:8420":      "http://127.0.0.1:8420/ready",
 		":8420":          "http://127.0.0.1:8420/ready",
 	} {
-		cfg := config.Default()
+		cfg := nodeconfig.Default()
 		cfg.API.Listen = listen
 		if got, err := readyURL(cfg); got != want || err != nil {
 			t.Errorf("%s: got %q, %v; want %q", listen, got, err, want)
@@ -43,12 +43,12 @@ func TestReadyCommand(t *testing.T) {
 		{name: "ready", status: 200, body: ready, want: "ready\n"},
 		{name: "as JSON", status: 200, body: ready, args: []string{"-o", "json"}, want: `"ready": true`},
 		{name: "with a certificate", status: 200, body: ready, tls: true, want: "ready\n"},
-		{name: "starting", status: 503, body: `{"ready":false,"reasons":["it opens the log"]}`, code: exit.Failed, want: "not ready: it opens the log"},
-		{name: "another program", status: 200, body: "<html>", code: exit.Failed, want: "did not say that a node is ready"},
-		{name: "a long answer", status: 200, body: strings.Repeat(" ", maxReadiness) + ready, code: exit.Failed, want: "did not say"},
-		{name: "frozen", args: []string{"--timeout", "10ms"}, code: exit.Failed, want: "no node answers"},
-		{name: "without an API", status: 200, body: ready, args: []string{"--node-roles", "data"}, code: exit.BadConfig, want: "without the role api"},
-		{name: "another node", status: 200, body: ready, args: []string{"--addr", "127.0.0.1:1"}, code: exit.Usage, want: "the node of the node file"},
+		{name: "starting", status: 503, body: `{"ready":false,"reasons":["it opens the log"]}`, code: exitcode.Failed, want: "not ready: it opens the log"},
+		{name: "another program", status: 200, body: "<html>", code: exitcode.Failed, want: "did not say that a node is ready"},
+		{name: "a long answer", status: 200, body: strings.Repeat(" ", maxReadiness) + ready, code: exitcode.Failed, want: "did not say"},
+		{name: "frozen", args: []string{"--timeout", "10ms"}, code: exitcode.Failed, want: "no node answers"},
+		{name: "without an API", status: 200, body: ready, args: []string{"--node-roles", "data"}, code: exitcode.BadConfig, want: "without the role api"},
+		{name: "another node", status: 200, body: ready, args: []string{"--addr", "127.0.0.1:1"}, code: exitcode.Usage, want: "the node of the node file"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -48,7 +48,7 @@ func askEstate[T any](c *cli, cmd *cobra.Command, operation, field string, argum
 // withOp says how to repeat a write whose answer was lost.
 func withOp(err error, op string) error {
 	if _, lost := errors.AsType[*client.LostError](err); lost && op != "" {
-		return fmt.Errorf("%w; it may have been done, so repeat it with --op %s", err, plain.Text(op))
+		return fmt.Errorf("%w; it may have been done, so repeat it with --op %s", err, display.Text(op))
 	}
 	return err
 }
@@ -75,7 +75,7 @@ func opFlag(cmd *cobra.Command) func() string {
 // refusedLocally words a refusal as the node would. JSON would silently repair text that is not UTF-8, so only the
 // command line can refuse it.
 func refusedLocally(err error) error {
-	if r := refusal.Of(err); r != nil {
+	if r := errcode.Of(err); r != nil {
 		return fmt.Errorf("refused: %w (%s)", err, r.Code)
 	}
 	return err
@@ -84,7 +84,7 @@ func refusedLocally(err error) error {
 func argCount(least, most int, what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) < least || len(args) > most {
-			return exit.Usagef("expected %s, got %s; usage: %s", what, plain.Count(len(args), "argument"), usage(cmd))
+			return exitcode.Usagef("expected %s, got %s; usage: %s", what, display.Count(len(args), "argument"), usage(cmd))
 		}
 		return nil
 	}
@@ -119,7 +119,7 @@ func (l *recordList[T]) run(c *cli, cmd *cobra.Command, arguments map[string]any
 	}
 	err = listing[T]{whole: map[string]any{l.field: items, "next": next, "lag": page.Lag}, items: items, header: l.header, row: l.row}.write(c.output(cmd))
 	if c.warnLag(cmd, page.Lag); next != nil && c.format != formatJSON {
-		fmt.Fprintf(cmd.ErrOrStderr(), "tenure: there is more; continue with --after %s\n", plain.Text(*next))
+		fmt.Fprintf(cmd.ErrOrStderr(), "tenure: there is more; continue with --after %s\n", display.Text(*next))
 	}
 	return err
 }
@@ -130,12 +130,12 @@ func (c *cli) warnLag(cmd *cobra.Command, lag *int64) {
 	case lag == nil:
 		fmt.Fprintln(cmd.ErrOrStderr(), "tenure: this may be out of date: the log's leader does not answer")
 	case *lag > 0:
-		fmt.Fprintf(cmd.ErrOrStderr(), "tenure: this may be out of date: the copy is %s behind\n", plain.Count(int(*lag), "event"))
+		fmt.Fprintf(cmd.ErrOrStderr(), "tenure: this may be out of date: the copy is %s behind\n", display.Count(int(*lag), "event"))
 	}
 }
 
 func (c *cli) stampRow(s records.Stamp) []string {
-	return []string{"version", strconv.Itoa(s.Version) + ", by " + plain.Text(s.By) + ", " + ago(&s.At, c.now())}
+	return []string{"version", strconv.Itoa(s.Version) + ", by " + display.Text(s.By) + ", " + ago(&s.At, c.now())}
 }
 
 func (c *cli) removeRecordCommand(kind, argument, example string) *cobra.Command {
@@ -150,7 +150,7 @@ func (c *cli) removeRecordCommand(kind, argument, example string) *cobra.Command
 	a.add(cmd)
 	op := opFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return c.operate(cmd, &a, "delete "+kind+" "+plain.Text(args[0]), "deleteRecord", map[string]any{"kind": kind, "id": args[0], "op": op()})
+		return c.operate(cmd, &a, "delete "+kind+" "+display.Text(args[0]), "deleteRecord", map[string]any{"kind": kind, "id": args[0], "op": op()})
 	}
 	return cmd
 }
@@ -175,7 +175,7 @@ endpoint. Files are found by their paths. The best hit comes first.`,
 			return listing[records.SearchHit]{
 				whole: res.Document(records.Search), items: res.Hits, header: []string{"KIND", "ID", "BY", "EXCERPT"},
 				row: func(h records.SearchHit) []string {
-					return []string{plain.Text(h.Kind), plain.Text(h.ID), plain.Text(h.By), plain.Line(h.Excerpt)}
+					return []string{display.Text(h.Kind), display.Text(h.ID), display.Text(h.By), display.Line(h.Excerpt)}
 				},
 			}.write(c.output(cmd))
 		},

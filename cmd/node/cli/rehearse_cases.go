@@ -48,9 +48,9 @@ func (p *playing) addFlags(flags *pflag.FlagSet) {
 // addModelFlags adds the flags of a node, and shows those that say how to reach a model. The others are taken, so that a
 // node's command line can be copied.
 func addModelFlags(flags *pflag.FlagSet) {
-	config.AddFlags(flags)
-	for _, path := range config.Paths() {
-		flags.Lookup(config.FlagName(path)).Hidden = !strings.HasPrefix(path, "secrets.") && !strings.HasPrefix(path, "chat.")
+	nodeconfig.AddFlags(flags)
+	for _, path := range nodeconfig.Paths() {
+		flags.Lookup(nodeconfig.FlagName(path)).Hidden = !strings.HasPrefix(path, "secrets.") && !strings.HasPrefix(path, "chat.")
 	}
 }
 
@@ -60,9 +60,9 @@ func (p *playing) chosen(flags *pflag.FlagSet) (is bool, err error) {
 	flags.Visit(func(f *pflag.Flag) {
 		switch {
 		case is && slices.Contains(pastTurnFlags, f.Name):
-			err = exit.Usagef("--%s is for past turns on a fleet, and --cases uses none; leave one of them out", f.Name)
+			err = exitcode.Usagef("--%s is for past turns on a fleet, and --cases uses none; leave one of them out", f.Name)
 		case !is && p.flags.Lookup(f.Name) != nil:
-			err = exit.Usagef("--%s works only with --cases FILE", f.Name)
+			err = exitcode.Usagef("--%s works only with --cases FILE", f.Name)
 		}
 	})
 	return is, err
@@ -71,11 +71,11 @@ func (p *playing) chosen(flags *pflag.FlagSet) (is bool, err error) {
 func (p *playing) run(c *cli, cmd *cobra.Command, r rehearsing) error {
 	switch {
 	case p.repeat < 1 || p.repeat > maxRepeat:
-		return exit.Usagef("--repeat: %d is not between 1 and %d", p.repeat, maxRepeat)
+		return exitcode.Usagef("--repeat: %d is not between 1 and %d", p.repeat, maxRepeat)
 	case p.file == "":
-		return exit.Usagef("--cases: name a file, or - for stdin")
+		return exitcode.Usagef("--cases: name a file, or - for stdin")
 	case p.file == "-" && r.file == "-":
-		return exit.Usagef("only one of --cases and --company can come from stdin")
+		return exitcode.Usagef("only one of --cases and --company can come from stdin")
 	}
 	seat, err := offlineSeat(cmd, cmp.Or(r.file, usualCompany), r.handle)
 	if err != nil {
@@ -91,13 +91,13 @@ func (p *playing) run(c *cli, cmd *cobra.Command, r rehearsing) error {
 	}
 	seat, warnings, err := file.Fit(cmd.Context(), seat)
 	for _, warning := range warnings {
-		warn(cmd, plain.Text(warning))
+		warn(cmd, display.Text(warning))
 	}
 	switch {
 	case errors.As(err, new(strictyaml.Problems)):
 		return badDocument(name, problemsOf(err))
 	case err != nil: // Fit waits for nothing, so an interruption does not make it fail
-		return &exit.Error{Code: exit.BadConfig, Err: err}
+		return &exitcode.Error{Code: exitcode.BadConfig, Err: err}
 	}
 	plays := p.playAll(cmd, seat, file.Cases)
 	if err := context.Cause(cmd.Context()); err != nil {
@@ -106,7 +106,7 @@ func (p *playing) run(c *cli, cmd *cobra.Command, r rehearsing) error {
 	report := newCasesReport(r.handle, file.Cases, plays)
 	err = report.write(c.output(cmd), r.full)
 	if report.Failed > 0 { // even if nobody reads the report, as behind head
-		return fmt.Errorf("%d of %s failed", report.Failed, plain.Count(len(report.Cases), "case"))
+		return fmt.Errorf("%d of %s failed", report.Failed, display.Count(len(report.Cases), "case"))
 	}
 	return err
 }
@@ -123,17 +123,17 @@ func offlineSeat(cmd *cobra.Command, path, handle string) (seat rehearsal.Seat, 
 	}
 	role, err := rehearsal.ModelRole(draft, handle)
 	if err != nil {
-		return seat, exit.Usagef("%w", err)
+		return seat, exitcode.Usagef("%w", err)
 	}
 	cfg, _, err := configFromFlags(cmd.Flags())
 	if err != nil {
 		return seat, err
 	}
-	pool, err := process.OpenProviders(cfg)
+	pool, err := node.OpenProviders(cfg)
 	if err != nil {
 		return seat, err
 	}
-	return process.RehearsedSeat(draft, role, pool), nil
+	return node.RehearsedSeat(draft, role, pool), nil
 }
 
 // playAll returns the plays of each case.

@@ -83,7 +83,7 @@ func (r casesReport) write(out output, full bool) error {
 		if len(c.Plays) > 1 {
 			often = fmt.Sprintf(" (passed %d of %d times)", c.Passes, len(c.Plays))
 		}
-		fmt.Fprintf(&page, "%s%s%s%s\n", out.painted(verdict), strings.Repeat(" ", 8-len(verdict)), plain.Text(c.Name), often)
+		fmt.Fprintf(&page, "%s%s%s%s\n", out.painted(verdict), strings.Repeat(" ", 8-len(verdict)), display.Text(c.Name), often)
 		for _, problem := range c.problems() {
 			page.value("problem", problem)
 		}
@@ -91,7 +91,7 @@ func (r casesReport) write(out output, full bool) error {
 			c.Plays[max(failed, 0)].show(&page)
 		}
 	}
-	fmt.Fprintf(&page, "%d of %s passed\n", r.Passed, plain.Count(len(r.Cases), "case"))
+	fmt.Fprintf(&page, "%d of %s passed\n", r.Passed, display.Count(len(r.Cases), "case"))
 	_, err := io.WriteString(out.w, page.String())
 	return err
 }

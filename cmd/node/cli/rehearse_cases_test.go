@@ -20,11 +20,11 @@ import (
 func goodSupport(r modeltest.Request) modeltest.Answer {
 	var asked string
 	for _, m := range r.Messages {
-		if m.Role == openai.User {
+		if m.Role == llm.User {
 			asked = m.Content
 		}
 	}
-	called := r.Last().Role == openai.Tool
+	called := r.Last().Role == llm.Tool
 	calling := func(name, args string) modeltest.Answer {
 		return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__" + name, Args: args}}}
 	}

@@ -98,7 +98,7 @@ with 1 if a case fails.`,
 
 func (r *rehearsing) run(c *cli, cmd *cobra.Command) error {
 	if r.last < 1 || r.last > rehearsal.MaxTurns {
-		return exit.Usagef("--last: %d is not between 1 and %d", r.last, rehearsal.MaxTurns)
+		return exitcode.Usagef("--last: %d is not between 1 and %d", r.last, rehearsal.MaxTurns)
 	}
 	plan, err := r.plan(c, cmd)
 	if err != nil {

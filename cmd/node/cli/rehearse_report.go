@@ -68,11 +68,11 @@ func (r rehearsalReport) forecast() string {
 	case n == 0:
 		return "none of the turns can be rehearsed; the report says why"
 	case estimate.InputTokens == 0:
-		return fmt.Sprintf("%s to rehearse; the cost is unknown, because the model has reported no usage", plain.Count(n, "turn"))
+		return fmt.Sprintf("%s to rehearse; the cost is unknown, because the model has reported no usage", display.Count(n, "turn"))
 	case estimate.Usd == nil:
-		return fmt.Sprintf("%s to rehearse, for about %s; the model has no price", plain.Count(n, "turn"), costCell(&estimate))
+		return fmt.Sprintf("%s to rehearse, for about %s; the model has no price", display.Count(n, "turn"), costCell(&estimate))
 	}
-	return fmt.Sprintf("%s to rehearse, for about %s (%d tokens)", plain.Count(n, "turn"), costCell(&estimate), estimate.InputTokens+estimate.OutputTokens)
+	return fmt.Sprintf("%s to rehearse, for about %s (%d tokens)", display.Count(n, "turn"), costCell(&estimate), estimate.InputTokens+estimate.OutputTokens)
 }
 
 // failure returns why the command fails, if it does.
@@ -81,7 +81,7 @@ func (r rehearsalReport) failure() error {
 		return errors.New(known(r.Turns[i].Why))
 	}
 	if n := r.count(model.RehearsalStateFailed); n > 0 {
-		return fmt.Errorf("the rehearsal of %s failed", plain.Count(n, "turn"))
+		return fmt.Errorf("the rehearsal of %s failed", display.Count(n, "turn"))
 	}
 	return nil
 }
@@ -127,7 +127,7 @@ func (r rehearsalReport) write(out output, full bool) error {
 	var b strings.Builder
 	for _, t := range r.Turns {
 		if lines := t.details(full); len(lines) > 0 {
-			fmt.Fprintf(&b, "\n%s\n  %s\n", plain.Line(t.EventID), strings.Join(lines, "\n  "))
+			fmt.Fprintf(&b, "\n%s\n  %s\n", display.Line(t.EventID), strings.Join(lines, "\n  "))
 		}
 	}
 	_, err := fmt.Fprintf(out.w, "%s\n%s\n", b.String(), r.summary())
@@ -147,14 +147,14 @@ func (r rehearsalReport) summary() string {
 	for _, verdict := range order {
 		parts = append(parts, fmt.Sprint(counts[verdict], " ", verdict))
 	}
-	return plain.Count(len(r.Turns), "turn") + ": " + strings.Join(parts, ", ")
+	return display.Count(len(r.Turns), "turn") + ": " + strings.Join(parts, ", ")
 }
 
 // verdict compares the calls of a turn, or says why it cannot.
 func (t rehearsedTurn) verdict() string {
 	switch {
 	case t.SameCalls == nil:
-		return plain.Line(strings.ToLower(strings.ReplaceAll(string(t.State), "_", " ")))
+		return display.Line(strings.ToLower(strings.ReplaceAll(string(t.State), "_", " ")))
 	case *t.SameCalls:
 		return "same"
 	}
@@ -162,7 +162,7 @@ func (t rehearsedTurn) verdict() string {
 }
 
 func (t rehearsedTurn) row(inTokens bool) []string {
-	row := []string{plain.Line(t.EventID), t.verdict(), none, none, none, none}
+	row := []string{display.Line(t.EventID), t.verdict(), none, none, none, none}
 	if len(t.Approximate) > 0 {
 		row[1] += " (approximate)"
 	}
@@ -180,7 +180,7 @@ func (t rehearsedTurn) details(full bool) (lines []string) {
 	add := func(label, text string) { lines = append(lines, fmt.Sprintf("%-13s %s", label+":", text)) }
 	differs := t.differs()
 	if t.Message != nil && (full || differs) {
-		add("message", plain.Line(*t.Message))
+		add("message", display.Line(*t.Message))
 	}
 	for i, run := range []*model.RehearsedRun{t.Before, t.After} {
 		when := [...]string{"before", "after"}[i]
@@ -200,10 +200,10 @@ func (t rehearsedTurn) details(full bool) (lines []string) {
 		}
 	}
 	if t.Why != nil && t.State != model.RehearsalStateStopped { // the command's error says that once
-		add(strings.ToLower(plain.Line(string(t.State))), plain.Line(*t.Why))
+		add(strings.ToLower(display.Line(string(t.State))), display.Line(*t.Why))
 	}
 	for _, why := range t.Approximate {
-		add("approximate", plain.Line(why))
+		add("approximate", display.Line(why))
 	}
 	return lines
 }
@@ -212,7 +212,7 @@ func replyCell(run *model.RehearsedRun) string {
 	if run.Reply == nil {
 		return "(no reply)"
 	}
-	return plain.Line(strings.Join(strings.Fields(*run.Reply), " "))
+	return display.Line(strings.Join(strings.Fields(*run.Reply), " "))
 }
 
 // fateRemarks has the fates of calls that a reader needs to be told.
@@ -234,7 +234,7 @@ func callCell(call *model.RehearsedCall) string {
 	if remark != "" {
 		text += " (" + remark + ")"
 	}
-	return plain.Line(text)
+	return display.Line(text)
 }
 
 // costCell shows dollars, or tokens where those are not known.

@@ -48,23 +48,23 @@ func TestRehearseReportsWhatTheNodeAnswers(t *testing.T) {
 		code    int
 		want    string
 	}{
-		{"--last 0", nil, exit.Usage, "--last"},
-		{"--last 100000", nil, exit.Usage, "--last"},
-		{"--company missing.yaml", nil, exit.Failed, "missing.yaml"},
-		{"", []string{denied}, exit.Failed, "not for you"},
-		{"", []string{`{"data":{"rehearsalPlan":{"problems":[{"message":"a typo"}]}}}`}, exit.BadConfig, "a typo"},
-		{"--conversation k", []string{planOf("", "")}, exit.Failed, `no turn of the conversation "k"`},
-		{"--conversation k --flagged", []string{planOf("", "")}, exit.Fine, "no reply with a bad rating"},
-		{"", []string{planOf("", "")}, exit.Fine, "no such turn"},
-		{"", []string{planOf("", skipped)}, exit.Fine, "none of the turns can be rehearsed"},
-		{"--dry-run", []string{one}, exit.Fine, "the cost is unknown"},
-		{"--dry-run", []string{planOf(`"inputTokens":7`, m1)}, exit.Fine, "7 tokens; the model has no price"},
-		{"", []string{one, turn(`"state":"RUNNING"`), same}, exit.Fine, "1 same"},
-		{"", []string{two, denied}, exit.Failed, "not finished: "},
-		{"", []string{two, turn(`"state":"STOPPED","why":"the cap is reached"`)}, exit.Failed, "the cap is reached"},
-		{"", []string{one, turn(`"state":"DONE","after":{}`)}, exit.Fine, "(no reply)"},
-		{"", []string{one, long}, exit.Fine, "x…"},
-		{"--full", []string{planOf("", `{"eventId":"\u001b"}`), turn(escapes)}, exit.Failed, "1 turn failed"},
+		{"--last 0", nil, exitcode.Usage, "--last"},
+		{"--last 100000", nil, exitcode.Usage, "--last"},
+		{"--company missing.yaml", nil, exitcode.Failed, "missing.yaml"},
+		{"", []string{denied}, exitcode.Failed, "not for you"},
+		{"", []string{`{"data":{"rehearsalPlan":{"problems":[{"message":"a typo"}]}}}`}, exitcode.BadConfig, "a typo"},
+		{"--conversation k", []string{planOf("", "")}, exitcode.Failed, `no turn of the conversation "k"`},
+		{"--conversation k --flagged", []string{planOf("", "")}, exitcode.Fine, "no reply with a bad rating"},
+		{"", []string{planOf("", "")}, exitcode.Fine, "no such turn"},
+		{"", []string{planOf("", skipped)}, exitcode.Fine, "none of the turns can be rehearsed"},
+		{"--dry-run", []string{one}, exitcode.Fine, "the cost is unknown"},
+		{"--dry-run", []string{planOf(`"inputTokens":7`, m1)}, exitcode.Fine, "7 tokens; the model has no price"},
+		{"", []string{one, turn(`"state":"RUNNING"`), same}, exitcode.Fine, "1 same"},
+		{"", []string{two, denied}, exitcode.Failed, "not finished: "},
+		{"", []string{two, turn(`"state":"STOPPED","why":"the cap is reached"`)}, exitcode.Failed, "the cap is reached"},
+		{"", []string{one, turn(`"state":"DONE","after":{}`)}, exitcode.Fine, "(no reply)"},
+		{"", []string{one, long}, exitcode.Fine, "x…"},
+		{"--full", []string{planOf("", `{"eventId":"\u001b"}`), turn(escapes)}, exitcode.Failed, "1 turn failed"},
 	} {
 		expectAnswered(t, "rehearse desk "+c.flags, c.answers, c.code, c.want)
 	}
@@ -98,6 +98,6 @@ func TestARehearsalsReportHasOneUnitAndDifferingTurnsFirst(t *testing.T) {
 		`{"data":{"rehearseTurn":{"state":"DONE","sameCalls":false,"after":{"usage":{"inputTokens":9,"usd":0.5}}}}}`,
 	}
 	for _, want := range []string{"REPLY AFTER\nm2 ", "9 tokens"} {
-		expectAnswered(t, "rehearse desk", answers, exit.Fine, want)
+		expectAnswered(t, "rehearse desk", answers, exitcode.Fine, want)
 	}
 }

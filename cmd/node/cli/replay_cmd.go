@@ -39,7 +39,7 @@ altered or is not whole is refused.`,
   zcat history.jsonl.gz | tenure replay -`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return exit.Usagef("expected one export, got %d files; usage: %s", len(args), usage(cmd))
+				return exitcode.Usagef("expected one export, got %d files; usage: %s", len(args), usage(cmd))
 			}
 			return nil
 		},
@@ -75,7 +75,7 @@ altered or is not whole is refused.`,
 func listenLocally(ctx context.Context, addr string) (net.Listener, error) {
 	at, err := netip.ParseAddrPort(addr)
 	if err != nil || !at.Addr().IsLoopback() {
-		return nil, exit.Usagef("--listen: %q is not a loopback address with a port; write one such as 127.0.0.1:8421", addr)
+		return nil, exitcode.Usagef("--listen: %q is not a loopback address with a port; write one such as 127.0.0.1:8421", addr)
 	}
 	return (&net.ListenConfig{}).Listen(ctx, "tcp", addr)
 }

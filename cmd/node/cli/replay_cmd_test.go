@@ -47,11 +47,11 @@ func TestReplay(t *testing.T) {
 		t.Errorf("signing in with %s: %s", address, signedIn.Status)
 	}
 	var fleet, problems bytes.Buffer
-	if code := Run(t.Context(), []string{"fleet", "--addr", addr}, strings.NewReader(""), &fleet, &problems); code != exit.Fine || !strings.Contains(fleet.String(), "5 of 5 held") {
+	if code := Run(t.Context(), []string{"fleet", "--addr", addr}, strings.NewReader(""), &fleet, &problems); code != exitcode.Fine || !strings.Contains(fleet.String(), "5 of 5 held") {
 		t.Errorf("tenure fleet: exit code %d\n%s%s", code, &fleet, &problems)
 	}
 	interrupt()
-	if code := <-ended; code != exit.Fine || !strings.Contains(said.String(), "read-only") {
+	if code := <-ended; code != exitcode.Fine || !strings.Contains(said.String(), "read-only") {
 		t.Errorf("exit code %d: %s", code, &said)
 	}
 }
@@ -70,7 +70,7 @@ func TestReplayOfAPipe(t *testing.T) {
 	go func() { written <- os.WriteFile(pipe, history, 0o600) }()
 	var out, said bytes.Buffer
 	code := Run(t.Context(), []string{"seat", "who", "writer", "--at", "60", "--file", pipe}, strings.NewReader(""), &out, &said)
-	if code != exit.Fine || !strings.Contains(out.String(), "node-3") {
+	if code != exitcode.Fine || !strings.Contains(out.String(), "node-3") {
 		t.Errorf("exit code %d: %s%s", code, &out, &said)
 	}
 	if err := <-written; err != nil {

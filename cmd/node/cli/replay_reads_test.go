@@ -102,11 +102,11 @@ func TestEveryReadCommandWorksInAReplay(t *testing.T) {
 		args, read := replayedReads[name]
 		switch refused, listed := refusedReads[name]; {
 		case read:
-			if code, _, said := tenure(name + " " + words.Replace(args)); code != exit.Fine {
+			if code, _, said := tenure(name + " " + words.Replace(args)); code != exitcode.Fine {
 				t.Errorf("tenure %s: exit code %d: %s", name, code, said)
 			}
 		case listed:
-			if code, _, said := tenure(name + " " + words.Replace(refused[0])); code == exit.Fine || !strings.Contains(said, refused[1]) {
+			if code, _, said := tenure(name + " " + words.Replace(refused[0])); code == exitcode.Fine || !strings.Contains(said, refused[1]) {
 				t.Errorf("tenure %s: exit code %d: %s; want %s", name, code, said, refused[1])
 			}
 		case !cmd.HasSubCommands() && !cmd.Hidden && !slices.Contains(noReads, name):
@@ -132,7 +132,7 @@ func TestTurnExplainGolden(t *testing.T) {
 	for _, a := range slices.Backward(all.Attempts) {
 		line := "turn explain " + a.Handle + " " + a.EventIds[0]
 		code, out, said := tenure(line)
-		if code != exit.Fine {
+		if code != exitcode.Fine {
 			t.Errorf("tenure %s: %s", line, said)
 		}
 		if !strings.Contains(got.String(), out) { // each mail of one piece of work has the same explanation

@@ -67,12 +67,12 @@ func (c *cli) run(ctx context.Context, args []string, stdin io.Reader, stdout, s
 	text := fmt.Sprintf("tenure: %v\n", err)
 	switch {
 	case err == nil, outputClosed(err):
-		return exit.Fine // the reader of our output has seen enough
-	case exit.CodeOf(err) == exit.BadConfig:
+		return exitcode.Fine // the reader of our output has seen enough
+	case exitcode.CodeOf(err) == exitcode.BadConfig:
 		text = fmt.Sprintln(err) // lines of file:line:column, which editors follow
 	}
-	lines.Within(lastWordFor, func() { fmt.Fprint(stderr, text) })
-	return exit.CodeOf(err)
+	asyncwriter.Within(lastWordFor, func() { fmt.Fprint(stderr, text) })
+	return exitcode.CodeOf(err)
 }
 
 // outputClosed reports whether the reader of our output went away. A connection that breaks gives EPIPE
@@ -151,10 +151,10 @@ func (c *cli) watch(cmd *cobra.Command) {
 // asUsage makes an error from before a command began wrong usage: cobra gives
 // some of them, such as flags that exclude each other, no kind of their own.
 func asUsage(err error) error {
-	if exit.CodeOf(err) != exit.Failed {
+	if exitcode.CodeOf(err) != exitcode.Failed {
 		return err
 	}
-	return exit.Usagef("%w", err)
+	return exitcode.Usagef("%w", err)
 }
 
 // group makes of cmd a noun: it has verbs below it and does nothing itself.
@@ -173,7 +173,7 @@ func group(cmd *cobra.Command, verbs ...*cobra.Command) *cobra.Command {
 
 func unknownVerb(cmd *cobra.Command, word string) error {
 	if meant := meantBy(cmd, word); len(meant) > 0 {
-		return exit.Usagef("no command %q under %q; did you mean %s?", word, cmd.CommandPath(), strings.Join(meant, " or "))
+		return exitcode.Usagef("no command %q under %q; did you mean %s?", word, cmd.CommandPath(), strings.Join(meant, " or "))
 	}
 	var known []string
 	for _, sub := range cmd.Commands() {
@@ -182,9 +182,9 @@ func unknownVerb(cmd *cobra.Command, word string) error {
 		}
 	}
 	if near := strictyaml.Nearest(word, known, 1); len(near) == 1 {
-		return exit.Usagef("no command %q under %q; did you mean %q?", word, cmd.CommandPath(), cmd.CommandPath()+" "+near[0])
+		return exitcode.Usagef("no command %q under %q; did you mean %q?", word, cmd.CommandPath(), cmd.CommandPath()+" "+near[0])
 	}
-	return exit.Usagef("no command %q under %q, which has %s", word, cmd.CommandPath(), strings.Join(known, ", "))
+	return exitcode.Usagef("no command %q under %q, which has %s", word, cmd.CommandPath(), strings.Join(known, ", "))
 }
 
 // meantBy finds the commands that have the word as their name or in SuggestFor: first below cmd, then
@@ -219,11 +219,11 @@ func flagError(cmd *cobra.Command, err error) error {
 		var known []string
 		cmd.Flags().VisitAll(func(f *pflag.Flag) { known = append(known, f.Name) })
 		if near := strictyaml.Nearest(unknown.GetSpecifiedName(), known, 1); len(near) == 1 {
-			return exit.Usagef("no flag %s at %q; did you mean --%s?", dashed(unknown.GetSpecifiedName()), cmd.CommandPath(), near[0])
+			return exitcode.Usagef("no flag %s at %q; did you mean --%s?", dashed(unknown.GetSpecifiedName()), cmd.CommandPath(), near[0])
 		}
-		return exit.Usagef("no flag %s at %q; add --help to see its flags", dashed(unknown.GetSpecifiedName()), cmd.CommandPath())
+		return exitcode.Usagef("no flag %s at %q; add --help to see its flags", dashed(unknown.GetSpecifiedName()), cmd.CommandPath())
 	}
-	return exit.Usagef("%w", err)
+	return exitcode.Usagef("%w", err)
 }
 
 func dashed(flag string) string {
@@ -237,7 +237,7 @@ func dashed(flag string) string {
 func oneArg(what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) != 1 {
-			return exit.Usagef("expected one %s, got %d; usage: %s", what, len(args), usage(cmd))
+			return exitcode.Usagef("expected one %s, got %d; usage: %s", what, len(args), usage(cmd))
 		}
 		return nil
 	}
@@ -251,13 +251,13 @@ func oneHandle(cmd *cobra.Command, args []string) error {
 	// In "--wait 5m" the time is an argument of its own.
 	if wait := cmd.Flags().Lookup("wait"); wait != nil && wait.Changed && len(args) == 2 {
 		if _, err := units.Duration(args[1]); err == nil {
-			return exit.Usagef("--wait takes its time after an equals sign; write: --wait=%s", args[1])
+			return exitcode.Usagef("--wait takes its time after an equals sign; write: --wait=%s", args[1])
 		}
 	}
 	if len(args) == 2 && cmd.Flags().Lookup("data") != nil {
-		return exit.Usagef("expected one seat handle, got 2; what the mail says goes into --data")
+		return exitcode.Usagef("expected one seat handle, got 2; what the mail says goes into --data")
 	}
-	return exit.Usagef("expected one seat handle, got %d; usage: %s", len(args), usage(cmd))
+	return exitcode.Usagef("expected one seat handle, got %d; usage: %s", len(args), usage(cmd))
 }
 
 // usage is how to call a command.
@@ -265,7 +265,7 @@ func usage(cmd *cobra.Command) string { return strings.TrimSuffix(cmd.UseLine(),
 
 func noArgs(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 {
-		return exit.Usagef("%q takes no arguments, and %q is one; add --help to see its flags", cmd.CommandPath(), args[0])
+		return exitcode.Usagef("%q takes no arguments, and %q is one; add --help to see its flags", cmd.CommandPath(), args[0])
 	}
 	return nil
 }

@@ -53,17 +53,17 @@ func runCommand() *cobra.Command {
 				}
 				doc.First = ifNone
 			}
-			start := process.Start{Config: cfg, Company: doc, Version: buildVersion(), Stderr: cmd.ErrOrStderr()}
+			start := node.Start{Config: cfg, Company: doc, Version: buildVersion(), Stderr: cmd.ErrOrStderr()}
 			if supervised {
 				return runSupervised(cmd, start)
 			}
 			if platform.Portable && slices.Contains(cfg.Node.Roles, events.RoleSeats) {
-				return &exit.Error{Code: exit.BadConfig, Err: errSeatsNeedLinux}
+				return &exitcode.Error{Code: exitcode.BadConfig, Err: errSeatsNeedLinux}
 			}
-			return process.Run(cmd.Context(), start)
+			return node.Run(cmd.Context(), start)
 		},
 	}
-	config.AddFlags(cmd.Flags())
+	nodeconfig.AddFlags(cmd.Flags())
 	cmd.Flags().StringVar(&companyFile, "company", "", "company file to apply at the start, if it is new to the log")
 	cmd.Flags().BoolVar(&ifNone, "company-if-none", false, "apply the company file only if the log has no company")
 	cmd.Flags().BoolVar(&supervised, "supervised", false, "told to stop, serve the log until stdin is closed, for the nodes that still give seats back")
@@ -76,7 +76,7 @@ func runCommand() *cobra.Command {
 var errSeatsNeedLinux = errors.New("node.roles: on macOS only `tenure dev` runs seats, because an agent's programs can outlive its lease; remove the role seats, or use Linux")
 
 // runSupervised runs a node whose stdin is a pipe from its supervisor.
-func runSupervised(cmd *cobra.Command, start process.Start) error {
+func runSupervised(cmd *cobra.Command, start node.Start) error {
 	ctx, stop := context.WithCancel(cmd.Context())
 	defer stop()
 	closed := make(chan struct{})
@@ -89,5 +89,5 @@ func runSupervised(cmd *cobra.Command, start process.Start) error {
 	}()
 	start.Stay = func() { <-closed }
 	start.Warned = true // by the supervisor, once for all nodes
-	return process.Run(ctx, start)
+	return node.Run(ctx, start)
 }

@@ -43,7 +43,7 @@ func (s apiSaga) ended() string {
 	if s.Cause != nil {
 		outcome += " (" + *s.Cause + ")"
 	}
-	return plain.Text(outcome)
+	return display.Text(outcome)
 }
 
 type sagaList struct {
@@ -72,7 +72,7 @@ and the last one of each seat. DARK is the seat's downtime, by the log's own clo
 			case "handoff", "retirement":
 				variables["kind"] = strings.ToUpper(kind)
 			default:
-				return exit.Usagef("--kind: %q is neither handoff nor retirement", kind)
+				return exitcode.Usagef("--kind: %q is neither handoff nor retirement", kind)
 			}
 			if open {
 				variables["open"] = true
@@ -117,7 +117,7 @@ func (c *cli) writeSagas(cmd *cobra.Command, l sagaList) error {
 		header: []string{"SAGA", "FROM", "TO", "REASON", "STEP", "OUTCOME", "DARK", "STARTED", "BY"},
 		row: func(s apiSaga) []string {
 			return []string{
-				plain.Text(s.ID), given(s.From), given(s.To), given(s.Reason), plain.Text(s.Step), s.ended(), lasted(s.DarkFor),
+				display.Text(s.ID), given(s.From), given(s.To), given(s.Reason), display.Text(s.Step), s.ended(), lasted(s.DarkFor),
 				ago(&s.StartedAt, c.now()), given(s.By),
 			}
 		},

@@ -43,14 +43,14 @@ func sandboxRows(s *apiSandboxes) [][]string {
 	var silent []string
 	for _, h := range s.Hosts {
 		if h.Free == nil {
-			silent = append(silent, plain.Text(h.Node))
+			silent = append(silent, display.Text(h.Node))
 			continue
 		}
 		running += len(h.Jobs)
 		free += *h.Free
 	}
 
-	slots := fmt.Sprintf("%d running, %s free", running, plain.Count(free, "slot"))
+	slots := fmt.Sprintf("%d running, %s free", running, display.Count(free, "slot"))
 	switch len(silent) {
 	case 0:
 	case len(s.Hosts):
@@ -77,9 +77,9 @@ func (o output) sandboxHosts(s *apiSandboxes) error {
 	for _, h := range s.Hosts {
 		free := known(h.Free)
 		if h.Closed != nil {
-			free += " (" + plain.Text(*h.Closed) + ")"
+			free += " (" + display.Text(*h.Closed) + ")"
 		}
-		rows = append(rows, []string{plain.Text(h.Node), known(h.Slots), free, h.jobsBySeat()})
+		rows = append(rows, []string{display.Text(h.Node), known(h.Slots), free, h.jobsBySeat()})
 	}
 
 	if _, err := fmt.Fprintln(o.w); err != nil {
@@ -104,7 +104,7 @@ func (h sandboxHost) jobsBySeat() string {
 
 	var seats []string
 	for _, handle := range slices.Sorted(maps.Keys(counts)) {
-		seats = append(seats, fmt.Sprintf("%d of %s", counts[handle], plain.Text(handle)))
+		seats = append(seats, fmt.Sprintf("%d of %s", counts[handle], display.Text(handle)))
 	}
 
 	return named(seats)
@@ -124,7 +124,7 @@ func warnOfSandboxes(ctx context.Context, cl *client.Client, node string) {
 	}
 
 	for _, j := range jobs {
-		cl.Warn(fmt.Sprintf("the sandbox of %s (seat %s) still runs on %s; a drain does not wait for it", plain.Text(j.ID), plain.Text(j.Handle), node))
+		cl.Warn(fmt.Sprintf("the sandbox of %s (seat %s) still runs on %s; a drain does not wait for it", display.Text(j.ID), display.Text(j.Handle), node))
 	}
 }
 

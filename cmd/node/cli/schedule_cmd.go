@@ -59,7 +59,7 @@ was still waiting or running).`,
 			return listing[scheduleRow]{
 				whole: map[string]any{"schedules": rows}, items: rows, header: []string{"SEAT", "NAME", "NEXT", "LAST DUE", "LAST OUTCOME"},
 				row: func(r scheduleRow) []string {
-					return []string{plain.Text(r.Handle), plain.Text(r.Name), wallTime(&r.Next), wallTime(r.LastDue), given(r.LastOutcome)}
+					return []string{display.Text(r.Handle), display.Text(r.Name), wallTime(&r.Next), wallTime(r.LastDue), given(r.LastOutcome)}
 				},
 			}.write(c.output(cmd))
 		},
@@ -69,7 +69,7 @@ was still waiting or running).`,
 func scheduleArgs(n int) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) != n {
-			return exit.Usagef("this command takes %d arguments, and got %d: %s", n, len(args), usage(cmd))
+			return exitcode.Usagef("this command takes %d arguments, and got %d: %s", n, len(args), usage(cmd))
 		}
 		return nil
 	}
@@ -86,12 +86,12 @@ func (c *cli) scheduleNextCommand() *cobra.Command {
 		Args:    scheduleArgs(3),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if count < 1 || count > maxDueTimes {
-				return exit.Usagef("--count: %d is not between 1 and %d", count, maxDueTimes)
+				return exitcode.Usagef("--count: %d is not between 1 and %d", count, maxDueTimes)
 			}
 			after := c.now()
 			if cmd.Flags().Changed("from") {
 				if after, err = units.Time(from, after); err != nil {
-					return exit.Usagef("--from: %w", err)
+					return exitcode.Usagef("--from: %w", err)
 				}
 			}
 			s, err := readSchedule(cmd, args[0], args[1], args[2])
@@ -117,7 +117,7 @@ func readSchedule(cmd *cobra.Command, path, handle, name string) (s company.Sche
 	}
 	role, found := parsed.Role(handle)
 	if !found {
-		return s, fmt.Errorf("%s has no seat %q%s", file, handle, plain.DidYouMean(parsed.Nearest(handle, 3), "write the handle of one of its roles"))
+		return s, fmt.Errorf("%s has no seat %q%s", file, handle, display.DidYouMean(parsed.Nearest(handle, 3), "write the handle of one of its roles"))
 	}
 	var names []string
 	for _, s := range role.Schedules {
@@ -125,7 +125,7 @@ func readSchedule(cmd *cobra.Command, path, handle, name string) (s company.Sche
 			return s, nil
 		}
 	}
-	return s, fmt.Errorf("%s has no schedule %q%s", handle, name, plain.DidYouMean(names, "write schedules into its role"))
+	return s, fmt.Errorf("%s has no schedule %q%s", handle, name, display.DidYouMean(names, "write schedules into its role"))
 }
 
 func writeDueTimes(out output, s company.Schedule, after time.Time, count int) error {

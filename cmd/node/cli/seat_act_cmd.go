@@ -81,10 +81,10 @@ if the move failed, and 4 if the command timed out.`,
   tenure seat move writer --to node-2 --dry-run`,
 		func(v *seatVerb) error {
 			if to == "" {
-				return exit.Usagef("--to: name the node to move the seat to; `tenure node ls` lists the nodes")
+				return exitcode.Usagef("--to: name the node to move the seat to; `tenure node ls` lists the nodes")
 			}
 			if err := validName(to); err != nil {
-				return exit.Usagef("--to: %w", err)
+				return exitcode.Usagef("--to: %w", err)
 			}
 			if cmd.Flags().Changed("wait") {
 				if err := bounded("--wait", wait, maxDeadline); err != nil {
@@ -180,7 +180,7 @@ func awaitHandoff(ctx context.Context, cl *client.Client, op client.Accepted, wa
 	}
 	after, err := strconv.ParseUint(op.Position, 10, 64)
 	if err != nil {
-		return "", fmt.Errorf("the node at %s accepted the command at %s, which is not a position", cl.Addr(), plain.Text(op.Position))
+		return "", fmt.Errorf("the node at %s accepted the command at %s, which is not a position", cl.Addr(), display.Text(op.Position))
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, wait, errNotMoved)
 	defer cancel()
@@ -197,14 +197,14 @@ func awaitHandoff(ctx context.Context, cl *client.Client, op client.Accepted, wa
 			dark = writeISO(e.DarkFor.Duration())
 			return true, nil
 		case events.HandoffDeclined:
-			return false, fmt.Errorf("node %s declined the seat: %s", e.To.NodeID(), plain.Text(string(e.Cause)))
+			return false, fmt.Errorf("node %s declined the seat: %s", e.To.NodeID(), display.Text(string(e.Cause)))
 		case events.HandoffAbandoned:
 			return false, abandoned(e)
 		}
 		return false, nil
 	})
 	if errors.Is(err, errNotMoved) || errors.Is(context.Cause(ctx), errNotMoved) {
-		return "", &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the seat is not served there after %s; the handoff goes on: tenure saga ls --open", human(wait))}
+		return "", &exitcode.Error{Code: exitcode.TimedOut, Err: fmt.Errorf("the seat is not served there after %s; the handoff goes on: tenure saga ls --open", human(wait))}
 	}
 	return dark, err
 }
@@ -213,7 +213,7 @@ func abandoned(e events.HandoffAbandoned) error {
 	if e.Step == events.StepRequested && e.Cause == events.AbandonDeadline {
 		return fmt.Errorf("node %s could not prepare the seat in time, so the seat stays where it is; seat_target_not_ready in that node's log says why", e.To.NodeID())
 	}
-	return fmt.Errorf("the handoff was abandoned when it was %s: %s", plain.Text(string(e.Step)), plain.Text(string(e.Cause)))
+	return fmt.Errorf("the handoff was abandoned when it was %s: %s", display.Text(string(e.Step)), display.Text(string(e.Cause)))
 }
 
 var errNotMoved = errors.New("the handoff has not ended yet")

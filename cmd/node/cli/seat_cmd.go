@@ -108,7 +108,7 @@ func (c *cli) listSeats(cmd *cobra.Command, filter map[string]any) error {
 		return err
 	}
 	if first.Position != last.Position {
-		cl.Warn(fmt.Sprintf("the log moved from position %s to %s while the list was read; if a seat changed hands meanwhile, the list may show either holder", plain.Text(first.Position), plain.Text(last.Position)))
+		cl.Warn(fmt.Sprintf("the log moved from position %s to %s while the list was read; if a seat changed hands meanwhile, the list may show either holder", display.Text(first.Position), display.Text(last.Position)))
 	}
 	c.standing(cmd, last)
 	if id, asked := filter["node"].(string); asked && len(all.Seats) == 0 && out.format != formatJSONL {
@@ -150,7 +150,7 @@ func working(s apiSeat) bool {
 // seatError says why nothing runs the seat, else why its newest turn failed.
 func seatError(s apiSeat, now time.Time) string {
 	if s.Start != nil {
-		return "could not be started: " + plain.Line(events.Shorten(*s.Start, maxErrorCell))
+		return "could not be started: " + display.Line(events.Shorten(*s.Start, maxErrorCell))
 	}
 	return errorCell(s.Error, now)
 }
@@ -159,7 +159,7 @@ func (c *cli) seatTable(out output, seats []apiSeat) error {
 	rows := make([][]string, len(seats))
 	for i, s := range seats {
 		rows[i] = []string{
-			plain.Text(s.Handle), condition(s, c.now()), holder(s), given(s.Epoch), ofHolder(s, c.since(s.Since)),
+			display.Text(s.Handle), condition(s, c.now()), holder(s), given(s.Epoch), ofHolder(s, c.since(s.Since)),
 			ofHolder(s, func() string { return turnsCell(s.Load) }), ofHolder(s, func() string { return waitingCell(s.Load) }), given(s.Title), seatError(s, c.now()),
 		}
 	}

@@ -85,11 +85,11 @@ func (c *cli) writeExplanation(cmd *cobra.Command, e explained) error {
 		eligible = unknown
 	}
 	rows := [][]string{
-		{"seat", plain.Text(x.Handle)},
-		{"verdict", plain.Text(x.Verdict)},
-		{"why", plain.Text(x.Why)},
+		{"seat", display.Text(x.Handle)},
+		{"verdict", display.Text(x.Verdict)},
+		{"why", display.Text(x.Why)},
 		{"node", given(x.Holder)},
-		{"placement", plain.Text(cmp.Or(x.Group, none))},
+		{"placement", display.Text(cmp.Or(x.Group, none))},
 		{"may run it", eligible},
 		{"rules", list(x.Rules)},
 	}

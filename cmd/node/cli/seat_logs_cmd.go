@@ -35,7 +35,7 @@ With -f it prints new lines as they come, until Ctrl-C, and follows the seat whe
 
 func (c *cli) seatLogs(cmd *cobra.Command, handle string, follow bool) error {
 	if c.format == formatJSON {
-		return exit.Usagef("--output: the output is lines, not one JSON document; write -o jsonl")
+		return exitcode.Usagef("--output: the output is lines, not one JSON document; write -o jsonl")
 	}
 	if err := validName(handle); err != nil {
 		return err
@@ -54,7 +54,7 @@ func (c *cli) seatLogs(cmd *cobra.Command, handle string, follow bool) error {
 			cl.Warn(noteOf(e))
 			return nil
 		}
-		_, err := fmt.Fprintln(out.w, e.At.UTC().Format("2006-01-02T15:04:05.000Z"), "", plain.Text(e.Node()), "", writtenOf(e))
+		_, err := fmt.Fprintln(out.w, e.At.UTC().Format("2006-01-02T15:04:05.000Z"), "", display.Text(e.Node()), "", writtenOf(e))
 		return err
 	})
 	if follow && cmd.Context().Err() != nil {
@@ -69,14 +69,14 @@ func (c *cli) seatLogs(cmd *cobra.Command, handle string, follow bool) error {
 // noteOf is an entry that tells of the answer, not of the agent.
 func noteOf(e client.TranscriptEntry) string {
 	if e.Kind == "silent" {
-		return fmt.Sprintf("no lines from %s just now: %s", plain.Text(e.Node()), plain.Text(e.Text))
+		return fmt.Sprintf("no lines from %s just now: %s", display.Text(e.Node()), display.Text(e.Text))
 	}
-	return plain.Text(e.Text)
+	return display.Text(e.Text)
 }
 
 // writtenOf is an entry as text. Dashes tell what the node says from what the agent wrote.
 func writtenOf(e client.TranscriptEntry) string {
-	text := plain.Text(strings.ReplaceAll(e.Text, "\t", "    "))
+	text := display.Text(strings.ReplaceAll(e.Text, "\t", "    "))
 	switch e.Kind {
 	case "line":
 		if e.Cut {
@@ -84,7 +84,7 @@ func writtenOf(e client.TranscriptEntry) string {
 		}
 		return text
 	case "began":
-		return fmt.Sprintf("--- %s (epoch %d, event %s)", text, e.Epoch, plain.Text(e.Event))
+		return fmt.Sprintf("--- %s (epoch %d, event %s)", text, e.Epoch, display.Text(e.Event))
 	case "ended":
 		return "--- the turn ended: " + text
 	}

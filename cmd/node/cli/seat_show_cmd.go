@@ -67,14 +67,14 @@ offered to the agent, because the role's bind names an argument that the tool do
 func (c *cli) seatCard(out output, s apiSeatInFull) error {
 	agent := none
 	if s.AgentID != "" {
-		agent = plain.Text(s.AgentID)
+		agent = display.Text(s.AgentID)
 	}
 	state := s.State
 	if working(s.apiSeat) {
-		state += ", working; `tenure seat logs " + plain.Text(s.Handle) + "` shows what its agent writes"
+		state += ", working; `tenure seat logs " + display.Text(s.Handle) + "` shows what its agent writes"
 	}
 	rows := [][]string{
-		{"seat", plain.Text(s.Handle)},
+		{"seat", display.Text(s.Handle)},
 		{"title", given(s.Title)},
 		{"agent", agent},
 		{"state", state},
@@ -92,7 +92,7 @@ func (c *cli) seatCard(out output, s apiSeatInFull) error {
 		rows = append(rows, p.row(c.now()))
 	}
 	if s.Start != nil {
-		rows = append(rows, []string{"start error", plain.Line(*s.Start)})
+		rows = append(rows, []string{"start error", display.Line(*s.Start)})
 	}
 	if s.Owner != nil {
 		rows = append(rows, loadRows(s.Load)...)
@@ -102,7 +102,7 @@ func (c *cli) seatCard(out output, s apiSeatInFull) error {
 	if n := s.UnknownCalls; n == nil || *n > 0 {
 		calls := "not known: no node that holds the seat answered"
 		if n != nil {
-			calls = known(n) + "; `tenure call ls " + plain.Text(s.Handle) + " --outcome unknown` lists what its agents may have done"
+			calls = known(n) + "; `tenure call ls " + display.Text(s.Handle) + " --outcome unknown` lists what its agents may have done"
 		}
 		rows = append(rows, []string{"unknown calls", calls})
 	}
@@ -110,12 +110,12 @@ func (c *cli) seatCard(out output, s apiSeatInFull) error {
 	if s.UnprovenSeconds != nil {
 		unproven := human(time.Duration(*s.UnprovenSeconds) * time.Second)
 		if s.UnprovenWhy != nil { // an older build does not say
-			unproven += ": " + plain.Text(*s.UnprovenWhy)
+			unproven += ": " + display.Text(*s.UnprovenWhy)
 		}
 		rows = append(rows, []string{"unproven", unproven})
 	}
 	if h := s.Handoff; h != nil {
-		rows = append(rows, []string{"on its way", fmt.Sprintf("to %s (%s, %s)", given(h.To), plain.Text(h.ID), plain.Text(h.Step))})
+		rows = append(rows, []string{"on its way", fmt.Sprintf("to %s (%s, %s)", given(h.To), display.Text(h.ID), display.Text(h.Step))})
 	}
 	err := out.table(nil, rows)
 	if err != nil || len(s.Tenures.Edges) == 0 {
@@ -134,7 +134,7 @@ func withheldRows(answer json.RawMessage) (rows [][]string) {
 	var tools []model.WithheldTool
 	_ = json.Unmarshal(answer, &tools) // an older node leaves it out
 	for _, t := range tools {
-		rows = append(rows, []string{"withheld", plain.Text(t.Tool) + ", which lacks the bound argument " + plain.Text(t.Argument)})
+		rows = append(rows, []string{"withheld", display.Text(t.Tool) + ", which lacks the bound argument " + display.Text(t.Argument)})
 	}
 	return rows
 }
@@ -152,10 +152,10 @@ func (c *cli) tenureTable(out output, tenures tenureList) error {
 		}
 		reason := none
 		if t.Reason != nil {
-			reason = plain.Line(events.Shorten(*t.Reason, maxErrorCell))
+			reason = display.Line(events.Shorten(*t.Reason, maxErrorCell))
 		}
 		rows = append(rows, []string{
-			cell(t.Epoch), plain.Text(t.Owner), ago(&t.ClaimedAt, c.now()), cell(t.ClaimedPosition),
+			cell(t.Epoch), display.Text(t.Owner), ago(&t.ClaimedAt, c.now()), cell(t.ClaimedPosition),
 			end, length, given(t.EndedPosition), reason,
 		})
 	}

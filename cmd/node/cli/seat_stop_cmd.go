@@ -36,9 +36,9 @@ program of a turn still runs.`,
 			case !cmd.Flags().Changed("conversation"):
 				v.act, v.dropMail, v.arguments["stopTurn"] = "pauseSeat", drop, true
 			case conversation == "": // an unset variable in a script must not stop the whole seat
-				return exit.Usagef("--conversation is empty; `tenure inbox ls %s` shows the conversations that run", v.handle)
+				return exitcode.Usagef("--conversation is empty; `tenure inbox ls %s` shows the conversations that run", v.handle)
 			case drop:
-				return exit.Usagef("--drop-mail drops the mail of all conversations; leave it out, and drop this one's with `tenure inbox drop %s --waiting`", v.handle)
+				return exitcode.Usagef("--drop-mail drops the mail of all conversations; leave it out, and drop this one's with `tenure inbox drop %s --waiting`", v.handle)
 			default:
 				v.act, v.arguments["conversation"] = stopConversation, conversation
 				v.verb = fmt.Sprintf("stop conversation %q of", conversation)
@@ -71,7 +71,7 @@ func (o output) stoppedConversation(v seatVerb, op client.Accepted) error {
 		err = o.table(nil, [][]string{{"accepted", v.verb + " seat " + v.handle}, {"turn", became}})
 	}
 	if err == nil && (t.State == unknownTurn || t.State == "ENDING") {
-		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("something of the turn may still run; `tenure inbox ls %s` shows when it has ended", v.handle)}
+		return &exitcode.Error{Code: exitcode.TimedOut, Err: fmt.Errorf("something of the turn may still run; `tenure inbox ls %s` shows when it has ended", v.handle)}
 	}
 	return err
 }
@@ -110,10 +110,10 @@ func (c *cli) paused(cmd *cobra.Command, cl *client.Client, a *act, v seatVerb, 
 	}
 	switch t.State {
 	case unknownTurn:
-		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the turn may still run; seat %s is paused, so nothing new starts. "+
+		return &exitcode.Error{Code: exitcode.TimedOut, Err: fmt.Errorf("the turn may still run; seat %s is paused, so nothing new starts. "+
 			"Its node ends the turn when it reads the log. If the node does not answer, end its process. To look again: tenure seat stop %s", v.handle, v.handle)}
 	case "ENDING":
-		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("something of the turn still runs; seat %s is paused, so nothing new starts", v.handle)}
+		return &exitcode.Error{Code: exitcode.TimedOut, Err: fmt.Errorf("something of the turn still runs; seat %s is paused, so nothing new starts", v.handle)}
 	}
 	return nil
 }
@@ -157,9 +157,9 @@ func (o output) paused(v seatVerb, op client.Accepted, t pausedTurn, dropped int
 			Dropped int        `json:"dropped"`
 		}{op, t, dropped})
 	}
-	rows := [][]string{{"accepted", v.verb + " seat " + v.handle}, {"position", plain.Text(op.Position) + " or later"}, {"turn", t.became(v.handle)}}
+	rows := [][]string{{"accepted", v.verb + " seat " + v.handle}, {"position", display.Text(op.Position) + " or later"}, {"turn", t.became(v.handle)}}
 	if v.dropMail {
-		rows = append(rows, []string{"dropped", plain.Count(dropped, "waiting mail")})
+		rows = append(rows, []string{"dropped", display.Count(dropped, "waiting mail")})
 	}
 	return o.table(nil, append(rows, []string{"paused", "until `tenure seat resume " + v.handle + "`"}))
 }
@@ -186,7 +186,7 @@ func (t pausedTurn) became(handle string) string {
 }
 
 func (t pausedTurn) severalBecame(handle string) string {
-	turns := plain.Count(*t.Turns, "turn")
+	turns := display.Count(*t.Turns, "turn")
 	switch t.State {
 	case "RUNNING":
 		return turns + " ran at the pause, and not all have ended: " + t.what() + "; `tenure seat stop " + handle + "` ends them"
@@ -206,16 +206,16 @@ const maxMailNamed = 10
 
 // what names the turns.
 func (t pausedTurn) what() string {
-	text := "mail " + plain.Text(strings.Join(t.Mail[:min(len(t.Mail), maxMailNamed)], ", "))
+	text := "mail " + display.Text(strings.Join(t.Mail[:min(len(t.Mail), maxMailNamed)], ", "))
 	if len(t.Mail) > maxMailNamed {
 		text += " and more"
 	}
 	if t.Program == nil {
 		return text
 	}
-	text += ", program " + plain.Text(*t.Program)
+	text += ", program " + display.Text(*t.Program)
 	if t.Processes != nil {
-		text += " (" + plain.Count(*t.Processes, "process") + ")"
+		text += " (" + display.Count(*t.Processes, "process") + ")"
 	}
 	return text
 }

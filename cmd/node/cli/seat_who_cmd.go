@@ -156,7 +156,7 @@ func (c *cli) writeWho(cmd *cobra.Command, handle, at string, got heldThen) erro
 		return out.json(got)
 	}
 
-	rows := [][]string{{"seat", plain.Text(handle)}, {"at", at}, {"node", none}}
+	rows := [][]string{{"seat", display.Text(handle)}, {"at", at}, {"node", none}}
 	if got.Certainty == string(model.CertaintyUnknown) {
 		rows[2][1] = unknown
 	}
@@ -164,7 +164,7 @@ func (c *cli) writeWho(cmd *cobra.Command, handle, at string, got heldThen) erro
 		event := func(position model.Position, when time.Time) string {
 			return fmt.Sprintf("by event %d, at %s", position, when.UTC().Format(time.RFC3339Nano))
 		}
-		rows = append(rows[:2], []string{"node", plain.Text(t.NodeID)}, []string{"epoch", cell(t.Epoch)}, []string{"claimed", event(t.ClaimedPosition, t.ClaimedAt)})
+		rows = append(rows[:2], []string{"node", display.Text(t.NodeID)}, []string{"epoch", cell(t.Epoch)}, []string{"claimed", event(t.ClaimedPosition, t.ClaimedAt)})
 		if t.EndedAt != nil && t.EndedPosition != nil {
 			rows = append(rows, []string{"ended", event(*t.EndedPosition, *t.EndedAt)})
 		} else if got.Chapter != nil {
@@ -198,5 +198,5 @@ func (h heldThen) doubts() (rows [][]string) {
 	if r := h.Restore; r != nil {
 		rows = append(rows, []string{"backup", utc(&r.BackupAt)}, []string{"restored", utc(&r.RestoredAt)})
 	}
-	return append(rows, []string{"certainty", plain.Line(h.Certainty + ": " + h.Why)})
+	return append(rows, []string{"certainty", display.Line(h.Certainty + ": " + h.Why)})
 }

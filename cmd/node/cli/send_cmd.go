@@ -121,7 +121,7 @@ func (c *cli) send(cmd *cobra.Command, handle string, f sendFlags) error {
 	}
 	if cmd.Flags().Changed("reply-to") {
 		if !strings.HasPrefix(f.replyTo, events.CallbackPrefix) {
-			return exit.Usagef("--reply-to: write callback:NAME, with a name under callbacks in the company file")
+			return exitcode.Usagef("--reply-to: write callback:NAME, with a name under callbacks in the company file")
 		}
 		mutation, variables["replyTo"] = withReplyTo.Replace(mutation), f.replyTo
 	}
@@ -148,11 +148,11 @@ func (c *cli) submit(cmd *cobra.Command, handle string, f sendFlags, mutation st
 	}
 	var lost *client.LostError
 	if errors.As(err, &lost) {
-		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("%w; the mail may have been stored: send it again with --id %s, and no second turn starts", err, plain.Text(fmt.Sprint(variables["id"])))}
+		return &exitcode.Error{Code: exitcode.TimedOut, Err: fmt.Errorf("%w; the mail may have been stored: send it again with --id %s, and no second turn starts", err, display.Text(fmt.Sprint(variables["id"])))}
 	}
 	var told *client.APIError
 	if errors.As(err, &told) && told.Extensions.Outcome == "unknown" { // the node itself got no answer
-		return &exit.Error{Code: exit.TimedOut, Err: err}
+		return &exitcode.Error{Code: exitcode.TimedOut, Err: err}
 	}
 	if err != nil {
 		return err
@@ -182,17 +182,17 @@ func (c *cli) mail(cmd *cobra.Command, handle string, f sendFlags) (map[string]a
 	waits := cmd.Flags().Changed("wait")
 	switch {
 	case events.ValidHandle(handle) != nil:
-		return nil, exit.Usagef("%w", events.ValidHandle(handle))
+		return nil, exitcode.Usagef("%w", events.ValidHandle(handle))
 	case waits && (f.wait <= 0 || f.wait > maxWait):
-		return nil, exit.Usagef("--wait: %s is not above zero and at most %s", f.wait, human(maxWait))
+		return nil, exitcode.Usagef("--wait: %s is not above zero and at most %s", f.wait, human(maxWait))
 	case waits && !events.Ledgered(f.mailType):
-		return nil, exit.Usagef("--wait: mail of type %q runs no turn, so there is nothing to wait for", f.mailType)
+		return nil, exitcode.Usagef("--wait: mail of type %q runs no turn, so there is nothing to wait for", f.mailType)
 	case f.follow && !waits:
-		return nil, exit.Usagef("--follow: add --wait")
+		return nil, exitcode.Usagef("--follow: add --wait")
 	case cmd.Flags().Changed("id") && f.id == "":
-		return nil, exit.Usagef("--id: an event id is not empty; leave the flag out for a new one")
+		return nil, exitcode.Usagef("--id: an event id is not empty; leave the flag out for a new one")
 	case f.from == "" && f.fromName != "":
-		return nil, exit.Usagef("--from-name: add --from, which says who that is")
+		return nil, exitcode.Usagef("--from-name: add --from, which says who that is")
 	}
 	data, err := f.content(cmd)
 	if err != nil {
@@ -231,7 +231,7 @@ func (f sendFlags) content(cmd *cobra.Command) (json.RawMessage, error) {
 		return readData(cmd, f.data)
 	}
 	if cmd.Flags().Changed("data") {
-		return nil, exit.Usagef("--text and --data both give the content of the mail; keep one")
+		return nil, exitcode.Usagef("--text and --data both give the content of the mail; keep one")
 	}
 
 	text := f.text
@@ -249,11 +249,11 @@ func (f sendFlags) content(cmd *cobra.Command) (json.RawMessage, error) {
 	data, _ := plainjson.Marshal(map[string]string{"text": text}) // a string always encodes
 	switch {
 	case len(data) > maxData:
-		return nil, exit.Usagef("--text is over %d bytes as JSON, the limit for mail; send it with --attach", maxData)
+		return nil, exitcode.Usagef("--text is over %d bytes as JSON, the limit for mail; send it with --attach", maxData)
 	case !utf8.ValidString(text):
-		return nil, exit.Usagef("--text is not UTF-8; write it in that encoding")
+		return nil, exitcode.Usagef("--text is not UTF-8; write it in that encoding")
 	case strings.TrimSpace(text) == "":
-		return nil, exit.Usagef("--text is empty: write what the seat is to read")
+		return nil, exitcode.Usagef("--text is empty: write what the seat is to read")
 	}
 
 	return data, nil
@@ -269,19 +269,19 @@ func readData(cmd *cobra.Command, from string) (json.RawMessage, error) {
 		}
 	}
 	if len(text) > maxData {
-		return nil, exit.Usagef("%s is over %d bytes, the limit for mail", name, maxData)
+		return nil, exitcode.Usagef("%s is over %d bytes, the limit for mail", name, maxData)
 	}
 	if !utf8.Valid(text) {
-		return nil, exit.Usagef("%s is not UTF-8; write it in that encoding", name)
+		return nil, exitcode.Usagef("%s is not UTF-8; write it in that encoding", name)
 	}
 	text = bytes.TrimPrefix(text, []byte("\ufeff"))
 	var value json.RawMessage
 	if err := json.Unmarshal(text, &value); err != nil {
 		var syntax *json.SyntaxError
 		if errors.As(err, &syntax) && len(bytes.TrimSpace(text)) > 0 {
-			return nil, exit.Usagef("%s is not JSON: %w, at byte %d; a text is JSON in double quotes: '\"hello\"'", name, err, syntax.Offset)
+			return nil, exitcode.Usagef("%s is not JSON: %w, at byte %d; a text is JSON in double quotes: '\"hello\"'", name, err, syntax.Offset)
 		}
-		return nil, exit.Usagef("%s is not JSON: %w", name, err)
+		return nil, exitcode.Usagef("%s is not JSON: %w", name, err)
 	}
 	return value, nil
 }
@@ -295,15 +295,15 @@ func (c *cli) sent(cmd *cobra.Command, r sendResult, unseen error, handle string
 	}
 	switch {
 	case unseen != nil:
-		return &exit.Error{Code: exit.TimedOut, Err: fmt.Errorf("the mail is sent and kept, but its result cannot be read: %w; the same command with --id %s goes on waiting", unseen, plain.Text(r.ID))}
+		return &exitcode.Error{Code: exitcode.TimedOut, Err: fmt.Errorf("the mail is sent and kept, but its result cannot be read: %w; the same command with --id %s goes on waiting", unseen, display.Text(r.ID))}
 	case wait == 0:
 		return nil
 	case r.Completion == nil:
-		return &exit.Error{Code: exit.TimedOut, Err: r.unfinished(handle, wait)}
+		return &exitcode.Error{Code: exitcode.TimedOut, Err: r.unfinished(handle, wait)}
 	case r.Completion.Outcome != string(events.OutcomeDone) && r.Completion.Erased:
-		return fmt.Errorf("the turn on %s has %s and is not run again: its work was erased, and a call may already have been made, so check before you send the mail again", plain.Text(r.ID), plain.Text(r.Completion.Outcome))
+		return fmt.Errorf("the turn on %s has %s and is not run again: its work was erased, and a call may already have been made, so check before you send the mail again", display.Text(r.ID), display.Text(r.Completion.Outcome))
 	case r.Completion.Outcome != string(events.OutcomeDone):
-		return fmt.Errorf("the turn on %s has %s and is not run again", plain.Text(r.ID), plain.Text(r.Completion.Outcome))
+		return fmt.Errorf("the turn on %s has %s and is not run again", display.Text(r.ID), display.Text(r.Completion.Outcome))
 	}
 
 	if id := r.Completion.job(); id != "" {
@@ -329,7 +329,7 @@ func (c completion) job() string {
 // unfinished says why a wait has ended without a completion.
 func (r sendResult) unfinished(handle string, wait time.Duration) error {
 	state := r.state(wait)
-	again := "same command with --id " + plain.Text(r.ID) + " goes on waiting"
+	again := "same command with --id " + display.Text(r.ID) + " goes on waiting"
 
 	switch {
 	case r.Waiting != nil && r.Waiting.For != outcome.ForUnknown:
@@ -349,7 +349,7 @@ func (r sendResult) unfinished(handle string, wait time.Duration) error {
 func (r sendResult) state(wait time.Duration) string {
 	switch {
 	case r.person != "":
-		return fmt.Sprintf("after %s the mail still waits for %s, who has its conversation", human(wait), plain.Text(r.person))
+		return fmt.Sprintf("after %s the mail still waits for %s, who has its conversation", human(wait), display.Text(r.person))
 	case r.suspended:
 		return fmt.Sprintf("after %s the work still waits for a job or another seat", human(wait))
 	}
@@ -361,10 +361,10 @@ func (o output) sent(r sendResult, handle string) error {
 	if o.format != formatText {
 		return o.json(r)
 	}
-	rows := [][]string{{"sent", plain.Text(r.ID)}, {"to", handle}, {"mail", plain.Text(r.MailSequence)}}
+	rows := [][]string{{"sent", display.Text(r.ID)}, {"to", handle}, {"mail", display.Text(r.MailSequence)}}
 	if done := r.Completion; done != nil {
 		rows = append(rows, [][]string{
-			{"outcome", plain.Text(done.Outcome)},
+			{"outcome", display.Text(done.Outcome)},
 			{"node", known(done.Node)},
 			{"epoch", known(done.Epoch)},
 			{"attempts", known(done.Attempts)},
@@ -374,7 +374,7 @@ func (o output) sent(r sendResult, handle string) error {
 			rows = append(rows, []string{"warning", outcome.ChangesDiscarded + " " + outcome.HowToKeepChanges})
 		}
 		if done.Why != nil {
-			rows = append(rows, []string{"why", plain.Text(*done.Why)})
+			rows = append(rows, []string{"why", display.Text(*done.Why)})
 		}
 	}
 	return o.table(nil, rows)
@@ -390,7 +390,7 @@ func (c completion) reply() string {
 		if err := json.Compact(&compact, c.Reply); err != nil {
 			return unknown
 		}
-		return plain.Text(compact.String())
+		return display.Text(compact.String())
 	case c.ReplyBytes != nil && *c.ReplyBytes > len("null"):
 		return fmt.Sprintf("%d bytes, more than is kept for queries", *c.ReplyBytes)
 	}

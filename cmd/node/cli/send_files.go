@@ -19,10 +19,10 @@ import (
 // readUploads reads the files that --attach names, so that nothing is sent unless all of them can be.
 func readUploads(cmd *cobra.Command, f sendFlags) (files []client.Upload, _ error) {
 	if len(f.attach) > attach.MaxFiles {
-		return nil, exit.Usagef("--attach: %s; put them into an archive", attach.TooMany)
+		return nil, exitcode.Usagef("--attach: %s; put them into an archive", attach.TooMany)
 	}
 	if slices.Contains(f.attach, "-") || slices.Contains(f.attach, "") {
-		return nil, exit.Usagef("--attach: write the path of a file")
+		return nil, exitcode.Usagef("--attach: write the path of a file")
 	}
 	for _, path := range f.attach {
 		_, data, err := readWhole(cmd, "--attach", path, attach.MaxBytes)
@@ -30,7 +30,7 @@ func readUploads(cmd *cobra.Command, f sendFlags) (files []client.Upload, _ erro
 			return nil, err
 		}
 		if len(data) > attach.MaxBytes {
-			return nil, exit.Usagef("--attach %s: %s; send a link to it", plain.Text(path), attach.TooLarge)
+			return nil, exitcode.Usagef("--attach %s: %s; send a link to it", display.Text(path), attach.TooLarge)
 		}
 		files = append(files, client.Upload{Name: attach.CleanName(filepath.Base(path)), Data: data})
 	}

@@ -25,7 +25,7 @@ const margin = "│ "
 // showPreviews shows the turn while it runs, if stderr is a terminal. ended is closed when there is no more to show,
 // also at once by a node that is too old. The caller must call stop, and say whether the turn has completed.
 func (w *turnWait) showPreviews(ctx context.Context, view *turnView) (ended <-chan struct{}, stop func(completed bool)) {
-	if view.terminal = plain.Terminal(w.stderr) || w.terminal != nil && w.terminal(); !view.terminal {
+	if view.terminal = display.Terminal(w.stderr) || w.terminal != nil && w.terminal(); !view.terminal {
 		return nil, func(bool) {}
 	}
 	view.say("")
@@ -92,7 +92,7 @@ func (v *turnView) show(name string, data []byte) {
 		v.writing = true
 		fmt.Fprint(v.w, strings.ReplaceAll(harmless(e.Text), "\n", "\n"+margin))
 	case preview.Step:
-		v.line("→ "+plain.Text(e.Tool), v.idle)
+		v.line("→ "+display.Text(e.Tool), v.idle)
 	case preview.Reset:
 		if v.writing { // a terminal cannot take back what has scrolled away
 			v.line("(that text is discarded)", v.idle)

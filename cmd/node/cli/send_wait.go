@@ -112,7 +112,7 @@ func (w *turnWait) run(ctx context.Context) error {
 		if person := w.person(ctx, now); person != w.sent.person {
 			w.sent.person = person
 			if person != "" {
-				view.say("the mail waits for " + plain.Text(person) + ", who has its conversation")
+				view.say("the mail waits for " + display.Text(person) + ", who has its conversation")
 			}
 		}
 		if last && err == nil {
@@ -196,11 +196,11 @@ func (w *turnWait) news(now turnProgress) (lines []string) {
 	if e.Attempt == nil || w.reported(e) {
 		return lines
 	}
-	if plain.Line(whyOf(e)) == w.hindered { // a cap cut the turn short, which is no failure
+	if display.Line(whyOf(e)) == w.hindered { // a cap cut the turn short, which is no failure
 		return lines
 	}
 	w.sent.Failures = append(w.sent.Failures, e)
-	line := fmt.Sprintf("attempt %d failed: %s", *e.Attempt, plain.Line(whyOf(e)))
+	line := fmt.Sprintf("attempt %d failed: %s", *e.Attempt, display.Line(whyOf(e)))
 	if next := nextAttempt(e, w.now()); next != "" {
 		line += "; " + next
 	}
@@ -225,7 +225,7 @@ func (w *turnWait) hindrance(now turnProgress) string {
 	case s.Pause != nil: // without since when: that would be news each time
 		return fmt.Sprintf("%s is paused (%s) and starts no turn until `tenure seat resume %[1]s`", w.handle, s.Pause.whose())
 	case s.BudgetWait != nil && !s.Working: // the turn that reaches a cap may still finish
-		return plain.Line(*s.BudgetWait)
+		return display.Line(*s.BudgetWait)
 	case s.Silence != nil: // the same
 		return fmt.Sprintf("the node of %s is silent; `tenure seat show %[1]s` says when the seat moves", w.handle)
 	case s.State == "UNPLACEABLE":

@@ -69,9 +69,9 @@ func (c *cli) askSenderBlock(operation, field string) func(*cobra.Command, []str
 		if b.Blocked {
 			state = "since " + utc(b.At) + ", by " + blockedBy(b)
 		}
-		rows := [][]string{{"sender", plain.Text(id)}, {"blocked", state}}
+		rows := [][]string{{"sender", display.Text(id)}, {"blocked", state}}
 		if b.Digest != "" {
-			rows = append(rows, []string{"digest", plain.Text(b.Digest)})
+			rows = append(rows, []string{"digest", display.Text(b.Digest)})
 		}
 		return o.table(nil, rows)
 	}
@@ -81,7 +81,7 @@ func blockedBy(b model.SenderBlock) string {
 	if b.By == nil {
 		return unknown
 	}
-	return plain.Text(*b.By)
+	return display.Text(*b.By)
 }
 
 func (c *cli) listSenderBlocks(cmd *cobra.Command, _ []string) error {
@@ -93,7 +93,7 @@ func (c *cli) listSenderBlocks(cmd *cobra.Command, _ []string) error {
 		whole: map[string]any{"senderBlocks": got.SenderBlocks}, items: got.SenderBlocks,
 		header: []string{"DIGEST", "BLOCKED", "BY"},
 		row: func(b model.SenderBlock) []string {
-			return []string{plain.Text(b.Digest), ago(b.At, c.now()), blockedBy(b)}
+			return []string{display.Text(b.Digest), ago(b.At, c.now()), blockedBy(b)}
 		},
 	}.write(c.output(cmd))
 }

@@ -37,14 +37,14 @@ func TestSenderCommands(t *testing.T) {
 		want   string
 		writes bool
 	}{
-		"block":      {"block spam", 200, `{"data":{"block":` + blocked + `}}`, exit.Fine, "since 2030-01-02T03:04:05Z, by ada", false},
-		"unblock":    {"unblock spam", 200, `{"data":{"block":{"digest":"d1"}}}`, exit.Fine, "blocked  no", false},
-		"ls":         {"ls", 200, `{"data":{"senderBlocks":[` + blocked + `]}}`, exit.Fine, "d1", false},
-		"export":     {"export kim -f FILE", 200, archiveWith(t, `{"shared":{"jobs":2}}`), exit.Fine, "shared, so left out  jobs 2", true},
-		"a stranger": {"export kim -f FILE", 200, archiveWith(t, `{}`), exit.Fine, "nothing matched the sender kim", true},
-		"no archive": {"export kim -f FILE", 200, "<html>", exit.Failed, "not a whole archive", false},
-		"refused":    {"export kim -f FILE", 400, `{"errors":[{"message":"kim is a seat","extensions":{"code":"BAD_REQUEST"}}]}`, exit.Failed, "kim is a seat", false},
-		"to stdout":  {"export kim -f -", 200, "", exit.Usage, "name a file", false},
+		"block":      {"block spam", 200, `{"data":{"block":` + blocked + `}}`, exitcode.Fine, "since 2030-01-02T03:04:05Z, by ada", false},
+		"unblock":    {"unblock spam", 200, `{"data":{"block":{"digest":"d1"}}}`, exitcode.Fine, "blocked  no", false},
+		"ls":         {"ls", 200, `{"data":{"senderBlocks":[` + blocked + `]}}`, exitcode.Fine, "d1", false},
+		"export":     {"export kim -f FILE", 200, archiveWith(t, `{"shared":{"jobs":2}}`), exitcode.Fine, "shared, so left out  jobs 2", true},
+		"a stranger": {"export kim -f FILE", 200, archiveWith(t, `{}`), exitcode.Fine, "nothing matched the sender kim", true},
+		"no archive": {"export kim -f FILE", 200, "<html>", exitcode.Failed, "not a whole archive", false},
+		"refused":    {"export kim -f FILE", 400, `{"errors":[{"message":"kim is a seat","extensions":{"code":"BAD_REQUEST"}}]}`, exitcode.Failed, "kim is a seat", false},
+		"to stdout":  {"export kim -f -", 200, "", exitcode.Usage, "name a file", false},
 	} {
 		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(tc.status)

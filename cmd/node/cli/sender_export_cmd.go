@@ -32,7 +32,7 @@ before you pass it on: it has what agents and their tools said in her turns.`,
 		Args:    oneArg("id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if there, err := os.Stat(file); file == "" || file == "-" || err == nil && !there.Mode().IsRegular() {
-				return exit.Usagef("--file: name a file for the archive, such as ada.zip")
+				return exitcode.Usagef("--file: name a file for the archive, such as ada.zip")
 			}
 			return c.exportSender(cmd, strings.TrimSpace(args[0]), file)
 		},
@@ -67,7 +67,7 @@ func (c *cli) exportSender(cmd *cobra.Command, id, file string) error {
 		return err
 	}
 	if len(summary.Written)+len(summary.Shared)+len(summary.Unwritten) == 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "nothing matched the sender %s; %s\n", plain.Text(id), spellings["sender"])
+		fmt.Fprintf(cmd.ErrOrStderr(), "nothing matched the sender %s; %s\n", display.Text(id), spellings["sender"])
 	}
 	return c.output(cmd).senderExport(file, summary)
 }
@@ -90,7 +90,7 @@ func (o output) senderExport(file string, s finder.Summary) error {
 	if o.format != formatText {
 		return o.json(s)
 	}
-	rows := [][]string{{"file", plain.Text(file)}}
+	rows := [][]string{{"file", display.Text(file)}}
 	add := func(label string, counts map[string]int) {
 		for _, p := range streams.Places {
 			if n := counts[p.Name]; n > 0 {

@@ -24,7 +24,7 @@ NO_QUORUM (restore a backup instead), NOT_EMBEDDED (ask a node that hosts a serv
 		Example: "  tenure server remove node-3 --dry-run\n  tenure server remove node-3 --reason 'disk failed'",
 		Args:    oneArg("node id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return c.operate(cmd, &a, "remove server "+plain.Text(args[0]), "removeLogServer", map[string]any{"id": args[0]})
+			return c.operate(cmd, &a, "remove server "+display.Text(args[0]), "removeLogServer", map[string]any{"id": args[0]})
 		},
 	}
 	a.add(remove)
@@ -59,7 +59,7 @@ the others), NOT_EMBEDDED (ask a node that hosts a server).`,
 		Example: "  tenure server lead node-2 --reason 'node-1 gets a new disk'",
 		Args:    oneArg("node id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return c.operate(cmd, &a, "make server "+plain.Text(args[0])+" the leader", "leadLogServer", map[string]any{"id": args[0]})
+			return c.operate(cmd, &a, "make server "+display.Text(args[0])+" the leader", "leadLogServer", map[string]any{"id": args[0]})
 		},
 	}
 	a.add(lead)
@@ -85,7 +85,7 @@ func (c *cli) listServers(cmd *cobra.Command, _ []string) error {
 		if s.Current != nil {
 			current = words[*s.Current]
 		}
-		rows = append(rows, []string{plain.Text(s.ID), words[s.Online], current})
+		rows = append(rows, []string{display.Text(s.ID), words[s.Online], current})
 	}
 
 	notes := serverNotes(got.Servers)
@@ -103,10 +103,10 @@ func (c *cli) listServers(cmd *cobra.Command, _ []string) error {
 func serverNotes(servers []model.LogServer) (rows [][]string) {
 	for _, s := range servers {
 		if s.Leads != nil && *s.Leads {
-			rows = slices.Insert(rows, 0, []string{"leader", plain.Text(s.ID)})
+			rows = slices.Insert(rows, 0, []string{"leader", display.Text(s.ID)})
 		}
 		if s.Problem != nil {
-			rows = append(rows, []string{"problem", plain.Text(s.ID + " " + *s.Problem)})
+			rows = append(rows, []string{"problem", display.Text(s.ID + " " + *s.Problem)})
 		}
 	}
 

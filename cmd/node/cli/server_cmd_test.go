@@ -24,12 +24,12 @@ func TestResizeAsksUntilItIsDone(t *testing.T) {
 		code    int
 		says    string
 	}{
-		{"5", []reply{scaled, election, waits, done}, exit.Fine, "MAIL grows\n"},
-		{"5 -o json", []reply{done}, exit.Fine, `"done": true`},
-		{"5", []reply{scaled, refused}, exit.Failed, "too few (NO_QUORUM)"},
-		{"5 --timeout 1ms", []reply{waits, waits}, exit.Failed, "(waiting for d); run the command again"},
-		{"4", nil, exit.Usage, "3 or 5"},
-		{"five", nil, exit.Usage, "3 or 5"},
+		{"5", []reply{scaled, election, waits, done}, exitcode.Fine, "MAIL grows\n"},
+		{"5 -o json", []reply{done}, exitcode.Fine, `"done": true`},
+		{"5", []reply{scaled, refused}, exitcode.Failed, "too few (NO_QUORUM)"},
+		{"5 --timeout 1ms", []reply{waits, waits}, exitcode.Failed, "(waiting for d); run the command again"},
+		{"4", nil, exitcode.Usage, "3 or 5"},
+		{"five", nil, exitcode.Usage, "3 or 5"},
 	} {
 		node := newRecordedNode(t)
 		node.replies = c.replies

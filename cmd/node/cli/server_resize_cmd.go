@@ -43,7 +43,7 @@ NEEDS_UPGRADE, NOT_EMBEDDED (ask a node that hosts a server).`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			servers, _ := strconv.Atoi(args[0])
 			if servers != 3 && servers != 5 {
-				return exit.Usagef("%q: a cluster has 3 or 5 servers", args[0])
+				return exitcode.Usagef("%q: a cluster has 3 or 5 servers", args[0])
 			}
 			if err := errors.Join(a.check(), bounded("--timeout", timeout, 24*time.Hour)); err != nil {
 				return err
@@ -73,7 +73,7 @@ func (c *cli) resizeServers(cmd *cobra.Command, a *act, servers int, timeout tim
 		if err != nil {
 			return err
 		}
-		if err := c.confirm(cmd, a, plain.Text(found.Would)); err != nil {
+		if err := c.confirm(cmd, a, display.Text(found.Would)); err != nil {
 			return err
 		}
 	}
@@ -90,7 +90,7 @@ func (c *cli) resizeServers(cmd *cobra.Command, a *act, servers int, timeout tim
 	if out.format != formatText {
 		return out.json(last)
 	}
-	_, err = fmt.Fprintln(out.w, plain.Text(last.Resize.Step))
+	_, err = fmt.Fprintln(out.w, display.Text(last.Resize.Step))
 
 	return err
 }
@@ -118,7 +118,7 @@ func takeResizeSteps(ctx context.Context, cl *client.Client, arguments map[strin
 			answered = time.Now()
 		}
 
-		step := plain.Text(got.Resize.Step)
+		step := display.Text(got.Resize.Step)
 		if !got.Resize.Waits || time.Since(told) >= logEvery {
 			fmt.Fprintln(progress, step)
 			told = time.Now()

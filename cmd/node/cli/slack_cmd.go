@@ -21,14 +21,14 @@ that a seat needs. No node is asked.`,
 		Args:    oneHandle,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := events.ValidHandle(args[0]); err != nil {
-				return exit.Usagef("%w", err)
+				return exitcode.Usagef("%w", err)
 			}
 			requestURL, err := slack.RequestURL(args[0], base)
 			switch {
 			case socket && base != "":
-				return exit.Usagef("an app in Socket Mode has no address: leave out --url or --socket")
+				return exitcode.Usagef("an app in Socket Mode has no address: leave out --url or --socket")
 			case !socket && err != nil:
-				return exit.Usagef("--url: %w", err)
+				return exitcode.Usagef("--url: %w", err)
 			}
 			out := c.output(cmd)
 			if out.format == formatText {

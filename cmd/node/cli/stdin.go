@@ -45,14 +45,14 @@ func readWhole(cmd *cobra.Command, what, path string, most int64) (name string, 
 	if path != "-" {
 		f, err := os.Open(path)
 		if err != nil {
-			return path, nil, fmt.Errorf("%s %s: %w", what, path, plain.PathError(err))
+			return path, nil, fmt.Errorf("%s %s: %w", what, path, display.PathError(err))
 		}
 		defer f.Close()
 		in, name = f, path
 	}
 	text, err = io.ReadAll(io.LimitReader(in, most+1))
 	if err != nil {
-		return name, nil, fmt.Errorf("%s %s: %w", what, name, plain.PathError(err))
+		return name, nil, fmt.Errorf("%s %s: %w", what, name, display.PathError(err))
 	}
 	return name, text, nil
 }

@@ -133,10 +133,10 @@ succeeds even if no task is ready.`,
 	as, label, op := cmd.Flags().String("as", "", "handle of the seat that claims"), cmd.Flags().String("label", "", "only a task with this label"), opFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *as == "" {
-			return exit.Usagef("--as is missing: name the seat that claims")
+			return exitcode.Usagef("--as is missing: name the seat that claims")
 		}
 		if len(args) == 1 && args[0] == "" { // an unset variable must not claim just any task
-			return exit.Usagef("the task id is empty")
+			return exitcode.Usagef("the task id is empty")
 		}
 		task, err := askEstate[*records.Task](c, cmd, "mutation", "claimTask", map[string]any{"as": *as, "id": cmp.Or(args...), "label": *label, "op": op()}, taskFields)
 		if err != nil {
@@ -173,7 +173,7 @@ func (c *cli) taskListCommand() *cobra.Command {
 	l := recordList[records.Task]{
 		field: "tasks", selection: taskSummaryFields, header: []string{"ID", "STATE", "OWNER", "PRIORITY", "LABELS", "TITLE"},
 		row: func(t records.Task) []string {
-			return []string{plain.Text(t.ID), taskState(t), given(t.Owner), strconv.Itoa(t.Priority), list(t.Labels), plain.Line(t.Title)}
+			return []string{display.Text(t.ID), taskState(t), given(t.Owner), strconv.Itoa(t.Priority), list(t.Labels), display.Line(t.Title)}
 		},
 	}
 	cmd := &cobra.Command{
@@ -199,7 +199,7 @@ func taskState(t records.Task) string {
 	if t.State == records.Open && !t.Ready {
 		return "open, blocked"
 	}
-	return plain.Text(t.State)
+	return display.Text(t.State)
 }
 
 func (c *cli) printTask(cmd *cobra.Command, method records.Method, res records.Result) error {
@@ -212,12 +212,12 @@ func (c *cli) printTask(cmd *cobra.Command, method records.Method, res records.R
 		return nil
 	}
 	rows := [][]string{
-		{"task", plain.Text(t.ID)}, {"title", plain.Line(t.Title)}, {"state", taskState(*t)}, {"owner", given(t.Owner)},
+		{"task", display.Text(t.ID)}, {"title", display.Line(t.Title)}, {"state", taskState(*t)}, {"owner", given(t.Owner)},
 		{"priority", strconv.Itoa(t.Priority)}, {"labels", list(t.Labels)}, {"needs", list(t.Needs)}, c.stampRow(t.Stamp),
 	}
 	paragraph := func(name, text string) {
 		for line := range strings.Lines(text) {
-			rows, name = append(rows, []string{name, plain.Line(strings.TrimRight(line, "\r\n"))}), ""
+			rows, name = append(rows, []string{name, display.Line(strings.TrimRight(line, "\r\n"))}), ""
 		}
 	}
 	if t.Text != nil {

@@ -35,7 +35,7 @@ func (f formatOrCase) Set(s string) error {
 // writeCase writes the turn on a mail as a cases file.
 func (c *cli) writeCase(cmd *cobra.Command, handle, id string, attempts []attemptRecord) error {
 	cannot := func(why error) error {
-		return fmt.Errorf("the turn on %s cannot be written as a case: %w", plain.Text(id), why)
+		return fmt.Errorf("the turn on %s cannot be written as a case: %w", display.Text(id), why)
 	}
 	last := attempts[len(attempts)-1].Attempt
 	past := cases.Past{Name: id, Began: last.Began}

@@ -22,19 +22,19 @@ func TestACaseIsWrittenOnlyFromAWholeRecord(t *testing.T) {
 		code    int
 		want    string
 	}{
-		{[]string{record(`{"attempt":{},"steps":[` + whole + `]}`)}, exit.Fine, "a customer's words, and erasing"},
-		{[]string{record(`{"attempt":{},"missingSteps":1,"steps":[` + whole + `]}`)}, exit.Failed, "lacks steps"},
-		{[]string{record(resumed)}, exit.Failed, "lacks steps"},
-		{[]string{record(`{"attempt":{},"steps":[` + mail + `]}`)}, exit.Failed, "has not ended"},
-		{[]string{record(`{"attempt":{},"steps":[` + mail + `]},` + resumed)}, exit.Fine, `say: "Hello"`},
-		{[]string{record(`{"attempt":{},"missingSteps":1},{"attempt":{},"steps":[` + whole + `]}`)}, exit.Fine, `say: "Hello"`},
-		{[]string{record(inChat), `{"errors":[{"message":"not for you"}]}`}, exit.Fine, "not for you"},
-		{[]string{record(inChat), `{"data":{"conversation":null}}`}, exit.Fine, "no longer kept"},
-		{[]string{record(inChat), `{"data":{"conversation":{"messages":[]}}}`}, exit.Fine, "not among the newest"},
+		{[]string{record(`{"attempt":{},"steps":[` + whole + `]}`)}, exitcode.Fine, "a customer's words, and erasing"},
+		{[]string{record(`{"attempt":{},"missingSteps":1,"steps":[` + whole + `]}`)}, exitcode.Failed, "lacks steps"},
+		{[]string{record(resumed)}, exitcode.Failed, "lacks steps"},
+		{[]string{record(`{"attempt":{},"steps":[` + mail + `]}`)}, exitcode.Failed, "has not ended"},
+		{[]string{record(`{"attempt":{},"steps":[` + mail + `]},` + resumed)}, exitcode.Fine, `say: "Hello"`},
+		{[]string{record(`{"attempt":{},"missingSteps":1},{"attempt":{},"steps":[` + whole + `]}`)}, exitcode.Fine, `say: "Hello"`},
+		{[]string{record(inChat), `{"errors":[{"message":"not for you"}]}`}, exitcode.Fine, "not for you"},
+		{[]string{record(inChat), `{"data":{"conversation":null}}`}, exitcode.Fine, "no longer kept"},
+		{[]string{record(inChat), `{"data":{"conversation":{"messages":[]}}}`}, exitcode.Fine, "not among the newest"},
 	} {
 		expectAnswered(t, "turn show desk m -o case", c.answers, c.code, c.want)
 	}
-	expectAnswered(t, "turn show desk m -o yaml", nil, exit.Usage, "jsonl or case")
+	expectAnswered(t, "turn show desk m -o yaml", nil, exitcode.Usage, "jsonl or case")
 }
 
 // The customer writes faster than the seat answers.

@@ -73,7 +73,7 @@ go by the end of an attempt, or by its last step if it has no end.`,
 			variables := map[string]any{"failed": failed}
 			if len(args) > 0 {
 				if err := events.ValidHandle(args[0]); err != nil {
-					return exit.Usagef("%w", err)
+					return exitcode.Usagef("%w", err)
 				}
 				variables["handle"] = args[0]
 			}
@@ -127,7 +127,7 @@ func (c *cli) listAttempts(cmd *cobra.Command, query string, variables map[strin
 		header: []string{"BEGAN", "SEAT", "MAIL", "ATTEMPT", "OUTCOME", "TOOK", "STEPS", "CONVERSATION", "ERROR"},
 		row: func(a attempt) []string {
 			return []string{
-				ago(&a.Began, c.now()), plain.Text(a.Handle), list(a.EventIds), strconv.Itoa(a.Number), known(a.Outcome), lasted(a.Took),
+				ago(&a.Began, c.now()), display.Text(a.Handle), list(a.EventIds), strconv.Itoa(a.Number), known(a.Outcome), lasted(a.Took),
 				strconv.Itoa(a.StepCount), given(a.Conversation), brief(*cmp.Or(a.Error, new(none))),
 			}
 		},

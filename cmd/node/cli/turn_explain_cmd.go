@@ -45,10 +45,10 @@ With --file, the answer comes from an export and needs no node.`,
 		Example: "  tenure turn explain writer order-4711\n  tenure turn explain writer order-4711 --file history.jsonl -o json",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 {
-				return exit.Usagef("write the seat's handle and the mail's id; `tenure turn ls` lists both")
+				return exitcode.Usagef("write the seat's handle and the mail's id; `tenure turn ls` lists both")
 			}
 			if err := events.ValidHandle(args[0]); err != nil {
-				return exit.Usagef("%w", err)
+				return exitcode.Usagef("%w", err)
 			}
 			return nil
 		},
@@ -74,9 +74,9 @@ func (c *cli) explainTurn(ctx context.Context, cmd *cobra.Command, cl *client.Cl
 	}
 	switch {
 	case x == nil && wait != nil:
-		return fmt.Errorf("%s has no record of a turn on the mail %s. %s", handle, plain.Text(id), waitLine(*wait))
+		return fmt.Errorf("%s has no record of a turn on the mail %s. %s", handle, display.Text(id), waitLine(*wait))
 	case x == nil:
-		return fmt.Errorf("%s has no record of the mail %s: no turn has left one yet, or its records have expired or were erased; `tenure turn ls %[1]s` lists the records", handle, plain.Text(id))
+		return fmt.Errorf("%s has no record of the mail %s: no turn has left one yet, or its records have expired or were erased; `tenure turn ls %[1]s` lists the records", handle, display.Text(id))
 	}
 
 	out := c.output(cmd)
@@ -104,7 +104,7 @@ func explanationRows(x explain.TurnExplanation) [][]string {
 	}
 	rows = append(rows, []string{"cost", explainedCost(x.Cost)}, []string{"answer", explainedAnswer(x.Answer)})
 	for _, gap := range x.Gaps {
-		rows = append(rows, []string{"unknown", plain.Text(gap)})
+		rows = append(rows, []string{"unknown", display.Text(gap)})
 	}
 	return rows
 }
@@ -122,7 +122,7 @@ func (p *phrases) add(format string, name *string) {
 	if name == nil {
 		return
 	}
-	shown := plain.Text(*name)
+	shown := display.Text(*name)
 	if strings.Contains(*name, " ") {
 		shown = strconv.Quote(*name)
 	}
@@ -154,8 +154,8 @@ func askedBy(m explain.ExplainedMail) string {
 }
 
 func turnRows(t explain.ExplainedTurn) (rows [][]string) {
-	seat := plain.Text(t.Handle)
-	ended := phrases{plain.Text(*cmp.Or(t.Outcome, new("no end is on record")))}
+	seat := display.Text(t.Handle)
+	ended := phrases{display.Text(*cmp.Or(t.Outcome, new("no end is on record")))}
 	ended.quote("%s", t.Why)
 	if len(t.Attempts) == 0 {
 		if t.Outcome == nil {
@@ -173,7 +173,7 @@ func turnRows(t explain.ExplainedTurn) (rows [][]string) {
 		}
 		how := ended
 		if i < len(t.Attempts)-1 || t.Outcome == nil {
-			how = phrases{plain.Text(*cmp.Or(a.Outcome, new("no end is on record")))}
+			how = phrases{display.Text(*cmp.Or(a.Outcome, new("no end is on record")))}
 			how.quote("%s", a.Error)
 		}
 		rows = append(rows, []string{"turn", ranOn(seat, a) + ": " + how.String()})
@@ -181,7 +181,7 @@ func turnRows(t explain.ExplainedTurn) (rows [][]string) {
 			rows = append(rows, []string{"  call", explainedCall(call)})
 		}
 		if a.OwnToolUses > 0 {
-			rows = append(rows, []string{"  call", "its own tools, " + plain.Count(a.OwnToolUses, "time")})
+			rows = append(rows, []string{"  call", "its own tools, " + display.Count(a.OwnToolUses, "time")})
 		}
 	}
 	if t.Job != nil {
@@ -203,7 +203,7 @@ func ranOn(seat string, a explain.ExplainedAttempt) string {
 func explainedCall(c explain.ExplainedCall) string {
 	var p phrases
 	p.add("%s", &c.Tool)
-	p[0] += ": " + plain.Text(c.Outcome)
+	p[0] += ": " + display.Text(c.Outcome)
 	if p.add("approved by %s", c.ApprovedBy); c.Approved && c.ApprovedBy == nil {
 		p = append(p, "approved by somebody who is no longer on record")
 	}
@@ -240,7 +240,7 @@ func explainedJob(j explain.ExplainedJob) string {
 	p.add("%s", &j.ID)
 	p.add("%s", j.Kind)
 	if j.Tool != nil {
-		p[len(p)-1] += " of " + plain.Text(*j.Tool)
+		p[len(p)-1] += " of " + display.Text(*j.Tool)
 	}
 	if j.Queued {
 		return p.String() + ": queued; `tenure job show` says why"
@@ -258,7 +258,7 @@ func explainedJob(j explain.ExplainedJob) string {
 		how = append(how, "at "+wallTime(j.DecidedAt))
 	}
 	if j.State != nil && *j.State == string(events.JobWaiting) {
-		how[0] += " for " + plain.Text(*cmp.Or(j.To, new("an operator")))
+		how[0] += " for " + display.Text(*cmp.Or(j.To, new("an operator")))
 	}
 	return p.String() + ": " + how.String()
 }
@@ -266,7 +266,7 @@ func explainedJob(j explain.ExplainedJob) string {
 func explainedCost(c explain.ExplainedCost) string {
 	var p phrases
 	if c.Tokens > 0 {
-		p = append(p, plain.Count(uint64(c.Tokens), "token"))
+		p = append(p, display.Count(uint64(c.Tokens), "token"))
 	}
 	if c.USD > 0 {
 		p = append(p, "$"+strconv.FormatFloat(c.USD, 'f', -1, 64))

@@ -63,7 +63,7 @@ func TestTurnExplainFromAFile(t *testing.T) {
 	}
 	code, out := tenure("lead", "56bf9904-b387-4165-826b-6047fe50350b")
 	for _, want := range []string{"by somebody who is not on record", "revision unknown", "cost     unknown", "were never kept"} {
-		if code != exit.Fine || !strings.Contains(out, want) {
+		if code != exitcode.Fine || !strings.Contains(out, want) {
 			t.Errorf("exit code %d, want %s:\n%s", code, want, out)
 		}
 	}
@@ -74,7 +74,7 @@ func TestTurnExplainFromAFile(t *testing.T) {
 	for want, args := range map[string][]string{
 		"has no record of the mail": {"writer", "nosuch"}, "did you mean writer": {"writr", "m"}, "the mail's id": {"writer"}, "eventId": {"writer", "a\nb"},
 	} {
-		if code, out := tenure(args...); code == exit.Fine || !strings.Contains(out, want) {
+		if code, out := tenure(args...); code == exitcode.Fine || !strings.Contains(out, want) {
 			t.Errorf("%q: exit code %d, want %s: %s", args, code, want, out)
 		}
 	}

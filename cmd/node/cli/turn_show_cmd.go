@@ -44,7 +44,7 @@ that goes on after a job or a question is a turn of its own; "tenure turn ls" li
 		Example: "  tenure turn show writer order-4711\n  tenure turn show writer order-4711 -o json | jq '.attempts[].steps[] | select(.error)'\n  tenure turn show support order-4711 -o case > cases.yaml",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 {
-				return exit.Usagef("write the seat's handle and the mail's id; `tenure turn ls` lists both")
+				return exitcode.Usagef("write the seat's handle and the mail's id; `tenure turn ls` lists both")
 			}
 			return events.ValidHandle(args[0])
 		},
@@ -61,7 +61,7 @@ func (c *cli) showTurn(cmd *cobra.Command, handle, id string, full bool) error {
 	case err != nil:
 		return err
 	case len(got.TurnRecord) == 0:
-		return fmt.Errorf("%s has no record of the mail %s: no turn has begun on it, or retention.turns does not keep it; `tenure turn ls %[1]s` lists the records", handle, plain.Text(id))
+		return fmt.Errorf("%s has no record of the mail %s: no turn has begun on it, or retention.turns does not keep it; `tenure turn ls %[1]s` lists the records", handle, display.Text(id))
 	case c.format == formatCase:
 		return c.writeCase(cmd, handle, id, got.TurnRecord)
 	}
@@ -93,12 +93,12 @@ func (p *recordPage) attempt(r attemptRecord) {
 	if p.Len() > 0 {
 		p.WriteByte('\n')
 	}
-	fmt.Fprintf(p, "attempt %d on %s, epoch %s, began %s\n", a.Number, plain.Text(a.Node), cell(a.Epoch), wallTime(&a.Began))
+	fmt.Fprintf(p, "attempt %d on %s, epoch %s, began %s\n", a.Number, display.Text(a.Node), cell(a.Epoch), wallTime(&a.Began))
 	if r.Version != nil {
-		fmt.Fprintf(p, "version %s\n", plain.Text(*r.Version))
+		fmt.Fprintf(p, "version %s\n", display.Text(*r.Version))
 	}
 	if r.TraceID != nil {
-		fmt.Fprintf(p, "trace %s\n", plain.Text(*r.TraceID))
+		fmt.Fprintf(p, "trace %s\n", display.Text(*r.TraceID))
 	}
 
 	for _, s := range r.Steps {
@@ -117,7 +117,7 @@ func (p *recordPage) attempt(r attemptRecord) {
 		p.value("error", *cmp.Or(s.Error, new("")))
 	}
 	if r.MissingSteps > 0 {
-		fmt.Fprintf(p, "      (%s lost or expired)\n", plain.Count(r.MissingSteps, "step"))
+		fmt.Fprintf(p, "      (%s lost or expired)\n", display.Count(r.MissingSteps, "step"))
 	}
 	if a.Outcome == nil {
 		p.WriteString("      (no end is recorded: it still runs, or its node died)\n")
@@ -165,10 +165,10 @@ func jsonText(value model.JSON) string {
 
 // headline says in a few words what a step was.
 func headline(s *model.TurnStep) []string {
-	words := []string{plain.Text(s.Kind)}
+	words := []string{display.Text(s.Kind)}
 	for _, word := range []*string{s.Model, s.Tool, s.Outcome} {
 		if word != nil {
-			words = append(words, plain.Text(*word))
+			words = append(words, display.Text(*word))
 		}
 	}
 	add := func(is bool, format string, args ...any) {

@@ -84,10 +84,10 @@ REFLECTION is the part of the tokens and dollars that seats spent on learning fr
 		RunE: func(cmd *cobra.Command, args []string) error {
 			w := strings.ToUpper(window)
 			if w != "DAY" && w != "WEEK" && w != "MONTH" {
-				return exit.Usagef("--window: %q is not a window; write day, week or month", window)
+				return exitcode.Usagef("--window: %q is not a window; write day, week or month", window)
 			}
 			if _, err := units.PastTime(at, c.now()); err != nil && cmd.Flags().Changed("at") {
-				return exit.Usagef("--at: %w", err)
+				return exitcode.Usagef("--at: %w", err)
 			}
 			variables := map[string]any{"window": w}
 			if len(args) > 0 {
@@ -102,7 +102,7 @@ REFLECTION is the part of the tokens and dollars that seats spent on learning fr
 					return err
 				}
 				if variables["at"], err = units.PastTime(at, c.now().In(today.zone())); err != nil {
-					return exit.Usagef("--at: %w", err)
+					return exitcode.Usagef("--at: %w", err)
 				}
 			}
 			got, err := c.askUsage(cmd, variables)
@@ -151,7 +151,7 @@ func (c *cli) writeUsage(cmd *cobra.Command, got usageAnswer) error {
 	zone := got.zone()
 	fmt.Fprintf(cmd.ErrOrStderr(), "from %s until %s, %s\n", items[0].From.In(zone).Format(layout), items[0].Until.In(zone).Format(layout), zone)
 	for _, l := range got.Fleet.LimitsReached { // also those of other windows
-		fmt.Fprintln(cmd.ErrOrStderr(), "now:", plain.Line(l.Why))
+		fmt.Fprintln(cmd.ErrOrStderr(), "now:", display.Line(l.Why))
 	}
 	return nil
 }
@@ -188,7 +188,7 @@ func reflectionCell(r *model.ReflectionUsage) string {
 func (u apiUsage) row() []string {
 	seat := "(company)"
 	if u.Handle != nil {
-		seat = plain.Text(*u.Handle)
+		seat = display.Text(*u.Handle)
 	}
 	dollars := dollarsCell(u.USD, u.Unpriced+u.Unreported > 0)
 	of := func(used any, limit *float64) string {
@@ -208,12 +208,12 @@ func budgetRows(wait *string) [][]string {
 	if wait == nil {
 		return nil
 	}
-	return [][]string{{"budget", plain.Line(*wait)}}
+	return [][]string{{"budget", display.Line(*wait)}}
 }
 
 func limitRows(reached []model.LimitReached) (rows [][]string) {
 	for _, l := range reached {
-		rows = append(rows, []string{"limit", plain.Line(l.Why)})
+		rows = append(rows, []string{"limit", display.Line(l.Why)})
 	}
 	return rows
 }

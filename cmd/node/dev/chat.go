@@ -22,7 +22,7 @@ func (f *options) listenForChats(ctx context.Context, doc *roster.Document) {
 		return
 	}
 	f.triggers.listen = "127.0.0.1:0"
-	if f.listen != config.Default().API.Listen {
+	if f.listen != nodeconfig.Default().API.Listen {
 		return
 	}
 	for i := range f.nodes {

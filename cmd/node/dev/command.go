@@ -74,7 +74,7 @@ func Command(version string) *cobra.Command {
 			} else if f.dataDir == "" {
 				f.dataDir = usualDir()
 			}
-			f.dataDir, _ = config.ExpandHome(f.dataDir, os.Getenv("HOME")) // loading refuses what is left
+			f.dataDir, _ = nodeconfig.ExpandHome(f.dataDir, os.Getenv("HOME")) // loading refuses what is left
 			if err := checkDir(f.dataDir, f.nodes); err != nil {
 				return err
 			}
@@ -94,11 +94,11 @@ func Command(version string) *cobra.Command {
 				return err
 			}
 			var hooks string
-			return process.Run(ctx, process.Start{
+			return node.Run(ctx, node.Start{
 				Config: cfg, Company: doc, Version: version, Stderr: cmd.ErrOrStderr(), Warned: true,
 				HooksUp: func(addr string) { hooks = addr },
 				Up: func(url string, c company.Company) {
-					lines.Within(bannerFor, func() { f.banner(cmd.OutOrStdout(), url, hooks, c) })
+					asyncwriter.Within(bannerFor, func() { f.banner(cmd.OutOrStdout(), url, hooks, c) })
 				},
 			})
 		},
@@ -133,13 +133,13 @@ func (f *options) add(cmd *cobra.Command) {
 	flags.IntVar(&f.nodes, "nodes", 1, "how many nodes: 1, or 3 and more, each a process")
 	flags.StringVar(&f.dataDir, "data-dir", "", "where data is kept (default $XDG_STATE_HOME/tenure/dev)")
 	flags.BoolVar(&f.ephemeral, "ephemeral", false, "keep nothing: use a temporary directory and remove it at the end")
-	flags.StringVar(&f.listen, "listen", config.Default().API.Listen, "address of the API, of node 1's in a fleet; port 0 takes a free one")
+	flags.StringVar(&f.listen, "listen", nodeconfig.Default().API.Listen, "address of the API, of node 1's in a fleet; port 0 takes a free one")
 	flags.StringVar(&f.natsListen, "nats-listen", "", "also let NATS clients on this machine send mail, at host:port; one node only")
-	flags.StringVar(&f.acceptDamage, config.FlagName("stream.accept_damage"), "", "give up the damaged records that a single node has reported under this id")
+	flags.StringVar(&f.acceptDamage, nodeconfig.FlagName("stream.accept_damage"), "", "give up the damaged records that a single node has reported under this id")
 	f.triggers.add(cmd)
 	flags.StringVar(&f.companyFile, "company", "", "company file to use instead of Acme; it is applied in the same way as by tenure run")
 	flags.IntVar(&f.ttlSeconds, "lease-ttl-seconds", 0, fmt.Sprintf("lease TTL of a fleet that starts here (default %d, with --nodes %d)",
-		config.Default().Coordination.LeaseTTLSeconds, fleetTTLSeconds))
+		nodeconfig.Default().Coordination.LeaseTTLSeconds, fleetTTLSeconds))
 }
 
 func (f *options) check() error {
@@ -147,10 +147,10 @@ func (f *options) check() error {
 		return err
 	}
 	if f.ephemeral && f.dataDir != "" {
-		return exit.Usagef("--ephemeral keeps nothing, and --data-dir says where to keep it; leave one of them out")
+		return exitcode.Usagef("--ephemeral keeps nothing, and --data-dir says where to keep it; leave one of them out")
 	}
 	if f.nodes > 1 && f.natsListen != "" {
-		return exit.Usagef("--nats-listen goes with one node; write stream.listen into the node files of a fleet of your own, as in examples/fleet")
+		return exitcode.Usagef("--nats-listen goes with one node; write stream.listen into the node files of a fleet of your own, as in examples/fleet")
 	}
 	return nil
 }
@@ -182,30 +182,30 @@ func usualDir() string {
 }
 
 // config is the default configuration with a few values of its own.
-func (f *options) config() (config.Config, error) {
-	ttl := cmp.Or(f.ttlSeconds, config.Default().Coordination.LeaseTTLSeconds)
+func (f *options) config() (nodeconfig.Config, error) {
+	ttl := cmp.Or(f.ttlSeconds, nodeconfig.Default().Coordination.LeaseTTLSeconds)
 	flags := map[string]string{
-		config.FlagName("data_dir"): f.dataDir, config.FlagName("api.listen"): f.listen, config.FlagName("stream.listen"): f.natsListen,
-		config.FlagName("coordination.lease_ttl_seconds"): fmt.Sprint(ttl), config.FlagName("node.id"): "dev",
-		config.FlagName("stream.accept_damage"): f.acceptDamage,
+		nodeconfig.FlagName("data_dir"): f.dataDir, nodeconfig.FlagName("api.listen"): f.listen, nodeconfig.FlagName("stream.listen"): f.natsListen,
+		nodeconfig.FlagName("coordination.lease_ttl_seconds"): fmt.Sprint(ttl), nodeconfig.FlagName("node.id"): "dev",
+		nodeconfig.FlagName("stream.accept_damage"): f.acceptDamage,
 	}
 	triggers, err := f.triggers.settings(1)
 	if err != nil {
-		return config.Config{}, err
+		return nodeconfig.Config{}, err
 	}
 	for path, value := range triggers {
-		flags[config.FlagName(path)] = value
+		flags[nodeconfig.FlagName(path)] = value
 	}
 	cfg, err := loadFlags(flags)
 	if err != nil {
-		return config.Config{}, &exit.Error{Code: exit.Usage, Err: ofDev(err, f.listen)}
+		return nodeconfig.Config{}, &exitcode.Error{Code: exitcode.Usage, Err: ofDev(err, f.listen)}
 	}
 	return cfg, nil
 }
 
 // loadFlags returns the configuration that these flags set. Of the environment, only HOME counts: paths may begin with ~/.
-func loadFlags(flags map[string]string) (config.Config, error) {
-	cfg, _, err := config.Load("", []string{"HOME=" + os.Getenv("HOME")}, flags)
+func loadFlags(flags map[string]string) (nodeconfig.Config, error) {
+	cfg, _, err := nodeconfig.Load("", []string{"HOME=" + os.Getenv("HOME")}, flags)
 	return cfg, err
 }
 

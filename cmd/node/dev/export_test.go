@@ -34,7 +34,7 @@ func Hears(lines ...string) (url string, returned int) {
 }
 
 // Hiding returns what --confine-hide makes of a single node's configuration, and of the node files of a fleet.
-func Hiding(ctx context.Context, dir, hide string) (alone config.Config, files []string, err error) {
+func Hiding(ctx context.Context, dir, hide string) (alone nodeconfig.Config, files []string, err error) {
 	f := options{dataDir: dir, listen: "127.0.0.1:0", triggers: triggerOptions{hide: hide}}
 	if alone, err = f.config(); err != nil {
 		return alone, nil, err

@@ -61,23 +61,23 @@ func members(plan *fleetPlan, f fleetStart) ([]*member, error) {
 // sees what those of a fleet look like, and can start one node by hand.
 func writeFleet(dir string, plan *fleetPlan, nodes []*member, doc *roster.Document) error {
 	if err := plan.write(dir); err != nil {
-		return fmt.Errorf("data directory %s: %w", dir, plain.PathError(err))
+		return fmt.Errorf("data directory %s: %w", dir, display.PathError(err))
 	}
 	// The demo company is for a fleet's first start: what another version of this
 	// program has as one is no news to a fleet that runs.
 	_, err := os.Stat(fleetCompanyFile(dir))
 	if keep := err == nil && doc.First; !keep {
-		if err := process.WriteWhole(fleetCompanyFile(dir), doc.Text); err != nil {
-			return fmt.Errorf("data directory %s: %w", dir, plain.PathError(err))
+		if err := node.WriteWhole(fleetCompanyFile(dir), doc.Text); err != nil {
+			return fmt.Errorf("data directory %s: %w", dir, display.PathError(err))
 		}
 	}
 	for _, n := range nodes {
 		if err := os.MkdirAll(n.dir, 0o700); err != nil {
-			return fmt.Errorf("data directory %s: %w", n.dir, plain.PathError(err))
+			return fmt.Errorf("data directory %s: %w", n.dir, display.PathError(err))
 		}
 		n.gone() // a killed supervisor leaves them behind
-		if err := process.WriteWhole(n.file, []byte(n.text)); err != nil {
-			return fmt.Errorf("data directory %s: %w", n.dir, plain.PathError(err))
+		if err := node.WriteWhole(n.file, []byte(n.text)); err != nil {
+			return fmt.Errorf("data directory %s: %w", n.dir, display.PathError(err))
 		}
 	}
 	return nil
@@ -89,11 +89,11 @@ func fleetCompanyFile(dir string) string { return filepath.Join(dir, "company.ya
 func nodeFileText(plan *fleetPlan, n *member, set map[string]string, doc *roster.Document) (string, error) {
 	flags := map[string]string{}
 	for path, text := range set {
-		flags[config.FlagName(path)] = text
+		flags[nodeconfig.FlagName(path)] = text
 	}
 	cfg, err := loadFlags(flags)
 	if err != nil {
-		return "", &exit.Error{Code: exit.Usage, Err: ofDev(err, set["api.listen"])}
+		return "", &exitcode.Error{Code: exitcode.Usage, Err: ofDev(err, set["api.listen"])}
 	}
 	for i, path := range cfg.Confine.Hide { // the nodes' files work from everywhere
 		if cfg.Confine.Hide[i], err = filepath.Abs(path); err != nil {
@@ -111,7 +111,7 @@ func nodeFileText(plan *fleetPlan, n *member, set map[string]string, doc *roster
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, fleetFileHead, n.id, plan.Nodes, shellQuote(n.file))
-	err = config.Write(&b, cfg, paths, fleetFileNotes)
+	err = nodeconfig.Write(&b, cfg, paths, fleetFileNotes)
 	return b.String(), err
 }
 
@@ -142,13 +142,13 @@ var fleetFileNotes = map[string]string{
 // drops the lines by which the supervisor knows how the nodes are.
 func fleetEnviron(environ []string) []string {
 	ours := map[string]bool{}
-	for _, path := range config.Paths() {
+	for _, path := range nodeconfig.Paths() {
 		left := path == "node.labels" || strings.HasPrefix(path, "seat.") || strings.HasPrefix(path, "tracing.")
-		ours[config.EnvName(path)] = !left
+		ours[nodeconfig.EnvName(path)] = !left
 	}
 	var kept []string
 	for _, pair := range environ {
-		if name, _, _ := strings.Cut(pair, "="); !ours[name] || pair == config.EnvName("logging.level")+"=debug" {
+		if name, _, _ := strings.Cut(pair, "="); !ours[name] || pair == nodeconfig.EnvName("logging.level")+"=debug" {
 			kept = append(kept, pair)
 		}
 	}

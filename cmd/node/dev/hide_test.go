@@ -30,7 +30,7 @@ func TestConfineHideReachesEveryNode(t *testing.T) {
 			if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			cfg, _, err := config.Load(file, dev.FleetEnviron([]string{"TENURE_CONFINE__HIDE=/from/env"}), nil)
+			cfg, _, err := nodeconfig.Load(file, dev.FleetEnviron([]string{"TENURE_CONFINE__HIDE=/from/env"}), nil)
 			if err != nil || !slices.Equal(cfg.Confine.Hide, want.inFleet) {
 				t.Errorf("node %d hides %q, %v; want %q", i+1, cfg.Confine.Hide, err, want.inFleet)
 			}

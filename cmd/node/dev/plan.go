@@ -35,7 +35,7 @@ const (
 
 	// fleetTTLSeconds is the shortest that a replicated stream allows: killing a
 	// node is what such a fleet is for, and nobody wants to wait.
-	fleetTTLSeconds = config.MinReplicatedTTLSeconds
+	fleetTTLSeconds = nodeconfig.MinReplicatedTTLSeconds
 
 	fleetFile   = "fleet.json"
 	fleetFormat = 1
@@ -58,9 +58,9 @@ type fleetPlan struct {
 func checkFleetSize(n int) error {
 	switch {
 	case n == 2:
-		return exit.Usagef("--nodes 2: a log on two servers stops when either of them does; write 1, or 3 and more")
+		return exitcode.Usagef("--nodes 2: a log on two servers stops when either of them does; write 1, or 3 and more")
 	case n < 1 || n > maxFleetNodes:
-		return exit.Usagef("--nodes %d: write 1, or 3 to %d", n, maxFleetNodes)
+		return exitcode.Usagef("--nodes %d: write 1, or 3 to %d", n, maxFleetNodes)
 	}
 	return nil
 }
@@ -75,13 +75,13 @@ func checkDir(dir string, nodes int) error {
 	elsewhere := "or choose another directory: --data-dir " + shellQuote(fmt.Sprintf("%s-%d", filepath.Clean(dir), nodes))
 	switch {
 	case plan != nil && nodes == 1:
-		return exit.Usagef("%s holds a fleet of %d nodes; start it with --nodes %d, %s", dir, plan.Nodes, plan.Nodes, elsewhere)
+		return exitcode.Usagef("%s holds a fleet of %d nodes; start it with --nodes %d, %s", dir, plan.Nodes, plan.Nodes, elsewhere)
 	case plan != nil && plan.Nodes != nodes:
-		return exit.Usagef("%s holds a fleet of %d nodes, and its log is spread over them; start it with --nodes %d, %s", dir, plan.Nodes, plan.Nodes, elsewhere)
+		return exitcode.Usagef("%s holds a fleet of %d nodes, and its log is spread over them; start it with --nodes %d, %s", dir, plan.Nodes, plan.Nodes, elsewhere)
 	case plan == nil && nodes > 1:
 		for _, name := range []string{"ID", "badger", "jetstream"} {
 			if _, err := os.Lstat(filepath.Join(dir, name)); err == nil {
-				return exit.Usagef("%s holds a single node; start it without --nodes, %s", dir, elsewhere)
+				return exitcode.Usagef("%s holds a single node; start it without --nodes, %s", dir, elsewhere)
 			}
 		}
 	}
@@ -96,7 +96,7 @@ func readFleetPlan(dir string) (*fleetPlan, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, nil
 	case err != nil:
-		return nil, fmt.Errorf("data directory %s: %w", dir, plain.PathError(err))
+		return nil, fmt.Errorf("data directory %s: %w", dir, display.PathError(err))
 	}
 	var p fleetPlan
 	if err := json.Unmarshal(raw, &p); err != nil {
@@ -132,7 +132,7 @@ func (p *fleetPlan) write(dir string) error {
 	if err != nil {
 		return err
 	}
-	return process.WriteWhole(filepath.Join(dir, fleetFile), append(raw, '\n'))
+	return node.WriteWhole(filepath.Join(dir, fleetFile), append(raw, '\n'))
 }
 
 // Ports of a fleet are kept, so they are taken from below the range in which the
@@ -176,17 +176,17 @@ func (p *fleetPlan) settings(i int, dir, listen string, ttlSeconds int) (map[str
 		return nil, err
 	}
 	set := map[string]string{
-		"node.id": fleetNodeID(i), "node.roles": strings.Join(config.Roles, ","), "data_dir": filepath.Join(dir, fleetNodeID(i)),
+		"node.id": fleetNodeID(i), "node.roles": strings.Join(nodeconfig.Roles, ","), "data_dir": filepath.Join(dir, fleetNodeID(i)),
 		"stream.replicas":   strconv.Itoa(len(p.Routes)),
-		"coordination.type": config.CoordinationEmbeddedKV, "coordination.lease_ttl_seconds": strconv.Itoa(ttlSeconds),
+		"coordination.type": nodeconfig.CoordinationEmbeddedKV, "coordination.lease_ttl_seconds": strconv.Itoa(ttlSeconds),
 		"api.listen": api, "logging.format": "text", "logging.stderr": "true", // the supervisor reads the log
 	}
 	if !p.carriesLog(i) {
-		set["stream.type"] = config.StreamExternal
+		set["stream.type"] = nodeconfig.StreamExternal
 		set["stream.urls"] = p.urls("nats", p.Listen)
 		return set, nil
 	}
-	set["stream.type"] = config.StreamEmbedded
+	set["stream.type"] = nodeconfig.StreamEmbedded
 	set["stream.cluster.name"] = "dev"
 	set["stream.cluster.listen"] = p.Routes[i-1]
 	set["stream.cluster.routes"] = p.urls("nats-route", p.Routes)
@@ -207,14 +207,14 @@ func (p *fleetPlan) urls(scheme string, addrs []string) string {
 // nthListen is node i's address when node 1 has this one: the ports follow each
 // other. Port 0 takes a free one for each.
 func nthListen(flag, listen string, i int) (string, error) {
-	host, port, err := config.SplitListen(listen)
+	host, port, err := nodeconfig.SplitListen(listen)
 	switch {
 	case err != nil:
-		return "", exit.Usagef("%s %q is not host:port; write one such as 127.0.0.1:8420", flag, listen)
+		return "", exitcode.Usagef("%s %q is not host:port; write one such as 127.0.0.1:8420", flag, listen)
 	case port == 0:
 		return listen, nil
 	case port+i-1 > 65535:
-		return "", exit.Usagef("%s %s: node %d would be on port %d, and 65535 is the last", flag, listen, i, port+i-1)
+		return "", exitcode.Usagef("%s %s: node %d would be on port %d, and 65535 is the last", flag, listen, i, port+i-1)
 	}
 	return net.JoinHostPort(host, strconv.Itoa(port+i-1)), nil
 }

@@ -62,14 +62,14 @@ type fleetStart struct {
 func runFleet(ctx context.Context, f fleetStart, stdout, stderr io.Writer) error {
 	acme, err := company.Parse(f.doc.Name, f.doc.Text)
 	if err != nil {
-		return &exit.Error{Code: exit.BadConfig, Err: err}
+		return &exitcode.Error{Code: exitcode.BadConfig, Err: err}
 	}
 	lock, err := broker.LockDir(ctx, f.dir, lockWait)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = lock.Release() }()
-	if err := process.MakePrivate(f.dir, slog.New(slog.NewTextHandler(stderr, nil))); err != nil {
+	if err := node.MakePrivate(f.dir, slog.New(slog.NewTextHandler(stderr, nil))); err != nil {
 		return err
 	}
 	plan, err := readFleetPlan(f.dir)
@@ -104,7 +104,7 @@ func runFleet(ctx context.Context, f fleetStart, stdout, stderr io.Writer) error
 	if now, err := companyAt(ctx, r.nodes[0].at); err == nil {
 		acme = now // a fleet that has a company keeps it
 	}
-	lines.Within(bannerFor, func() { fmt.Fprint(stdout, r.banner(f, acme)) })
+	asyncwriter.Within(bannerFor, func() { fmt.Fprint(stdout, r.banner(f, acme)) })
 	return r.attend(ctx)
 }
 
@@ -125,7 +125,7 @@ func (r *fleetRun) start(ctx context.Context) error {
 			return err
 		}
 		if err := n.here(); err != nil {
-			return fmt.Errorf("data directory %s: %w", n.dir, plain.PathError(err))
+			return fmt.Errorf("data directory %s: %w", n.dir, display.PathError(err))
 		}
 	}
 	starting, cancel := context.WithTimeout(ctx, readyWithin)
@@ -174,7 +174,7 @@ func (n *member) awaitReady(ctx context.Context) error {
 	}
 	n.at = url
 	if err := n.serves(url); err != nil {
-		return fmt.Errorf("data directory %s: %w", n.dir, plain.PathError(err))
+		return fmt.Errorf("data directory %s: %w", n.dir, display.PathError(err))
 	}
 	api, err := client.New(url, readyAnswer)
 	if err != nil {
@@ -220,7 +220,7 @@ func companyAt(ctx context.Context, url string) (company.Company, error) {
 func (n *member) didNotStart() error {
 	err := fmt.Errorf("%s did not start: %s", n.id, n.child.how())
 	if code := n.child.cmd.ProcessState.ExitCode(); code > 0 {
-		return &exit.Error{Code: code, Err: err}
+		return &exitcode.Error{Code: code, Err: err}
 	}
 	return err
 }

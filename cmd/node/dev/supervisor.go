@@ -37,8 +37,8 @@ const (
 // supervisor alone, which then asks each process once.
 type supervisor struct {
 	out      *prefixedLines
-	lines    *lines.Writer // below out: writing waits for no reader
-	ended    chan *child   // gets each process that has ended; never blocks
+	lines    *asyncwriter.Writer // below out: writing waits for no reader
+	ended    chan *child         // gets each process that has ended; never blocks
 	children []*child
 	reading  sync.WaitGroup
 }
@@ -61,11 +61,11 @@ type child struct {
 
 func newSupervisor(out io.Writer) *supervisor {
 	runtime.LockOSThread()
-	w := lines.New(out, func(to io.Writer, lost int) error {
-		_, err := fmt.Fprintf(to, "(%s dropped: the output was not read in time)\n", plain.Count(lost, "line"))
+	w := asyncwriter.New(out, func(to io.Writer, lost int) error {
+		_, err := fmt.Fprintf(to, "(%s dropped: the output was not read in time)\n", display.Count(lost, "line"))
 		return err
 	})
-	colour := os.Getenv("NO_COLOR") == "" && plain.Terminal(out)
+	colour := os.Getenv("NO_COLOR") == "" && display.Terminal(out)
 	return &supervisor{out: &prefixedLines{w: w, colour: colour}, lines: w, ended: make(chan *child, maxChildren)}
 }
 
@@ -145,7 +145,7 @@ func (s *supervisor) stop(signals <-chan os.Signal, limit time.Duration) bool {
 		over = time.After(limit)
 	}
 	s.ask()
-	var asked process.StopRequests
+	var asked node.StopRequests
 	await := func(c *child, quiet <-chan struct{}) bool {
 		for {
 			select {

@@ -97,7 +97,7 @@ func kept(dir string, ephemeral bool) string {
 // asking is how this program is called to ask the node at url.
 func asking(url string) string {
 	call := shellQuote(os.Args[0])
-	if url != "http://"+config.Default().API.Listen {
+	if url != "http://"+nodeconfig.Default().API.Listen {
 		call += " --addr " + url
 	}
 	return call
@@ -105,7 +105,7 @@ func asking(url string) string {
 
 // companyWords is a company in a few words.
 func companyWords(c company.Company) string {
-	return fmt.Sprintf("company %s, %s", c.Name, plain.Count(len(c.AgentSeats()), "seat"))
+	return fmt.Sprintf("company %s, %s", c.Name, display.Count(len(c.AgentSeats()), "seat"))
 }
 
 // aSeat is a seat to try things on: the demo company's writer, or one that is there.

@@ -42,13 +42,13 @@ func (d *directory) enlist(added Server, old string) (err error) {
 	case i < 0 && slices.Contains(d.servers, added): // an interrupted run lacks only the folder
 		return nil
 	case old == "" && len(d.servers) >= maxServers:
-		return exit.Usagef("the fleet has five servers, and cannot have more; leave out --replica for a node that only runs seats")
+		return exitcode.Usagef("the fleet has five servers, and cannot have more; leave out --replica for a node that only runs seats")
 	case old == "":
 		err = d.checkAddress(added, routePort)
 	case i < 0:
-		return exit.Usagef("--replace: there is no server %q among %v", old, d.servers)
+		return exitcode.Usagef("--replace: there is no server %q among %v", old, d.servers)
 	case added.ID == old:
-		return exit.Usagef("--add: give the replacement an id other than %s; to move that server with its disk, use --renew --node %s", old, added)
+		return exitcode.Usagef("--add: give the replacement an id other than %s; to move that server with its disk, use --renew --node %s", old, added)
 	default:
 		leaving = d.servers[i]
 		err = checkDistinct(append(d.serversBut(old), added))
@@ -62,7 +62,7 @@ func (d *directory) enlist(added Server, old string) (err error) {
 
 func (d *directory) checkID(added Server) error {
 	if n, err := d.find(added.ID); err == nil && !n.retired {
-		return exit.Usagef("the fleet already has a node %s; choose another id, or give that node a new certificate or address with --renew --node %s", added.ID, added)
+		return exitcode.Usagef("the fleet already has a node %s; choose another id, or give that node a new certificate or address with --renew --node %s", added.ID, added)
 	}
 
 	return nil
@@ -71,10 +71,10 @@ func (d *directory) checkID(added Server) error {
 // checkAddress refuses an address that another node has. The node s uses its ports up to the offset last.
 func (d *directory) checkAddress(s Server, last int) error {
 	for _, n := range d.folders {
-		otherClient := n.ID != s.ID && n.config.Stream.Type == config.StreamExternal
+		otherClient := n.ID != s.ID && n.config.Stream.Type == nodeconfig.StreamExternal
 		overlaps := s.sameHost(n.Server) && s.Port <= n.Port && n.Port <= s.Port+last
 		if otherClient && overlaps {
-			return exit.Usagef("the node %s already has the address %s; choose another host or port", n.ID, n.addr(apiPort))
+			return exitcode.Usagef("the node %s already has the address %s; choose another host or port", n.ID, n.addr(apiPort))
 		}
 	}
 
@@ -116,7 +116,7 @@ func (d *directory) fleetLike(preferred string) (fleet, error) {
 	if !source.config.Clustered() {
 		i := slices.IndexFunc(d.folders, func(n folder) bool { return n.config.Clustered() && !n.retired })
 		if i < 0 {
-			return fleet{}, exit.Usagef("no server's %s that loads is left in %s; copy one back from its machine", nodeFile, d.dir)
+			return fleet{}, exitcode.Usagef("no server's %s that loads is left in %s; copy one back from its machine", nodeFile, d.dir)
 		}
 		source = d.folders[i]
 	}
@@ -140,9 +140,9 @@ func (d *directory) fleetLike(preferred string) (fleet, error) {
 }
 
 // clientStream returns how a node without a replica reaches the servers.
-func (f fleet) clientStream() config.StreamSection {
-	stream := config.Default().Stream
-	stream.Type = config.StreamExternal
+func (f fleet) clientStream() nodeconfig.StreamSection {
+	stream := nodeconfig.Default().Stream
+	stream.Type = nodeconfig.StreamExternal
 	stream.Prefix = f.base.Stream.Prefix
 	stream.Replicas = f.base.Stream.Replicas
 	stream.TLS.CA = caFile

@@ -37,7 +37,7 @@ func (authority keyPair) signer() (*tls.Certificate, error) {
 		}
 	}
 
-	return nil, exit.Usagef("%s is not the key of a certificate in %s; restore both from your copy of the directory", caKeyFile, caFile)
+	return nil, exitcode.Usagef("%s is not the key of a certificate in %s; restore both from your copy of the directory", caKeyFile, caFile)
 }
 
 // issue returns a new node's certificate and key. Servers are also each other's clients.
@@ -47,7 +47,7 @@ func issue(authority keyPair, s Server, now time.Time) (keyPair, error) {
 		return keyPair{}, err
 	}
 	if now.After(signer.Leaf.NotAfter) {
-		return keyPair{}, exit.Usagef("%s expired on %s; extend it first, with `tenure init DIR --renew`", caFile, signer.Leaf.NotAfter.Format(time.DateOnly))
+		return keyPair{}, exitcode.Usagef("%s expired on %s; extend it first, with `tenure init DIR --renew`", caFile, signer.Leaf.NotAfter.Format(time.DateOnly))
 	}
 
 	cert := &x509.Certificate{

@@ -80,7 +80,7 @@ func (d *directory) stageFile(path string, content []byte) error {
 }
 
 // owned returns the only keys that init changes in a node file that exists.
-func owned(c config.Config) values {
+func owned(c nodeconfig.Config) values {
 	s := c.Stream
 	return values{
 		"api.listen": {c.API.Listen}, "hooks.listen": {c.Hooks.Listen},
@@ -92,7 +92,7 @@ func owned(c config.Config) values {
 }
 
 // edit stages a node file that loads as want, and keeps the operator's edits and comments.
-func (d *directory) edit(n folder, want config.Config) error {
+func (d *directory) edit(n folder, want nodeconfig.Config) error {
 	path := d.path(n.ID, nodeFile)
 	before, err := os.ReadFile(path)
 	if err != nil || reflect.DeepEqual(n.config, want) {
@@ -101,7 +101,7 @@ func (d *directory) edit(n folder, want config.Config) error {
 
 	text := string(before)
 	have, wanted := owned(n.config), owned(want)
-	for _, key := range config.Paths() {
+	for _, key := range nodeconfig.Paths() {
 		if slices.Equal(have[key], wanted[key]) {
 			continue
 		}
@@ -110,7 +110,7 @@ func (d *directory) edit(n folder, want config.Config) error {
 		}
 		var ok bool
 		if text, ok = setKey(text, key, wanted[key]); !ok {
-			return exit.Usagef("%s: cannot change %s as it is written, so no file was changed; write it as init does, without anchors or escapes", path, key)
+			return exitcode.Usagef("%s: cannot change %s as it is written, so no file was changed; write it as init does, without anchors or escapes", path, key)
 		}
 	}
 	if err := d.stageFile(path, []byte(text)); err != nil {
@@ -122,7 +122,7 @@ func (d *directory) edit(n folder, want config.Config) error {
 		err = errors.New("it would not have the intended values")
 	}
 	if err != nil {
-		return exit.Usagef("no file was changed, because %s would be wrong afterwards: %s", path, strings.ReplaceAll(err.Error(), pending, ""))
+		return exitcode.Usagef("no file was changed, because %s would be wrong afterwards: %s", path, strings.ReplaceAll(err.Error(), pending, ""))
 	}
 
 	return nil

@@ -96,9 +96,9 @@ func (f testFleet) replace(name, old, text string) {
 	f.write(name, strings.ReplaceAll(f.files()[name], old, text))
 }
 
-func (f testFleet) config(id string) config.Config {
+func (f testFleet) config(id string) nodeconfig.Config {
 	f.t.Helper()
-	c, _, err := config.Load(filepath.Join(f.dir, id, "node.yaml"), []string{"HOME=/home/tenure"}, nil)
+	c, _, err := nodeconfig.Load(filepath.Join(f.dir, id, "node.yaml"), []string{"HOME=/home/tenure"}, nil)
 	check(f.t, err)
 
 	return c
@@ -114,7 +114,7 @@ func (f testFleet) refuses(words string, change func() (setup.Result, error)) {
 	f.t.Helper()
 	before := f.files()
 	_, err := change()
-	if exit.CodeOf(err) != exit.Usage || !strings.Contains(err.Error(), words) || strings.Contains(err.Error(), f.secret()) {
+	if exitcode.CodeOf(err) != exitcode.Usage || !strings.Contains(err.Error(), words) || strings.Contains(err.Error(), f.secret()) {
 		f.t.Errorf("got %v, want a refusal with %q", err, words)
 	}
 	if !maps.Equal(f.files(), before) {

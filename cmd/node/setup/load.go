@@ -18,7 +18,7 @@ import (
 // folder is a node's directory, as it is on the disk.
 type folder struct {
 	Server
-	config  config.Config
+	config  nodeconfig.Config
 	err     error // if its node file is missing or does not load
 	retired bool  // a server that is no longer listed, whose files are left alone
 }
@@ -37,7 +37,7 @@ func load(dir string) (*directory, error) {
 	list, err := os.ReadFile(filepath.Join(dir, serversFile))
 	entries, dirErr := os.ReadDir(dir)
 	if err := cmp.Or(err, dirErr); err != nil {
-		return nil, exit.Usagef("%w; this needs the directory that `tenure init --server` wrote. A single node has no certificates and no cluster", err)
+		return nil, exitcode.Usagef("%w; this needs the directory that `tenure init --server` wrote. A single node has no certificates and no cluster", err)
 	}
 
 	d := &directory{dir: dir}
@@ -45,12 +45,12 @@ func load(dir string) (*directory, error) {
 	for line := range strings.FieldsSeq(strings.TrimPrefix(string(list), "\ufeff")) {
 		s, err := ParseServer(line)
 		if err != nil {
-			return nil, exit.Usagef("%s: %w", d.path(serversFile), err)
+			return nil, exitcode.Usagef("%s: %w", d.path(serversFile), err)
 		}
 		d.servers, d.folders = append(d.servers, s), append(d.folders, d.readFolder(s))
 	}
 	if len(d.servers) == 0 {
-		return nil, exit.Usagef("%s is empty; write a line ID=HOST:PORT for each server", d.path(serversFile))
+		return nil, exitcode.Usagef("%s is empty; write a line ID=HOST:PORT for each server", d.path(serversFile))
 	}
 
 	for _, entry := range entries {
@@ -92,7 +92,7 @@ func (d *directory) find(id string) (folder, error) {
 		ids = append(ids, n.ID)
 	}
 
-	return folder{}, exit.Usagef("there is no node %q among %s", id, strings.Join(ids, ", "))
+	return folder{}, exitcode.Usagef("there is no node %q among %s", id, strings.Join(ids, ", "))
 }
 
 // read returns files of a node or, without an id, of the fleet.
@@ -100,7 +100,7 @@ func (d *directory) read(id string, names ...string) (_ files, err error) {
 	found := files{}
 	for _, name := range names {
 		if found[name], err = os.ReadFile(d.path(id, name)); err != nil {
-			return nil, exit.Usagef("%w; copy that file back from a machine or a backup", err)
+			return nil, exitcode.Usagef("%w; copy that file back from a machine or a backup", err)
 		}
 	}
 
@@ -108,10 +108,10 @@ func (d *directory) read(id string, names ...string) (_ files, err error) {
 }
 
 // loadNodeFile leaves a leading ~ in paths, since it stands for a home on another machine.
-func loadNodeFile(path string) (config.Config, error) {
-	c, _, err := config.Load(path, []string{"HOME=~"}, nil)
+func loadNodeFile(path string) (nodeconfig.Config, error) {
+	c, _, err := nodeconfig.Load(path, []string{"HOME=~"}, nil)
 	if err != nil {
-		return config.Config{}, err
+		return nodeconfig.Config{}, err
 	}
 	c.File = ""
 
@@ -122,7 +122,7 @@ func (d *directory) readFolder(s Server) folder {
 	file := d.path(s.ID, nodeFile)
 	c, err := loadNodeFile(file)
 	if err != nil { // its text may quote a line with the secret
-		err = exit.Usagef("%s is missing or does not load; copy it back from its machine, or see what `tenure config check --config %[1]s` says", file)
+		err = exitcode.Usagef("%s is missing or does not load; copy it back from its machine, or see what `tenure config check --config %[1]s` says", file)
 	}
 
 	return folder{Server: s, config: c, err: err}
@@ -132,8 +132,8 @@ func (d *directory) readFolder(s Server) folder {
 // last word.
 func (d *directory) readUnlisted(id string) folder {
 	n := d.readFolder(Server{ID: id})
-	n.retired = n.err == nil && n.config.Stream.Type != config.StreamExternal
-	n.Host, n.Port, _ = config.SplitListen(n.config.API.Listen) // it is valid if the file loads
+	n.retired = n.err == nil && n.config.Stream.Type != nodeconfig.StreamExternal
+	n.Host, n.Port, _ = nodeconfig.SplitListen(n.config.API.Listen) // it is valid if the file loads
 
 	text, _ := os.ReadFile(d.path(id, certFile)) // a renewal says that it is missing
 	switch cert := firstCertificate(text); {
@@ -149,7 +149,7 @@ func (d *directory) readUnlisted(id string) folder {
 
 // storeKeys reads the archive's key and the buckets' credentials, if they are in a node's directory. The operator may
 // keep them on the node's machine alone, so a missing one is no error.
-func storeKeys(dir string, c config.Config) files {
+func storeKeys(dir string, c nodeconfig.Config) files {
 	found := files{}
 	for _, name := range []string{c.Archive.KeyFile, c.S3.CredentialsFile} {
 		if !filepath.IsLocal(name) {

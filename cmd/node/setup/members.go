@@ -37,9 +37,9 @@ func parseLink(text string) link {
 func (l link) String() string { return l.scheme + l.login + l.addr + l.rest }
 
 // linksOf returns a copy, which c now has, of the routes or URLs in c. It also returns the port that they lead to.
-func linksOf(c *config.Config) (links *[]string, offset int) {
+func linksOf(c *nodeconfig.Config) (links *[]string, offset int) {
 	links, offset = &c.Stream.Cluster.Routes, routePort
-	if c.Stream.Type == config.StreamExternal {
+	if c.Stream.Type == nodeconfig.StreamExternal {
 		links, offset = &c.Stream.URLs, clientPort
 	}
 	*links = slices.Clone(*links)
@@ -49,7 +49,7 @@ func linksOf(c *config.Config) (links *[]string, offset int) {
 
 // redirect returns c with the server to in the place of from. A zero from adds a server, and a zero to removes one.
 // It reports false if c has a link to neither, as when the operator has put a proxy between them.
-func redirect(c config.Config, from, to Server) (_ config.Config, found bool) {
+func redirect(c nodeconfig.Config, from, to Server) (_ nodeconfig.Config, found bool) {
 	links, offset := linksOf(&c)
 	index := func(s Server) int {
 		return slices.IndexFunc(*links, func(text string) bool { return strings.EqualFold(parseLink(text).addr, s.addr(offset)) })
@@ -73,9 +73,9 @@ func redirect(c config.Config, from, to Server) (_ config.Config, found bool) {
 }
 
 // rebind returns the settings of a node that moves. Only what is bound to its old address or ports changes.
-func rebind(c config.Config, from, to Server) config.Config {
+func rebind(c nodeconfig.Config, from, to Server) nodeconfig.Config {
 	move := func(listen string, oldPort, newPort int) string {
-		host, port, err := config.SplitListen(listen)
+		host, port, err := nodeconfig.SplitListen(listen)
 		if err != nil { // it is not set
 			return listen
 		}
@@ -152,7 +152,7 @@ func Remove(dir, id string) (Result, error) {
 		case d.index(id) < 0:
 			return err
 		case len(d.servers) <= minServers:
-			return exit.Usagef("a fleet needs three servers; to put another in the place of %s, use --add ID=HOST --replace %[1]s", id)
+			return exitcode.Usagef("a fleet needs three servers; to put another in the place of %s, use --add ID=HOST --replace %[1]s", id)
 		}
 
 		return d.changeServer(n.Server, Server{})

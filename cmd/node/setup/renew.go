@@ -46,7 +46,7 @@ func (d *directory) choose(text string) (folder, error) {
 	case err != nil || n.err != nil:
 		return n, cmp.Or(err, n.err)
 	case n.retired:
-		return n, exit.Usagef("--node: %s is not in %s, so it is no longer a server of the fleet", n.ID, serversFile)
+		return n, exitcode.Usagef("--node: %s is not in %s, so it is no longer a server of the fleet", n.ID, serversFile)
 	case !moves:
 		return n, nil
 	}
@@ -74,7 +74,7 @@ func (d *directory) extendAuthority(now time.Time) (signer *tls.Certificate, ext
 		return nil, nil, err
 	}
 	if signer.Leaf.CheckSignatureFrom(signer.Leaf) != nil {
-		return nil, nil, exit.Usagef("another authority has issued the one in %s; get new certificates from there", caFile)
+		return nil, nil, exitcode.Usagef("another authority has issued the one in %s; get new certificates from there", caFile)
 	}
 
 	if extended, err = sign(*signer.Leaf, signer, now); err != nil {
@@ -101,7 +101,7 @@ func (d *directory) renewNode(n folder, signer *tls.Certificate, authority []byt
 	cert := firstCertificate(have[certFile])
 	switch {
 	case cert == nil:
-		return exit.Usagef("%s has no certificate; copy it back from the node's machine", certPath)
+		return exitcode.Usagef("%s has no certificate; copy it back from the node's machine", certPath)
 	case cert.CheckSignatureFrom(signer.Leaf) != nil:
 		d.warnf("%s is from another authority, and was not changed; get a new certificate for %s from there", certPath, n.Host)
 		return nil

@@ -13,7 +13,7 @@ import (
 // secrets is what a server's file has: the secret of its routes, next_secret and old_secret.
 type secrets struct{ used, next, old string }
 
-func secretsOf(cluster config.ClusterSection) secrets {
+func secretsOf(cluster nodeconfig.ClusterSection) secrets {
 	_, used := cluster.Secret()
 	return secrets{used, cluster.NextSecret, cluster.OldSecret}
 }
@@ -55,7 +55,7 @@ func nextRotation(nodes []folder, fresh string) rotation {
 }
 
 // apply returns c after the step. It reports false if c is neither just before the step nor just after it.
-func (r rotation) apply(c config.Config) (_ config.Config, fits bool) {
+func (r rotation) apply(c nodeconfig.Config) (_ nodeconfig.Config, fits bool) {
 	before, after := r.after(r.step-1), r.after(r.step)
 	fits = true
 	if c.Clustered() {
@@ -66,7 +66,7 @@ func (r rotation) apply(c config.Config) (_ config.Config, fits bool) {
 
 	links, _ := linksOf(&c)
 	for i, text := range *links {
-		user, secret := config.ClusterSection{Routes: []string{text}}.Secret()
+		user, secret := nodeconfig.ClusterSection{Routes: []string{text}}.Secret()
 		if user != r.user || secret == after.used { // another user is the operator's own, as for a proxy
 			continue
 		}
@@ -92,7 +92,7 @@ func (d *directory) rotate() error {
 		case n.retired:
 			d.warnf("%s is not in %s, and does not get the new secret; if that server is gone, use --remove %[1]s", n.ID, serversFile)
 		case d.index(n.ID) >= 0 && secretsOf(n.config.Stream.Cluster).used == "":
-			return exit.Usagef("%s has no secret in its routes; copy the file back from its machine", d.path(n.ID, nodeFile))
+			return exitcode.Usagef("%s has no secret in its routes; copy the file back from its machine", d.path(n.ID, nodeFile))
 		}
 	}
 
@@ -101,7 +101,7 @@ func (d *directory) rotate() error {
 	for _, n := range d.members() {
 		want, fits := r.apply(n.config)
 		if !fits {
-			return exit.Usagef("the secrets in %s do not fit those of the other nodes, so no file was changed; copy the node files back from their machines", d.path(n.ID, nodeFile))
+			return exitcode.Usagef("the secrets in %s do not fit those of the other nodes, so no file was changed; copy the node files back from their machines", d.path(n.ID, nodeFile))
 		}
 		if err := d.edit(n, want); err != nil {
 			return err

@@ -38,18 +38,18 @@ func ParseServer(text string) (Server, error) { return parseServer(text, default
 func parseServer(text string, portIfNone int) (Server, error) {
 	id, addr, ok := strings.Cut(text, "=")
 	if !ok {
-		return Server{}, exit.Usagef("%q is not ID=HOST[:PORT]; write one such as node-1=10.0.0.1", text)
+		return Server{}, exitcode.Usagef("%q is not ID=HOST[:PORT]; write one such as node-1=10.0.0.1", text)
 	}
 	s := Server{ID: strings.TrimSpace(id), Host: strings.ToLower(strings.TrimSpace(addr)), Port: portIfNone}
 	if err := events.ValidHandle(s.ID); err != nil {
-		return Server{}, exit.Usagef("the id in %q: %w", text, err)
+		return Server{}, exitcode.Usagef("the id in %q: %w", text, err)
 	}
 	if strings.Contains(s.Host, "/") {
-		return Server{}, exit.Usagef("%q: write the host without a scheme or a path", text)
+		return Server{}, exitcode.Usagef("%q: write the host without a scheme or a path", text)
 	}
 	if host, port, err := net.SplitHostPort(s.Host); err == nil {
 		if s.Port, err = strconv.Atoi(port); err != nil || s.Port < 1 || s.Port > 65535-routePort {
-			return Server{}, exit.Usagef("%q: write a port from 1 to %d; the server also uses the next two", text, 65535-routePort)
+			return Server{}, exitcode.Usagef("%q: write a port from 1 to %d; the server also uses the next two", text, 65535-routePort)
 		}
 		s.Host = host
 	} else if strings.HasPrefix(s.Host, "[") && strings.HasSuffix(s.Host, "]") {
@@ -60,7 +60,7 @@ func parseServer(text string, portIfNone int) (Server, error) {
 	case err == nil && !ip.Unmap().IsUnspecified() && !ip.IsMulticast() && ip.Zone() == "":
 		s.Host = ip.Unmap().String()
 	case len(s.Host) > 253 || !hostName.MatchString(s.Host):
-		return Server{}, exit.Usagef("%q: write the host name or IP address at which the other servers reach this one", text)
+		return Server{}, exitcode.Usagef("%q: write the host name or IP address at which the other servers reach this one", text)
 	}
 	return s, nil
 }
@@ -101,9 +101,9 @@ func checkDistinct(servers []Server) error {
 		for _, a := range servers[:i] {
 			switch {
 			case a.ID == b.ID:
-				return exit.Usagef("two servers have the id %s; give each its own", a.ID)
+				return exitcode.Usagef("two servers have the id %s; give each its own", a.ID)
 			case a.sameHost(b) && max(a.Port-b.Port, b.Port-a.Port) <= routePort:
-				return exit.Usagef("%s and %s overlap: each server uses its port and the next two", a, b)
+				return exitcode.Usagef("%s and %s overlap: each server uses its port and the next two", a, b)
 			}
 		}
 	}

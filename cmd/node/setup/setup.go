@@ -63,7 +63,7 @@ type Node struct {
 // fleet is what all nodes have in common.
 type fleet struct {
 	servers         []Server // none for a single node
-	base            config.Config
+	base            nodeconfig.Config
 	secret          *url.Userinfo
 	authority       keyPair
 	company, tokens []byte
@@ -78,13 +78,13 @@ type files map[string][]byte
 // If the company names secrets, the nodes get a secrets.dir.
 func Init(dir string, servers []Server, company []byte, now time.Time, secrets ...string) (Result, error) {
 	if n := len(servers); n != 0 && n != 3 && n != 5 {
-		return Result{}, exit.Usagef("got %s; name 3 or 5, or none for a single node", plain.Count(n, "server"))
+		return Result{}, exitcode.Usagef("got %s; name 3 or 5, or none for a single node", display.Count(n, "server"))
 	}
 	if err := errors.Join(checkDistinct(servers), checkEmpty(dir)); err != nil {
 		return Result{}, err
 	}
 	token := rand.Text()
-	f := fleet{servers: servers, base: config.Default(), company: company, secrets: secrets, tokens: []byte("admin:" + token + " admin\n")}
+	f := fleet{servers: servers, base: nodeconfig.Default(), company: company, secrets: secrets, tokens: []byte("admin:" + token + " admin\n")}
 	f.base.API.Tokens = tokensFile
 	f.base.Company.KeepApplied = true
 	if len(secrets) > 0 {
@@ -101,7 +101,7 @@ func Init(dir string, servers []Server, company []byte, now time.Time, secrets .
 	}
 	f.secret = url.UserPassword("node", rand.Text())
 	f.base.Stream.Cluster.Name, f.base.Stream.Replicas = "tenure", len(servers)
-	f.base.Coordination.Type = config.CoordinationEmbeddedKV
+	f.base.Coordination.Type = nodeconfig.CoordinationEmbeddedKV
 	out[caFile], out[caKeyFile], out[serversFile] = f.authority.cert, f.authority.key, f.list()
 	return f.write(dir, out, now, servers...)
 }
@@ -109,11 +109,11 @@ func Init(dir string, servers []Server, company []byte, now time.Time, secrets .
 func checkEmpty(dir string) error {
 	switch entries, err := os.ReadDir(dir); {
 	case dir == "":
-		return exit.Usagef("the directory's name is empty")
+		return exitcode.Usagef("the directory's name is empty")
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
-		return exit.Usagef("%s: %w; name a new or empty directory", dir, plain.PathError(err))
+		return exitcode.Usagef("%s: %w; name a new or empty directory", dir, display.PathError(err))
 	case len(entries) > 0:
-		return exit.Usagef("%s is not empty, and nothing in it is overwritten; choose another name", dir)
+		return exitcode.Usagef("%s is not empty, and nothing in it is overwritten; choose another name", dir)
 	}
 	return nil
 }
@@ -129,19 +129,19 @@ func (f fleet) route(s Server) string {
 	return (&url.URL{Scheme: "nats-route", User: f.secret, Host: s.addr(routePort)}).String()
 }
 
-func (f fleet) config(s Server) config.Config {
+func (f fleet) config(s Server) nodeconfig.Config {
 	c := f.base
 	c.Node.ID, c.API.Listen = s.ID, s.listen(apiPort)
 	if len(f.servers) == 0 {
 		return c
 	}
-	c.API.TLS = config.TLSSection{Cert: certFile, Key: keyFile}
+	c.API.TLS = nodeconfig.TLSSection{Cert: certFile, Key: keyFile}
 	if !slices.Contains(f.servers, s) {
 		c.Stream = f.clientStream()
 		return c
 	}
 
-	c.Stream.TLS = config.StreamTLSSection{Cert: certFile, Key: keyFile, CA: caFile}
+	c.Stream.TLS = nodeconfig.StreamTLSSection{Cert: certFile, Key: keyFile, CA: caFile}
 	c.Stream.Listen, c.Stream.Cluster.Listen, c.Stream.Cluster.Routes = s.listen(clientPort), s.listen(routePort), nil
 	// Mail instructs agents, so other machines must not be able to send it anonymously by default.
 	c.Stream.RequireSecret = c.Stream.RequireSecret || !s.ip().IsLoopback()
@@ -153,10 +153,10 @@ func (f fleet) config(s Server) config.Config {
 }
 
 // render returns a node file with the main keys and all that differ from their defaults.
-func render(c config.Config) []byte {
-	yaml := func(c config.Config, paths ...string) []byte {
+func render(c nodeconfig.Config) []byte {
+	yaml := func(c nodeconfig.Config, paths ...string) []byte {
 		var b bytes.Buffer
-		_ = config.Write(&b, c, paths, map[string]string{ // a buffer does not fail
+		_ = nodeconfig.Write(&b, c, paths, map[string]string{ // a buffer does not fail
 			"company.keep_applied": "a restart ignores a company file that lacks changes which somebody has applied",
 
 			"node.id":       "never change it",
@@ -172,7 +172,7 @@ func render(c config.Config) []byte {
 		c.Secrets.Dir = ""
 	}
 
-	changed := slices.DeleteFunc(config.Paths(), func(path string) bool { return bytes.Equal(yaml(c, path), yaml(config.Default(), path)) })
+	changed := slices.DeleteFunc(nodeconfig.Paths(), func(path string) bool { return bytes.Equal(yaml(c, path), yaml(nodeconfig.Default(), path)) })
 	text = append(text, yaml(c, append(changed, "node.id", "data_dir", "api.listen")...)...)
 	if c.Archive.Store == "" && c.Backup.Store == "" {
 		text = append(text, storesExample...)

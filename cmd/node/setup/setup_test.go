@@ -31,7 +31,7 @@ var spellings = map[string]string{
 func TestParseServer(t *testing.T) {
 	for text, want := range spellings {
 		got, err := setup.ParseServer(text)
-		if want == "" && exit.CodeOf(err) != exit.Usage || want != "" && got.String() != want {
+		if want == "" && exitcode.CodeOf(err) != exitcode.Usage || want != "" && got.String() != want {
 			t.Errorf("%q: got %v, %v; want %q", text, got, err, want)
 		}
 	}
@@ -71,7 +71,7 @@ func TestRefusalsWriteNothing(t *testing.T) {
 	for _, list := range []string{"a=h", "a=h b=i c=j d=k", "a=h b=i a=j", "a=h b=i c=H", "a=h b=i c=h:8422", "a=localhost b=i c=127.0.0.1"} {
 		dir := filepath.Join(t.TempDir(), "fleet")
 		_, err := setup.Init(dir, servers(t, list), nil, now)
-		if _, missing := os.Stat(dir); exit.CodeOf(err) != exit.Usage || missing == nil {
+		if _, missing := os.Stat(dir); exitcode.CodeOf(err) != exitcode.Usage || missing == nil {
 			t.Errorf("%s: got %v, and of the directory %v", list, err, missing)
 		}
 	}
@@ -82,11 +82,11 @@ func TestInitAndReplace(t *testing.T) {
 	dir, all := t.TempDir(), servers(t, "007=h:842 null=h:8440 node-0=fd00::1 true=192.0.2.1 1e3=localhost")
 	_, err := setup.Init(dir, all, nil, now)
 	check(t, err)
-	if _, err := setup.Init(dir, nil, nil, now); exit.CodeOf(err) != exit.Usage {
+	if _, err := setup.Init(dir, nil, nil, now); exitcode.CodeOf(err) != exitcode.Usage {
 		t.Errorf("an occupied directory: got %v", err)
 	}
 	for added, old := range map[string]string{"f=new": "nobody", "007=new": "007", "true=new": "007", "f=h:8441": "007"} {
-		if _, err := setup.AddServer(dir, old, servers(t, added)[0], now); exit.CodeOf(err) != exit.Usage {
+		if _, err := setup.AddServer(dir, old, servers(t, added)[0], now); exitcode.CodeOf(err) != exitcode.Usage {
 			t.Errorf("%s for %s: got %v", added, old, err)
 		}
 	}
@@ -99,7 +99,7 @@ func TestInitAndReplace(t *testing.T) {
 	var routes []string
 	for _, s := range all {
 		t.Chdir(filepath.Join(dir, s.ID))
-		c, _, err := config.Load("node.yaml", nil, nil)
+		c, _, err := nodeconfig.Load("node.yaml", nil, nil)
 		check(t, err)
 		if routes == nil {
 			routes = c.Stream.Cluster.Routes
@@ -150,7 +150,7 @@ func TestStoresExampleLoads(t *testing.T) {
 	if key, err := os.ReadFile(filepath.Join(dir, "d", "archive.key")); string(key) != "key" {
 		t.Errorf("the replacement's key is %q: %v", key, err)
 	}
-	c, _, err := config.Load(result.Nodes[0].Config, nil, nil)
+	c, _, err := nodeconfig.Load(result.Nodes[0].Config, nil, nil)
 	check(t, err)
 	if c.Archive.Store == "" || c.Backup.Store == "" || c.S3.URL == "" {
 		t.Errorf("got %+v, %+v and %+v, want all three set", c.Archive, c.Backup, c.S3)
@@ -171,16 +171,16 @@ func TestAddWritesANodeWithoutAReplica(t *testing.T) {
 		t.Fatalf("got %+v and %v, want the folder of secrets named", added, err)
 	}
 	for _, taken := range servers(t, "a=new d=new e=h:8421 f=k") {
-		if _, err := setup.Add(dir, taken, now); exit.CodeOf(err) != exit.Usage {
+		if _, err := setup.Add(dir, taken, now); exitcode.CodeOf(err) != exitcode.Usage {
 			t.Errorf("%s: got %v, want a refusal", taken, err)
 		}
 	}
 
 	_, err = setup.AddServer(dir, "c", servers(t, "e=l")[0], now)
 	check(t, err)
-	server, _, err := config.Load(made.Nodes[0].Config, nil, nil)
+	server, _, err := nodeconfig.Load(made.Nodes[0].Config, nil, nil)
 	check(t, err)
-	client, _, err := config.Load(added.Nodes[0].Config, nil, nil)
+	client, _, err := nodeconfig.Load(added.Nodes[0].Config, nil, nil)
 	check(t, err)
 
 	_, secret := server.Stream.Cluster.Secret()

@@ -1,4 +1,4 @@
-package openai_test
+package llm_test
 
 import (
 	"context"
@@ -61,8 +61,8 @@ func TestAnswer(t *testing.T) {
 			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				var asked struct {
 					Model    string
-					Messages []openai.ChatMessage
-					Tools    []struct{ Function openai.Function }
+					Messages []llm.ChatMessage
+					Tools    []struct{ Function llm.Function }
 				}
 				err := json.NewDecoder(r.Body).Decode(&asked)
 				if err != nil || asked.Model != "m" || len(asked.Messages) != 1 || len(asked.Tools) != 1 || asked.Tools[0].Function.Name != "recall" {
@@ -72,8 +72,8 @@ func TestAnswer(t *testing.T) {
 				_, _ = w.Write([]byte(c.answer))
 			}))
 			defer server.Close()
-			chat := openai.Chat{Endpoint: openai.Endpoint{URL: server.URL + "?key=s3cret", Model: "m", Key: func() string { return "s3cret" }}}
-			m, err := chat.Answer(t.Context(), []openai.ChatMessage{{Role: openai.User, Content: "Hi."}}, []openai.Function{{Name: "recall"}})
+			chat := llm.Chat{Endpoint: llm.Endpoint{URL: server.URL + "?key=s3cret", Model: "m", Key: func() string { return "s3cret" }}}
+			m, err := chat.Answer(t.Context(), []llm.ChatMessage{{Role: llm.User, Content: "Hi."}}, []llm.Function{{Name: "recall"}})
 			got := m.Content
 			for _, call := range m.Calls {
 				got += call.ID
@@ -81,7 +81,7 @@ func TestAnswer(t *testing.T) {
 			if err != nil {
 				got = err.Error()
 			}
-			if !strings.Contains(got, c.want) || strings.Contains(got, "s3cret") || errors.As(err, new(*openai.LaterError)) != c.later {
+			if !strings.Contains(got, c.want) || strings.Contains(got, "s3cret") || errors.As(err, new(*llm.LaterError)) != c.later {
 				t.Errorf("got %q, %v; want %q", got, err, c.want)
 			}
 		})
@@ -113,9 +113,9 @@ func TestRefusedWithStatus200(t *testing.T) {
 		`{"code":1302,"message":"too many at once"}`:                false,
 		`{"code":401,"message":"no such key"}`:                      true,
 	} {
-		chat := openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint(func([]byte) string { return `{"error":` + failure + `}` })}}}
+		chat := llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint(func([]byte) string { return `{"error":` + failure + `}` })}}}
 		_, err := chat.Answer(t.Context(), nil, nil)
-		if later := (*openai.LaterError)(nil); !errors.As(err, &later) || later.Refused != want {
+		if later := (*llm.LaterError)(nil); !errors.As(err, &later) || later.Refused != want {
 			t.Errorf("%s: got %v; want it refused: %t", failure, err, want)
 		}
 	}
@@ -135,7 +135,7 @@ func TestAnswerGoesBackWhole(t *testing.T) {
 		},
 	} {
 		var read struct{ Messages []json.RawMessage }
-		chat := openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint(func(question []byte) string {
+		chat := llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint(func(question []byte) string {
 			if err := json.Unmarshal(question, &read); err != nil {
 				t.Error(err)
 			}
@@ -146,7 +146,7 @@ func TestAnswerGoesBackWhole(t *testing.T) {
 			m.Calls[i].Function.Arguments = "{}"
 		}
 		if err == nil {
-			_, err = chat.Answer(t.Context(), []openai.ChatMessage{m}, nil)
+			_, err = chat.Answer(t.Context(), []llm.ChatMessage{m}, nil)
 		}
 		if err != nil || len(read.Messages) != 1 || string(read.Messages[0]) != c.reads {
 			t.Errorf("it read %s, %v\nwant %s", read.Messages, err, c.reads)
@@ -160,20 +160,20 @@ func TestAnswerGoesBackPlain(t *testing.T) {
 	t.Parallel()
 	var questions []string
 	refuses := `property 'reasoning' is unsupported`
-	chat := openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint(func(question []byte) string {
+	chat := llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint(func(question []byte) string {
 		questions = append(questions, string(question))
 		if strings.Contains(string(question), `"reasoning"`) || strings.Contains(string(question), "too long") {
 			return `{"error":{"code":400,"message":"` + refuses + `"}}`
 		}
 		return `{"choices":[{"message":{"content":"Hello.","reasoning":"Hm."}}]}`
 	})}}}
-	var said []openai.ChatMessage
+	var said []llm.ChatMessage
 	for _, asked := range []int{1, 3, 4, 5} { // in all
 		m, err := chat.Answer(t.Context(), said, nil)
 		if err != nil || m.Content != "Hello." || len(questions) != asked {
 			t.Fatalf("after %d questions, of %d: %q, %v", len(questions), asked, m.Content, err)
 		}
-		said = append(said, m, openai.ChatMessage{Role: openai.User, Content: "Hi."})
+		said = append(said, m, llm.ChatMessage{Role: llm.User, Content: "Hi."})
 	}
 	if last := questions[len(questions)-1]; !strings.Contains(last, `{"role":"assistant","content":"Hello."}`) {
 		t.Errorf("it read %s", last)
@@ -182,8 +182,8 @@ func TestAnswerGoesBackPlain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = chat.Answer(t.Context(), []openai.ChatMessage{m, {Role: openai.User, Content: "too long"}}, nil)
-	if err == nil || strings.Count(err.Error(), refuses) != 2 || errors.As(err, new(*openai.LaterError)) || len(questions) != 8 {
+	_, err = chat.Answer(t.Context(), []llm.ChatMessage{m, {Role: llm.User, Content: "too long"}}, nil)
+	if err == nil || strings.Count(err.Error(), refuses) != 2 || errors.As(err, new(*llm.LaterError)) || len(questions) != 8 {
 		t.Errorf("after %d questions: %v", len(questions), err)
 	}
 }
@@ -193,9 +193,9 @@ func TestAnswerGoesBackPlain(t *testing.T) {
 func TestAnswerTakesItsTime(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		chat := openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint(func([]byte) string { return "" })}}}
+		chat := llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: endpoint(func([]byte) string { return "" })}}}
 		began := time.Now()
-		if _, err := chat.Answer(t.Context(), nil, nil); !errors.As(err, new(*openai.LaterError)) || time.Since(began) != 5*time.Minute {
+		if _, err := chat.Answer(t.Context(), nil, nil); !errors.As(err, new(*llm.LaterError)) || time.Since(began) != 5*time.Minute {
 			t.Errorf("after %v: %v", time.Since(began), err)
 		}
 		chat.Client.Transport = endpoint(func([]byte) string {
@@ -215,9 +215,9 @@ func TestAnswerOfNobody(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewServer(nil)
 	server.Close()
-	chat := openai.Chat{Endpoint: openai.Endpoint{URL: server.URL + "/chat?key=s3cret", Model: "m"}}
+	chat := llm.Chat{Endpoint: llm.Endpoint{URL: server.URL + "/chat?key=s3cret", Model: "m"}}
 	_, err := chat.Answer(t.Context(), nil, nil)
-	if !errors.As(err, new(*openai.LaterError)) || !strings.Contains(err.Error(), server.URL+"/chat: ") || strings.Contains(err.Error(), "s3cret") {
+	if !errors.As(err, new(*llm.LaterError)) || !strings.Contains(err.Error(), server.URL+"/chat: ") || strings.Contains(err.Error(), "s3cret") {
 		t.Errorf("got %v", err)
 	}
 }

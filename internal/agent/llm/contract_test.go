@@ -1,4 +1,4 @@
-package openai_test
+package llm_test
 
 import (
 	"context"
@@ -18,10 +18,10 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/llm/modeltest"
 )
 
-var apis = []openai.API{openai.ChatCompletions, openai.Responses, openai.Anthropic}
+var apis = []llm.API{llm.ChatCompletions, llm.Responses, llm.Anthropic}
 
 // eachAPI runs a test for each protocol.
-func eachAPI(t *testing.T, test func(*testing.T, openai.API)) {
+func eachAPI(t *testing.T, test func(*testing.T, llm.API)) {
 	t.Parallel()
 	for _, api := range apis {
 		t.Run(string(api), func(t *testing.T) {
@@ -33,7 +33,7 @@ func eachAPI(t *testing.T, test func(*testing.T, openai.API)) {
 
 // eachForm is eachAPI for a provider that streams, and for one that does not.
 func eachForm(t *testing.T, script func(modeltest.Request) modeltest.Answer, test func(*testing.T, *modeltest.Server)) {
-	eachAPI(t, func(t *testing.T, api openai.API) {
+	eachAPI(t, func(t *testing.T, api llm.API) {
 		for _, plain := range []bool{false, true} {
 			t.Run(fmt.Sprint("plain=", plain), func(t *testing.T) {
 				s := modeltest.New(api, script)
@@ -48,17 +48,17 @@ func always(a modeltest.Answer) func(modeltest.Request) modeltest.Answer {
 	return func(modeltest.Request) modeltest.Answer { return a }
 }
 
-func opening() []openai.ChatMessage {
-	return []openai.ChatMessage{{Role: openai.System, Content: "Help."}, {Role: openai.User, Content: "Where is my order?"}}
+func opening() []llm.ChatMessage {
+	return []llm.ChatMessage{{Role: llm.System, Content: "Help."}, {Role: llm.User, Content: "Where is my order?"}}
 }
 
-var shopTools = []openai.Function{
+var shopTools = []llm.Function{
 	{Name: "order", Description: "Finds an order.", Parameters: json.RawMessage(`{"type":"object","properties":{"id":{"type":"integer"}}}`)},
 	{Name: "hours", Description: "Says when we are open.", Parameters: json.RawMessage(`{"type":"object","properties":{}}`)},
 }
 
 // round has the model answer, and returns the conversation with that answer and a result for each of its calls.
-func round(t *testing.T, chat *openai.Chat, said []openai.ChatMessage, images ...openai.Image) []openai.ChatMessage {
+func round(t *testing.T, chat *llm.Chat, said []llm.ChatMessage, images ...llm.Image) []llm.ChatMessage {
 	t.Helper()
 	m, err := chat.Answer(t.Context(), said, shopTools)
 	if err != nil {
@@ -66,13 +66,13 @@ func round(t *testing.T, chat *openai.Chat, said []openai.ChatMessage, images ..
 	}
 	said = append(slices.Clone(said), m)
 	for _, call := range m.Calls {
-		said = append(said, openai.ChatMessage{Role: openai.Tool, CallID: call.ID, Content: "result of " + call.Function.Arguments, Images: images})
+		said = append(said, llm.ChatMessage{Role: llm.Tool, CallID: call.ID, Content: "result of " + call.Function.Arguments, Images: images})
 	}
 	return said
 }
 
 // stored returns a conversation as a job gives it back.
-func stored(t *testing.T, said []openai.ChatMessage) (back []openai.ChatMessage) {
+func stored(t *testing.T, said []llm.ChatMessage) (back []llm.ChatMessage) {
 	t.Helper()
 	text, err := json.Marshal(said)
 	if err == nil {
@@ -97,9 +97,9 @@ func lastRequest(t *testing.T, s *modeltest.Server, refusals int) modeltest.Requ
 // resultsIn checks that each result in a request belongs to its call, and returns their number.
 func resultsIn(t *testing.T, r modeltest.Request) (n int) {
 	t.Helper()
-	var calls []openai.FunctionCall
+	var calls []llm.FunctionCall
 	for _, m := range r.Messages {
-		if calls = append(calls, m.Calls...); m.Role == openai.Tool {
+		if calls = append(calls, m.Calls...); m.Role == llm.Tool {
 			if m.CallID != calls[n].ID || !strings.HasPrefix(m.Content, "result of "+calls[n].Function.Arguments) {
 				t.Errorf("the call %+v has the result %+v", calls[n], m)
 			}
@@ -122,7 +122,7 @@ func TestContractText(t *testing.T) {
 	const text = "Größe: 42 €,\n\n\"data: [DONE]\" and \"error\" 😀"
 	eachForm(t, always(modeltest.Answer{Text: text, Thinking: "The floor is 310."}), func(t *testing.T, s *modeltest.Server) {
 		m, err := s.Chat("m").Answer(t.Context(), opening(), nil)
-		if err != nil || m.Role != openai.Assistant || m.Content != text || len(m.Calls) != 0 || *m.Usage != modeltest.Usage {
+		if err != nil || m.Role != llm.Assistant || m.Content != text || len(m.Calls) != 0 || *m.Usage != modeltest.Usage {
 			t.Fatalf("got %+v with %+v, %v", m, m.Usage, err)
 		}
 		if r := lastRequest(t, s, 0); r.Model != "m" || r.System != "Help." || r.Last().Content != "Where is my order?" || r.Body["stream"] != true {
@@ -160,7 +160,7 @@ func TestContractCalls(t *testing.T) {
 func TestContractReasoningSurvivesCallsAndResumes(t *testing.T) {
 	eachForm(t, thinksAndCalls, func(t *testing.T, s *modeltest.Server) {
 		said := round(t, s.Chat("m"), round(t, s.Chat("m"), opening()))
-		said = append(stored(t, said), openai.ChatMessage{Role: openai.Assistant, Content: "Waiting."}, openai.ChatMessage{Role: openai.User, Content: "Approved."})
+		said = append(stored(t, said), llm.ChatMessage{Role: llm.Assistant, Content: "Waiting."}, llm.ChatMessage{Role: llm.User, Content: "Approved."})
 		round(t, s.Chat("m"), stored(t, round(t, s.Chat("m"), said)))
 		r := lastRequest(t, s, 0)
 		if want := []string{"m thinks <0> …", "m thinks <1> …", "m thinks <2> …"}; !slices.Equal(r.Thinking, want) || resultsIn(t, r) != 6 {
@@ -172,10 +172,10 @@ func TestContractReasoningSurvivesCallsAndResumes(t *testing.T) {
 // TestContractEditedAnswer: the text and the calls of an answer count as its caller has left them.
 func TestContractEditedAnswer(t *testing.T) {
 	eachForm(t, thinksAndCalls, func(t *testing.T, s *modeltest.Server) {
-		for _, edit := range []func(*openai.ChatMessage){
-			func(m *openai.ChatMessage) { m.Calls[0].Function.Arguments = `{"shortened":"…"}` },
-			func(m *openai.ChatMessage) { m.Content = "Edited." },
-			func(m *openai.ChatMessage) { m.Calls = m.Calls[:1] },
+		for _, edit := range []func(*llm.ChatMessage){
+			func(m *llm.ChatMessage) { m.Calls[0].Function.Arguments = `{"shortened":"…"}` },
+			func(m *llm.ChatMessage) { m.Content = "Edited." },
+			func(m *llm.ChatMessage) { m.Calls = m.Calls[:1] },
 		} {
 			said := round(t, s.Chat("m"), opening())
 			edit(&said[2])
@@ -189,7 +189,7 @@ func TestContractEditedAnswer(t *testing.T) {
 
 func TestContractEmptyAnswerGoesBack(t *testing.T) {
 	eachForm(t, always(modeltest.Answer{Thinking: "Hm."}), func(t *testing.T, s *modeltest.Server) {
-		round(t, s.Chat("m"), append(round(t, s.Chat("m"), opening()), openai.ChatMessage{Role: openai.User, Content: "Well?"}))
+		round(t, s.Chat("m"), append(round(t, s.Chat("m"), opening()), llm.ChatMessage{Role: llm.User, Content: "Well?"}))
 		if got := lastRequest(t, s, 0).Last().Content; got != "Well?" {
 			t.Errorf("it read %q", got)
 		}
@@ -198,7 +198,7 @@ func TestContractEmptyAnswerGoesBack(t *testing.T) {
 
 // TestContractChangeOfModel: each model reads all calls and results, and only its own reasoning.
 func TestContractChangeOfModel(t *testing.T) {
-	eachAPI(t, func(t *testing.T, from openai.API) {
+	eachAPI(t, func(t *testing.T, from llm.API) {
 		for _, to := range append(slices.Clone(apis), "", "the same provider") {
 			first := modeltest.New(from, thinksAndCalls)
 			second := first
@@ -218,14 +218,14 @@ func TestContractChangeOfModel(t *testing.T) {
 }
 
 func TestContractForeignCalls(t *testing.T) {
-	eachAPI(t, func(t *testing.T, api openai.API) {
+	eachAPI(t, func(t *testing.T, api llm.API) {
 		said := opening()
 		for i, ids := range [][]string{{"functions.order:0", strings.Repeat("x", 70)}, {"call_0", "call_0", ""}, {"call_0"}} {
-			m, results := openai.ChatMessage{Role: openai.Assistant}, []openai.ChatMessage(nil)
+			m, results := llm.ChatMessage{Role: llm.Assistant}, []llm.ChatMessage(nil)
 			for j, id := range ids {
-				call := openai.FunctionCall{ID: id}
+				call := llm.FunctionCall{ID: id}
 				call.Function.Name, call.Function.Arguments = "shop.order", fmt.Sprintf(`{"id":%d}`, 10*i+j)
-				m.Calls, results = append(m.Calls, call), append(results, openai.ChatMessage{Role: openai.Tool, CallID: id, Content: "result of " + call.Function.Arguments})
+				m.Calls, results = append(m.Calls, call), append(results, llm.ChatMessage{Role: llm.Tool, CallID: id, Content: "result of " + call.Function.Arguments})
 			}
 			said = append(append(said, m), results...)
 		}
@@ -245,17 +245,17 @@ func class(err error) string {
 			names = append(names, name)
 		}
 	}
-	if later, is := errors.AsType[*openai.LaterError](err); is {
+	if later, is := errors.AsType[*llm.LaterError](err); is {
 		add("later", true)
 		add("limited", later.Limited)
 		add("refused", later.Refused)
 		add(later.After.String(), later.After > 0)
 	}
-	add("credit", errors.Is(err, openai.ErrNoCredit))
-	add("overflow", errors.Is(err, openai.ErrContextLength))
-	add("declined", errors.Is(err, openai.ErrDeclined))
-	add("bad", errors.Is(err, openai.ErrBadRequest))
-	add("aborted", errors.Is(err, openai.ErrAborted))
+	add("credit", errors.Is(err, llm.ErrNoCredit))
+	add("overflow", errors.Is(err, llm.ErrContextLength))
+	add("declined", errors.Is(err, llm.ErrDeclined))
+	add("bad", errors.Is(err, llm.ErrBadRequest))
+	add("aborted", errors.Is(err, llm.ErrAborted))
 	add("other", err != nil && names == nil)
 	return strings.Join(names, " ")
 }
@@ -265,10 +265,10 @@ func TestContractFailures(t *testing.T) {
 		return modeltest.Answer{Text: "The refund of forty euros is not possible.", Fault: modeltest.Fault(r.Model)}
 	}
 	eachForm(t, script, func(t *testing.T, s *modeltest.Server) {
-		unknown := &openai.TokenUsage{}
+		unknown := &llm.TokenUsage{}
 		for fault, want := range map[modeltest.Fault]struct {
 			class string
-			usage *openai.TokenUsage
+			usage *llm.TokenUsage
 		}{
 			modeltest.Overflow: {"overflow bad", nil}, modeltest.RateLimit: {"later limited 20s", nil},
 			modeltest.NoCredit: {"later limited credit", nil}, modeltest.Down: {"later", nil},
@@ -280,7 +280,7 @@ func TestContractFailures(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 				defer cancel()
 				before := len(s.Requests())
-				said := append(opening(), openai.ChatMessage{Role: openai.User, Content: "Look.", Images: []openai.Image{photo}})
+				said := append(opening(), llm.ChatMessage{Role: llm.User, Content: "Look.", Images: []llm.Image{photo}})
 				m, err := s.Chat(string(fault)).Answer(ctx, said, shopTools)
 				if class(err) != want.class || m.Content != "" || !cmp.Equal(m.Usage, want.usage) || len(s.Requests()) != before+1 {
 					t.Errorf("%s: got %q with %+v, and %q: %v; want %+v", fault, m.Content, m.Usage, class(err), err, want)
@@ -297,10 +297,10 @@ func TestContractFailures(t *testing.T) {
 
 // TestContractBrokenConnections has the faults of a stream on a real connection.
 func TestContractBrokenConnections(t *testing.T) {
-	eachAPI(t, func(t *testing.T, api openai.API) {
+	eachAPI(t, func(t *testing.T, api llm.API) {
 		for _, fault := range []modeltest.Fault{modeltest.Broken, modeltest.Ended, modeltest.Failed, modeltest.Stalled} {
 			server := httptest.NewServer(modeltest.New(api, always(modeltest.Answer{Text: "The refund of forty euros is not possible.", Fault: fault})))
-			chat := openai.Chat{API: api, Endpoint: openai.Endpoint{URL: server.URL + "/v1", Model: "m"}}
+			chat := llm.Chat{API: api, Endpoint: llm.Endpoint{URL: server.URL + "/v1", Model: "m"}}
 			if fault == modeltest.Stalled {
 				chat.Stall = 50 * time.Millisecond
 			}
@@ -325,14 +325,14 @@ func TestContractCallThatWasCutOff(t *testing.T) {
 	})
 }
 
-var photo = openai.Image{MediaType: "image/png", Data: "aGVsbG8="}
+var photo = llm.Image{MediaType: "image/png", Data: "aGVsbG8="}
 
 func TestContractImages(t *testing.T) {
-	eachAPI(t, func(t *testing.T, api openai.API) {
+	eachAPI(t, func(t *testing.T, api llm.API) {
 		s := modeltest.New(api, thinksAndCalls)
-		round(t, s.Chat("m"), stored(t, round(t, s.Chat("m"), opening(), photo, openai.Image{MediaType: "image/svg+xml", Data: "PHN2Zz4="})))
+		round(t, s.Chat("m"), stored(t, round(t, s.Chat("m"), opening(), photo, llm.Image{MediaType: "image/svg+xml", Data: "PHN2Zz4="})))
 		r := lastRequest(t, s, 0)
-		if got := slices.Concat(r.Messages[2].Images, r.Messages[3].Images); !slices.Equal(got, []openai.Image{photo, photo}) || !strings.Contains(r.Last().Content, "1 of 2 images left out") {
+		if got := slices.Concat(r.Messages[2].Images, r.Messages[3].Images); !slices.Equal(got, []llm.Image{photo, photo}) || !strings.Contains(r.Last().Content, "1 of 2 images left out") {
 			t.Errorf("it read %+v", r.Messages)
 		}
 
@@ -348,7 +348,7 @@ func TestContractImages(t *testing.T) {
 }
 
 func TestContractOptionsAndHeaders(t *testing.T) {
-	eachAPI(t, func(t *testing.T, api openai.API) {
+	eachAPI(t, func(t *testing.T, api llm.API) {
 		s := modeltest.New(api, always(modeltest.Answer{Text: "Done."}))
 		chat := s.Chat("other")
 		chat.Header = map[string][]string{"x-title": {"Shop"}}
@@ -370,10 +370,10 @@ func TestContractOptionsAndHeaders(t *testing.T) {
 }
 
 func TestContractAlternativesAtTheTopOfASchema(t *testing.T) {
-	eachAPI(t, func(t *testing.T, api openai.API) {
+	eachAPI(t, func(t *testing.T, api llm.API) {
 		const either = `{"$defs":{"byURL":{"properties":{"url":{"type":"string"}}}},"oneOf":[{"properties":{"id":{"type":"integer"}}},{"$ref":"#/$defs/byURL"}]}`
 		s := modeltest.New(api, always(modeltest.Answer{Text: "Done."}))
-		m, err := s.Chat("m").Answer(t.Context(), opening(), append(slices.Clone(shopTools), openai.Function{Name: "page", Parameters: json.RawMessage(either)}))
+		m, err := s.Chat("m").Answer(t.Context(), opening(), append(slices.Clone(shopTools), llm.Function{Name: "page", Parameters: json.RawMessage(either)}))
 		if err != nil || m.Omitted != nil {
 			t.Fatalf("left out %q: %v", m.Omitted, err)
 		}

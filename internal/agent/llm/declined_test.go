@@ -1,4 +1,4 @@
-package openai_test
+package llm_test
 
 import (
 	"errors"
@@ -10,9 +10,9 @@ import (
 
 func TestDeclined(t *testing.T) {
 	t.Parallel()
-	const chat, responses, anthropic = openai.ChatCompletions, openai.Responses, openai.Anthropic
+	const chat, responses, anthropic = llm.ChatCompletions, llm.Responses, llm.Anthropic
 	for _, c := range []struct {
-		api             openai.API
+		api             llm.API
 		status          int
 		body            string
 		declined, final bool
@@ -40,13 +40,13 @@ func TestDeclined(t *testing.T) {
 		{chat, 500, `{"error":{"code":"content_filter_error"}}`, false, false},
 		{chat, 400, `{"error":{"message":"Bad value: Output blocked by content filtering policy"}}`, false, false},
 	} {
-		model := openai.Chat{API: c.api, Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: canned{c.status, c.body, nil}}}}
+		model := llm.Chat{API: c.api, Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: canned{c.status, c.body, nil}}}}
 		_, err := model.Answer(t.Context(), nil, nil)
-		other := errors.As(err, new(*openai.LaterError)) || errors.Is(err, openai.ErrContextLength)
-		if errors.Is(err, openai.ErrNoRepeat) != (c.final && c.api != anthropic) {
+		other := errors.As(err, new(*llm.LaterError)) || errors.Is(err, llm.ErrContextLength)
+		if errors.Is(err, llm.ErrNoRepeat) != (c.final && c.api != anthropic) {
 			t.Errorf("%d %s: it is wrong about a repeat: %v", c.status, c.body, err)
 		}
-		if errors.Is(err, openai.ErrDeclined) != c.declined || errors.Is(err, openai.ErrNoFallback) != c.final || c.declined && other {
+		if errors.Is(err, llm.ErrDeclined) != c.declined || errors.Is(err, llm.ErrNoFallback) != c.final || c.declined && other {
 			t.Errorf("%d %s: got %v", c.status, c.body, err)
 		}
 	}

@@ -1,4 +1,4 @@
-package openai
+package llm
 
 import (
 	"bytes"
@@ -21,7 +21,7 @@ const vectorsFor = 30 * time.Second // an answer may take
 
 // Embed returns the vector of each text. Errors: *LaterError; the cause when ctx ends; any other
 // error is about these texts, and fewer of them may succeed.
-func (e *Embeddings) Embed(ctx context.Context, texts []string) ([]recall.Vector, error) {
+func (e *Embeddings) Embed(ctx context.Context, texts []string) ([]textsearch.Vector, error) {
 	question, err := json.Marshal(struct {
 		Model string   `json:"model"`
 		Input []string `json:"input"`
@@ -38,7 +38,7 @@ func (e *Embeddings) Embed(ctx context.Context, texts []string) ([]recall.Vector
 }
 
 // read takes the vectors out of an answer, which may have them in any order.
-func (e *Embeddings) read(body []byte, texts int) ([]recall.Vector, error) {
+func (e *Embeddings) read(body []byte, texts int) ([]textsearch.Vector, error) {
 	var answer struct {
 		Data []struct {
 			Index     int             `json:"index"`
@@ -52,7 +52,7 @@ func (e *Embeddings) read(body []byte, texts int) ([]recall.Vector, error) {
 	if len(answer.Data) == 0 && answer.Error != nil {
 		return nil, e.refused(*answer.Error, 0)
 	}
-	vectors := make([]recall.Vector, texts)
+	vectors := make([]textsearch.Vector, texts)
 	for _, d := range answer.Data {
 		if d.Index < 0 || d.Index >= texts || vectors[d.Index].Values != nil {
 			return nil, fmt.Errorf("%s answers with a vector number %d of %d that was not asked for, or twice", e.where(), d.Index+1, texts)
@@ -68,7 +68,7 @@ func (e *Embeddings) read(body []byte, texts int) ([]recall.Vector, error) {
 		if len(values) != e.Width {
 			return nil, later("%s answers with vectors of %d values, and embeddings.width is %d", e.where(), len(values), e.Width)
 		}
-		if vectors[d.Index], err = recall.Quantize(e.Model, values); err != nil {
+		if vectors[d.Index], err = textsearch.Quantize(e.Model, values); err != nil {
 			return nil, err
 		}
 	}

@@ -1,4 +1,4 @@
-package openai_test
+package llm_test
 
 import (
 	"context"
@@ -57,7 +57,7 @@ func TestEmbed(t *testing.T) {
 				_, _ = w.Write([]byte(c.answer))
 			}))
 			defer server.Close()
-			e := openai.Embeddings{Endpoint: openai.Endpoint{URL: server.URL, Model: "m", Key: func() string { return "key" }}, Width: 2}
+			e := llm.Embeddings{Endpoint: llm.Endpoint{URL: server.URL, Model: "m", Key: func() string { return "key" }}, Width: 2}
 			vectors, err := e.Embed(t.Context(), []string{"a", "b"})
 			if c.err == "" {
 				if err != nil || len(vectors) != 2 || vectors[0].Values[0] != 127 || vectors[1].Values[1] != 127 || vectors[0].Model != "m" {
@@ -65,7 +65,7 @@ func TestEmbed(t *testing.T) {
 				}
 				return
 			}
-			var later *openai.LaterError
+			var later *llm.LaterError
 			if err == nil || !strings.Contains(err.Error(), c.err) || strings.Contains(err.Error(), "secret") || errors.As(err, &later) != c.later {
 				t.Fatalf("got %v, %v; want an error with %q", vectors, err, c.err)
 			}
@@ -89,14 +89,14 @@ func (never) RoundTrip(r *http.Request) (*http.Response, error) {
 func TestEmbedHangs(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		e := openai.Embeddings{Endpoint: openai.Endpoint{URL: "http://127.0.0.1/", Model: "m", Client: http.Client{Transport: never{}}}, Width: 2}
+		e := llm.Embeddings{Endpoint: llm.Endpoint{URL: "http://127.0.0.1/", Model: "m", Client: http.Client{Transport: never{}}}, Width: 2}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		began := time.Now()
-		if _, err := e.Embed(ctx, []string{"a"}); !errors.Is(err, context.DeadlineExceeded) || errors.As(err, new(*openai.LaterError)) || time.Since(began) != time.Second {
+		if _, err := e.Embed(ctx, []string{"a"}); !errors.Is(err, context.DeadlineExceeded) || errors.As(err, new(*llm.LaterError)) || time.Since(began) != time.Second {
 			t.Errorf("after %v: %v", time.Since(began), err)
 		}
-		if _, err := e.Embed(t.Context(), []string{"a"}); !errors.As(err, new(*openai.LaterError)) || time.Since(began) > time.Minute {
+		if _, err := e.Embed(t.Context(), []string{"a"}); !errors.As(err, new(*llm.LaterError)) || time.Since(began) > time.Minute {
 			t.Errorf("after %v: %v", time.Since(began), err)
 		}
 	})

@@ -1,4 +1,4 @@
-package openai_test
+package llm_test
 
 import (
 	"errors"
@@ -12,13 +12,13 @@ import (
 )
 
 // endedBy returns the responses in which a text ends with a finish reason, streamed and in one piece.
-func endedBy(reason string) map[openai.API][]string {
-	return map[openai.API][]string{
-		openai.ChatCompletions: {
+func endedBy(reason string) map[llm.API][]string {
+	return map[llm.API][]string{
+		llm.ChatCompletions: {
 			fmt.Sprintf(`{"choices":[{"message":{"content":"Yes."},"finish_reason":%q}]}`, reason),
 			events(`{"choices":[{"delta":{"content":"Yes."}}]}`, fmt.Sprintf(`{"choices":[{"finish_reason":%q}]}`, reason), `{"choices":[{"finish_reason":"stop"}]}`),
 		},
-		openai.Anthropic: {
+		llm.Anthropic: {
 			fmt.Sprintf(`{"content":[{"type":"text","text":"Yes."}],"stop_reason":%q}`, reason),
 			events(`{"type":"content_block_start","content_block":{"type":"text","text":"Yes."}}`,
 				fmt.Sprintf(`{"type":"message_delta","delta":{"stop_reason":%q}}`, reason), `{"type":"message_stop"}`),
@@ -39,7 +39,7 @@ func TestFinishReasons(t *testing.T) {
 			for api, bodies := range endedBy(reason) {
 				for _, body := range bodies {
 					m, err := replying(api, body).Answer(t.Context(), nil, nil)
-					if m.Content+class(err) != want || errors.Is(err, openai.ErrUnknownEnding) != (reason == "upstream_lost") {
+					if m.Content+class(err) != want || errors.Is(err, llm.ErrUnknownEnding) != (reason == "upstream_lost") {
 						t.Errorf("%s: got %q, %v; want %q", body, m.Content, err, want)
 					}
 				}
@@ -54,7 +54,7 @@ func TestLongEndingIsClipped(t *testing.T) {
 	for _, choice := range []string{
 		`"message":{},"finish_reason":"%s"`, `"message":{},"finish_reason":"other: %s"`, `"message":{},"finish_reason":"error: %s"`, `"message":{"refusal":"%s"}`,
 	} {
-		_, err := replying(openai.ChatCompletions, fmt.Sprintf(`{"choices":[{`+choice+`}]}`, long)).Answer(t.Context(), nil, nil)
+		_, err := replying(llm.ChatCompletions, fmt.Sprintf(`{"choices":[{`+choice+`}]}`, long)).Answer(t.Context(), nil, nil)
 		if text := fmt.Sprint(err); !strings.Contains(text, "xxx") || strings.Contains(text, long) {
 			t.Errorf("%s: got %v", choice, err)
 		}
@@ -64,13 +64,13 @@ func TestLongEndingIsClipped(t *testing.T) {
 // TestEndingsBesideTheFinishReason: a response may show in other ways that it is whole, or that it is not.
 func TestEndingsBesideTheFinishReason(t *testing.T) {
 	t.Parallel()
-	const chat, responses = openai.ChatCompletions, openai.Responses
+	const chat, responses = llm.ChatCompletions, llm.Responses
 	const text, item = `"message":{"content":"Yes."}`, `{"type":"message","content":[{"type":"output_text","text":"Yes."}]`
 	piece := func(reason string) string {
 		return `{"choices":[{"delta":{"content":"Yes."},"finish_reason":"` + reason + `"}]}`
 	}
 	for _, c := range []struct {
-		api        openai.API
+		api        llm.API
 		body, want string // the class of the error, or else the text
 	}{
 		{chat, `{"choices":[{` + text + `,"finish_reason":null}]}`, "Yes."},
@@ -110,8 +110,8 @@ func TestOptionNamesANormalEnd(t *testing.T) {
 			if sent, _ := io.ReadAll(r.Body); strings.Contains(string(sent), "normal_finish_reasons") {
 				t.Errorf("the option is sent: %s", sent)
 			}
-			return http.StatusOK, strings.NewReader(endedBy(reason)[openai.ChatCompletions][1])
-		}).chat(openai.ChatCompletions)
+			return http.StatusOK, strings.NewReader(endedBy(reason)[llm.ChatCompletions][1])
+		}).chat(llm.ChatCompletions)
 		chat.Options = map[string]any{"normal_finish_reasons": option}
 		_, err := chat.Answer(t.Context(), nil, nil)
 		return err

@@ -1,7 +1,7 @@
-// Package openai asks the endpoints of models. Embeddings says what texts mean, as vectors. Chat has a language model
+// Package llm asks the endpoints of models. Embeddings says what texts mean, as vectors. Chat has a language model
 // answer and call tools, over OpenAI's chat completions, which most servers speak, OpenAI's Responses, or Anthropic's
 // Messages.
-package openai
+package llm
 
 import (
 	"bufio"

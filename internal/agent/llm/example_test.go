@@ -1,4 +1,4 @@
-package openai_test
+package llm_test
 
 import (
 	"context"
@@ -17,10 +17,10 @@ func Example() {
 	}))
 	defer endpoint.Close()
 
-	model := openai.Chat{Endpoint: openai.Endpoint{URL: endpoint.URL, Model: "small"}}
-	answer, err := model.Answer(context.Background(), []openai.ChatMessage{
-		{Role: openai.System, Content: "You answer customers."},
-		{Role: openai.User, Content: "Where is my order?"},
+	model := llm.Chat{Endpoint: llm.Endpoint{URL: endpoint.URL, Model: "small"}}
+	answer, err := model.Answer(context.Background(), []llm.ChatMessage{
+		{Role: llm.System, Content: "You answer customers."},
+		{Role: llm.User, Content: "Where is my order?"},
 	}, nil)
 	fmt.Println(answer.Content, err)
 	// Output: It is on its way. <nil>

@@ -1,4 +1,4 @@
-package openai_test
+package llm_test
 
 import (
 	"errors"
@@ -24,8 +24,8 @@ func (c canned) RoundTrip(*http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: c.status, Header: c.header, Body: io.NopCloser(strings.NewReader(c.body))}, nil
 }
 
-func (c canned) answer(t *testing.T) (openai.ChatMessage, error) {
-	chat := openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: c}}}
+func (c canned) answer(t *testing.T) (llm.ChatMessage, error) {
+	chat := llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: c}}}
 	return chat.Answer(t.Context(), nil, nil)
 }
 
@@ -40,7 +40,7 @@ func TestRetryAfter(t *testing.T) {
 		0:                       {"Retry-After": {"NaN"}},
 	} {
 		_, err := canned{429, "", header}.answer(t)
-		if later := (*openai.LaterError)(nil); !errors.As(err, &later) || later.After != want || !later.Limited {
+		if later := (*llm.LaterError)(nil); !errors.As(err, &later) || later.After != want || !later.Limited {
 			t.Errorf("%v: got %#v, want a limit of %v", header, err, want)
 		}
 	}
@@ -62,7 +62,7 @@ func TestContextLength(t *testing.T) {
 		{429, `{"error":{"message":"Too many tokens, please wait"}}`, false},
 		{400, `{"error":{"message":"Invalid 'tools': array too long"}}`, false},
 	} {
-		if _, err := (canned{c.status, c.body, nil}).answer(t); errors.Is(err, openai.ErrContextLength) != c.want {
+		if _, err := (canned{c.status, c.body, nil}).answer(t); errors.Is(err, llm.ErrContextLength) != c.want {
 			t.Errorf("%d %s: got %v, want an overflow: %t", c.status, c.body, err, c.want)
 		}
 	}
@@ -72,7 +72,7 @@ func TestContextLength(t *testing.T) {
 func TestUsage(t *testing.T) {
 	t.Parallel()
 	const hello = `{"choices":[{"message":{"content":"Hello."}}],"usage":`
-	for body, want := range map[string]*openai.TokenUsage{
+	for body, want := range map[string]*llm.TokenUsage{
 		hello + `{"prompt_tokens":9,"completion_tokens":2,"prompt_tokens_details":{"cached_tokens":4}}}`: {Reported: true, Input: 9, Cached: 4, Output: 2},
 		`{"choices":[{"finish_reason":"length"}],"usage":{"prompt_tokens":9,"completion_tokens":2}}`:     {Reported: true, Input: 9, Output: 2},
 
@@ -124,16 +124,16 @@ func TestCausesOfRefusals(t *testing.T) {
 		{403, `<html>`, "later refused, unexplained"},
 		{200, events(`{"choices":[{"delta":{"role":"assistant"}}]}`), "later, unexplained"},
 	} {
-		chat := transport(func(*http.Request) (int, io.Reader) { return c.status, strings.NewReader(c.body) }).chat(openai.ChatCompletions)
+		chat := transport(func(*http.Request) (int, io.Reader) { return c.status, strings.NewReader(c.body) }).chat(llm.ChatCompletions)
 		_, err := chat.Answer(t.Context(), nil, nil)
 		got := class(err)
-		if errors.Is(err, openai.ErrKeyRefused) {
+		if errors.Is(err, llm.ErrKeyRefused) {
 			got += ", key"
 		}
 		if strings.Contains(err.Error(), "headers: {anthropic-workspace-id") {
 			got += ", header"
 		}
-		if errors.Is(err, openai.ErrUnexplained) {
+		if errors.Is(err, llm.ErrUnexplained) {
 			got += ", unexplained"
 		}
 		if got != c.want {
@@ -150,8 +150,8 @@ func (h hangsUp) RoundTrip(*http.Request) (*http.Response, error) { return nil, 
 func TestOnlyAServerThatWasReachedMayHaveRefusedOrBilled(t *testing.T) {
 	t.Parallel()
 	for op, want := range map[string]bool{"dial": false, "write": true} {
-		chat := openai.Chat{Endpoint: openai.Endpoint{URL: "http://m.example", Client: http.Client{Transport: hangsUp{&net.OpError{Op: op, Err: io.EOF}}}}}
-		if m, err := chat.Answer(t.Context(), nil, nil); errors.Is(err, openai.ErrUnexplained) != want || (m.Usage != nil) != want {
+		chat := llm.Chat{Endpoint: llm.Endpoint{URL: "http://m.example", Client: http.Client{Transport: hangsUp{&net.OpError{Op: op, Err: io.EOF}}}}}
+		if m, err := chat.Answer(t.Context(), nil, nil); errors.Is(err, llm.ErrUnexplained) != want || (m.Usage != nil) != want {
 			t.Errorf("got %v, and the usage %v", err, m.Usage)
 		}
 	}

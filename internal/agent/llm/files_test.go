@@ -1,4 +1,4 @@
-package openai_test
+package llm_test
 
 import (
 	"encoding/json"
@@ -12,7 +12,7 @@ import (
 )
 
 // sendFiles returns the last request for a message with files. The endpoint refuses requests that have the text refused.
-func sendFiles(t *testing.T, api openai.API, refused string, files ...openai.File) (body string) {
+func sendFiles(t *testing.T, api llm.API, refused string, files ...llm.File) (body string) {
 	t.Helper()
 	s := modeltest.New(api, func(modeltest.Request) modeltest.Answer { return modeltest.Answer{Text: "seen"} })
 	s.NoStreams = true
@@ -31,8 +31,8 @@ func sendFiles(t *testing.T, api openai.API, refused string, files ...openai.Fil
 		response, _ := s.RoundTrip(plain)
 		return response.StatusCode, response.Body
 	})
-	for _, files := range [][]openai.File{nil, files} {
-		said := []openai.ChatMessage{{Role: openai.User, Content: "look", Files: files}}
+	for _, files := range [][]llm.File{nil, files} {
+		said := []llm.ChatMessage{{Role: llm.User, Content: "look", Files: files}}
 		if _, err := chat.Answer(t.Context(), said, nil); err != nil {
 			t.Fatal(err)
 		}
@@ -54,20 +54,20 @@ func expectIn(t *testing.T, body string, parts ...string) {
 
 func TestFilesInEachProtocol(t *testing.T) {
 	t.Parallel()
-	files := []openai.File{
-		{Name: "bill", MediaType: openai.PDF, Data: "UERG"}, {Name: "dent.png", MediaType: "image/png", Data: "UE5H"},
+	files := []llm.File{
+		{Name: "bill", MediaType: llm.PDF, Data: "UERG"}, {Name: "dent.png", MediaType: "image/png", Data: "UE5H"},
 		{Name: "notes.txt", Data: "one\n\"}"}, {Name: "a.zip", LeftOut: "no archives"},
 	}
-	for api, want := range map[openai.API][2]string{
-		openai.ChatCompletions: {
+	for api, want := range map[llm.API][2]string{
+		llm.ChatCompletions: {
 			`{"file":{"file_data":"data:application/pdf;base64,UERG","filename":"bill.pdf"},"type":"file"}`,
 			`{"image_url":{"url":"data:image/png;base64,UE5H"},"type":"image_url"}`,
 		},
-		openai.Responses: {
+		llm.Responses: {
 			`{"file_data":"data:application/pdf;base64,UERG","filename":"bill.pdf","type":"input_file"}`,
 			`{"detail":"auto","image_url":"data:image/png;base64,UE5H","type":"input_image"}`,
 		},
-		openai.Anthropic: {
+		llm.Anthropic: {
 			`{"source":{"data":"UERG","media_type":"application/pdf","type":"base64"},"type":"document"}`,
 			`{"source":{"data":"UE5H","media_type":"image/png","type":"base64"},"type":"image"}`,
 		},
@@ -77,8 +77,8 @@ func TestFilesInEachProtocol(t *testing.T) {
 		expectIn(t, sendFiles(t, api, "UERG", files...), want[1], text, "bill"+unread, `dent.png\",\"shown_below_as_number\":1`)
 		expectIn(t, sendFiles(t, api, "base64", files...), text, "bill"+unread, "dent.png"+unread)
 
-		large := sendFiles(t, api, "", openai.File{Name: "photo", MediaType: "image/jpeg", Data: strings.Repeat("A", 11<<20)})
-		if leftOut := strings.Contains(large, "too large for you"); leftOut != (api == openai.Anthropic) || leftOut != (len(large) < 1<<20) {
+		large := sendFiles(t, api, "", llm.File{Name: "photo", MediaType: "image/jpeg", Data: strings.Repeat("A", 11<<20)})
+		if leftOut := strings.Contains(large, "too large for you"); leftOut != (api == llm.Anthropic) || leftOut != (len(large) < 1<<20) {
 			t.Errorf("%s: a large image makes a request of %d bytes", api, len(large))
 		}
 	}

@@ -1,4 +1,4 @@
-package openai_test
+package llm_test
 
 import (
 	"fmt"
@@ -11,9 +11,9 @@ import (
 )
 
 // streamed reads events, with pieces joined or not. It returns all that comes of them, and in how many pieces the text came.
-func streamed(api openai.API, sent []string, join bool) (result string, pieces int) {
+func streamed(api llm.API, sent []string, join bool) (result string, pieces int) {
 	var text strings.Builder
-	body, err := openai.ReadStream(api, strings.NewReader(events(sent...)), join, func(piece string) {
+	body, err := llm.ReadStream(api, strings.NewReader(events(sent...)), join, func(piece string) {
 		text.WriteString(piece)
 		pieces += min(len(piece), 1)
 	})
@@ -24,9 +24,9 @@ func streamed(api openai.API, sent []string, join bool) (result string, pieces i
 }
 
 // framed returns a whole stream that has a delta for each text.
-func framed(api openai.API, delta string, texts ...string) (events []string) {
+func framed(api llm.API, delta string, texts ...string) (events []string) {
 	piece, end := `{"choices":[{"delta":`+delta+`}]}`, []string{`{"choices":[{"finish_reason":"stop"}]}`, "[DONE]"}
-	if api == openai.Anthropic {
+	if api == llm.Anthropic {
 		events = []string{`{"type":"content_block_start","content_block":{"type":"text"}}`}
 		piece, end = `{"type":"content_block_delta","delta":`+delta+`}`, []string{`{"type":"message_delta","delta":{"stop_reason":"end_turn"}}`, `{"type":"message_stop"}`}
 	}
@@ -46,7 +46,7 @@ func FuzzJoinedPiecesMeanTheSame(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, delta, texts string) {
-		for _, api := range []openai.API{openai.ChatCompletions, openai.Anthropic} {
+		for _, api := range []llm.API{llm.ChatCompletions, llm.Anthropic} {
 			events := framed(api, delta, strings.Split(texts, "|")...)
 			got, _ := streamed(api, events, true)
 			if want, _ := streamed(api, events, false); got != want {
@@ -57,7 +57,7 @@ func FuzzJoinedPiecesMeanTheSame(f *testing.F) {
 }
 
 func TestPiecesAreJoinedOnlyInBursts(t *testing.T) {
-	for api, delta := range map[openai.API]string{openai.ChatCompletions: `{"content":"TEXT"}`, openai.Anthropic: `{"type":"text_delta","text":"TEXT"}`} {
+	for api, delta := range map[llm.API]string{llm.ChatCompletions: `{"content":"TEXT"}`, llm.Anthropic: `{"type":"text_delta","text":"TEXT"}`} {
 		events := framed(api, delta, strings.Split("Your parcel is on its way", " ")...)
 		_, joined := streamed(api, events, true)
 		if _, apart := streamed(api, events, false); joined != 2 || apart != 6 {
@@ -71,9 +71,9 @@ func TestNoPieceIsHeldWhileTheEndpointIsSilent(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			from, to := io.Pipe()
 			var text strings.Builder
-			go openai.ReadStream(openai.ChatCompletions, from, true, func(piece string) { text.WriteString(piece) })
+			go llm.ReadStream(llm.ChatCompletions, from, true, func(piece string) { text.WriteString(piece) })
 			defer to.Close()
-			io.WriteString(to, events(framed(openai.ChatCompletions, `{"content":"TEXT"}`, "a", "b", "c")[:3]...)+after)
+			io.WriteString(to, events(framed(llm.ChatCompletions, `{"content":"TEXT"}`, "a", "b", "c")[:3]...)+after)
 			synctest.Wait()
 			if text.String() != "abc" {
 				t.Errorf("before %q, the text is %q", after, text.String())

@@ -1,4 +1,4 @@
-package openai_test
+package llm_test
 
 import (
 	"bytes"
@@ -49,12 +49,12 @@ func TestOnlyTheRefusedImageIsLeftOut(t *testing.T) {
 		"no eyes":          {[]string{long, small, heavy}, []string{long, small, heavy}, "image input is not supported", 2},
 	} {
 		for _, asFiles := range []bool{true, false} {
-			mail, requests, accepted := openai.ChatMessage{Role: openai.User, Content: "Look."}, 0, ""
+			mail, requests, accepted := llm.ChatMessage{Role: llm.User, Content: "Look."}, 0, ""
 			for i, data := range c.images {
 				if asFiles {
-					mail.Files = append(mail.Files, openai.File{Name: fmt.Sprint(i), MediaType: "image/png", Data: data})
+					mail.Files = append(mail.Files, llm.File{Name: fmt.Sprint(i), MediaType: "image/png", Data: data})
 				} else {
-					mail.Images = append(mail.Images, openai.Image{MediaType: "image/png", Data: data})
+					mail.Images = append(mail.Images, llm.Image{MediaType: "image/png", Data: data})
 				}
 			}
 			chat := transport(func(r *http.Request) (int, io.Reader) {
@@ -65,9 +65,9 @@ func TestOnlyTheRefusedImageIsLeftOut(t *testing.T) {
 				}
 				accepted = string(sent)
 				return http.StatusOK, strings.NewReader(`{"content":[{"type":"text","text":"Seen."}],"stop_reason":"end_turn"}`)
-			}).chat(openai.Anthropic)
-			m, first := chat.Answer(t.Context(), []openai.ChatMessage{mail}, nil)
-			_, second := chat.Answer(t.Context(), []openai.ChatMessage{mail, m, {Role: openai.User, Content: "Again."}}, nil)
+			}).chat(llm.Anthropic)
+			m, first := chat.Answer(t.Context(), []llm.ChatMessage{mail}, nil)
+			_, second := chat.Answer(t.Context(), []llm.ChatMessage{mail, m, {Role: llm.User, Content: "Again."}}, nil)
 			if first != nil || second != nil || requests != c.requests+1 || !has(`left.out`)(accepted) {
 				t.Fatalf("%s: %v and %v after %d requests: %.500s", name, first, second, requests, accepted)
 			}
@@ -103,12 +103,12 @@ func TestImagesAreRefusedForDifferentReasons(t *testing.T) {
 			}
 			accepted = string(sent)
 			return http.StatusOK, strings.NewReader(`{"content":[{"type":"text","text":"Seen."}]}`)
-		}).chat(openai.Anthropic)
-		mail := openai.ChatMessage{Role: openai.User}
+		}).chat(llm.Anthropic)
+		mail := llm.ChatMessage{Role: llm.User}
 		for _, data := range []string{good, large, damaged} {
-			mail.Images = append(mail.Images, openai.Image{MediaType: "image/png", Data: data})
+			mail.Images = append(mail.Images, llm.Image{MediaType: "image/png", Data: data})
 		}
-		if _, err := chat.Answer(t.Context(), []openai.ChatMessage{mail}, nil); err != nil || !strings.Contains(accepted, good) {
+		if _, err := chat.Answer(t.Context(), []llm.ChatMessage{mail}, nil); err != nil || !strings.Contains(accepted, good) {
 			t.Errorf("%s: got %v after %.500s", refusal, err, accepted)
 		}
 	}
@@ -117,32 +117,32 @@ func TestImagesAreRefusedForDifferentReasons(t *testing.T) {
 // TestRefusalAfterTheHistoryWasCut: fewer messages are left than had gone without their images.
 func TestRefusalAfterTheHistoryWasCut(t *testing.T) {
 	t.Parallel()
-	s := modeltest.New(openai.Anthropic, always(modeltest.Answer{Text: "Seen."}))
+	s := modeltest.New(llm.Anthropic, always(modeltest.Answer{Text: "Seen."}))
 	chat, _ := picky(s, has(`"image"|Again`), 400, "image input is not supported")
-	mail := openai.ChatMessage{Role: openai.User, Content: "Look.", Images: []openai.Image{{MediaType: "image/png", Data: pngOf(t, 1, 0)}}}
-	m, err := chat.Answer(t.Context(), slices.Repeat([]openai.ChatMessage{mail}, 5), nil)
+	mail := llm.ChatMessage{Role: llm.User, Content: "Look.", Images: []llm.Image{{MediaType: "image/png", Data: pngOf(t, 1, 0)}}}
+	m, err := chat.Answer(t.Context(), slices.Repeat([]llm.ChatMessage{mail}, 5), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := chat.Answer(t.Context(), []openai.ChatMessage{mail, m, {Role: openai.User, Content: "Again."}}, nil); class(err) != "bad" {
+	if _, err := chat.Answer(t.Context(), []llm.ChatMessage{mail, m, {Role: llm.User, Content: "Again."}}, nil); class(err) != "bad" {
 		t.Errorf("got %v", err)
 	}
 }
 
 func TestPhotoOfAPhoneIsShown(t *testing.T) {
 	t.Parallel()
-	if sent := sendFiles(t, openai.Anthropic, "", openai.File{Name: "photo", MediaType: "image/jpeg", Data: strings.Repeat("A", 9<<20)}); len(sent) < 9<<20 {
+	if sent := sendFiles(t, llm.Anthropic, "", llm.File{Name: "photo", MediaType: "image/jpeg", Data: strings.Repeat("A", 9<<20)}); len(sent) < 9<<20 {
 		t.Errorf("the request is %s", sent)
 	}
 }
 
 func TestDamagedImageStaysOutWhenAnotherComes(t *testing.T) {
 	t.Parallel()
-	s := modeltest.New(openai.Anthropic, always(modeltest.Answer{Calls: []modeltest.Call{{Name: "hours"}}}))
+	s := modeltest.New(llm.Anthropic, always(modeltest.Answer{Calls: []modeltest.Call{{Name: "hours"}}}))
 	chat, _ := picky(s, has(`"data":"QkFE`), 400, "Could not process image")
 	said := opening()
 	for _, data := range []string{pngOf(t, 1, 0), "QkFEMQ==", "QkFEMg==", pngOf(t, 2, 0)} {
-		said = round(t, chat, said, openai.Image{MediaType: "image/png", Data: data})
+		said = round(t, chat, said, llm.Image{MediaType: "image/png", Data: data})
 	}
 	if r := lastRequest(t, s, 0); len(r.Messages[2].Images) != 1 {
 		t.Errorf("the good image is left out: %+v", r.Messages)

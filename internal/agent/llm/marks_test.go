@@ -1,4 +1,4 @@
-package openai_test
+package llm_test
 
 import (
 	"encoding/json"
@@ -16,17 +16,17 @@ import (
 const markField = "prompt_cache_breakpoint"
 
 var (
-	openAIProtocols = []openai.API{"", openai.ChatCompletions, openai.Responses}
+	openAIProtocols = []llm.API{"", llm.ChatCompletions, llm.Responses}
 	markedText      = regexp.MustCompile(`"` + markField + `":\{"mode":"explicit"\}(?:,"text":"(\w+)")?`)
 	agrees          = always(modeltest.Answer{Text: "Yes."})
 )
 
 // marksInTurn makes the first request of a conversation's nth turn, and returns the texts that s got with a mark.
-func marksInTurn(t *testing.T, s *modeltest.Server, chat *openai.Chat, n int) string {
+func marksInTurn(t *testing.T, s *modeltest.Server, chat *llm.Chat, n int) string {
 	t.Helper()
-	said := []openai.ChatMessage{{Role: openai.System, Content: "prompt"}}
+	said := []llm.ChatMessage{{Role: llm.System, Content: "prompt"}}
 	for i := range n {
-		said = append(said, openai.ChatMessage{Role: openai.User, Content: fmt.Sprint("mail", i+1)}, openai.ChatMessage{Role: openai.Assistant, Content: "Yes."})
+		said = append(said, llm.ChatMessage{Role: llm.User, Content: fmt.Sprint("mail", i+1)}, llm.ChatMessage{Role: llm.Assistant, Content: "Yes."})
 	}
 	if _, err := chat.Answer(t.Context(), said[:2*n], nil); err != nil {
 		t.Fatal(err)
@@ -67,7 +67,7 @@ func TestWhichModelsGetMarks(t *testing.T) {
 		{"our-deployment", "prompt", map[string]any{markField: map[string]any{"mode": "explicit"}}},
 		{"gpt-6-luna", "", map[string]any{markField: nil}},
 	} {
-		s := modeltest.New(openai.Responses, agrees)
+		s := modeltest.New(llm.Responses, agrees)
 		for model := range strings.FieldsSeq(c.models) {
 			chat := s.Chat(model)
 			chat.Options = c.options
@@ -82,7 +82,7 @@ func TestMarksAreRefusedOnceAnHour(t *testing.T) {
 	for _, api := range openAIProtocols {
 		for message, status := range map[string]int{"unknown field " + markField: 500, "messages.0.content: wrong type": 422, "no": 400} {
 			synctest.Test(t, func(t *testing.T) {
-				t.Cleanup(openai.ForgetRefusedMarks)
+				t.Cleanup(llm.ForgetRefusedMarks)
 				s := modeltest.New(api, agrees)
 				chat, refusals := picky(s, has(markField), status, message)
 
@@ -101,7 +101,7 @@ func TestMarksAreRefusedOnceAnHour(t *testing.T) {
 }
 
 func TestAnotherRefusalLeavesOtherTurnsTheirMarks(t *testing.T) {
-	s := modeltest.New(openai.Responses, agrees)
+	s := modeltest.New(llm.Responses, agrees)
 	chat, _ := picky(s, has(`"phase"`), 400, "no")
 	chat.Model = "gpt-6-sol"
 

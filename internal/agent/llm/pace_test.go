@@ -1,4 +1,4 @@
-package openai_test
+package llm_test
 
 import (
 	"io"
@@ -33,7 +33,7 @@ func TestThePauseGrowsWithTheSquareOfTheStreams(t *testing.T) {
 	for streams, want := range map[int64]time.Duration{
 		168: 0, 200: 100 * time.Millisecond, 400: 400 * time.Millisecond, 1000: 600 * time.Millisecond,
 	} {
-		if got := openai.PauseFor(streams, 2, time.Minute); got != want {
+		if got := llm.PauseFor(streams, 2, time.Minute); got != want {
 			t.Errorf("%d streams on two processors rest for %v, want %v", streams, got, want)
 		}
 	}
@@ -49,15 +49,15 @@ func TestOnlyABusyNodeReadsInBursts(t *testing.T) {
 		thought           time.Duration // before the stream began
 	}{
 		"few streams":     {150, gap, 100, 100, 0, 0},
-		"many":            {1000, gap, 100, 30, openai.MaxPause, 0},
-		"very many":       {100_000, gap, 1000, 200, openai.MaxPause, 0},
-		"after thinking":  {1000, gap, 100, 8, openai.MaxPause, time.Second},
+		"many":            {1000, gap, 100, 30, llm.MaxPause, 0},
+		"very many":       {100_000, gap, 1000, 200, llm.MaxPause, 0},
+		"after thinking":  {1000, gap, 100, 8, llm.MaxPause, time.Second},
 		"a short answer":  {1000, gap, 4, 4, 0, 0},
-		"a fast endpoint": {1000, time.Millisecond, 10_000, 300, openai.MaxPause, 0},
+		"a fast endpoint": {1000, time.Millisecond, 10_000, 300, llm.MaxPause, 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := &ticking{began: time.Now(), gap: c.gap, length: c.length}
-			r := openai.Paced(t.Context(), s, c.streams, s.began.Add(-c.thought))
+			r := llm.Paced(t.Context(), s, c.streams, s.began.Add(-c.thought))
 			n, err := io.Copy(io.Discard, r)
 			late := time.Since(s.began) - time.Duration(c.length)*c.gap
 			if err != nil || int(n) != c.length || s.waits > c.mostWaits || late > c.mostLate {

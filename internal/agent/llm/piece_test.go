@@ -1,4 +1,4 @@
-package openai_test
+package llm_test
 
 import (
 	"strings"
@@ -8,8 +8,8 @@ import (
 )
 
 // sentPieces are events as providers send them. The first two must not reach package json.
-var sentPieces = map[openai.API][]string{
-	openai.ChatCompletions: {
+var sentPieces = map[llm.API][]string{
+	llm.ChatCompletions: {
 		`{"id":"c","created":1,"system_fingerprint":null,"choices":[{"index":0,"delta":{"content":"a\n\u00e9"},"logprobs":null,"finish_reason":null}],"usage":null,"obfuscation":"x"}`,
 		`{"choices": [{"delta": {"role": "assistant", "content": null, "reasoning_content": "hm"}}]}`,
 		`{"choices":[{"index":1,"delta":{"content":"other"}}]}`, `{"choices":[{"delta":{"content":"a"}},{"delta":{"content":"b"}}]}`,
@@ -20,13 +20,13 @@ var sentPieces = map[openai.API][]string{
 		`{"choices":[{"delta":{"content":"a"},"delta":{"refusal":"b"}}]}`, `{"choices":[{"delta":{"content":"\ud800"}}]}`, `{"choices":[{"index":"0"}]}`,
 		`{"choices":[{"delta":{"content":"a","tool_calls":[{"index":0,"id":"c"}]}}]}`, `{"choices":[{"delta":{"content":7}}]}`, `{}`,
 	},
-	openai.Anthropic: {
+	llm.Anthropic: {
 		`{"type":"content_block_delta","index":0,"delta":{"type":"text_delta","text":"a"}}`,
 		`{"type":"content_block_delta","index":0,"delta":{"type":"input_json_delta","partial_json":"{\"a"}   }`,
 		`{"type":"content_block_delta","index":1,"delta":{"text":"a"}}`, `{"type":"message_delta","delta":{"stop_reason":"max_tokens"}}`,
 		`{"type":"content_block_delta","message":1,"delta":{"text":"a"}}`, `{"type":"content_block_delta","index":0.5}`,
 	},
-	openai.Responses: {
+	llm.Responses: {
 		`{"type":"response.output_text.delta","sequence_number":5,"item_id":"m","delta":"a","logprobs":[]}`,
 		`{"type":"response.function_call_arguments.delta","delta":"{"}`,
 		`{"type":"response.output_item.done","item":{"type":"message"}}`, `{"type":"response.completed","response":{"output":[]}}`,
@@ -34,7 +34,7 @@ var sentPieces = map[openai.API][]string{
 	},
 }
 
-var pieceAPIs = []openai.API{openai.ChatCompletions, openai.Anthropic, openai.Responses}
+var pieceAPIs = []llm.API{llm.ChatCompletions, llm.Anthropic, llm.Responses}
 
 func FuzzPiecesAreReadAsByPackageJSON(f *testing.F) {
 	for i, api := range pieceAPIs {
@@ -44,7 +44,7 @@ func FuzzPiecesAreReadAsByPackageJSON(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, which uint8, event string) {
 		api := pieceAPIs[int(which)%len(pieceAPIs)]
-		if got, want := openai.Assembled(api, event), openai.Assembled(api, event+strings.Repeat(" ", openai.MaxPieceEvent+1)); got != want {
+		if got, want := llm.Assembled(api, event), llm.Assembled(api, event+strings.Repeat(" ", llm.MaxPieceEvent+1)); got != want {
 			t.Errorf("%s, %s:\ngot  %s\nwant %s", api, event, got, want)
 		}
 	})
@@ -53,7 +53,7 @@ func FuzzPiecesAreReadAsByPackageJSON(f *testing.F) {
 func TestUsualPiecesSkipPackageJSON(t *testing.T) {
 	for api, events := range sentPieces {
 		for _, event := range events[:2] {
-			if !openai.IsPiece(api, event) {
+			if !llm.IsPiece(api, event) {
 				t.Errorf("%s is not read as a piece of %s", event, api)
 			}
 		}

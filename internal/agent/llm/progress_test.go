@@ -1,4 +1,4 @@
-package openai_test
+package llm_test
 
 import (
 	"io"
@@ -16,11 +16,11 @@ func TestOnlyWritingIsProgress(t *testing.T) {
 	t.Parallel()
 	chunk := func(delta string) string { return `{"choices":[{"delta":` + delta + `}]}` }
 	block := func(delta string) string { return `{"type":"content_block_delta","delta":` + delta + `}` }
-	for api, c := range map[openai.API]struct {
+	for api, c := range map[llm.API]struct {
 		first         string
 		empty, writes []string
 	}{
-		openai.ChatCompletions: {
+		llm.ChatCompletions: {
 			chunk(`{"role":"assistant"}`),
 			[]string{
 				chunk(`{"role":"assistant","content":""}`), chunk(`{"content":" \u200b"}`), chunk(`{"content":null,"reasoning_content":""}`),
@@ -32,12 +32,12 @@ func TestOnlyWritingIsProgress(t *testing.T) {
 				chunk(`{"tool_calls":[{"index":0,"function":{"arguments":"a"}}]}`),
 			},
 		},
-		openai.Anthropic: {
+		llm.Anthropic: {
 			`{"type":"content_block_start","content_block":{"type":"text"}}`,
 			[]string{block(`{"type":"text_delta","text":""}`), block(`{"type":"thinking_delta","thinking":""}`), `{"type":"message_delta","delta":{}}`, `{"type":"beat"}`},
 			[]string{block(`{"text":"a"}`), block(`{"thinking":"a"}`), block(`{"partial_json":"a"}`)},
 		},
-		openai.Responses: {
+		llm.Responses: {
 			`{"type":"response.created"}`,
 			[]string{`{"type":"response.output_text.delta","delta":""}`, `{"type":"response.in_progress","response":{"instructions":"Help."}}`},
 			[]string{

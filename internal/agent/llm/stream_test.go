@@ -1,4 +1,4 @@
-package openai_test
+package llm_test
 
 import (
 	"bytes"
@@ -31,18 +31,18 @@ func (f transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: status, Body: io.NopCloser(body)}, nil
 }
 
-func (f transport) chat(api openai.API) *openai.Chat {
-	return &openai.Chat{API: api, Endpoint: openai.Endpoint{URL: "http://m.example/v1", Model: "m", Client: http.Client{Transport: f}}}
+func (f transport) chat(api llm.API) *llm.Chat {
+	return &llm.Chat{API: api, Endpoint: llm.Endpoint{URL: "http://m.example/v1", Model: "m", Client: http.Client{Transport: f}}}
 }
 
-func replying(api openai.API, body string) *openai.Chat {
+func replying(api llm.API, body string) *llm.Chat {
 	return transport(func(*http.Request) (int, io.Reader) { return http.StatusOK, strings.NewReader(body) }).chat(api)
 }
 
 func events(data ...string) string { return "data: " + strings.Join(data, "\n\ndata: ") + "\n\n" }
 
 // recorded returns a good stream with reasoning, text and calls.
-func recorded(t testing.TB, api openai.API) string {
+func recorded(t testing.TB, api llm.API) string {
 	s := modeltest.New(api, thinksAndCalls)
 	chat, stream := s.Chat("m"), &bytes.Buffer{}
 	chat.Client.Transport = transport(func(r *http.Request) (int, io.Reader) {
@@ -55,13 +55,13 @@ func recorded(t testing.TB, api openai.API) string {
 	return stream.String()
 }
 
-func sameAnswer(a, b openai.ChatMessage) bool {
+func sameAnswer(a, b llm.ChatMessage) bool {
 	return a.Content == b.Content && cmp.Equal(a.Calls, b.Calls)
 }
 
 // TestStreamCutAnywhere: however a stream ends early, its answer is whole or an outage.
 func TestStreamCutAnywhere(t *testing.T) {
-	eachAPI(t, func(t *testing.T, api openai.API) {
+	eachAPI(t, func(t *testing.T, api llm.API) {
 		stream := recorded(t, api)
 		whole, err := replying(api, stream).Answer(t.Context(), nil, nil)
 		if err != nil || len(whole.Calls) != 2 {
@@ -81,7 +81,7 @@ func TestStreamCutAnywhere(t *testing.T) {
 }
 
 func TestStreamFraming(t *testing.T) {
-	eachAPI(t, func(t *testing.T, api openai.API) {
+	eachAPI(t, func(t *testing.T, api llm.API) {
 		stream := recorded(t, api)
 		whole, _ := replying(api, stream).Answer(t.Context(), nil, nil)
 		for name, other := range map[string]string{
@@ -147,10 +147,10 @@ func TestCompletionStreamDialects(t *testing.T) {
 		chat := transport(func(r *http.Request) (int, io.Reader) {
 			json.NewDecoder(r.Body).Decode(&read)
 			return http.StatusOK, strings.NewReader(stream + events(`{"choices":[{"finish_reason":"stop"}]}`))
-		}).chat(openai.ChatCompletions)
+		}).chat(llm.ChatCompletions)
 		m, err := chat.Answer(t.Context(), nil, nil)
 		if err == nil {
-			_, err = chat.Answer(t.Context(), stored(t, []openai.ChatMessage{m}), nil)
+			_, err = chat.Answer(t.Context(), stored(t, []llm.ChatMessage{m}), nil)
 		}
 		if err != nil || string(read.Messages[0]) != c.want {
 			t.Errorf("%s: got %s, %v\nwant %s", name, read.Messages, err, c.want)
@@ -171,32 +171,32 @@ func TestEndsOfAnswers(t *testing.T) {
 		return events(`{"type":"response.failed","response":{"error":{"code":"` + code + `","message":"` + text + `"}}}`)
 	}
 	for _, c := range []struct {
-		api        openai.API
+		api        llm.API
 		body, want string // the class of the error, or else the text
 	}{
-		{openai.ChatCompletions, events(half, `{"error":{"code":429,"message":"slow down"}}`), "later limited"},
-		{openai.ChatCompletions, events(half, `{"choices":[{"finish_reason":"error","error":{"code":402}}]}`), "later limited credit"},
-		{openai.ChatCompletions, events(half, `{"choices":[{"finish_reason":"length"}]}`, `{"choices":[{"finish_reason":"stop"}]}`), "other"},
-		{openai.ChatCompletions, events(half, `{"choices":[{"delta":{"content":" not`, `{"choices":[{"finish_reason":"stop"}]}`), "later"},
-		{openai.ChatCompletions, `error: {"code":400,"type":"exceed_context_size_error"}` + "\n\n", "overflow bad"},
-		{openai.ChatCompletions, `{"error":{"code":400,"message":"Provider returned error","metadata":{"raw":"prompt is too long"}}}`, "overflow bad"},
-		{openai.ChatCompletions, "\n \n" + `{"choices":[{"message":{"content":"Yes."}}]}`, "Yes."},
-		{openai.ChatCompletions, "<html>", "later"},
-		{openai.ChatCompletions, "", "later"},
-		{openai.Responses, failed("context_length_exceeded", ""), "overflow bad"},
-		{openai.Responses, failed("rate_limit_exceeded", "Please try again in 1m1.5s."), "later limited 1m1.5s"},
-		{openai.Responses, failed("invalid_prompt", ""), "declined bad"},
-		{openai.Responses, events(`{"type":"error","code":"insufficient_quota","message":"Pay."}`), "later limited credit"},
-		{openai.Responses, events(`{"type":"response.output_item.done","item":`+message+`}`, complete), "Yes."},
-		{openai.Responses, events(`{"type":"response.output_text.delta","delta":"The"}`, complete), "later"},
-		{openai.Responses, `{"status":"completed","output":[` + remark + `,` + message + `]}`, "Yes."},
-		{openai.Responses, `{"status":"in_progress","output":[` + message + `]}`, "later aborted"},
-		{openai.Responses, `{"status":"incomplete","incomplete_details":{"reason":"content_filter"},"output":[` + message + `]}`, "declined"},
-		{openai.Anthropic, events(block, `{"type":"error","error":{"type":"rate_limit_error"}}`), "later limited"},
-		{openai.Anthropic, events(block, `{"type":"message_stop"}`), "later"},
-		{openai.Anthropic, events(`{"type":"content_block_delta","index":3,"delta":{"text":"x"}}`), "later"},
-		{openai.Anthropic, `{"content":[],"stop_reason":"model_context_window_exceeded"}`, "overflow"},
-		{openai.Anthropic, `{"content":[{"type":"text","text":"The"}],"stop_reason":"pause_turn"}`, "later aborted"},
+		{llm.ChatCompletions, events(half, `{"error":{"code":429,"message":"slow down"}}`), "later limited"},
+		{llm.ChatCompletions, events(half, `{"choices":[{"finish_reason":"error","error":{"code":402}}]}`), "later limited credit"},
+		{llm.ChatCompletions, events(half, `{"choices":[{"finish_reason":"length"}]}`, `{"choices":[{"finish_reason":"stop"}]}`), "other"},
+		{llm.ChatCompletions, events(half, `{"choices":[{"delta":{"content":" not`, `{"choices":[{"finish_reason":"stop"}]}`), "later"},
+		{llm.ChatCompletions, `error: {"code":400,"type":"exceed_context_size_error"}` + "\n\n", "overflow bad"},
+		{llm.ChatCompletions, `{"error":{"code":400,"message":"Provider returned error","metadata":{"raw":"prompt is too long"}}}`, "overflow bad"},
+		{llm.ChatCompletions, "\n \n" + `{"choices":[{"message":{"content":"Yes."}}]}`, "Yes."},
+		{llm.ChatCompletions, "<html>", "later"},
+		{llm.ChatCompletions, "", "later"},
+		{llm.Responses, failed("context_length_exceeded", ""), "overflow bad"},
+		{llm.Responses, failed("rate_limit_exceeded", "Please try again in 1m1.5s."), "later limited 1m1.5s"},
+		{llm.Responses, failed("invalid_prompt", ""), "declined bad"},
+		{llm.Responses, events(`{"type":"error","code":"insufficient_quota","message":"Pay."}`), "later limited credit"},
+		{llm.Responses, events(`{"type":"response.output_item.done","item":`+message+`}`, complete), "Yes."},
+		{llm.Responses, events(`{"type":"response.output_text.delta","delta":"The"}`, complete), "later"},
+		{llm.Responses, `{"status":"completed","output":[` + remark + `,` + message + `]}`, "Yes."},
+		{llm.Responses, `{"status":"in_progress","output":[` + message + `]}`, "later aborted"},
+		{llm.Responses, `{"status":"incomplete","incomplete_details":{"reason":"content_filter"},"output":[` + message + `]}`, "declined"},
+		{llm.Anthropic, events(block, `{"type":"error","error":{"type":"rate_limit_error"}}`), "later limited"},
+		{llm.Anthropic, events(block, `{"type":"message_stop"}`), "later"},
+		{llm.Anthropic, events(`{"type":"content_block_delta","index":3,"delta":{"text":"x"}}`), "later"},
+		{llm.Anthropic, `{"content":[],"stop_reason":"model_context_window_exceeded"}`, "overflow"},
+		{llm.Anthropic, `{"content":[{"type":"text","text":"The"}],"stop_reason":"pause_turn"}`, "later aborted"},
 		{"grpc", "", "other"},
 	} {
 		if m, err := replying(c.api, c.body).Answer(t.Context(), nil, nil); m.Content+class(err) != c.want {
@@ -208,16 +208,16 @@ func TestEndsOfAnswers(t *testing.T) {
 func TestUsageOfEachProtocol(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		api  openai.API
+		api  llm.API
 		body string
-		want openai.TokenUsage
+		want llm.TokenUsage
 	}{
-		{openai.Responses, `{"output":[],"usage":{"input_tokens":9,"output_tokens":2,"total_tokens":20,"cost":0.5}}`, openai.TokenUsage{Reported: true, Input: 9, Output: 11, USD: 0.5}},
-		{openai.Responses, `{"output":[],"usage":null}`, openai.TokenUsage{}},
-		{openai.Anthropic, `{"content":[],"usage":{"input_tokens":9,"output_tokens":2,"cache_read_input_tokens":null,"cost":0.5}}`, openai.TokenUsage{Reported: true, Input: 9, Output: 2, USD: 0.5}},
-		{openai.Anthropic, `{"content":[],"usage":{"input_tokens":-5,"output_tokens":2,"cache_read_input_tokens":9}}`, openai.TokenUsage{}},
-		{openai.Anthropic, `{"content":[],"usage":{"input_tokens":0,"output_tokens":0}}`, openai.TokenUsage{}},
-		{openai.Anthropic, events(`{"type":"error","error":{"type":"overloaded_error"}}`), openai.TokenUsage{}},
+		{llm.Responses, `{"output":[],"usage":{"input_tokens":9,"output_tokens":2,"total_tokens":20,"cost":0.5}}`, llm.TokenUsage{Reported: true, Input: 9, Output: 11, USD: 0.5}},
+		{llm.Responses, `{"output":[],"usage":null}`, llm.TokenUsage{}},
+		{llm.Anthropic, `{"content":[],"usage":{"input_tokens":9,"output_tokens":2,"cache_read_input_tokens":null,"cost":0.5}}`, llm.TokenUsage{Reported: true, Input: 9, Output: 2, USD: 0.5}},
+		{llm.Anthropic, `{"content":[],"usage":{"input_tokens":-5,"output_tokens":2,"cache_read_input_tokens":9}}`, llm.TokenUsage{}},
+		{llm.Anthropic, `{"content":[],"usage":{"input_tokens":0,"output_tokens":0}}`, llm.TokenUsage{}},
+		{llm.Anthropic, events(`{"type":"error","error":{"type":"overloaded_error"}}`), llm.TokenUsage{}},
 	} {
 		if m, _ := replying(c.api, c.body).Answer(t.Context(), nil, nil); m.Usage == nil || *m.Usage != c.want {
 			t.Errorf("%s %s: got %+v, want %+v", c.api, c.body, m.Usage, c.want)
@@ -251,7 +251,7 @@ func (d *dripping) Read(p []byte) (int, error) {
 
 // TestSlowStream: only silence ends a stream, and an answer does not wait for its connection to end.
 func TestSlowStream(t *testing.T) {
-	eachAPI(t, func(t *testing.T, api openai.API) {
+	eachAPI(t, func(t *testing.T, api llm.API) {
 		lines := slices.DeleteFunc(strings.SplitAfter(recorded(t, api), "\n\n"), func(e string) bool { return strings.Contains(e, `"ping"`) })
 		for pause, want := range map[time.Duration]string{4 * time.Minute: "", 6 * time.Minute: "later"} {
 			synctest.Test(t, func(t *testing.T) {
@@ -271,7 +271,7 @@ func TestSlowStream(t *testing.T) {
 
 // TestKeepAlivesAreSilence: a proxy that keeps the connection open must not keep a fallback from being asked.
 func TestKeepAlivesAreSilence(t *testing.T) {
-	eachAPI(t, func(t *testing.T, api openai.API) {
+	eachAPI(t, func(t *testing.T, api llm.API) {
 		first, _, _ := strings.Cut(recorded(t, api), "\n\n")
 		for _, beat := range []string{": keep-alive\n\n", "\n", "event: ping\ndata: {}\n\n", `data: {"type":"keepalive"}` + "\n\n"} {
 			for _, start := range []string{"\n", first + "\n\n"} {
@@ -301,7 +301,7 @@ func (e endless) Read(p []byte) (n int, err error) {
 func TestEndlessStream(t *testing.T) {
 	t.Parallel()
 	for _, body := range []endless{"x", endless(":" + strings.Repeat("x", 500) + "\n")} {
-		_, err := transport(func(*http.Request) (int, io.Reader) { return http.StatusOK, body }).chat(openai.Responses).Answer(t.Context(), nil, nil)
+		_, err := transport(func(*http.Request) (int, io.Reader) { return http.StatusOK, body }).chat(llm.Responses).Answer(t.Context(), nil, nil)
 		if class(err) != "later" || !strings.Contains(err.Error(), "too long") {
 			t.Errorf("%.3q: got %v", body, err)
 		}
@@ -314,7 +314,7 @@ func TestConnectionsAreKept(t *testing.T) {
 	const atOnce, waves = 20, 5
 	var arrived sync.WaitGroup
 	var opened atomic.Int64
-	server := httptest.NewUnstartedServer(modeltest.New(openai.Anthropic, func(r modeltest.Request) modeltest.Answer {
+	server := httptest.NewUnstartedServer(modeltest.New(llm.Anthropic, func(r modeltest.Request) modeltest.Answer {
 		arrived.Done()
 		arrived.Wait()
 		return modeltest.Answer{Text: r.Last().Content}
@@ -326,14 +326,14 @@ func TestConnectionsAreKept(t *testing.T) {
 	}
 	server.Start()
 	defer server.Close()
-	chat := openai.Chat{API: openai.Anthropic, Endpoint: openai.Endpoint{URL: server.URL, Model: "m"}}
+	chat := llm.Chat{API: llm.Anthropic, Endpoint: llm.Endpoint{URL: server.URL, Model: "m"}}
 	for range waves {
 		var asking sync.WaitGroup
 		arrived.Add(atOnce)
 		for i := range atOnce {
 			asking.Go(func() {
 				text := strings.Repeat("x", i+1)
-				if m, err := chat.Answer(t.Context(), []openai.ChatMessage{{Role: openai.User, Content: text}}, shopTools); err != nil || m.Content != text {
+				if m, err := chat.Answer(t.Context(), []llm.ChatMessage{{Role: llm.User, Content: text}}, shopTools); err != nil || m.Content != text {
 					t.Errorf("got %q, %v; want %q", m.Content, err, text)
 				}
 			})
@@ -361,7 +361,7 @@ func FuzzStream(f *testing.F) {
 			}
 			return
 		}
-		back := stored(t, []openai.ChatMessage{m})
+		back := stored(t, []llm.ChatMessage{m})
 		if !sameAnswer(back[0], m) && json.Valid([]byte(body)) && body == strings.ToLower(body) { // keys in capitals are read, but not replaced
 			t.Errorf("stored %+v, got %+v", m, back[0])
 		}

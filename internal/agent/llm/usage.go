@@ -1,4 +1,4 @@
-package openai
+package llm
 
 import "github.com/seat-tenure/tenure/internal/agent/llm/answer"
 

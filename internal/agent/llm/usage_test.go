@@ -1,4 +1,4 @@
-package openai_test
+package llm_test
 
 import (
 	"errors"
@@ -10,7 +10,7 @@ import (
 // FuzzUsage: thinking and costs count once, and a figure of another form spoils no other.
 func FuzzUsage(f *testing.F) {
 	const plain = `"prompt_tokens":1000,"completion_tokens":50,`
-	cases := map[string]openai.TokenUsage{
+	cases := map[string]llm.TokenUsage{
 		plain + `"total_tokens":9050`: {Output: 8050},
 		plain + `"total_tokens":1050,"completion_tokens_details":{"reasoning_tokens":40}`: {Output: 50},
 		plain + `"total_tokens":0`:                                                      {Output: 50},
@@ -51,7 +51,7 @@ func TestEmptyCreditIsALimit(t *testing.T) {
 		{401, ``, false},
 	} {
 		_, err := canned{c.status, c.body, nil}.answer(t)
-		later, _ := errors.AsType[*openai.LaterError](err)
+		later, _ := errors.AsType[*llm.LaterError](err)
 		if err == nil || (later != nil && later.Limited && !later.Refused) != c.want {
 			t.Errorf("%d %s: got %#v, want a limit: %t", c.status, c.body, err, c.want)
 		}

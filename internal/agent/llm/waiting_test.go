@@ -1,4 +1,4 @@
-package openai_test
+package llm_test
 
 import (
 	"context"
@@ -25,7 +25,7 @@ func BenchmarkWaitingRequests(b *testing.B) {
 		runtime.ReadMemStats(&m)
 		return float64(m.HeapAlloc + m.StackInuse)
 	}
-	chat := openai.Chat{API: openai.Anthropic, Endpoint: openai.Endpoint{URL: "http://" + listener.Addr().String(), Model: "m"}}
+	chat := llm.Chat{API: llm.Anthropic, Endpoint: llm.Endpoint{URL: "http://" + listener.Addr().String(), Model: "m"}}
 	for b.Loop() {
 		ctx, cancel := context.WithCancel(b.Context())
 		var asking sync.WaitGroup

@@ -1,4 +1,4 @@
-package openai_test
+package llm_test
 
 import (
 	"encoding/json"
@@ -16,7 +16,7 @@ import (
 )
 
 // picky returns a client of s, before which stands a proxy that refuses some requests. refusals counts those.
-func picky(s *modeltest.Server, refuses func(body string) bool, status int, message string) (chat *openai.Chat, refusals *int) {
+func picky(s *modeltest.Server, refuses func(body string) bool, status int, message string) (chat *llm.Chat, refusals *int) {
 	chat, refusals = s.Chat("m"), new(int)
 	chat.Client.Transport = transport(func(r *http.Request) (int, io.Reader) {
 		body, _ := io.ReadAll(r.Body)
@@ -42,25 +42,25 @@ func lacks(pattern string) func(string) bool {
 func TestWorkarounds(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		api     openai.API
+		api     llm.API
 		refuses func(string) bool
 		status  int
 		message string
 	}{
-		"reasoning_content":  {openai.ChatCompletions, lacks(`"reasoning_content":" "`), 400, "The `reasoning_content` must be passed back"},
-		"a signature":        {openai.ChatCompletions, lacks(`skip_thought_signature_validator`), 400, "Function call is missing a thought_signature"},
-		"ids of nine":        {openai.ChatCompletions, has(`"foreign"`), 400, "Tool call id must have a length of 9"},
-		"stream_options":     {openai.ChatCompletions, has(`stream_options`), 422, "stream_options: extra inputs are not permitted"},
-		"a stream":           {openai.Responses, has(`"stream"`), 400, "Your organization must be verified to stream this model"},
-		"include":            {openai.Responses, has(`"include"`), 400, "Encrypted content is not supported with this model."},
-		"cache marks":        {openai.Anthropic, has(`cache_control`), 400, "system.0.cache_control: extra inputs are not permitted"},
-		"a long answer":      {openai.Anthropic, has(`"max_tokens":16384`), 400, "max_tokens: 16384 > 8192, which is the maximum"},
-		"images, with 500":   {openai.ChatCompletions, has(`image_url`), 500, "image input is not supported"},
-		"images, with 404":   {openai.ChatCompletions, has(`image_url`), 404, "No endpoints found that support image input"},
-		"images, too large":  {openai.Anthropic, has(`base64`), 400, "image exceeds 5 MB maximum"},
+		"reasoning_content":  {llm.ChatCompletions, lacks(`"reasoning_content":" "`), 400, "The `reasoning_content` must be passed back"},
+		"a signature":        {llm.ChatCompletions, lacks(`skip_thought_signature_validator`), 400, "Function call is missing a thought_signature"},
+		"ids of nine":        {llm.ChatCompletions, has(`"foreign"`), 400, "Tool call id must have a length of 9"},
+		"stream_options":     {llm.ChatCompletions, has(`stream_options`), 422, "stream_options: extra inputs are not permitted"},
+		"a stream":           {llm.Responses, has(`"stream"`), 400, "Your organization must be verified to stream this model"},
+		"include":            {llm.Responses, has(`"include"`), 400, "Encrypted content is not supported with this model."},
+		"cache marks":        {llm.Anthropic, has(`cache_control`), 400, "system.0.cache_control: extra inputs are not permitted"},
+		"a long answer":      {llm.Anthropic, has(`"max_tokens":16384`), 400, "max_tokens: 16384 > 8192, which is the maximum"},
+		"images, with 500":   {llm.ChatCompletions, has(`image_url`), 500, "image input is not supported"},
+		"images, with 404":   {llm.ChatCompletions, has(`image_url`), 404, "No endpoints found that support image input"},
+		"images, too large":  {llm.Anthropic, has(`base64`), 400, "image exceeds 5 MB maximum"},
 		"images, in silence": {"", has(`image_url`), 400, "content must be a string"},
 	} {
-		before := modeltest.New(openai.Anthropic, always(modeltest.Answer{Calls: []modeltest.Call{{Name: "hours", ID: "foreign"}}}))
+		before := modeltest.New(llm.Anthropic, always(modeltest.Answer{Calls: []modeltest.Call{{Name: "hours", ID: "foreign"}}}))
 		said := round(t, before.Chat("before"), opening(), photo)
 		s := modeltest.New(c.api, always(modeltest.Answer{Calls: []modeltest.Call{{Name: "hours"}}}))
 		chat, refusals := picky(s, c.refuses, c.status, c.message)
@@ -76,7 +76,7 @@ func TestWorkarounds(t *testing.T) {
 // TestReasoningThatIsNoLongerTaken: a provider may refuse its own reasoning, as after a change of key.
 func TestReasoningThatIsNoLongerTaken(t *testing.T) {
 	t.Parallel()
-	for api, status := range map[openai.API]int{openai.Responses: 404, openai.Anthropic: 400} {
+	for api, status := range map[llm.API]int{llm.Responses: 404, llm.Anthropic: 400} {
 		s := modeltest.New(api, thinksAndCalls)
 		chat, refusals := picky(s, has(`"(signature|encrypted_content)":`), status, "Item with id 'rs_1' not found")
 		round(t, chat, round(t, chat, round(t, chat, opening())))
@@ -88,14 +88,14 @@ func TestReasoningThatIsNoLongerTaken(t *testing.T) {
 
 func TestThinkingAfterAnotherModelsCalls(t *testing.T) {
 	t.Parallel()
-	s := modeltest.New(openai.Anthropic, thinksAndCalls)
+	s := modeltest.New(llm.Anthropic, thinksAndCalls)
 	chat := s.Chat("m")
 	chat.Options = map[string]any{"thinking": map[string]any{"type": "enabled", "budget_tokens": 30000}}
 	round(t, chat, round(t, chat, opening()))
 	if r := lastRequest(t, s, 0); r.Body["thinking"] == nil {
 		t.Errorf("it read %+v", r)
 	}
-	round(t, chat, round(t, chat, round(t, modeltest.New(openai.Responses, thinksAndCalls).Chat("other"), opening())))
+	round(t, chat, round(t, chat, round(t, modeltest.New(llm.Responses, thinksAndCalls).Chat("other"), opening())))
 	if r := lastRequest(t, s, 1); r.Body["thinking"] != nil {
 		t.Errorf("it read %+v", r)
 	}
@@ -103,7 +103,7 @@ func TestThinkingAfterAnotherModelsCalls(t *testing.T) {
 
 func TestToolThatIsRefused(t *testing.T) {
 	t.Parallel()
-	page := openai.Function{Name: "page", Parameters: json.RawMessage(`{"type":"object","properties":{"url":{"type":"string","format":"uri"},"data":{"description":"any value"}}}`)}
+	page := llm.Function{Name: "page", Parameters: json.RawMessage(`{"type":"object","properties":{"url":{"type":"string","format":"uri"},"data":{"description":"any value"}}}`)}
 	for name, c := range map[string]struct {
 		refuses, message string
 		omitted          []string
@@ -131,9 +131,9 @@ func TestToolThatIsRefused(t *testing.T) {
 
 func TestManyToolsThatAreRefused(t *testing.T) {
 	t.Parallel()
-	var tools []openai.Function
+	var tools []llm.Function
 	for i := range 50 {
-		tools = append(tools, openai.Function{Name: fmt.Sprint("t", i), Parameters: json.RawMessage(`{"type":"object","properties":{"url":{"type":"string","format":"uri"}}}`)})
+		tools = append(tools, llm.Function{Name: fmt.Sprint("t", i), Parameters: json.RawMessage(`{"type":"object","properties":{"url":{"type":"string","format":"uri"}}}`)})
 	}
 	requests := 0
 	m, err := transport(func(r *http.Request) (int, io.Reader) {
@@ -152,7 +152,7 @@ func TestManyToolsThatAreRefused(t *testing.T) {
 
 // TestRefusalWithoutARemedy: the error stays, and an endpoint that takes no tools does not seem to work.
 func TestRefusalWithoutARemedy(t *testing.T) {
-	eachAPI(t, func(t *testing.T, api openai.API) {
+	eachAPI(t, func(t *testing.T, api llm.API) {
 		for message, most := range map[string]int{"temperature is not supported": 1, "tools[0]: not supported": 2, "schema image stream thought_signature max_tokens": 4} {
 			chat, refusals := picky(modeltest.New(api, always(modeltest.Answer{Text: "Done."})), has(`"tools"`), 400, message)
 			if _, err := chat.Answer(t.Context(), opening(), shopTools); class(err) != "bad" || !strings.Contains(err.Error(), message) || *refusals > most {
@@ -175,7 +175,7 @@ func TestChatWithoutAnAPI(t *testing.T) {
 
 func TestCacheMarks(t *testing.T) {
 	t.Parallel()
-	s := modeltest.New(openai.Anthropic, thinksAndCalls)
+	s := modeltest.New(llm.Anthropic, thinksAndCalls)
 	chat := s.Chat("m")
 	marked := func() (all []string) {
 		body, _ := json.Marshal(lastRequest(t, s, 0).Body)
@@ -207,19 +207,19 @@ func TestCacheMarks(t *testing.T) {
 func TestAddress(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		api       openai.API
+		api       llm.API
 		url, want string
 	}{
 		{"", "http://m.example/v1", "http://m.example/v1"},
-		{openai.ChatCompletions, "http://m.example/v1/", "http://m.example/v1/chat/completions"},
-		{openai.ChatCompletions, "http://m.example/v1/chat/completions/", "http://m.example/v1/chat/completions"},
-		{openai.Responses, "http://m.example/openai?api-version=1", "http://m.example/openai/responses?api-version=1"},
-		{openai.Responses, "http://responses", "http://responses/responses"},
-		{openai.Anthropic, "http://m.example", "http://m.example/v1/messages"},
-		{openai.Anthropic, "http://m.example/api/v1", "http://m.example/api/v1/messages"},
-		{openai.Anthropic, "http://m.example/v1/messages?beta=true", "http://m.example/v1/messages?beta=true"},
+		{llm.ChatCompletions, "http://m.example/v1/", "http://m.example/v1/chat/completions"},
+		{llm.ChatCompletions, "http://m.example/v1/chat/completions/", "http://m.example/v1/chat/completions"},
+		{llm.Responses, "http://m.example/openai?api-version=1", "http://m.example/openai/responses?api-version=1"},
+		{llm.Responses, "http://responses", "http://responses/responses"},
+		{llm.Anthropic, "http://m.example", "http://m.example/v1/messages"},
+		{llm.Anthropic, "http://m.example/api/v1", "http://m.example/api/v1/messages"},
+		{llm.Anthropic, "http://m.example/v1/messages?beta=true", "http://m.example/v1/messages?beta=true"},
 	} {
-		if got := (&openai.Chat{API: c.api, Endpoint: openai.Endpoint{URL: c.url}}).Address(); got != c.want {
+		if got := (&llm.Chat{API: c.api, Endpoint: llm.Endpoint{URL: c.url}}).Address(); got != c.want {
 			t.Errorf("%s %s: got %s, want %s", c.api, c.url, got, c.want)
 		}
 	}
@@ -236,7 +236,7 @@ func TestKeyStaysWithItsEndpoint(t *testing.T) {
 		fmt.Fprintf(w, `{"message":"%s and %s"}`, r.Header.Get("Api-Key"), r.Header.Get("Authorization"))
 	}))
 	defer server.Close()
-	chat := openai.Chat{API: openai.Anthropic, Endpoint: openai.Endpoint{
+	chat := llm.Chat{API: llm.Anthropic, Endpoint: llm.Endpoint{
 		URL: server.URL, Key: func() string { return "s3cret" }, KeyHeader: "api-key", Header: http.Header{"Authorization": {"Bearer t0ken"}},
 	}}
 	if _, err := chat.Answer(t.Context(), opening(), nil); class(err) != "later refused" || !strings.Contains(err.Error(), "(the key) and Bearer (the key); write the address") {
@@ -247,14 +247,14 @@ func TestKeyStaysWithItsEndpoint(t *testing.T) {
 // TestOnlyOldThinkingIsDropped: thinking that is bound to another beginning goes, and what the model thinks next stays.
 func TestOnlyOldThinkingIsDropped(t *testing.T) {
 	t.Parallel()
-	s := modeltest.New(openai.Anthropic, thinksAndCalls)
+	s := modeltest.New(llm.Anthropic, thinksAndCalls)
 	said := round(t, s.Chat("m"), opening())
 	stored, _ := json.Marshal(said)
 	old := regexp.MustCompile(`"signature":"[^"]+"`).Find(stored)
 	chat, refusals := picky(s, has(regexp.QuoteMeta(string(old))), 400, "messages.1.content.0: Invalid `signature` in `thinking` block.")
 	var dropped []bool
 	for _, m := range round(t, chat, round(t, chat, said)) {
-		if m.Role == openai.Assistant {
+		if m.Role == llm.Assistant {
 			dropped = append(dropped, m.ReasoningDropped)
 		}
 	}
@@ -265,9 +265,9 @@ func TestOnlyOldThinkingIsDropped(t *testing.T) {
 
 func TestPhasesOfEarlierAnswers(t *testing.T) {
 	t.Parallel()
-	before := modeltest.New(openai.Anthropic, always(modeltest.Answer{Text: "Let me see.", Calls: []modeltest.Call{{Name: "hours"}}}))
-	said := append(round(t, before.Chat("before"), opening()), openai.ChatMessage{Role: openai.Assistant, Content: "At nine."}, opening()[1])
-	s := modeltest.New(openai.Responses, thinksAndCalls)
+	before := modeltest.New(llm.Anthropic, always(modeltest.Answer{Text: "Let me see.", Calls: []modeltest.Call{{Name: "hours"}}}))
+	said := append(round(t, before.Chat("before"), opening()), llm.ChatMessage{Role: llm.Assistant, Content: "At nine."}, opening()[1])
+	s := modeltest.New(llm.Responses, thinksAndCalls)
 	round(t, s.Chat("m"), said)
 	sent, _ := json.Marshal(lastRequest(t, s, 0).Body)
 	expectIn(t, string(sent), `"Let me see.","phase":"commentary"`, `"At nine.","phase":"final_answer"`)
@@ -287,8 +287,8 @@ func TestACachedSchemaIsMendedAsAnyOther(t *testing.T) {
 	} {
 		for i := range 8 { // each kind of mending twice
 			simple, typed := i&1 != 0, i&2 != 0
-			want, wantErr := json.Marshal(openai.MendSchema(json.RawMessage(schema), simple, typed))
-			got, err := json.Marshal(openai.MendedSchema(json.RawMessage(schema), simple, typed))
+			want, wantErr := json.Marshal(llm.MendSchema(json.RawMessage(schema), simple, typed))
+			got, err := json.Marshal(llm.MendedSchema(json.RawMessage(schema), simple, typed))
 			if string(got) != string(want) || (err == nil) != (wantErr == nil) {
 				t.Errorf("%s, simple %t, typed %t: got %s, %v; want %s, %v", schema, simple, typed, got, err, want, wantErr)
 			}
@@ -299,27 +299,27 @@ func TestACachedSchemaIsMendedAsAnyOther(t *testing.T) {
 // TestThinkingBehindOtherMessages: a conversation is stored, and goes on after the customer has written again.
 func TestThinkingBehindOtherMessages(t *testing.T) {
 	t.Parallel()
-	meanwhile := []openai.ChatMessage{{Role: openai.User, Content: "Any news?"}, {Role: openai.Assistant, Content: "Not yet."}}
+	meanwhile := []llm.ChatMessage{{Role: llm.User, Content: "Any news?"}, {Role: llm.Assistant, Content: "Not yet."}}
 	budget := map[string]any{"thinking": map[string]any{"type": "enabled", "budget_tokens": 2000}}
 	for name, c := range map[string]struct {
-		api                openai.API
-		between            []openai.ChatMessage
+		api                llm.API
+		between            []llm.ChatMessage
 		options            map[string]any
 		demanded           bool
 		thoughts, refusals int
 	}{
-		"in its place":     {api: openai.Anthropic, thoughts: 2},
-		"moved":            {api: openai.Anthropic, between: meanwhile, thoughts: 1},
-		"with a budget":    {api: openai.Anthropic, between: meanwhile, options: budget, thoughts: 2},
-		"demanded":         {api: openai.Anthropic, between: meanwhile, demanded: true, thoughts: 2, refusals: 1},
-		"another protocol": {api: openai.Responses, between: meanwhile, thoughts: 2},
+		"in its place":     {api: llm.Anthropic, thoughts: 2},
+		"moved":            {api: llm.Anthropic, between: meanwhile, thoughts: 1},
+		"with a budget":    {api: llm.Anthropic, between: meanwhile, options: budget, thoughts: 2},
+		"demanded":         {api: llm.Anthropic, between: meanwhile, demanded: true, thoughts: 2, refusals: 1},
+		"another protocol": {api: llm.Responses, between: meanwhile, thoughts: 2},
 	} {
 		s := modeltest.New(c.api, thinksAndCalls)
 		refuses := func(body string) bool { return c.demanded && has(`tool_use`)(body) && lacks(`signature`)(body) }
 		chat, refusals := picky(s, refuses, 400, "thinking must be passed back")
 		chat.Options = c.options
 
-		var said []openai.ChatMessage
+		var said []llm.ChatMessage
 		stored, _ := json.Marshal(round(t, chat, opening()))
 		if err := json.Unmarshal(stored, &said); err != nil {
 			t.Fatal(err)

@@ -126,7 +126,7 @@ func TestLargeRequestsCountBeforeTheyAreSent(t *testing.T) {
 		long, _ := expect("b", 1)
 		steps := 0
 		for err = long.Step(t.Context()); err == nil && steps < 10; err = long.Step(t.Context()) {
-			long.Answered(&openai.TokenUsage{Reported: true, Input: 50_000})
+			long.Answered(&llm.TokenUsage{Reported: true, Input: 50_000})
 			steps++
 		}
 		if steps != 3 || !overAllowance(err) {
@@ -176,7 +176,7 @@ func TestAnAnsweredRequestCountsOnce(t *testing.T) {
 		a, _ := m.StartFor(t.Context(), "desk", "", address("a"))
 		defer a.End(t.Context())
 		err := a.Expect(4 * 60_000)
-		a.Answered(&openai.TokenUsage{Reported: true, Input: 60_000})
+		a.Answered(&llm.TokenUsage{Reported: true, Input: 60_000})
 		synctest.Wait()
 		m.used(t)
 		if err := errors.Join(err, a.Expect(4*30_000)); err != nil {
@@ -238,9 +238,9 @@ func TestAnAttemptThatTheCapRefusesLeavesNothingPending(t *testing.T) {
 
 func TestUnservedTurnCountsOnlyIfItMayHaveBeenBilled(t *testing.T) {
 	for name, c := range map[string]struct {
-		usage             *openai.TokenUsage
+		usage             *llm.TokenUsage
 		turns, unreported int64
-	}{"refused": {nil, 0, 0}, "dropped": {&openai.TokenUsage{}, 1, 1}, "answered": {answer, 1, 0}} {
+	}{"refused": {nil, 0, 0}, "dropped": {&llm.TokenUsage{}, 1, 1}, "answered": {answer, 1, 0}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := startWith(t, level.Two, allowing)

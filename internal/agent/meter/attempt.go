@@ -217,11 +217,11 @@ func (a *Attempt) Dollars() (left int64) {
 }
 
 // Answered charges a request to a model, with the Usage of its answer.
-func (a *Attempt) Answered(u *openai.TokenUsage) { a.AnsweredAt(u, nil) }
+func (a *Attempt) Answered(u *llm.TokenUsage) { a.AnsweredAt(u, nil) }
 
 // AnsweredAt is Answered for a model that has a price of its own. If price is nil, the role's applies. It returns the
 // estimated cost of the request, or 0 if that is not known.
-func (a *Attempt) AnsweredAt(u *openai.TokenUsage, price *budget.Price) (microUSD int64) {
+func (a *Attempt) AnsweredAt(u *llm.TokenUsage, price *budget.Price) (microUSD int64) {
 	known := false
 	defer func() { a.endStep(known); a.endSpareStep() }()
 	if u == nil {

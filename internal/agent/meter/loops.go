@@ -49,7 +49,7 @@ func (m *Meter) admitMail(ctx context.Context, mail events.Mail) error {
 		m.log.Error("mail_loop", "seats", seats, "chain", chain, "limit", limit,
 			"do", "tell these seats when to stop writing to each other, or raise company.loop_limit")
 	}
-	return refusal.New(refusal.MailLoop, "mail_loop: one message has caused more than %d others among %s; send no more, and end the turn", limit, seats)
+	return errcode.New(errcode.MailLoop, "mail_loop: one message has caused more than %d others among %s; send no more, and end the turn", limit, seats)
 }
 
 // extend asks for a place in a chain. The order of USAGE decides, so the limit is exact across nodes. Without USAGE

@@ -81,7 +81,7 @@ func (r rig) used(tb testing.TB) events.Usage {
 	return all[0].Used
 }
 
-var answer = &openai.TokenUsage{Reported: true, Input: 9, Output: 1}
+var answer = &llm.TokenUsage{Reported: true, Input: 9, Output: 1}
 
 func TestAStepTakesTwoRoundTrips(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -109,13 +109,13 @@ func TestWhatAttemptsCount(t *testing.T) {
 	}{
 		"no figures":         {attempts{func(*meter.Attempt) {}}, events.Usage{Unreported: 1}},
 		"a rejected request": {attempts{func(a *meter.Attempt) { a.Answered(nil); a.Answered(answer) }}, events.Usage{Input: 9, Output: 1, Unpriced: 10}},
-		"a stated cost":      {attempts{func(a *meter.Attempt) { a.Answered(&openai.TokenUsage{Reported: true, Input: 9, USD: 0.5}) }}, events.Usage{Input: 9, MicroUSD: 5e5}},
-		"an absurd cost":     {attempts{func(a *meter.Attempt) { a.Answered(&openai.TokenUsage{Reported: true, Input: 9, USD: 1e30}) }}, events.Usage{Input: 9, Unpriced: 9}},
+		"a stated cost":      {attempts{func(a *meter.Attempt) { a.Answered(&llm.TokenUsage{Reported: true, Input: 9, USD: 0.5}) }}, events.Usage{Input: 9, MicroUSD: 5e5}},
+		"an absurd cost":     {attempts{func(a *meter.Attempt) { a.Answered(&llm.TokenUsage{Reported: true, Input: 9, USD: 1e30}) }}, events.Usage{Input: 9, Unpriced: 9}},
 		"a sub-agent":        {attempts{func(a *meter.Attempt) { a.Unreported(); a.Totals("", some, true) }}, events.Usage{Input: 10, MicroUSD: 1e6, Unreported: 1}},
 		"bad figures": {attempts{
-			func(a *meter.Attempt) { a.Answered(&openai.TokenUsage{}); a.Answered(answer) },
-			func(a *meter.Attempt) { a.Answered(&openai.TokenUsage{Reported: true, Input: -5}) },
-			func(a *meter.Attempt) { a.Answered(&openai.TokenUsage{Reported: true, Output: 1e15}) },
+			func(a *meter.Attempt) { a.Answered(&llm.TokenUsage{}); a.Answered(answer) },
+			func(a *meter.Attempt) { a.Answered(&llm.TokenUsage{Reported: true, Input: -5}) },
+			func(a *meter.Attempt) { a.Answered(&llm.TokenUsage{Reported: true, Output: 1e15}) },
 		}, events.Usage{Input: 9, Output: 1, Unpriced: 10, Unreported: 3}},
 		"zeroed totals": {attempts{
 			func(a *meter.Attempt) { a.Provisional(budget.Report{Input: 4}); a.Totals("s", budget.Report{}, true) },
@@ -190,7 +190,7 @@ func TestOnlyModelsLoopsAreStoppedByDefault(t *testing.T) {
 			for hop := 1; hop <= 210; hop++ {
 				for _, seat := range []string{"program", "desk", "desk"} { // the last is a rerun
 					err := send(t.Context(), events.Mail{Source: seat, Handle: seat, ID: fmt.Sprint(hop), Baggage: events.Baggage{Chain: seat, Hops: hop}})
-					if err != nil && !refusal.Is(err, refusal.MailLoop) {
+					if err != nil && !errcode.Is(err, errcode.MailLoop) {
 						t.Fatal(err)
 					}
 				}

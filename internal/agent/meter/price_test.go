@@ -23,8 +23,8 @@ roles:
 `
 
 func TestLongRequestsCostTheSecondPrice(t *testing.T) {
-	short := &openai.TokenUsage{Reported: true, Input: 1000}
-	long := &openai.TokenUsage{Reported: true, Input: 1001, Cached: 900, Written: 100, Output: 5}
+	short := &llm.TokenUsage{Reported: true, Input: 1000}
+	long := &llm.TokenUsage{Reported: true, Input: 1001, Cached: 900, Written: 100, Output: 5}
 	report := budget.Report{Input: 2000}
 	for name, c := range map[string]struct {
 		spend func(*testing.T, *meter.Attempt)

@@ -20,7 +20,7 @@ func TestReflectionIsCountedApart(t *testing.T) {
 		}
 		for tokens, a := range map[int64]*meter.Attempt{1: r.Learning("desk"), 10: r.Rehearsal("desk", nil), 100: turn} {
 			for range 2 {
-				a.Answered(&openai.TokenUsage{Input: tokens, Reported: true})
+				a.Answered(&llm.TokenUsage{Input: tokens, Reported: true})
 			}
 			a.End(t.Context())
 		}

@@ -78,7 +78,7 @@ func (r rig) rehearse(t *testing.T, tokens ...int64) *meter.Attempt {
 		if err := a.Step(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		a.Answered(&openai.TokenUsage{Reported: true, Input: n})
+		a.Answered(&llm.TokenUsage{Reported: true, Input: n})
 	}
 	return a
 }
@@ -146,7 +146,7 @@ func TestARepeatedStepOfARehearsalKeepsRoomOnce(t *testing.T) {
 		if err := errors.Join(a.Step(t.Context()), a.Step(t.Context())); err != nil {
 			t.Fatal(err)
 		}
-		a.Answered(&openai.TokenUsage{Reported: true, Input: 200})
+		a.Answered(&llm.TokenUsage{Reported: true, Input: 200})
 		a.End(t.Context())
 		if err := m.stepWithin(t, time.Second); err != nil {
 			t.Errorf("with 400 used, and steps of 200: %v", err)

@@ -53,7 +53,7 @@ func TestQuestionsEnd(t *testing.T) {
 	for ; run.Questions.Asked < 1000; run.Questions.Asked++ {
 		calls := kit(t, run, "", o)
 		if _, err := calls.Call(t.Context(), "ask", json.RawMessage(`{"to":"cto","question":"Why?"}`)); err != nil {
-			if refusal.Of(err) == nil || calls.Reached() || len(o.sent) != 50 {
+			if errcode.Of(err) == nil || calls.Reached() || len(o.sent) != 50 {
 				t.Errorf("after %d questions: %v", len(o.sent), err)
 			}
 			return

@@ -13,8 +13,8 @@ func WithCodes(t Tool) Tool {
 	call := t.call
 	t.call = func(ctx context.Context, c Call, raw json.RawMessage) (any, error) {
 		value, err := call(ctx, c, raw)
-		if refused := refusal.Of(err); refused != nil {
-			return nil, refusal.New(refused.Code, "%s: %s", refused.Code, refused.Message)
+		if refused := errcode.Of(err); refused != nil {
+			return nil, errcode.New(refused.Code, "%s: %s", refused.Code, refused.Message)
 		}
 		if err != nil {
 			return nil, unheard(fmt.Errorf("UNAVAILABLE: %w", err))

@@ -54,7 +54,7 @@ func (k *Kit) Repeat(ctx context.Context, name string, args json.RawMessage, of 
 		}
 	}()
 	value, err := t.call(ctx, k.note(name, args, of), args)
-	if settled = refusal.Of(err) != nil; err != nil {
+	if settled = errcode.Of(err) != nil; err != nil {
 		return nil, err
 	}
 	return json.Marshal(value)

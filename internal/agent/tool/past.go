@@ -91,7 +91,7 @@ func (e *Earlier) Answer(t Tool, same string) (value json.RawMessage, err error,
 		value, err = e.answerStrictly(t, same)
 		return value, err, value != nil || err != nil
 	case i < 0 && e.rewords && e.tell(t):
-		return nil, refusal.New(refusal.OnRecord, "%s, call again", e.reworded(t)), true
+		return nil, errcode.New(errcode.OnRecord, "%s, call again", e.reworded(t)), true
 	case i < 0:
 		return nil, nil, false
 	}
@@ -109,11 +109,11 @@ func (p Past) hasResult() bool { return p.Outcome == events.CallMade && len(p.Va
 // withoutResult refuses the repeat of a call whose result is not known. proceed says how the agent can make it anyway.
 func withoutResult(p Past, proceed string) error {
 	if p.Outcome == events.CallMade { // an agent that wants the result must not read this as advice to call again
-		return refusal.New(refusal.OnRecord, "an earlier attempt at this work made this call at %s, and its result was erased, or too long to be kept; "+
+		return errcode.New(errcode.OnRecord, "an earlier attempt at this work made this call at %s, and its result was erased, or too long to be kept; "+
 			"treat it as done, and do not repeat a call that changes anything, because that would happen twice", when(p))
 	}
 
-	return refusal.New(refusal.OnRecord, "an earlier attempt at this work may have made this call at %s; look whether it did, and %s if it did not", when(p), proceed)
+	return errcode.New(errcode.OnRecord, "an earlier attempt at this work may have made this call at %s; look whether it did, and %s if it did not", when(p), proceed)
 }
 
 // Repeats returns the call of another batch that a call of a Once tool repeats. Made under that call's ids, it has no

@@ -47,7 +47,7 @@ func (e *Earlier) answerStrictly(t Tool, same string) (json.RawMessage, error) {
 		e.told = append(e.told, t.Name)
 	}
 	if !e.unanswered(t) {
-		return nil, refusal.New(refusal.OnRecord, "this call may repeat one of an earlier attempt in other words; if it does not, %s", proceed)
+		return nil, errcode.New(errcode.OnRecord, "this call may repeat one of an earlier attempt in other words; if it does not, %s", proceed)
 	}
 
 	for _, p := range slices.Backward(e.left) { // a later attempt may have made what an earlier one left unknown
@@ -56,5 +56,5 @@ func (e *Earlier) answerStrictly(t Tool, same string) (json.RawMessage, error) {
 		}
 	}
 
-	return nil, refusal.New(refusal.OnRecord, "%s, %s", e.reworded(t), proceed)
+	return nil, errcode.New(errcode.OnRecord, "%s, %s", e.reworded(t), proceed)
 }

@@ -47,7 +47,7 @@ func TestEarlier(t *testing.T) {
 		if err != nil {
 			said = err.Error()
 		}
-		if answered != (c.says != "") || !strings.Contains(said, c.says) || err != nil && refusal.Of(err) == nil {
+		if answered != (c.says != "") || !strings.Contains(said, c.says) || err != nil && errcode.Of(err) == nil {
 			t.Errorf("%s: got %s %v, answered %t; want %q", name, value, err, answered, c.says)
 		}
 		if _, _, again := e.Answer(c.tool, tool.SameCall(c.tool.Name, json.RawMessage(c.args))); again {

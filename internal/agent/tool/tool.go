@@ -150,7 +150,7 @@ func (t Tool) Server() string {
 // Refuse says that a call did nothing, because it asked for something that cannot be done. The
 // agent reads it.
 func Refuse(tool, format string, args ...any) error {
-	return refusal.New(refusal.BadArguments, "%s refused: %v", tool, fmt.Errorf(format, args...))
+	return errcode.New(errcode.BadArguments, "%s refused: %v", tool, fmt.Errorf(format, args...))
 }
 
 // read is strict: a misspelt argument must not silently mean its default.

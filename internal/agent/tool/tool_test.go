@@ -163,7 +163,7 @@ func TestToolsRefuse(t *testing.T) {
 		o := &outbox{}
 		calls := kit(t, request(), "", o)
 		_, err := calls.Call(t.Context(), c.tool, json.RawMessage(c.args))
-		if refusal.Of(err) == nil || !strings.Contains(err.Error(), c.says) {
+		if errcode.Of(err) == nil || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%s %s: got %v, want a refusal that says %q", c.tool, c.args, err, c.says)
 		}
 		if len(o.sent) > 0 || calls.Reached() {
@@ -190,7 +190,7 @@ func TestB2WhatReachesOutside(t *testing.T) {
 		want bool
 	}{
 		"unknown": {events.ErrUnknown, true},
-		"refused": {refusal.New(refusal.UnknownSeat, "no such seat"), false},
+		"refused": {errcode.New(errcode.UnknownSeat, "no such seat"), false},
 	} {
 		calls := kit(t, request(), "", &outbox{fail: c.fail})
 		_, err := calls.Call(t.Context(), "send", json.RawMessage(`{"to":"cto"}`))

@@ -34,7 +34,7 @@ func (m Method[Args, Reply]) Serve() {
 	m.Bus.Answer(m.Name, func(ctx context.Context, req broker.Request) (json.RawMessage, error) {
 		var args Args
 		if err := json.Unmarshal(req.Args, &args); err != nil {
-			return nil, refusal.New(refusal.Unreadable, "%v", err)
+			return nil, errcode.New(errcode.Unreadable, "%v", err)
 		}
 		reply, err := m.Handle(ctx, args)
 		if err != nil {

@@ -37,7 +37,7 @@ func TestOnlyRemoteRepliesShrink(t *testing.T) {
 			t.Errorf("node %s: got %d bytes, %v; want %d", node, len(got), err, want)
 		}
 	}
-	if err := m.Bus.Inquire(t.Context(), "b", m.Name, "three", nil); !refusal.Is(err, refusal.Unreadable) {
+	if err := m.Bus.Inquire(t.Context(), "b", m.Name, "three", nil); !errcode.Is(err, errcode.Unreadable) {
 		t.Errorf("arguments of the wrong type: got %v, want UNREADABLE", err)
 	}
 }

@@ -59,17 +59,17 @@ func (c Cluster) Check(want int) error {
 	online, offline := c.names()
 	switch {
 	case len(c.Servers) == 1:
-		return refusal.New(refusal.TooFewServers, "a single server cannot grow; set up three, and restore its backup there")
+		return errcode.New(errcode.TooFewServers, "a single server cannot grow; set up three, and restore its backup there")
 	case len(online) <= len(c.Servers)/2:
-		return refusal.New(refusal.NoQuorum, "only %d of %d servers are online, and a resize needs a majority; start some of %s",
+		return errcode.New(errcode.NoQuorum, "only %d of %d servers are online, and a resize needs a majority; start some of %s",
 			len(online), len(c.Servers), list(offline))
 	case len(online) < want && len(c.Servers) >= want:
-		return refusal.New(refusal.TooFewServers, "%d servers must be online, and %d are; start the missing ones (offline: %s), and repeat the command", want, len(online), list(offline))
+		return errcode.New(errcode.TooFewServers, "%d servers must be online, and %d are; start the missing ones (offline: %s), and repeat the command", want, len(online), list(offline))
 	case len(online) < want:
-		return refusal.New(refusal.TooFewServers, "%d servers must be online, and only %s are; write the files of new ones with "+
+		return errcode.New(errcode.TooFewServers, "%d servers must be online, and only %s are; write the files of new ones with "+
 			"`tenure init DIR --add ID=HOST --replica`, and start them. One that was removed can take five minutes to get its vote back", want, list(online))
 	case len(online) > want:
-		return refusal.New(refusal.ServerOnline, "%s are online, and %d are to stay; first stop the %d that you want to remove",
+		return errcode.New(errcode.ServerOnline, "%s are online, and %d are to stay; first stop the %d that you want to remove",
 			list(online), want, len(online)-want)
 	}
 
@@ -85,7 +85,7 @@ func (c Cluster) Next(want int) (Step, error) {
 		return Step{}, err
 	}
 	if i := slices.IndexFunc(c.Streams, func(s Stream) bool { return s.Replicas == 1 }); i >= 0 {
-		return Step{}, refusal.New(refusal.TooFewServers, "%s has a single copy, which this command does not scale; see log_has_few_copies in a server's log", c.Streams[i].Name)
+		return Step{}, errcode.New(errcode.TooFewServers, "%s has a single copy, which this command does not scale; see log_has_few_copies in a server's log", c.Streams[i].Name)
 	}
 
 	if _, offline := c.names(); len(offline) > 0 {

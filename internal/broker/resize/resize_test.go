@@ -26,23 +26,23 @@ func TestRefusals(t *testing.T) {
 	for _, c := range []struct {
 		servers        string
 		replicas, want int
-		code           refusal.Code
+		code           errcode.Code
 		says           string
 	}{
-		{"a", 1, 3, refusal.TooFewServers, "restore its backup"},
-		{"abc", 1, 3, refusal.TooFewServers, "single copy"},
-		{"abc", 3, 5, refusal.TooFewServers, "--replica"},
-		{"abcd", 3, 5, refusal.TooFewServers, "only a, b, c, d"},
-		{"abcde-", 3, 5, refusal.TooFewServers, "offline: e"},
-		{"abc-", 3, 3, refusal.TooFewServers, "offline: c"},
-		{"abcde", 5, 3, refusal.ServerOnline, "stop the 2"},
-		{"abcde-", 5, 3, refusal.ServerOnline, "stop the 1"},
-		{"abc-d-e-", 5, 3, refusal.NoQuorum, "2 of 5"},
-		{"abcd-e-f-", 5, 3, refusal.NoQuorum, "3 of 6"},
+		{"a", 1, 3, errcode.TooFewServers, "restore its backup"},
+		{"abc", 1, 3, errcode.TooFewServers, "single copy"},
+		{"abc", 3, 5, errcode.TooFewServers, "--replica"},
+		{"abcd", 3, 5, errcode.TooFewServers, "only a, b, c, d"},
+		{"abcde-", 3, 5, errcode.TooFewServers, "offline: e"},
+		{"abc-", 3, 3, errcode.TooFewServers, "offline: c"},
+		{"abcde", 5, 3, errcode.ServerOnline, "stop the 2"},
+		{"abcde-", 5, 3, errcode.ServerOnline, "stop the 1"},
+		{"abc-d-e-", 5, 3, errcode.NoQuorum, "2 of 5"},
+		{"abcd-e-f-", 5, 3, errcode.NoQuorum, "3 of 6"},
 	} {
 		cluster := resize.Cluster{Servers: servers(c.servers), Streams: []resize.Stream{{Name: "FLEET", Replicas: c.replicas}}}
 		step, err := cluster.Next(c.want)
-		if !refusal.Is(err, c.code) || !strings.Contains(err.Error(), c.says) {
+		if !errcode.Is(err, c.code) || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%s to %d: got %+v, %v; want %s with %q", c.servers, c.want, step, err, c.code, c.says)
 		}
 	}

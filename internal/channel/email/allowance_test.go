@@ -26,7 +26,7 @@ func TestASenderIsOnePartyAndHerMailWaitsForItsName(t *testing.T) {
 		}
 		established := make(chan struct{})
 		close(established)
-		held := part.Held{Established: established}
+		held := component.Held{Established: established}
 		held.Tenure.Lease = events.SeatLease("support")
 		d.readers.Up(t.Context(), held)
 		advance(time.Second)

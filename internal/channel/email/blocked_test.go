@@ -20,7 +20,7 @@ func (d *desk) readWith(r *email.Readers) {
 	r.Fleet, d.readers = holder{desk: d, alive: d.t.Context()}, r
 	established := make(chan struct{})
 	close(established)
-	held := part.Held{Established: established}
+	held := component.Held{Established: established}
 	held.Tenure.Lease = events.SeatLease("support")
 	r.Up(d.t.Context(), held)
 	advance(time.Second)

@@ -110,7 +110,7 @@ func (d *desk) start(ctx context.Context) {
 	}
 	established := make(chan struct{})
 	close(established)
-	held := part.Held{Established: established}
+	held := component.Held{Established: established}
 	held.Tenure.Lease = events.SeatLease("support")
 	readers.Up(ctx, held)
 	d.readers = readers
@@ -119,7 +119,7 @@ func (d *desk) start(ctx context.Context) {
 
 func (d *desk) stop() {
 	if d.readers != nil {
-		d.readers.Down(context.Background(), "support", part.Fenced)
+		d.readers.Down(context.Background(), "support", component.Fenced)
 	}
 }
 

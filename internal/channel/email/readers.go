@@ -62,7 +62,7 @@ type Readers struct {
 
 // reading is the state of one held seat.
 type reading struct {
-	part.Held
+	component.Held
 	account *company.EmailAccount
 	reader  *reader // of account; nil without one
 	start   func() (context.Context, context.CancelFunc)
@@ -70,14 +70,14 @@ type reading struct {
 	done    chan struct{}      // closed when the newest reader has ended
 }
 
-// Name implements part.Part.
+// Name implements component.Part.
 func (*Readers) Name() string { return "email" }
 
-// Warm implements part.Part.
+// Warm implements component.Part.
 func (*Readers) Warm(context.Context, string) error { return nil }
 
-// Up implements part.Part. It does not wait for the server: a seat has other work than e-mail.
-func (rs *Readers) Up(ctx context.Context, held part.Held) error {
+// Up implements component.Part. It does not wait for the server: a seat has other work than e-mail.
+func (rs *Readers) Up(ctx context.Context, held component.Held) error {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	if rs.seats == nil {
@@ -89,7 +89,7 @@ func (rs *Readers) Up(ctx context.Context, held part.Held) error {
 	return nil
 }
 
-// Applied implements part.Updater.
+// Applied implements component.Updater.
 func (rs *Readers) Applied() {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
@@ -134,8 +134,8 @@ func (rs *Readers) follow(s *reading, c company.Company) {
 	}()
 }
 
-// Down implements part.Part.
-func (rs *Readers) Down(ctx context.Context, handle string, _ part.Mode) error {
+// Down implements component.Part.
+func (rs *Readers) Down(ctx context.Context, handle string, _ component.Mode) error {
 	rs.mu.Lock()
 	s := rs.seats[handle]
 	if s != nil {

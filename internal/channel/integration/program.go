@@ -26,14 +26,14 @@ const maxOutput = 64 << 10
 var errTooLong = fmt.Errorf("printed more than %d KiB; report fewer findings", maxOutput>>10)
 
 // RunProgram runs an integration's program, and returns once it and all that it started have ended.
-func RunProgram(ctx context.Context, p child.Program, in Input) ([]events.PassFinding, error) {
+func RunProgram(ctx context.Context, p subprocess.Program, in Input) ([]events.PassFinding, error) {
 	p.MaxLine = maxOutput
 	c, err := p.Start()
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", p.Command[0], err)
 	}
 	out, err := exchange(ctx, c, in)
-	err = errors.Join(err, c.End(context.WithoutCancel(ctx), child.Farewell{Polite: err == nil, Soon: true}))
+	err = errors.Join(err, c.End(context.WithoutCancel(ctx), subprocess.Farewell{Polite: err == nil, Soon: true}))
 	var findings []events.PassFinding
 	switch exit := c.Exit(); {
 	case err != nil:
@@ -51,7 +51,7 @@ func RunProgram(ctx context.Context, p child.Program, in Input) ([]events.PassFi
 }
 
 // exchange writes the input, and reads the output until the program has exited.
-func exchange(ctx context.Context, c *child.Child, in Input) (out []byte, err error) {
+func exchange(ctx context.Context, c *subprocess.Child, in Input) (out []byte, err error) {
 	input, err := json.Marshal(in)
 	if err = errors.Join(err, c.AwaitStart(ctx)); err != nil {
 		return nil, err

@@ -96,7 +96,7 @@ func (r *Reconciler) request(req Request) (*pass, error) {
 }
 
 func held(kind string, by events.Incarnation) error {
-	return refusal.New(refusal.Held, "the lease %s is held: a pass is under way on node %s; try again when it has ended", events.ProvisionLease(kind), by.NodeID())
+	return errcode.New(errcode.Held, "the lease %s is held: a pass is under way on node %s; try again when it has ended", events.ProvisionLease(kind), by.NodeID())
 }
 
 // start begins a pass. The caller holds r.mu, and the kind's previous pass has ended.

@@ -79,7 +79,7 @@ func (s *Service) RunPass(ctx context.Context, kind string) error {
 		kinds = append(kinds, spec.Kind)
 	}
 	if !slices.Contains(kinds, kind) {
-		return refusal.New(refusal.UnknownIntegration, "the company has no integration %q%s", kind, plain.DidYouMean(strictyaml.Nearest(kind, kinds, 3), "`tenure integration ls` lists them"))
+		return errcode.New(errcode.UnknownIntegration, "the company has no integration %q%s", kind, display.DidYouMean(strictyaml.Nearest(kind, kinds, 3), "`tenure integration ls` lists them"))
 	}
 	node, err := s.node(ctx)
 	for req, done := (Request{Kind: kind, ID: uuid.NewString()}), false; err == nil && !done; {

@@ -206,7 +206,7 @@ func (s *Service) submit(ctx context.Context, g grant, name, text string) (statu
 	switch err := s.decide(ctx, g.person, g.wait, verb, text); {
 	case err == nil:
 		return http.StatusConflict, "Nothing was decided. Use one of the buttons."
-	case refusal.Is(err, refusal.BadArguments):
+	case errcode.Is(err, errcode.BadArguments):
 		return http.StatusBadRequest, fmt.Sprintf("Nothing was decided: %v.", err)
 	default:
 		s.Log.Warn("notice_decision_failed", "person", g.person, "job", g.wait.Job, "err", err)

@@ -146,7 +146,7 @@ func (s *Service) decide(ctx context.Context, person string, w events.NoticeJob,
 	} else {
 		d.Reason = string(screened)
 	}
-	if err = s.Decide(ctx, d); refusal.Is(err, refusal.AlreadyDecided, refusal.WrongState, refusal.UnknownJob) {
+	if err = s.Decide(ctx, d); errcode.Is(err, errcode.AlreadyDecided, errcode.WrongState, errcode.UnknownJob) {
 		return nil
 	}
 	return err

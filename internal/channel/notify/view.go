@@ -135,7 +135,7 @@ func outcomeOf(c company.Company, person string, w events.NoticeJob, j job.Recor
 // record reads the job of a wait. It is zero if the job is gone.
 func (s *Service) record(ctx context.Context, w events.NoticeJob) (job.Record, error) {
 	j, err := s.Jobs.Get(ctx, w.Seat, w.Job)
-	if refusal.Is(err, refusal.UnknownJob) {
+	if errcode.Is(err, errcode.UnknownJob) {
 		return job.Record{}, nil
 	}
 	return j, err

@@ -50,14 +50,14 @@ type heldSeat struct {
 	revised chan struct{} // as the poller's, for watchProtect
 }
 
-// Name implements part.Part.
+// Name implements component.Part.
 func (*Pollers) Name() string { return scheme }
 
-// Warm implements part.Part.
+// Warm implements component.Part.
 func (*Pollers) Warm(context.Context, string) error { return nil }
 
-// Up implements part.Part. It does not wait for the forge.
-func (ps *Pollers) Up(ctx context.Context, held part.Held) error {
+// Up implements component.Part. It does not wait for the forge.
+func (ps *Pollers) Up(ctx context.Context, held component.Held) error {
 	handle := held.Tenure.Lease.ID
 	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	s := &heldSeat{stop: stop, revised: make(chan struct{}, 1)}
@@ -89,7 +89,7 @@ func (ps *Pollers) Up(ctx context.Context, held part.Held) error {
 	return nil
 }
 
-// Applied implements part.Updater.
+// Applied implements component.Updater.
 func (ps *Pollers) Applied() {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
@@ -118,8 +118,8 @@ func (ps *Pollers) repository(handle string) *events.RepositorySpec {
 	return repositoryOf(role)
 }
 
-// Down implements part.Part.
-func (ps *Pollers) Down(ctx context.Context, handle string, _ part.Mode) error {
+// Down implements component.Part.
+func (ps *Pollers) Down(ctx context.Context, handle string, _ component.Mode) error {
 	ps.mu.Lock()
 	s := ps.seats[handle]
 	if s != nil {

@@ -117,7 +117,7 @@ func (is *Issues) earlierWarnings(ctx context.Context, j job.Record) (string, er
 	return warnings.String(), nil
 }
 
-// leadingWarnings matches the paragraphs of mirror.Review.Warning at the start of a text.
+// leadingWarnings matches the paragraphs of gitmirror.Review.Warning at the start of a text.
 var leadingWarnings = lazy.Regexp(`^(Warning: commit.*:\n(- .*\n)+\n)+`)
 
 // scheduleOf returns the schedule that began j, or "". A sender chooses the id of her mail, which can so name any other.

@@ -270,7 +270,7 @@ func TestProposalHasTheWarningsAboutCommitsBeforeItsQuestions(t *testing.T) {
 		j := proposalJob("a")
 		j.Push.Old = "c2"
 		for _, commit := range []string{"c1\nauthor Eve <e@example.org> 0\n\n    [skip ci]", "", "c2\nauthor Mal <m@example.org> 0\n\n    x"} {
-			var review mirror.Review
+			var review gitmirror.Review
 			review.Add([]byte(commit))
 			question := strings.TrimSpace(review.Warning() + "\n\nMay I?\n\nWarning: commits are private:\n- private\n\nWell?")
 			j.Exchanges = append(j.Exchanges, events.JobExchange{Question: job.Text(question), Answer: job.Text("private")})

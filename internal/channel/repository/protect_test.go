@@ -13,13 +13,13 @@ import (
 
 // watchWith gives the seat a new tenure, in which unmatched stands for the holder's git.
 func (r *rig) watchWith(unmatched func(context.Context, events.RepositorySpec) ([]string, error)) {
-	var mode part.Mode
+	var mode component.Mode
 	r.must(r.pollers.Down(r.t.Context(), r.seat, mode))
 	r.pollers.Unmatched = unmatched
 
 	established := make(chan struct{})
 	close(established)
-	held := part.Held{Established: established}
+	held := component.Held{Established: established}
 	held.Tenure.Lease.ID = r.seat
 	r.must(r.pollers.Up(r.t.Context(), held))
 	synctest.Wait()

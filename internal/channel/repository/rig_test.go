@@ -168,12 +168,12 @@ func (r *rig) restart() {
 	established := make(chan struct{})
 	close(established)
 	seat := r.seat
-	held := part.Held{Established: established}
+	held := component.Held{Established: established}
 	held.Tenure.Lease.ID = seat
 	r.must(r.pollers.Up(r.t.Context(), held))
 
 	r.stop = func() {
-		var mode part.Mode
+		var mode component.Mode
 		ctx, cancel := context.WithCancel(context.Background())
 		r.must(r.pollers.Down(ctx, seat, mode))
 		cancel()

@@ -39,8 +39,8 @@ type mailData struct {
 // message is a visitor's message, read up to its first file.
 type message struct {
 	id, text string
-	form     *inbound.Form
-	file     *inbound.Part // the first; nil if it has none
+	form     *bodylimit.Form
+	file     *bodylimit.Part // the first; nil if it has none
 }
 
 // receive stores a message as mail, and then in the transcript. In that order, whatever a visitor sees has its mail,
@@ -122,7 +122,7 @@ func readMessage(r *request) (m message, refused *refusal) {
 		return m, &refusal{
 			status: http.StatusRequestEntityTooLarge, message: r.words.Get(texts.TooLong, "max", strconv.Itoa(maxText)), cause: errTooLong,
 		}
-	case errors.Is(err, inbound.ErrLongHeader):
+	case errors.Is(err, bodylimit.ErrLongHeader):
 		return m, badForm(err)
 	case err != nil:
 		return m, misused(http.StatusBadRequest, `Send {"text":"…"}, or a form with the field text and then the files.`)
@@ -137,7 +137,7 @@ func readMessage(r *request) (m message, refused *refusal) {
 // readText reads a form up to the bytes of its first file. No slot or limit applies yet, so it reads maxBody at most.
 func (m *message) readText(body io.Reader, boundary string) error {
 	head := &io.LimitedReader{R: body, N: maxBody}
-	m.form = inbound.NewForm(head, boundary)
+	m.form = bodylimit.NewForm(head, boundary)
 	part, err := m.form.Next()
 	if err == nil && part.FileName() == "" && part.FormName() == "text" {
 		var text []byte

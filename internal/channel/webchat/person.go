@@ -6,7 +6,7 @@ import (
 	"net/http"
 
 	"github.com/seat-tenure/tenure/internal/config/texts"
-	refusals "github.com/seat-tenure/tenure/internal/lib/errcode"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 // escalates reports whether the chat's visitors can ask for a person.
@@ -42,7 +42,7 @@ func (s *Server) askForPerson(r *request) *refusal {
 		return refused
 	}
 	switch err := s.deps.Escalate(ctx, who.mail(party, message{id: id})); {
-	case errors.As(err, new(*refusals.Error)):
+	case errors.As(err, new(*errcode.Error)):
 		return &refusal{status: http.StatusTooManyRequests, text: texts.NoPerson, cause: err}
 	case err != nil: // the widget tries again
 		_ = s.charge(r.Context(), r, who.Visitor, count{Messages: -1}) // if the refund fails, it counts until the day ends

@@ -53,7 +53,7 @@ func TestAVisitorAsksForAPerson(t *testing.T) {
 
 func TestNoPersonIsAsked(t *testing.T) {
 	withRig(t, "", func(r *rig) {
-		asked := r.escalating(map[string]error{"full": refusal.New(refusal.OverBudget, "inner"), "lost": errors.New("inner")})
+		asked := r.escalating(map[string]error{"full": errcode.New(errcode.OverBudget, "inner"), "lost": errors.New("inner")})
 		n := r.boot()
 		b, other := n.visit("192.0.2.1"), n.user("sales", "192.0.2.1", "42")
 		r.expect(other.call("GET /settings", nil), "200", `"escalates":false`)

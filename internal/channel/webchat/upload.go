@@ -50,7 +50,7 @@ func (b *buffers) release(size int64) { b.used.Add(-size) }
 // attachFile counts a file once it has arrived whole, and then stores it. A file that is stored stays counted even if the
 // rest of its form fails, or a visitor could fill the store for free. For that reason too, the message is counted with
 // its first file.
-func (s *Server) attachFile(ctx context.Context, r *request, v Visitor, mail *events.Mail, part *inbound.Part) *refusal {
+func (s *Server) attachFile(ctx context.Context, r *request, v Visitor, mail *events.Mail, part *bodylimit.Part) *refusal {
 	name := strings.ReplaceAll(part.FileName(), "%22", `"`) // as browsers write a quote
 	mediaType := part.Header.Get("Content-Type")
 	limit := int64(maxAnonymous)
@@ -110,10 +110,10 @@ func leftOut(words texts.Set, mail events.Mail) *refusal {
 	}
 }
 
-// badForm words an error of inbound.Form.
+// badForm words an error of bodylimit.Form.
 func badForm(err error) *refusal {
-	if errors.Is(err, inbound.ErrLongHeader) {
+	if errors.Is(err, bodylimit.ErrLongHeader) {
 		return &refusal{status: http.StatusRequestEntityTooLarge, text: texts.FileNameTooLong, cause: err}
 	}
-	return &refusal{status: http.StatusBadRequest, text: texts.FilesBroken, cause: inbound.ErrBrokenForm} // err can quote the form
+	return &refusal{status: http.StatusBadRequest, text: texts.FilesBroken, cause: bodylimit.ErrBrokenForm} // err can quote the form
 }

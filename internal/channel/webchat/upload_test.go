@@ -133,7 +133,7 @@ func TestTheNameOfARefusedFileIsNotLogged(t *testing.T) {
 			t.Errorf("logged %s", got)
 		}
 	}
-	if got := webchat.LoggedFormReason(fmt.Errorf("%w: malformed header: filename=kim-rash.jpg", inbound.ErrBrokenForm)); strings.Contains(got, "kim") {
+	if got := webchat.LoggedFormReason(fmt.Errorf("%w: malformed header: filename=kim-rash.jpg", bodylimit.ErrBrokenForm)); strings.Contains(got, "kim") {
 		t.Errorf("logged %s", got)
 	}
 }

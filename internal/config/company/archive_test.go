@@ -37,7 +37,7 @@ func TestArchiveKeepsTheNamedArguments(t *testing.T) {
 		if got := c.Archive.Keeps("shop__refund"); !slices.Equal(got, want) {
 			t.Errorf("%s keeps %q, want %q", section, got, want)
 		}
-		if err := company.CheckLevel(doc, level.Four); !refusal.Is(err, refusal.NeedsUpgrade) {
+		if err := company.CheckLevel(doc, level.Four); !errcode.Is(err, errcode.NeedsUpgrade) {
 			t.Errorf("%s at level 4: %v, want NEEDS_UPGRADE", section, err)
 		}
 	}

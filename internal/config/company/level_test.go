@@ -71,7 +71,7 @@ roles:
 		t.Error(err)
 	}
 	err := company.CheckLevel([]byte(newer), level.Base)
-	if !refusal.Is(err, refusal.NeedsUpgrade) || !strings.Contains(err.Error(), "for roles[1].supervisor (line 13), and the fleet") {
+	if !errcode.Is(err, errcode.NeedsUpgrade) || !strings.Contains(err.Error(), "for roles[1].supervisor (line 13), and the fleet") {
 		t.Errorf("got %v, want a refusal that names the key", err)
 	}
 }
@@ -101,7 +101,7 @@ func TestDoingLessNeedsLevelFive(t *testing.T) {
 		}
 
 		below := company.CheckLevel(doc, level.Four)
-		if err != nil || !refusal.Is(below, refusal.NeedsUpgrade) || company.CheckLevel(doc, level.Five) != nil {
+		if err != nil || !errcode.Is(below, errcode.NeedsUpgrade) || company.CheckLevel(doc, level.Five) != nil {
 			t.Errorf("%s: got %v, and at level 4 %v", keys, err, below)
 		} else if strings.Contains(below.Error(), "spelling") {
 			t.Errorf("%s: a new setting is called a spelling: %v", keys, below)

@@ -143,7 +143,7 @@ func TestProviderKeysNeedLevelThree(t *testing.T) {
 		{1: "fallback: [{name: m}]"}, {2: "seat_tools: []"}, {2: "learning: {by: chat}"},
 	} {
 		doc := withModel(c[0], c[1], c[2])
-		if two, three := company.CheckLevel(doc, level.Two), company.CheckLevel(doc, level.Three); !refusal.Is(two, refusal.NeedsUpgrade) || three != nil {
+		if two, three := company.CheckLevel(doc, level.Two), company.CheckLevel(doc, level.Three); !errcode.Is(two, errcode.NeedsUpgrade) || three != nil {
 			t.Errorf("%q: at level 2 %v, at level 3 %v", c, two, three)
 		}
 	}

@@ -71,7 +71,7 @@ func TestNewSpellingsWaitForTheFleet(t *testing.T) {
 	} {
 		doc := withSchedule(timing)
 		expectWarning(t, doc, "")
-		if err := company.CheckLevel(doc, level.Two); refusal.Is(err, refusal.NeedsUpgrade) != isNew {
+		if err := company.CheckLevel(doc, level.Two); errcode.Is(err, errcode.NeedsUpgrade) != isNew {
 			t.Errorf("%s at level 2: %v", timing, err)
 		}
 		if err := company.CheckLevel(doc, level.Three); err != nil {

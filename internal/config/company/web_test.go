@@ -48,7 +48,7 @@ func TestWebChat(t *testing.T) {
 			}
 		}
 	}
-	if err := company.CheckLevel(doc(guarded+"{}"), level.Two); !refusal.Is(err, refusal.NeedsUpgrade) {
+	if err := company.CheckLevel(doc(guarded+"{}"), level.Two); !errcode.Is(err, errcode.NeedsUpgrade) {
 		t.Errorf("at level 2: %v", err)
 	}
 }

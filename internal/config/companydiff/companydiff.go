@@ -1,5 +1,5 @@
-// Package settings compares company files value by value.
-package settings
+// Package companydiff compares company files value by value.
+package companydiff
 
 import (
 	"maps"

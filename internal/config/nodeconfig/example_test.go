@@ -1,4 +1,4 @@
-package config_test
+package nodeconfig_test
 
 import (
 	"fmt"
@@ -9,7 +9,7 @@ import (
 // Flags win over the environment, which wins over the node file. Each value
 // remembers where it came from.
 func Example() {
-	c, sources, err := config.Load("", []string{"TENURE_NODE__ID=node-1"}, map[string]string{"coordination-lease-ttl-seconds": "20"})
+	c, sources, err := nodeconfig.Load("", []string{"TENURE_NODE__ID=node-1"}, map[string]string{"coordination-lease-ttl-seconds": "20"})
 	if err != nil {
 		fmt.Println(err)
 		return

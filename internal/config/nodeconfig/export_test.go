@@ -1,4 +1,4 @@
-package config
+package nodeconfig
 
 import "github.com/seat-tenure/tenure/internal/config/strictyaml"
 

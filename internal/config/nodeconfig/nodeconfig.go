@@ -1,7 +1,7 @@
-// Package config reads and checks the configuration of one node, from the node file,
+// Package nodeconfig reads and checks the configuration of one node, from the node file,
 // the environment and flags. If Load returns no error, the node can run with it. An
 // error lists all problems, each with its place and what to write instead.
-package config
+package nodeconfig
 
 import (
 	"cmp"

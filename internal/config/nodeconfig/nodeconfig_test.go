@@ -1,4 +1,4 @@
-package config_test
+package nodeconfig_test
 
 import (
 	"bytes"
@@ -53,7 +53,7 @@ func TestConfigProblems(t *testing.T) {
 			name, value, _ := strings.Cut(line, "=")
 			flags[name] = value
 		}
-		c, sources, err := config.Load(path, strings.Fields(parts["env"]), flags)
+		c, sources, err := nodeconfig.Load(path, strings.Fields(parts["env"]), flags)
 		if err == nil {
 			return "fine\n"
 		}
@@ -76,8 +76,8 @@ func place(t *testing.T, path, text string) {
 }
 
 // sample is a text for each kind of value, as a variable or a flag takes it.
-func sample(f config.Field) string {
-	switch at := f.At(new(config.Default())).(type) {
+func sample(f nodeconfig.Field) string {
+	switch at := f.At(new(nodeconfig.Default())).(type) {
 	case *int, *float64:
 		return "7"
 	case *bool:
@@ -95,30 +95,30 @@ func sample(f config.Field) string {
 // TestConfigPrecedence proves for every value that each source is read and
 // wins over those below it, and that its source says so.
 func TestConfigPrecedence(t *testing.T) {
-	for _, f := range config.Fields {
+	for _, f := range nodeconfig.Fields {
 		text := sample(f)
-		c, sources, problems := config.ReadUnjudged([]string{config.EnvName(f.Path()) + "=" + text}, nil)
+		c, sources, problems := nodeconfig.ReadUnjudged([]string{nodeconfig.EnvName(f.Path()) + "=" + text}, nil)
 		byEnv := f.Value(&c)
-		if got := sources[f.Path()].String(); got != "environment "+config.EnvName(f.Path()) || len(problems) > 0 {
-			t.Errorf("%s: got source %s, problems %v; want %s", f.Path(), got, problems, config.EnvName(f.Path()))
+		if got := sources[f.Path()].String(); got != "environment "+nodeconfig.EnvName(f.Path()) || len(problems) > 0 {
+			t.Errorf("%s: got source %s, problems %v; want %s", f.Path(), got, problems, nodeconfig.EnvName(f.Path()))
 		}
-		c, _, _ = config.ReadUnjudged(nil, map[string]string{config.FlagName(f.Path()): text})
+		c, _, _ = nodeconfig.ReadUnjudged(nil, map[string]string{nodeconfig.FlagName(f.Path()): text})
 		if got := f.Value(&c); !reflect.DeepEqual(got, byEnv) {
 			t.Errorf("%s: got %v by flag and %v by environment, want the same", f.Path(), got, byEnv)
 		}
-		defaults := config.Default()
+		defaults := nodeconfig.Default()
 		if reflect.DeepEqual(byEnv, f.Value(&defaults)) {
 			t.Errorf("%s: got the default %v, want what was set", f.Path(), byEnv)
 		}
 	}
 	t.Chdir(t.TempDir())
 	place(t, "node.yaml", "seat: {claim_limit_per_sweep: 5, release_limit_per_sweep: 5, sweep_interval: 6s}\n")
-	c, sources, err := config.Load("node.yaml",
+	c, sources, err := nodeconfig.Load("node.yaml",
 		[]string{"TENURE_SEAT__RELEASE_LIMIT_PER_SWEEP=6", "TENURE_SEAT__SWEEP_INTERVAL=7s"}, map[string]string{"seat-sweep-interval": "8s"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := config.SeatSection{Limits: "adaptive", SweepInterval: 8 * time.Second, ClaimLimitPerSweep: 5, ReleaseLimitPerSweep: 6}
+	want := nodeconfig.SeatSection{Limits: "adaptive", SweepInterval: 8 * time.Second, ClaimLimitPerSweep: 5, ReleaseLimitPerSweep: 6}
 	if c.Seat != want {
 		t.Errorf("got %+v, want %+v", c.Seat, want)
 	}
@@ -137,8 +137,8 @@ func TestConfigPrecedence(t *testing.T) {
 // TestConfigFieldsAreComplete proves that every value of Config stands in the
 // table that file, environment, flags and print go by.
 func TestConfigFieldsAreComplete(t *testing.T) {
-	c := config.Config{File: "x"} // not set in the file
-	for _, f := range config.Fields {
+	c := nodeconfig.Config{File: "x"} // not set in the file
+	for _, f := range nodeconfig.Fields {
 		at := reflect.ValueOf(f.At(&c)).Elem()
 		switch at.Kind() {
 		case reflect.String:
@@ -180,11 +180,11 @@ func TestExamples(t *testing.T) {
 	}
 	t.Chdir(t.TempDir())
 	place(t, "node.yaml", string(node))
-	c, _, err := config.Load("node.yaml", nil, nil)
+	c, _, err := nodeconfig.Load("node.yaml", nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := config.Default()
+	want := nodeconfig.Default()
 	want.File = "node.yaml"
 	if !reflect.DeepEqual(c, want) {
 		t.Errorf("got %+v, want %+v", c, want)
@@ -197,7 +197,7 @@ func TestExamples(t *testing.T) {
 		cluster.WriteString(line)
 	}
 	place(t, "node.yaml", cluster.String())
-	c, _, err = config.Load("node.yaml", nil, map[string]string{"coordination-type": "embedded-kv", "stream-replicas": "3"})
+	c, _, err = nodeconfig.Load("node.yaml", nil, map[string]string{"coordination-type": "embedded-kv", "stream-replicas": "3"})
 	if err != nil {
 		t.Fatalf("the commented cluster: %v", err)
 	}
@@ -219,8 +219,8 @@ func TestConfigYAMLRoundTrip(t *testing.T) {
 	t.Chdir(t.TempDir())
 	text := rapid.OneOf(rapid.SampledFrom([]string{"", "true", "no", "null", "~", "012", "0x1f", "1e3", "5s", "a: b", "# x", "- a", "a,b", "10.0.0.1:6222", "*a", "&a", "'", `"`, "@", "ä\n\tb"}), rapid.String())
 	rapid.Check(t, func(rt *rapid.T) {
-		want := config.Default()
-		for _, f := range config.Fields {
+		want := nodeconfig.Default()
+		for _, f := range nodeconfig.Fields {
 			switch at := f.At(&want).(type) {
 			case *string:
 				*at = text.Draw(rt, f.Path())
@@ -242,15 +242,15 @@ func TestConfigYAMLRoundTrip(t *testing.T) {
 			}
 		}
 		var out bytes.Buffer
-		if err := config.Print(&out, want, config.Sources{}, "yaml"); err != nil {
+		if err := nodeconfig.Print(&out, want, nodeconfig.Sources{}, "yaml"); err != nil {
 			rt.Fatal(err)
 		}
-		root, report, ok := strictyaml.Parse("node.yaml", out.Bytes(), config.MaxFile)
+		root, report, ok := strictyaml.Parse("node.yaml", out.Bytes(), nodeconfig.MaxFile)
 		if !ok {
 			rt.Fatalf("%v\n%s", report.Err(), out.String())
 		}
-		c := config.ReadNode(root)
-		for _, f := range config.Fields {
+		c := nodeconfig.ReadNode(root)
+		for _, f := range nodeconfig.Fields {
 			got, want := fmt.Sprintf("%q", f.Value(&c)), fmt.Sprintf("%q", f.Value(&want))
 			if got != want {
 				rt.Fatalf("%s: got %s, want %s\n%s", f.Path(), got, want, out.String())
@@ -262,14 +262,14 @@ func TestConfigYAMLRoundTrip(t *testing.T) {
 // TestPrintHidesSecrets proves that no format shows what a URL carries
 // before its host, with or without sources, while the host stays readable.
 func TestPrintHidesSecrets(t *testing.T) {
-	c := config.Default()
+	c := nodeconfig.Default()
 	c.Stream.URLs = []string{"nats://user:hunter2@nats-1:4222", "tls://hunter2@nats-2", "ws://nats-3:80"}
 	c.Stream.Cluster.Routes = []string{"user:hunter2@a:6222", "nats-route://user:hun@ter2@b:6222"}
 	c.Stream.Cluster.NextSecret, c.Stream.Cluster.OldSecret = "hunter3", "hunter1"
 	for _, format := range []string{"text", "json", "yaml"} {
-		for _, sources := range []config.Sources{nil, {}} {
+		for _, sources := range []nodeconfig.Sources{nil, {}} {
 			var out bytes.Buffer
-			if err := config.Print(&out, c, sources, format); err != nil {
+			if err := nodeconfig.Print(&out, c, sources, format); err != nil {
 				t.Fatal(err)
 			}
 			got := out.String()
@@ -288,8 +288,8 @@ func TestPrintHidesSecrets(t *testing.T) {
 // TestNodeFileIsBounded proves that a file without end is not read without end.
 func TestNodeFileIsBounded(t *testing.T) {
 	t.Chdir(t.TempDir())
-	place(t, "node.yaml", strings.Repeat("#", config.MaxFile+10))
-	if _, _, err := config.Load("node.yaml", nil, nil); err == nil || !strings.Contains(err.Error(), "is larger than the limit of 1048576 bytes") {
+	place(t, "node.yaml", strings.Repeat("#", nodeconfig.MaxFile+10))
+	if _, _, err := nodeconfig.Load("node.yaml", nil, nil); err == nil || !strings.Contains(err.Error(), "is larger than the limit of 1048576 bytes") {
 		t.Errorf("got %v, want its limit", err)
 	}
 }
@@ -304,11 +304,11 @@ func TestNodeFileReference(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows, defaults := map[string]string{}, config.Default()
+	rows, defaults := map[string]string{}, nodeconfig.Default()
 	for _, row := range referenceRow.FindAllStringSubmatch(string(page), -1) {
 		rows[row[1]] = row[2]
 	}
-	for _, f := range config.Fields {
+	for _, f := range nodeconfig.Fields {
 		var shown string
 		switch v := reflect.ValueOf(f.At(&defaults)).Elem().Interface().(type) {
 		case []string:

@@ -1,4 +1,4 @@
-package config_test
+package nodeconfig_test
 
 import (
 	"fmt"
@@ -18,7 +18,7 @@ func TestOIDC(t *testing.T) {
 		{"https://id.example", "", "secret", "api.oidc.client_id"},
 		{"https://id.example", "tenure", "", "api.oidc.client_secret_file"},
 	} {
-		_, _, err := config.Load("", nil, map[string]string{"api-oidc-issuer": c.issuer, "api-oidc-client-id": c.id, "api-oidc-client-secret-file": c.file})
+		_, _, err := nodeconfig.Load("", nil, map[string]string{"api-oidc-issuer": c.issuer, "api-oidc-client-id": c.id, "api-oidc-client-secret-file": c.file})
 		if !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%+v: got %v", c, err)
 		}
@@ -36,7 +36,7 @@ func TestNoTrustInAnIssuerForEverybody(t *testing.T) {
 		"https://accounts.google.com":                                                 true,
 	} {
 		for _, trust := range []bool{true, false} {
-			_, _, err := config.Load("", nil, map[string]string{
+			_, _, err := nodeconfig.Load("", nil, map[string]string{
 				"api-oidc-issuer": issuer, "api-oidc-client-id": "tenure", "api-oidc-client-secret-file": "secret", "api-oidc-trust-email": fmt.Sprint(trust),
 			})
 			if (err != nil) != (open && trust) {

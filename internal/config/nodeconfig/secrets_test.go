@@ -1,4 +1,4 @@
-package config_test
+package nodeconfig_test
 
 import (
 	"os"
@@ -15,16 +15,16 @@ func TestASecretsCommandOverridesTheFolderOfTheNodeFile(t *testing.T) {
 	}
 
 	flag := map[string]string{"secrets-command": "lookup"}
-	if c, _, err := config.Load(file, nil, flag); err != nil || c.Secrets.Dir != "" {
+	if c, _, err := nodeconfig.Load(file, nil, flag); err != nil || c.Secrets.Dir != "" {
 		t.Errorf("with the flag: got %+v, %v", c.Secrets, err)
 	}
-	if c, _, err := config.Load(file, []string{"TENURE_SECRETS__COMMAND=lookup"}, nil); err != nil || c.Secrets.Dir != "" {
+	if c, _, err := nodeconfig.Load(file, []string{"TENURE_SECRETS__COMMAND=lookup"}, nil); err != nil || c.Secrets.Dir != "" {
 		t.Errorf("with the variable: got %+v, %v", c.Secrets, err)
 	}
-	if c, _, err := config.Load(file, nil, map[string]string{"secrets-command": ""}); err != nil || c.Secrets.Dir != "secrets" {
+	if c, _, err := nodeconfig.Load(file, nil, map[string]string{"secrets-command": ""}); err != nil || c.Secrets.Dir != "secrets" {
 		t.Errorf("with an empty flag: got %+v, %v", c.Secrets, err)
 	}
-	if _, _, err := config.Load(file, []string{"TENURE_SECRETS__DIR=keys"}, flag); err == nil {
+	if _, _, err := nodeconfig.Load(file, []string{"TENURE_SECRETS__DIR=keys"}, flag); err == nil {
 		t.Error("a command was accepted together with a variable's folder")
 	}
 }

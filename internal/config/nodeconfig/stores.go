@@ -1,4 +1,4 @@
-package config
+package nodeconfig
 
 import (
 	"fmt"
@@ -53,8 +53,8 @@ func (k *check) stores() {
 	k.s3(archive.Bucket != "" || backups.Bucket != "")
 }
 
-func (k *check) location(path, store string) (_ objects.Location, ok bool) {
-	at, err := objects.ParseLocation(store)
+func (k *check) location(path, store string) (_ objectstore.Location, ok bool) {
+	at, err := objectstore.ParseLocation(store)
 	if err != nil && store != "" {
 		message, fix, _ := strings.Cut(err.Error(), "; ")
 		k.refuse(path, message, fix)
@@ -116,7 +116,7 @@ func (k *check) recipients(keys []string) {
 func (k *check) s3(needed bool) {
 	s := k.c.S3
 	const fix = "write the server's address alone, such as https://s3.eu-west-1.amazonaws.com"
-	switch _, err := objects.ParseServer(s.URL); {
+	switch _, err := objectstore.ParseServer(s.URL); {
 	case s.URL == "" && needed:
 		k.refuse("s3.url", "is missing, and a store is a bucket", fix)
 	case s.URL != "" && err != nil:

@@ -1,4 +1,4 @@
-package config_test
+package nodeconfig_test
 
 import (
 	"fmt"
@@ -51,7 +51,7 @@ func TestStores(t *testing.T) {
 		{"s3: {url: 'https://me:PRIVATE@s3.example.org'}", "not the URL of an S3 server"},
 	} {
 		place(t, "node.yaml", keys.Replace(c.file))
-		_, _, err := config.Load("node.yaml", nil, nil)
+		_, _, err := nodeconfig.Load("node.yaml", nil, nil)
 		if got := fmt.Sprint(err); !strings.Contains(got, c.want) || strings.Contains(got, "AGE-SECRET") {
 			t.Errorf("%s: got %v, want %s", c.file, err, c.want)
 		}
@@ -59,7 +59,7 @@ func TestStores(t *testing.T) {
 }
 
 func TestStoreInTheHomeFolder(t *testing.T) {
-	c, _, err := config.Load("", []string{"HOME=/home/ada"}, map[string]string{"archive-store": "~/archive", "archive-key-file": "k"})
+	c, _, err := nodeconfig.Load("", []string{"HOME=/home/ada"}, map[string]string{"archive-store": "~/archive", "archive-key-file": "k"})
 	if err != nil || c.Archive.Store != "/home/ada/archive" {
 		t.Errorf("got %q, %v", c.Archive.Store, err)
 	}

@@ -1,4 +1,4 @@
-package config_test
+package nodeconfig_test
 
 import (
 	"os"
@@ -25,7 +25,7 @@ func TestNodeFilesAsPeopleWriteThem(t *testing.T) {
 		"# a node\ndata_dir: /srv\n":   "/srv",
 	} {
 		os.WriteFile("node.yaml", []byte(doc), 0o600)
-		got, _, err := config.Load("node.yaml", []string{"HOME=/home/ada", "TENURE_MAILBOX__GRACE=2 days"}, nil)
+		got, _, err := nodeconfig.Load("node.yaml", []string{"HOME=/home/ada", "TENURE_MAILBOX__GRACE=2 days"}, nil)
 		if got.DataDir != dataDir || err == nil && got.Mailbox.Grace != 48*time.Hour {
 			t.Errorf("%q: got %q and %v, %v; want %q and 48h", doc, got.DataDir, got.Mailbox.Grace, err, dataDir)
 		}
@@ -34,12 +34,12 @@ func TestNodeFilesAsPeopleWriteThem(t *testing.T) {
 
 func TestExtraPrograms(t *testing.T) {
 	t.Chdir(t.TempDir())
-	for text, want := range map[string]config.OrAuto{
+	for text, want := range map[string]nodeconfig.OrAuto{
 		"0": "0", "40": "40", "-1": "error", "100001": "error", "many": "error", "1.5": "error",
 	} {
 		os.WriteFile("node.yaml", []byte("seat: {extra_programs: "+text+"}"), 0o600)
 		for path, flags := range map[string]map[string]string{"node.yaml": nil, "": {"seat-extra-programs": text}} {
-			got, _, err := config.Load(path, nil, flags)
+			got, _, err := nodeconfig.Load(path, nil, flags)
 			if (err != nil) != (want == "error") || err == nil && got.Seat.ExtraPrograms != want {
 				t.Errorf("%s in %q: got %+v, %v", text, path, got.Seat.ExtraPrograms, err)
 			}
@@ -50,14 +50,14 @@ func TestExtraPrograms(t *testing.T) {
 func TestSpellingsOfTheCompanyFile(t *testing.T) {
 	t.Chdir(t.TempDir())
 	os.WriteFile("node.yaml", []byte("node: {roles: API}\nseat: {limits: Fixed, extra_programs: 1k}\ncompany: {keep_applied: yes}"), 0o600)
-	got, _, err := config.Load("node.yaml", []string{"TENURE_LOGGING__STDERR=On"}, map[string]string{"coordination-lease-ttl-seconds": "1,000"})
+	got, _, err := nodeconfig.Load("node.yaml", []string{"TENURE_LOGGING__STDERR=On"}, map[string]string{"coordination-lease-ttl-seconds": "1,000"})
 	extra, _ := got.Seat.ExtraPrograms.Int()
 	if err != nil || got.Node.Roles[0] != "api" || got.Seat.Limits != "fixed" || extra != 1000 || !got.Company.KeepApplied || got.Coordination.LeaseTTLSeconds != 1000 {
 		t.Errorf("got %+v, %v", got, err)
 	}
 	// One path of that name would leave both folders in sight.
 	os.WriteFile("node.yaml", []byte("confine:\n  hide: /a, /b"), 0o600)
-	if _, _, err := config.Load("node.yaml", nil, nil); err == nil {
+	if _, _, err := nodeconfig.Load("node.yaml", nil, nil); err == nil {
 		t.Error("two paths without brackets were taken for one")
 	}
 }
@@ -67,7 +67,7 @@ func TestBadValuesInTheEnvironmentAreRefused(t *testing.T) {
 		"TENURE_COORDINATION__LEASE_TTL_SECONDS=1.000": "write 1000 or 1",
 		"TENURE_COMPANY__KEEP_APPLIED=maybe":           "write true or false",
 	} {
-		if _, _, err := config.Load("", []string{setting}, nil); err == nil || !strings.Contains(err.Error(), want) {
+		if _, _, err := nodeconfig.Load("", []string{setting}, nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", setting, err, want)
 		}
 	}

@@ -1,4 +1,4 @@
-package config_test
+package nodeconfig_test
 
 import (
 	"fmt"
@@ -9,11 +9,11 @@ import (
 )
 
 func TestWebProxies(t *testing.T) {
-	cfg, _, err := config.Load("", nil, map[string]string{"web-proxies": "127.0.0.1, ::1,10.0.0.0/8"})
+	cfg, _, err := nodeconfig.Load("", nil, map[string]string{"web-proxies": "127.0.0.1, ::1,10.0.0.0/8"})
 	if got := fmt.Sprint(cfg.Web.Networks()); err != nil || got != "[127.0.0.1/32 ::1/128 10.0.0.0/8]" {
 		t.Errorf("got %s, %v", got, err)
 	}
-	if _, _, err := config.Load("", nil, map[string]string{"web-proxies": "localhost"}); err == nil || !strings.Contains(err.Error(), "such as 127.0.0.1") {
+	if _, _, err := nodeconfig.Load("", nil, map[string]string{"web-proxies": "localhost"}); err == nil || !strings.Contains(err.Error(), "such as 127.0.0.1") {
 		t.Errorf("a name: %v", err)
 	}
 }

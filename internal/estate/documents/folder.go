@@ -64,7 +64,7 @@ type Folder struct {
 func Open(dir, prefix string) (*Folder, error) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", dir, plain.PathError(err))
+		return nil, fmt.Errorf("%s: %w", dir, display.PathError(err))
 	}
 	f, entries := &Folder{root: root}, 0
 	err = fs.WalkDir(root.FS(), ".", func(name string, entry fs.DirEntry, err error) error {
@@ -72,7 +72,7 @@ func Open(dir, prefix string) (*Folder, error) {
 		hidden := name != "." && isHidden(path.Base(name))
 		switch {
 		case err != nil: // with --delete, its documents would count as missing
-			return fmt.Errorf("%s: %w", plain.Text(name), plain.PathError(err))
+			return fmt.Errorf("%s: %w", display.Text(name), display.PathError(err))
 		case entries > maxFiles:
 			return fmt.Errorf("%s has more than %d files; sync its folders one by one, each to its own prefix", dir, maxFiles)
 		case hidden && entry.IsDir():
@@ -82,7 +82,7 @@ func Open(dir, prefix string) (*Folder, error) {
 
 			return fs.SkipDir
 		case strings.Count(name, "/") >= maxDepth || len(name) > maxName:
-			return fmt.Errorf("%s is more than %d folders deep, or has more than %d bytes; move it up", plain.Text(name), maxDepth, maxName)
+			return fmt.Errorf("%s is more than %d folders deep, or has more than %d bytes; move it up", display.Text(name), maxDepth, maxName)
 		case !hidden && !entry.IsDir():
 			f.Documents = append(f.Documents, documentAt(prefix, name))
 		case strings.HasPrefix(entry.Name(), "..."): // GitBook names a page after its title, which may begin like that
@@ -264,7 +264,7 @@ func (f *Folder) readFile(name string) ([]byte, error) {
 	tooLarge := fmt.Errorf("it is larger than %d MiB; divide it into several documents", maxFile>>20)
 	switch info, err := f.root.Stat(name); {
 	case err != nil:
-		return nil, fmt.Errorf("%w; links are followed only within the folder", plain.PathError(err))
+		return nil, fmt.Errorf("%w; links are followed only within the folder", display.PathError(err))
 	case !info.Mode().IsRegular(): // opening a pipe would wait
 		return nil, errors.New("it is not a file")
 	case info.Size() > maxFile:
@@ -272,7 +272,7 @@ func (f *Folder) readFile(name string) ([]byte, error) {
 	}
 	file, err := f.root.Open(name)
 	if err != nil {
-		return nil, plain.PathError(err)
+		return nil, display.PathError(err)
 	}
 	defer file.Close()
 	data, err := io.ReadAll(io.LimitReader(file, maxFile+1))

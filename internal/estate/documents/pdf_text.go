@@ -59,7 +59,7 @@ func (t *pdfText) noteAll(flaws map[flaw]bool, page int) {
 
 func (t *pdfText) missed() (sentences []string) {
 	if t.blank > 0 {
-		sentences = append(sentences, "it has "+plain.Count(t.blank, "page")+" without text"+tryOCR)
+		sentences = append(sentences, "it has "+display.Count(t.blank, "page")+" without text"+tryOCR)
 	}
 	if t.xfa {
 		sentences = append(sentences, "its XFA form was not read; print it to a new PDF")
@@ -73,7 +73,7 @@ func (t *pdfText) missed() (sentences []string) {
 		pages := t.flaws[f]
 		where := fmt.Sprint("page ", slices.Min(pages))
 		if len(pages) > 1 {
-			where += " and " + plain.Count(len(pages)-1, "later page")
+			where += " and " + display.Count(len(pages)-1, "later page")
 		}
 		sentences = append(sentences, fmt.Sprintf(string(f), where))
 	}

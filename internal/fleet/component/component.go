@@ -1,6 +1,6 @@
-// Package part defines the interface of the things that a seat has on the node that holds it: its
+// Package component defines the interface of the things that a seat has on the node that holds it: its
 // tools, its memory, its inbox. The host brings them up and takes them down.
-package part
+package component
 
 import (
 	"context"

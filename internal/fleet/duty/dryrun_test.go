@@ -21,10 +21,10 @@ func TestRetireDryRun(t *testing.T) {
 		w.send("dev", events.Inbox)
 		n := w.node("a", usual)
 		ctx := commands.DryRun(t.Context())
-		if _, err := n.mailboxes.Retire(ctx, "ops", true); !refusal.Is(err, refusal.SeatPresent) {
+		if _, err := n.mailboxes.Retire(ctx, "ops", true); !errcode.Is(err, errcode.SeatPresent) {
 			t.Errorf("a seat of the company: %v", err)
 		}
-		if _, err := n.mailboxes.Retire(ctx, "dev", false); !refusal.Is(err, refusal.InGrace) {
+		if _, err := n.mailboxes.Retire(ctx, "dev", false); !errcode.Is(err, errcode.InGrace) {
 			t.Errorf("in its grace: %v", err)
 		}
 		if _, err := n.mailboxes.Retire(ctx, "dev", true); !errors.Is(err, commands.ErrDryRun) {

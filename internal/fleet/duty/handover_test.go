@@ -40,16 +40,16 @@ func startBusyNode(t *testing.T, seats ...string) *busyNode {
 	t.Helper()
 	b := &busyNode{t: t, f: seattest.New(t, ttl), log: &logged{}, boxes: map[string]*commands.Mailbox{}, ticks: map[string]int{}, cut: map[string]int{}}
 	b.f.Seats(seats...)
-	b.Node = b.f.Start(seattest.Config{ID: "a", Parts: func(*seattest.Node) []part.Part {
-		return []part.Part{seattest.Part{
+	b.Node = b.f.Start(seattest.Config{ID: "a", Parts: func(*seattest.Node) []component.Part {
+		return []component.Part{seattest.Part{
 			Called: "inbox",
-			OnUp: func(_ context.Context, s part.Held) error {
+			OnUp: func(_ context.Context, s component.Held) error {
 				b.mu.Lock()
 				defer b.mu.Unlock()
 				b.boxes[s.Tenure.Lease.ID] = s.Mailboxes[events.Inbox]
 				return nil
 			},
-			OnDown: func(context.Context, string, part.Mode) error {
+			OnDown: func(context.Context, string, component.Mode) error {
 				b.mu.Lock()
 				defer b.mu.Unlock()
 				b.downs++

@@ -347,9 +347,9 @@ func (e *RetirementHeldError) Error() string {
 }
 
 // Refusal is its code.
-func (e *RetirementHeldError) Refusal() refusal.Code {
+func (e *RetirementHeldError) Refusal() errcode.Code {
 	if e.Refused == events.RefusedProtocol {
-		return refusal.OlderProtocol
+		return errcode.OlderProtocol
 	}
-	return refusal.Held
+	return errcode.Held
 }

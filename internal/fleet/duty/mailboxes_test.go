@@ -307,10 +307,10 @@ func TestRetireNow(t *testing.T) {
 		w.apply("dev", "ops")
 		w.send("dev", events.Inbox)
 		n := w.node("a", usual)
-		if _, err := n.mailboxes.Retire(t.Context(), "dev", true); !refusal.Is(err, refusal.SeatPresent) {
+		if _, err := n.mailboxes.Retire(t.Context(), "dev", true); !errcode.Is(err, errcode.SeatPresent) {
 			t.Errorf("a seat of the company: %v", err)
 		}
-		if _, err := n.mailboxes.Retire(t.Context(), "nobody", true); !refusal.Is(err, refusal.UnknownMailbox) || !strings.Contains(err.Error(), "tenure mailbox ls") {
+		if _, err := n.mailboxes.Retire(t.Context(), "nobody", true); !errcode.Is(err, errcode.UnknownMailbox) || !strings.Contains(err.Error(), "tenure mailbox ls") {
 			t.Errorf("a handle that never was: %v", err)
 		}
 		w.apply("ops")
@@ -318,7 +318,7 @@ func TestRetireNow(t *testing.T) {
 		if err != nil || s.Step != events.RetireCompleted || !s.Now || w.kept("dev") != 0 {
 			t.Fatalf("got %+v, %v, %d mails", s, err, w.kept("dev"))
 		}
-		if _, err := n.mailboxes.Retire(t.Context(), "dev", true); !refusal.Is(err, refusal.AlreadyRetired) {
+		if _, err := n.mailboxes.Retire(t.Context(), "dev", true); !errcode.Is(err, errcode.AlreadyRetired) {
 			t.Errorf("retired twice: %v", err)
 		}
 		n.behind = true
@@ -480,7 +480,7 @@ func TestMarkNeedsTheCompany(t *testing.T) {
 		if s, box := w.saga("dev"); !errors.Is(err, commands.ErrCompanyMoved) || s.Marked() || box.State != aggregates.MailboxRegistered || w.kept("dev") != 1 {
 			t.Fatalf("%v: %s, record %v, %d mails", err, s.Step, box.State, w.kept("dev"))
 		}
-		if refusal.Is(err, refusal.InGrace) {
+		if errcode.Is(err, errcode.InGrace) {
 			t.Error("refused for another reason")
 		}
 	})

@@ -162,7 +162,7 @@ func (r *retirement) endJobs(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Until(deadline)*2/3)
 	defer cancel()
 	if err := r.m.deps.EndJobs(ctx, r.tenure.Tenure); err != nil {
-		return refusal.New(refusal.JobsRemain, "the mail of %s is kept until all its jobs are wound up; try again: %v", r.state.Handle, err)
+		return errcode.New(errcode.JobsRemain, "the mail of %s is kept until all its jobs are wound up; try again: %v", r.state.Handle, err)
 	}
 	return nil
 }
@@ -256,7 +256,7 @@ func (m *Mailboxes) Retire(ctx context.Context, handle string, now bool) (sagas.
 		}
 	}
 	if !now && !s.Due() {
-		return s, refusal.New(refusal.InGrace, "%v; --now does not wait for the rest", s.InGrace())
+		return s, errcode.New(errcode.InGrace, "%v; --now does not wait for the rest", s.InGrace())
 	}
 	after, err := m.retire(ctx, roster, s, terms{now: now})
 	if err == nil && after.Step != events.RetireCompleted {
@@ -271,16 +271,16 @@ func (m *Mailboxes) retirable(ctx context.Context, handle string) (Roster, sagas
 		return roster, sagas.Retirement{}, err
 	}
 	if _, listed := roster.Agents[handle]; listed {
-		return roster, sagas.Retirement{}, refusal.New(refusal.SeatPresent, "the company has seat %q: only the mailbox of a seat that was removed can be retired", handle)
+		return roster, sagas.Retirement{}, errcode.New(errcode.SeatPresent, "the company has seat %q: only the mailbox of a seat that was removed can be retired", handle)
 	}
 	s, box, err := m.deps.Steps.RetirementNow(ctx, handle)
 	switch {
 	case err != nil:
 		return roster, s, err
 	case box.State == aggregates.MailboxRetired:
-		return roster, s, refusal.New(refusal.AlreadyRetired, "the mailbox of %q is retired already", handle)
+		return roster, s, errcode.New(errcode.AlreadyRetired, "the mailbox of %q is retired already", handle)
 	case box.State == aggregates.MailboxUnknown:
-		return roster, s, refusal.New(refusal.UnknownMailbox, "no mailbox of %q was ever registered; `tenure mailbox ls` lists those that were", handle)
+		return roster, s, errcode.New(errcode.UnknownMailbox, "no mailbox of %q was ever registered; `tenure mailbox ls` lists those that were", handle)
 	case s.Marked():
 		return roster, s, s.Underway()
 	}

@@ -58,7 +58,7 @@ func (c *comeback) register() bool {
 	if err == nil {
 		return true
 	}
-	if !refusal.Is(err, refusal.Retiring) {
+	if !errcode.Is(err, errcode.Retiring) {
 		c.w.t.Fatalf("register: %v", err)
 	}
 	s, _ := c.w.saga(handle)

@@ -31,7 +31,7 @@ type Gates interface {
 type Host interface {
 	// Unfit says why the node would not take the seat now, "" when it would.
 	Unfit(handle string) events.DeclineReason
-	// Warm prepares the seat's parts before the node has it; see part.Part.
+	// Warm prepares the seat's parts before the node has it; see component.Part.
 	Warm(ctx context.Context, handle string) error
 	// Claim claims the seat for the handoff that reserved it, and establishes it. free
 	// is its lease as the log was last seen to have it, nil when that is not known.

@@ -41,5 +41,5 @@ func Check(ctx context.Context, store broker.Store, node string) error {
 // Refusal returns the error with which a removed node ends. Its exit code keeps a service manager from restarting the node.
 func Refusal(e events.NodeRemoved) error {
 	const text = "node %s was %w by %s (%q); to use this machine again, give it another node.id and an empty data_dir"
-	return &exit.Error{Code: exit.BadConfig, Err: fmt.Errorf(text, e.Node, ErrRemoved, e.By, e.Reason)}
+	return &exitcode.Error{Code: exitcode.BadConfig, Err: fmt.Errorf(text, e.Node, ErrRemoved, e.By, e.Reason)}
 }

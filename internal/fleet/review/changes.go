@@ -11,7 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
-// A Change is one setting that a file changes. A value is nil if it is not set, and settings.Hidden if it is private.
+// A Change is one setting that a file changes. A value is nil if it is not set, and companydiff.Hidden if it is private.
 type Change struct {
 	Path          string
 	Before, After *string
@@ -33,7 +33,7 @@ type Revision struct {
 
 // byPerson is false for a file that a node has brought along at its start.
 func (r Revision) byPerson() bool {
-	return r.Actor != "" && !strings.HasPrefix(r.Actor, settings.StartActor)
+	return r.Actor != "" && !strings.HasPrefix(r.Actor, companydiff.StartActor)
 }
 
 // Compare returns a report of what actor's file changes, and whose edits. history has consecutive revisions, from the one in
@@ -42,10 +42,10 @@ func (r Revision) byPerson() bool {
 // A file undoes the last edit of a setting if it goes back to an earlier value. The actor's own edits count too, which finds
 // an outdated file where everybody has the same name. A new value gets a warning only if another person made that edit.
 func Compare(actor string, document []byte, history []Revision) (r Report) {
-	file := settings.Of(document)
-	past := make([]settings.Values, max(len(history), 1))
+	file := companydiff.Of(document)
+	past := make([]companydiff.Values, max(len(history), 1))
 	for i, revision := range history {
-		past[i] = settings.Of(revision.Document)
+		past[i] = companydiff.Of(revision.Document)
 	}
 
 	inForce := past[0]
@@ -54,11 +54,11 @@ func Compare(actor string, document []byte, history []Revision) (r Report) {
 	for _, path := range inForce.Changed(file) {
 		r.Changes = append(r.Changes, Change{Path: path, Before: shown(inForce, path), After: shown(file, path)})
 
-		edit := slices.IndexFunc(past, func(v settings.Values) bool { return !v.Same(inForce, path) }) - 1
+		edit := slices.IndexFunc(past, func(v companydiff.Values) bool { return !v.Same(inForce, path) }) - 1
 		if edit < 0 || !history[edit].byPerson() {
 			continue
 		}
-		goesBack := slices.ContainsFunc(past, func(v settings.Values) bool { return v.Same(file, path) })
+		goesBack := slices.ContainsFunc(past, func(v companydiff.Values) bool { return v.Same(file, path) })
 		if goesBack {
 			undonePaths[edit] = append(undonePaths[edit], path)
 		} else if history[edit].Actor != actor {
@@ -88,7 +88,7 @@ var (
 // shown returns a value as people may see it. A rule's condition is hidden only if it quotes a text, which may be a
 // credential, because a changed limit is what the reader most needs to see. Of a REST operation's schema, only the values
 // that it gives for arguments are hidden.
-func shown(values settings.Values, path string) *string {
+func shown(values companydiff.Values, path string) *string {
 	value, has := values[path]
 	if !has {
 		return nil
@@ -96,8 +96,8 @@ func shown(values settings.Values, path string) *string {
 
 	plainCondition := ruleCondition.MatchString(path) && !strings.ContainsAny(value, "\"'`")
 	plainSchema := restSchema.MatchString(path) && !schemaValue.MatchString(path)
-	if settings.Private(path) && !plainCondition && !plainSchema {
-		value = settings.Hidden
+	if companydiff.Private(path) && !plainCondition && !plainSchema {
+		value = companydiff.Hidden
 	}
 
 	return &value

@@ -22,7 +22,7 @@ const (
 // fleet can be changed during its upgrade.
 func (a Answer) doubt() doubt {
 	switch {
-	case refusal.Is(a.Err, refusal.UnknownCommand):
+	case errcode.Is(a.Err, errcode.UnknownCommand):
 		return noDoubt
 	case errors.Is(a.Err, errTooLarge):
 		return lastingDoubt

@@ -53,7 +53,7 @@ func (a Answer) whySilent() string {
 		return "did not finish its check in time"
 	case errors.Is(a.Err, errTooLarge):
 		return "was not asked, because " + a.Err.Error()
-	case refusal.Is(a.Err, refusal.UnknownCommand):
+	case errcode.Is(a.Err, errcode.UnknownCommand):
 		return "runs an older release, which cannot answer"
 	}
 

@@ -61,7 +61,7 @@ func want(t *testing.T, kind string, found company.Problems, text string) {
 	}
 }
 
-var older = review.Answer{Err: refusal.New(refusal.UnknownCommand, "unknown")}
+var older = review.Answer{Err: errcode.New(errcode.UnknownCommand, "unknown")}
 
 func TestEntriesMustMatchATool(t *testing.T) {
 	for name, c := range map[string]struct {

@@ -17,7 +17,7 @@ func TestASandboxsSetupIsHiddenLikeItsCommand(t *testing.T) {
 		t.Fatalf("got %d changes, want 2", len(changes))
 	}
 	for _, c := range changes {
-		if *c.Before != settings.Hidden || *c.After != settings.Hidden {
+		if *c.Before != companydiff.Hidden || *c.After != companydiff.Hidden {
 			t.Errorf("%s shows %q and %q", c.Path, *c.Before, *c.After)
 		}
 	}

@@ -26,7 +26,7 @@ type Document struct {
 func ReadDocument(path string) (*Document, error) {
 	raw, err := os.ReadFile(path)
 	if err != nil {
-		return nil, &exit.Error{Code: exit.BadConfig, Err: fmt.Errorf("company file %s cannot be read: %w", path, plain.PathError(err))}
+		return nil, &exitcode.Error{Code: exitcode.BadConfig, Err: fmt.Errorf("company file %s cannot be read: %w", path, display.PathError(err))}
 	}
 	return &Document{Name: path, Text: raw}, nil
 }
@@ -36,7 +36,7 @@ const maxFileNamed = 400
 
 // reason is why the document was applied, for the log.
 func (d *Document) reason() string {
-	name := plain.Text(d.Name)
+	name := display.Text(d.Name)
 	if len(name) > maxFileNamed {
 		name = "..." + shorten.LastBytes(name, maxFileNamed)
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // dropped describes, one line for each, the changes from base to applied that file does not have.
-func dropped(base, applied, file settings.Values) (lines []string) {
+func dropped(base, applied, file companydiff.Values) (lines []string) {
 	for _, path := range applied.Changed(base) {
 		if !applied.Same(file, path) {
 			lines = append(lines, path+": "+difference(path, applied, file))
@@ -18,14 +18,14 @@ func dropped(base, applied, file settings.Values) (lines []string) {
 }
 
 // difference shows the value that was applied, and the one that takes its place.
-func difference(path string, applied, file settings.Values) string {
+func difference(path string, applied, file companydiff.Values) string {
 	was, is := withoutCommonStart(applied[path], file[path])
-	show := func(s settings.Values, text string) string {
+	show := func(s companydiff.Values, text string) string {
 		if _, has := s[path]; !has {
 			return "(not set)"
 		}
-		if settings.Private(path) {
-			return settings.Hidden
+		if companydiff.Private(path) {
+			return companydiff.Hidden
 		}
 		return strictyaml.Quote(text)
 	}

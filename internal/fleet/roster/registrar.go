@@ -175,7 +175,7 @@ func (r *registrar) waitFor(ctx context.Context, s events.RosterSeat, m projecti
 	}
 	saga, err := r.Cursors.TakeOverRetirement(ctx, r.Mail, s.Handle, s.AgentID, unseen, patient)
 	switch {
-	case refusal.Is(err, refusal.Retiring, refusal.NotRetiring): // it goes on, or has ended: the next walk looks again
+	case errcode.Is(err, errcode.Retiring, errcode.NotRetiring): // it goes on, or has ended: the next walk looks again
 	case err != nil && ctx.Err() == nil:
 		r.Log.Warn("seat_mailbox_unregistered", "seat", s.Handle, "err", err)
 	case err == nil:

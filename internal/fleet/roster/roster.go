@@ -176,9 +176,9 @@ func (r *Keeper) Addressable(handle string) error {
 	role, ok := c.Role(handle)
 	switch {
 	case !ok:
-		return refusal.New(refusal.UnknownSeat, "the company has no seat %q%s", handle, plain.DidYouMean(c.Nearest(handle, nearestNames), ListsSeats))
+		return errcode.New(errcode.UnknownSeat, "the company has no seat %q%s", handle, display.DidYouMean(c.Nearest(handle, nearestNames), ListsSeats))
 	case role.Kind != company.Agent:
-		return refusal.New(refusal.UnknownSeat, "%q is a person's seat: the company runs no agent on it", handle)
+		return errcode.New(errcode.UnknownSeat, "%q is a person's seat: the company runs no agent on it", handle)
 	}
 	return nil
 }

@@ -74,7 +74,7 @@ func (r *Keeper) bring(ctx context.Context, doc *Document) (parsed, error) {
 	}
 	var other *aggregates.OtherCompanyError
 	if errors.As(err, &other) {
-		return parsed{}, &exit.Error{Code: exit.BadConfig, Err: &wrongCompanyError{doc.Name, other}}
+		return parsed{}, &exitcode.Error{Code: exitcode.BadConfig, Err: &wrongCompanyError{doc.Name, other}}
 	}
 
 	return parsed{next.Digest, c}, err
@@ -92,7 +92,7 @@ func (r *Keeper) refuseUnlessApplied(ctx context.Context, doc *Document, problem
 			return nil
 		}
 	}
-	return &exit.Error{Code: exit.BadConfig, Err: problems}
+	return &exitcode.Error{Code: exitcode.BadConfig, Err: problems}
 }
 
 // bringTries bounds how often others may apply a revision while this start judges one.
@@ -139,8 +139,8 @@ func (r *Keeper) bringOnce(ctx context.Context, doc *Document, next events.Compa
 	if len(lost) > 0 {
 		reason += fmt.Sprintf(", which drops changes of revision %d", now.Revision)
 	}
-	applied, err := r.Shell.ApplyAtStart(commands.Acting(ctx, settings.StartActor+r.Node, reason), now.Revision, next)
-	if refusal.Is(err, refusal.NeedsUpgrade) {
+	applied, err := r.Shell.ApplyAtStart(commands.Acting(ctx, companydiff.StartActor+r.Node, reason), now.Revision, next)
+	if errcode.Is(err, errcode.NeedsUpgrade) {
 		r.Log.Warn("company_file_needs_upgrade", "file", doc.Name, "revision", now.Revision, "err", err,
 			"do", level.Advice+" and `tenure company apply FILE`; until then the stored revision stays in force")
 		return nil
@@ -169,7 +169,7 @@ func (r *Keeper) lostBy(ctx context.Context, doc *Document, newest events.Record
 		if err != nil {
 			return nil, err
 		}
-		if strings.HasPrefix(rev.Meta.Actor, settings.StartActor) {
+		if strings.HasPrefix(rev.Meta.Actor, companydiff.StartActor) {
 			base = rev.Event.(events.CompanyApplied)
 		}
 		if rev.Seq >= newest.Seq {
@@ -177,16 +177,16 @@ func (r *Keeper) lostBy(ctx context.Context, doc *Document, newest events.Record
 		}
 	}
 
-	return dropped(storedSettings(base), storedSettings(newest.Event.(events.CompanyApplied)), settings.Of(doc.Text)), nil
+	return dropped(storedSettings(base), storedSettings(newest.Event.(events.CompanyApplied)), companydiff.Of(doc.Text)), nil
 }
 
 // storedSettings returns none for a revision that cannot be read, which must not keep a start from replacing it.
-func storedSettings(e events.CompanyApplied) settings.Values {
+func storedSettings(e events.CompanyApplied) companydiff.Values {
 	doc, err := company.Unpack(e.Document)
 	if err != nil {
 		return nil
 	}
-	return settings.Of(doc)
+	return companydiff.Of(doc)
 }
 
 // diffOf returns the first changes as one value of a log line.

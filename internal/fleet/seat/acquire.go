@@ -227,7 +227,7 @@ func tenuresOf(all []*acquisition) []commands.Tenure {
 func (h *Host) establish(ctx context.Context, a *acquisition, began time.Time) {
 	finish := context.WithoutCancel(ctx)
 	if h.tooLate(ctx) {
-		h.teardown(finish, a.handle, part.Voluntary, events.ReasonDrain)
+		h.teardown(finish, a.handle, component.Voluntary, events.ReasonDrain)
 		a.err = errNotWon
 		return
 	}
@@ -238,7 +238,7 @@ func (h *Host) establish(ctx context.Context, a *acquisition, began time.Time) {
 	var older *OlderError
 	switch {
 	case errors.As(a.err, &older):
-		h.teardown(finish, a.handle, part.Voluntary, events.ReasonOlder)
+		h.teardown(finish, a.handle, component.Voluntary, events.ReasonOlder)
 	case a.err != nil:
 		reason := events.ReasonAcquireFailed
 		if ctx.Err() != nil {
@@ -246,7 +246,7 @@ func (h *Host) establish(ctx context.Context, a *acquisition, began time.Time) {
 		} else {
 			h.noteFailure(a.tenure, a.err)
 		}
-		h.teardown(finish, a.handle, part.Fenced, reason)
+		h.teardown(finish, a.handle, component.Fenced, reason)
 		a.err = fmt.Errorf("%w: %w", errNotWon, a.err)
 	}
 }
@@ -285,7 +285,7 @@ func (h *Host) attach(ctx context.Context, a *acquisition) error {
 	if a.asleep {
 		parts = h.deps.UpAsleep
 	}
-	up, err := h.bringUp(retry.Patient(ctx), part.Held{Tenure: a.tenure, Mailboxes: a.boxes, Established: established}, 0, parts)
+	up, err := h.bringUp(retry.Patient(ctx), component.Held{Tenure: a.tenure, Mailboxes: a.boxes, Established: established}, 0, parts)
 	h.mu.Lock()
 	s := h.held[a.handle]
 	// Of an answer that is missing the node is not the cause: it may come in a moment, here too.

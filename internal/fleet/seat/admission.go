@@ -47,7 +47,7 @@ func (e *StoppedError) Error() string {
 // epoch: only while the newest stored renewal was sent within one
 // heartbeat, so that the turn is owned for at least TTL − heartbeat (A1). The
 // error is *NotHeldError or *StaleError. It judges the lease alone: a seat that sleeps
-// has no inbox to ask, and its inbox waits until part.Held.Established.
+// has no inbox to ask, and its inbox waits until component.Held.Established.
 func (x *holdings) MayStart(handle string) (uint64, error) {
 	epoch, err := x.mayStart(handle)
 	x.observeDenial(GateAdmission, err)

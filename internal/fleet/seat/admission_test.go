@@ -270,8 +270,8 @@ func TestSchedule5UncountedPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := seattest.New(t, ttl)
 		boxes := make(chan *commands.Mailbox, 1)
-		keep := func(*seattest.Node) []part.Part {
-			return []part.Part{seattest.Part{Called: "mail", OnUp: func(_ context.Context, s part.Held) error {
+		keep := func(*seattest.Node) []component.Part {
+			return []component.Part{seattest.Part{Called: "mail", OnUp: func(_ context.Context, s component.Held) error {
 				boxes <- s.Mailboxes[events.Inbox]
 				return nil
 			}}}

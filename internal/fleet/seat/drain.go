@@ -55,7 +55,7 @@ func (h *Host) abandon(ctx context.Context, work *sync.WaitGroup) {
 	for handle, s := range h.held {
 		s.nap.stopWaking()
 		epoch := s.tenure.Epoch
-		work.Go(func() { h.release(ctx, handle, epoch, part.Fenced, events.ReasonDrain) })
+		work.Go(func() { h.release(ctx, handle, epoch, component.Fenced, events.ReasonDrain) })
 	}
 }
 

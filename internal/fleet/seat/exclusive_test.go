@@ -65,13 +65,13 @@ func (j *journal) verdict(effects bool) error {
 // busy is a part that runs one turn after the other on its seat, each as the
 // product does: admitted by MayStart and the attempt record, fenced before each
 // effect, settled.
-func busy(f *seattest.Fleet, j *journal) func(*seattest.Node) []part.Part {
-	return func(n *seattest.Node) []part.Part {
+func busy(f *seattest.Fleet, j *journal) func(*seattest.Node) []component.Part {
+	return func(n *seattest.Node) []component.Part {
 		var mu sync.Mutex
 		ends := map[string]func(){}
-		return []part.Part{seattest.Part{
+		return []component.Part{seattest.Part{
 			Called: "turns",
-			OnUp: func(ctx context.Context, s part.Held) error {
+			OnUp: func(ctx context.Context, s component.Held) error {
 				m := s.Mailboxes[events.Inbox]
 				if j.stuck.Add(-1) >= 0 {
 					return errStuck
@@ -89,7 +89,7 @@ func busy(f *seattest.Fleet, j *journal) func(*seattest.Node) []part.Part {
 				}()
 				return nil
 			},
-			OnDown: func(_ context.Context, handle string, _ part.Mode) error {
+			OnDown: func(_ context.Context, handle string, _ component.Mode) error {
 				mu.Lock()
 				end := ends[handle]
 				mu.Unlock()

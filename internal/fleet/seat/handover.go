@@ -43,10 +43,10 @@ func (h ends) Flush(ctx context.Context, handle string, epoch uint64, reason eve
 		h.mu.Unlock()
 		return true
 	}
-	s.leave(part.Voluntary, reason)
+	s.leave(component.Voluntary, reason)
 	up := s.up
 	h.mu.Unlock()
-	return h.partsDown(ctx, handle, up, part.Voluntary, reason, flushed)
+	return h.partsDown(ctx, handle, up, component.Voluntary, reason, flushed)
 }
 
 // HandOver implements handoff.Host.
@@ -78,7 +78,7 @@ func (h ends) Has(handle string, epoch uint64) bool {
 
 // GiveUp implements handoff.Host.
 func (h ends) GiveUp(ctx context.Context, handle string, epoch uint64, reason events.Reason) {
-	h.release(ctx, handle, epoch, part.Voluntary, reason)
+	h.release(ctx, handle, epoch, component.Voluntary, reason)
 }
 
 // Lapsed implements handoff.Host.

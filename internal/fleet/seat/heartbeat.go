@@ -207,7 +207,7 @@ func (h *Host) lost(ctx context.Context, t commands.Tenure, reason events.Reason
 	mine := ok && !s.over
 	if mine {
 		s.over = true // admits nothing and fences everything from here on
-		s.mode = part.Fenced
+		s.mode = component.Fenced
 		s.nap.stopWaking()
 		if s.phase != undead && s.phase != leaving {
 			s.reason = reason
@@ -215,6 +215,6 @@ func (h *Host) lost(ctx context.Context, t commands.Tenure, reason events.Reason
 	}
 	h.mu.Unlock()
 	if mine {
-		h.work.Go(func() { h.release(ctx, t.Lease.ID, t.Epoch, part.Fenced, reason) })
+		h.work.Go(func() { h.release(ctx, t.Lease.ID, t.Epoch, component.Fenced, reason) })
 	}
 }

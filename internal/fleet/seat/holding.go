@@ -138,7 +138,7 @@ func (x *holdings) startLeaving(handle string, epoch uint64, reason events.Reaso
 	if !ok || s.phase != held || s.over || epoch != 0 && epoch != s.tenure.Epoch {
 		return 0, false
 	}
-	s.leave(part.Voluntary, reason)
+	s.leave(component.Voluntary, reason)
 	return s.tenure.Epoch, true
 }
 

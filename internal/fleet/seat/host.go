@@ -92,7 +92,7 @@ type Deps struct {
 	Handoffs handoff.Steps
 	Gates    Gates
 	// Parts of each seat, in the order in which they come up.
-	Parts []part.Part
+	Parts []component.Part
 	// Sleep, if set, lets seats without work sleep. Of Parts, such a seat has only the first UpAsleep.
 	Sleep    sleepWatch
 	UpAsleep int

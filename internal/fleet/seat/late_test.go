@@ -120,7 +120,7 @@ func TestOperatorMeansOneTenure(t *testing.T) {
 		f.Until(func() bool { _, here := b.Host.Presence(); return here })
 		_, _, moved := a.Host.Move(t.Context(), "dev", 1, "b", "ops")
 		for verb, err := range map[string]error{"release": a.Host.GiveBack(t.Context(), "dev", 1), "move": moved} {
-			if !refusal.Is(err, refusal.OtherTenure) {
+			if !errcode.Is(err, errcode.OtherTenure) {
 				t.Errorf("a late %s: %v", verb, err)
 			}
 		}

@@ -15,9 +15,9 @@ import (
 )
 
 // slow is a part that takes so long for each seat.
-func slow(each time.Duration) func(*seattest.Node) []part.Part {
-	return func(*seattest.Node) []part.Part {
-		return []part.Part{seattest.Part{Called: "tools", OnUp: func(ctx context.Context, _ part.Held) error {
+func slow(each time.Duration) func(*seattest.Node) []component.Part {
+	return func(*seattest.Node) []component.Part {
+		return []component.Part{seattest.Part{Called: "tools", OnUp: func(ctx context.Context, _ component.Held) error {
 			if each == 0 {
 				return nil // timers that are over at once, of many goroutines in a bubble, crash the race detector
 			}

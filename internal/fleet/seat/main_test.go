@@ -39,21 +39,21 @@ type hooks struct {
 	fail map[string]func(ctx context.Context, handle string) error // by "up tools"
 }
 
-func (h *hooks) parts(names ...string) func(*seattest.Node) []part.Part {
-	return func(*seattest.Node) []part.Part {
-		var parts []part.Part
+func (h *hooks) parts(names ...string) func(*seattest.Node) []component.Part {
+	return func(*seattest.Node) []component.Part {
+		var parts []component.Part
 		for _, name := range names {
 			parts = append(parts, seattest.Part{
 				Called: name,
 				OnWarm: func(ctx context.Context, handle string) error {
 					return h.tell(ctx, "warm "+name, handle, fmt.Sprintf("warm %s %s", name, handle))
 				},
-				OnUp: func(ctx context.Context, s part.Held) error {
+				OnUp: func(ctx context.Context, s component.Held) error {
 					t := s.Tenure
 					return h.tell(ctx, "up "+name, t.Lease.ID, fmt.Sprintf("up %s %s@%d", name, t.Lease.ID, t.Epoch))
 				},
-				OnDown: func(ctx context.Context, handle string, mode part.Mode) error {
-					how := map[part.Mode]string{part.Voluntary: "voluntary", part.Fenced: "fenced"}[mode]
+				OnDown: func(ctx context.Context, handle string, mode component.Mode) error {
+					how := map[component.Mode]string{component.Voluntary: "voluntary", component.Fenced: "fenced"}[mode]
 					return h.tell(ctx, "down "+name, handle, fmt.Sprintf("down %s %s %s", name, handle, how))
 				},
 			})

@@ -85,7 +85,7 @@ func (h *Host) giveUp(ctx context.Context, handle string, epoch uint64, reason e
 	if gates.Quiesce(waiting, handle, hold) == nil && !h.wantedAgain(handle, reason) {
 		if _, ok := h.startLeaving(handle, epoch, reason); ok {
 			// A teardown that began is finished within its own bounds, even if ctx ends.
-			h.release(context.WithoutCancel(ctx), handle, epoch, part.Voluntary, reason)
+			h.release(context.WithoutCancel(ctx), handle, epoch, component.Voluntary, reason)
 			return
 		}
 	}

@@ -13,7 +13,7 @@ import (
 // 0 means the one there is. Errors: refusals, and the log's.
 func (h *Host) Move(ctx context.Context, handle string, epoch uint64, node, by string) (saga string, position uint64, err error) {
 	if node == h.cfg.NodeID {
-		return "", 0, refusal.New(refusal.AlreadyHere, "seat %q runs on node %q already", handle, node)
+		return "", 0, errcode.New(errcode.AlreadyHere, "seat %q runs on node %q already", handle, node)
 	}
 	if epoch, err = h.take(handle, epoch); err != nil {
 		return "", 0, err
@@ -35,9 +35,9 @@ func (h *Host) Move(ctx context.Context, handle string, epoch uint64, node, by s
 	}
 	switch {
 	case !eligible || to == "":
-		return "", 0, refusal.New(refusal.NotEligible, "node %q may not run seat %q now: it is not live, takes no seats, does not run the newest company document, or does not match the seat's placement", node, handle)
+		return "", 0, errcode.New(errcode.NotEligible, "node %q may not run seat %q now: it is not live, takes no seats, does not run the newest company document, or does not match the seat's placement", node, handle)
 	case !room:
-		return "", 0, refusal.New(refusal.NoRoom, "node %q has its share of the seats placed like %q and would give the surplus back; cordon or drain another node instead", node, handle)
+		return "", 0, errcode.New(errcode.NoRoom, "node %q has its share of the seats placed like %q and would give the surplus back; cordon or drain another node instead", node, handle)
 	}
 	s, err := h.handoffs.Request(ctx, handle, epoch, to, events.HandoffMove, by, anyTurn)
 	return s.ID(), s.Last, err
@@ -53,11 +53,11 @@ func (h *Host) take(handle string, epoch uint64) (uint64, error) {
 	s, ok := h.held[handle]
 	switch {
 	case ok && epoch != 0 && s.tenure.Epoch != epoch:
-		return 0, refusal.New(refusal.OtherTenure, "seat %q has changed hands: the command is for tenure %d, and node %q holds tenure %d; look at the seat and try again", handle, epoch, h.cfg.NodeID, s.tenure.Epoch)
+		return 0, errcode.New(errcode.OtherTenure, "seat %q has changed hands: the command is for tenure %d, and node %q holds tenure %d; look at the seat and try again", handle, epoch, h.cfg.NodeID, s.tenure.Epoch)
 	case ok && s.phase != undead:
-		return 0, refusal.New(refusal.Moving, "seat %q is being moved, acquired or given back already", handle)
+		return 0, errcode.New(errcode.Moving, "seat %q is being moved, acquired or given back already", handle)
 	}
-	return 0, refusal.New(refusal.NotHeld, "seat %q does not run on node %q", handle, h.cfg.NodeID)
+	return 0, errcode.New(errcode.NotHeld, "seat %q does not run on node %q", handle, h.cfg.NodeID)
 }
 
 // GiveBack gives a seat that runs here back to the fleet for an operator, after the turn in flight.

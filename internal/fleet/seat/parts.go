@@ -18,7 +18,7 @@ func (h *Host) preload(ctx context.Context, batch []*acquisition) (discards []fu
 	defer h.deps.Watchdog.Working("preloading seats", setUpTimeout)()
 	tenures := tenuresOf(batch)
 	for _, p := range h.deps.Parts {
-		loader, ok := p.(part.Preloader)
+		loader, ok := p.(component.Preloader)
 		if !ok {
 			continue
 		}
@@ -31,7 +31,7 @@ func (h *Host) preload(ctx context.Context, batch []*acquisition) (discards []fu
 
 // bringUp brings Parts[from:to] up for s and returns how many are up then. The one that
 // failed counts as up: it may have done a part of its work.
-func (h *Host) bringUp(ctx context.Context, s part.Held, from, to int) (up int, err error) {
+func (h *Host) bringUp(ctx context.Context, s component.Held, from, to int) (up int, err error) {
 	for i, p := range h.deps.Parts[from:to] {
 		if err := recovered(p, func() error { return p.Up(ctx, s) }); err != nil {
 			return from + i + 1, err
@@ -42,7 +42,7 @@ func (h *Host) bringUp(ctx context.Context, s part.Held, from, to int) (up int, 
 
 // takeDown takes the first up parts down in reverse and returns how many are
 // still up.
-func (h *Host) takeDown(ctx context.Context, handle string, up int, mode part.Mode) (int, error) {
+func (h *Host) takeDown(ctx context.Context, handle string, up int, mode component.Mode) (int, error) {
 	for ; up > 0; up-- {
 		p := h.deps.Parts[up-1]
 		if err := recovered(p, func() error { return p.Down(ctx, handle, mode) }); err != nil {
@@ -54,7 +54,7 @@ func (h *Host) takeDown(ctx context.Context, handle string, up int, mode part.Mo
 
 // recovered names the part in its error, and turns its panic into one: a bad part
 // must not end the node, whose other seats are healthy.
-func recovered(p part.Part, do func() error) (err error) {
+func recovered(p component.Part, do func() error) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			err = fmt.Errorf("panicked: %v\n%s", r, debug.Stack())

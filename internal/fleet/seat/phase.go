@@ -59,7 +59,7 @@ type holding struct {
 	untold    bool // the log does not know yet that the seat is established
 	up        int  // how many parts are up
 
-	mode     part.Mode // of the teardown under way
+	mode     component.Mode // of the teardown under way
 	reason   events.Reason
 	failed   error         // the seat could not be brought up
 	unfit    bool          // because of this node
@@ -90,7 +90,7 @@ func (s *holding) enter(next phase) {
 }
 
 // leave begins to take the seat down. If the tenure is over, mode and reason are set already.
-func (s *holding) leave(mode part.Mode, reason events.Reason) {
+func (s *holding) leave(mode component.Mode, reason events.Reason) {
 	if s.phase != leaving {
 		s.enter(leaving)
 	}

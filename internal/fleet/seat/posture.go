@@ -32,7 +32,7 @@ func (h *Host) shed(ctx context.Context) {
 	defer h.mu.Unlock()
 	for handle, s := range h.held {
 		if epoch := s.tenure.Epoch; s.phase == held {
-			h.work.Go(func() { h.release(ctx, handle, epoch, part.Fenced, events.ReasonPosture) })
+			h.work.Go(func() { h.release(ctx, handle, epoch, component.Fenced, events.ReasonPosture) })
 		}
 	}
 }

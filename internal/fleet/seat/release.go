@@ -29,7 +29,7 @@ const alarmBeats = 20
 // release tears down what this node has of the seat at that epoch and gives the
 // lease back. It waits for an acquisition under way. By then the tenure may be
 // over and the seat here again under another: that one is left alone.
-func (h *Host) release(ctx context.Context, handle string, epoch uint64, mode part.Mode, reason events.Reason) {
+func (h *Host) release(ctx context.Context, handle string, epoch uint64, mode component.Mode, reason events.Reason) {
 	lock := h.lock(handle)
 	lock.Lock()
 	defer lock.Unlock()
@@ -45,7 +45,7 @@ func (h *Host) release(ctx context.Context, handle string, epoch uint64, mode pa
 // teardown is release under the seat's lock: leaving → letGo → gone, or undead
 // where a part cannot be proven down (H6). A seat already leaving keeps its
 // first reason.
-func (h *Host) teardown(ctx context.Context, handle string, mode part.Mode, reason events.Reason) {
+func (h *Host) teardown(ctx context.Context, handle string, mode component.Mode, reason events.Reason) {
 	h.mu.Lock()
 	s, ok := h.held[handle]
 	if !ok {
@@ -57,8 +57,8 @@ func (h *Host) teardown(ctx context.Context, handle string, mode part.Mode, reas
 	}
 	up, going := s.up, s.phase != letGo
 	mode, reason = s.mode, s.reason
-	if mode == part.Voluntary && h.expired(s) {
-		mode = part.Fenced // what was a wish is a loss by now
+	if mode == component.Voluntary && h.expired(s) {
+		mode = component.Fenced // what was a wish is a loss by now
 	}
 	h.mu.Unlock()
 	if going && !h.partsDown(ctx, handle, up, mode, reason, letGo) {
@@ -69,7 +69,7 @@ func (h *Host) teardown(ctx context.Context, handle string, mode part.Mode, reas
 
 // partsDown takes the parts down and says whether that is proven; if so, the
 // seat is in the phase that follows.
-func (h *Host) partsDown(ctx context.Context, handle string, up int, mode part.Mode, reason events.Reason, then phase) bool {
+func (h *Host) partsDown(ctx context.Context, handle string, up int, mode component.Mode, reason events.Reason, then phase) bool {
 	ctx, cancel := context.WithTimeout(ctx, teardownTimeout)
 	defer cancel()
 	done := h.deps.Watchdog.Working("teardown of seat "+handle, teardownTimeout)
@@ -192,7 +192,7 @@ func (h heart) retry(ctx context.Context) {
 				_ = h.tellEstablished(ctx, t) // if the tenure has ended, its renewal reports that too
 				return
 			}
-			h.teardown(ctx, handle, part.Fenced, reason)
+			h.teardown(ctx, handle, component.Fenced, reason)
 		})
 	}
 }

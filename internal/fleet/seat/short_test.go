@@ -23,9 +23,9 @@ func mixedFleet(t *testing.T, ids ...string) (*seattest.Fleet, []*seattest.Node)
 	return mixedFleetWith(t, seattest.Part{}, ids...)
 }
 
-func mixedFleetWith(t *testing.T, p part.Part, ids ...string) (*seattest.Fleet, []*seattest.Node) {
+func mixedFleetWith(t *testing.T, p component.Part, ids ...string) (*seattest.Fleet, []*seattest.Node) {
 	f := seattest.New(t, fleetTTL)
-	parts := func(*seattest.Node) []part.Part { return []part.Part{p} }
+	parts := func(*seattest.Node) []component.Part { return []component.Part{p} }
 	var nodes []*seattest.Node
 	var seats []events.RosterSeat
 	for _, id := range ids {
@@ -148,7 +148,7 @@ func TestAfterAnElectionANodeClaimsItsShortLeasesAgainAndNoOthers(t *testing.T) 
 func TestANodeKeepsRoomForTheShortLeasesThatItIsGivingUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var slow atomic.Bool
-		f, nodes := mixedFleetWith(t, seattest.Part{OnDown: func(context.Context, string, part.Mode) error {
+		f, nodes := mixedFleetWith(t, seattest.Part{OnDown: func(context.Context, string, component.Mode) error {
 			if slow.Load() {
 				<-time.After(8 * time.Second)
 			}
@@ -221,13 +221,13 @@ func TestStartsThatGetNoAnswerAreRepeatedEverMoreSlowly(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			f := seattest.New(t, fleetTTL)
 			f.Roster(events.RosterSeat{Handle: "short", LeaseTTL: events.MillisOf(shortTTL)}, events.RosterSeat{Handle: "long"})
-			memory := seattest.Part{Called: "memory", OnUp: func(_ context.Context, s part.Held) error {
+			memory := seattest.Part{Called: "memory", OnUp: func(_ context.Context, s component.Held) error {
 				if s.Tenure.Lease.ID == c.failing {
 					return events.ErrUnavailable
 				}
 				return nil
 			}}
-			f.Start(seattest.Config{ID: "a", Lag: c.lag, Parts: func(*seattest.Node) []part.Part { return []part.Part{memory} }})
+			f.Start(seattest.Config{ID: "a", Lag: c.lag, Parts: func(*seattest.Node) []component.Part { return []component.Part{memory} }})
 			f.Until(func() bool { return len(f.Tenures(c.failing)) > 0 })
 			f.Advance(2 * time.Second)
 			soon := len(f.Tenures(c.failing))
@@ -245,7 +245,7 @@ func TestShortLeasesAreNotHandedToASilentNode(t *testing.T) {
 		nodes[2].Kill()
 		f.Advance(2 * shortTTL)
 		before := len(f.History(events.StreamFleet))
-		if _, _, err := nodes[0].Host.Move(t.Context(), nodes[0].Host.Held()[1], 0, "c", "ops"); !refusal.Is(err, refusal.NotEligible) {
+		if _, _, err := nodes[0].Host.Move(t.Context(), nodes[0].Host.Held()[1], 0, "c", "ops"); !errcode.Is(err, errcode.NotEligible) {
 			t.Errorf("a move to the silent node: %v", err)
 		}
 		nodes[0].Stop()

@@ -19,8 +19,8 @@ func TestMuteFromTheFirstSeat(t *testing.T) {
 		f.Until(func() bool { return old.Host.Ready() == nil })
 		f.Roster(events.RosterSeat{Handle: "dev", Node: "a"})
 		mute := make(chan string, 1)
-		f.Start(seattest.Config{ID: "a", Parts: func(a *seattest.Node) []part.Part {
-			return []part.Part{seattest.Part{Called: "turns", OnUp: func(context.Context, part.Held) error {
+		f.Start(seattest.Config{ID: "a", Parts: func(a *seattest.Node) []component.Part {
+			return []component.Part{seattest.Part{Called: "turns", OnUp: func(context.Context, component.Held) error {
 				mute <- a.Host.Mute()
 				return nil
 			}}}

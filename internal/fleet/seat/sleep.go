@@ -153,7 +153,7 @@ func (h *Host) wakeUp(ctx context.Context, handle string, s *holding, n *nap) {
 		_ = h.tellEstablished(ctx, t) // the heartbeats repeat it, and they notice if the tenure has ended
 	case err != nil && ctx.Err() == nil: // otherwise a teardown is waiting for the lock
 		h.noteFailure(t, err)
-		h.teardown(context.WithoutCancel(ctx), handle, part.Fenced, events.ReasonAcquireFailed)
+		h.teardown(context.WithoutCancel(ctx), handle, component.Fenced, events.ReasonAcquireFailed)
 	}
 }
 
@@ -168,7 +168,7 @@ func (h *Host) bringUpRest(ctx context.Context, s *holding, t commands.Tenure) e
 		return err
 	}
 
-	rest := part.Held{Tenure: t, Mailboxes: taken.Mailboxes, Established: s.established}
+	rest := component.Held{Tenure: t, Mailboxes: taken.Mailboxes, Established: s.established}
 	up, err := h.bringUp(ctx, rest, h.deps.UpAsleep, len(h.deps.Parts))
 
 	h.mu.Lock()

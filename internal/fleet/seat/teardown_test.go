@@ -25,20 +25,20 @@ func TestPartsInOrder(t *testing.T) {
 		hook := &hooks{}
 		var a *seattest.Node
 		established := make(chan (<-chan struct{}), 1)
-		last := seattest.Part{Called: "last", OnUp: func(_ context.Context, s part.Held) error {
+		last := seattest.Part{Called: "last", OnUp: func(_ context.Context, s component.Held) error {
 			established <- s.Established
 			f.Advance(time.Second)
 			if admitted(a, "dev") {
 				t.Error("a turn is admitted while the last part comes up")
 			}
 			return nil
-		}, OnDown: func(context.Context, string, part.Mode) error {
+		}, OnDown: func(context.Context, string, component.Mode) error {
 			if admitted(a, "dev") {
 				t.Error("a turn is admitted while the parts go down")
 			}
 			return nil
 		}}
-		a = f.Start(seattest.Config{ID: "a", Parts: func(n *seattest.Node) []part.Part {
+		a = f.Start(seattest.Config{ID: "a", Parts: func(n *seattest.Node) []component.Part {
 			return append(hook.parts("tools", "memory", "mail")(n), last)
 		}})
 		f.Seats("dev")

@@ -63,7 +63,7 @@ func TestNoSeatForAnOlderCompany(t *testing.T) {
 		if a.Log.Count("seat_sweep", "released=0") != passes(a) {
 			t.Errorf("a pass says that it released a seat which stayed here:\n%s", a.Log)
 		}
-		if _, _, err := a.Host.Move(t.Context(), "dev", 0, "c", "ops@acme.example"); !refusal.Is(err, refusal.NotEligible) {
+		if _, _, err := a.Host.Move(t.Context(), "dev", 0, "c", "ops@acme.example"); !errcode.Is(err, errcode.NotEligible) {
 			t.Errorf("move to c: %v", err)
 		}
 		a.Stop()

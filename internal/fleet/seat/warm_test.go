@@ -15,7 +15,7 @@ import (
 
 // moved starts a node that holds dev and one that does not, whose parts are those,
 // and asks the first to hand dev to the second.
-func moved(t *testing.T, f *seattest.Fleet, parts func(*seattest.Node) []part.Part) (a, b *seattest.Node) {
+func moved(t *testing.T, f *seattest.Fleet, parts func(*seattest.Node) []component.Part) (a, b *seattest.Node) {
 	t.Helper()
 	f.Seats("dev", "ops")
 	a = f.Start(seattest.Config{ID: "a"})
@@ -49,7 +49,7 @@ func TestWarmBeforeTheClaim(t *testing.T) {
 			return nil
 		})
 		hook.on("up memory", func(context.Context, string) error { return ready.Err() })
-		a, b := moved(t, f, func(n *seattest.Node) []part.Part { return hook.parts("tools", "memory")(n) })
+		a, b := moved(t, f, func(n *seattest.Node) []component.Part { return hook.parts("tools", "memory")(n) })
 		f.Until(func() bool { return slices.Contains(b.Host.Held(), "dev") && ready.Err() != nil })
 		want := []string{"warm tools dev", "warm memory dev", "up tools dev@2", "up memory dev@2"}
 		if got := hook.calls(); !slices.Equal(got, want) {

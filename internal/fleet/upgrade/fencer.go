@@ -86,7 +86,7 @@ func (f *Fencer) fence(ctx context.Context, o olderLease) (done bool) {
 	}
 	reason := fmt.Sprintf("its build does not support the fleet's feature level, %d", shell.Level())
 	if _, err = shell.Fence(ctx, o.lease, o.Epoch, reason, "node:"+shell.Self().NodeID()); err != nil {
-		return refusal.Is(err, refusal.AlreadyFenced, refusal.NotHeld)
+		return errcode.Is(err, errcode.AlreadyFenced, errcode.NotHeld)
 	}
 	f.log.Warn("older_node_fenced", "lease", o.lease.String(), "owner", string(o.Owner), "epoch", o.Epoch,
 		"do", "stop that node and upgrade it: its build does not support the fleet's feature level")

@@ -51,7 +51,7 @@ func (f *Fleet) Prepare(ctx context.Context) error {
 	case err != nil:
 		return err
 	case len(nodes) > 0:
-		return refusal.New(refusal.OlderNode, "feature level %d is not supported by %s: upgrade or stop each older node, and try again; a node that was killed counts for one lease TTL (%v)",
+		return errcode.New(errcode.OlderNode, "feature level %d is not supported by %s: upgrade or stop each older node, and try again; a node that was killed counts for one lease TTL (%v)",
 			level.Max, strings.Join(nodes, ", "), f.Store.LeaseTTL())
 	case commands.DryRuns(ctx):
 		return nil

@@ -28,7 +28,7 @@ func (e *EmptyError) Unwrap() error { return ErrEmpty }
 
 // A Reader reads the segments that an archive had when it was opened. It is safe for concurrent use.
 type Reader struct {
-	store      objects.Store
+	store      objectstore.Store
 	trusted    Trusted
 	listed     map[string][]Listed // by chapter
 	unread     []Unread
@@ -37,7 +37,7 @@ type Reader struct {
 }
 
 // Open lists an archive, and verifies nothing yet. It returns an *EmptyError if there is no segment.
-func Open(ctx context.Context, store objects.Store, trusted Trusted) (*Reader, error) {
+func Open(ctx context.Context, store objectstore.Store, trusted Trusted) (*Reader, error) {
 	listed, unread, err := List(ctx, store)
 	if err != nil {
 		return nil, err

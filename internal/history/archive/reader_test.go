@@ -290,7 +290,7 @@ func TestUnpackingIsLimited(t *testing.T) {
 }
 
 // interrupted is a store whose downloads break off.
-type interrupted struct{ objects.Store }
+type interrupted struct{ objectstore.Store }
 
 func (s interrupted) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 	r, err := s.Store.Open(ctx, name)

@@ -18,7 +18,7 @@ const (
 )
 
 func TestTheRecordedArchiveOpens(t *testing.T) {
-	reader := must(archive.Open(t.Context(), must(objects.New(recorded, objects.S3{})), must(archive.LoadTrusted(recorded+"/archive.key.pub"))))
+	reader := must(archive.Open(t.Context(), must(objectstore.New(recorded, objectstore.S3{})), must(archive.LoadTrusted(recorded+"/archive.key.pub"))))
 	files := map[string][]byte{}
 	var heads, calls []string
 

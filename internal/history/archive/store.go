@@ -40,14 +40,14 @@ type Listed struct {
 }
 
 // List returns the segments of each chapter, in order, and what looks like a part of an archive but is none of those.
-func List(ctx context.Context, store objects.Store) (chapters map[string][]Listed, unread []Unread, err error) {
+func List(ctx context.Context, store objectstore.Store) (chapters map[string][]Listed, unread []Unread, err error) {
 	all, err := store.List(ctx, "")
 	if err != nil {
 		return nil, nil, fmt.Errorf("list the archive: %w", err)
 	}
 
 	chapters = map[string][]Listed{}
-	var others []objects.Object
+	var others []objectstore.Object
 	for _, object := range all {
 		var number uint64
 		parts := segmentName.FindStringSubmatch(object.Name)
@@ -64,8 +64,8 @@ func List(ctx context.Context, store objects.Store) (chapters map[string][]Liste
 	return chapters, findUnread(others, chapters), nil
 }
 
-// Load returns one segment, verified by itself. The error is a *Damage, objects.ErrNotFound, or another of the store.
-func Load(ctx context.Context, store objects.Store, trusted Trusted, chapter string, number uint64) (*Segment, error) {
+// Load returns one segment, verified by itself. The error is a *Damage, objectstore.ErrNotFound, or another of the store.
+func Load(ctx context.Context, store objectstore.Store, trusted Trusted, chapter string, number uint64) (*Segment, error) {
 	packed, err := download(ctx, store, chapter, number)
 	if err != nil {
 		return nil, err
@@ -75,7 +75,7 @@ func Load(ctx context.Context, store objects.Store, trusted Trusted, chapter str
 
 // Peek returns the head of a segment that is whole, and the creation time of its fleet's FLEET. It does not check the
 // signature, because a writer does not know the keys that were used before its own. Its errors are those of Load.
-func Peek(ctx context.Context, store objects.Store, chapter string, number uint64) (head, createdAt string, err error) {
+func Peek(ctx context.Context, store objectstore.Store, chapter string, number uint64) (head, createdAt string, err error) {
 	u, err := fetch(ctx, store, chapter, number)
 	if err != nil {
 		return "", "", err
@@ -87,7 +87,7 @@ func Peek(ctx context.Context, store objects.Store, chapter string, number uint6
 	return hashOf(u.signed), in.Header().Streams[0].CreatedAt, nil
 }
 
-func fetch(ctx context.Context, store objects.Store, chapter string, number uint64) (unpacked, error) {
+func fetch(ctx context.Context, store objectstore.Store, chapter string, number uint64) (unpacked, error) {
 	packed, err := download(ctx, store, chapter, number)
 	if err != nil {
 		return unpacked{}, err
@@ -96,7 +96,7 @@ func fetch(ctx context.Context, store objects.Store, chapter string, number uint
 }
 
 // download reads a file whole before it is unpacked, so that a broken connection is not taken for a truncated segment.
-func download(ctx context.Context, store objects.Store, chapter string, number uint64) ([]byte, error) {
+func download(ctx context.Context, store objectstore.Store, chapter string, number uint64) ([]byte, error) {
 	name := Name(chapter, number)
 	content, err := store.Open(ctx, name)
 	if err != nil {
@@ -139,5 +139,5 @@ func openAt(packed []byte, trusted Trusted, chapter string, number uint64) (*Seg
 // Unusable reports whether an error of Load or Peek proves that the segment is missing or damaged. After any other
 // error, nothing is known about it.
 func Unusable(err error) bool {
-	return errors.Is(err, objects.ErrNotFound) || errors.As(err, new(*Damage))
+	return errors.Is(err, objectstore.ErrNotFound) || errors.As(err, new(*Damage))
 }

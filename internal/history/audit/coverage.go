@@ -66,7 +66,7 @@ func (a *Auditor) cover() {
 	if len(r.TokenDecisions) > 0 {
 		var names []string
 		for _, name := range slices.Sorted(maps.Keys(r.TokenDecisions)) {
-			names = append(names, fmt.Sprintf("%q (%s)", name, plain.Count(r.TokenDecisions[name], "job")))
+			names = append(names, fmt.Sprintf("%q (%s)", name, display.Count(r.TokenDecisions[name], "job")))
 		}
 		r.Unchecked = append(r.Unchecked, "the roles of tokens, which alone entitled these to decide: "+strings.Join(names, ", "))
 	}
@@ -85,7 +85,7 @@ func (a *Auditor) checksOf(stream events.Stream) string {
 func (r Report) writeCoverage(w io.Writer) error {
 	var b strings.Builder
 	for _, c := range r.Checked {
-		fmt.Fprintf(&b, "checked %s, %s: %s\n", c.Stream, plain.Count(c.Events, "event"), c.What)
+		fmt.Fprintf(&b, "checked %s, %s: %s\n", c.Stream, display.Count(c.Events, "event"), c.What)
 	}
 	for _, what := range r.Unchecked {
 		fmt.Fprintf(&b, "not checked: %s\n", what)

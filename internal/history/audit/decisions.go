@@ -158,10 +158,10 @@ func (a *Auditor) jobsThere() {
 		switch {
 		case a.covers[events.StreamMemories] && a.firstGap == 0 && a.fleetLast:
 			a.at = counts.first
-			a.violation(name, RuleApproval, "%s from here on had no job, and nothing was ever dropped from MEMORIES", plain.Count(counts.calls, "approved call"))
+			a.violation(name, RuleApproval, "%s from here on had no job, and nothing was ever dropped from MEMORIES", display.Count(counts.calls, "approved call"))
 		case counts.unjudged > 0:
 			a.at = counts.firstUnjudged
-			a.unproven(name, counts.unjudged, "the jobs of %s from here on are no longer in the history: who decided them cannot be proven", plain.Count(counts.unjudged, "approved call"))
+			a.unproven(name, counts.unjudged, "the jobs of %s from here on are no longer in the history: who decided them cannot be proven", display.Count(counts.unjudged, "approved call"))
 		}
 	}
 }

@@ -40,7 +40,7 @@ func (a *Auditor) passed(m events.Message) bool {
 	case !m.Foreign():
 		return false
 	}
-	a.named(a.at, "a message of %s under %s %s", plain.Count(len(m.Data), "byte"), m.Subject, why)
+	a.named(a.at, "a message of %s under %s %s", display.Count(len(m.Data), "byte"), m.Subject, why)
 	if m.Stream == events.StreamCursor {
 		a.foreign.mark(m.Subject)
 	}

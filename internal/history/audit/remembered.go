@@ -138,7 +138,7 @@ func (a *Auditor) takeoversThere() {
 		}
 		if pruned > 0 {
 			a.at = m.unproven[0].first
-			a.unproven(name, pruned, "%s from here on came after takeovers of the memory that are pruned: whether the tenures had it cannot be proven", plain.Count(pruned, "change"))
+			a.unproven(name, pruned, "%s from here on came after takeovers of the memory that are pruned: whether the tenures had it cannot be proven", display.Count(pruned, "change"))
 		}
 	}
 }

@@ -128,15 +128,15 @@ func (r Report) summary() string {
 		verdict = "the history is NOT legal: "
 	}
 
-	counts := []string{plain.Count(r.Events, "event"), plain.Count(r.Seats, "seat"), plain.Count(r.Tenures, "tenure")}
+	counts := []string{display.Count(r.Events, "event"), display.Count(r.Seats, "seat"), display.Count(r.Tenures, "tenure")}
 	if r.Calls > 0 {
-		counts = append(counts, plain.Count(r.Calls, "attested call"))
+		counts = append(counts, display.Count(r.Calls, "attested call"))
 	}
-	counts = append(counts, plain.Count(r.ViolationCount, "violation"), plain.Count(r.NoteCount, "note"))
+	counts = append(counts, display.Count(r.ViolationCount, "violation"), display.Count(r.NoteCount, "note"))
 
 	line := verdict + strings.Join(counts, ", ")
 	if r.Unjudged > 0 {
-		line += "; " + plain.Count(r.Unjudged, "event") + " could not be judged in full"
+		line += "; " + display.Count(r.Unjudged, "event") + " could not be judged in full"
 	}
 	if slices.ContainsFunc(r.Notes, func(f Finding) bool { return f.Rule == NoteRestore }) {
 		line += "; a restore left a gap"

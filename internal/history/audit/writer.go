@@ -96,11 +96,11 @@ func disagreements(h ExportHeader, counted *Tally) []string {
 		}
 		switch {
 		case !known && got.Count > 0:
-			problems = append(problems, fmt.Sprintf("%s has %s and is not in the header", stream, plain.Count(got.Count, "line")))
+			problems = append(problems, fmt.Sprintf("%s has %s and is not in the header", stream, display.Count(got.Count, "line")))
 		case !known:
 		case got.Count != want.Count || got.First != want.First || got.Last != want.Last:
 			problems = append(problems, fmt.Sprintf("the header says that %s has %s from sequence %d to %d, it has %d from %d to %d",
-				stream, plain.Count(want.Count, "line"), want.First, want.Last, got.Count, got.First, got.Last))
+				stream, display.Count(want.Count, "line"), want.First, want.Last, got.Count, got.First, got.Last))
 		case got.Generation != "" && got.Generation != want.Generation:
 			problems = append(problems, fmt.Sprintf("the header says that the generation of %s is %q, its newest marker says %q", stream, want.Generation, got.Generation))
 		}

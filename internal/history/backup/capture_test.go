@@ -84,7 +84,7 @@ func TestWriteBetweenMarkersIsNoticed(t *testing.T) {
 				}})
 				src.Pause = func(context.Context) func() { return func() { pauses++ } }
 				var file bytes.Buffer
-				if err := src.Create(ctx, &file, ""); !refusal.Is(err, refusal.BackupBusy) || file.Len() > 0 || pauses != 9 {
+				if err := src.Create(ctx, &file, ""); !errcode.Is(err, errcode.BackupBusy) || file.Len() > 0 || pauses != 9 {
 					f.t.Errorf("got %v with %d bytes after %d pauses, want BACKUP_BUSY with none after 9", err, file.Len(), pauses)
 				}
 			})
@@ -173,7 +173,7 @@ func TestOnlyADeliveredBackupIsRecorded(t *testing.T) {
 		f.start("a", twoSeats)
 		small := source(f.Conn)
 		small.Room = 1000
-		if err := small.Create(ctx, io.Discard, ""); !refusal.Is(err, refusal.TooLarge) {
+		if err := small.Create(ctx, io.Discard, ""); !errcode.Is(err, errcode.TooLarge) {
 			f.t.Errorf("without room: got %v, want TOO_LARGE", err)
 		}
 		read, write := io.Pipe()

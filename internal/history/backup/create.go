@@ -69,7 +69,7 @@ func (src Source) Deliver(ctx context.Context, w io.Writer, actor string, commit
 	}
 	for _, step := range []func(context.Context) error{s.ensureKeys, s.noteStart, s.capture, s.findRenewals, s.index, s.copyFiles} {
 		if err := step(ctx); errors.Is(err, spool.ErrFull) {
-			return refusal.New(refusal.TooLarge, "the backup needs more than the %d MiB that it may use on the disk of %s: a quarter of the free space, 8 GiB at most; free space there, or set the node's TMPDIR",
+			return errcode.New(errcode.TooLarge, "the backup needs more than the %d MiB that it may use on the disk of %s: a quarter of the free space, 8 GiB at most; free space there, or set the node's TMPDIR",
 				s.limit.Bytes>>20, cmp.Or(src.Dir, os.TempDir()))
 		} else if err != nil {
 			return err
@@ -123,7 +123,7 @@ func (s *snapshot) capture(ctx context.Context) error {
 	if now, err := patiently(ctx, readLevel); err != nil || now == fleet {
 		return err
 	}
-	return refusal.New(refusal.BackupBusy, "the fleet was upgraded during the backup; try again")
+	return errcode.New(errcode.BackupBusy, "the fleet was upgraded during the backup; try again")
 }
 
 // findRenewals finds out how far renewals were pruned during the copy. The file must leave those out: a later

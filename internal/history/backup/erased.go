@@ -19,7 +19,7 @@ import (
 // name its customer or its work under a key that the backup lacks, and match nothing after a restore. The writes need no gate,
 // since they happen once.
 func (s *snapshot) ensureKeys(ctx context.Context) error {
-	for _, name := range []string{finder.KeyName, lost.KeyName} {
+	for _, name := range []string{finder.KeyName, lostcalls.KeyName} {
 		key := fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: s.Store, Name: name}}
 		_, err := patiently(ctx, func() ([]byte, error) {
 			fleet, err := broker.FleetLevel(ctx, s.Store)
@@ -48,7 +48,7 @@ func (s *snapshot) noteStart(ctx context.Context) error {
 func (s *snapshot) noteErasure(m events.Message) error {
 	r := erasureEvent(s.Store.Subjects(), m)
 	if _, ended := r.Event.(events.ErasureCompleted); ended && m.Seq > s.start {
-		return refusal.New(refusal.BackupBusy, "a customer was erased during the backup; try again")
+		return errcode.New(errcode.BackupBusy, "a customer was erased during the backup; try again")
 	}
 	s.marks.Add(r)
 	return nil

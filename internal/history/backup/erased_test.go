@@ -39,7 +39,7 @@ func TestBackupsAndErasures(t *testing.T) {
 				meanwhile()
 			}
 		}}).Create(f.t.Context(), io.Discard, "ann")
-		if !refusal.Is(err, refusal.BackupBusy) {
+		if !errcode.Is(err, errcode.BackupBusy) {
 			f.t.Errorf("a backup that may have copied what an erasure then deleted: %v", err)
 		}
 

@@ -66,7 +66,7 @@ func (s *snapshot) copyFiles(ctx context.Context) error {
 func (s *snapshot) noteLost(ctx context.Context, subject string, ref fileRef) error {
 	newest, err := patiently(ctx, func() (events.Message, error) { return s.Store.Stream(events.StreamEstate).Last(ctx, subject) })
 	if errors.Is(err, events.ErrNotFound) || err == nil && newest.Seq != ref.seq {
-		return refusal.New(refusal.BackupBusy, "a file was replaced and collected during the backup; try again")
+		return errcode.New(errcode.BackupBusy, "a file was replaced and collected during the backup; try again")
 	}
 	s.facts.LostFiles++
 	return err

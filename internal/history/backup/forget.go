@@ -87,7 +87,7 @@ func (f *File) ForgetFrom(export, backup io.Reader) error {
 	ours, theirs := streamOf(f.Header, events.StreamMemories), streamOf(in.Header(), events.StreamMemories)
 	switch {
 	case in.Header().Prefix != f.Header.Prefix:
-		return refusal.New(refusal.OtherPrefix, "it has the stream prefix %q, and the backup has %q", in.Header().Prefix, f.Header.Prefix)
+		return errcode.New(errcode.OtherPrefix, "it has the stream prefix %q, and the backup has %q", in.Header().Prefix, f.Header.Prefix)
 	case theirs.CreatedAt != ours.CreatedAt || theirs.After > ours.Last:
 		return bad("it does not have the memories of the backup's fleet; name a whole export or a later backup of that fleet")
 	}

@@ -25,7 +25,7 @@ func TestIdleFleetLevelsOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		half := time.Duration(fleettest.Times(2, 24)) * time.Hour
 		f := newFleet(t, 5*time.Minute)
-		f.start("a", twoSeats+fmt.Sprintf("estate: {}\nintegrations: {accounts: {exec: [sync], every: %v}}\n", half/24), func(g *process.Given) {
+		f.start("a", twoSeats+fmt.Sprintf("estate: {}\nintegrations: {accounts: {exec: [sync], every: %v}}\n", half/24), func(g *node.Given) {
 			g.Config.Seat.SweepInterval = time.Minute
 			g.Config.Estate.CollectEvery, g.Config.Retention.Tombstones = half/120, half/4
 			g.Integrate = func(context.Context, string, uint64, uint64) ([]events.PassFinding, error) { return nil, nil }
@@ -75,7 +75,7 @@ func TestIdleFleetLevelsOff(t *testing.T) {
 func TestBackupsHoldRetention(t *testing.T) {
 	bubble(t, func(f *fleet) {
 		ctx := f.t.Context()
-		n := f.start("a", twoSeats+"estate: {}\n", func(g *process.Given) { g.Prune = ttl })
+		n := f.start("a", twoSeats+"estate: {}\n", func(g *node.Given) { g.Prune = ttl })
 		want := func(heldBy string) (floor uint64) {
 			f.t.Helper()
 			f.Conn.StepClock(31 * 24 * time.Hour) // past the age of versions
@@ -91,7 +91,7 @@ func TestBackupsHoldRetention(t *testing.T) {
 		read, write := io.Pipe()
 		go func() { write.CloseWithError(n.Up().Backup(ctx, write, "ada")) }()
 		want("hold")
-		if err := n.Up().Backup(ctx, io.Discard, "bob"); !refusal.Is(err, refusal.BackupBusy) {
+		if err := n.Up().Backup(ctx, io.Discard, "bob"); !errcode.Is(err, errcode.BackupBusy) {
 			f.t.Errorf("a second backup: got %v, want BACKUP_BUSY", err)
 		}
 		must(backup.Verify(read))

@@ -20,13 +20,13 @@ func (f *File) stateKey(name string) (key []byte) {
 
 // sortCalls divides the calls of q among their seats.
 func (q *Sequel) sortCalls(key []byte) {
-	q.lost = map[string][]lost.Call{}
+	q.lost = map[string][]lostcalls.Call{}
 	for _, c := range q.Calls {
 		if c.Tool == job.PushTool {
 			continue
 		}
 
-		call := lost.CallOf(c.CallAttested, c.At, c.Outcome, key)
+		call := lostcalls.CallOf(c.CallAttested, c.At, c.Outcome, key)
 		q.lost[c.Handle] = append(q.lost[c.Handle], call)
 		if call.Untied {
 			q.Untied++
@@ -44,17 +44,17 @@ func (p *Plan) addLostCalls(add func(events.Message) error) error {
 
 	for _, seat := range slices.Sorted(maps.Keys(q.lost)) {
 		first := 0
-		for p.file.states[lost.PageName(seat, first)] != nil {
+		for p.file.states[lostcalls.PageName(seat, first)] != nil {
 			first++
 		}
 
-		for i, page := range lost.Pages(q.lost[seat], p.now) {
+		for i, page := range lostcalls.Pages(q.lost[seat], p.now) {
 			data, err := json.Marshal(page)
 			if err != nil {
 				return err
 			}
 
-			m := events.Message{Subject: fleetstate.Subject(p.file.subjects, lost.PageName(seat, first+i)), Header: events.Header{}, Data: data}
+			m := events.Message{Subject: fleetstate.Subject(p.file.subjects, lostcalls.PageName(seat, first+i)), Header: events.Header{}, Data: data}
 			m.Header.Set(events.HeaderCommand, rand.Text()) // as a Cell does
 			if err := add(m); err != nil {
 				return err

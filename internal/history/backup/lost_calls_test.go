@@ -33,7 +33,7 @@ type shop struct {
 	err   error
 }
 
-func (s *shop) connect(g *process.Given) {
+func (s *shop) connect(g *node.Given) {
 	for _, name := range []string{"shop__order", "shop__refund"} {
 		t := tool.Tool{Name: name, Args: json.RawMessage(`{"type":"object"}`), Hints: json.RawMessage(`{}`), Outside: true}
 		g.Tools = append(g.Tools, tool.OfServer(t, func(context.Context, json.RawMessage) (json.RawMessage, error) {
@@ -166,7 +166,7 @@ func TestTurnsWaitUntilTheLostCallsAreRead(t *testing.T) {
 		var down atomic.Bool
 		down.Store(true)
 		g := f.restoreWithItsArchive(file)
-		g.start("b", "", s.connect, func(given *process.Given) { given.Store = unreadBlobs{given.Store, &down} })
+		g.start("b", "", s.connect, func(given *node.Given) { given.Store = unreadBlobs{given.Store, &down} })
 		g.operate(graph.ResumeSeat{Handle: "clerk"})
 		g.Advance(time.Minute)
 		if g.ranOn("open") != "" {
@@ -204,14 +204,14 @@ func TestReadingLostCallsGoesOnWhereItWas(t *testing.T) {
 		f.start("a", withShop, new(shop).connect)
 		g := f.restore(f.backup(), nil)
 		for i := range pages {
-			page := lost.Page{Restored: time.Now(), Calls: []lost.Call{{ID: fmt.Sprint(i), Tool: fmt.Sprint("tool-", i)}}}
-			if err := (fleetstate.Cell[lost.Page]{Broker: g.Conn, Name: lost.PageName("clerk", i)}).Swap(f.t.Context(), page, 0); err != nil {
+			page := lostcalls.Page{Restored: time.Now(), Calls: []lostcalls.Call{{ID: fmt.Sprint(i), Tool: fmt.Sprint("tool-", i)}}}
+			if err := (fleetstate.Cell[lostcalls.Page]{Broker: g.Conn, Name: lostcalls.PageName("clerk", i)}).Swap(f.t.Context(), page, 0); err != nil {
 				f.t.Fatal(err)
 			}
 		}
 
-		var reader lost.Reader
-		var calls lost.Calls
+		var reader lostcalls.Reader
+		var calls lostcalls.Calls
 		for range pages {
 			ctx, cancel := context.WithTimeout(f.t.Context(), 2500*time.Millisecond)
 			calls, _ = reader.Read(ctx, slowBlobs{g.Conn}, "clerk") // the first tries run out of time

@@ -18,7 +18,7 @@ type reader struct {
 	line int
 }
 
-func bad(format string, args ...any) error { return refusal.New(refusal.BadBackup, format, args...) }
+func bad(format string, args ...any) error { return errcode.New(errcode.BadBackup, format, args...) }
 
 // damage turns errors about the content into refusals, and leaves those of the disk or the network.
 func damage(err error) error {

@@ -51,9 +51,9 @@ func (f *File) Plan(prefix, reason string, minFloor uint64, now time.Time) (*Pla
 	takenAt := f.Header.Backup.TakenAt
 	switch {
 	case prefix != f.Header.Prefix:
-		return nil, refusal.New(refusal.OtherPrefix, "the backup has the stream prefix %q, and this node has %q; write stream.prefix: %[1]s", f.Header.Prefix, prefix)
+		return nil, errcode.New(errcode.OtherPrefix, "the backup has the stream prefix %q, and this node has %q; write stream.prefix: %[1]s", f.Header.Prefix, prefix)
 	case now.Before(takenAt):
-		return nil, refusal.New(refusal.ClockBehind, "this machine's clock says %s, before the backup was taken at %s; correct the clock, since new epochs are derived from it",
+		return nil, errcode.New(errcode.ClockBehind, "this machine's clock says %s, before the backup was taken at %s; correct the clock, since new epochs are derived from it",
 			now.UTC().Format(time.RFC3339), takenAt.Format(time.RFC3339))
 	}
 	return &Plan{

@@ -48,10 +48,10 @@ func TestEpochsRiseOverRepeatedRestores(t *testing.T) {
 func TestPlan(t *testing.T) {
 	bubble(t, func(f *fleet) {
 		file, now := f.backup(), time.Now()
-		if _, err := verified(file).Plan("other", "r", 0, now); !refusal.Is(err, refusal.OtherPrefix) {
+		if _, err := verified(file).Plan("other", "r", 0, now); !errcode.Is(err, errcode.OtherPrefix) {
 			f.t.Errorf("got %v, want OTHER_PREFIX", err)
 		}
-		if _, err := verified(file).Plan("acme", "r", 0, now.Add(-time.Second)); !refusal.Is(err, refusal.ClockBehind) {
+		if _, err := verified(file).Plan("acme", "r", 0, now.Add(-time.Second)); !errcode.Is(err, errcode.ClockBehind) {
 			f.t.Errorf("got %v, want CLOCK_BEHIND", err)
 		}
 		const high = 1 << 50
@@ -162,7 +162,7 @@ func TestForgottenRows(t *testing.T) {
 			g.backup()
 		}
 		stranger := newFleet(f.t, ttl).backup()
-		if err := verified(file).ForgetFrom(bytes.NewReader(stranger), bytes.NewReader(file)); !refusal.Is(err, refusal.BadBackup) {
+		if err := verified(file).ForgetFrom(bytes.NewReader(stranger), bytes.NewReader(file)); !errcode.Is(err, errcode.BadBackup) {
 			f.t.Errorf("with another fleet's export: got %v, want BAD_BACKUP", err)
 		}
 	})
@@ -230,7 +230,7 @@ func TestBadFilesAreRefused(t *testing.T) {
 	file := smallBackup(t)
 	text := gunzip(file)
 	refused := func(what string, file []byte, cause string) {
-		if _, err := backup.Verify(bytes.NewReader(file)); !refusal.Is(err, refusal.BadBackup) || !strings.Contains(err.Error(), cause) {
+		if _, err := backup.Verify(bytes.NewReader(file)); !errcode.Is(err, errcode.BadBackup) || !strings.Contains(err.Error(), cause) {
 			t.Errorf("%s: got %v, want BAD_BACKUP with %q", what, err, cause)
 		}
 	}
@@ -259,7 +259,7 @@ func FuzzVerify(f *testing.F) {
 	f.Add(file)
 	f.Add(gunzip(file))
 	f.Fuzz(func(t *testing.T, file []byte) {
-		if _, err := backup.Verify(bytes.NewReader(file)); err != nil && !refusal.Is(err, refusal.BadBackup) {
+		if _, err := backup.Verify(bytes.NewReader(file)); err != nil && !errcode.Is(err, errcode.BadBackup) {
 			t.Errorf("got %v, want BAD_BACKUP", err)
 		}
 	})

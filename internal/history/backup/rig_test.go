@@ -97,8 +97,8 @@ func (f *fleet) ranOn(id string) string {
 	return f.ran[id]
 }
 
-func (f *fleet) start(id, doc string, changes ...func(*process.Given)) *nodetest.Node {
-	n := nodetest.Start(f.t.Context(), f.Fleet, id, func(_ *nodetest.Node, g *process.Given) {
+func (f *fleet) start(id, doc string, changes ...func(*node.Given)) *nodetest.Node {
+	n := nodetest.Start(f.t.Context(), f.Fleet, id, func(_ *nodetest.Node, g *node.Given) {
 		g.Runner = func(company.Role) turn.Runner { return f }
 		g.Config.Node.Roles = append(g.Config.Node.Roles, "data")
 		if doc != "" {

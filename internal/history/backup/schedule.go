@@ -48,7 +48,7 @@ type Schedule struct {
 	Deliver func(ctx context.Context, w io.Writer, actor string, commit func() error) error
 	Log     *slog.Logger
 
-	Store      objects.Store // nil on a node that only watches
+	Store      objectstore.Store // nil on a node that only watches
 	Recipients []string
 	Every      time.Duration
 	Keep       int
@@ -162,7 +162,7 @@ func (s *Schedule) upload(ctx context.Context, name string) error {
 	})
 	stages.Go(func() error {
 		defer encryptedOut.Close()
-		err := objects.CreateUnique(ctx, s.Store, name, encryptedOut)
+		err := objectstore.CreateUnique(ctx, s.Store, name, encryptedOut)
 		if err != nil {
 			fail(err)
 		}

@@ -28,7 +28,7 @@ var (
 )
 
 // schedule returns a node's schedule, which keeps two hourly backups.
-func (f *fleet) schedule(store objects.Store) *backup.Schedule {
+func (f *fleet) schedule(store objectstore.Store) *backup.Schedule {
 	return &backup.Schedule{
 		Broker: f.Conn, Gate: new(backup.Gate), Level: func() int { return level.Five }, Deliver: source(f.Conn).Deliver,
 		Log: slog.New(slog.DiscardHandler), Store: store, Recipients: recipients, Every: time.Hour, Keep: 2,
@@ -52,14 +52,14 @@ func (f *fleet) tickHourly(s *backup.Schedule, times int) {
 	}
 }
 
-func (f *fleet) names(store objects.Store) (names []string) {
+func (f *fleet) names(store objectstore.Store) (names []string) {
 	for _, object := range must(store.List(f.t.Context(), "")) {
 		names = append(names, object.Name)
 	}
 	return names
 }
 
-func (f *fleet) decrypt(store objects.Store, name string) []byte {
+func (f *fleet) decrypt(store objectstore.Store, name string) []byte {
 	file := must(store.Open(f.t.Context(), name))
 	defer file.Close()
 	return must(io.ReadAll(must(age.Decrypt(file, identity))))
@@ -68,9 +68,9 @@ func (f *fleet) decrypt(store objects.Store, name string) []byte {
 func TestNodesTakeScheduledBackups(t *testing.T) {
 	dir := t.TempDir()
 	bubble(t, func(f *fleet) {
-		store := must(objects.New(dir, objects.S3{}))
-		scheduled := func(g *process.Given) {
-			g.Config.Backup = config.BackupSection{Store: dir, Recipients: recipients, Tick: time.Minute, Keep: 2}
+		store := must(objectstore.New(dir, objectstore.S3{}))
+		scheduled := func(g *node.Given) {
+			g.Config.Backup = nodeconfig.BackupSection{Store: dir, Recipients: recipients, Tick: time.Minute, Keep: 2}
 		}
 		f.start("a", twoSeats, scheduled)
 		f.Until(func() bool { return len(f.names(store)) == 1 })
@@ -119,7 +119,7 @@ func TestScheduleDeletesOnlyItsOwnBackups(t *testing.T) {
 
 // fullStore fails a creation after it has read up to room bytes.
 type fullStore struct {
-	objects.Store
+	objectstore.Store
 	room int64
 }
 
@@ -138,7 +138,7 @@ func TestFailedBackupDisplacesNothing(t *testing.T) {
 		for _, c := range []struct {
 			written []byte
 			err     error
-			store   objects.Store
+			store   objectstore.Store
 			want    string
 		}{
 			{whole[:len(whole)/2], nil, store, "use another copy"},
@@ -215,7 +215,7 @@ func TestScheduleNeedsLevelFive(t *testing.T) {
 	stoppedFleet(t, func(f *fleet, store *objectstest.Memory) {
 		s := f.schedule(store)
 		s.Level = func() int { return level.Four }
-		if err := s.Tick(f.t.Context()); !refusal.Is(err, refusal.NeedsUpgrade) {
+		if err := s.Tick(f.t.Context()); !errcode.Is(err, errcode.NeedsUpgrade) {
 			f.t.Errorf("got %v", err)
 		}
 		if bytes.Contains(gunzip(f.backup()), []byte("_state.backups")) {

@@ -39,8 +39,8 @@ type Sequel struct {
 	// Damages are what is wrong with the archive. The other fields come from the segments that verify.
 	Damages []*archive.Damage
 
-	erased finder.Set             // what Repeated had found
-	lost   map[string][]lost.Call // Calls, by seat
+	erased finder.Set                  // what Repeated had found
+	lost   map[string][]lostcalls.Call // Calls, by seat
 }
 
 // Call is an outside call that the archive attests.
@@ -75,7 +75,7 @@ func (f *File) ReadArchive(ctx context.Context, from *archive.Reader) error {
 	}
 	fold.Damages = damages
 	f.Sequel = fold.finish()
-	f.Sequel.sortCalls(f.stateKey(lost.KeyName))
+	f.Sequel.sortCalls(f.stateKey(lostcalls.KeyName))
 
 	return nil
 }

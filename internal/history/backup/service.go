@@ -59,7 +59,7 @@ func (s *Service) Create(ctx context.Context, w io.Writer, actor string) error {
 // Deliver is Source.Deliver, one at a time.
 func (s *Service) Deliver(ctx context.Context, w io.Writer, actor string, commit func() error) error {
 	if !s.running.CompareAndSwap(false, true) {
-		return refusal.New(refusal.BackupBusy, "this node is already taking a backup; try again when it has finished")
+		return errcode.New(errcode.BackupBusy, "this node is already taking a backup; try again when it has finished")
 	}
 	defer s.running.Store(false)
 	return s.source.Deliver(ctx, w, actor, commit)

@@ -33,11 +33,11 @@ var storedStamp = lazy.Regexp(`\d{8}T\d{6}\.\d{3}Z-`)
 
 // takeInventory reads a sorted listing. It passes over backups from the future, which a wrong clock has named: they
 // would put off the next backup, and displace newer ones.
-func takeInventory(listing []objects.Object, series string, now time.Time) (inv inventory) {
+func takeInventory(listing []objectstore.Object, series string, now time.Time) (inv inventory) {
 	for _, object := range listing {
 		stamp, _, _ := strings.Cut(object.Name, "-")
 		began, err := time.Parse(storedTime, stamp)
-		isBackup := err == nil && object.Kind == objects.File && strings.HasSuffix(object.Name, storedSuffix)
+		isBackup := err == nil && object.Kind == objectstore.File && strings.HasSuffix(object.Name, storedSuffix)
 		switch {
 		case strings.Contains(object.Name, "/"): // operators keep backups for longer by moving them into a folder
 		case !isBackup:

@@ -20,7 +20,7 @@ func TestScheduleWarnsOfWhatLooksLikeABackup(t *testing.T) {
 	dir := t.TempDir()
 	stoppedFleet(t, func(f *fleet, _ *objectstest.Memory) {
 		var log strings.Builder
-		store := must(objects.New(dir, objects.S3{}))
+		store := must(objectstore.New(dir, objectstore.S3{}))
 		schedule := f.schedule(store)
 		schedule.Log = slog.New(slog.NewTextHandler(&log, nil))
 		f.tickHourly(schedule, 1)
@@ -65,7 +65,7 @@ func TestScheduleSetsNoCondition(t *testing.T) {
 	os.WriteFile(keys, []byte("AWS_ACCESS_KEY_ID=id\nAWS_SECRET_ACCESS_KEY=secret\n"), 0o600)
 
 	stoppedFleet(t, func(f *fleet, _ *objectstest.Memory) {
-		f.tickHourly(f.schedule(must(objects.New("s3://backups", objects.S3{URL: server.URL, CredentialsFile: keys}))), 1)
+		f.tickHourly(f.schedule(must(objectstore.New("s3://backups", objectstore.S3{URL: server.URL, CredentialsFile: keys}))), 1)
 	})
 	if stored.Load() != 1 {
 		t.Errorf("%d backups were stored, want 1", stored.Load())

@@ -39,7 +39,7 @@ func ServerTools(role company.Role, known []tool.Tool) (tools []tool.Tool, unkno
 		if len(own) == 0 && len(s.Operations) == 0 {
 			unknown = append(unknown, s.Name)
 		}
-		described, err := servers.Describe(servers.Spec{Name: s.Name, Here: s.Here, Reads: s.Reads, Tools: s.Tools, Operations: s.Operations}, own)
+		described, err := toolserver.Describe(toolserver.Spec{Name: s.Name, Here: s.Here, Reads: s.Reads, Tools: s.Tools, Operations: s.Operations}, own)
 		if err != nil {
 			return nil, nil, err
 		}

@@ -151,7 +151,7 @@ func resultOf(call events.TurnStep, fate Fate) Result {
 	case call.Error == "":
 		r.Value = call.Output
 	case call.Refusal != "":
-		r.Err = refusal.New(refusal.Code(call.Refusal), "%s", call.Error)
+		r.Err = errcode.New(errcode.Code(call.Refusal), "%s", call.Error)
 	case len(call.Output) > 0:
 		r.Err = &tool.ResultError{Text: call.Error, Result: call.Output}
 	case call.Outcome == string(events.CallUnknown):

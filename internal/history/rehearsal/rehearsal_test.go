@@ -54,8 +54,8 @@ func shopRole(t *testing.T, oldNew ...string) (company.Company, company.Role) {
 // obedient returns a seat whose model calls the tool that a message names, and then says what that returned.
 func obedient(t *testing.T, oldNew ...string) (rehearsal.Seat, *modeltest.Server) {
 	c, role := shopRole(t, oldNew...)
-	model := modeltest.New(openai.ChatCompletions, func(r modeltest.Request) modeltest.Answer {
-		if r.Last().Role == openai.Tool {
+	model := modeltest.New(llm.ChatCompletions, func(r modeltest.Request) modeltest.Answer {
+		if r.Last().Role == llm.Tool {
 			return modeltest.Answer{Text: "got " + r.Last().Content}
 		}
 		var line struct {

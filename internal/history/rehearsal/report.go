@@ -174,9 +174,9 @@ func callsOf(all []events.TurnStep, fate func(events.TurnStep) Fate) (calls []Ca
 // stoppedFate returns the fate of a call that had no effect, or "".
 func stoppedFate(call events.TurnStep) Fate {
 	switch {
-	case call.Refusal == string(refusal.Denied):
+	case call.Refusal == string(errcode.Denied):
 		return Denied
-	case call.Refusal == string(refusal.OnRecord) && strings.HasPrefix(call.Error, jobhost.ApprovalRequired):
+	case call.Refusal == string(errcode.OnRecord) && strings.HasPrefix(call.Error, jobhost.ApprovalRequired):
 		return NeedsApproval
 	case call.Outcome == string(events.CallRefused):
 		return Refused

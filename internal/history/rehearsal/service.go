@@ -176,7 +176,7 @@ func (s *Service) begin(q Request) (Report, error) {
 	inForce := s.deps.Company()
 	c, role, err := q.Work.Draft.Apply(inForce, q.Handle)
 	if err != nil {
-		return Report{}, refusal.New(refusal.BadArguments, "%v", err)
+		return Report{}, errcode.New(errcode.BadArguments, "%v", err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -232,7 +232,7 @@ func (s *Service) runningFor(handle string) (n int) {
 }
 
 func changingHands(handle string) error {
-	return refusal.New(refusal.HolderUnavailable, "seat %q is changing hands; try again in a few seconds", handle)
+	return errcode.New(errcode.HolderUnavailable, "seat %q is changing hands; try again in a few seconds", handle)
 }
 
 // rehearse does the work for a seat whose role in force is live.

@@ -66,7 +66,7 @@ func stalls(modeltest.Request) modeltest.Answer {
 // calling returns a model that makes a call, and then ends its turn.
 func calling(name, args string) func(modeltest.Request) modeltest.Answer {
 	return func(r modeltest.Request) modeltest.Answer {
-		if r.Last().Role == openai.Tool {
+		if r.Last().Role == llm.Tool {
 			return modeltest.Answer{Text: "Done."}
 		}
 		return modeltest.Answer{Calls: []modeltest.Call{{Name: name, Args: args}}}
@@ -85,7 +85,7 @@ func onHolder(t *testing.T, test func(*holder), oldNew ...string) {
 		h.must(h.shell.Require(t.Context(), level.Max, "the test"))
 		h.must(broker.CreateStreams(t.Context(), f.Conn, level.Max))
 		h.answer = func(modeltest.Request) modeltest.Answer { return modeltest.Answer{Text: "Hello."} }
-		h.model = modeltest.New(openai.ChatCompletions, func(r modeltest.Request) modeltest.Answer { return h.answer(r) })
+		h.model = modeltest.New(llm.ChatCompletions, func(r modeltest.Request) modeltest.Answer { return h.answer(r) })
 		h.deps = rehearsal.Deps{
 			Company: func() company.Company { return c }, Seat: h.seat, Holds: h.holds, Store: f.Conn, Erasures: &h.erased, Log: h.log.Logger(),
 			Records:  steps.Reader{Stream: f.Conn.Stream(events.StreamTurns), Subjects: f.Subjects, Keep: func() time.Duration { return time.Hour }},
@@ -122,7 +122,7 @@ func (h *holder) memories(f *seattest.Fleet) *memory.Memories {
 	var err error
 	h.tenure, err = h.shell.Claim(h.t.Context(), events.SeatLease("support"), commands.Claim{TTL: time.Minute, Protocol: 4}, old)
 	h.must(err)
-	h.must(m.Up(h.t.Context(), part.Held{Tenure: h.tenure}))
+	h.must(m.Up(h.t.Context(), component.Held{Tenure: h.tenure}))
 	h.t.Cleanup(m.Close)
 	return m
 }
@@ -204,20 +204,20 @@ func draftOf(oldNew ...string) rehearsal.Draft {
 
 func TestOnlyARunningHolderBeginsARehearsal(t *testing.T) {
 	onHolder(t, func(h *holder) {
-		refuses := func(when, handle string, w *rehearsal.Work, code refusal.Code) {
-			if _, err := h.Ask(h.t.Context(), rehearsal.Request{Key: "k", Handle: handle, Work: w}); !refusal.Is(err, code) {
+		refuses := func(when, handle string, w *rehearsal.Work, code errcode.Code) {
+			if _, err := h.Ask(h.t.Context(), rehearsal.Request{Key: "k", Handle: handle, Work: w}); !errcode.Is(err, code) {
 				h.t.Errorf("%s: %v", when, err)
 			}
 		}
-		refuses("a bad draft", "support", &rehearsal.Work{Draft: rehearsal.Draft{Company: "roles: 1"}}, refusal.BadArguments)
-		refuses("a seat without a memory here", "other", hello, refusal.HolderUnavailable)
+		refuses("a bad draft", "support", &rehearsal.Work{Draft: rehearsal.Draft{Company: "roles: 1"}}, errcode.BadArguments)
+		refuses("a seat without a memory here", "other", hello, errcode.HolderUnavailable)
 		h.lost.Store(true)
-		refuses("a seat that has moved", "support", hello, refusal.HolderUnavailable)
+		refuses("a seat that has moved", "support", hello, errcode.HolderUnavailable)
 		h.lost.Store(false)
 		h.stop()
-		refuses("after Run", "support", hello, refusal.HolderUnavailable)
+		refuses("after Run", "support", hello, errcode.HolderUnavailable)
 		h.Service = rehearsal.New(h.deps)
-		refuses("before Run", "support", hello, refusal.HolderUnavailable)
+		refuses("before Run", "support", hello, errcode.HolderUnavailable)
 	})
 }
 

@@ -70,7 +70,7 @@ func (s *standIns) tools(scratch *memory.Scratch) []tool.Tool {
 // send checks mail to a colleague, and drops it.
 func (s *standIns) send(_ context.Context, m events.Mail) error {
 	if role, known := s.seat.Company.Role(m.Handle); !known || role.Kind != company.Agent {
-		return fmt.Errorf("refused: %w", refusal.New(refusal.UnknownSeat, "the company has no agent on seat %q", m.Handle))
+		return fmt.Errorf("refused: %w", errcode.New(errcode.UnknownSeat, "the company has no agent on seat %q", m.Handle))
 	}
 	return nil
 }

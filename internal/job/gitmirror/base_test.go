@@ -1,4 +1,4 @@
-package mirror_test
+package gitmirror_test
 
 import (
 	"testing"

@@ -1,4 +1,4 @@
-package mirror_test
+package gitmirror_test
 
 import (
 	"context"
@@ -34,14 +34,14 @@ func TestGitsVersionIsChecked(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		useGit(t, dir, script)
-		if _, err := mirror.FindGit(); (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
+		if _, err := gitmirror.FindGit(); (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("%s: got %v, want %q", script, err, want)
 		}
 
 		// An upgrade counts at once, and is not checked again.
 		for _, script := range []string{"echo git version 2.50.0", "exit 1"} {
 			useGit(t, dir, script)
-			if _, err := mirror.FindGit(); err != nil {
+			if _, err := gitmirror.FindGit(); err != nil {
 				t.Error(err)
 			}
 		}
@@ -53,7 +53,7 @@ func TestCloneHasSHA1WhateverGitPrefers(t *testing.T) {
 	r.read()
 	r.sh(`cd '` + r.Dir + `'/*; rm -r ./*; git init -q --bare --object-format=sha256`)
 
-	git, _ := mirror.FindGit()
+	git, _ := gitmirror.FindGit()
 	useGit(t, t.TempDir(), `GIT_DEFAULT_HASH=sha256 exec '`+git+`' "$@"`)
 	r.restart()
 	r.Read(t.Context(), r.repo, r.push) // which removes the clone with the other hash
@@ -68,7 +68,7 @@ func TestAScanMayTakeLongAfterGitHasEnded(t *testing.T) {
 
 	synctest.Test(t, func(t *testing.T) {
 		got := ""
-		err := mirror.Scan(t.Context(), dir, func(item []byte) {
+		err := gitmirror.Scan(t.Context(), dir, func(item []byte) {
 			<-time.After(time.Minute)
 			got += string(item) + ";"
 		}, "rev-list")
@@ -81,14 +81,14 @@ func TestAScanMayTakeLongAfterGitHasEnded(t *testing.T) {
 func TestAScanSaysWhyItEndedEarly(t *testing.T) {
 	dir := t.TempDir()
 	useGit(t, dir, `printf 'a\0b'; echo no such commit >&2; exit 128`)
-	if err := mirror.Scan(t.Context(), dir, func([]byte) {}, "rev-list"); err == nil || !strings.Contains(err.Error(), "128: no such commit") {
+	if err := gitmirror.Scan(t.Context(), dir, func([]byte) {}, "rev-list"); err == nil || !strings.Contains(err.Error(), "128: no such commit") {
 		t.Errorf("a git that failed: %v", err)
 	}
 
 	useGit(t, dir, `printf 'a\0'; sleep 3600`)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	if err := mirror.Scan(ctx, dir, func([]byte) { cancel() }, "rev-list"); !errors.Is(err, context.Canceled) {
+	if err := gitmirror.Scan(ctx, dir, func([]byte) { cancel() }, "rev-list"); !errors.Is(err, context.Canceled) {
 		t.Errorf("a git that hangs: %v", err)
 	}
 }

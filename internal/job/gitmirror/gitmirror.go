@@ -1,9 +1,9 @@
-// Package mirror is the git of a seat's holder. It keeps a bare clone of each repository, checks the commits that a sandbox has
+// Package gitmirror is the git of a seat's holder. It keeps a bare clone of each repository, checks the commits that a sandbox has
 // made, and pushes them.
 //
 // It never opens an agent's tree. The commits come as a bundle, and their objects stay in a temporary folder beside the clone,
 // so the clone has only what the forge has.
-package mirror
+package gitmirror
 
 import (
 	"context"

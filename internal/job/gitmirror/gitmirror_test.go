@@ -1,4 +1,4 @@
-package mirror_test
+package gitmirror_test
 
 import (
 	"bytes"
@@ -26,14 +26,14 @@ const (
 // A rig has a bare repository as the forge, and one clone in which people and the agent work.
 type rig struct {
 	*testing.T
-	*mirror.Mirrors
+	*gitmirror.Mirrors
 	dir  string
 	repo events.RepositorySpec
 	push events.JobPush
 }
 
 func newRig(t *testing.T) *rig {
-	if _, err := mirror.FindGit(); err != nil {
+	if _, err := gitmirror.FindGit(); err != nil {
 		t.Skip(err)
 	}
 
@@ -48,7 +48,7 @@ func newRig(t *testing.T) *rig {
 }
 
 func (r *rig) restart() {
-	r.Mirrors = &mirror.Mirrors{Dir: r.dir + "/node: one", Token: func(context.Context, events.RepositorySpec) (string, error) { return token, nil }}
+	r.Mirrors = &gitmirror.Mirrors{Dir: r.dir + "/node: one", Token: func(context.Context, events.RepositorySpec) (string, error) { return token, nil }}
 }
 
 func (r *rig) sh(script string) string {
@@ -71,7 +71,7 @@ func (r *rig) sh(script string) string {
 	return strings.TrimSpace(string(out))
 }
 
-func (r *rig) read() mirror.Branch {
+func (r *rig) read() gitmirror.Branch {
 	r.Helper()
 	b, err := r.Read(r.Context(), r.repo, r.push)
 	if err != nil {
@@ -82,7 +82,7 @@ func (r *rig) read() mirror.Branch {
 }
 
 // stage runs an agent's script, which may write its own bundle.
-func (r *rig) stage(script string) (mirror.Staged, error) {
+func (r *rig) stage(script string) (gitmirror.Staged, error) {
 	r.Helper()
 	r.sh("rm -f ../bundle; " + script + "; [ -e ../bundle ] || git bundle create -q ../bundle HEAD ^origin/main")
 	bundle, _ := os.ReadFile(r.dir + "/bundle")
@@ -90,7 +90,7 @@ func (r *rig) stage(script string) (mirror.Staged, error) {
 	return r.Stage(r.Context(), r.repo, r.push, r.read().Base, bundle)
 }
 
-func (r *rig) mustStage(script string) mirror.Staged {
+func (r *rig) mustStage(script string) gitmirror.Staged {
 	r.Helper()
 	staged, err := r.stage(script)
 	if err != nil {
@@ -152,7 +152,7 @@ func TestPushIsRepeatableAndOverwritesNothing(t *testing.T) {
 	}
 
 	hers := r.sh("put b 1; git push -q origin HEAD; git rev-parse HEAD")
-	if err := first.Push(t.Context()); !errors.Is(err, mirror.ErrRejected) {
+	if err := first.Push(t.Context()); !errors.Is(err, gitmirror.ErrRejected) {
 		t.Errorf("a late push: %v", err)
 	}
 	if b := r.read(); b.Head != hers || !b.HasNew {
@@ -163,7 +163,7 @@ func TestPushIsRepeatableAndOverwritesNothing(t *testing.T) {
 	r.push = events.JobPush{Ref: ref, Old: hers, Start: hers}
 	second := r.mustStage("put c 1")
 	r.sh("git push -qf origin HEAD~2:" + ref)
-	if err := second.Push(t.Context()); !errors.Is(err, mirror.ErrRejected) {
+	if err := second.Push(t.Context()); !errors.Is(err, gitmirror.ErrRejected) {
 		t.Errorf("a push onto a rewound branch: %v", err)
 	}
 
@@ -181,23 +181,23 @@ func TestPushIsRepeatableAndOverwritesNothing(t *testing.T) {
 func TestRejectionHasTheForgesReason(t *testing.T) {
 	r := newRig(t)
 	staged := r.mustStage(`put a 1; h=../shop.git/hooks/pre-receive; printf '#!/bin/sh\necho unsigned, says ` + token + `; exit 1' >$h; chmod +x $h`)
-	if err := staged.Push(t.Context()); !errors.Is(err, mirror.ErrRejected) || !strings.Contains(err.Error(), "unsigned") || strings.Contains(err.Error(), token) {
+	if err := staged.Push(t.Context()); !errors.Is(err, gitmirror.ErrRejected) || !strings.Contains(err.Error(), "unsigned") || strings.Contains(err.Error(), token) {
 		t.Errorf("got %v", err)
 	}
 
 	r.sh(`printf '#!/bin/sh\necho Internal Server Error; exit 1' >../shop.git/hooks/pre-receive`)
-	if err := staged.Push(t.Context()); err == nil || errors.Is(err, mirror.ErrRejected) {
+	if err := staged.Push(t.Context()); err == nil || errors.Is(err, gitmirror.ErrRejected) {
 		t.Errorf("a busy forge: got %v", err)
 	}
 
 	r.sh(`rm ../shop.git/hooks/pre-receive; git push -q origin main:refs/heads/tenure`)
-	if err := staged.Push(t.Context()); !errors.Is(err, mirror.ErrRejected) {
+	if err := staged.Push(t.Context()); !errors.Is(err, gitmirror.ErrRejected) {
 		t.Errorf("a branch in the way: got %v", err)
 	}
 }
 
 func TestRewrittenDefaultBranch(t *testing.T) {
-	if _, err := newRig(t).stage("on_main git commit -q --amend -m other; put a 1"); !errors.Is(err, mirror.ErrStartLost) {
+	if _, err := newRig(t).stage("on_main git commit -q --amend -m other; put a 1"); !errors.Is(err, gitmirror.ErrStartLost) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -267,7 +267,7 @@ func FuzzSplitBundle(f *testing.F) {
 	f.Add([]byte("# v2 git bundle\n-" + id + " subject \xff\n" + id + " HEAD\n\nPACK\n\n"))
 	f.Add([]byte("# v2 git bundle\n--upload-pack=x HEAD\n\n"))
 	f.Fuzz(func(t *testing.T, bundle []byte) {
-		commit, pack, err := mirror.SplitBundle(bundle)
+		commit, pack, err := gitmirror.SplitBundle(bundle)
 		raw, _ := hex.DecodeString(commit)
 		if err == nil && (len(raw) != 20 || !bytes.HasSuffix(bundle, pack)) {
 			t.Errorf("got %q and %q", commit, pack)

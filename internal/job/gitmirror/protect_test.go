@@ -1,4 +1,4 @@
-package mirror_test
+package gitmirror_test
 
 import (
 	"errors"
@@ -291,7 +291,7 @@ func FuzzParseTree(f *testing.F) {
 	f.Add("100644 a b\x00" + strings.Repeat("\x00", 20) + "40000 c\x00" + strings.Repeat(" ", 20))
 	f.Add("120000 a\x00short")
 	f.Fuzz(func(t *testing.T, content string) {
-		names, err := mirror.TreeNames(content)
+		names, err := gitmirror.TreeNames(content)
 		if err == nil && (len(names) == 0) != (content == "") {
 			t.Errorf("got %q", names)
 		}

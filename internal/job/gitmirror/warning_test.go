@@ -1,4 +1,4 @@
-package mirror_test
+package gitmirror_test
 
 import (
 	"regexp"
@@ -50,7 +50,7 @@ func FuzzWarning(f *testing.F) {
 	f.Add([]byte("author A `<a@b> 1 +0000\ncommitter \xff\n\n    Fixes\n    #2\n"))
 
 	f.Fuzz(func(t *testing.T, commit []byte) {
-		var r mirror.Review
+		var r gitmirror.Review
 		r.Add(append([]byte("0123456789abcdef\n"), commit...))
 		if got := r.Warning(); !wellFormed.MatchString(got + "\n\n") {
 			t.Errorf("got %q", got)

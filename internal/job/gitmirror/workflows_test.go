@@ -1,4 +1,4 @@
-package mirror_test
+package gitmirror_test
 
 import (
 	"errors"
@@ -42,7 +42,7 @@ func TestGitHubsRefusalsAboutWorkflows(t *testing.T) {
 			staged := r.mustStage(c.script)
 			r.refuseWith(c.reason)
 			err := staged.Push(t.Context())
-			if err == nil || errors.Is(err, mirror.ErrRejected) != c.rejected || errors.Is(err, mirror.ErrBehind) != c.behind || !strings.Contains(err.Error(), c.want) {
+			if err == nil || errors.Is(err, gitmirror.ErrRejected) != c.rejected || errors.Is(err, gitmirror.ErrBehind) != c.behind || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("got %v", err)
 			}
 		})

@@ -57,7 +57,7 @@ func (a *attempt) attestedWork(key []byte) string {
 	if a.due != nil || a.turn.WorkKey == "" {
 		return a.turn.WorkKey
 	}
-	return lost.Keyed(key, a.turn.WorkKey)
+	return lostcalls.Keyed(key, a.turn.WorkKey)
 }
 
 // Conclude stores the outcome of an attested call.

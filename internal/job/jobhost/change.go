@@ -30,7 +30,7 @@ func (s *seat) checkChange(ctx context.Context, c company.Company, j job.Record,
 		for _, b := range role.Bound(j.Tool) {
 			names = append(names, b.Argument)
 		}
-		return refusal.New(refusal.Denied, "%s still waits: only the requester's own value may be in %s (%s)", j.ID(), strings.Join(names, " and "), v.Reason)
+		return errcode.New(errcode.Denied, "%s still waits: only the requester's own value may be in %s (%s)", j.ID(), strings.Join(names, " and "), v.Reason)
 	}
-	return refusal.New(refusal.Denied, "%s still waits: the changed call is denied by %s (%s)", j.ID(), v.Rule, v.Reason)
+	return errcode.New(errcode.Denied, "%s still waits: the changed call is denied by %s (%s)", j.ID(), v.Rule, v.Reason)
 }

@@ -34,8 +34,8 @@ func TestAChangedCallIsMadeByTheNextHolder(t *testing.T) {
 		r.Advance(r.TTL)
 		memo := strings.Repeat("x", 2000)
 		id := r.suspend("q", "send "+payment("120", memo))
-		for args, want := range map[string]refusal.Code{payment("501", memo): refusal.Denied, `[]`: refusal.BadArguments, `{`: refusal.BadArguments} {
-			if err := r.change(id, args); !refusal.Is(err, want) || r.job(id).State != events.JobWaiting {
+		for args, want := range map[string]errcode.Code{payment("501", memo): errcode.Denied, `[]`: errcode.BadArguments, `{`: errcode.BadArguments} {
+			if err := r.change(id, args); !errcode.Is(err, want) || r.job(id).State != events.JobWaiting {
 				r.t.Fatalf("%.30s: got %v, want %s and a job that waits", args, err, want)
 			}
 		}
@@ -43,7 +43,7 @@ func TestAChangedCallIsMadeByTheNextHolder(t *testing.T) {
 		r.must(nil, r.change(id, payment("49.50", memo)))
 		r.must(nil, r.change(id, payment("49.50", memo)))
 		_, unchanged := r.decide(id, job.Approve)
-		if other := r.change(id, payment("60", memo)); !refusal.Is(other, refusal.AlreadyDecided) || !refusal.Is(unchanged, refusal.AlreadyDecided) {
+		if other := r.change(id, payment("60", memo)); !errcode.Is(other, errcode.AlreadyDecided) || !errcode.Is(unchanged, errcode.AlreadyDecided) {
 			r.t.Errorf("later approvals of other arguments got %v and %v", other, unchanged)
 		}
 		r.takeOver()
@@ -66,7 +66,7 @@ func TestAChangeNeedsLevelFour(t *testing.T) {
 		r.takeOver()
 		defer func() { r.node().kill(); <-r.node().Ended() }()
 		id := r.suspend("q", "send "+payment("120", ""))
-		if err := r.change(id, payment("50", "")); !refusal.Is(err, refusal.NeedsUpgrade) || r.job(id).State != events.JobWaiting {
+		if err := r.change(id, payment("50", "")); !errcode.Is(err, errcode.NeedsUpgrade) || r.job(id).State != events.JobWaiting {
 			t.Errorf("got %v, want NEEDS_UPGRADE and a job that waits", err)
 		}
 	})

@@ -80,7 +80,7 @@ func (s *seat) withdrawCheckpoint(ctx context.Context, j job.Record) {
 	defer cancel()
 
 	now, err := Reader{s.Store}.Get(ctx, j.Handle, j.ID())
-	if refusal.Is(err, refusal.UnknownJob) || now.State == events.JobEnded {
+	if errcode.Is(err, errcode.UnknownJob) || now.State == events.JobEnded {
 		_ = s.Blobs.Erase(ctx, checkpointGroup(j))
 	}
 }

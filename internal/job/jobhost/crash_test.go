@@ -139,7 +139,7 @@ func TestFormerHolderChangesNoJob(t *testing.T) {
 	withRig(t, 15*time.Second, func(r *rig) {
 		thaw := r.freezeAt(`"approved":true`, false)
 		id := r.suspend("q", callPay)
-		if _, err := r.decide(id, job.Approve); !refusal.Is(err, refusal.HolderUnavailable) {
+		if _, err := r.decide(id, job.Approve); !errcode.Is(err, errcode.HolderUnavailable) {
 			r.t.Errorf("a decision that was not stored: %v", err)
 		}
 		thaw()

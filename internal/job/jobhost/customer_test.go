@@ -49,7 +49,7 @@ func TestOnlyAKnownConversationIsReturned(t *testing.T) {
 	inChat(t, func(r *rig) {
 		r.chat(zelda, "hello")
 		r.giveBack()
-		if _, err := r.intervene(job.Intervention{Verb: job.GiveBack, Conversation: "typo"}); !refusal.Is(err, refusal.UnknownConversation) {
+		if _, err := r.intervene(job.Intervention{Verb: job.GiveBack, Conversation: "typo"}); !errcode.Is(err, errcode.UnknownConversation) {
 			r.t.Errorf("got %v", err)
 		}
 	})

@@ -37,7 +37,7 @@ func newRetrying(t *testing.T) *retrying {
 	leveltest.Raise(t, r.fleet.Conn)
 	storeAt(t, r.fleet, 1, events.JobPartStored{Handle: "dev", Key: r.job.Key, Data: r.job.Context.Bytes})
 	r.Host = jobhost.New(jobhost.Deps{Store: r.fleet.Conn, Shell: r.fleet.Op, Records: r, Company: func() company.Company { return company.Company{} }})
-	if err := r.Up(t.Context(), part.Held{Tenure: commands.Tenure{Lease: events.SeatLease("dev"), Epoch: 2, Owner: "a:00000000"}}); err != nil {
+	if err := r.Up(t.Context(), component.Held{Tenure: commands.Tenure{Lease: events.SeatLease("dev"), Epoch: 2, Owner: "a:00000000"}}); err != nil {
 		t.Fatal(err)
 	}
 	return r

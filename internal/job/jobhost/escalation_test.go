@@ -109,7 +109,7 @@ func TestEscalationsCountAsJobs(t *testing.T) {
 			r.Advance(time.Second)
 		}
 		_, err := r.intervene(job.Intervention{Verb: job.AskForPerson, Customer: &job.Customer{Baggage: events.Baggage{ReplyTo: zelda}}})
-		if !refusal.Is(err, refusal.WrongState) {
+		if !errcode.Is(err, errcode.WrongState) {
 			r.t.Errorf("the button gives %v", err)
 		}
 		r.chat(zelda, "help", callEscalate)

@@ -58,7 +58,7 @@ func withFloorHost(t *testing.T, test func(*floorHost)) {
 			Store: floorStore{f.Conn, h}, Shell: f.Op, Records: h, Turns: h, Worker: &turn.Worker{Ledger: &notedLedger{}}, Log: (&seattest.Records{}).Logger(),
 			Company: func() company.Company { return company.Company{} }, Changed: func(string) {},
 		})
-		if err := h.Up(t.Context(), part.Held{Tenure: floorTenure, Established: established}); err != nil {
+		if err := h.Up(t.Context(), component.Held{Tenure: floorTenure, Established: established}); err != nil {
 			t.Fatal(err)
 		}
 		defer h.down()
@@ -80,7 +80,7 @@ func withJobs(t *testing.T, name string, test func(*floorHost), jobs ...job.Reco
 	})
 }
 
-func (h *floorHost) down() { _ = h.Down(h.t.Context(), "dev", part.Fenced) }
+func (h *floorHost) down() { _ = h.Down(h.t.Context(), "dev", component.Fenced) }
 
 func (h *floorHost) Jobs(string) []*job.Record {
 	if h.onRead != nil {

@@ -88,7 +88,7 @@ func TestACallWaitsForTheTakingThatIsBeingStored(t *testing.T) {
 func TestNoCallBeginsWhileTheSeatGoesDown(t *testing.T) {
 	withFloorHost(t, func(h *floorHost) {
 		h.onRead = h.down
-		if err := <-h.call("c", atOnce); !refusal.Is(err, refusal.HolderUnavailable) {
+		if err := <-h.call("c", atOnce); !errcode.Is(err, errcode.HolderUnavailable) {
 			h.t.Errorf("got %v", err)
 		}
 	})
@@ -157,18 +157,18 @@ func TestADryRunStoresNothing(t *testing.T) {
 
 func TestOnlyTheHolderIntervenes(t *testing.T) {
 	withFloorHost(t, func(h *floorHost) {
-		if _, err := h.Intervene(h.t.Context(), "dev", 7, job.Intervention{Verb: job.Take, Conversation: "c"}); !refusal.Is(err, refusal.HolderUnavailable) {
+		if _, err := h.Intervene(h.t.Context(), "dev", 7, job.Intervention{Verb: job.Take, Conversation: "c"}); !errcode.Is(err, errcode.HolderUnavailable) {
 			h.t.Errorf("at another epoch it gives %v", err)
 		}
 		h.refuses = turn.ErrFenced
-		if err := <-h.take(h.t.Context()); !refusal.Is(err, refusal.HolderUnavailable) {
+		if err := <-h.take(h.t.Context()); !errcode.Is(err, errcode.HolderUnavailable) {
 			h.t.Errorf("behind a newer holder's fence it gives %v", err)
 		}
 		h.put(takenBy("ada"))
 		h.down()
 		_, undecided := h.Decide(h.t.Context(), "dev", 1, job.Decision{})
 		kept, _ := h.Keep(h.t.Context(), arrival("m", 1))
-		if err := <-h.take(h.t.Context()); !refusal.Is(err, refusal.HolderUnavailable) || !refusal.Is(undecided, refusal.HolderUnavailable) || kept {
+		if err := <-h.take(h.t.Context()); !errcode.Is(err, errcode.HolderUnavailable) || !errcode.Is(undecided, errcode.HolderUnavailable) || kept {
 			h.t.Errorf("without the seat it gives %v and %v, and keeps mail: %t", err, undecided, kept)
 		}
 	})
@@ -212,11 +212,11 @@ func TestOnlyALaunchIsPutOffByATaking(t *testing.T) {
 func TestAnInterventionThatOutlastsItsTenureIsToBeRepeated(t *testing.T) {
 	withJobs(t, "", func(h *floorHost) {
 		h.afterFirstRead(func() {
-			if err := h.Up(h.t.Context(), part.Held{Tenure: floorTenure}); err != nil {
+			if err := h.Up(h.t.Context(), component.Held{Tenure: floorTenure}); err != nil {
 				h.t.Error(err)
 			}
 		})
-		if _, err := h.intervene(job.Intervention{Verb: job.Take}); !refusal.Is(err, refusal.HolderUnavailable) {
+		if _, err := h.intervene(job.Intervention{Verb: job.Take}); !errcode.Is(err, errcode.HolderUnavailable) {
 			h.t.Errorf("got %v", err)
 		}
 	})

@@ -125,7 +125,7 @@ type seat struct {
 	pushing     *semaphore.Weighted
 
 	demand atomic.Pointer[map[string]bool] // see demandOf
-	lost   lost.Reader
+	lost   lostcalls.Reader
 
 	mu      sync.Mutex // guards what follows
 	tracked map[string]*tracked
@@ -146,14 +146,14 @@ type tracked struct {
 	following *following
 }
 
-// Name implements part.Part.
+// Name implements component.Part.
 func (h *Host) Name() string { return "jobs" }
 
-// Warm implements part.Part. The memory reads the records.
+// Warm implements component.Part. The memory reads the records.
 func (h *Host) Warm(context.Context, string) error { return nil }
 
-// Up implements part.Part. It recovers the seat's jobs (S1). What they owe starts once the seat is established.
-func (h *Host) Up(ctx context.Context, held part.Held) error {
+// Up implements component.Part. It recovers the seat's jobs (S1). What they owe starts once the seat is established.
+func (h *Host) Up(ctx context.Context, held component.Held) error {
 	s := &seat{Deps: &h.Deps, tenure: held.Tenure, established: held.Established, writes: semaphore.NewWeighted(allWrites)}
 	s.placing = make(chan struct{}, 1)
 	s.pushing = semaphore.NewWeighted(maxPushing)
@@ -174,8 +174,8 @@ func (h *Host) Up(ctx context.Context, held part.Held) error {
 	return nil
 }
 
-// Down implements part.Part. Sandboxes keep running (F3), and the next holder does what is still owed.
-func (h *Host) Down(_ context.Context, handle string, _ part.Mode) error {
+// Down implements component.Part. Sandboxes keep running (F3), and the next holder does what is still owed.
+func (h *Host) Down(_ context.Context, handle string, _ component.Mode) error {
 	h.mu.Lock()
 	s := h.seats[handle]
 	delete(h.seats, handle)
@@ -194,7 +194,7 @@ func (s *seat) close() {
 }
 
 func changingHands(handle string) error {
-	return refusal.New(refusal.HolderUnavailable, "seat %q is changing hands; try again in a few seconds", handle)
+	return errcode.New(errcode.HolderUnavailable, "seat %q is changing hands; try again in a few seconds", handle)
 }
 
 func (h *Host) of(handle string) *seat {
@@ -262,7 +262,7 @@ func (h *Host) Decide(ctx context.Context, handle string, epoch uint64, d job.De
 	}
 	position, err = s.update(ctx, key, func(j job.Record) (_ job.Record, changed bool, err error) {
 		if j.ID() != d.ID || j.Kind == "" || job.TraitsOf(j.Kind).Hidden {
-			return j, false, refusal.New(refusal.UnknownJob, "seat %q has no job %.80q; `tenure job ls --all` lists the jobs", handle, d.ID)
+			return j, false, errcode.New(errcode.UnknownJob, "seat %q has no job %.80q; `tenure job ls --all` lists the jobs", handle, d.ID)
 		}
 		c := s.Company()
 		if s.InForce != nil && s.Shell.Level() >= level.Three {

@@ -107,7 +107,7 @@ func TestApproveAndDenyAtOnce(t *testing.T) {
 			deciding.Wait()
 			j := r.reaches(id, events.JobEnded)
 			for k, err := range errs {
-				if won := j.Approved == (verbs[(i+k)%2] == job.Approve); won && err != nil || !won && !refusal.Is(err, refusal.AlreadyDecided) {
+				if won := j.Approved == (verbs[(i+k)%2] == job.Approve); won && err != nil || !won && !errcode.Is(err, errcode.AlreadyDecided) {
 					r.t.Errorf("%s of a job that is %s: %v", verbs[(i+k)%2], j.Outcome, err)
 				}
 			}
@@ -242,7 +242,7 @@ func TestResumeThatMustNotRepeat(t *testing.T) {
 				id := r.suspend("q", callAsk)
 				r.say("a", "ada", "Monday")
 				if name == "stopped" {
-					if _, err := r.decide(id, job.Cancel); !refusal.Is(err, refusal.TurnRunning) {
+					if _, err := r.decide(id, job.Cancel); !errcode.Is(err, errcode.TurnRunning) {
 						r.t.Errorf("cancel during the resume: %v", err)
 					}
 					r.must(r.operate(graph.PauseSeat{Handle: "dev", StopTurn: true}))

@@ -76,7 +76,7 @@ func (s *seat) intervene(ctx context.Context, in job.Intervention) (position uin
 	c, all := s.Company(), takingsOf(s.jobs(), in.Conversation)
 	open := taking(all, in.Conversation)
 	if in.Named && (open == nil || !identity.OfToken(in.By, identity.Decide).MaySee(approval.Rights(c, *open))) {
-		return 0, refusal.New(refusal.NotYours, "this conversation is not with %s; an operator can give it to her with `tenure conversation take --for %[1]s`", in.By)
+		return 0, errcode.New(errcode.NotYours, "this conversation is not with %s; an operator can give it to her with `tenure conversation take --for %[1]s`", in.By)
 	}
 	switch {
 	case in.Verb == job.Write && job.HasReply(all, in.Token()), in.Verb == job.AskForPerson && open != nil:
@@ -95,14 +95,14 @@ func (s *seat) intervene(ctx context.Context, in job.Intervention) (position uin
 		room := &attempt{seat: s, turn: &turn.Turn{Request: turn.Request{Baggage: fresh.Baggage}}}
 		defer room.Close(false, nil)
 		if full := room.reserve(fresh.Key); full != "" {
-			return 0, refusal.New(refusal.WrongState, "%s", full)
+			return 0, errcode.New(errcode.WrongState, "%s", full)
 		}
 	}
 	position, err = s.update(ctx, open.Key, func(j job.Record) (_ job.Record, changed bool, err error) {
 		if fresh.Kind != "" { // nobody else knows its key
 			j, changed = fresh, true
 		} else if !job.Taken(j) {
-			return j, false, refusal.New(refusal.WrongState, "the conversation has just returned to the agent; try again")
+			return j, false, errcode.New(errcode.WrongState, "the conversation has just returned to the agent; try again")
 		}
 		switch to := cmp.Or(in.For, in.By); {
 		case in.Verb == job.Write:
@@ -137,7 +137,7 @@ func (s *seat) replyErased(in job.Intervention, fresh bool) bool {
 }
 
 func beingErased(outcome string) error {
-	return refusal.New(refusal.WrongState, "%s, because the message that this answers is being erased; reply when a customer has written again", outcome)
+	return errcode.New(errcode.WrongState, "%s, because the message that this answers is being erased; reply when a customer has written again", outcome)
 }
 
 // answerEarlier applies an answer of j to the other takings of its conversation.
@@ -194,14 +194,14 @@ func (s *seat) newTaking(ctx context.Context, c company.Company, in job.Interven
 		role, _ := c.Role(s.handle())
 		to, by = role.EscalateTo, ""
 		if to == "" {
-			return job.Record{}, refusal.New(refusal.WrongState, "seat %q has no escalate_to", s.handle())
+			return job.Record{}, errcode.New(errcode.WrongState, "seat %q has no escalate_to", s.handle())
 		}
 		if s.count(job.AskedByButton) >= job.MaxAskedByButton {
-			return job.Record{}, refusal.New(refusal.WrongState, "%d visitors wait for a person already", job.MaxAskedByButton)
+			return job.Record{}, errcode.New(errcode.WrongState, "%d visitors wait for a person already", job.MaxAskedByButton)
 		}
 	}
 	if s.count(job.Taken) >= job.MaxOpen && !in.KeepAgent {
-		return job.Record{}, refusal.New(refusal.WrongState, "people have %d conversations of seat %q, which is the limit; give some back first", job.MaxOpen, s.handle())
+		return job.Record{}, errcode.New(errcode.WrongState, "people have %d conversations of seat %q, which is the limit; give some back first", job.MaxOpen, s.handle())
 	}
 	j := job.NewTaking(s.handle(), events.RowKey(rand.Text()), in.Conversation, customer, to, by, s.nextTime(in.Conversation))
 	if in.KeepAgent {
@@ -213,7 +213,7 @@ func (s *seat) newTaking(ctx context.Context, c company.Company, in job.Interven
 // UnknownConversation is the refusal for a conversation of which nothing is kept. It does not repeat the key, since the
 // node log has refusals, and outlives an erasure.
 func UnknownConversation(handle string) error {
-	return refusal.New(refusal.UnknownConversation, "seat %q has no such conversation; `tenure conversation ls %[1]s` lists those that it has", handle)
+	return errcode.New(errcode.UnknownConversation, "seat %q has no such conversation; `tenure conversation ls %[1]s` lists those that it has", handle)
 }
 
 func (s *seat) count(matches func(job.Record) bool) (n int) {
@@ -233,7 +233,7 @@ func (s *seat) addReply(ctx context.Context, j job.Record, in job.Intervention) 
 	}
 	role, _ := s.Company().Role(s.handle())
 	if to.Baggage.ReplyTo == "" || s.Reaches != nil && !s.Reaches(role, to.Baggage.ReplyTo) {
-		return j, refusal.New(refusal.NoReplyAddress, "nothing was sent, because this conversation has no reply address that seat %q can post to", s.handle())
+		return j, errcode.New(errcode.NoReplyAddress, "nothing was sent, because this conversation has no reply address that seat %q can post to", s.handle())
 	}
 	if s.erased(events.Mail{Handle: j.Handle, Baggage: to.Baggage}) { // the reply would be accepted, and never posted
 		return j, beingErased("nothing was sent")
@@ -260,7 +260,7 @@ func (s *seat) addReply(ctx context.Context, j job.Record, in job.Intervention) 
 	}
 
 	if j, err = job.AddReply(j, m, mailEnd); errors.Is(err, job.ErrFull) {
-		err = refusal.New(refusal.WrongState, "nothing was sent, because too many earlier replies are not delivered yet")
+		err = errcode.New(errcode.WrongState, "nothing was sent, because too many earlier replies are not delivered yet")
 	}
 	if !mayWait {
 		j = job.IfDelivered(j)

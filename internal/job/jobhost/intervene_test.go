@@ -54,7 +54,7 @@ func TestAReplyThatCannotBeKeptIsRefused(t *testing.T) {
 	} {
 		withJobs(t, want, func(h *floorHost) {
 			h.afterFirstRead(func() { c.meanwhile(h) })
-			if _, err := h.intervene(job.Intervention{Verb: job.Write, Text: "Yes.", DryRun: want == "no reply address"}); refusal.Of(err) == nil || !strings.Contains(err.Error(), want) || h.writes.Load() > 0 {
+			if _, err := h.intervene(job.Intervention{Verb: job.Write, Text: "Yes.", DryRun: want == "no reply address"}); errcode.Of(err) == nil || !strings.Contains(err.Error(), want) || h.writes.Load() > 0 {
 				h.t.Errorf("got %v, after %d writes", err, h.writes.Load())
 			}
 		}, c.j)
@@ -223,7 +223,7 @@ func TestTheButtonNeedsNoRoomWhereAPersonIsAlready(t *testing.T) {
 
 func TestAnUnknownConversationCannotBeGivenBack(t *testing.T) {
 	withJobs(t, "", func(h *floorHost) {
-		if _, err := h.intervene(job.Intervention{Verb: job.GiveBack}); !refusal.Is(err, refusal.UnknownConversation) {
+		if _, err := h.intervene(job.Intervention{Verb: job.GiveBack}); !errcode.Is(err, errcode.UnknownConversation) {
 			h.t.Errorf("got %v", err)
 		}
 	})

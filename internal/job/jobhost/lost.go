@@ -18,13 +18,13 @@ import (
 const readLostFor = 30 * time.Second
 
 // work returns what names the turn's work across a restore. It leaves out the Key.
-func (a *attempt) work() lost.Work {
+func (a *attempt) work() lostcalls.Work {
 	mail := a.turn.Events
 	if r := a.turn.Resume; r != nil {
 		mail = slices.Concat(r.Events, mail)
 	}
 
-	w := lost.Work{Baggage: []events.Baggage{a.turn.Baggage}, Began: mail[0].Time}
+	w := lostcalls.Work{Baggage: []events.Baggage{a.turn.Baggage}, Began: mail[0].Time}
 	for _, e := range mail {
 		w.Mail = append(w.Mail, e.ID)
 		w.Baggage = append(w.Baggage, e.Baggage)

@@ -53,7 +53,7 @@ func (h *Host) Take(ctx context.Context, seq uint64, mail events.Mail) (taken bo
 			taken = err == nil
 			return j, taken, err
 		})
-		if refusal.Is(err, refusal.BadArguments) { // it gets a turn like other mail
+		if errcode.Is(err, errcode.BadArguments) { // it gets a turn like other mail
 			s.log(*oldest).Warn("job_answer_refused", "event", mail.ID, "err", err)
 			return false, nil
 		}
@@ -103,7 +103,7 @@ func (h *Host) Receive(ctx context.Context, seq uint64, mail events.Mail) (turn.
 		}
 		return nil, nil
 	}
-	return nil, refusal.New(refusal.BadArguments, "this mail of type %q is not a report on a job; send it to the seat's inbox", mail.Type)
+	return nil, errcode.New(errcode.BadArguments, "this mail of type %q is not a report on a job; send it to the seat's inbox", mail.Type)
 }
 
 // dueJob implements turn.DueJob.

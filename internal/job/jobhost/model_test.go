@@ -25,7 +25,7 @@ func (p proxied) Poll(ctx context.Context, ref sandbox.Ref, ttl time.Duration) (
 }
 
 func TestProxiedLaunchIsChargedHoweverItEnds(t *testing.T) {
-	if err := child.CanIsolateNetwork(); err != nil {
+	if err := subprocess.CanIsolateNetwork(); err != nil {
 		t.Skip(err)
 	}
 	for name, c := range map[string]struct {

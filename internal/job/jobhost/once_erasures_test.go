@@ -115,10 +115,10 @@ func (s *story) serve(ctx context.Context, req turn.Request, calls turn.Calls) e
 	for _, e := range req.Events {
 		call := fmt.Sprintf(`shop__order {"For":%q}`, strings.TrimPrefix(e.Sender, "chat:"))
 		err := makeCall(ctx, calls, call)
-		if refusal.Is(err, refusal.OnRecord) && strings.Contains(err.Error(), "If your call is for something else") {
+		if errcode.Is(err, errcode.OnRecord) && strings.Contains(err.Error(), "If your call is for something else") {
 			err = makeCall(ctx, calls, call) // as a model does that was told of other calls
 		}
-		if err != nil && !refusal.Is(err, refusal.OnRecord) {
+		if err != nil && !errcode.Is(err, errcode.OnRecord) {
 			return err
 		}
 	}

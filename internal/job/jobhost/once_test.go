@@ -87,7 +87,7 @@ func (s *story) work(ctx context.Context, req turn.Request, calls turn.Calls) er
 		}
 		for _, call := range plan {
 			err := makeCall(ctx, calls, call)
-			if refusal.Is(err, refusal.OnRecord) && !strings.HasPrefix(err.Error(), "approval required") {
+			if errcode.Is(err, errcode.OnRecord) && !strings.HasPrefix(err.Error(), "approval required") {
 				err = makeCall(ctx, calls, call) // as a model does that was told of earlier calls
 			}
 			if err != nil {

@@ -50,12 +50,12 @@ func (h *bareHost) up() {
 	h.remove()
 	established := make(chan struct{})
 	close(established)
-	if err := h.Up(h.t.Context(), part.Held{Tenure: commands.Tenure{Lease: events.SeatLease("dev")}, Established: established}); err != nil {
+	if err := h.Up(h.t.Context(), component.Held{Tenure: commands.Tenure{Lease: events.SeatLease("dev")}, Established: established}); err != nil {
 		h.t.Fatal(err)
 	}
 }
 
-func (h *bareHost) down()   { _ = h.Down(h.t.Context(), "dev", part.Voluntary) }
+func (h *bareHost) down()   { _ = h.Down(h.t.Context(), "dev", component.Voluntary) }
 func (h *bareHost) remove() { h.c = company.Company{} }
 
 func (h *bareHost) Jobs(string) []*job.Record { return h.jobs }
@@ -100,7 +100,7 @@ func TestOnlyTheHolderAnswersAboutRules(t *testing.T) {
 		h := newBareHost(t, boundSender)
 		c.before(h)
 		got, err := h.AskRules(rules.Question{Handle: "dev"}, func(string) []tool.Tool { c.during(h); return nil })
-		if !refusal.Is(err, refusal.HolderUnavailable) {
+		if !errcode.Is(err, errcode.HolderUnavailable) {
 			t.Errorf("%s: got %+v, %v", name, got, err)
 		}
 	}
@@ -147,7 +147,7 @@ func TestATurnBindsByTheSchemaThatItsAgentDoesNotSee(t *testing.T) {
 
 // The node that takes a decision refuses both first, so only a direct call shows that the holder does not rely on it.
 func TestTheHolderItselfRefusesAChange(t *testing.T) {
-	for state, want := range map[events.JobState]refusal.Code{events.JobWaiting: refusal.NeedsUpgrade, events.JobEnded: refusal.WrongState} {
+	for state, want := range map[events.JobState]errcode.Code{events.JobWaiting: errcode.NeedsUpgrade, events.JobEnded: errcode.WrongState} {
 		synctest.Test(t, func(t *testing.T) {
 			h := newBareHost(t, "")
 			h.Shell = seattest.New(t, 15*time.Second).Op // of a fleet below level 4
@@ -155,7 +155,7 @@ func TestTheHolderItselfRefusesAChange(t *testing.T) {
 			j.Closed = state == events.JobEnded // so that no effect is owed
 			h.jobs = []*job.Record{&j}
 			d := job.Decision{ID: j.ID(), Verb: job.Change, Text: `{"eur":5}`, By: "ada", DryRun: true}
-			if _, err := h.Decide(t.Context(), "dev", 0, d); !refusal.Is(err, want) {
+			if _, err := h.Decide(t.Context(), "dev", 0, d); !errcode.Is(err, want) {
 				t.Errorf("a job that is %s: got %v, want %s", state, err, want)
 			}
 		})

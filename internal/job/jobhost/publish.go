@@ -108,8 +108,8 @@ func (p *publisher) end(ctx context.Context, url, declined string) error {
 
 // needsRedo reports whether the work of a launch can never be pushed, while that of another launch could.
 func needsRedo(err error) bool {
-	outdated := errors.Is(err, errBranchMoved) || errors.Is(err, errBaseChanged) || errors.Is(err, mirror.ErrBehind)
-	return outdated || errors.Is(err, sandbox.ErrBundleLost) || errors.Is(err, mirror.ErrStartLost)
+	outdated := errors.Is(err, errBranchMoved) || errors.Is(err, errBaseChanged) || errors.Is(err, gitmirror.ErrBehind)
+	return outdated || errors.Is(err, sandbox.ErrBundleLost) || errors.Is(err, gitmirror.ErrStartLost)
 }
 
 // setbacks are the failures that one tenure has had in publishing one launch.
@@ -131,7 +131,7 @@ func (p *publisher) awaitRetry(ctx context.Context, failed error) bool {
 	})
 
 	pause, again := job.PublishAgain(failing)
-	if errors.Is(failed, mirror.ErrRejected) {
+	if errors.Is(failed, gitmirror.ErrRejected) {
 		pause = max(pause, rejectedPause)
 	}
 	if p.unfetched { // only a try finds out that the bundle is lost
@@ -217,7 +217,7 @@ func (p *publisher) updateBranch(ctx context.Context) error {
 	return p.record(ctx, func(j *job.Record) { j.Push.Pushed = true })
 }
 
-func (p *publisher) pushBundle(ctx context.Context, branch mirror.Branch, bundle []byte) error {
+func (p *publisher) pushBundle(ctx context.Context, branch gitmirror.Branch, bundle []byte) error {
 	if branch.Head != p.j.Push.Old {
 		return errBranchMoved
 	}
@@ -257,7 +257,7 @@ func (p *publisher) pushBundle(ctx context.Context, branch mirror.Branch, bundle
 
 // warnedResult returns the job's result with the warning about its commits. That is stored in one write with Push.New, so the
 // reply has it once, whichever holder or release writes that. It comes first, where the command's output cannot hide it.
-func (p *publisher) warnedResult(ctx context.Context, staged mirror.Staged) (events.JobData, error) {
+func (p *publisher) warnedResult(ctx context.Context, staged gitmirror.Staged) (events.JobData, error) {
 	if p.j.Push.New != "" {
 		return p.j.Result, nil
 	}
@@ -273,7 +273,7 @@ func (p *publisher) warnedResult(ctx context.Context, staged mirror.Staged) (eve
 }
 
 // push makes one attempt at the recorded push.
-func (p *publisher) push(ctx context.Context, staged mirror.Staged) error {
+func (p *publisher) push(ctx context.Context, staged gitmirror.Staged) error {
 	conclude, err := p.attest(ctx)
 	if err == nil {
 		err = p.fence()
@@ -287,7 +287,7 @@ func (p *publisher) push(ctx context.Context, staged mirror.Staged) error {
 	if err == nil {
 		conclude(events.CallMade)
 	}
-	if !errors.Is(err, mirror.ErrRejected) {
+	if !errors.Is(err, gitmirror.ErrRejected) {
 		return err
 	}
 

@@ -29,7 +29,7 @@ func (r Reader) facts() broker.Facts { return broker.FactsOf(r.Store, events.Str
 
 // Get returns a job as the log's leader has it, or a refusal with the code UnknownJob. handle may be "".
 func (r Reader) Get(ctx context.Context, handle, id string) (job.Record, error) {
-	unknown := refusal.New(refusal.UnknownJob, "there is no job %q; `tenure job ls --all` lists those that are kept", events.Shorten(id, 80))
+	unknown := errcode.New(errcode.UnknownJob, "there is no job %q; `tenure job ls --all` lists those that are kept", events.Shorten(id, 80))
 	key, ok := events.JobKey(id)
 	if !ok {
 		return job.Record{}, unknown
@@ -75,7 +75,7 @@ func (r Reader) Total(ctx context.Context, handle, key string) (events.TotalCoun
 // InUse reports whether a job still needs the sandbox.
 func (r Reader) InUse(ctx context.Context, ref sandbox.Ref) (bool, error) {
 	j, err := r.Get(ctx, ref.Seat, ref.Job)
-	if refusal.Is(err, refusal.UnknownJob) {
+	if errcode.Is(err, errcode.UnknownJob) {
 		return false, nil
 	}
 	return j.Sandbox.ID == ref.ID, err
@@ -85,7 +85,7 @@ func (r Reader) InUse(ctx context.Context, ref sandbox.Ref) (bool, error) {
 // deleted its sandbox.
 func (r Reader) Recorded(ctx context.Context, ref sandbox.Ref) (bool, error) {
 	j, err := r.Get(ctx, ref.Seat, ref.Job)
-	if refusal.Is(err, refusal.UnknownJob) {
+	if errcode.Is(err, errcode.UnknownJob) {
 		return false, nil
 	}
 

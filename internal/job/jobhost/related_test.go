@@ -163,7 +163,7 @@ func TestAgentWithdrawsItsRequest(t *testing.T) {
 		if j := r.job(id); j.End != events.JobCancelled || !strings.Contains(j.Failure, "she keeps it") {
 			r.t.Errorf("the job ended as %q: %s", j.End, j.Failure)
 		}
-		if _, err := r.decide(id, job.Approve); !refusal.Is(err, refusal.WrongState) {
+		if _, err := r.decide(id, job.Approve); !errcode.Is(err, errcode.WrongState) {
 			r.t.Errorf("approving it afterwards: %v", err)
 		}
 		r.wantPayments(0)
@@ -182,7 +182,7 @@ func TestCurrentSupervisorDecides(t *testing.T) {
 		r.apply(strings.NewReplacer("supervisor: ada", "supervisor: bob", "  - {handle: ada, kind: human}\n", "").Replace(rigCompany))
 		r.Advance(r.TTL)
 		for id, verb := range map[string]job.Verb{payment: job.Approve, question: job.Answer} {
-			if _, err := r.decide(id, verb); !refusal.Is(err, refusal.NotYours) {
+			if _, err := r.decide(id, verb); !errcode.Is(err, errcode.NotYours) {
 				r.t.Errorf("the removed supervisor may %s: %v", verb, err)
 			}
 			r.must(r.node().Up().Operator().Operate(r.t.Context(), graph.Act{Actor: "bob", Reason: "test"}, graph.DecideJob{ID: id, Verb: string(verb), Text: "Monday"}))
@@ -290,11 +290,11 @@ func TestApprovedQuestionIsAnsweredToItsWork(t *testing.T) {
 // slowPart keeps its seat from being established for three seconds.
 type slowPart struct{ began *atomic.Bool }
 
-func (slowPart) Name() string                                  { return "slow" }
-func (slowPart) Warm(context.Context, string) error            { return nil }
-func (slowPart) Down(context.Context, string, part.Mode) error { return nil }
+func (slowPart) Name() string                                       { return "slow" }
+func (slowPart) Warm(context.Context, string) error                 { return nil }
+func (slowPart) Down(context.Context, string, component.Mode) error { return nil }
 
-func (p slowPart) Up(context.Context, part.Held) error {
+func (p slowPart) Up(context.Context, component.Held) error {
 	p.began.Store(true)
 	<-time.After(3 * time.Second)
 	return nil
@@ -304,7 +304,7 @@ func TestDecisionOutlastsAHandoff(t *testing.T) {
 	onOneNode(t, func(r *rig) {
 		id := r.suspend("q", callPay)
 		var began atomic.Bool
-		r.parts = []part.Part{slowPart{&began}}
+		r.parts = []component.Part{slowPart{&began}}
 		r.node().kill()
 		r.boot(nil)
 		r.until("the successor brings the seat up", began.Load)

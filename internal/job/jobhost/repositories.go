@@ -12,7 +12,7 @@ import (
 // Repositories are what the jobs of a role with a repository work with.
 type Repositories struct {
 	Issues Issues
-	Git    mirror.Git
+	Git    gitmirror.Git
 	// Bundle returns the commits that a launch has made, or nothing if it has made none. It may fail with sandbox.ErrBundleLost.
 	Bundle func(context.Context, sandbox.Ref) ([]byte, error)
 	// Fence fails once this node may not act for the seat.

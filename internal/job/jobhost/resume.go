@@ -42,8 +42,8 @@ type attempt struct {
 	releases  []func() // see occupy
 	rehearsed bool     // see Rehearsal; it has no Shell
 
-	lostCalls lost.Calls // of the seat; see readLost
-	lostKey   []byte     // of their digests
+	lostCalls lostcalls.Calls // of the seat; see readLost
+	lostKey   []byte          // of their digests
 }
 
 // saved is a job's context.

@@ -64,7 +64,7 @@ func TestRetirementRefusesAnUnreadableJob(t *testing.T) {
 		r.must(memories.Append(r.t.Context(), newer))
 
 		_, err = r.operate(retireDev)
-		if !refusal.Is(err, refusal.JobsRemain) || !strings.Contains(err.Error(), "`tenure memory forget dev "+j.ID()+"`") {
+		if !errcode.Is(err, errcode.JobsRemain) || !strings.Contains(err.Error(), "`tenure memory forget dev "+j.ID()+"`") {
 			r.t.Fatalf("got %v, want JOBS_REMAIN with the remedy", err)
 		}
 		s, _, err := r.Op.RetirementNow(r.t.Context(), "dev")

@@ -61,9 +61,9 @@ type rig struct {
 	boxes sandboxtest.Fake
 	nodes []*rigNode
 
-	model atomic.Bool // the agent counts as a language model
-	parts []part.Part // that the seats of new nodes have besides their own
-	tools []tool.Tool // that new nodes have besides their own
+	model atomic.Bool      // the agent counts as a language model
+	parts []component.Part // that the seats of new nodes have besides their own
+	tools []tool.Tool      // that new nodes have besides their own
 
 	mu    sync.Mutex
 	turns []turn.Request
@@ -147,7 +147,7 @@ type rigNode struct {
 
 func (r *rig) boot(around func(*rigNode, events.Write, func())) *rigNode {
 	n := &rigNode{r: r, Provider: &r.boxes, around: around}
-	nodetest.Start(r.t.Context(), r.Fleet, fmt.Sprint("n", len(r.nodes)), func(node *nodetest.Node, g *process.Given) {
+	nodetest.Start(r.t.Context(), r.Fleet, fmt.Sprint("n", len(r.nodes)), func(node *nodetest.Node, g *node.Given) {
 		n.Node, g.Store, g.Sandboxes = node, rigStore{g.Store, n}, n
 		g.Config.Node.Roles = append(g.Config.Node.Roles, "data")
 		g.Parts, g.Tools = r.parts, r.tools

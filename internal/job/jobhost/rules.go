@@ -86,15 +86,15 @@ func because(v rules.Verdict) string {
 
 // EntryCheck returns the part that refuses a seat on which a misspelt entry would let calls through unchecked. It needs only
 // the seat's tools, so it can come up before the memory, and refuse a seat that sleeps too.
-func (h *Host) EntryCheck() part.Part { return entryCheck{&h.Deps} }
+func (h *Host) EntryCheck() component.Part { return entryCheck{&h.Deps} }
 
 type entryCheck struct{ *Deps }
 
-func (entryCheck) Name() string                                  { return "rules" }
-func (entryCheck) Warm(context.Context, string) error            { return nil }
-func (entryCheck) Down(context.Context, string, part.Mode) error { return nil }
+func (entryCheck) Name() string                                       { return "rules" }
+func (entryCheck) Warm(context.Context, string) error                 { return nil }
+func (entryCheck) Down(context.Context, string, component.Mode) error { return nil }
 
-func (c entryCheck) Up(ctx context.Context, held part.Held) error {
+func (c entryCheck) Up(ctx context.Context, held component.Held) error {
 	handle := held.Tenure.Lease.ID
 	role, _ := c.Company().Role(handle)
 	if !hasEntries(role) {

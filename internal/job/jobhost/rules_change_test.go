@@ -29,7 +29,7 @@ func TestAChangeKeepsToBindingsAndTotals(t *testing.T) {
 			for _, dry := range []bool{true, false} {
 				act, op := graph.Act{Actor: "ada", DryRun: dry}, graph.DecideJob{ID: id, Verb: string(job.Change), Text: args}
 				_, err := r.node().Up().Operator().Operate(r.t.Context(), act, op)
-				if !refusal.Is(err, refusal.Denied) || !strings.Contains(err.Error(), want) || r.job(id).State != events.JobWaiting {
+				if !errcode.Is(err, errcode.Denied) || !strings.Contains(err.Error(), want) || r.job(id).State != events.JobWaiting {
 					r.t.Fatalf("%s: got %v, want %q and a job that waits", args, err, want)
 				}
 			}

@@ -33,7 +33,7 @@ func (r *rig) asVisitor(n int, in job.Intervention) error {
 
 func (r *rig) wantFull(err error, words string) {
 	r.t.Helper()
-	if !refusal.Is(err, refusal.WrongState) || !strings.Contains(err.Error(), words) {
+	if !errcode.Is(err, errcode.WrongState) || !strings.Contains(err.Error(), words) {
 		r.t.Errorf("got %v, want %q", err, words)
 	}
 }

@@ -227,15 +227,15 @@ func TestInterventionsThatAreRefused(t *testing.T) {
 		r.must(r.intervene(job.Intervention{Verb: job.Take, For: "bob"}))
 		for _, c := range []struct {
 			in   job.Intervention
-			want refusal.Code
+			want errcode.Code
 		}{
-			{job.Intervention{Verb: job.Take, Conversation: "typo"}, refusal.UnknownConversation},
-			{job.Intervention{Verb: job.Write, Text: "x", Conversation: "plain"}, refusal.NoReplyAddress},
-			{job.Intervention{Verb: job.Write, Text: "x", Conversation: "odd"}, refusal.NoReplyAddress},
-			{job.Intervention{Verb: job.Write, Text: "x", Named: true}, refusal.NotYours},
-			{job.Intervention{Verb: job.Write, Text: "x", Named: true, Conversation: "plain"}, refusal.NotYours},
+			{job.Intervention{Verb: job.Take, Conversation: "typo"}, errcode.UnknownConversation},
+			{job.Intervention{Verb: job.Write, Text: "x", Conversation: "plain"}, errcode.NoReplyAddress},
+			{job.Intervention{Verb: job.Write, Text: "x", Conversation: "odd"}, errcode.NoReplyAddress},
+			{job.Intervention{Verb: job.Write, Text: "x", Named: true}, errcode.NotYours},
+			{job.Intervention{Verb: job.Write, Text: "x", Named: true, Conversation: "plain"}, errcode.NotYours},
 		} {
-			if _, err := r.intervene(c.in); !refusal.Is(err, c.want) {
+			if _, err := r.intervene(c.in); !errcode.Is(err, c.want) {
 				r.t.Errorf("%+v: got %v, want %s", c.in, err, c.want)
 			}
 		}

@@ -129,9 +129,9 @@ func (a *attempt) askApproval(t tool.Tool) tool.Tool {
 			return nil, err
 		}
 		if a.joins {
-			return nil, refusal.New(refusal.OnRecord, ApprovalRequired+"%s: %s has this call already, and makes it once if a person approves. %s", because(verdict), a.Suspended(), stopNow)
+			return nil, errcode.New(errcode.OnRecord, ApprovalRequired+"%s: %s has this call already, and makes it once if a person approves. %s", because(verdict), a.Suspended(), stopNow)
 		}
-		return nil, refusal.New(refusal.OnRecord, ApprovalRequired+"%s: %s waits for a person, and makes this call if they approve. %s", because(verdict), a.Suspended(), stopNow)
+		return nil, errcode.New(errcode.OnRecord, ApprovalRequired+"%s: %s waits for a person, and makes this call if they approve. %s", because(verdict), a.Suspended(), stopNow)
 	})
 }
 
@@ -179,8 +179,8 @@ func (a *attempt) requireJobs(ctx context.Context, name string) error {
 		return nil
 	}
 	err := a.Shell.Require(ctx, level.Two, "a job")
-	if refusal.Is(err, refusal.NeedsUpgrade) {
-		return fmt.Errorf("%s refused (%s): %w", name, refusal.NeedsUpgrade, err)
+	if errcode.Is(err, errcode.NeedsUpgrade) {
+		return fmt.Errorf("%s refused (%s): %w", name, errcode.NeedsUpgrade, err)
 	}
 	return err
 }

@@ -289,7 +289,7 @@ func (w *Waiter) report(ctx context.Context, x *watch) error {
 	// Dropping a record leaves no change to read, and mail would revive a retired mailbox.
 	j, err := w.Reader.Get(ctx, x.ref.Seat, x.ref.Job)
 	switch {
-	case refusal.Is(err, refusal.UnknownJob):
+	case errcode.Is(err, errcode.UnknownJob):
 		delete(w.watches, x.ref.Job)
 	case err == nil:
 		w.apply(ctx, j)

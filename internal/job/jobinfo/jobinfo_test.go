@@ -39,7 +39,7 @@ type jobs struct {
 
 func (jobs) Get(_ context.Context, handle, _ string) (job.Record, error) {
 	if handle == "erased" {
-		return job.Record{}, refusal.New(refusal.UnknownJob, "it is gone")
+		return job.Record{}, errcode.New(errcode.UnknownJob, "it is gone")
 	}
 	return job.Record{}, nil
 }

@@ -156,7 +156,7 @@ func (r *Reader) callMarks(ctx context.Context, j job.Record) (marks []outcome.M
 	made, waiting, similar := r.approvals.Like(s)
 	waiting = slices.DeleteFunc(waiting, func(o *job.Summary) bool { // the list has an erased job for some seconds more
 		_, err := r.Jobs.Get(ctx, o.Handle, o.ID())
-		return refusal.Is(err, refusal.UnknownJob)
+		return errcode.Is(err, errcode.UnknownJob)
 	})
 	add(outcome.SameCallMade, made, "the same call")
 	add(outcome.SameCallWaits, waiting, "the same call")

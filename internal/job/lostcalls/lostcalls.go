@@ -1,9 +1,9 @@
-// Package lost tells a restored fleet of the calls that were made after its backup (ADR 0139).
+// Package lostcalls tells a restored fleet of the calls that were made after its backup (ADR 0139).
 //
 // A restore takes them from the archive and stores them for each seat. A turn on the same work then gets them as the calls
 // of an earlier attempt. They never change after the restore. Of arguments and ids of mail they have only keyed digests, so an
 // erasure has nothing to remove from them.
-package lost
+package lostcalls
 
 import (
 	"encoding/json"

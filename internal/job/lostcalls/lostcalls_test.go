@@ -1,4 +1,4 @@
-package lost_test
+package lostcalls_test
 
 import (
 	"encoding/json"
@@ -18,31 +18,35 @@ var (
 	later    = restored.Add(time.Hour)
 )
 
-func attested(run string, work lost.Work, kept string) events.CallAttested {
+func attested(run string, work lostcalls.Work, kept string) events.CallAttested {
 	return events.CallAttested{CallRef: events.CallRef{Run: run, Number: 1}, Tool: "refund", Origins: work.Origins(key), WorkKey: work.Key, Arguments: []byte(kept)}
 }
 
-func refund(run string, work lost.Work, kept string) lost.Call {
-	return lost.CallOf(attested(run, work, kept), earlier, events.CallMade, key)
+func refund(run string, work lostcalls.Work, kept string) lostcalls.Call {
+	return lostcalls.CallOf(attested(run, work, kept), earlier, events.CallMade, key)
 }
 
-func stored(calls ...lost.Call) lost.Calls { return lost.NewCalls(lost.Pages(calls, restored)...) }
+func stored(calls ...lostcalls.Call) lostcalls.Calls {
+	return lostcalls.NewCalls(lostcalls.Pages(calls, restored)...)
+}
 
-func mail(began time.Time, ids ...string) lost.Work { return lost.Work{Mail: ids, Began: began} }
+func mail(began time.Time, ids ...string) lostcalls.Work {
+	return lostcalls.Work{Mail: ids, Began: began}
+}
 
-func relayed(began time.Time, id string, hops int) lost.Work {
-	return lost.Work{Mail: []string{id}, Began: began, Baggage: []events.Baggage{{Chain: "c", Hops: hops}}}
+func relayed(began time.Time, id string, hops int) lostcalls.Work {
+	return lostcalls.Work{Mail: []string{id}, Began: began, Baggage: []events.Baggage{{Chain: "c", Hops: hops}}}
 }
 
 func TestWhichWorkACallCountsFor(t *testing.T) {
 	batch := refund("r", mail(earlier, "a", "b"), "")
 	colleague := refund("r", relayed(earlier, "a", 1), "")
-	released := refund("r", lost.Work{Key: lost.Keyed(key, events.DigestAll("a"))}, "")
-	untied := refund("r", lost.Work{}, "")
+	released := refund("r", lostcalls.Work{Key: lostcalls.Keyed(key, events.DigestAll("a"))}, "")
+	untied := refund("r", lostcalls.Work{}, "")
 
 	for name, c := range map[string]struct {
-		call lost.Call
-		work lost.Work
+		call lostcalls.Call
+		work lostcalls.Work
 		want string
 	}{
 		"a part of the batch":           {batch, mail(earlier, "b"), "made"},
@@ -79,7 +83,7 @@ func TestOwnCallsLeaveTheRestOfABatchGuarded(t *testing.T) {
 }
 
 func TestCallsOfOtherWorkShareARecord(t *testing.T) {
-	calls := stored(refund("1", lost.Work{}, `{"order":"x"}`), refund("2", lost.Work{}, `{"order":"y"}`))
+	calls := stored(refund("1", lostcalls.Work{}, `{"order":"x"}`), refund("2", lostcalls.Work{}, `{"order":"y"}`))
 	if before := calls.Before(mail(earlier, "a"), key); len(before) != 1 || !before[0].Resembles(json.RawMessage(`{"order":"x"}`)) {
 		t.Errorf("got %v", before)
 	}
@@ -119,10 +123,10 @@ func TestACallWithUnknownArgumentsResemblesAny(t *testing.T) {
 	changed := attested("r", work, `{"eur":30}`)
 	changed.Approval.Changed = true
 
-	for name, call := range map[string]lost.Call{
+	for name, call := range map[string]lostcalls.Call{
 		"none are kept":            refund("r", work, ""),
-		"an approver changed them": lost.CallOf(changed, earlier, events.CallMade, key),
-		"the backup lacks the key": lost.CallOf(attested("r", work, `{"eur":30}`), earlier, events.CallMade, nil),
+		"an approver changed them": lostcalls.CallOf(changed, earlier, events.CallMade, key),
+		"the backup lacks the key": lostcalls.CallOf(attested("r", work, `{"eur":30}`), earlier, events.CallMade, nil),
 	} {
 		args := json.RawMessage(`{"eur":40}`)
 		if _, similar := stored(call).Similar("refund", args, later, key); !similar || !stored(call).Before(work, key)[0].Resembles(args) {
@@ -136,17 +140,17 @@ func TestACallWithUnknownArgumentsResemblesAny(t *testing.T) {
 
 func TestOnlyTheKeyConfirmsAGuessAtArguments(t *testing.T) {
 	e := attested("r", mail(earlier, "a"), `{"customer":"zelda"}`)
-	if lost.CallOf(e, earlier, events.CallMade, key).Digest == lost.CallOf(e, earlier, events.CallMade, []byte("other")).Digest {
+	if lostcalls.CallOf(e, earlier, events.CallMade, key).Digest == lostcalls.CallOf(e, earlier, events.CallMade, []byte("other")).Digest {
 		t.Error("the digest does not depend on the key")
 	}
 }
 
 func TestPagesHaveEveryCallAndNoArgument(t *testing.T) {
-	var calls []lost.Call
+	var calls []lostcalls.Call
 	for i := range 3000 {
 		calls = append(calls, refund(fmt.Sprint(i), mail(earlier, "zelda"), `{"order":"zelda"}`))
 	}
-	pages := lost.Pages(calls, restored)
+	pages := lostcalls.Pages(calls, restored)
 	if len(pages) < 2 {
 		t.Fatalf("got %d pages", len(pages))
 	}

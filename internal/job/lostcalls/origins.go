@@ -1,4 +1,4 @@
-package lost
+package lostcalls
 
 import (
 	"crypto/hmac"

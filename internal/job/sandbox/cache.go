@@ -48,7 +48,7 @@ type caches struct {
 }
 
 // roleFolder returns where the caches of a launch's role are. Another repository or user has others.
-func (c *caches) roleFolder(ref Ref, user *child.User) string {
+func (c *caches) roleFolder(ref Ref, user *subprocess.User) string {
 	uid := os.Geteuid()
 	if user != nil {
 		uid = int(user.UID)
@@ -101,14 +101,14 @@ func (c *caches) attach(plan *launchPlan) (release func(), err error) {
 }
 
 // open returns a role's current cache, which it creates if needed, and the folder in there that the user's commands share.
-func (c *caches) open(role string, user *child.User) (cache, shared string, err error) {
+func (c *caches) open(role string, user *subprocess.User) (cache, shared string, err error) {
 	if cache = currentCache(role); cache == "" {
 		if cache, err = newCache(role); err != nil {
 			return "", "", err
 		}
 	}
 
-	home, err := child.Folder{Path: cache, Below: c.dataDir, Tmp: "cache", Group: true}.Open(user)
+	home, err := subprocess.Folder{Path: cache, Below: c.dataDir, Tmp: "cache", Group: true}.Open(user)
 	if err != nil {
 		return "", "", err
 	}

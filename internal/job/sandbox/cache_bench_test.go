@@ -59,7 +59,7 @@ func BenchmarkSecondRun(b *testing.B) {
 	if _, err := exec.LookPath("go"); err != nil {
 		b.Skip(err)
 	}
-	if err := child.CanIsolateNetwork(); err != nil {
+	if err := subprocess.CanIsolateNetwork(); err != nil {
 		b.Skip(err)
 	}
 

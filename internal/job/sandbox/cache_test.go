@@ -51,10 +51,10 @@ func TestCacheIsKeptForOneRole(t *testing.T) {
 		confine, strict bool
 	}{
 		"plain":            {},
-		"user":             {unavailable: child.CanSwitch(), user: "54321", otherUser: "54322"},
-		"bwrap":            {unavailable: child.CanConfine(), confine: true},
-		"strict":           {unavailable: child.CanConfine(), confine: true, strict: true},
-		"user and confine": {unavailable: errors.Join(child.CanSwitch(), child.CanConfine()), user: "54321", otherUser: "54321", confine: true},
+		"user":             {unavailable: subprocess.CanSwitch(), user: "54321", otherUser: "54322"},
+		"bwrap":            {unavailable: subprocess.CanConfine(), confine: true},
+		"strict":           {unavailable: subprocess.CanConfine(), confine: true, strict: true},
+		"user and confine": {unavailable: errors.Join(subprocess.CanSwitch(), subprocess.CanConfine()), user: "54321", otherUser: "54321", confine: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if c.unavailable != nil {
@@ -116,7 +116,7 @@ func TestCacheIsNotInheritedByAnotherRepository(t *testing.T) {
 }
 
 func TestCacheIsNotInheritedByAnotherUser(t *testing.T) {
-	if err := child.CanSwitch(); err != nil {
+	if err := subprocess.CanSwitch(); err != nil {
 		t.Skip(err)
 	}
 

@@ -50,7 +50,7 @@ func (get Secrets) checkout(ctx context.Context, repo *events.RepositorySpec, va
 		return nil, nil
 	}
 
-	git, noGit := mirror.FindGit()
+	git, noGit := gitmirror.FindGit()
 	value, noSecret := get(ctx, cmp.Or(repo.Token, repo.AppKey))
 	if err := errors.Join(noGit, noSecret); err != nil {
 		return nil, err
@@ -80,7 +80,7 @@ func telltales(secrets []string) string {
 }
 
 // serveRepository lets the command read its repository at the proxy's own address, and puts the wrapper around it.
-func (k *keeper) serveRepository(ctx context.Context, dir string, proxy *egress.Proxy, program *child.Program) error {
+func (k *keeper) serveRepository(ctx context.Context, dir string, proxy *egress.Proxy, program *subprocess.Program) error {
 	repo := *k.Ref.Spec.Repository
 	forges := &forge.Clients{ReadOnly: true, Secret: func(context.Context, string) (string, error) { return k.Checkout.Secret, nil }}
 	proxy.Own = &gitProxy{

@@ -39,9 +39,9 @@ type checkoutRig struct {
 }
 
 func newCheckoutRig(t *testing.T) *checkoutRig {
-	git, noGit := mirror.FindGit()
+	git, noGit := gitmirror.FindGit()
 	_, noCurl := exec.LookPath("curl")
-	if err := errors.Join(noGit, noCurl, child.CanIsolateNetwork()); err != nil {
+	if err := errors.Join(noGit, noCurl, subprocess.CanIsolateNetwork()); err != nil {
 		t.Skip(err)
 	}
 
@@ -119,7 +119,7 @@ func TestCheckoutsWorkReachesTheBranch(t *testing.T) {
 	}
 
 	t.Setenv("no_proxy", "*")
-	holder := &mirror.Mirrors{Dir: t.TempDir(), Token: func(ctx context.Context, _ events.RepositorySpec) (string, error) { return secrets(ctx, "token") }}
+	holder := &gitmirror.Mirrors{Dir: t.TempDir(), Token: func(ctx context.Context, _ events.RepositorySpec) (string, error) { return secrets(ctx, "token") }}
 	bundle, _ := r.bundle(ref)
 	branch, unread := holder.Read(t.Context(), r.repo, r.push)
 	staged, err := holder.Stage(t.Context(), r.repo, r.push, branch.Base, bundle)
@@ -198,7 +198,7 @@ func TestCheckoutWithoutAnIssue(t *testing.T) {
 }
 
 func TestCheckoutsSecretIsChecked(t *testing.T) {
-	if _, err := mirror.FindGit(); err != nil {
+	if _, err := gitmirror.FindGit(); err != nil {
 		t.Skip(err)
 	}
 

@@ -18,7 +18,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	child.KeepIfAsked()
+	subprocess.KeepIfAsked()
 	os.Setenv("GORACE", "atexit_sleep_ms=0") // for the keepers
 	goleak.VerifyTestMain(m)
 }

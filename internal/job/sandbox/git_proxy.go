@@ -69,7 +69,7 @@ func (p *gitProxy) forward(r *http.Request, rest string, body io.Reader) (*http.
 		out.Header.Set("Content-Type", "application/x-git-upload-pack-request")
 	}
 
-	out.Header.Set("Authorization", mirror.Authorization(token))
+	out.Header.Set("Authorization", gitmirror.Authorization(token))
 	for _, name := range []string{"Accept", "Content-Encoding", "Git-Protocol", "User-Agent"} {
 		out.Header[name] = r.Header[name]
 	}

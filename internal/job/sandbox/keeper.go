@@ -53,9 +53,9 @@ type launchPlan struct {
 	Stdin    string
 	Env      []string
 	Secrets  []string
-	Home     child.Home
-	User     *child.User
-	Confined *child.Confinement
+	Home     subprocess.Home
+	User     *subprocess.User
+	Confined *subprocess.Confinement
 	Model    *modelproxy.Config
 	Checkout *checkoutPlan
 	Cache    string   // to keep while the command runs; "" for none
@@ -116,7 +116,7 @@ func keep(ctx context.Context, dir string) int {
 	return 0
 }
 
-func (k *keeper) start(ctx context.Context, dir string) (*child.Child, error) {
+func (k *keeper) start(ctx context.Context, dir string) (*subprocess.Child, error) {
 	if err := json.NewDecoder(os.Stdin).Decode(&k.launchPlan); err != nil {
 		return nil, err
 	}
@@ -133,11 +133,11 @@ func (k *keeper) start(ctx context.Context, dir string) (*child.Child, error) {
 	}
 
 	spec := k.Ref.Spec
-	program := child.Program{
+	program := subprocess.Program{
 		Command: spec.Command, Dir: k.Home.Work, Env: k.Env, User: k.User, Confined: k.Confined, Limits: limits(spec),
 		Stdout: k.stdout, Stderr: k.stderr,
 		// The sandbox's id stands in for the data directory's, so a node's boot sweep spares these processes.
-		Mark: child.Mark{DataDir: k.Ref.ID, Incarnation: "keeper"}, Of: k.Ref.Seat, Epoch: uint64(k.Ref.Launch),
+		Mark: subprocess.Mark{DataDir: k.Ref.ID, Incarnation: "keeper"}, Of: k.Ref.Seat, Epoch: uint64(k.Ref.Launch),
 	}
 	if err := k.addSetup(&program); err != nil {
 		return nil, err
@@ -164,7 +164,7 @@ func (k *keeper) start(ctx context.Context, dir string) (*child.Child, error) {
 }
 
 // wait feeds the command, and returns once it and all that it started have ended.
-func (k *keeper) wait(ctx context.Context, command *child.Child) Status {
+func (k *keeper) wait(ctx context.Context, command *subprocess.Child) Status {
 	command.Write(ctx, []byte(k.Stdin))
 	command.Hush()
 	select {
@@ -172,7 +172,7 @@ func (k *keeper) wait(ctx context.Context, command *child.Child) Status {
 	case <-ctx.Done():
 	}
 	ended := context.Cause(ctx)
-	_ = command.End(context.WithoutCancel(ctx), child.Farewell{Polite: ended == nil, Soon: true}) // Stop looks for survivors
+	_ = command.End(context.WithoutCancel(ctx), subprocess.Farewell{Polite: ended == nil, Soon: true}) // Stop looks for survivors
 	if k.model != nil {
 		k.model.Close(answerGrace)
 		k.steps.close()

@@ -31,7 +31,7 @@ type LocalConfig struct {
 	CacheDir string
 	Secrets  Secrets
 	Hidden   func() []string // from confined commands
-	Frozen   func() []string // for them, see child.Confinement; nil: no folder is
+	Frozen   func() []string // for them, see subprocess.Confinement; nil: no folder is
 	// Strict returns what `confine: strict` hides, what shows below that, and what does not work as the role expects.
 	Strict func(read, hidden []string) (private, shown, problems []string)
 	// Send sends the report that a launch has ended.
@@ -63,7 +63,7 @@ type launched struct {
 func NewLocal(cfg LocalConfig) *Local {
 	return &Local{
 		LocalConfig: cfg, launched: make(chan launched), closed: make(chan struct{}),
-		caches: &caches{dir: cfg.CacheDir, dataDir: cfg.DataDir, remove: child.Remove},
+		caches: &caches{dir: cfg.CacheDir, dataDir: cfg.DataDir, remove: subprocess.Remove},
 	}
 }
 
@@ -172,7 +172,7 @@ func (l *Local) Stop(ctx context.Context, ref Ref) error {
 	if _, _, err := askKeeper(ctx, l.control(ref.ID), keeperRequest{Stop: true, Wait: true}); err != nil {
 		return err
 	}
-	if _, err := child.SweepLeftovers(ctx, &child.Started{}, ref.ID); err != nil { // a killed keeper leaves processes behind
+	if _, err := subprocess.SweepLeftovers(ctx, &subprocess.Started{}, ref.ID); err != nil { // a killed keeper leaves processes behind
 		return err
 	}
 	if err := l.chargeCount(ctx, ref.ID); err != nil {
@@ -180,7 +180,7 @@ func (l *Local) Stop(ctx context.Context, ref Ref) error {
 	}
 
 	dir := filepath.Join(l.Dir, ref.ID)
-	child.Remove(dir)
+	subprocess.Remove(dir)
 	if _, err := os.Lstat(dir); !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("%s cannot be removed; remove it by hand", dir)
 	}

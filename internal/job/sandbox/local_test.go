@@ -104,7 +104,7 @@ func TestKilledKeeperMeansMissing(t *testing.T) {
 }
 
 func TestLocalSandboxIsRestricted(t *testing.T) {
-	for name, unavailable := range map[string]error{"user": child.CanSwitch(), "confine": child.CanConfine()} {
+	for name, unavailable := range map[string]error{"user": subprocess.CanSwitch(), "confine": subprocess.CanConfine()} {
 		t.Run(name, func(t *testing.T) {
 			if unavailable != nil {
 				t.Skip(unavailable)

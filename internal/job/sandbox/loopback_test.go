@@ -39,7 +39,7 @@ func TestSandboxReachesItsOwnServerAndListedPorts(t *testing.T) {
 			t.Skip(err)
 		}
 	}
-	if err := child.CanIsolateNetwork(); err != nil {
+	if err := subprocess.CanIsolateNetwork(); err != nil {
 		t.Skip(err)
 	}
 

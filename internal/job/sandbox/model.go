@@ -79,11 +79,11 @@ func (p launchPlan) keeperEnv() []string {
 }
 
 // serveModel puts the model proxy at the network proxy's own address, and tells the command where that is.
-func (k *keeper) serveModel(ctx context.Context, dir string, proxy *egress.Proxy, program *child.Program) {
-	refusals := &egress.Refusals{Hide: child.Hide{k.hide}, Report: func(request, _ string) {
+func (k *keeper) serveModel(ctx context.Context, dir string, proxy *egress.Proxy, program *subprocess.Program) {
+	refusals := &egress.Refusals{Hide: subprocess.Hide{k.hide}, Report: func(request, _ string) {
 		fmt.Fprintf(k.refusals, "tenure: refused a request for %s\n", request)
 	}}
-	changes := &egress.Refusals{Hide: child.Hide{k.hide}, Report: func(how, _ string) {
+	changes := &egress.Refusals{Hide: subprocess.Hide{k.hide}, Report: func(how, _ string) {
 		fmt.Fprintf(k.refusals, "tenure: the model proxy %s\n", how)
 	}}
 	k.steps = newStepLog(appendTo(filepath.Join(dir, fileNames[StepsFile])), k.hide)

@@ -45,7 +45,7 @@ func TestModelNames(t *testing.T) {
 
 func TestAnIsolatedCommandInheritsNoModel(t *testing.T) {
 	t.Setenv("ANTHROPIC_MODEL", "b")
-	for plan, want := range map[*sandbox.LaunchPlan]string{{}: "b", {User: &child.User{}}: "", {Confined: &child.Confinement{}}: ""} {
+	for plan, want := range map[*sandbox.LaunchPlan]string{{}: "b", {User: &subprocess.User{}}: "", {Confined: &subprocess.Confinement{}}: ""} {
 		if got := sandbox.Inherited(*plan, "ANTHROPIC_MODEL"); got != want {
 			t.Errorf("%+v inherits %q, want %q", *plan, got, want)
 		}

@@ -25,7 +25,7 @@ const modelKey = "key-of-the-node-4711"
 func asking(t *testing.T, script string) (node, sandbox.Ref) { return askingWithin(t, script, 0) }
 
 func askingWithin(t *testing.T, script string, poll events.Millis) (node, sandbox.Ref) {
-	if err := child.CanIsolateNetwork(); err != nil {
+	if err := subprocess.CanIsolateNetwork(); err != nil {
 		t.Skip(err)
 	}
 	if _, err := exec.LookPath("curl"); err != nil {

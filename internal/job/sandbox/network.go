@@ -11,12 +11,12 @@ import (
 
 // connect gives the command the network of its spec. The proxy runs in the keeper and has no fence, because a sandbox
 // outlives its node and its seat's tenure.
-func (k *keeper) connect(ctx context.Context, dir string, program *child.Program) error {
+func (k *keeper) connect(ctx context.Context, dir string, program *subprocess.Program) error {
 	network := k.Ref.Spec.Network
 	if network == nil {
 		return nil
 	}
-	refusals := &egress.Refusals{Hide: child.Hide{k.hide}, Report: func(target, why string) {
+	refusals := &egress.Refusals{Hide: subprocess.Hide{k.hide}, Report: func(target, why string) {
 		fmt.Fprintf(k.refusals, "tenure: refused a connection to %s: %s\n", target, why)
 	}}
 	proxy, err := egress.New(network.Hosts, nil, refusals.Add)

@@ -14,7 +14,7 @@ import (
 )
 
 func TestSandboxKeepsItsNetworkWithoutItsNode(t *testing.T) {
-	if err := child.CanIsolateNetwork(); err != nil {
+	if err := subprocess.CanIsolateNetwork(); err != nil {
 		t.Skip(err)
 	}
 	var ports [2]int

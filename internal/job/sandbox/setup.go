@@ -12,7 +12,7 @@ import (
 )
 
 // addSetup puts the setup before the command of a new sandbox that has no repository. With one, the wrapper runs it.
-func (k *keeper) addSetup(program *child.Program) error {
+func (k *keeper) addSetup(program *subprocess.Program) error {
 	setup := k.Ref.Spec.Setup
 	isNew := k.Ref.Launch == 1 || slices.Contains(k.Env, "JOB_RESEEDED=1")
 	if len(setup) == 0 || k.Checkout != nil || !isNew {

@@ -19,27 +19,27 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
-func limits(spec events.SandboxSpec) child.Limits {
-	return child.Limits{Memory: spec.Memory, CPU: spec.CPU, Processes: spec.Processes}
+func limits(spec events.SandboxSpec) subprocess.Limits {
+	return subprocess.Limits{Memory: spec.Memory, CPU: spec.CPU, Processes: spec.Processes}
 }
 
-func user(spec events.SandboxSpec) (*child.User, error) {
+func user(spec events.SandboxSpec) (*subprocess.User, error) {
 	if spec.User == "" {
 		return nil, nil
 	}
-	return child.FindUser(spec.User)
+	return subprocess.FindUser(spec.User)
 }
 
 // Check returns what this node lacks to launch such a sandbox, or nil.
 func Check(ctx context.Context, spec events.SandboxSpec, secrets Secrets) error {
-	program := child.Program{Command: spec.Provider}
+	program := subprocess.Program{Command: spec.Provider}
 	if spec.Local() {
-		program = child.Program{Command: spec.Command, Limits: limits(spec)}
+		program = subprocess.Program{Command: spec.Command, Limits: limits(spec)}
 		if spec.Confine {
-			program.Confined = &child.Confinement{}
+			program.Confined = &subprocess.Confinement{}
 		}
 		if spec.Network != nil {
-			program.Network = &child.Network{}
+			program.Network = &subprocess.Network{}
 		}
 	}
 	_, noSecret := secrets.expand(ctx, spec)
@@ -61,7 +61,7 @@ func (l *Local) prepare(ctx context.Context, ref Ref, in Input) (launchPlan, err
 	if plan.User, err = user(ref.Spec); err != nil {
 		return plan, err
 	}
-	folder := child.Folder{Path: filepath.Join(l.Dir, ref.ID), Below: l.DataDir, Home: ref.Spec.Confine}
+	folder := subprocess.Folder{Path: filepath.Join(l.Dir, ref.ID), Below: l.DataDir, Home: ref.Spec.Confine}
 	if plan.Home, err = folder.Open(plan.User); err != nil {
 		return plan, err
 	}
@@ -102,7 +102,7 @@ func (l *Local) prepare(ctx context.Context, ref Ref, in Input) (launchPlan, err
 
 // confine sets what the command of a plan sees on this node.
 func (l *Local) confine(plan *launchPlan) {
-	c := &child.Confinement{Hidden: l.Hidden(), Own: plan.Home.All}
+	c := &subprocess.Confinement{Hidden: l.Hidden(), Own: plan.Home.All}
 	plan.Confined = c
 	if l.Frozen != nil {
 		c.Frozen = l.Frozen()

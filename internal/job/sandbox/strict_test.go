@@ -13,7 +13,7 @@ import (
 
 // TestStrictSandbox: the command and the data directory are in the home folder, and the command loads a package from there.
 func TestStrictSandbox(t *testing.T) {
-	if err := child.CanConfine(); err != nil {
+	if err := subprocess.CanConfine(); err != nil {
 		t.Skip(err)
 	}
 	dir := isolationtest.Dir(t)
@@ -57,7 +57,7 @@ func TestStrictSandbox(t *testing.T) {
 
 func TestStrictCheckoutWithGitInTheHomeFolder(t *testing.T) {
 	r := newCheckoutRig(t)
-	git, _ := mirror.FindGit()
+	git, _ := gitmirror.FindGit()
 	home := isolationtest.Dir(t)
 	isolationtest.Write(t, home, map[string]string{"bin/git": "-> ../opt/git", "opt/git": "#!/bin/sh\nexec " + git + ` "$@"`, "key": "key"})
 	t.Setenv("HOME", home)

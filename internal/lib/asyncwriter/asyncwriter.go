@@ -1,8 +1,8 @@
-// Package lines writes to outputs that may have stopped taking anything: a pipe without a
+// Package asyncwriter writes to outputs that may have stopped taking anything: a pipe without a
 // reader, a terminal that was stopped with Ctrl-S, a disk that hangs. A program that writes
 // there directly blocks, and a node that blocks in its log keeps its seats and works on
 // none.
-package lines
+package asyncwriter
 
 import (
 	"bytes"

@@ -1,4 +1,4 @@
-package lines_test
+package asyncwriter_test
 
 import (
 	"errors"
@@ -57,7 +57,7 @@ func report(to io.Writer, lost int) error {
 // While somebody reads, a line is there when Write returns, and they are in order.
 func TestLinesAreOutAtOnce(t *testing.T) {
 	p := &pipe{}
-	w := lines.New(p, report)
+	w := asyncwriter.New(p, report)
 	defer w.Close()
 	for i := range 100 {
 		fmt.Fprintln(w, i)
@@ -74,7 +74,7 @@ func TestLinesBlockNobody(t *testing.T) {
 		p, began := &pipe{}, time.Now()
 		stop := make(chan struct{})
 		p.set(stop, nil)
-		w := lines.New(p, report)
+		w := asyncwriter.New(p, report)
 		text := strings.Repeat("x", 1<<10-1) + "\n"
 		for range 3000 {
 			_, _ = io.WriteString(w, text)
@@ -99,7 +99,7 @@ func TestLinesBlockNobody(t *testing.T) {
 // A full disk takes nothing for a while: what it did not take is counted.
 func TestLinesOverAFullDisk(t *testing.T) {
 	p := &pipe{}
-	w := lines.New(p, report)
+	w := asyncwriter.New(p, report)
 	defer w.Close()
 	p.set(nil, errors.New("no space left on device"))
 	fmt.Fprintln(w, "one")
@@ -117,7 +117,7 @@ func TestLinesClose(t *testing.T) {
 		for _, read := range []bool{true, false} {
 			p, stop := &pipe{}, make(chan struct{})
 			p.set(stop, nil)
-			w := lines.New(p, report)
+			w := asyncwriter.New(p, report)
 			fmt.Fprintln(w, "last")
 			if read {
 				time.AfterFunc(500*time.Millisecond, func() { close(stop) })

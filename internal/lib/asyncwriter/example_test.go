@@ -1,4 +1,4 @@
-package lines_test
+package asyncwriter_test
 
 import (
 	"fmt"
@@ -12,7 +12,7 @@ import (
 // A log that is written through lines never blocks the program, even if its reader
 // has stopped reading.
 func Example() {
-	w := lines.New(os.Stdout, func(to io.Writer, lost int) error {
+	w := asyncwriter.New(os.Stdout, func(to io.Writer, lost int) error {
 		_, err := fmt.Fprintf(to, "%d lines were lost\n", lost)
 		return err
 	})

@@ -1,4 +1,4 @@
-package inbound
+package bodylimit
 
 const (
 	MaxHeader     = maxHeader

@@ -1,6 +1,6 @@
-// Package inbound bounds what the body of a request costs before it is understood. The size of a body says little about
+// Package bodylimit bounds what the body of a request costs before it is understood. The size of a body says little about
 // that: decoders of forms and of JSON can take many times as much memory.
-package inbound
+package bodylimit
 
 import (
 	"bytes"

@@ -1,4 +1,4 @@
-package inbound_test
+package bodylimit_test
 
 import (
 	"bytes"
@@ -21,7 +21,7 @@ func file(name, content string) string {
 
 // contents reads a form to its end, or to its first error.
 func contents(body io.Reader) (all []string, _ error) {
-	for form := inbound.NewForm(body, "b"); ; {
+	for form := bodylimit.NewForm(body, "b"); ; {
 		part, err := form.Next()
 		if err == io.EOF { //nolint:errorlint // a wrapped EOF is a form that was cut off
 			return all, nil
@@ -48,11 +48,11 @@ func TestALongHeaderIsNotRead(t *testing.T) {
 	} {
 		body := strings.NewReader(form)
 		_, err := contents(body)
-		if read := len(form) - body.Len(); !errors.Is(err, inbound.ErrLongHeader) || errors.Is(err, inbound.ErrBrokenForm) || read > 2*inbound.MaxHeader {
+		if read := len(form) - body.Len(); !errors.Is(err, bodylimit.ErrLongHeader) || errors.Is(err, bodylimit.ErrBrokenForm) || read > 2*bodylimit.MaxHeader {
 			t.Errorf("%s: got %v after %d bytes", name, err, read)
 		}
 	}
-	got, err := contents(strings.NewReader(strings.Repeat(file(long[:inbound.MaxHeader-100], long), 3) + end))
+	got, err := contents(strings.NewReader(strings.Repeat(file(long[:bodylimit.MaxHeader-100], long), 3) + end))
 	if err != nil || !slices.Equal(got, []string{long, long, long}) {
 		t.Errorf("headers within the limit: %d files, %v", len(got), err)
 	}
@@ -62,7 +62,7 @@ func TestAFormThatIsCutOffIsBroken(t *testing.T) {
 	whole := file("a", "one") + file("b", "two") + "--b--"
 	for _, reader := range []func(io.Reader) io.Reader{iotest.DataErrReader, iotest.OneByteReader} {
 		for n := range len(whole) {
-			if got, err := contents(reader(strings.NewReader(whole[:n]))); !errors.Is(err, inbound.ErrBrokenForm) {
+			if got, err := contents(reader(strings.NewReader(whole[:n]))); !errors.Is(err, bodylimit.ErrBrokenForm) {
 				t.Errorf("%q: got %q, %v", whole[:n], got, err)
 			}
 		}
@@ -75,7 +75,7 @@ func TestAFormThatIsCutOffIsBroken(t *testing.T) {
 }
 
 func TestAMalformedHeaderIsNotTheEndOfAForm(t *testing.T) {
-	if got, err := contents(strings.NewReader(file("a", "one") + "--b\r\nno colon\r\n\r\ntwo\r\n" + end)); !errors.Is(err, inbound.ErrBrokenForm) {
+	if got, err := contents(strings.NewReader(file("a", "one") + "--b\r\nno colon\r\n\r\ntwo\r\n" + end)); !errors.Is(err, bodylimit.ErrBrokenForm) {
 		t.Errorf("got %q, %v", got, err)
 	}
 }
@@ -87,7 +87,7 @@ func FuzzForm(f *testing.F) {
 	f.Fuzz(func(t *testing.T, body []byte) {
 		got, err := contents(bytes.NewReader(body))
 		if err != nil {
-			if !errors.Is(err, inbound.ErrBrokenForm) && !errors.Is(err, inbound.ErrLongHeader) {
+			if !errors.Is(err, bodylimit.ErrBrokenForm) && !errors.Is(err, bodylimit.ErrLongHeader) {
 				t.Fatalf("the error is %v", err)
 			}
 			return

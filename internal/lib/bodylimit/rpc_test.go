@@ -1,4 +1,4 @@
-package inbound_test
+package bodylimit_test
 
 import (
 	"strings"
@@ -14,13 +14,13 @@ func TestWeighRPC(t *testing.T) {
 		{ping, ""},
 		{"", ""},
 		{`{"text":"` + strings.Repeat(`[{,:`, 1<<20) + `"}`, ""},
-		{batch(inbound.MaxBatch), ""},
-		{batch(inbound.MaxBatch + 1), "at most 16 messages"},
-		{batch(inbound.MaxBatch+1) + "x", "at most 16 messages"},
+		{batch(bodylimit.MaxBatch), ""},
+		{batch(bodylimit.MaxBatch + 1), "at most 16 messages"},
+		{batch(bodylimit.MaxBatch+1) + "x", "at most 16 messages"},
 		{`{"a":[` + strings.Repeat(`{"":0},`, 1000) + `0]}`, "too many JSON values"},
 		{`{"a":` + strings.Repeat(`[`, 5000), "too many JSON values"},
 	} {
-		_, err := inbound.WeighRPC([]byte(c.body))
+		_, err := bodylimit.WeighRPC([]byte(c.body))
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%.60s: got %v, want %q", c.body, err, c.want)
 		}
@@ -29,7 +29,7 @@ func TestWeighRPC(t *testing.T) {
 
 func TestALongTextWeighsAsMuchAsItsCopies(t *testing.T) {
 	body := []byte(`{"method":"` + strings.Repeat("<", 1<<16) + `"}`)
-	if got, err := inbound.WeighRPC(body); err != nil || got <= inbound.Light {
+	if got, err := bodylimit.WeighRPC(body); err != nil || got <= bodylimit.Light {
 		t.Errorf("got %d, %v", got, err)
 	}
 }

@@ -1,4 +1,4 @@
-package inbound
+package bodylimit
 
 // Weights of a request, in bytes.
 const (

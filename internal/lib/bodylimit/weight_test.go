@@ -1,4 +1,4 @@
-package inbound_test
+package bodylimit_test
 
 import (
 	"bytes"
@@ -9,7 +9,7 @@ import (
 )
 
 func TestBlanksWeighNothing(t *testing.T) {
-	if got, want := inbound.Weight([]byte("[ { },\n{\t} ]")), inbound.Weight([]byte("[{},{}]")); got != want {
+	if got, want := bodylimit.Weight([]byte("[ { },\n{\t} ]")), bodylimit.Weight([]byte("[{},{}]")); got != want {
 		t.Errorf("got %d, want %d", got, want)
 	}
 }
@@ -22,23 +22,23 @@ func FuzzWeight(f *testing.F) {
 		switch v := v.(type) {
 		case []any:
 			for _, item := range v {
-				n += inbound.WeightOfValue + least(item)
+				n += bodylimit.WeightOfValue + least(item)
 			}
 		case map[string]any:
 			for _, item := range v {
-				n += 2*inbound.WeightOfValue + least(item)
+				n += 2*bodylimit.WeightOfValue + least(item)
 			}
-			n += min(len(v), 1) * inbound.WeightOfMap
+			n += min(len(v), 1) * bodylimit.WeightOfMap
 		}
 		return n
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		var v any
-		if got := inbound.Weight(text); json.NewDecoder(bytes.NewReader(text)).Decode(&v) == nil && got < least(v) {
+		if got := bodylimit.Weight(text); json.NewDecoder(bytes.NewReader(text)).Decode(&v) == nil && got < least(v) {
 			t.Errorf("got %d, want at least %d", got, least(v))
 		}
 		quoted, _ := json.Marshal(string(text))
-		if got := inbound.Weight(quoted); got != 0 {
+		if got := bodylimit.Weight(quoted); got != 0 {
 			t.Errorf("as a string it weighs %d", got)
 		}
 	})

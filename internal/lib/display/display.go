@@ -1,6 +1,6 @@
-// Package plain helps the program to speak to people. It makes text from outside safe to
+// Package display helps the program to speak to people. It makes text from outside safe to
 // show, shortens the errors of libraries, and has small pieces of sentences.
-package plain
+package display
 
 import (
 	"errors"

@@ -1,4 +1,4 @@
-package plain_test
+package display_test
 
 import (
 	"encoding/json"
@@ -8,6 +8,6 @@ import (
 )
 
 func ExampleJSONWriter() {
-	json.NewEncoder(plain.JSONWriter(os.Stdout)).Encode("café\u202e")
+	json.NewEncoder(display.JSONWriter(os.Stdout)).Encode("café\u202e")
 	// Output: "café\u202e"
 }

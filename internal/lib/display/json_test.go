@@ -1,4 +1,4 @@
-package plain_test
+package display_test
 
 import (
 	"encoding/json"
@@ -17,7 +17,7 @@ func FuzzJSONWriter(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string, split uint) {
 		raw, _ := json.Marshal(text)
 		var out strings.Builder
-		w, at := plain.JSONWriter(&out), split%uint(len(raw))
+		w, at := display.JSONWriter(&out), split%uint(len(raw))
 		w.Write(raw[:at])
 		w.Write(raw[at:])
 		var got string

@@ -18,7 +18,7 @@ func TestJavaGetsTheProxyAndKeepsTheRolesOptions(t *testing.T) {
 		"=true -Xmx1g -Da='b c'": {"JAVA_TOOL_OPTIONS=-Xmx2g", "JAVA_TOOL_OPTIONS=-Xmx1g -Da='b c'"},
 	} {
 		p, _ := egress.New([]string{"localhost:3128"}, nil, nil)
-		program := child.Program{Env: env}
+		program := subprocess.Program{Env: env}
 		p.Connect(t.Context(), &program)
 
 		got := program.Env[len(program.Env)-1]

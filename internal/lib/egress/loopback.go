@@ -14,7 +14,7 @@ const ownLoopback = "localhost,127.0.0.1,::1"
 
 // BypassLoopback lets a program reach the servers that it starts itself, unless that would keep it from a listed host. Java
 // does so in any case. Call it before Connect.
-func (p *Proxy) BypassLoopback(program *child.Program) {
+func (p *Proxy) BypassLoopback(program *subprocess.Program) {
 	direct := ownLoopback
 	if slices.ContainsFunc(p.allowed, onlyThroughProxy) {
 		direct = ""

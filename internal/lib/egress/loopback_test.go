@@ -34,7 +34,7 @@ func TestLoopbackIsBypassedUnlessAListedHostNeedsTheProxy(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		program := child.Program{Env: strings.Fields(c.env)}
+		program := subprocess.Program{Env: strings.Fields(c.env)}
 		p.BypassLoopback(&program)
 		p.Connect(t.Context(), &program)
 

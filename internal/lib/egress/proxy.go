@@ -75,10 +75,10 @@ func (p *Proxy) Address() netip.AddrPort {
 // also if ctx ends before.
 //
 // Many clients never send a request for localhost to a proxy, so each listed local port also gets a listener.
-func (p *Proxy) Connect(ctx context.Context, program *child.Program) {
+func (p *Proxy) Connect(ctx context.Context, program *subprocess.Program) {
 	local := slices.DeleteFunc(p.allowed.LocalPorts(), func(at netip.AddrPort) bool { return at.Port() < firstUnprivileged })
 	at := p.Address()
-	program.Network = &child.Network{
+	program.Network = &subprocess.Network{
 		Listen: append([]netip.AddrPort{at}, local...),
 		Serve: func(stop <-chan struct{}, listeners []net.Listener) {
 			p.serve(context.WithoutCancel(ctx), stop, listeners)

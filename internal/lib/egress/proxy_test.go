@@ -156,7 +156,7 @@ func withRig(t *testing.T, nodeProxy string, test func(*testing.T, *rig)) {
 			t.Fatal(err)
 		}
 		p.Surround(r.resolve, r.dial, "192.0.2.7")
-		var program child.Program
+		var program subprocess.Program
 		p.Connect(t.Context(), &program)
 		var listeners []net.Listener
 		for _, at := range program.Network.Listen {
@@ -344,7 +344,7 @@ func TestConnectionsAreBounded(t *testing.T) {
 
 func TestVariablesNameTheProxy(t *testing.T) {
 	p, _ := egress.New([]string{"localhost:3128", "localhost:80"}, nil, nil)
-	program := child.Program{Env: []string{"HTTPS_PROXY=http://elsewhere", "no_proxy=localhost"}}
+	program := subprocess.Program{Env: []string{"HTTPS_PROXY=http://elsewhere", "no_proxy=localhost"}}
 	p.Connect(t.Context(), &program)
 	env := (&exec.Cmd{Env: program.Env}).Environ()
 	for _, want := range []string{"HTTPS_PROXY=http://127.0.0.1:3129", "all_proxy=http://127.0.0.1:3129", "NO_PROXY=", "no_proxy=localhost"} {
@@ -360,7 +360,7 @@ func TestVariablesNameTheProxy(t *testing.T) {
 func TestRefusalsAreBoundedAndHideSecrets(t *testing.T) {
 	var got []string
 	r := egress.Refusals{
-		Hide:   child.Hide{strings.NewReplacer("hunter2", "[secret]").Replace},
+		Hide:   subprocess.Hide{strings.NewReplacer("hunter2", "[secret]").Replace},
 		Report: func(target, why string) { got = append(got, target+" "+why) },
 	}
 	r.Add(strings.Repeat("x", 1000), "no")

@@ -15,7 +15,7 @@ const (
 
 // Refusals reports each refused target of one turn or launch once, and no more than maxRefusals of them.
 type Refusals struct {
-	Hide   child.Hide // a program can put a secret into a host's name
+	Hide   subprocess.Hide // a program can put a secret into a host's name
 	Report func(target, why string)
 
 	mu   sync.Mutex

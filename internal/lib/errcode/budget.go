@@ -1,4 +1,4 @@
-package refusal
+package errcode
 
 // Codes of calls that a company's limits refuse.
 const (

@@ -1,4 +1,4 @@
-package refusal
+package errcode
 
 // Code is the reason for a refusal. Its meaning never changes.
 type Code string

@@ -1,6 +1,6 @@
-// Package refusal defines the error of an act that was refused: a code for programs, and a sentence
+// Package errcode defines the error of an act that was refused: a code for programs, and a sentence
 // that says what happened and what to do. A refused act has changed nothing.
-package refusal
+package errcode
 
 import (
 	"errors"

@@ -1,4 +1,4 @@
-package refusal_test
+package errcode_test
 
 import (
 	"fmt"
@@ -8,9 +8,9 @@ import (
 
 // Programs go by the code, people read the sentence.
 func Example() {
-	err := fmt.Errorf("move: %w", refusal.New(refusal.UnknownNode, "no node has the id %s: see tenure node ls", "node-9"))
-	if refusal.Is(err, refusal.UnknownNode) {
-		fmt.Println(refusal.Of(err).Code)
+	err := fmt.Errorf("move: %w", errcode.New(errcode.UnknownNode, "no node has the id %s: see tenure node ls", "node-9"))
+	if errcode.Is(err, errcode.UnknownNode) {
+		fmt.Println(errcode.Of(err).Code)
 	}
 	fmt.Println(err)
 	// Output:

@@ -1,4 +1,4 @@
-package refusal
+package errcode
 
 // Codes about the servers of the event log.
 const (

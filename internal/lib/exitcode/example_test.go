@@ -1,4 +1,4 @@
-package exit_test
+package exitcode_test
 
 import (
 	"errors"
@@ -9,9 +9,9 @@ import (
 
 // The error that ends the program decides its exit code.
 func Example() {
-	fmt.Println(exit.CodeOf(nil))
-	fmt.Println(exit.CodeOf(errors.New("the node did not answer")))
-	fmt.Println(exit.CodeOf(exit.Usagef("expected one seat handle, got %d", 2)))
+	fmt.Println(exitcode.CodeOf(nil))
+	fmt.Println(exitcode.CodeOf(errors.New("the node did not answer")))
+	fmt.Println(exitcode.CodeOf(exitcode.Usagef("expected one seat handle, got %d", 2)))
 	// Output:
 	// 0
 	// 1

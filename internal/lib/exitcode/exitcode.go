@@ -1,6 +1,6 @@
-// Package exit has the codes that the program ends with, and the error that carries
+// Package exitcode has the codes that the program ends with, and the error that carries
 // one. An error without a code of its own means that the program failed.
-package exit
+package exitcode
 
 import (
 	"errors"

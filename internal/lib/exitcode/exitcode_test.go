@@ -1,4 +1,4 @@
-package exit_test
+package exitcode_test
 
 import (
 	"errors"
@@ -11,11 +11,11 @@ import (
 // TestExitCode proves that the code of a wrapped Error is found.
 func TestExitCode(t *testing.T) {
 	for want, err := range map[int]error{
-		exit.Fine:   nil,
-		exit.Failed: errors.New("x"),
-		exit.Wedged: fmt.Errorf("stop: %w", &exit.Error{Code: exit.Wedged, Err: errors.New("x")}),
+		exitcode.Fine:   nil,
+		exitcode.Failed: errors.New("x"),
+		exitcode.Wedged: fmt.Errorf("stop: %w", &exitcode.Error{Code: exitcode.Wedged, Err: errors.New("x")}),
 	} {
-		if got := exit.CodeOf(err); got != want {
+		if got := exitcode.CodeOf(err); got != want {
 			t.Errorf("%v: got %d, want %d", err, got, want)
 		}
 	}

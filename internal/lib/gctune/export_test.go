@@ -1,4 +1,4 @@
-package heaproom
+package gctune
 
 import "time"
 

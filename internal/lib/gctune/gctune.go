@@ -1,9 +1,9 @@
-// Package heaproom lets a busy process collect its garbage less often.
+// Package gctune lets a busy process collect its garbage less often.
 //
 // Go collects when the heap has doubled. A node's live heap is small and a turn leaves much garbage, so a busy node would
 // collect several times a second. Run gives it a fixed amount of further room. A quiet process gets none, and so needs no
 // more memory than without it.
-package heaproom
+package gctune
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package heaproom_test
+package gctune_test
 
 import (
 	"context"
@@ -32,7 +32,7 @@ func TestOnlyABusyProcessWithMemoryToSpareGetsRoom(t *testing.T) {
 		"an unknown limit":     {64 * mb, time.Second, 0, 100},
 		"nothing was measured": {0, time.Second, math.MaxInt64, 100},
 	} {
-		if got := heaproom.Percent(c.scanned, 100*mb, c.took, c.limit); got != c.want {
+		if got := gctune.Percent(c.scanned, 100*mb, c.took, c.limit); got != c.want {
 			t.Errorf("%s: GOGC is %d, want %d", name, got, c.want)
 		}
 	}
@@ -56,12 +56,12 @@ func TestRoomComesWithGarbageAndYieldsToGOMEMLIMIT(t *testing.T) {
 	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
 	defer stop()
 	var running sync.WaitGroup
-	running.Go(func() { heaproom.Run(ctx, math.MaxInt64) })
+	running.Go(func() { gctune.Run(ctx, math.MaxInt64) })
 	litterUntil := func(what string, raised bool) {
 		t.Helper()
-		for (heaproom.GOGC() > defaultPercent) != raised {
+		for (gctune.GOGC() > defaultPercent) != raised {
 			if ctx.Err() != nil {
-				t.Fatalf("%s: GOGC stays at %d", what, heaproom.GOGC())
+				t.Fatalf("%s: GOGC stays at %d", what, gctune.GOGC())
 			}
 			garbage = make([]byte, mb)
 		}
@@ -75,7 +75,7 @@ func TestRoomComesWithGarbageAndYieldsToGOMEMLIMIT(t *testing.T) {
 
 	stop()
 	running.Wait()
-	if left := heaproom.GOGC(); left != defaultPercent {
+	if left := gctune.GOGC(); left != defaultPercent {
 		t.Errorf("GOGC is left at %d", left)
 	}
 }
@@ -90,7 +90,7 @@ func TestSomebodyElsesGOGCIsLeftAlone(t *testing.T) {
 			set(t)
 			ctx, stop := context.WithTimeout(t.Context(), time.Minute)
 			defer stop()
-			heaproom.Run(ctx, math.MaxInt64)
+			gctune.Run(ctx, math.MaxInt64)
 			if ctx.Err() != nil {
 				t.Error("Run did not return at once")
 			}

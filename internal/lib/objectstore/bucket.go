@@ -1,4 +1,4 @@
-package objects
+package objectstore
 
 import (
 	"cmp"

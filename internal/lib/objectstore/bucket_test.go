@@ -1,4 +1,4 @@
-package objects_test
+package objectstore_test
 
 import (
 	"crypto/rand"
@@ -18,24 +18,24 @@ import (
 
 // TestRealBucket needs an S3 server on which it may make buckets; `make interop` starts one.
 func TestRealBucket(t *testing.T) {
-	s3 := objects.S3{URL: os.Getenv("TENURE_TEST_S3_URL"), CredentialsFile: os.Getenv("TENURE_TEST_S3_CREDENTIALS_FILE")}
+	s3 := objectstore.S3{URL: os.Getenv("TENURE_TEST_S3_URL"), CredentialsFile: os.Getenv("TENURE_TEST_S3_CREDENTIALS_FILE")}
 	if s3.URL == "" {
 		t.Skip("set TENURE_TEST_S3_URL and TENURE_TEST_S3_CREDENTIALS_FILE")
 	}
-	client := must(objects.Client(s3))
+	client := must(objectstore.Client(s3))
 
 	for kind, locking := range map[string]bool{"plain": false, "versioned": true} {
 		t.Run(kind, func(t *testing.T) {
 			bucket := kind + "-" + strings.ToLower(rand.Text())
-			store := must(objects.New("s3://"+bucket+"/shop/", s3))
+			store := must(objectstore.New("s3://"+bucket+"/shop/", s3))
 			if _, err := store.List(t.Context(), ""); err == nil {
 				t.Error("a bucket that does not exist is listed as empty")
 			}
 			expect(t, client.MakeBucket(t.Context(), bucket, minio.MakeBucketOptions{ObjectLocking: locking}), nil)
-			expect(t, create(t, must(objects.New("s3://"+bucket, s3)), "shop-2/a", "of a neighbour"), nil)
+			expect(t, create(t, must(objectstore.New("s3://"+bucket, s3)), "shop-2/a", "of a neighbour"), nil)
 
 			contract(t, store)
-			t.Run("in parts", func(t *testing.T) { testWhole(t, store, objects.AtomicSize+1000) })
+			t.Run("in parts", func(t *testing.T) { testWhole(t, store, objectstore.AtomicSize+1000) })
 			if locking {
 				t.Run("covered", func(t *testing.T) { testCovered(t, store, client, bucket) })
 			}
@@ -44,25 +44,25 @@ func TestRealBucket(t *testing.T) {
 }
 
 // testCovered covers an object with a newer version and a delete marker, as object lock allows.
-func testCovered(t *testing.T, store objects.Store, client *minio.Client, bucket string) {
+func testCovered(t *testing.T, store objectstore.Store, client *minio.Client, bucket string) {
 	expect(t, create(t, store, "covered", "900"), nil)
 	must(client.PutObject(t.Context(), bucket, "shop/covered", strings.NewReader("9"), 1, minio.PutObjectOptions{SendContentMd5: true}))
 	expect(t, client.RemoveObject(t.Context(), bucket, "shop/covered", minio.RemoveObjectOptions{}), nil)
 
 	expectText(t, store, "covered", "900")
-	expectList(t, store, "covered", objects.Object{Name: "covered", Size: 3})
-	expect(t, create(t, store, "covered", "1"), objects.ErrExists)
+	expectList(t, store, "covered", objectstore.Object{Name: "covered", Size: 3})
+	expect(t, create(t, store, "covered", "1"), objectstore.ErrExists)
 	expect(t, store.Delete(t.Context(), "covered"), nil)
 	expectAbsent(t, store, "covered")
 }
 
 // scripted returns a bucket whose server answers as serve does, and its file of credentials.
-func scripted(t *testing.T, serve http.HandlerFunc) (_ objects.Store, keys string) {
+func scripted(t *testing.T, serve http.HandlerFunc) (_ objectstore.Store, keys string) {
 	server := httptest.NewServer(serve)
 	t.Cleanup(server.Close)
 	keys = filepath.Join(t.TempDir(), "s3.keys")
 	os.WriteFile(keys, []byte("AWS_ACCESS_KEY_ID=first\nAWS_SECRET_ACCESS_KEY=secret\n"), 0o600)
-	return must(objects.New("s3://evidence", objects.S3{URL: server.URL + "/", CredentialsFile: keys})), keys
+	return must(objectstore.New("s3://evidence", objectstore.S3{URL: server.URL + "/", CredentialsFile: keys})), keys
 }
 
 func TestServerMustHonourTheCondition(t *testing.T) {
@@ -72,7 +72,7 @@ func TestServerMustHonourTheCondition(t *testing.T) {
 				w.WriteHeader(http.StatusPreconditionFailed)
 			}
 		})
-		if err := objects.CheckCreateOnly(t.Context(), store); (err == nil) != honours {
+		if err := objectstore.CheckCreateOnly(t.Context(), store); (err == nil) != honours {
 			t.Errorf("the server honours it: %t; got %v", honours, err)
 		}
 	}
@@ -93,8 +93,8 @@ func TestBucketReadsTheOldestVersion(t *testing.T) {
 		io.WriteString(w, r.URL.Query().Get("versionId"))
 	})
 	expectText(t, store, "a", "first")
-	expectList(t, store, "", objects.Object{Name: "a", Size: 5})
-	expect(t, create(t, store, "a", "third"), objects.ErrExists)
+	expectList(t, store, "", objectstore.Object{Name: "a", Size: 5})
+	expect(t, create(t, store, "a", "third"), objectstore.ErrExists)
 }
 
 func TestServerWithoutVersionsAndReplacedKeys(t *testing.T) {
@@ -115,7 +115,7 @@ func TestServerWithoutVersionsAndReplacedKeys(t *testing.T) {
 	}
 
 	os.WriteFile(keys, []byte("AWS_ACCESS_KEY_ID=second\nAWS_SECRET_ACCESS_KEY=secret\n"), 0o600)
-	expectList(t, store, "", objects.Object{Name: "a", Size: 1})
+	expectList(t, store, "", objectstore.Object{Name: "a", Size: 1})
 }
 
 var credentialFiles = map[string]string{
@@ -132,7 +132,7 @@ var credentialFiles = map[string]string{
 
 func TestCredentials(t *testing.T) {
 	for text, want := range credentialFiles {
-		keys, err := objects.ParseCredentials(text)
+		keys, err := objectstore.ParseCredentials(text)
 		if got := fmt.Sprintln(keys.AccessKeyID, keys.SecretAccessKey, keys.SessionToken, err); !strings.Contains(got, want) {
 			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
@@ -145,7 +145,7 @@ func FuzzCredentials(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		keys, err := objects.ParseCredentials(text)
+		keys, err := objectstore.ParseCredentials(text)
 		if whole := keys.AccessKeyID != "" && keys.SecretAccessKey != ""; whole != (err == nil) {
 			t.Errorf("got %+v and %v", keys, err)
 		}
@@ -157,11 +157,11 @@ func FuzzLocation(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		at, err := objects.ParseLocation(text)
+		at, err := objectstore.ParseLocation(text)
 		if err != nil || at.Bucket == "" {
 			return
 		}
-		if again, err := objects.ParseLocation("s3://" + at.Bucket + "/" + at.Path); again != at || !at.Overlaps(again) {
+		if again, err := objectstore.ParseLocation("s3://" + at.Bucket + "/" + at.Path); again != at || !at.Overlaps(again) {
 			t.Errorf("%+v became %+v, %v", at, again, err)
 		}
 	})

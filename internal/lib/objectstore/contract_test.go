@@ -1,4 +1,4 @@
-package objects_test
+package objectstore_test
 
 import (
 	"bytes"
@@ -33,11 +33,11 @@ func expect(t *testing.T, got, want error) {
 	}
 }
 
-func create(t *testing.T, store objects.Store, name, text string) error {
+func create(t *testing.T, store objectstore.Store, name, text string) error {
 	return store.Create(t.Context(), name, strings.NewReader(text))
 }
 
-func expectText(t *testing.T, store objects.Store, name, want string) {
+func expectText(t *testing.T, store objectstore.Store, name, want string) {
 	t.Helper()
 	content, err := store.Open(t.Context(), name)
 	expect(t, err, nil)
@@ -47,13 +47,13 @@ func expectText(t *testing.T, store objects.Store, name, want string) {
 	}
 }
 
-func expectAbsent(t *testing.T, store objects.Store, name string) {
+func expectAbsent(t *testing.T, store objectstore.Store, name string) {
 	t.Helper()
 	_, err := store.Open(t.Context(), name)
-	expect(t, err, objects.ErrNotFound)
+	expect(t, err, objectstore.ErrNotFound)
 }
 
-func expectList(t *testing.T, store objects.Store, prefix string, want ...objects.Object) {
+func expectList(t *testing.T, store objectstore.Store, prefix string, want ...objectstore.Object) {
 	t.Helper()
 	if got, err := store.List(t.Context(), prefix); err != nil || !slices.Equal(got, want) {
 		t.Errorf("under %q: got %v and %v, want %v", prefix, got, err, want)
@@ -61,14 +61,14 @@ func expectList(t *testing.T, store objects.Store, prefix string, want ...object
 }
 
 // contract tests what every store promises, on an empty one.
-func contract(t *testing.T, store objects.Store) {
+func contract(t *testing.T, store objectstore.Store) {
 	t.Run("the probe is repeatable and hidden", func(t *testing.T) {
-		expect(t, objects.CheckCreateOnly(t.Context(), store), nil)
-		expect(t, objects.CheckCreateOnly(t.Context(), store), nil)
+		expect(t, objectstore.CheckCreateOnly(t.Context(), store), nil)
+		expect(t, objectstore.CheckCreateOnly(t.Context(), store), nil)
 		expectList(t, store, "")
 	})
 	t.Run("listing and deleting", func(t *testing.T) {
-		all := []objects.Object{{Name: "a-b", Size: 0}, {Name: "a/1", Size: 1}, {Name: "a/10", Size: 2}, {Name: "b/ä +", Size: 3}}
+		all := []objectstore.Object{{Name: "a-b", Size: 0}, {Name: "a/1", Size: 1}, {Name: "a/10", Size: 2}, {Name: "b/ä +", Size: 3}}
 		for _, object := range slices.Backward(all) {
 			expect(t, create(t, store, object.Name, "xyz"[:object.Size]), nil)
 		}
@@ -93,7 +93,7 @@ func contract(t *testing.T, store objects.Store) {
 	})
 }
 
-func testRace(t *testing.T, store objects.Store) {
+func testRace(t *testing.T, store objectstore.Store) {
 	errs := make([]error, 8)
 	var writers sync.WaitGroup
 	for i := range errs {
@@ -105,11 +105,11 @@ func testRace(t *testing.T, store objects.Store) {
 	if winner < 0 || slices.Contains(errs[winner+1:], nil) {
 		t.Fatalf("got %v, want one success", errs)
 	}
-	expect(t, create(t, store, "raced", "late"), objects.ErrExists)
+	expect(t, create(t, store, "raced", "late"), objectstore.ErrExists)
 	expectText(t, store, "raced", strconv.Itoa(winner))
 }
 
-func testWhole(t *testing.T, store objects.Store, size int) {
+func testWhole(t *testing.T, store objectstore.Store, size int) {
 	name := strconv.Itoa(size)
 	data := bytes.Repeat([]byte("0123456"), size/7+1)
 	cut := io.MultiReader(bytes.NewReader(data), iotest.ErrReader(io.ErrUnexpectedEOF))
@@ -117,7 +117,7 @@ func testWhole(t *testing.T, store objects.Store, size int) {
 	expectAbsent(t, store, name)
 
 	expect(t, store.Create(t.Context(), name, bytes.NewReader(data)), nil)
-	expect(t, store.Create(t.Context(), name, bytes.NewReader(data)), objects.ErrExists)
+	expect(t, store.Create(t.Context(), name, bytes.NewReader(data)), objectstore.ErrExists)
 	expectText(t, store, name, string(data))
 }
 
@@ -126,7 +126,7 @@ func TestMemory(t *testing.T) { contract(t, new(objectstest.Memory)) }
 func TestFolder(t *testing.T) {
 	link := filepath.Join(t.TempDir(), "link")
 	expect(t, os.Symlink(t.TempDir(), link), nil)
-	store := must(objects.New(link+"/", objects.S3{}))
+	store := must(objectstore.New(link+"/", objectstore.S3{}))
 	contract(t, store)
 	if left := must(os.ReadDir(link + "/.partial")); len(left) > 0 {
 		t.Errorf("left %v", left)
@@ -138,14 +138,14 @@ func TestFolder(t *testing.T) {
 
 func TestFolderThatHasGoneIsNotEmpty(t *testing.T) {
 	dir := t.TempDir()
-	store := must(objects.New(dir, objects.S3{}))
+	store := must(objectstore.New(dir, objectstore.S3{}))
 	os.Remove(dir)
 
 	_, listErr := store.List(t.Context(), "")
 	_, openErr := store.Open(t.Context(), "a")
-	_, newErr := objects.New(dir, objects.S3{})
+	_, newErr := objectstore.New(dir, objectstore.S3{})
 	for i, err := range []error{listErr, openErr, newErr, create(t, store, "a", "x"), store.Delete(t.Context(), "a")} {
-		if err == nil || errors.Is(err, objects.ErrNotFound) {
+		if err == nil || errors.Is(err, objectstore.ErrNotFound) {
 			t.Errorf("operation %d: got %v", i, err)
 		}
 	}
@@ -158,7 +158,7 @@ func TestFolderRemovesWhatACrashLeft(t *testing.T) {
 	os.WriteFile(".partial/in-use", nil, 0o600)
 	os.Chtimes(".partial/old", time.Time{}, time.Now().Add(-48*time.Hour))
 
-	expect(t, create(t, must(objects.New(".", objects.S3{})), "a", "x"), nil)
+	expect(t, create(t, must(objectstore.New(".", objectstore.S3{})), "a", "x"), nil)
 	if left := must(os.ReadDir(".partial")); len(left) != 1 || left[0].Name() != "in-use" {
 		t.Errorf("left %v", left)
 	}

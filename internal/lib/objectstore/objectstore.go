@@ -1,8 +1,8 @@
-// Package objects stores named files outside the broker, in a folder or an S3 bucket.
+// Package objectstore stores named files outside the broker, in a folder or an S3 bucket.
 //
 // An object appears whole or not at all, and is never replaced. Stores are safe for concurrent use, also by several
 // processes.
-package objects
+package objectstore
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package objects_test
+package objectstore_test
 
 import (
 	"bytes"
@@ -34,11 +34,11 @@ type provider struct {
 	hidden int      // deleted objects that stay as old versions
 }
 
-func (p *provider) at(t *testing.T, url string) objects.Store {
+func (p *provider) at(t *testing.T, url string) objectstore.Store {
 	keys := filepath.Join(t.TempDir(), "s3.keys")
 	expect(t, os.WriteFile(keys, []byte("AWS_ACCESS_KEY_ID=id\nAWS_SECRET_ACCESS_KEY=secret\n"), 0o600), nil)
 	p.live = map[string][]byte{}
-	return must(objects.BucketOver(p, "backups", objects.S3{URL: url, CredentialsFile: keys}))
+	return must(objectstore.BucketOver(p, "backups", objectstore.S3{URL: url, CredentialsFile: keys}))
 }
 
 func (p *provider) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -115,14 +115,14 @@ func TestProvidersThatHoldBackupsAndNoArchive(t *testing.T) {
 		backblaze: {format: "s3", noCondition: true, versioning: "Enabled"},
 	} {
 		store := p.at(t, url)
-		expect(t, objects.CreateUnique(t.Context(), store, "a", strings.NewReader("xy")), nil)
-		expectList(t, store, "", objects.Object{Name: "a", Size: 2})
+		expect(t, objectstore.CreateUnique(t.Context(), store, "a", strings.NewReader("xy")), nil)
+		expectList(t, store, "", objectstore.Object{Name: "a", Size: 2})
 		expect(t, store.Delete(t.Context(), "a"), nil)
 		if len(p.live)+p.hidden > 0 {
 			t.Errorf("%s still has the backup", url)
 		}
 
-		if err := objects.CheckCreateOnly(t.Context(), store); !strings.Contains(fmt.Sprint(err), "can hold backups, but no archive") {
+		if err := objectstore.CheckCreateOnly(t.Context(), store); !strings.Contains(fmt.Sprint(err), "can hold backups, but no archive") {
 			t.Errorf("%s as an archive: got %v", url, err)
 		}
 	}
@@ -131,15 +131,15 @@ func TestProvidersThatHoldBackupsAndNoArchive(t *testing.T) {
 func TestLargeBackupAtGoogle(t *testing.T) {
 	p := &provider{format: "google"}
 	store := p.at(t, google)
-	data := bytes.Repeat([]byte("0123456"), objects.AtomicSize/7+100)
+	data := bytes.Repeat([]byte("0123456"), objectstore.AtomicSize/7+100)
 
 	cut := io.MultiReader(bytes.NewReader(data), iotest.ErrReader(io.ErrUnexpectedEOF))
-	expect(t, objects.CreateUnique(t.Context(), store, "a", cut), io.ErrUnexpectedEOF)
+	expect(t, objectstore.CreateUnique(t.Context(), store, "a", cut), io.ErrUnexpectedEOF)
 	if len(p.live)+len(p.parts) > 0 {
 		t.Fatalf("a failed upload left %d objects and %d parts", len(p.live), len(p.parts))
 	}
 
-	expect(t, objects.CreateUnique(t.Context(), store, "a", bytes.NewReader(data)), nil)
+	expect(t, objectstore.CreateUnique(t.Context(), store, "a", bytes.NewReader(data)), nil)
 	if !bytes.Equal(p.live["a"], data) || len(p.parts) != 2 {
 		t.Errorf("got %d bytes in %d parts, want %d in 2", len(p.live["a"]), len(p.parts), len(data))
 	}

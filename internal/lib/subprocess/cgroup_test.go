@@ -1,4 +1,4 @@
-package child_test
+package subprocess_test
 
 import (
 	"os"
@@ -13,8 +13,8 @@ import (
 
 // TestGroupsStayBelowTheUnit uses plain files, and the kernel's rule that a group with processes enables no controllers.
 func TestGroupsStayBelowTheUnit(t *testing.T) {
-	root, all := child.Cgroup(t.TempDir()), &fstest.MapFile{Data: []byte("cpuset cpu io memory pids\n")}
-	if _, err := child.ChooseCgroup(root, "0::/\n"); err == nil {
+	root, all := subprocess.Cgroup(t.TempDir()), &fstest.MapFile{Data: []byte("cpuset cpu io memory pids\n")}
+	if _, err := subprocess.ChooseCgroup(root, "0::/\n"); err == nil {
 		t.Error("an empty directory passes for cgroup v2")
 	}
 	if err := os.CopyFS(string(root), fstest.MapFS{
@@ -24,13 +24,13 @@ func TestGroupsStayBelowTheUnit(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	for in, want := range map[string]child.Cgroup{"/unit": "/unit", "/unit/tenure-node": "/unit", "/tenure-node": "", "/": "", "/shell": "", "/../x": ""} {
-		if got, err := child.ChooseCgroup(root, "1:cpu:/other\n0::"+in+"\n"); got != root+want || err != nil {
+	for in, want := range map[string]subprocess.Cgroup{"/unit": "/unit", "/unit/tenure-node": "/unit", "/tenure-node": "", "/": "", "/shell": "", "/../x": ""} {
+		if got, err := subprocess.ChooseCgroup(root, "1:cpu:/other\n0::"+in+"\n"); got != root+want || err != nil {
 			t.Errorf("in %s: got %s, %v; want %s", in, got, err, root+want)
 		}
 	}
 	var writes []string
-	got, err := child.PrepareCgroup(root+"/unit", func(g child.Cgroup, name, value string) error {
+	got, err := subprocess.PrepareCgroup(root+"/unit", func(g subprocess.Cgroup, name, value string) error {
 		if name == "cgroup.subtree_control" && len(writes) < 2 {
 			return syscall.EBUSY
 		}

@@ -1,4 +1,4 @@
-package child_test
+package subprocess_test
 
 import (
 	"errors"
@@ -18,7 +18,7 @@ func TestCIKeepsProgramsApart(t *testing.T) {
 		return
 	}
 	const or = "or leave out what needs it, and say why: make ci NO_CONFINE='reason'"
-	if err := errors.Join(child.CanConfine(), child.CanIsolateNetwork()); err != nil {
+	if err := errors.Join(subprocess.CanConfine(), subprocess.CanIsolateNetwork()); err != nil {
 		t.Errorf("%v; %s", err, or)
 	}
 	if os.Geteuid() != 0 {
@@ -29,7 +29,7 @@ func TestCIKeepsProgramsApart(t *testing.T) {
 // TestConfinedProgramCannotMoveWhatIsHidden: a program that can change a folder far above a hidden one cannot
 // put that elsewhere, where its next turn would see it.
 func TestConfinedProgramCannotMoveWhatIsHidden(t *testing.T) {
-	if err := child.CanConfine(); err != nil {
+	if err := subprocess.CanConfine(); err != nil {
 		t.Skip(err)
 	}
 	top := isolationtest.Dir(t)
@@ -41,7 +41,7 @@ func TestConfinedProgramCannotMoveWhatIsHidden(t *testing.T) {
 	if err := os.WriteFile(token, []byte("secret"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	path, args, err := child.Wrap(child.Confinement{Own: []string{top}, Hidden: []string{token, data}}, "/bin/sh",
+	path, args, err := subprocess.Wrap(subprocess.Confinement{Own: []string{top}, Hidden: []string{token, data}}, "/bin/sh",
 		"sh", "-c", `cd "$0" && touch mine; mv node elsewhere; ls node/data; cat */data/token`, top)
 	if err != nil {
 		t.Fatal(err)

@@ -1,6 +1,6 @@
 //go:build !tenure_portable
 
-package child
+package subprocess
 
 import (
 	"errors"

@@ -1,6 +1,6 @@
 //go:build darwin || tenure_portable
 
-package child
+package subprocess
 
 import (
 	"os"

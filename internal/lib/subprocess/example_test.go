@@ -1,4 +1,4 @@
-package child_test
+package subprocess_test
 
 import (
 	"context"
@@ -10,10 +10,10 @@ import (
 // A program is started for a seat. When End returns nil, the program is gone, and so
 // is everything that it started.
 func Example() {
-	child.KeepIfAsked() // first in main
+	subprocess.KeepIfAsked() // first in main
 
 	ctx := context.Background()
-	program, err := child.Program{Command: []string{"python3", "agent.py"}, Of: "writer", Epoch: 1}.Start()
+	program, err := subprocess.Program{Command: []string{"python3", "agent.py"}, Of: "writer", Epoch: 1}.Start()
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -22,7 +22,7 @@ func Example() {
 	for line := range program.Lines {
 		fmt.Printf("it says %s\n", line)
 	}
-	if err := program.End(ctx, child.Farewell{Polite: true}); err != nil {
+	if err := program.End(ctx, subprocess.Farewell{Polite: true}); err != nil {
 		fmt.Println("another node must not run the seat yet:", err)
 	}
 }

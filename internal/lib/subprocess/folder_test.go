@@ -1,4 +1,4 @@
-package child_test
+package subprocess_test
 
 import (
 	"os"
@@ -35,7 +35,7 @@ func TestEmpty(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	folder := child.Folder{Path: dir, Tmp: "tmp-servers"}
+	folder := subprocess.Folder{Path: dir, Tmp: "tmp-servers"}
 	first := folder.Empty()
 	if again := folder.Empty(); len(first) != 2 || len(again) != 4 || !slices.Contains(again, first[0]) || !slices.Contains(again, first[1]) {
 		t.Errorf("it is to remove %q and then %q, want all of the first, too", first, again)

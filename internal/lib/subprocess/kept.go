@@ -1,4 +1,4 @@
-package child
+package subprocess
 
 // Expect says that the program is meant to run between turns: until End returns, Started.Ended passes over it.
 func (c *Child) Expect() { c.run.expected.Store(true) }

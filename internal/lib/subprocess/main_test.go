@@ -1,4 +1,4 @@
-package child_test
+package subprocess_test
 
 import (
 	"testing"
@@ -7,6 +7,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	child.KeepIfAsked()
+	subprocess.KeepIfAsked()
 	m.Run()
 }

@@ -1,4 +1,4 @@
-package child_test
+package subprocess_test
 
 import (
 	"testing"
@@ -19,11 +19,11 @@ func TestMemoryIsTheLowestLimit(t *testing.T) {
 		"": 1000, "0::/\n": 1000, "0::/a/b/tenure-node\n": 300, "0::/big\n": 1000, "0::/../..\n": 1000,
 		"5:cpu:/a\n": 1000, "5:cpu:/a\n4:memory:/docker/1f\n": 200, "nonsense": 1000,
 	} {
-		if got := child.MemoryWithin(1000, groups, membership); got != want {
+		if got := subprocess.MemoryWithin(1000, groups, membership); got != want {
 			t.Errorf("%q: got %d, want %d", membership, got, want)
 		}
 	}
-	if bytes, known := child.Memory(); !known || bytes < 1<<20 {
+	if bytes, known := subprocess.Memory(); !known || bytes < 1<<20 {
 		t.Errorf("this machine has %d bytes (known: %v)", bytes, known)
 	}
 }

@@ -1,4 +1,4 @@
-package child_test
+package subprocess_test
 
 import (
 	"bufio"
@@ -17,7 +17,7 @@ import (
 // confinable returns a folder with these files, see isolationtest.Write.
 func confinable(t *testing.T, files map[string]string) string {
 	t.Helper()
-	if err := child.CanConfine(); err != nil {
+	if err := subprocess.CanConfine(); err != nil {
 		t.Skip(err)
 	}
 	dir := isolationtest.Dir(t)
@@ -26,9 +26,9 @@ func confinable(t *testing.T, files map[string]string) string {
 }
 
 // confined returns the command that runs a script in dir.
-func confined(t *testing.T, c child.Confinement, user *child.User, dir, script string) *exec.Cmd {
+func confined(t *testing.T, c subprocess.Confinement, user *subprocess.User, dir, script string) *exec.Cmd {
 	t.Helper()
-	path, args, err := child.WrapFor(c, "/bin/sh", []string{"sh", "-c", `cd "$0" || exit; exec 2>/dev/null; ` + script + "; true", dir}, user)
+	path, args, err := subprocess.WrapFor(c, "/bin/sh", []string{"sh", "-c", `cd "$0" || exit; exec 2>/dev/null; ` + script + "; true", dir}, user)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +56,7 @@ func TestReadOnlyFilesStayAsTheyAre(t *testing.T) {
 			dir := confinable(t, map[string]string{
 				"conf/real/company": "kept", "company": "-> conf/real/company", "current": "-> conf/real", "src/": "",
 			})
-			c := child.Confinement{Own: []string{dir}, ReadOnly: []string{dir + "/" + path}}
+			c := subprocess.Confinement{Own: []string{dir}, ReadOnly: []string{dir + "/" + path}}
 			wantOutput(t, confined(t, c, nil, dir, `p=`+path+`; cat $p; echo; echo changed >$p; echo changed >src/new && cat src/new
 				rm -f $p; cp src/new $p; mv conf/real conf/old; mv conf old; rm -f current company; mkdir -p conf/real current; cp src/new $p`), "kept changed")
 			if got, err := os.ReadFile(dir + "/" + path); string(got) != "kept" {
@@ -68,14 +68,14 @@ func TestReadOnlyFilesStayAsTheyAre(t *testing.T) {
 
 func TestLinkToWhatIsHiddenCannotBeRedirected(t *testing.T) {
 	dir := confinable(t, map[string]string{"store/token": "secret", "project/data": "-> ../store", "project/empty/": ""})
-	c := child.Confinement{Own: []string{dir + "/project"}, Hidden: []string{dir + "/project/data"}}
+	c := subprocess.Confinement{Own: []string{dir + "/project"}, Hidden: []string{dir + "/project/data"}}
 	wantOutput(t, confined(t, c, nil, dir, "ln -sfn empty project/data; cat store/token"), "")
 	wantOutput(t, confined(t, c, nil, dir, "cat store/token"), "")
 }
 
 func TestFrozenFolderHidesWhatComesLater(t *testing.T) {
 	dir := confinable(t, map[string]string{"tokens": "old", "alias": "-> tokens", "agent.py": "code", "data/token": "secret", "data/work/": ""})
-	c := child.Confinement{
+	c := subprocess.Confinement{
 		Own: []string{dir + "/data/work"}, Hidden: []string{dir + "/tokens", dir + "/later", dir + "/data"}, Frozen: []string{dir, dir + "/data"},
 	}
 	cmd := confined(t, c, nil, dir, "echo up; read -r _; cat tokens alias later data/token agent.py; touch new && echo wrote; touch data/work/new && echo ' works'")
@@ -101,7 +101,7 @@ func TestFrozenFolderHidesWhatComesLater(t *testing.T) {
 }
 
 func TestUserIsConfinedBesideFoldersItCannotEnter(t *testing.T) {
-	if err := child.CanSwitch(); err != nil {
+	if err := subprocess.CanSwitch(); err != nil {
 		t.Skip(err)
 	}
 	dir := confinable(t, map[string]string{"closed/state/token": "secret", "open/token": "secret", "open/note": "public"})
@@ -110,14 +110,14 @@ func TestUserIsConfinedBesideFoldersItCannotEnter(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	c := child.Confinement{
+	c := subprocess.Confinement{
 		Hidden: []string{dir + "/closed/state", dir + "/closed/state/token", dir + "/open/token"}, Frozen: []string{dir + "/closed", dir + "/closed/state", dir + "/open"},
 	}
-	wantOutput(t, confined(t, c, &child.User{UID: 54321, GID: 54321}, dir, "cat closed/state/token open/*"), "public")
+	wantOutput(t, confined(t, c, &subprocess.User{UID: 54321, GID: 54321}, dir, "cat closed/state/token open/*"), "public")
 }
 
 func TestConfinedProgramMayLieInATemporaryFolder(t *testing.T) {
-	if err := child.CanConfine(); err != nil {
+	if err := subprocess.CanConfine(); err != nil {
 		t.Skip(err)
 	}
 	dir, err := os.MkdirTemp("/tmp", "tenure-test-") //nolint:usetesting // TMPDIR may be anywhere
@@ -127,7 +127,7 @@ func TestConfinedProgramMayLieInATemporaryFolder(t *testing.T) {
 	defer os.RemoveAll(dir)
 	isolationtest.Write(t, dir, map[string]string{"lib/agent": "#!/bin/sh\nls " + dir + "/lib", "lib/other": "", "bin/agent": "-> ../lib/agent"})
 	start := func(hidden ...string) *exec.Cmd {
-		path, args, err := child.Wrap(child.Confinement{Hidden: hidden}, dir+"/bin/agent", "agent")
+		path, args, err := subprocess.Wrap(subprocess.Confinement{Hidden: hidden}, dir+"/bin/agent", "agent")
 		if err != nil {
 			t.Fatal(err)
 		}

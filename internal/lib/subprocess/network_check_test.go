@@ -1,4 +1,4 @@
-package child_test
+package subprocess_test
 
 import (
 	"fmt"
@@ -27,11 +27,11 @@ func withoutNetworkNamespaces(t *testing.T) {
 
 func TestNetworkNeedsANamespace(t *testing.T) {
 	withoutNetworkNamespaces(t)
-	p := child.Program{Command: []string{"/bin/sh"}, Confined: &child.Confinement{}}
+	p := subprocess.Program{Command: []string{"/bin/sh"}, Confined: &subprocess.Confinement{}}
 	if err := p.Check(); err != nil {
 		t.Fatalf("without a network: %v", err)
 	}
-	p.Network = &child.Network{}
+	p.Network = &subprocess.Network{}
 	if err := p.Check(); !strings.Contains(fmt.Sprint(err), "cannot make a network namespace") {
 		t.Errorf("got %v", err)
 	}
@@ -42,8 +42,8 @@ func TestAProgramWithANetworkDoesNotSeeTheResolver(t *testing.T) {
 	if run, err := filepath.EvalSymlinks("/run"); err != nil || run != "/run" {
 		t.Skip("/run is missing or is a link")
 	}
-	for network, want := range map[*child.Network]bool{nil: true, {}: false} {
-		_, args, err := child.WrapIn(child.Confinement{}, "/bin/sh", []string{"sh"}, nil, network)
+	for network, want := range map[*subprocess.Network]bool{nil: true, {}: false} {
+		_, args, err := subprocess.WrapIn(subprocess.Confinement{}, "/bin/sh", []string{"sh"}, nil, network)
 		if err != nil || slices.Contains(args, "/run/systemd/resolve") != want {
 			t.Errorf("with the network %v it is run with %q, %v", network, args, err)
 		}
@@ -65,13 +65,13 @@ func TestNetworkNeedsABinaryThatTheUserCanRun(t *testing.T) {
 	}
 	for _, c := range []struct {
 		mode    os.FileMode
-		user    *child.User
+		user    *subprocess.User
 		refused bool
-	}{{0o750, &child.User{Name: "agent"}, true}, {0o701, &child.User{Name: "agent"}, false}, {0o750, nil, false}} {
+	}{{0o750, &subprocess.User{Name: "agent"}, true}, {0o701, &subprocess.User{Name: "agent"}, false}, {0o750, nil, false}} {
 		if err := os.Chmod(self, c.mode); err != nil {
 			t.Fatal(err)
 		}
-		err := child.Program{Command: []string{"/bin/sh"}, User: c.user, Confined: &child.Confinement{}, Network: &child.Network{}}.Check()
+		err := subprocess.Program{Command: []string{"/bin/sh"}, User: c.user, Confined: &subprocess.Confinement{}, Network: &subprocess.Network{}}.Check()
 		if strings.Contains(fmt.Sprint(err), "chmod o+x") != c.refused {
 			t.Errorf("with %v for %v: got %v", c.mode, c.user, err)
 		}

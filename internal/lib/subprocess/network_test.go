@@ -1,4 +1,4 @@
-package child_test
+package subprocess_test
 
 import (
 	"context"
@@ -15,22 +15,22 @@ import (
 )
 
 func TestProgramReachesOnlyWhatIsServed(t *testing.T) {
-	if err := child.CanIsolateNetwork(); err != nil {
+	if err := subprocess.CanIsolateNetwork(); err != nil {
 		t.Skip(err)
 	}
-	t.Run("ended at once", func(t *testing.T) { reachAndEnd(t, child.Farewell{}) })
-	t.Run("outstays a polite farewell", func(t *testing.T) { reachAndEnd(t, child.Farewell{Polite: true}) })
+	t.Run("ended at once", func(t *testing.T) { reachAndEnd(t, subprocess.Farewell{}) })
+	t.Run("outstays a polite farewell", func(t *testing.T) { reachAndEnd(t, subprocess.Farewell{Polite: true}) })
 }
 
-func reachAndEnd(t *testing.T, how child.Farewell) {
+func reachAndEnd(t *testing.T, how subprocess.Farewell) {
 	t.Helper()
 	outside, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer outside.Close()
-	started, stoppedInTime := make(chan *child.Child, 1), false
-	network := &child.Network{Listen: []netip.AddrPort{netip.MustParseAddrPort("127.0.0.1:1080")}, Serve: func(stop <-chan struct{}, inside []net.Listener) {
+	started, stoppedInTime := make(chan *subprocess.Child, 1), false
+	network := &subprocess.Network{Listen: []netip.AddrPort{netip.MustParseAddrPort("127.0.0.1:1080")}, Serve: func(stop <-chan struct{}, inside []net.Listener) {
 		go func() {
 			if conn, err := inside[0].Accept(); err == nil {
 				io.WriteString(conn, "served\n")
@@ -50,8 +50,8 @@ func reachAndEnd(t *testing.T, how child.Farewell) {
 		}
 	}}
 	script := fmt.Sprintf(`: </dev/tcp/127.0.0.1/%d && echo reached; cat </dev/tcp/127.0.0.1/1080; sleep 600`, outside.Addr().(*net.TCPAddr).Port)
-	mark := child.Mark{DataDir: strings.ReplaceAll(t.TempDir(), "/", "-"), Incarnation: "n:1"}
-	c, err := child.Program{Command: []string{"bash", "-c", script}, Confined: &child.Confinement{}, Network: network, Of: "seat", Mark: mark}.Start()
+	mark := subprocess.Mark{DataDir: strings.ReplaceAll(t.TempDir(), "/", "-"), Incarnation: "n:1"}
+	c, err := subprocess.Program{Command: []string{"bash", "-c", script}, Confined: &subprocess.Confinement{}, Network: network, Of: "seat", Mark: mark}.Start()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,7 +67,7 @@ func reachAndEnd(t *testing.T, how child.Farewell) {
 }
 
 func TestANetworkWithoutItsListenersIsNotServed(t *testing.T) {
-	files, stop, err := child.StartNetwork(&child.Network{
+	files, stop, err := subprocess.StartNetwork(&subprocess.Network{
 		Listen: []netip.AddrPort{netip.MustParseAddrPort("127.0.0.1:1080")},
 		Serve:  func(_ <-chan struct{}, got []net.Listener) { t.Errorf("it is served with %d listeners", len(got)) },
 	})
@@ -81,7 +81,7 @@ func TestANetworkWithoutItsListenersIsNotServed(t *testing.T) {
 }
 
 func TestNetworkNeedsConfinement(t *testing.T) {
-	p := child.Program{Command: []string{"true"}, Network: &child.Network{}}
+	p := subprocess.Program{Command: []string{"true"}, Network: &subprocess.Network{}}
 	_, err := p.Start()
 	for _, err := range []error{err, p.Check()} {
 		if !strings.Contains(fmt.Sprint(err), "needs `confine") {
@@ -91,7 +91,7 @@ func TestNetworkNeedsConfinement(t *testing.T) {
 }
 
 func TestSocketsAreHiddenExceptInOwnFolders(t *testing.T) {
-	if err := child.CanIsolateNetwork(); err != nil {
+	if err := subprocess.CanIsolateNetwork(); err != nil {
 		t.Skip(err)
 	}
 	dir, _ := filepath.EvalSymlinks(t.TempDir())
@@ -102,7 +102,7 @@ func TestSocketsAreHiddenExceptInOwnFolders(t *testing.T) {
 	defer l.Close()
 	for own, want := range map[string]bool{dir: false, t.TempDir(): true} {
 		// As the program's path, the folder is shown although it is a temporary one. Elsewhere, other tests' programs would meet the socket.
-		_, args, err := child.WrapIn(child.Confinement{Own: []string{own}}, dir, []string{"true"}, nil, &child.Network{})
+		_, args, err := subprocess.WrapIn(subprocess.Confinement{Own: []string{own}}, dir, []string{"true"}, nil, &subprocess.Network{})
 		if err != nil || slices.Contains(args, l.Addr().String()) != want {
 			t.Errorf("beside %s it is run with %q, %v", own, args, err)
 		}

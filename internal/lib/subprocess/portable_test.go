@@ -1,6 +1,6 @@
 //go:build tenure_portable
 
-package child_test
+package subprocess_test
 
 import (
 	"os"
@@ -19,13 +19,13 @@ func TestPortableEndsOrphans(t *testing.T) {
 	for _, how := range []string{"exit", "end", "lease", "sweep"} {
 		t.Run(how, func(t *testing.T) {
 			var lapsed atomic.Bool
-			started := &child.Started{Lasts: func(string) (time.Duration, bool) { return 50 * time.Millisecond, lapsed.Load() }}
-			mark := child.Mark{DataDir: strings.ReplaceAll(t.TempDir(), "/", "-"), Incarnation: "n:1", Started: started}
-			c, err := child.Program{Command: []string{"bash", "-c", script}, Of: "seat", Mark: mark}.Start()
+			started := &subprocess.Started{Lasts: func(string) (time.Duration, bool) { return 50 * time.Millisecond, lapsed.Load() }}
+			mark := subprocess.Mark{DataDir: strings.ReplaceAll(t.TempDir(), "/", "-"), Incarnation: "n:1", Started: started}
+			c, err := subprocess.Program{Command: []string{"bash", "-c", script}, Of: "seat", Mark: mark}.Start()
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer c.End(t.Context(), child.Farewell{})
+			defer c.End(t.Context(), subprocess.Farewell{})
 			path := "/proc/" + strings.TrimSpace(string(<-c.Lines)) + "/status"
 			runs := func() bool {
 				status, err := os.ReadFile(path)
@@ -38,12 +38,12 @@ func TestPortableEndsOrphans(t *testing.T) {
 			case "exit":
 				c.Hush()
 			case "end":
-				err = c.End(t.Context(), child.Farewell{})
+				err = c.End(t.Context(), subprocess.Farewell{})
 			case "lease":
 				lapsed.Store(true)
 				started.Renewed()
 			case "sweep":
-				_, err = child.SweepLeftovers(t.Context(), &child.Started{}, mark.DataDir)
+				_, err = subprocess.SweepLeftovers(t.Context(), &subprocess.Started{}, mark.DataDir)
 			}
 			if <-c.Gone; err != nil || !c.Clean() || runs() {
 				t.Errorf("got %v; clean: %v; the orphan runs: %v", err, c.Clean(), runs())
@@ -53,7 +53,7 @@ func TestPortableEndsOrphans(t *testing.T) {
 }
 
 func TestPortableRefusesIsolation(t *testing.T) {
-	for _, p := range []child.Program{{User: &child.User{}}, {Limits: child.Limits{Memory: 1 << 30}}, {Confined: &child.Confinement{}}} {
+	for _, p := range []subprocess.Program{{User: &subprocess.User{}}, {Limits: subprocess.Limits{Memory: 1 << 30}}, {Confined: &subprocess.Confinement{}}} {
 		p.Command = []string{"true"}
 		if _, err := p.Start(); err == nil || !strings.Contains(err.Error(), "need Linux") || p.Check() == nil {
 			t.Errorf("%+v: got %v", p, err)

@@ -1,4 +1,4 @@
-package child_test
+package subprocess_test
 
 import (
 	"os"
@@ -29,7 +29,7 @@ func TestPrivateFolderShowsOnlyWhatIsNamed(t *testing.T) {
 		"own folders behind a link": {"", "touch home/data/work/new && echo works", "works"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			confinement := child.Confinement{
+			confinement := subprocess.Confinement{
 				Private: []string{dir + "/alias", dir + "/home/lib/node", "/", dir + "/none"}, Own: []string{dir + "/home/data/work"},
 				Hidden: []string{dir + "/home/lib/token", dir + "/home/vault", dir + "/disk"}, Frozen: []string{dir, dir + "/home", dir + "/home/lib"},
 			}
@@ -51,11 +51,11 @@ func TestTemporaryFolderCannotBeShown(t *testing.T) {
 	defer os.Remove(file.Name())
 	defer file.Close()
 
-	wantOutput(t, confined(t, child.Confinement{Shown: []string{"/tmp"}}, nil, dir, "ls "+file.Name()), "")
+	wantOutput(t, confined(t, subprocess.Confinement{Shown: []string{"/tmp"}}, nil, dir, "ls "+file.Name()), "")
 }
 
 func TestPrivateFolderOfAnotherUser(t *testing.T) {
-	if err := child.CanSwitch(); err != nil {
+	if err := subprocess.CanSwitch(); err != nil {
 		t.Skip(err)
 	}
 	dir := confinable(t, map[string]string{"open/key": "key ", "open/bin/tool": "tool ", "closed/bin/tool": "closed "})
@@ -65,6 +65,6 @@ func TestPrivateFolderOfAnotherUser(t *testing.T) {
 		}
 	}
 
-	c := child.Confinement{Private: []string{dir + "/open", dir + "/closed", dir + "/closed/bin"}, Shown: []string{dir + "/open/bin", dir + "/closed/bin"}}
-	wantOutput(t, confined(t, c, &child.User{UID: 54321, GID: 54321}, dir, "cat open/key open/bin/tool closed/bin/tool"), "tool")
+	c := subprocess.Confinement{Private: []string{dir + "/open", dir + "/closed", dir + "/closed/bin"}, Shown: []string{dir + "/open/bin", dir + "/closed/bin"}}
+	wantOutput(t, confined(t, c, &subprocess.User{UID: 54321, GID: 54321}, dir, "cat open/key open/bin/tool closed/bin/tool"), "tool")
 }

@@ -1,4 +1,4 @@
-package child
+package subprocess
 
 // process is one row of the process table. A pid alone names nothing for long;
 // pid and start time together name one process for ever.

@@ -1,4 +1,4 @@
-package child_test
+package subprocess_test
 
 import (
 	"errors"
@@ -31,7 +31,7 @@ func TestRemove(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	child.Remove(dir)
+	subprocess.Remove(dir)
 	if _, err := os.Lstat(dir); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("it is there: %v", err)
 	}

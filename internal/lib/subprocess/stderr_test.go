@@ -1,4 +1,4 @@
-package child_test
+package subprocess_test
 
 import (
 	"strings"
@@ -21,7 +21,7 @@ func TestStderrHasNoSecret(t *testing.T) {
 			"several":           strings.Repeat(secret, 1+(300<<10)/size),
 			"after other bytes": strings.Repeat("\xff", 100<<10) + secret + secret,
 		} {
-			lines, last := child.ReadStderr(strings.NewReader("begin\n"+line+"\r\nend"), hide)
+			lines, last := subprocess.ReadStderr(strings.NewReader("begin\n"+line+"\r\nend"), hide)
 			all := strings.Join(lines, "\n")
 			if len(lines) != 3 || lines[0] != "begin" || lines[1] == "" || len(lines[1]) > 4<<10 || lines[2] != "end" || strings.Contains(all, "s3") {
 				t.Errorf("a secret of %d bytes, %s: got %d lines, %.100q", size, name, len(lines), all)
@@ -35,7 +35,7 @@ func TestStderrHasNoSecret(t *testing.T) {
 
 // TestLastWordsKeepTheCause: the line that explains a crash comes before its stack trace.
 func TestLastWordsKeepTheCause(t *testing.T) {
-	_, last := child.ReadStderr(strings.NewReader("Cannot find package zod\n"+strings.Repeat("at\n", 40)+"exit"), nil)
+	_, last := subprocess.ReadStderr(strings.NewReader("Cannot find package zod\n"+strings.Repeat("at\n", 40)+"exit"), nil)
 	if got, want := strings.Join(last, " "), "Cannot find package zod at at at at … "+strings.Repeat("at ", 9)+"exit"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -1,4 +1,4 @@
-// Package child runs the programs that a seat needs, and proves that nothing of them is left.
+// Package subprocess runs the programs that a seat needs, and proves that nothing of them is left.
 //
 // Each program has a keeper: a small process that ends the program, and all that the program has started,
 // when the node dies. Started remembers every program until nothing of it runs any more. What cannot be
@@ -6,7 +6,7 @@
 //
 // Its guarantees need Linux: parent-death signals, child subreapers, pidfds. A program that changes its
 // user id may be beyond this process's right to signal it, which ends as ErrAlive.
-package child
+package subprocess
 
 import (
 	"cmp"

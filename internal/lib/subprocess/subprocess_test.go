@@ -1,4 +1,4 @@
-package child_test
+package subprocess_test
 
 import (
 	"os"
@@ -39,7 +39,7 @@ func TestClosedFolder(t *testing.T) {
 		}
 		defer func() { _ = unix.Setfsuid(0) }()
 	}
-	for want, program := range map[string]child.Program{
+	for want, program := range map[string]subprocess.Program{
 		"this node's user has no right to enter its folder " + closed:             {Command: []string{"/bin/sh"}, Dir: closed},
 		"permission denied; grant this node's user the right to enter its folder": {Command: []string{filepath.Join(closed, "agent")}},
 	} {

@@ -1,4 +1,4 @@
-package recall_test
+package textsearch_test
 
 import (
 	"fmt"
@@ -15,7 +15,7 @@ const many = 20_000
 
 // generated returns documents whose words are as unevenly common as those of a language: the
 // words of the test set come first, made-up ones follow.
-func generated(b *testing.B) (documents []recall.Document, queries []string) {
+func generated(b *testing.B) (documents []textsearch.Document, queries []string) {
 	b.Helper()
 	random := rand.New(rand.NewPCG(1, 2))
 	words := strings.Fields(`the a to of and in is for it on we was with by customer not at from that order mail are ship price
@@ -33,7 +33,7 @@ func generated(b *testing.B) (documents []recall.Document, queries []string) {
 	}
 	start := time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC)
 	for i := range many {
-		documents = append(documents, recall.Document{ID: fmt.Sprint("row", i), Text: text(10 + random.IntN(40)),
+		documents = append(documents, textsearch.Document{ID: fmt.Sprint("row", i), Text: text(10 + random.IntN(40)),
 			About: []string{words[random.IntN(500)]}, At: start.Add(time.Duration(i) * time.Hour)})
 	}
 	for range 500 {
@@ -59,12 +59,12 @@ func BenchmarkSearch20000(b *testing.B) {
 func BenchmarkSearchWith20000(b *testing.B) {
 	documents, queries := generated(b)
 	x, random := index(documents...), rand.New(rand.NewPCG(3, 4))
-	vector := func() recall.Vector {
+	vector := func() textsearch.Vector {
 		values := make([]float32, 1024)
 		for i := range values {
 			values[i] = float32(random.NormFloat64())
 		}
-		v, err := recall.Quantize("m", values)
+		v, err := textsearch.Quantize("m", values)
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -89,9 +89,9 @@ func BenchmarkPut20000(b *testing.B) {
 func BenchmarkSearchRareWords20000(b *testing.B) {
 	documents, _ := generated(b)
 	x := index(documents...)
-	x.Put(recall.Document{ID: "rare", Text: "order 4711 is a zeppelin"})
+	x.Put(textsearch.Document{ID: "rare", Text: "order 4711 is a zeppelin"})
 
 	for b.Loop() {
-		x.SearchExcept("4711 zeppelin", recall.Vector{}, 8, nil)
+		x.SearchExcept("4711 zeppelin", textsearch.Vector{}, 8, nil)
 	}
 }

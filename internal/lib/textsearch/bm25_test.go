@@ -1,4 +1,4 @@
-package recall_test
+package textsearch_test
 
 import (
 	"cmp"
@@ -22,7 +22,7 @@ import (
 // bm25 is the baseline: textbook BM25 (k1 1.2, b 0.75) that is told the language of its texts.
 type bm25 struct {
 	stem      func(*snowballstem.Env) bool // nil if Snowball lacks the language
-	documents []recall.Document
+	documents []textsearch.Document
 	counts    map[string]map[int]float64 // by term and document
 	lengths   []float64
 	mean      float64
@@ -34,7 +34,7 @@ var stemmers = map[string]func(*snowballstem.Env) bool{
 
 var baselineWords = regexp.MustCompile(`\p{Han}|[^\p{Han}\pP\pZ\pS\pC]+(?:'\pL+)?`)
 
-func newBM25(language string, documents []recall.Document) *bm25 {
+func newBM25(language string, documents []textsearch.Document) *bm25 {
 	b := &bm25{stem: stemmers[language], documents: documents, counts: map[string]map[int]float64{}}
 	for i, d := range documents {
 		terms := b.terms(d.Text+" "+strings.Join(d.About, " "), nil)
@@ -63,8 +63,8 @@ func (b *bm25) terms(text string, skip map[string]bool) (terms []string) {
 	return terms
 }
 
-func (b *bm25) search(query string, limit int, skip map[string]bool) []recall.Hit {
-	hits := make([]recall.Hit, len(b.documents))
+func (b *bm25) search(query string, limit int, skip map[string]bool) []textsearch.Hit {
+	hits := make([]textsearch.Hit, len(b.documents))
 	for _, term := range slices.Compact(slices.Sorted(slices.Values(b.terms(query, skip)))) {
 		n := float64(len(b.counts[term]))
 		idf := math.Log(1 + (float64(len(b.documents))-n+0.5)/(n+0.5))
@@ -73,7 +73,7 @@ func (b *bm25) search(query string, limit int, skip map[string]bool) []recall.Hi
 			hits[i].Score += idf * tf * 2.2 / (tf + 1.2*(0.25+0.75*b.lengths[i]/b.mean))
 		}
 	}
-	hits = slices.DeleteFunc(hits, func(h recall.Hit) bool { return h.Score == 0 })
-	slices.SortFunc(hits, func(a, b recall.Hit) int { return cmp.Compare(b.Score, a.Score) })
+	hits = slices.DeleteFunc(hits, func(h textsearch.Hit) bool { return h.Score == 0 })
+	slices.SortFunc(hits, func(a, b textsearch.Hit) int { return cmp.Compare(b.Score, a.Score) })
 	return hits[:min(limit, len(hits))]
 }

@@ -1,4 +1,4 @@
-package recall_test
+package textsearch_test
 
 import (
 	"fmt"
@@ -8,9 +8,9 @@ import (
 
 // The search knows the forms of a word, and has no answer to an unrelated question.
 func Example() {
-	var index recall.Index
-	index.Put(recall.Document{ID: "1", Text: "The customer wants invoices as PDF."})
-	index.Put(recall.Document{ID: "2", Text: "The press is out of paper on Mondays."})
+	var index textsearch.Index
+	index.Put(textsearch.Document{ID: "1", Text: "The customer wants invoices as PDF."})
+	index.Put(textsearch.Document{ID: "2", Text: "The press is out of paper on Mondays."})
 
 	for _, hit := range index.Search("Which customers got an invoice?", 5, nil) {
 		fmt.Println(hit.ID, hit.Why)

@@ -1,4 +1,4 @@
-package recall
+package textsearch
 
 // FunctionWords lets the baseline skip the same words as the search.
 var FunctionWords = functionWords

@@ -1,7 +1,7 @@
-// Package recall searches the rows of a seat's memory without any model: by words and their
+// Package textsearch searches the rows of a seat's memory without any model: by words and their
 // forms, related words, names and dates. Where a model has made vectors, they join in. Hits that
 // match little of the query are returned too, and marked as weak.
-package recall
+package textsearch
 
 import (
 	"cmp"

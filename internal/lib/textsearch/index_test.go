@@ -1,4 +1,4 @@
-package recall_test
+package textsearch_test
 
 import (
 	"fmt"
@@ -18,7 +18,7 @@ func day(text string) time.Time {
 	return at
 }
 
-func ids(hits []recall.Hit) string {
+func ids(hits []textsearch.Hit) string {
 	var all []string
 	for _, h := range hits {
 		all = append(all, h.ID)
@@ -26,8 +26,8 @@ func ids(hits []recall.Hit) string {
 	return strings.Join(all, " ")
 }
 
-func index(documents ...recall.Document) *recall.Index {
-	x := &recall.Index{}
+func index(documents ...textsearch.Document) *textsearch.Index {
+	x := &textsearch.Index{}
 	for _, d := range documents {
 		x.Put(d)
 	}
@@ -36,10 +36,10 @@ func index(documents ...recall.Document) *recall.Index {
 
 func TestSearch(t *testing.T) {
 	x := index(
-		recall.Document{ID: "lamp", Text: "The lamps were broken by hail.", About: []string{"Solveig Märtens", "@night-watch"}, At: day("2025-03-04")},
-		recall.Document{ID: "boat", Text: "Three boats are rented until Sunday.", About: []string{"Ivo Brandt"}, At: day("2026-07-01")},
-		recall.Document{ID: "rope", Text: "New ropes lie in logs/ropes_2.txt on the server.", At: day("2026-08-09")},
-		recall.Document{ID: "海", Text: "船は明日出発します", At: day("2026-08-10")},
+		textsearch.Document{ID: "lamp", Text: "The lamps were broken by hail.", About: []string{"Solveig Märtens", "@night-watch"}, At: day("2025-03-04")},
+		textsearch.Document{ID: "boat", Text: "Three boats are rented until Sunday.", About: []string{"Ivo Brandt"}, At: day("2026-07-01")},
+		textsearch.Document{ID: "rope", Text: "New ropes lie in logs/ropes_2.txt on the server.", At: day("2026-08-09")},
+		textsearch.Document{ID: "海", Text: "船は明日出発します", At: day("2026-08-10")},
 	)
 	for query, want := range map[string]string{
 		"What breaks a lamp?":             "lamp", // forms of a word, also irregular ones
@@ -63,7 +63,7 @@ func TestSearch(t *testing.T) {
 }
 
 func TestSearchSaysWhy(t *testing.T) {
-	x := index(recall.Document{ID: "a", Text: "The boat was sold to Ivo."})
+	x := index(textsearch.Document{ID: "a", Text: "The boat was sold to Ivo."})
 	hits := x.Search("Who sells boats?", 5, nil)
 	if len(hits) != 1 || !slices.Equal(hits[0].Why, []string{"sells", "boats"}) {
 		t.Errorf("got %+v, want one hit because of sells and boats", hits)
@@ -71,9 +71,9 @@ func TestSearchSaysWhy(t *testing.T) {
 }
 
 func TestSearchKeepsAndLimits(t *testing.T) {
-	x := &recall.Index{}
+	x := &textsearch.Index{}
 	for i := range 9 {
-		x.Put(recall.Document{ID: fmt.Sprint(i), Text: "boat", At: day("2026-01-01").AddDate(0, 0, i)})
+		x.Put(textsearch.Document{ID: fmt.Sprint(i), Text: "boat", At: day("2026-01-01").AddDate(0, 0, i)})
 	}
 	odd := func(id string) bool { return strings.Contains("13579", id) }
 	if got := ids(x.Search("boat", 3, odd)); got != "7 5 3" {
@@ -87,8 +87,8 @@ func TestSearchKeepsAndLimits(t *testing.T) {
 }
 
 func TestPutReplacesAndRemoveForgets(t *testing.T) {
-	x := index(recall.Document{ID: "a", Text: "boat"}, recall.Document{ID: "b", Text: "lamp"})
-	x.Put(recall.Document{ID: "a", Text: "rope"})
+	x := index(textsearch.Document{ID: "a", Text: "boat"}, textsearch.Document{ID: "b", Text: "lamp"})
+	x.Put(textsearch.Document{ID: "a", Text: "rope"})
 	x.Remove("b")
 	x.Remove("unknown")
 	if x.Len() != 1 || ids(x.Search("boat", 5, nil))+ids(x.Search("lamp", 5, nil)) != "" || ids(x.Search("rope", 5, nil)) != "a" {
@@ -104,7 +104,7 @@ func FuzzIndex(f *testing.F) {
 	f.Add([]byte("\x03\x03\x83\x04\x84"), strings.Repeat("ß", 400), "\xff\xfe broken")
 	f.Add([]byte("\x07\x08"), "'s ' '' ”’s 1.2.3 a_b:c 漢字かな ไทย 👩‍👩‍👧", "'s")
 	f.Fuzz(func(t *testing.T, steps []byte, text, query string) {
-		x, want := &recall.Index{}, map[string]recall.Document{}
+		x, want := &textsearch.Index{}, map[string]textsearch.Document{}
 		for i, step := range steps {
 			id := fmt.Sprint(step % 8)
 			if step >= 128 {
@@ -112,14 +112,14 @@ func FuzzIndex(f *testing.F) {
 				delete(want, id)
 				continue
 			}
-			d := recall.Document{ID: id, Text: text[i%(len(text)+1):], About: []string{query}, At: time.Unix(int64(step), 0)}
+			d := textsearch.Document{ID: id, Text: text[i%(len(text)+1):], About: []string{query}, At: time.Unix(int64(step), 0)}
 			x.Put(d)
 			want[id] = d
 		}
 		if x.Len() != len(want) {
 			t.Fatalf("%d documents, want %d", x.Len(), len(want))
 		}
-		fresh := &recall.Index{}
+		fresh := &textsearch.Index{}
 		for _, d := range want {
 			fresh.Put(d)
 		}

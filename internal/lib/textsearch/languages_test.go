@@ -1,4 +1,4 @@
-package recall_test
+package textsearch_test
 
 import (
 	"fmt"
@@ -34,9 +34,9 @@ func TestLanguages(t *testing.T) {
 		{"Maintenance falls to Rui.", "maintenence"},
 		{"Will looks after IT.", "Can Will come?"},
 	}
-	x := &recall.Index{}
+	x := &textsearch.Index{}
 	for _, c := range cases {
-		x.Put(recall.Document{ID: c[0], Text: c[0]})
+		x.Put(textsearch.Document{ID: c[0], Text: c[0]})
 	}
 	for _, c := range cases {
 		if got := ids(x.Search(c[1], 1, nil)); got != c[0] {
@@ -49,7 +49,7 @@ func TestLanguages(t *testing.T) {
 }
 
 func TestWeakHitsAreMarked(t *testing.T) {
-	x := index(recall.Document{ID: "crane", Text: "The crane lifts nine tons."}, recall.Document{ID: "tea", Text: "Tea is free."})
+	x := index(textsearch.Document{ID: "crane", Text: "The crane lifts nine tons."}, textsearch.Document{ID: "tea", Text: "Tea is free."})
 	for query, weak := range map[string]bool{
 		"How many tons does the crane lift?":                                                    false,
 		"Greetings from sunny Porto. My niece graduated. What can the crane lift? Regards, Rui": false,
@@ -66,7 +66,7 @@ func TestExcludedDocumentsHaveNoInfluence(t *testing.T) {
 	documents, questions := readSet(t, "testdata/ferries.jsonl")
 	random, kept := rand.New(rand.NewPCG(1, 2)), map[string]bool{}
 	all := index(documents...)
-	some := index(slices.DeleteFunc(documents, func(d recall.Document) bool {
+	some := index(slices.DeleteFunc(documents, func(d textsearch.Document) bool {
 		kept[d.ID] = random.IntN(2) == 0
 		return !kept[d.ID]
 	})...)
@@ -78,7 +78,7 @@ func TestExcludedDocumentsHaveNoInfluence(t *testing.T) {
 }
 
 func TestQuestionOutranksScatteredWords(t *testing.T) {
-	x := index(recall.Document{ID: "answer", Text: "The crane lifts nine tons."}, recall.Document{ID: "chatter", Text: "w1 w2 w3 w4 w5"})
+	x := index(textsearch.Document{ID: "answer", Text: "The crane lifts nine tons."}, textsearch.Document{ID: "chatter", Text: "w1 w2 w3 w4 w5"})
 	var mail strings.Builder
 	for i := range 300 {
 		fmt.Fprintf(&mail, "Some news about w%d. ", i)

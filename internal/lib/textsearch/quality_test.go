@@ -1,4 +1,4 @@
-package recall_test
+package textsearch_test
 
 import (
 	"cmp"
@@ -23,7 +23,7 @@ type question struct {
 }
 
 // readSet reads a file of rows and questions, a JSON object each. Other lines count as neither.
-func readSet(t *testing.T, path string) (documents []recall.Document, questions []question) {
+func readSet(t *testing.T, path string) (documents []textsearch.Document, questions []question) {
 	t.Helper()
 	file, err := os.Open(path)
 	if err != nil {
@@ -47,7 +47,7 @@ func readSet(t *testing.T, path string) (documents []recall.Document, questions 
 			questions = append(questions, line.question)
 		}
 		if line.ID != "" {
-			documents = append(documents, recall.Document{ID: line.ID, Text: line.Row, About: names(line.About), At: line.At})
+			documents = append(documents, textsearch.Document{ID: line.ID, Text: line.Row, About: names(line.About), At: line.At})
 		}
 	}
 }
@@ -87,18 +87,18 @@ func (m *quality) measure(t *testing.T, path string) {
 	x, baseline := index(documents...), newBM25(cmp.Or(filepath.Ext(strings.TrimSuffix(path, ".jsonl")), ".en"), documents)
 	for _, q := range questions {
 		hits := x.Search(q.Text, 5, nil)
-		strong := slices.DeleteFunc(slices.Clone(hits), func(h recall.Hit) bool { return h.Weak })
+		strong := slices.DeleteFunc(slices.Clone(hits), func(h textsearch.Hit) bool { return h.Weak })
 		if len(q.Right) == 0 {
 			m.unanswerable++
 			count(&m.doubted, len(strong) == 0)
 			continue
 		}
-		right := func(h recall.Hit) bool { return slices.Contains(q.Right, h.ID) }
+		right := func(h textsearch.Hit) bool { return slices.Contains(q.Right, h.ID) }
 		m.answerable++
 		count(&m.found, slices.ContainsFunc(hits, right))
 		count(&m.strong, slices.ContainsFunc(strong, right))
 		count(&m.plain, slices.ContainsFunc(baseline.search(q.Text, 5, nil), right))
-		count(&m.stopped, slices.ContainsFunc(baseline.search(q.Text, 5, recall.FunctionWords), right))
+		count(&m.stopped, slices.ContainsFunc(baseline.search(q.Text, 5, textsearch.FunctionWords), right))
 	}
 }
 

@@ -1,4 +1,4 @@
-package recall_test
+package textsearch_test
 
 import (
 	"fmt"
@@ -23,9 +23,9 @@ func TestSearchAmongFewIsAFilteredSearch(t *testing.T) {
 		}
 		return strings.Join(words, " ")
 	}
-	var x recall.Index
+	var x textsearch.Index
 	for range 600 {
-		x.Put(recall.Document{ID: fmt.Sprint(r.IntN(500)), Text: text()})
+		x.Put(textsearch.Document{ID: fmt.Sprint(r.IntN(500)), Text: text()})
 		x.Remove(fmt.Sprint(r.IntN(2000)))
 	}
 	found := 0
@@ -35,7 +35,7 @@ func TestSearchAmongFewIsAFilteredSearch(t *testing.T) {
 			among = append(among, fmt.Sprint(r.IntN(500)))
 		}
 		query := text()
-		got := x.SearchAmong(query, recall.Vector{}, 8, among)
+		got := x.SearchAmong(query, textsearch.Vector{}, 8, among)
 		want := x.Search(query, 8, func(id string) bool { return slices.Contains(among, id) })
 		if found += len(got); !reflect.DeepEqual(got, want) {
 			t.Fatalf("%q among %v:\ngot  %v\nwant %v", query, among, got, want)

@@ -1,4 +1,4 @@
-package recall_test
+package textsearch_test
 
 import (
 	"fmt"
@@ -9,9 +9,9 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/textsearch"
 )
 
-func vector(t *testing.T, model string, values ...float32) recall.Vector {
+func vector(t *testing.T, model string, values ...float32) textsearch.Vector {
 	t.Helper()
-	v, err := recall.Quantize(model, values)
+	v, err := textsearch.Quantize(model, values)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -24,7 +24,7 @@ func TestQuantize(t *testing.T) {
 	}
 	nan, inf := float32(math.NaN()), float32(math.Inf(-1))
 	for _, values := range [][]float32{nil, {}, {0, 0}, {1, nan}, {inf, 1}} {
-		if v, err := recall.Quantize("m", values); err == nil {
+		if v, err := textsearch.Quantize("m", values); err == nil {
 			t.Errorf("%v became %v, want an error", values, v)
 		}
 	}
@@ -33,12 +33,12 @@ func TestQuantize(t *testing.T) {
 // TestSearchWithFewDocuments: to some models all texts are much alike. What has nothing to do with the
 // question is no answer there either, in a small memory too.
 func TestSearchWithFewDocuments(t *testing.T) {
-	x := index(recall.Document{ID: "near", Text: "Canoe."}, recall.Document{ID: "far", Text: "Soup."})
+	x := index(textsearch.Document{ID: "near", Text: "Canoe."}, textsearch.Document{ID: "far", Text: "Soup."})
 	x.PutVector("near", vector(t, "m", 3, 1, 0, 0))
 	x.PutVector("far", vector(t, "m", 3, 0, 1, 0))
-	others := []recall.Vector{vector(t, "m", 3, 0, 0, 1), vector(t, "m", 3, 0, 0, -1)}
+	others := []textsearch.Vector{vector(t, "m", 3, 0, 0, 1), vector(t, "m", 3, 0, 0, -1)}
 	for _, c := range []struct {
-		question recall.Vector
+		question textsearch.Vector
 		want     string
 	}{
 		{vector(t, "m", 3, 1, 0, 0), "near"},
@@ -51,8 +51,8 @@ func TestSearchWithFewDocuments(t *testing.T) {
 }
 
 func TestSearchWith(t *testing.T) {
-	x := index(recall.Document{ID: "word", Text: "The boat is green."}, recall.Document{ID: "both", Text: "A boat for hire."},
-		recall.Document{ID: "near", Text: "Canoe."}, recall.Document{ID: "far", Text: "Soup."}, recall.Document{ID: "other", Text: "Tea."})
+	x := index(textsearch.Document{ID: "word", Text: "The boat is green."}, textsearch.Document{ID: "both", Text: "A boat for hire."},
+		textsearch.Document{ID: "near", Text: "Canoe."}, textsearch.Document{ID: "far", Text: "Soup."}, textsearch.Document{ID: "other", Text: "Tea."})
 	x.PutVector("both", vector(t, "m", 1, 0.1, 0))
 	x.PutVector("near", vector(t, "m", 1, 0, 0))
 	x.PutVector("far", vector(t, "m", 0, 0, 1))
@@ -70,7 +70,7 @@ func TestSearchWith(t *testing.T) {
 	if got := ids(x.SearchWith("boat", vector(t, "m", 1, 0, 0), 5, func(id string) bool { return id == "near" })); got != "near" {
 		t.Errorf("kept %q, want near alone", got)
 	}
-	for _, unusable := range []recall.Vector{{}, {Model: "m"}, vector(t, "m", 1), vector(t, "new", 1, 0, 0), {Model: "m", Values: make([]byte, 3)}} {
+	for _, unusable := range []textsearch.Vector{{}, {Model: "m"}, vector(t, "m", 1), vector(t, "new", 1, 0, 0), {Model: "m", Values: make([]byte, 3)}} {
 		if got, want := ids(x.SearchWith("boat", unusable, 5, nil)), ids(x.Search("boat", 5, nil)); got != want {
 			t.Errorf("with vector %v: got %q, want %q as without", unusable, got, want)
 		}
@@ -79,13 +79,13 @@ func TestSearchWith(t *testing.T) {
 
 // TestSimilarTextsDoNotOutvoteARareWord: greetings that share the question's name are all near it, and the answer is not.
 func TestSimilarTextsDoNotOutvoteARareWord(t *testing.T) {
-	x := index(recall.Document{ID: "answer", Text: "I sold the kayak.", About: []string{"Signe"}})
+	x := index(textsearch.Document{ID: "answer", Text: "I sold the kayak.", About: []string{"Signe"}})
 	x.PutVector("answer", vector(t, "m", 0.1, 0, 1))
 	for i := range 20 {
 		greeting, other := fmt.Sprint("greeting", i), fmt.Sprint("other", i)
-		x.Put(recall.Document{ID: greeting, Text: "Hello, Signe!"})
+		x.Put(textsearch.Document{ID: greeting, Text: "Hello, Signe!"})
 		x.PutVector(greeting, vector(t, "m", 1, 1, 0))
-		x.Put(recall.Document{ID: other, Text: "Soup."})
+		x.Put(textsearch.Document{ID: other, Text: "Soup."})
 		x.PutVector(other, vector(t, "m", 0.01, 1, 0))
 	}
 	if got := ids(x.SearchWith("What became of Signe's kayak?", vector(t, "m", 1, 0, 0), 1, nil)); got != "answer" {
@@ -94,7 +94,7 @@ func TestSimilarTextsDoNotOutvoteARareWord(t *testing.T) {
 }
 
 func TestAStrayWordDoesNotOutrankAMeaning(t *testing.T) {
-	x := index(recall.Document{ID: "stray", Text: "The kitchen is painted green."}, recall.Document{ID: "meant", Text: "Our ferry came late."})
+	x := index(textsearch.Document{ID: "stray", Text: "The kitchen is painted green."}, textsearch.Document{ID: "meant", Text: "Our ferry came late."})
 	x.PutVector("stray", vector(t, "m", 0, 1))
 	x.PutVector("meant", vector(t, "m", 2, 1))
 	if got := ids(x.SearchWith("Warum hatte unser green Schiff gestern Verspätung?", vector(t, "m", 1, 0), 5, nil)); got != "meant stray" {

@@ -1,4 +1,4 @@
-package recall
+package textsearch
 
 // Change a weight or a word list only if that helps on questions it was not chosen by;
 // TestQualityOfSet measures that.

@@ -1,4 +1,4 @@
-package recall_test
+package textsearch_test
 
 import (
 	"slices"
@@ -13,8 +13,8 @@ func FuzzPlainWords(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		text = recall.Normalize(text)
-		if got, want := recall.AppendWords(nil, text), recall.AppendSegments(nil, text); !slices.Equal(got, want) {
+		text = textsearch.Normalize(text)
+		if got, want := textsearch.AppendWords(nil, text), textsearch.AppendSegments(nil, text); !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	})

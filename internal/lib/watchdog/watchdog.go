@@ -135,7 +135,7 @@ func (w *Dog) Run(ctx context.Context) error {
 		}
 		last = now
 		if name, lag := w.stalled(now); name != "" {
-			lines.Within(lastWordFor, func() {
+			asyncwriter.Within(lastWordFor, func() {
 				fmt.Fprintf(w.stderr, "tenure: the %s has not turned for %v, longer than the lease TTL of %v: this process may hold work it does not own any more, and ends (exit code %d); restart it\n",
 					name, lag.Round(time.Millisecond), w.threshold, ExitWedged)
 			})

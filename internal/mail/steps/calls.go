@@ -43,7 +43,7 @@ func CallFailed(s events.TurnStep) bool {
 	if s.Kind != events.StepCall || !strings.Contains(s.Tool, "__") {
 		return false
 	}
-	failed := s.Outcome == string(events.CallFailed) || s.Refusal == string(refusal.BadArguments)
+	failed := s.Outcome == string(events.CallFailed) || s.Refusal == string(errcode.BadArguments)
 
 	return s.Outcome == string(events.CallUnknown) || failed && !s.Final
 }

@@ -1,8 +1,8 @@
-// Package operate carries out operators' commands: by an event in the log, on this node's
+// Package admin carries out operators' commands: by an event in the log, on this node's
 // host, or over the bus on the node that the command names or that holds the seat. A refusal
 // has a stable code and a sentence. A command that comes too late, because the process or the
 // message was held up, changes nothing.
-package operate
+package admin
 
 import (
 	"cmp"
@@ -175,7 +175,7 @@ func (o *Operator) serve(ctx context.Context, name string, do work, req broker.R
 	var a busArgs
 	if len(req.Args) > 0 {
 		if err := json.Unmarshal(req.Args, &a); err != nil {
-			return nil, refusal.New(refusal.Unreadable, "%v", err)
+			return nil, errcode.New(errcode.Unreadable, "%v", err)
 		}
 	}
 	done, err := o.here(within(ctx, req.Expiry), name, do, graph.Act{Actor: req.Actor, Reason: req.Reason}, a)
@@ -238,8 +238,8 @@ func (o *Operator) on(ctx context.Context, node string, only events.Incarnation,
 	if errors.Is(err, events.ErrUnknown) && ctx.Err() == nil {
 		raw, err = o.Bus.Ask(ctx, node, name, req) // the same id: it is settled, not done twice
 	}
-	if commands.DryRuns(ctx) && refusal.Is(err, refusal.UnknownCommand) {
-		err = refusal.New(refusal.UnknownCommand, "node %q runs an older build, which cannot say what it would do; nothing was done", node)
+	if commands.DryRuns(ctx) && errcode.Is(err, errcode.UnknownCommand) {
+		err = errcode.New(errcode.UnknownCommand, "node %q runs an older build, which cannot say what it would do; nothing was done", node)
 	}
 	if err != nil {
 		return graph.Done{}, refusedBy(err, node)

@@ -1,4 +1,4 @@
-package operate
+package admin
 
 import (
 	"context"
@@ -59,7 +59,7 @@ func (o *Operator) Apply(ctx context.Context, by graph.Act, document string, exp
 		}
 	}
 	if err := inTime(ctx); err != nil {
-		return graph.Applied{}, fmt.Errorf("%w: %w (%s)", events.ErrUnavailable, err, refusal.TooLate)
+		return graph.Applied{}, fmt.Errorf("%w: %w (%s)", events.ErrUnavailable, err, errcode.TooLate)
 	}
 	applied, err := o.Shell.ApplyOver(commands.Acting(ctx, by.Actor, by.Reason), now.Revision, next)
 	if errors.Is(err, commands.ErrDryRun) {

@@ -1,4 +1,4 @@
-package operate_test
+package admin_test
 
 import (
 	"strings"
@@ -15,7 +15,7 @@ import (
 func TestLeaseAboveTheFleetsIsNotApplied(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := seattest.New(t, 15*time.Second)
-		o := operate.Operator{Deps: operate.Deps{Store: f.Conn, Shell: f.Op, Now: clock.FromTime}}
+		o := admin.Operator{Deps: admin.Deps{Store: f.Conn, Shell: f.Op, Now: clock.FromTime}}
 		got, err := o.Apply(t.Context(), graph.Act{Actor: "ann"}, "company: {name: Acme}\nroles: [{handle: dev, runner: {echo: {}}, lease_ttl: 16s}]", nil, false)
 		if err != nil || len(got.Problems) != 1 || !strings.Contains(got.Problems[0].Message, "fleet's lease TTL of 15s") {
 			t.Errorf("got %+v, %v", got, err)

@@ -1,4 +1,4 @@
-package operate
+package admin
 
 import (
 	"cmp"
@@ -35,7 +35,7 @@ func (o *Operator) intervene(ctx context.Context, by graph.Act, op graph.Interve
 
 func (o *Operator) interveneHere(ctx context.Context, _ graph.Act, a busArgs) (graph.Done, error) {
 	if a.Intervention == nil || o.Jobs == nil {
-		return graph.Done{}, refusal.New(refusal.Unreadable, "the command has no intervention that this node can carry out")
+		return graph.Done{}, errcode.New(errcode.Unreadable, "the command has no intervention that this node can carry out")
 	}
 	did, err := o.Jobs.Intervene(ctx, a.Handle, a.Epoch, *a.Intervention)
 	done := graph.Done{Position: did.Position}

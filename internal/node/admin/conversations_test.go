@@ -1,4 +1,4 @@
-package operate_test
+package admin_test
 
 import (
 	"context"
@@ -22,7 +22,7 @@ type intervened struct {
 func (h *intervened) Intervene(_ context.Context, _ string, _ uint64, in job.Intervention) (job.Intervened, error) {
 	h.got = append(h.got, in)
 	if len(h.got) == 1 {
-		return job.Intervened{}, refusal.New(refusal.HolderUnavailable, "it is changing hands")
+		return job.Intervened{}, errcode.New(errcode.HolderUnavailable, "it is changing hands")
 	}
 	return job.Intervened{UnderWay: []job.UnderWay{{Kind: "CALL"}, {Kind: "SANDBOX", ID: "job-1"}}}, nil
 }
@@ -60,8 +60,8 @@ func TestAnInterventionNeedsItsFeatureLevel(t *testing.T) {
 }
 
 func TestACommandWithoutAnInterventionIsRefused(t *testing.T) {
-	o := operate.Operator{Deps: operate.Deps{Jobs: &intervened{}}}
-	if err := o.InterveneWithNothing(t.Context()); !refusal.Is(err, refusal.Unreadable) {
+	o := admin.Operator{Deps: admin.Deps{Jobs: &intervened{}}}
+	if err := o.InterveneWithNothing(t.Context()); !errcode.Is(err, errcode.Unreadable) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -1,4 +1,4 @@
-package operate
+package admin
 
 import (
 	"context"
@@ -42,7 +42,7 @@ func (o *Operator) decideJob(ctx context.Context, by graph.Act, op graph.DecideJ
 func outlastingHandoff(ctx context.Context, request func() (graph.Done, error)) (graph.Done, error) {
 	for began := time.Now(); ; {
 		done, err := request()
-		if !refusal.Is(err, refusal.NoHolder, refusal.HolderUnavailable) || time.Since(began) >= handoffWait || !retry.Sleep(ctx, handoffWait/20) {
+		if !errcode.Is(err, errcode.NoHolder, errcode.HolderUnavailable) || time.Since(began) >= handoffWait || !retry.Sleep(ctx, handoffWait/20) {
 			return done, err
 		}
 	}
@@ -76,10 +76,10 @@ func (o *Operator) decideJobOnce(ctx context.Context, by graph.Act, op graph.Dec
 	switch {
 	case err == nil:
 		done.Would = describeDecision(j, d.Verb)
-	case refusal.Is(err, refusal.UnknownJob):
+	case errcode.Is(err, errcode.UnknownJob):
 		// The log has a new job before its holder has the answer to the write. If the job was erased instead, the
 		// next try does not find it.
-		err = refusal.New(refusal.HolderUnavailable, "the holder of seat %q does not have job %s yet; repeat the decision", j.Handle, op.ID)
+		err = errcode.New(errcode.HolderUnavailable, "the holder of seat %q does not have job %s yet; repeat the decision", j.Handle, op.ID)
 	}
 	return done, err
 }
@@ -90,8 +90,8 @@ func (o *Operator) recordOnHolder(ctx context.Context, by graph.Act, name string
 		ctx = commands.DryRun(ctx)
 	}
 	holder, epoch, err := o.holder(ctx, a.Handle)
-	if refusal.Of(err) != nil {
-		err = refusal.New(refusal.NoHolder, "only a seat's holder records decisions, and %v", err)
+	if errcode.Of(err) != nil {
+		err = errcode.New(errcode.NoHolder, "only a seat's holder records decisions, and %v", err)
 	}
 	if err != nil {
 		return graph.Done{}, err
@@ -103,15 +103,15 @@ func (o *Operator) recordOnHolder(ctx context.Context, by graph.Act, name string
 	switch {
 	case err == nil || errors.Is(err, commands.ErrDryRun):
 		return done, nil
-	case refusal.Of(err) == nil || refusal.Is(err, refusal.NotHeld, refusal.OtherTenure, refusal.TooLate):
-		err = refusal.New(refusal.HolderUnavailable, "node %q did not confirm the decision, but may have recorded it; repeat it: %v", holder.NodeID(), err)
+	case errcode.Of(err) == nil || errcode.Is(err, errcode.NotHeld, errcode.OtherTenure, errcode.TooLate):
+		err = errcode.New(errcode.HolderUnavailable, "node %q did not confirm the decision, but may have recorded it; repeat it: %v", holder.NodeID(), err)
 	}
 	return graph.Done{}, err
 }
 
 func (o *Operator) decideJobHere(ctx context.Context, _ graph.Act, a busArgs) (graph.Done, error) {
 	if a.Job == nil {
-		return graph.Done{}, refusal.New(refusal.Unreadable, "the command has no decision")
+		return graph.Done{}, errcode.New(errcode.Unreadable, "the command has no decision")
 	}
 	position, err := o.Jobs.Decide(ctx, a.Handle, a.Epoch, *a.Job)
 	return graph.Done{Position: position}, err

@@ -1,4 +1,4 @@
-package operate_test
+package admin_test
 
 import (
 	"context"
@@ -37,7 +37,7 @@ func (*waitingApproval) Intervene(context.Context, string, uint64, job.Intervent
 }
 
 // holderOfDev returns the operator of the node that holds the seat dev. If raised, the fleet has the highest level.
-func holderOfDev(t *testing.T, raised bool) *operate.Operator {
+func holderOfDev(t *testing.T, raised bool) *admin.Operator {
 	t.Helper()
 	f := seattest.New(t, time.Minute)
 	f.Seats("dev")
@@ -54,7 +54,7 @@ func holderOfDev(t *testing.T, raised bool) *operate.Operator {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &operate.Operator{Deps: operate.Deps{
+	return &admin.Operator{Deps: admin.Deps{
 		Self: self, Store: f.Conn, Shell: shell, Now: clock.FromTime, Log: new(seattest.Records).Logger(),
 		Company: func() (company.Company, bool) { return c, true },
 	}}
@@ -89,7 +89,7 @@ type unknownAtFirst struct {
 	erased bool // then the log lacks it from that decision on
 }
 
-var errUnknownJob = refusal.New(refusal.UnknownJob, "the job does not exist")
+var errUnknownJob = errcode.New(errcode.UnknownJob, "the job does not exist")
 
 func (u *unknownAtFirst) Get(ctx context.Context, handle, id string) (job.Record, error) {
 	if u.erased && u.decided > 0 {
@@ -111,7 +111,7 @@ func TestADecisionWaitsUntilTheHolderHasANewJob(t *testing.T) {
 			o := holderOfDev(t, true)
 			o.Jobs = &unknownAtFirst{erased: erased}
 			_, err := o.Operate(t.Context(), graph.Act{Actor: "ann"}, graph.DecideJob{ID: "job-1", Verb: string(job.Approve)})
-			if erased && !refusal.Is(err, refusal.UnknownJob) || !erased && err != nil {
+			if erased && !errcode.Is(err, errcode.UnknownJob) || !erased && err != nil {
 				t.Errorf("erased: %t; got %v", erased, err)
 			}
 		})

@@ -1,4 +1,4 @@
-package operate_test
+package admin_test
 
 import (
 	"testing"
@@ -56,7 +56,7 @@ func TestSerialLoad(t *testing.T) {
 		if tc.oldest > 0 {
 			want.OldestWait, want.OldestWaitSeat = &tc.oldest, new("dev")
 		}
-		got := operate.SerialLoad("dev", turn.Load{Running: tc.running, Concurrency: 1}, waiting, cursor, tc.more, noon)
+		got := admin.SerialLoad("dev", turn.Load{Running: tc.running, Concurrency: 1}, waiting, cursor, tc.more, noon)
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
@@ -65,12 +65,12 @@ func TestSerialLoad(t *testing.T) {
 
 func TestLoadNamesTheLimit(t *testing.T) {
 	for limit, want := range map[string]string{turn.LimitConcurrency: "roles[].concurrency", "seat.extra_programs": "seat.extra_programs"} {
-		got := operate.LoadOf("dev", turn.Load{Counted: true, Waiting: 3, Since: noon.Add(-time.Second), Limit: limit}, noon)
+		got := admin.LoadOf("dev", turn.Load{Counted: true, Waiting: 3, Since: noon.Add(-time.Second), Limit: limit}, noon)
 		if *got.WaitsFor != want || *got.OldestWait != time.Second || *got.WaitingConversations != 3 {
 			t.Errorf("%s: %+v", limit, got)
 		}
 	}
-	if got := operate.LoadOf("dev", turn.Load{Running: 1}, noon); got.WaitingConversations != nil {
+	if got := admin.LoadOf("dev", turn.Load{Running: 1}, noon); got.WaitingConversations != nil {
 		t.Errorf("%d conversations wait for a seat that has not counted", *got.WaitingConversations)
 	}
 }
@@ -80,7 +80,7 @@ func TestOlderHoldersRunOneTurn(t *testing.T) {
 	for want, found := range []turn.PauseFound{
 		{State: turn.FoundNone}, {State: turn.FoundStopped, Mail: []string{"a", "b"}}, {State: turn.FoundStopped, Mail: []string{"a", "b"}, Turns: 2},
 	} {
-		if got := *operate.PausedTurn(found).Turns; got != want {
+		if got := *admin.PausedTurn(found).Turns; got != want {
 			t.Errorf("%+v: %d turns, want %d", found, got, want)
 		}
 	}
@@ -89,14 +89,14 @@ func TestOlderHoldersRunOneTurn(t *testing.T) {
 // TestSeatThatIsAboutToMoveDoesNotBlameItsConcurrency: its inbox is counted like that of a serial seat, but it has free places.
 func TestSeatThatIsAboutToMoveDoesNotBlameItsConcurrency(t *testing.T) {
 	mail := []graph.Waiting{{}, {Open: events.OpenMail{Run: "r1"}}} // a sandbox holds up only its own conversation
-	got := operate.SerialLoad("dev", turn.Load{Running: 1, Concurrency: 3}, mail, events.CursorSnapshot{}, false, noon)
+	got := admin.SerialLoad("dev", turn.Load{Running: 1, Concurrency: 3}, mail, events.CursorSnapshot{}, false, noon)
 	if *got.WaitingConversations != 2 || got.WaitsFor != nil {
 		t.Errorf("got %+v", got)
 	}
 }
 
 func TestIdleSeatOfUnknownConcurrencyDoesNotBlameIt(t *testing.T) {
-	if got := operate.SerialLoad("dev", turn.Load{}, make([]graph.Waiting, 1), events.CursorSnapshot{}, false, noon); got.WaitsFor != nil {
+	if got := admin.SerialLoad("dev", turn.Load{}, make([]graph.Waiting, 1), events.CursorSnapshot{}, false, noon); got.WaitsFor != nil {
 		t.Errorf("it waits for %s", *got.WaitsFor)
 	}
 }

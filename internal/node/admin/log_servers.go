@@ -1,4 +1,4 @@
-package operate
+package admin
 
 import (
 	"cmp"
@@ -42,7 +42,7 @@ type LogServers struct {
 
 func (l *LogServers) embedded() error {
 	if l == nil || l.Server == nil {
-		return refusal.New(refusal.NotEmbedded, "this node hosts no server of the event log; ask one that does, or manage an external NATS cluster with its own tools (%s)", refusal.NotEmbedded)
+		return errcode.New(errcode.NotEmbedded, "this node hosts no server of the event log; ask one that does, or manage an external NATS cluster with its own tools (%s)", errcode.NotEmbedded)
 	}
 
 	return nil

@@ -1,4 +1,4 @@
-package operate_test
+package admin_test
 
 import (
 	"bytes"
@@ -28,11 +28,11 @@ import (
 
 const enough = time.Minute
 
-func operatorOf(b *natstest.Brokers, store *broker.JetStream) *operate.Operator {
-	return &operate.Operator{Deps: operate.Deps{
+func operatorOf(b *natstest.Brokers, store *broker.JetStream) *admin.Operator {
+	return &admin.Operator{Deps: admin.Deps{
 		Shell: commands.New(broker.NewLog(store), store.Subjects(), "n1:00000001"), Now: clock.System, Log: slog.New(slog.DiscardHandler),
 		Copy:       func(events.Stream) projections.Copy { return projections.Copy{} },
-		LogServers: &operate.LogServers{Server: b.Server(0), Store: store, Wanted: 3, Nodes: func() []string { return nil }},
+		LogServers: &admin.LogServers{Server: b.Server(0), Store: store, Wanted: 3, Nodes: func() []string { return nil }},
 	}}
 }
 
@@ -88,7 +88,7 @@ func TestResizeNeedsLevelSix(t *testing.T) {
 		return err
 	}
 
-	if err := dryRun(); !refusal.Is(err, refusal.NeedsUpgrade) {
+	if err := dryRun(); !errcode.Is(err, errcode.NeedsUpgrade) {
 		t.Errorf("at level 1: %v", err)
 	}
 	leveltest.Raise(t, store)
@@ -126,7 +126,7 @@ func TestNoRemovalWhileAStreamHasNoMajority(t *testing.T) {
 	b.Stop(2)
 
 	_, err := operatorOf(b, store).Operate(t.Context(), graph.Act{DryRun: true}, graph.RemoveLogServer{ID: "n2"})
-	if !refusal.Is(err, refusal.NoQuorum) {
+	if !errcode.Is(err, errcode.NoQuorum) {
 		t.Errorf("got %v", err)
 	}
 }

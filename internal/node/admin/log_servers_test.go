@@ -1,4 +1,4 @@
-package operate_test
+package admin_test
 
 import (
 	"context"
@@ -14,7 +14,7 @@ import (
 func TestReplicasIncludeTheFiles(t *testing.T) {
 	const unknown = -1
 	for bucketErr, want := range map[error]int{nil: 2, events.ErrNotFound: 3, events.ErrUnavailable: unknown} {
-		servers := operate.LogServers{Wanted: 3, Level: func() int { return level.Two }}
+		servers := admin.LogServers{Wanted: 3, Level: func() int { return level.Two }}
 		servers.Current = func(_ context.Context, st events.Stream) ([]string, error) {
 			if st == streams.Files {
 				return []string{"a", "b"}, bucketErr

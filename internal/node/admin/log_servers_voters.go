@@ -1,4 +1,4 @@
-package operate
+package admin
 
 import (
 	"context"
@@ -72,7 +72,7 @@ func (l *LogServers) awaitMajorities(ctx context.Context, members []broker.Membe
 		}
 
 		if !retry.Sleep(ctx, time.Second) {
-			return refusal.New(refusal.NoQuorum, "a removal could lose writes now (%v); start the servers that have the event log, and wait until `tenure server ls` shows them current", err)
+			return errcode.New(errcode.NoQuorum, "a removal could lose writes now (%v); start the servers that have the event log, and wait until `tenure server ls` shows them current", err)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package operate_test
+package admin_test
 
 import (
 	"log/slog"
@@ -11,7 +11,7 @@ import (
 
 func TestCommandsLogNoConversation(t *testing.T) {
 	var log strings.Builder
-	operate.LogCommand(t.Context(), slog.New(slog.NewTextHandler(&log, nil)), "kim-lee")
+	admin.LogCommand(t.Context(), slog.New(slog.NewTextHandler(&log, nil)), "kim-lee")
 	if got := log.String(); strings.Contains(got, "kim-lee") || !strings.Contains(got, "conversation="+events.RowKey("kim-lee")) {
 		t.Errorf("logged %s", got)
 	}

@@ -1,4 +1,4 @@
-package operate
+package admin
 
 import (
 	"context"
@@ -17,8 +17,8 @@ func actOn(by graph.Act, a busArgs) memory.Wish {
 
 // stillKept adds to the refusal of a seat that the company lacks what to do if it was removed.
 func stillKept(err error) error {
-	if refusal.Is(err, refusal.UnknownSeat) {
-		return refusal.New(refusal.UnknownSeat, "%v %s", err, graph.RemovedSeatsMemory)
+	if errcode.Is(err, errcode.UnknownSeat) {
+		return errcode.New(errcode.UnknownSeat, "%v %s", err, graph.RemovedSeatsMemory)
 	}
 	return err
 }
@@ -29,7 +29,7 @@ func stillKept(err error) error {
 func (o *Operator) forgetMemory(ctx context.Context, by graph.Act, op graph.ForgetMemory) (graph.Done, error) {
 	args := busArgs{Handle: op.Handle, Row: op.Row}
 	done, refused := o.onHolder(ctx, op.Handle, cmdForget, by, args)
-	if !refusal.Is(refused, refusal.NotHeld, refusal.HolderUnavailable, refusal.UnknownSeat) {
+	if !errcode.Is(refused, errcode.NotHeld, errcode.HolderUnavailable, errcode.UnknownSeat) {
 		return done, refused
 	}
 	return o.here(ctx, cmdForget, func(ctx context.Context, _ graph.Act, a busArgs) (graph.Done, error) {

@@ -1,4 +1,4 @@
-package operate
+package admin
 
 import (
 	"context"
@@ -18,14 +18,14 @@ func (o *Operator) removeNode(ctx context.Context, by graph.Act, id string) (gra
 	if err := o.Shell.Require(ctx, level.Six, "removing a node"); err != nil {
 		return graph.Done{}, err
 	}
-	if _, err := o.present(id); err != nil && !refusal.Is(err, refusal.DepartedNode) {
+	if _, err := o.present(id); err != nil && !errcode.Is(err, errcode.DepartedNode) {
 		return graph.Done{}, err
 	}
 	if err := o.LogServers.refuseReplicaHost(ctx, id); err != nil {
 		return graph.Done{}, err
 	}
 	if id == o.Self.NodeID() { // it could end before it has answered
-		return graph.Done{}, refusal.New(refusal.OwnNode, "node %s is the one that you are asking; name another node's API with --addr", id)
+		return graph.Done{}, errcode.New(errcode.OwnNode, "node %s is the one that you are asking; name another node's API with --addr", id)
 	}
 
 	return o.here(ctx, "node-remove", func(ctx context.Context, by graph.Act, _ busArgs) (graph.Done, error) {
@@ -53,10 +53,10 @@ func (l *LogServers) refuseReplicaHost(ctx context.Context, id string) error {
 	case !hosts[broker.ServerID(id)] || l.areExternal(ctx, hosts):
 		return nil
 	case len(hosts) == 1:
-		return refusal.New(refusal.HostsReplica, "node %s hosts the only copy of the event log; to leave its machine, restore a backup on another", id)
+		return errcode.New(errcode.HostsReplica, "node %s hosts the only copy of the event log; to leave its machine, restore a backup on another", id)
 	}
 
-	return refusal.New(refusal.HostsReplica, "node %s hosts a server with a replica of the event log; first replace it and run `tenure server remove %[1]s`, or shrink the cluster with `tenure server resize`", id)
+	return errcode.New(errcode.HostsReplica, "node %s hosts a server with a replica of the event log; first replace it and run `tenure server remove %[1]s`, or shrink the cluster with `tenure server resize`", id)
 }
 
 // replicaHosts returns the ServerIDs of the servers that have a replica of any stream.
@@ -86,7 +86,7 @@ func (l *LogServers) areExternal(ctx context.Context, servers map[string]bool) b
 		defer cancel()
 		_, err := l.CountVoters(ctx, node)
 
-		return refusal.Is(err, refusal.NotEmbedded)
+		return errcode.Is(err, errcode.NotEmbedded)
 	}
 
 	return l.Server == nil && slices.ContainsFunc(l.Nodes(), hostsNone)

@@ -1,4 +1,4 @@
-package operate_test
+package admin_test
 
 import (
 	"context"
@@ -20,13 +20,13 @@ import (
 
 // fromClient returns the servers as a node without one sees them. Of the fleet's nodes, those in serverless say that they
 // host none, and the others do not answer.
-func fromClient(b *natstest.Brokers, nodes string, serverless ...string) *operate.LogServers {
-	return &operate.LogServers{
+func fromClient(b *natstest.Brokers, nodes string, serverless ...string) *admin.LogServers {
+	return &admin.LogServers{
 		Store: b.Store(0),
 		Nodes: func() []string { return strings.Fields(nodes) },
 		CountVoters: func(_ context.Context, node string) (model.LogReplicas, error) {
 			if slices.Contains(serverless, node) {
-				return (&operate.LogServers{}).Voters()
+				return (&admin.LogServers{}).Voters()
 			}
 
 			return model.LogReplicas{}, events.ErrUnavailable
@@ -41,7 +41,7 @@ func TestNodeWithAReplicaIsNotRemoved(t *testing.T) {
 	hosting.Server = b.Server(0)
 	cases := []struct {
 		name    string
-		servers *operate.LogServers
+		servers *admin.LogServers
 		id      string
 		refused bool
 	}{
@@ -57,11 +57,11 @@ func TestNodeWithAReplicaIsNotRemoved(t *testing.T) {
 	b.Stop(2)
 	for _, c := range cases {
 		poll.UntilNil(t, time.Minute, 100*time.Millisecond, c.name, func() error { // an election may come first
-			err := operate.RefuseReplicaHost(c.servers, t.Context(), c.id)
+			err := admin.RefuseReplicaHost(c.servers, t.Context(), c.id)
 			switch {
 			case err == nil && c.refused:
 				t.Fatalf("%s: not refused", c.name)
-			case err != nil && (!c.refused || !refusal.Is(err, refusal.HostsReplica)):
+			case err != nil && (!c.refused || !errcode.Is(err, errcode.HostsReplica)):
 				return fmt.Errorf("got %w", err)
 			}
 
@@ -70,7 +70,7 @@ func TestNodeWithAReplicaIsNotRemoved(t *testing.T) {
 	}
 
 	b.Stop(0)
-	if err := operate.RefuseReplicaHost(hosting, t.Context(), "e"); err == nil {
+	if err := admin.RefuseReplicaHost(hosting, t.Context(), "e"); err == nil {
 		t.Error("not refused, although no server answers")
 	}
 }
@@ -81,22 +81,22 @@ func TestNodeWithTheOnlyServerIsNotRemoved(t *testing.T) {
 	name := b.Server(0).Name()
 	servers := fromClient(b, name+" e", "e")
 
-	if err := operate.RefuseReplicaHost(servers, t.Context(), name); !refusal.Is(err, refusal.HostsReplica) || !strings.Contains(err.Error(), "only copy") {
+	if err := admin.RefuseReplicaHost(servers, t.Context(), name); !errcode.Is(err, errcode.HostsReplica) || !strings.Contains(err.Error(), "only copy") {
 		t.Errorf("got %v", err)
 	}
-	if err := operate.RefuseReplicaHost(servers, t.Context(), "e"); err != nil {
+	if err := admin.RefuseReplicaHost(servers, t.Context(), "e"); err != nil {
 		t.Error(err)
 	}
 }
 
 func TestReplicaHostsAreUnknownDuringAResize(t *testing.T) {
 	layout := []resize.Stream{{Name: "FLEET", Hosts: []string{"a", "b"}}, {Name: "MAIL", Hosts: []string{"b", "c"}}}
-	if hosts, err := operate.ReplicaHosts(layout); err != nil || len(hosts) != 3 {
+	if hosts, err := admin.ReplicaHosts(layout); err != nil || len(hosts) != 3 {
 		t.Errorf("got %v, %v; want the hosts of both streams", hosts, err)
 	}
 
 	layout[1].Scaling = true
-	if hosts, err := operate.ReplicaHosts(layout); !errors.Is(err, events.ErrUnavailable) {
+	if hosts, err := admin.ReplicaHosts(layout); !errors.Is(err, events.ErrUnavailable) {
 		t.Errorf("while MAIL is scaled: got %v, %v", hosts, err)
 	}
 }

@@ -1,4 +1,4 @@
-package operate
+package admin
 
 import (
 	"context"
@@ -23,7 +23,7 @@ func (o *Operator) replayParked(ctx context.Context, op graph.ReplayParked, by g
 	case err != nil:
 		return 0, err
 	case !there:
-		return 0, refusal.New(refusal.UnknownSeat, "seat %q has left the company: replay its mail once it is back", op.Handle)
+		return 0, errcode.New(errcode.UnknownSeat, "seat %q has left the company: replay its mail once it is back", op.Handle)
 	}
 	positions, err := o.replayable(ctx, op)
 	if err != nil {
@@ -89,9 +89,9 @@ func (o *Operator) undecided(ctx context.Context, handle string) ([]uint64, erro
 	switch {
 	case err != nil || len(positions) > 0:
 	case clipped > 0:
-		err = refusal.New(refusal.Clipped, "none of the %d parked mail of %s was kept whole: have it sent anew, smaller if it was too large, and drop it", clipped, handle)
+		err = errcode.New(errcode.Clipped, "none of the %d parked mail of %s was kept whole: have it sent anew, smaller if it was too large, and drop it", clipped, handle)
 	default:
-		err = refusal.New(refusal.NothingParked, "%s has no parked mail to decide about; `tenure inbox parked %s --decided` lists what was replayed or dropped", handle, handle)
+		err = errcode.New(errcode.NothingParked, "%s has no parked mail to decide about; `tenure inbox parked %s --decided` lists what was replayed or dropped", handle, handle)
 	}
 	slices.Reverse(positions)
 	return positions[:min(len(positions), graph.MaxDecided)], err
@@ -107,7 +107,7 @@ func (o *Operator) decideParked(ctx context.Context, handle string, positions []
 			return 0, err
 		}
 		if p, is := records[i].Event.(events.MailParked); !is || p.Handle != handle {
-			return 0, refusal.New(refusal.UnknownMail, "no mail of %s is parked at %d; `tenure inbox parked %s` lists what is, and `tenure inbox drop --waiting` drops what still waits", handle, position, handle)
+			return 0, errcode.New(errcode.UnknownMail, "no mail of %s is parked at %d; `tenure inbox parked %s` lists what is, and `tenure inbox drop --waiting` drops what still waits", handle, position, handle)
 		}
 		if _, err := do(records[i], true); err != nil {
 			return 0, err

@@ -1,4 +1,4 @@
-package operate
+package admin
 
 import (
 	"context"
@@ -64,9 +64,9 @@ func (o *Operator) Paused(ctx context.Context, handle string, position uint64) *
 		switch {
 		case err == nil:
 			return pausedTurn(found)
-		case refusal.Is(err, refusal.UnknownCommand):
+		case errcode.Is(err, errcode.UnknownCommand):
 			return notKnown("node %q runs an older build: a turn there ends at its next call, and goes on until then", now.Owner.NodeID())
-		case !refusal.Is(err, refusal.NotHeld) || ctx.Err() != nil:
+		case !errcode.Is(err, errcode.NotHeld) || ctx.Err() != nil:
 			return notKnown("node %q holds the seat and does not answer, so it is not known whether a turn still runs there", now.Owner.NodeID())
 		}
 		select { // the seat is changing hands

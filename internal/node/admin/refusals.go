@@ -1,4 +1,4 @@
-package operate
+package admin
 
 import (
 	"context"
@@ -37,11 +37,11 @@ func (o *Operator) present(id string) (events.Incarnation, error) {
 	case err != nil:
 		return "", err
 	case known.Removed != nil:
-		return "", refusal.New(refusal.DepartedNode, "node %q was removed from the fleet by %s", id, known.Removed.By)
+		return "", errcode.New(errcode.DepartedNode, "node %q was removed from the fleet by %s", id, known.Removed.By)
 	case found && known.Holder == nil:
-		return "", refusal.New(refusal.DepartedNode, "node %q has taken leave; start it again to give it anything to do", id)
+		return "", errcode.New(errcode.DepartedNode, "node %q has taken leave; start it again to give it anything to do", id)
 	case found && o.Lapsed(known.Holder.Owner):
-		return "", refusal.New(refusal.DepartedNode, "node %q is dead or cut off: its presence has lapsed, and its seats are the others' to take", id)
+		return "", errcode.New(errcode.DepartedNode, "node %q is dead or cut off: its presence has lapsed, and its seats are the others' to take", id)
 	case found:
 		return known.Holder.Owner, nil
 	case id == o.Self.NodeID():
@@ -49,7 +49,7 @@ func (o *Operator) present(id string) (events.Incarnation, error) {
 	case o.Copy(events.StreamFleet).State != projections.CopyCurrent:
 		return "", fmt.Errorf("%w: this node has not read the whole log yet, and cannot tell whether there is a node %q", events.ErrUnavailable, id)
 	}
-	return "", refusal.New(refusal.UnknownNode, "the fleet has never had a node %q%s", id, plain.DidYouMean(strictyaml.Nearest(id, ids, nearestNames), "`tenure node ls` lists its nodes"))
+	return "", errcode.New(errcode.UnknownNode, "the fleet has never had a node %q%s", id, display.DidYouMean(strictyaml.Nearest(id, ids, nearestNames), "`tenure node ls` lists its nodes"))
 }
 
 // known refuses a handle that is not an agent's seat. A seat that the company has removed is
@@ -74,11 +74,11 @@ func (o *Operator) known(ctx context.Context, handle string) error {
 	case err != nil || there:
 		return err
 	case listed:
-		return refusal.New(refusal.UnknownSeat, "%q is a person's seat: no node runs anything on it", handle)
+		return errcode.New(errcode.UnknownSeat, "%q is a person's seat: no node runs anything on it", handle)
 	case !applied:
-		return refusal.New(refusal.UnknownSeat, "there is no company yet, so there are no seats")
+		return errcode.New(errcode.UnknownSeat, "there is no company yet, so there are no seats")
 	}
-	return refusal.New(refusal.UnknownSeat, "the company has no seat %q%s", handle, plain.DidYouMean(c.Nearest(handle, nearestNames), roster.ListsSeats))
+	return errcode.New(errcode.UnknownSeat, "the company has no seat %q%s", handle, display.DidYouMean(c.Nearest(handle, nearestNames), roster.ListsSeats))
 }
 
 // holder asks the log's leader which process holds the seat, and under which epoch.
@@ -93,22 +93,22 @@ func (o *Operator) holder(ctx context.Context, handle string) (events.Incarnatio
 	err = o.Views.View(func(r projections.View) error {
 		s, open, err := r.OpenHandoff(handle)
 		if open {
-			return refusal.New(refusal.Moving, "seat %q is on its way to node %q (%s); see `tenure saga ls --open`", handle, s.To.NodeID(), s.ID)
+			return errcode.New(errcode.Moving, "seat %q is on its way to node %q (%s); see `tenure saga ls --open`", handle, s.To.NodeID(), s.ID)
 		}
 		return err
 	})
 	if err == nil {
-		err = refusal.New(refusal.NotHeld, "no node holds seat %q; `tenure seat explain %s` says why", handle, handle)
+		err = errcode.New(errcode.NotHeld, "no node holds seat %q; `tenure seat explain %s` says why", handle, handle)
 	}
 	return "", 0, err
 }
 
 // refusedBy translates another node's error for the operator who asked this one.
 func refusedBy(err error, node string) error {
-	switch told := refusal.Of(err); {
-	case refusal.Is(err, refusal.OtherIncarnation):
-		return refusal.New(refusal.NotHeld, "node %q was restarted and does not hold the seat any more; look again", node)
-	case refusal.Is(err, refusal.Panicked, refusal.Failed, refusal.ReplyUnusable, refusal.Unreadable, refusal.IDReused):
+	switch told := errcode.Of(err); {
+	case errcode.Is(err, errcode.OtherIncarnation):
+		return errcode.New(errcode.NotHeld, "node %q was restarted and does not hold the seat any more; look again", node)
+	case errcode.Is(err, errcode.Panicked, errcode.Failed, errcode.ReplyUnusable, errcode.Unreadable, errcode.IDReused):
 		return fmt.Errorf("%s (%s)", err.Error(), told.Code) // a fault of one of the nodes, not a refusal
 	}
 	return err
@@ -116,11 +116,11 @@ func refusedBy(err error, node string) error {
 
 // withCause adds to NOT_HELD and MOVING why this node cannot hold seats, such as a full broker.
 func (o *Operator) withCause(err error) error {
-	if !refusal.Is(err, refusal.NotHeld, refusal.Moving) || errors.Is(err, events.ErrUnknown) {
+	if !errcode.Is(err, errcode.NotHeld, errcode.Moving) || errors.Is(err, events.ErrUnknown) {
 		return err
 	}
 	if unready := o.Host.Ready(); unready != nil {
-		return refusal.New(refusal.Of(err).Code, "%s; %v", refusal.Of(err).Message, unready)
+		return errcode.New(errcode.Of(err).Code, "%s; %v", errcode.Of(err).Message, unready)
 	}
 	return err
 }

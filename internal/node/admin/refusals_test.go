@@ -1,4 +1,4 @@
-package operate_test
+package admin_test
 
 import (
 	"errors"
@@ -18,15 +18,15 @@ import (
 // TestRefusedBy: another node's refusal reaches the operator with its code. A fault of
 // that node never does: it would read as final.
 func TestRefusedBy(t *testing.T) {
-	for sent, want := range map[refusal.Code]refusal.Code{
-		refusal.NoRoom: refusal.NoRoom, refusal.UnknownCommand: refusal.UnknownCommand, refusal.OtherIncarnation: refusal.NotHeld,
-		refusal.Panicked: "", refusal.Failed: "", refusal.ReplyUnusable: "", refusal.IDReused: "", refusal.Unreadable: "",
+	for sent, want := range map[errcode.Code]errcode.Code{
+		errcode.NoRoom: errcode.NoRoom, errcode.UnknownCommand: errcode.UnknownCommand, errcode.OtherIncarnation: errcode.NotHeld,
+		errcode.Panicked: "", errcode.Failed: "", errcode.ReplyUnusable: "", errcode.IDReused: "", errcode.Unreadable: "",
 	} {
-		if got := code(operate.RefusedBy(fmt.Errorf("asked: %w", refusal.New(sent, "no")), "b")); got != want {
+		if got := code(admin.RefusedBy(fmt.Errorf("asked: %w", errcode.New(sent, "no")), "b")); got != want {
 			t.Errorf("another node's %s: got %q, want %q", sent, got, want)
 		}
 	}
-	if got := code(operate.RefusedBy(events.ErrUnknown, "b")); got != "" {
+	if got := code(admin.RefusedBy(events.ErrUnknown, "b")); got != "" {
 		t.Errorf("a lost answer: got the refusal %q", got)
 	}
 }
@@ -37,7 +37,7 @@ func TestRefusedBy(t *testing.T) {
 func TestRefusedRetirements(t *testing.T) {
 	for name, tc := range map[string]struct {
 		err  error
-		want refusal.Code // "" for no refusal
+		want errcode.Code // "" for no refusal
 	}{
 		"the company moved on":      {commands.ErrCompanyMoved, "SEAT_PRESENT"},
 		"no company":                {duty.ErrNoCompany, "UNKNOWN_MAILBOX"},
@@ -49,23 +49,23 @@ func TestRefusedRetirements(t *testing.T) {
 		"no answer":                 {events.ErrUnavailable, ""},
 		"a fault of somebody":       {errors.New("disk"), ""},
 	} {
-		if got := code(operate.NotRetired(fmt.Errorf("asked: %w", tc.err))); got != tc.want {
+		if got := code(admin.NotRetired(fmt.Errorf("asked: %w", tc.err))); got != tc.want {
 			t.Errorf("%s: got %q, want %q", name, got, tc.want)
 		}
 	}
 	var shown *model.Error
 	for _, why := range []error{&duty.BehindError{Have: 6, Newest: 7}, duty.ErrSweeping} {
-		if err := operate.NotRetired(why); !errors.As(err, &shown) || shown.Code != model.Unavailable {
+		if err := admin.NotRetired(why); !errors.As(err, &shown) || shown.Code != model.Unavailable {
 			t.Errorf("%v: %v", why, err)
 		}
 	}
-	if err := operate.NotRetired(duty.ErrTooLong); !errors.Is(err, events.ErrUnknown) {
+	if err := admin.NotRetired(duty.ErrTooLong); !errors.Is(err, events.ErrUnknown) {
 		t.Errorf("one that took too long: %v", err)
 	}
 }
 
-func code(err error) refusal.Code {
-	if refused := refusal.Of(err); refused != nil {
+func code(err error) errcode.Code {
+	if refused := errcode.Of(err); refused != nil {
 		return refused.Code
 	}
 	return ""

@@ -1,4 +1,4 @@
-package operate
+package admin
 
 import (
 	"context"
@@ -33,11 +33,11 @@ func notRetired(err error) error {
 	var behind *duty.BehindError
 	switch {
 	case errors.Is(err, commands.ErrCompanyMoved):
-		return refusal.New(refusal.SeatPresent, "%v; look again", err)
+		return errcode.New(errcode.SeatPresent, "%v; look again", err)
 	case errors.Is(err, events.ErrSwapped):
-		return refusal.New(refusal.MailSwapped, "%v; --now gives up what the lost stream had for the seat", err)
+		return errcode.New(errcode.MailSwapped, "%v; --now gives up what the lost stream had for the seat", err)
 	case errors.Is(err, duty.ErrNoCompany):
-		return refusal.New(refusal.UnknownMailbox, "%v", err)
+		return errcode.New(errcode.UnknownMailbox, "%v", err)
 	case errors.As(err, &behind):
 		return model.Unavailablef("%v; ask again in a moment", behind)
 	case errors.Is(err, duty.ErrSweeping):

@@ -1,4 +1,4 @@
-package operate
+package admin
 
 import (
 	"context"
@@ -12,8 +12,8 @@ import (
 // twice, would end a later turn.
 func (o *Operator) stopOnHolder(ctx context.Context, by graph.Act, op graph.StopConversation) (graph.Done, error) {
 	done, err := o.onHolder(ctx, op.Handle, cmdStop, by, busArgs{Handle: op.Handle, Conversation: op.Conversation})
-	if refusal.Is(err, refusal.UnknownCommand) {
-		err = refusal.New(refusal.UnknownCommand,
+	if errcode.Is(err, errcode.UnknownCommand) {
+		err = errcode.New(errcode.UnknownCommand,
 			"an older build holds seat %q, and cannot stop one conversation; it runs one turn at a time, which `tenure seat stop %[1]s` ends", op.Handle)
 	}
 	return done, err

@@ -1,4 +1,4 @@
-package operate_test
+package admin_test
 
 import (
 	"errors"
@@ -13,7 +13,7 @@ import (
 func TestDrainOfAStoppedNode(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		if err := operate.DrainStopped(t.Context()); !errors.Is(err, events.ErrUnavailable) {
+		if err := admin.DrainStopped(t.Context()); !errors.Is(err, events.ErrUnavailable) {
 			t.Errorf("got %v", err)
 		}
 	})

@@ -1,4 +1,4 @@
-package operate
+package admin
 
 import (
 	"context"
@@ -54,7 +54,7 @@ func (o *Operator) would(ctx context.Context, op graph.Operation) (string, error
 		return o.wouldPause(op.Handle, "change nothing: it is not paused", "run the mail that is held")
 	case graph.RetireMailbox:
 		kept, err := o.Mail.Kept(ctx, []string{op.Handle})
-		return fmt.Sprintf("delete the mailbox of %s with %s", op.Handle, plain.Count(kept[op.Handle].Mails, "mail")), err
+		return fmt.Sprintf("delete the mailbox of %s with %s", op.Handle, display.Count(kept[op.Handle].Mails, "mail")), err
 	case graph.ForgetMemory:
 		return fmt.Sprintf("%s: forget %s for good", op.Handle, op.Row), nil
 	case graph.PinSkill:
@@ -81,7 +81,7 @@ func (o *Operator) would(ctx context.Context, op graph.Operation) (string, error
 func (o *Operator) wouldNode(id, format string) (would string, err error) {
 	err = o.Views.View(func(r projections.View) error {
 		known, _, err := r.Node(id)
-		would = fmt.Sprintf(format, id, plain.Count(known.SeatsHeld, "seat"))
+		would = fmt.Sprintf(format, id, display.Count(known.SeatsHeld, "seat"))
 		return err
 	})
 	return would, err

@@ -1,9 +1,9 @@
-// Package web is the console: the pages that a node serves to browsers.
+// Package console is the console: the pages that a node serves to browsers.
 //
 // The pages hold no data. They read the public API, for which a browser signs in with
 // `tenure open`. Their sources are in ui/, and `make web` builds them into dist/, which is
 // committed: go install has no Node.
-package web
+package console
 
 import (
 	"embed"

@@ -1,4 +1,4 @@
-package web_test
+package console_test
 
 import (
 	"net/http"
@@ -12,7 +12,7 @@ import (
 
 func get(path string) *httptest.ResponseRecorder {
 	w := httptest.NewRecorder()
-	web.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, path, http.NoBody))
+	console.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, path, http.NoBody))
 	return w
 }
 

@@ -1,4 +1,4 @@
-package web_test
+package console_test
 
 import (
 	"fmt"
@@ -10,7 +10,7 @@ import (
 // The pages need nothing but a path under which they are served.
 func Example() {
 	page := httptest.NewRecorder()
-	web.Handler().ServeHTTP(page, httptest.NewRequest("GET", "/", nil))
+	console.Handler().ServeHTTP(page, httptest.NewRequest("GET", "/", nil))
 	fmt.Println(page.Code, page.Header().Get("Content-Type"))
 	// Output: 200 text/html; charset=utf-8
 }

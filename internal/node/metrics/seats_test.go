@@ -36,9 +36,9 @@ type head uint64
 func (h head) Head() uint64 { return uint64(h) }
 
 // lingering is an inbox that takes that long to go down.
-func lingering(d time.Duration) func(*seattest.Node) []part.Part {
-	return func(*seattest.Node) []part.Part {
-		return []part.Part{seattest.Part{Called: "inbox", OnDown: func(context.Context, string, part.Mode) error {
+func lingering(d time.Duration) func(*seattest.Node) []component.Part {
+	return func(*seattest.Node) []component.Part {
+		return []component.Part{seattest.Part{Called: "inbox", OnDown: func(context.Context, string, component.Mode) error {
 			<-time.After(d)
 			return nil
 		}}}
@@ -198,8 +198,8 @@ func TestUndeadAge(t *testing.T) {
 		m := metrics.New("test")
 		var stuck atomic.Bool
 		stuck.Store(true)
-		n := f.Start(seattest.Config{ID: "a", Observe: m.Seats(), Parts: func(*seattest.Node) []part.Part {
-			return []part.Part{seattest.Part{Called: "inbox", OnDown: func(context.Context, string, part.Mode) error {
+		n := f.Start(seattest.Config{ID: "a", Observe: m.Seats(), Parts: func(*seattest.Node) []component.Part {
+			return []component.Part{seattest.Part{Called: "inbox", OnDown: func(context.Context, string, component.Mode) error {
 				if stuck.Load() {
 					return errors.New("a program of it does not end")
 				}

@@ -123,7 +123,7 @@ func TestTurns(t *testing.T) {
 			t.Fatal(err)
 		}
 		m, a := metrics.New("test"), &agent{runs: map[string]int{}}
-		n := nodetest.Start(t.Context(), f, "a", func(_ *nodetest.Node, g *process.Given) {
+		n := nodetest.Start(t.Context(), f, "a", func(_ *nodetest.Node, g *node.Given) {
 			g.Metrics, g.Runner = m, func(company.Role) turn.Runner { return a }
 		})
 		defer func() { _ = n.Stop() }()

@@ -23,7 +23,7 @@ type Node struct {
 	Clock *seattest.Clock
 	Log   *seattest.Records
 
-	up    atomic.Pointer[process.Node]
+	up    atomic.Pointer[node.Node]
 	stop  context.CancelFunc
 	ended chan struct{}
 	err   error // of the end, once ended is closed
@@ -31,16 +31,16 @@ type Node struct {
 
 // Start starts a node on the fleet. change may change what it is assembled from. It runs
 // until Stop or Kill, one of which the caller owes it.
-func Start(ctx context.Context, f *seattest.Fleet, id string, change func(*Node, *process.Given)) *Node {
+func Start(ctx context.Context, f *seattest.Fleet, id string, change func(*Node, *node.Given)) *Node {
 	n := &Node{
 		ID: id, Self: f.Boot(id), Conn: f.Conn.Peer(), Clock: &seattest.Clock{}, Log: &seattest.Records{}, ended: make(chan struct{}),
 	}
-	cfg := config.Default()
+	cfg := nodeconfig.Default()
 	cfg.Node.ID, cfg.Node.Roles = id, []string{events.RoleSeats, "workers"}
 	cfg.Stream.Prefix = seattest.Prefix
-	cfg.Coordination = config.CoordinationSection{Type: config.CoordinationEmbeddedKV, LeaseTTLSeconds: int(f.TTL / time.Second)}
+	cfg.Coordination = nodeconfig.CoordinationSection{Type: nodeconfig.CoordinationEmbeddedKV, LeaseTTLSeconds: int(f.TTL / time.Second)}
 	next := n.Self
-	g := process.Given{
+	g := node.Given{
 		Config: cfg, Log: n.Log.Logger(), Now: n.Clock.Now, Store: n.Conn, Bus: n.Conn,
 		Mint: func() (events.Incarnation, error) { // the first is the node's own
 			self := next
@@ -58,7 +58,7 @@ func Start(ctx context.Context, f *seattest.Fleet, id string, change func(*Node,
 	return n
 }
 
-func (n *Node) run(ctx context.Context, g process.Given) error {
+func (n *Node) run(ctx context.Context, g node.Given) error {
 	views, err := badgerstore.OpenMemory(badgerstore.Options{Fleet: seattest.Prefix, Logger: g.Log})
 	if err != nil {
 		return err
@@ -69,7 +69,7 @@ func (n *Node) run(ctx context.Context, g process.Given) error {
 		_ = n.Conn.Close()
 	}()
 	g.Views = views
-	up, err := process.Assemble(ctx, g)
+	up, err := node.Assemble(ctx, g)
 	if err != nil && ctx.Err() != nil {
 		return nil // told to stop while it started
 	}
@@ -81,7 +81,7 @@ func (n *Node) run(ctx context.Context, g process.Given) error {
 }
 
 // Up is the node once it is assembled, nil before.
-func (n *Node) Up() *process.Node { return n.up.Load() }
+func (n *Node) Up() *node.Node { return n.up.Load() }
 
 // Held lists the seats that the node runs.
 func (n *Node) Held() []string {

@@ -147,8 +147,8 @@ func (r *Replay) Serve(ctx context.Context, l net.Listener, token string, log *s
 	r.addReaders(&deps)
 	mux := http.NewServeMux()
 	mux.Handle("/", graph.New(deps))
-	mux.Handle("GET /{$}", web.Handler())
-	mux.Handle("GET /assets/", web.Handler())
+	mux.Handle("GET /{$}", console.Handler())
+	mux.Handle("GET /assets/", console.Handler())
 	return graph.Serve(ctx, l, mux, log)
 }
 

@@ -70,7 +70,7 @@ func (t *told) dropOlderHalf() bool {
 
 func (c *Collector) serve(ctx context.Context, ask asked) (told, error) {
 	if ask.Owner != c.Self {
-		return told{}, refusal.New(refusal.HolderUnavailable, "the process that ran the agent has ended, and what it kept is gone")
+		return told{}, errcode.New(errcode.HolderUnavailable, "the process that ran the agent has ended, and what it kept is gone")
 	}
 	if ask.Wait {
 		select {

@@ -112,13 +112,13 @@ func payEach(r modeltest.Request) (answer modeltest.Answer) {
 		var turn struct {
 			Events []struct{ Data struct{ Text string } }
 		}
-		if m.Role == openai.User && json.NewDecoder(strings.NewReader(m.Content)).Decode(&turn) == nil && len(turn.Events) > 0 {
+		if m.Role == llm.User && json.NewDecoder(strings.NewReader(m.Content)).Decode(&turn) == nil && len(turn.Events) > 0 {
 			orders, called = nil, false // those before were of earlier turns
 			for _, e := range turn.Events {
 				orders = append(orders, e.Data.Text)
 			}
 		}
-		called = called || m.Role == openai.Tool
+		called = called || m.Role == llm.Tool
 	}
 	if called || !slices.Contains(r.Tools, "bank__pay") {
 		return modeltest.Answer{Text: strings.Join(orders, " ")}

@@ -37,7 +37,7 @@ var (
 // with a short lease are killed, frozen and cut off.
 func TestChatsSurviveFaults(t *testing.T) {
 	ctx, n, bank := t.Context(), trialNetwork(t), newBank(t)
-	provider := must(n.serve(ctx, modeltest.New(openai.ChatCompletions, payEach)))(t)
+	provider := must(n.serve(ctx, modeltest.New(llm.ChatCompletions, payEach)))(t)
 	top := fmt.Sprintf("servers: {bank: {url: %q, timeout: 10s}}", must(n.serve(ctx, bank))(t))
 	f := trialFleet(t, n, company(provider, servers, *ttl, "servers: [bank], web: {limits: {day: 100000}}", top))
 

@@ -26,7 +26,7 @@ func (d Desk) measureMove(ctx context.Context, data string, body func() string) 
 		return 0, 0, err
 	}
 	server, err := broker.StartServer(ctx, broker.ServerConfig{
-		Name: "node-1", StoreDir: filepath.Join(work, "broker"), Prefix: config.Default().Stream.Prefix, Listen: addrs[0], Secret: secret, Log: slog.New(slog.DiscardHandler),
+		Name: "node-1", StoreDir: filepath.Join(work, "broker"), Prefix: nodeconfig.Default().Stream.Prefix, Listen: addrs[0], Secret: secret, Log: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
 		return 0, 0, err

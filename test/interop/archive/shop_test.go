@@ -1,4 +1,4 @@
-package archivetrial_test
+package archive_test
 
 import (
 	"context"
@@ -142,7 +142,7 @@ roles:
 // company starts a model, and returns the file of a company that uses it and the shop.
 func (s *shop) company(t *testing.T) string {
 	t.Helper()
-	provider := httptest.NewServer(modeltest.New(openai.ChatCompletions, askForRefund))
+	provider := httptest.NewServer(modeltest.New(llm.ChatCompletions, askForRefund))
 	t.Cleanup(provider.Close)
 	text := fmt.Appendf(nil, companyFile, provider.URL+"/v1", s.URL)
 	for _, d := range desks {

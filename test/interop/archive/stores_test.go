@@ -1,4 +1,4 @@
-package archivetrial_test
+package archive_test
 
 import (
 	"bytes"
@@ -24,7 +24,7 @@ import (
 // stores are where a fleet keeps its archive and its backups.
 type stores struct {
 	archive, backups string
-	s3               objects.S3 // zero for folders
+	s3               objectstore.S3 // zero for folders
 
 	empty  func(name string) (location string) // makes a further store
 	outage func() (end func())                 // of the archive's store
@@ -106,7 +106,7 @@ func buckets(s site, addr string) (stores, *minio.Client) {
 
 	return stores{
 		archive: "s3://" + lockedBucket + "/" + lockedPrefix, backups: "s3://plain/backups",
-		s3:    objects.S3{URL: proxy.URL, Region: region, CredentialsFile: s.Path("s3.keys")},
+		s3:    objectstore.S3{URL: proxy.URL, Region: region, CredentialsFile: s.Path("s3.keys")},
 		empty: func(name string) string { return "s3://plain/" + name },
 		outage: func() func() {
 			down.Store(true)
@@ -119,7 +119,7 @@ func buckets(s site, addr string) (stores, *minio.Client) {
 type contents map[string][]byte
 
 func (f *fleet) download(location string) contents {
-	store, err := objects.New(location, f.stores.s3)
+	store, err := objectstore.New(location, f.stores.s3)
 	f.Check(err)
 	listed, err := store.List(f.T.Context(), "")
 	f.Check(err)
@@ -137,7 +137,7 @@ func (f *fleet) download(location string) contents {
 }
 
 func (f *fleet) upload(location string, all contents) {
-	store, err := objects.New(location, f.stores.s3)
+	store, err := objectstore.New(location, f.stores.s3)
 	f.Check(err)
 	for name, data := range all {
 		f.Check(store.Create(f.T.Context(), name, bytes.NewReader(data)))

@@ -1,4 +1,4 @@
-package archivetrial_test
+package archive_test
 
 import (
 	"bytes"

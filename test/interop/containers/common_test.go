@@ -95,7 +95,7 @@ func write(t *testing.T, path, text string, mode os.FileMode) string {
 // support uses that model, with the key in the secret model-key.
 func startModel(t *testing.T) (model *modeltest.Server, company string) {
 	t.Helper()
-	model = modeltest.New(openai.ChatCompletions, func(r modeltest.Request) modeltest.Answer {
+	model = modeltest.New(llm.ChatCompletions, func(r modeltest.Request) modeltest.Answer {
 		return modeltest.Answer{Text: "You wrote: " + r.Last().Content}
 	})
 	model.Key = modelKey

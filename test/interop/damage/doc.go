@@ -1,3 +1,3 @@
-// Package damagetrial damages the event log's files under real nodes, and checks that nothing is lost. It has only
+// Package damage damages the event log's files under real nodes, and checks that nothing is lost. It has only
 // tests, which are skipped unless they are given a program. `make interop ONLY=damage` runs them.
-package damagetrial
+package damage

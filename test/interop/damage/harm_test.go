@@ -1,4 +1,4 @@
-package damagetrial_test
+package damage_test
 
 import (
 	"bytes"

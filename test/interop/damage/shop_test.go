@@ -1,4 +1,4 @@
-package damagetrial_test
+package damage_test
 
 import (
 	"context"
@@ -113,7 +113,7 @@ roles:
 // company starts the model, and returns the file of a company that uses it.
 func (s *shop) company(t *testing.T) string {
 	t.Helper()
-	provider := httptest.NewServer(modeltest.New(openai.ChatCompletions, s.answer))
+	provider := httptest.NewServer(modeltest.New(llm.ChatCompletions, s.answer))
 	t.Cleanup(provider.Close)
 
 	text := fmt.Appendf(nil, companyFile, provider.URL+"/v1", s.url)

@@ -1,4 +1,4 @@
-package interop_test
+package email_test
 
 import (
 	"fmt"
@@ -122,6 +122,6 @@ func call(tool, format string, args ...any) modeltest.Answer {
 	return modeltest.Answer{Calls: []modeltest.Call{{Name: tool, Args: fmt.Sprintf(format, args...)}}}
 }
 
-func showsPhoto(m openai.ChatMessage) bool {
-	return slices.Contains(m.Images, openai.Image{MediaType: "image/png", Data: photo()})
+func showsPhoto(m llm.ChatMessage) bool {
+	return slices.Contains(m.Images, llm.Image{MediaType: "image/png", Data: photo()})
 }

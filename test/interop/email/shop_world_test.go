@@ -1,4 +1,4 @@
-package interop_test
+package email_test
 
 import (
 	"context"
@@ -45,7 +45,7 @@ func newWorld(t *testing.T, early map[string]bool) *world {
 	w := &world{t: t, seen: fleettest.NewLog(), early: early}
 	w.earlyGate, w.openEarly = context.WithCancel(t.Context())
 	w.lateGate, w.openLate = context.WithCancel(t.Context())
-	w.model = modeltest.New(openai.ChatCompletions, w.answer)
+	w.model = modeltest.New(llm.ChatCompletions, w.answer)
 	mux := http.NewServeMux()
 	mux.Handle("/v1/", w.model)
 	mux.Handle("/slack/", new(slacktest.Workspace))

@@ -1,4 +1,4 @@
-package hosttrial_test
+package hosts_test
 
 import (
 	"context"

@@ -21,10 +21,10 @@ type line struct {
 	About       any
 	Right       []string
 
-	vector recall.Vector
+	vector textsearch.Vector
 }
 
-func readSet(t *testing.T, path string, e *openai.Embeddings) (rows, questions []line) {
+func readSet(t *testing.T, path string, e *llm.Embeddings) (rows, questions []line) {
 	var texts []string
 	var lines []line
 	for text := range bytes.Lines(read(t, path)) {
@@ -46,7 +46,7 @@ func readSet(t *testing.T, path string, e *openai.Embeddings) (rows, questions [
 	return rows, questions
 }
 
-func embed(t *testing.T, e *openai.Embeddings, texts []string) (all []recall.Vector) {
+func embed(t *testing.T, e *llm.Embeddings, texts []string) (all []textsearch.Vector) {
 	for some := range slices.Chunk(texts, 8) {
 		vectors, err := e.Embed(t.Context(), some)
 		if err != nil {
@@ -57,7 +57,7 @@ func embed(t *testing.T, e *openai.Embeddings, texts []string) (all []recall.Vec
 	return all
 }
 
-func cosine(a, b recall.Vector) float64 {
+func cosine(a, b textsearch.Vector) float64 {
 	var ab, aa, bb float64
 	for i := range a.Values {
 		x, y := float64(int8(a.Values[i])), float64(int8(b.Values[i]))
@@ -67,12 +67,12 @@ func cosine(a, b recall.Vector) float64 {
 }
 
 // nearest is a plain search by vectors.
-func nearest(rows []line, to recall.Vector, limit int) []recall.Hit {
-	hits := make([]recall.Hit, len(rows))
+func nearest(rows []line, to textsearch.Vector, limit int) []textsearch.Hit {
+	hits := make([]textsearch.Hit, len(rows))
 	for i, row := range rows {
-		hits[i] = recall.Hit{ID: row.ID, Score: cosine(row.vector, to)}
+		hits[i] = textsearch.Hit{ID: row.ID, Score: cosine(row.vector, to)}
 	}
-	slices.SortStableFunc(hits, func(a, b recall.Hit) int { return cmp.Compare(b.Score, a.Score) })
+	slices.SortStableFunc(hits, func(a, b textsearch.Hit) int { return cmp.Compare(b.Score, a.Score) })
 	return hits[:min(len(hits), limit)]
 }
 
@@ -83,10 +83,10 @@ type found struct {
 	doubted                  [3]int // there is no answer, and no strong hit
 }
 
-func (f *found) add(rows, questions []line, everyday []recall.Vector) {
-	var index recall.Index
+func (f *found) add(rows, questions []line, everyday []textsearch.Vector) {
+	var index textsearch.Index
 	for _, row := range rows {
-		d := recall.Document{ID: row.ID, Text: row.Text, At: row.At}
+		d := textsearch.Document{ID: row.ID, Text: row.Text, At: row.At}
 		names, _ := row.About.([]any)
 		for _, name := range names {
 			d.About = append(d.About, name.(string))
@@ -100,11 +100,11 @@ func (f *found) add(rows, questions []line, everyday []recall.Vector) {
 		} else {
 			f.unanswerable++
 		}
-		for way, hits := range [][]recall.Hit{index.Search(q.Q, 5, nil), nearest(rows, q.vector, 5), index.SearchWith(q.Q, q.vector.Among(everyday), 5, nil)} {
-			if slices.ContainsFunc(hits, func(h recall.Hit) bool { return slices.Contains(q.Right, h.ID) }) {
+		for way, hits := range [][]textsearch.Hit{index.Search(q.Q, 5, nil), nearest(rows, q.vector, 5), index.SearchWith(q.Q, q.vector.Among(everyday), 5, nil)} {
+			if slices.ContainsFunc(hits, func(h textsearch.Hit) bool { return slices.Contains(q.Right, h.ID) }) {
 				f.right[way]++
 			}
-			if len(q.Right) == 0 && !slices.ContainsFunc(hits, func(h recall.Hit) bool { return !h.Weak }) {
+			if len(q.Right) == 0 && !slices.ContainsFunc(hits, func(h textsearch.Hit) bool { return !h.Weak }) {
 				f.doubted[way]++
 			}
 		}
@@ -121,8 +121,8 @@ func TestRecall(t *testing.T) {
 		}
 		m = embeddingModel.load(t, startOllama(t), "")
 	}
-	e := &openai.Embeddings{Endpoint: openai.Endpoint{URL: m.url + "/v1/embeddings", Model: m.name}, Width: *width}
-	everyday := embed(t, e, recall.Everyday)
+	e := &llm.Embeddings{Endpoint: llm.Endpoint{URL: m.url + "/v1/embeddings", Model: m.name}, Width: *width}
+	everyday := embed(t, e, textsearch.Everyday)
 	for _, pattern := range filepath.SplitList(*sets) {
 		paths, err := filepath.Glob(pattern)
 		if len(paths) == 0 {

@@ -52,7 +52,7 @@ func (s shop) seat(t *testing.T, m model, style string) rehearsal.Seat {
 // fit returns the support of a company, with the tools that a file describes.
 func fit(t *testing.T, file *cases.File, doc []byte) rehearsal.Seat {
 	c, role := parseSupport(t, doc)
-	seat, warnings, err := file.Fit(t.Context(), process.RehearsedSeat(c, role, &provider.Pool{Getenv: os.Getenv}))
+	seat, warnings, err := file.Fit(t.Context(), node.RehearsedSeat(c, role, &provider.Pool{Getenv: os.Getenv}))
 	if err != nil || len(warnings) > 0 {
 		t.Fatal(err, warnings)
 	}

@@ -26,7 +26,7 @@ const key = "s3cret"
 type answer struct {
 	Text  string
 	Calls []modeltest.Call
-	Usage openai.TokenUsage
+	Usage llm.TokenUsage
 }
 
 // An sdk decodes a request into its own types, sends those to base, and reads the stream.
@@ -45,14 +45,14 @@ var resultAsText = regexp.MustCompile(`"content":("[^"]*")(,"tool_use_id")`)
 // the same answer. The conversation has reasoning, parallel calls, an image, and an answer that no model wrote.
 // The model's name is one that gets cache marks in OpenAI's protocols.
 func TestSDKsAgree(t *testing.T) {
-	for api, c := range map[openai.API]struct {
+	for api, c := range map[llm.API]struct {
 		base string
 		sdk  sdk
-	}{openai.ChatCompletions: {"/v1", completion}, openai.Responses: {"/v1", response}, openai.Anthropic: {"", message}} {
+	}{llm.ChatCompletions: {"/v1", completion}, llm.Responses: {"/v1", response}, llm.Anthropic: {"", message}} {
 		t.Run(string(api), func(t *testing.T) {
 			provider := modeltest.New(api, func(modeltest.Request) modeltest.Answer {
 				a := modeltest.Answer{Text: "One moment, José.", Calls: []modeltest.Call{{Name: "order", Args: `{"id":17}`}, {Name: "order", Args: `{}`}}}
-				if api != openai.ChatCompletions { // OpenAI's own have no field for it
+				if api != llm.ChatCompletions { // OpenAI's own have no field for it
 					a.Thinking = "Look it up."
 				}
 				return a
@@ -73,9 +73,9 @@ func TestSDKsAgree(t *testing.T) {
 					t.Errorf("refused: %q", refusals)
 				}
 			}()
-			chat := openai.Chat{API: api, Endpoint: openai.Endpoint{URL: server.URL + c.base, Model: "gpt-5.6-sol", Key: func() string { return key }}}
-			tools := []openai.Function{{Name: "order", Description: "Finds an order.", Parameters: json.RawMessage(`{"type":"object","properties":{"id":{"type":"integer"}}}`)}}
-			said := []openai.ChatMessage{{Role: openai.System, Content: "Help."}, {Role: openai.User, Content: "Where is my order?"}}
+			chat := llm.Chat{API: api, Endpoint: llm.Endpoint{URL: server.URL + c.base, Model: "gpt-5.6-sol", Key: func() string { return key }}}
+			tools := []llm.Function{{Name: "order", Description: "Finds an order.", Parameters: json.RawMessage(`{"type":"object","properties":{"id":{"type":"integer"}}}`)}}
+			said := []llm.ChatMessage{{Role: llm.System, Content: "Help."}, {Role: llm.User, Content: "Where is my order?"}}
 			for round := range 3 {
 				m, err := chat.Answer(t.Context(), said, tools)
 				if err != nil {
@@ -85,11 +85,11 @@ func TestSDKsAgree(t *testing.T) {
 				said = append(said, m)
 				for _, call := range m.Calls {
 					read.Calls = append(read.Calls, modeltest.Call{Name: call.Function.Name, Args: call.Function.Arguments})
-					said = append(said, openai.ChatMessage{Role: openai.Tool, CallID: call.ID, Content: "Sent."})
+					said = append(said, llm.ChatMessage{Role: llm.Tool, CallID: call.ID, Content: "Sent."})
 				}
 				if round == 1 {
-					said[len(said)-1].Images = []openai.Image{{MediaType: "image/png", Data: "aGVsbG8="}}
-					said = append(said, openai.ChatMessage{Role: openai.Assistant, Content: "Waiting."}, openai.ChatMessage{Role: openai.User, Content: "Go on."})
+					said[len(said)-1].Images = []llm.Image{{MediaType: "image/png", Data: "aGVsbG8="}}
+					said = append(said, llm.ChatMessage{Role: llm.Assistant, Content: "Waiting."}, llm.ChatMessage{Role: llm.User, Content: "Go on."})
 				}
 				request, _ := json.Marshal(ours.Body)
 				if diff := cmp.Diff(c.sdk(t, chat.URL, request), read); diff != "" {
@@ -129,7 +129,7 @@ func completion(t *testing.T, base string, request []byte) (a answer) {
 	for _, call := range whole.Choices[0].Message.ToolCalls {
 		a.Calls = append(a.Calls, modeltest.Call{Name: call.Function.Name, Args: call.Function.Arguments})
 	}
-	a.Usage = openai.TokenUsage{Reported: true, Input: u.PromptTokens, Cached: u.PromptTokensDetails.CachedTokens, Written: u.PromptTokensDetails.CacheWriteTokens, Output: u.CompletionTokens}
+	a.Usage = llm.TokenUsage{Reported: true, Input: u.PromptTokens, Cached: u.PromptTokensDetails.CachedTokens, Written: u.PromptTokensDetails.CacheWriteTokens, Output: u.CompletionTokens}
 	return a
 }
 
@@ -164,7 +164,7 @@ func response(t *testing.T, base string, request []byte) (a answer) {
 		}
 	}
 	u := whole.Usage
-	a.Usage = openai.TokenUsage{Reported: true, Input: u.InputTokens, Cached: u.InputTokensDetails.CachedTokens, Written: u.InputTokensDetails.CacheWriteTokens, Output: u.OutputTokens}
+	a.Usage = llm.TokenUsage{Reported: true, Input: u.InputTokens, Cached: u.InputTokensDetails.CachedTokens, Written: u.InputTokensDetails.CacheWriteTokens, Output: u.OutputTokens}
 	return a
 }
 
@@ -185,7 +185,7 @@ func message(t *testing.T, base string, request []byte) (a answer) {
 		}
 	}
 	u := whole.Usage
-	a.Usage = openai.TokenUsage{
+	a.Usage = llm.TokenUsage{
 		Reported: true, Input: u.InputTokens + u.CacheReadInputTokens + u.CacheCreationInputTokens,
 		Cached: u.CacheReadInputTokens, Written: u.CacheCreationInputTokens, Output: u.OutputTokens,
 	}

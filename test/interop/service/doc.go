@@ -1,3 +1,3 @@
-// Package servicetrial tries an agent that runs as a service: the LangGraph example under uvicorn, three times behind
+// Package service tries an agent that runs as a service: the LangGraph example under uvicorn, three times behind
 // nginx, with real nodes. It has only a test, which `make interop ONLY=service` runs.
-package servicetrial
+package service

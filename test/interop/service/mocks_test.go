@@ -1,4 +1,4 @@
-package servicetrial_test
+package service_test
 
 import (
 	"encoding/json"
@@ -113,7 +113,7 @@ func (m *mocks) serveCallback(_ http.ResponseWriter, r *http.Request) {
 // serveModel gives each request a script of its own, which can see when the agent abandons that request.
 func (m *mocks) serveModel(w http.ResponseWriter, r *http.Request) {
 	script := func(request modeltest.Request) modeltest.Answer { return m.think(request, r.Context().Done()) }
-	modeltest.New(openai.ChatCompletions, script).ServeHTTP(w, r)
+	modeltest.New(llm.ChatCompletions, script).ServeHTTP(w, r)
 }
 
 // think is a naive model. It never reads `before`, so it asks for the refund in every attempt at a customer's mail.
@@ -133,7 +133,7 @@ func (m *mocks) think(r modeltest.Request, ended <-chan struct{}) modeltest.Answ
 	switch {
 	case mail.Type == "job_finished":
 		return m.reply(v, string(mail.Data))
-	case r.Last().Role == openai.Tool:
+	case r.Last().Role == llm.Tool:
 		return m.reply(v, r.Last().Content)
 	case v.order.plan().stage == lateCall:
 		delete(r.Body, "stream_options") // without usage to charge, the refund is the agent's very next line

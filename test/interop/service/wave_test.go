@@ -1,4 +1,4 @@
-package servicetrial_test
+package service_test
 
 import (
 	"context"

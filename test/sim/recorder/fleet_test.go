@@ -43,8 +43,8 @@ type fleet struct {
 	t          *testing.T
 	nodes      map[string]*member // those that run
 	booted     []*member
-	embeddings *openai.Embeddings // of nodes that start from now on
-	archive    archiver.Target    // likewise
+	embeddings *llm.Embeddings // of nodes that start from now on
+	archive    archiver.Target // likewise
 	evidence   objectstest.Memory
 }
 
@@ -59,11 +59,11 @@ func (f *fleet) start(ids ...string) {
 	f.must(err)
 	for _, id := range ids {
 		n := &member{api: newListener(), hooks: newListener(), tools: &tools{}}
-		n.Node = nodetest.Start(f.t.Context(), f.Fleet, id, func(twin *nodetest.Node, g *process.Given) {
-			g.Config.Node.Roles, g.Config.Slack.URL, g.Prune = config.Roles, slacktest.URL, 10*time.Second
+		n.Node = nodetest.Start(f.t.Context(), f.Fleet, id, func(twin *nodetest.Node, g *node.Given) {
+			g.Config.Node.Roles, g.Config.Slack.URL, g.Prune = nodeconfig.Roles, slacktest.URL, 10*time.Second
 			g.Config.Mailbox.Tick, g.Config.Mailbox.ResumeAfter = 20*time.Second, 30*time.Second
-			g.API = &process.API{Listener: n.api, Log: twin.Conn, Tokens: func() *graph.Tokens { return tokens }}
-			g.Hooks, g.Parts, g.Secrets.Dir, g.Sandboxes = n.hooks, []part.Part{n.tools}, f.secrets, &f.sandboxes
+			g.API = &node.API{Listener: n.api, Log: twin.Conn, Tokens: func() *graph.Tokens { return tokens }}
+			g.Hooks, g.Parts, g.Secrets.Dir, g.Sandboxes = n.hooks, []component.Part{n.tools}, f.secrets, &f.sandboxes
 			g.Chat, g.Embeddings, g.SlackTransport, g.EmailDial = f.model.Chat("scripted"), f.embeddings, f.slack, f.provider.Dial
 			g.SandboxMachine = &f.sandboxes // from which holders read the steps of launches
 			g.Archive = f.archive
@@ -208,8 +208,8 @@ type tools struct {
 	warm     time.Duration
 }
 
-func (*tools) Name() string                        { return "tools" }
-func (*tools) Up(context.Context, part.Held) error { return nil }
+func (*tools) Name() string                             { return "tools" }
+func (*tools) Up(context.Context, component.Held) error { return nil }
 
 func (t *tools) set(failures int, warm time.Duration) {
 	t.mu.Lock()
@@ -230,7 +230,7 @@ func (t *tools) Warm(ctx context.Context, _ string) error {
 	}
 }
 
-func (t *tools) Down(context.Context, string, part.Mode) error {
+func (t *tools) Down(context.Context, string, component.Mode) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.failures--; t.failures >= 0 {

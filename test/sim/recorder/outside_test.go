@@ -42,7 +42,7 @@ func newOutside(t *testing.T) *outside {
 		secrets: t.TempDir(), slack: slacktest.NewProxy(&slacktest.Workspace{}), provider: emailtest.New(t, supportAddress),
 		recorded: make(chan struct{}), thinking: make(chan struct{}, 1),
 	}
-	o.model = modeltest.New(openai.ChatCompletions, o.answer)
+	o.model = modeltest.New(llm.ChatCompletions, o.answer)
 	o.sandboxes.Run = func(l sandboxtest.Launch) (time.Duration, sandbox.Status) {
 		switch {
 		case strings.Contains(l.Stdin, "slowly"):
@@ -96,7 +96,7 @@ func (o *outside) shop() http.Handler {
 }
 
 // embedder gives each text a vector of its length.
-func embedder() *openai.Embeddings {
+func embedder() *llm.Embeddings {
 	serve := func(w http.ResponseWriter, r *http.Request) {
 		var request struct{ Input []string }
 		json.NewDecoder(r.Body).Decode(&request)
@@ -106,7 +106,7 @@ func embedder() *openai.Embeddings {
 		}
 		fmt.Fprintf(w, `{"data":[%s]}`, strings.Join(data, ","))
 	}
-	return &openai.Embeddings{Width: 4, Endpoint: openai.Endpoint{
+	return &llm.Embeddings{Width: 4, Endpoint: llm.Endpoint{
 		URL: "http://embeddings.example/v1/embeddings", Model: "lengths", Client: http.Client{Transport: inMemory{http.HandlerFunc(serve)}},
 	}}
 }
@@ -166,14 +166,14 @@ func (o *outside) answer(r modeltest.Request) modeltest.Answer {
 }
 
 // mailIn returns the mail in a message of either style, without the memories that come with it.
-func mailIn(m openai.ChatMessage) string {
+func mailIn(m llm.ChatMessage) string {
 	var line struct {
 		Events []struct{ Data json.RawMessage }
 	}
 	if json.Unmarshal([]byte(m.Content), &line); len(line.Events) > 0 {
 		return string(line.Events[0].Data)
 	}
-	if _, words, ok := strings.Cut(m.Content, "\n\n"); ok && m.Role == openai.User {
+	if _, words, ok := strings.Cut(m.Content, "\n\n"); ok && m.Role == llm.User {
 		return words
 	}
 	return ""

@@ -111,7 +111,7 @@ func Words(line string) []string {
 
 // ChatFlags serves a scripted model, and returns the flags that make it the node's.
 func ChatFlags(t *testing.T, script func(modeltest.Request) modeltest.Answer) string {
-	server := httptest.NewServer(modeltest.New(openai.ChatCompletions, script))
+	server := httptest.NewServer(modeltest.New(llm.ChatCompletions, script))
 	t.Cleanup(server.Close)
 	return " --chat-model m --chat-url " + server.URL + "/v1/chat/completions "
 }

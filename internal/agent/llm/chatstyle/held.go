@@ -49,14 +49,14 @@ func Waits(stored string) bool {
 }
 
 // Escalated reports whether a call with that stored result has passed the conversation to a person.
-func Escalated(call openai.FunctionCall, stored string) bool {
+func Escalated(call llm.FunctionCall, stored string) bool {
 	return call.Function.Name == "escalate" && strings.HasPrefix(stored, `{"id":"job-`)
 }
 
 // pause rewords the last results, after which a turn has ended to wait. A program is told to stop there, which a model
 // would take for a failure.
 func (c *conversation) pause() {
-	for i := len(c.entries) - 1; i >= 0 && c.entries[i].Role == openai.Tool; i-- {
+	for i := len(c.entries) - 1; i >= 0 && c.entries[i].Role == llm.Tool; i-- {
 		e := &c.entries[i]
 		for _, p := range pauses {
 			match := p.stored.FindStringSubmatch(e.stored)
@@ -94,7 +94,7 @@ func (c *conversation) answered(m mail) {
 }
 
 // resume gives a job's outcome to the call that waits for it. It reports false if there is no such call.
-func (c *conversation) resume(m openai.ChatMessage, l line, o outcome) bool {
+func (c *conversation) resume(m llm.ChatMessage, l line, o outcome) bool {
 	waits := func(h heldCall) bool { return h.job == o.Job }
 	var h *heldCall
 	for _, one := range c.held {
@@ -130,8 +130,8 @@ func (c *conversation) resume(m openai.ChatMessage, l line, o outcome) bool {
 	c.brief(&e, l)
 	c.entries = append(c.entries,
 		e,
-		entry{ChatMessage: openai.ChatMessage{Role: openai.Assistant, Calls: []openai.FunctionCall{call}}},
-		entry{ChatMessage: openai.ChatMessage{Role: openai.Tool, CallID: call.ID, Content: result.String(), Images: images}},
+		entry{ChatMessage: llm.ChatMessage{Role: llm.Assistant, Calls: []llm.FunctionCall{call}}},
+		entry{ChatMessage: llm.ChatMessage{Role: llm.Tool, CallID: call.ID, Content: result.String(), Images: images}},
 	)
 	return true
 }

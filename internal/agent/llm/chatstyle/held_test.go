@@ -94,7 +94,7 @@ func TestWorkThatPauses(t *testing.T) {
 	joined := func(mail string) messages {
 		return messages{line("", finished(approval(`"joined":{"events":[`+mail+`],"calls":[{"tool":"send","outcome":"made"}]},"outcome":"denied"`)))}
 	}
-	second := func(m openai.ChatMessage) openai.ChatMessage {
+	second := func(m llm.ChatMessage) llm.ChatMessage {
 		m.Content = strings.ReplaceAll(strings.ReplaceAll(m.Content, "job-1a", "job-2b"), "refunded", "second")
 		return m
 	}
@@ -187,7 +187,7 @@ func TestALateResultHasTheTime(t *testing.T) {
 
 func TestAnApprovedQuestionDoesNotWaitOnceItIsAnswered(t *testing.T) {
 	const args = `{"to":"bob","question":"Why is that so?"}`
-	answer := func(mailType, sender, question string) openai.ChatMessage {
+	answer := func(mailType, sender, question string) llm.ChatMessage {
 		return line("", `{"type":"`+mailType+`","sender":"`+sender+`","data":{"question":"`+question+`","reply":"So."}}`)
 	}
 	right := answer("a2a_message", "bob", "Why is that so?")
@@ -212,7 +212,7 @@ func TestAnApprovedQuestionDoesNotWaitOnceItIsAnswered(t *testing.T) {
 func TestFilesAndImagesComeWithAnOutcome(t *testing.T) {
 	const png = "iVBORw0KGgoAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"
 	resume := line("", `{"attachments":[{"name":"late.txt"}],`+finished(approval(`"outcome":"made","value":{"content":[{"type":"image","data":"` + png + `"}]}`))[1:])
-	resume.Files = []openai.File{{Name: "late.txt"}}
+	resume.Files = []llm.File{{Name: "late.txt"}}
 	asked := messages{writes("Hi"), refund, result(held), paused}
 	for _, said := range []messages{append(asked, resume), append(asked, writes("Well?"), says("Soon."), resume)} {
 		got := render(said...)

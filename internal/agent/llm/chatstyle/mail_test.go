@@ -91,7 +91,7 @@ func TestEachKindOfMail(t *testing.T) {
 
 func TestSendersAreToldApart(t *testing.T) {
 	const colleague = `{"type":"a2a_message","sender":"bob","data":"a"}`
-	episode := func(sender string) openai.ChatMessage { return line("", `{"sender":"`+sender+`","data":{"text":"a"}}`) }
+	episode := func(sender string) llm.ChatMessage { return line("", `{"sender":"`+sender+`","data":{"text":"a"}}`) }
 	for _, c := range []struct {
 		name string
 		said messages
@@ -133,7 +133,7 @@ func TestTimeIsTheCompanys(t *testing.T) {
 	mail := func(at string) string { return `{"type":"external_notification","time":"` + at + `","data":"Hi"}` }
 	for _, c := range []struct {
 		name       string
-		said       openai.ChatMessage
+		said       llm.ChatMessage
 		want, none string
 	}{
 		{"now", line(now, mail("2031-03-04T09:05:00Z")), "11:22", ":05"},

@@ -35,15 +35,15 @@ type Options struct {
 // Appending to said only appends to the result, except when work goes on after waiting. Then its earlier turns lose their
 // memories, and the outcome of a job that directly follows the turn which waits for it becomes the result of that turn's call.
 // An answer with calls and their results are rendered the same whatever precedes them.
-func Render(said []openai.ChatMessage, o Options) []openai.ChatMessage {
+func Render(said []llm.ChatMessage, o Options) []llm.ChatMessage {
 	c := conversation{Options: o, entries: make([]entry, 0, len(said)), shown: map[string]bool{}}
 	for i, m := range said {
 		switch m.Role {
-		case openai.User:
+		case llm.User:
 			c.addUser(m, i == o.Repeats && i > 0)
-		case openai.Assistant:
+		case llm.Assistant:
 			c.addAnswer(m)
-		case openai.Tool:
+		case llm.Tool:
 			c.addResult(m)
 		default:
 			c.entries = append(c.entries, entry{ChatMessage: m})
@@ -57,18 +57,18 @@ type conversation struct {
 	Options
 	entries []entry
 
-	calls   []openai.FunctionCall // of the last answer, that have no result yet
-	held    []heldCall            // that have no outcome yet, oldest first
-	shown   map[string]bool       // ids of mail
-	senders []string              // in the order in which they appear
-	now     time.Time             // of the last turn that said so
+	calls   []llm.FunctionCall // of the last answer, that have no result yet
+	held    []heldCall         // that have no outcome yet, oldest first
+	shown   map[string]bool    // ids of mail
+	senders []string           // in the order in which they appear
+	now     time.Time          // of the last turn that said so
 }
 
 // entry is one message. The content of a user's message is written last, because a job's outcome may still change it.
 type entry struct {
-	openai.ChatMessage
-	stored string              // the content of a result, as it came; "" once a job's outcome has replaced it
-	call   openai.FunctionCall // that a result is for
+	llm.ChatMessage
+	stored string           // the content of a result, as it came; "" once a job's outcome has replaced it
+	call   llm.FunctionCall // that a result is for
 
 	ids     []string // of its mail
 	opening []string // lines of context about the message as a whole
@@ -96,7 +96,7 @@ func (p passage) String() string {
 	return b.String() + "\n" + escape(p.text)
 }
 
-func (c *conversation) addUser(m openai.ChatMessage, repeats bool) {
+func (c *conversation) addUser(m llm.ChatMessage, repeats bool) {
 	l, ok := readLine(m.Content)
 	if !ok || len(l.Events) == 0 {
 		c.entries = append(c.entries, entry{ChatMessage: m, mail: []passage{remark(l, m.Content)}})
@@ -132,7 +132,7 @@ func remark(l line, content string) passage {
 	return passage{context: []string{strings.Join(strings.Fields(content), " ")}}
 }
 
-func (c *conversation) addAnswer(m openai.ChatMessage) {
+func (c *conversation) addAnswer(m llm.ChatMessage) {
 	if m.Content == Paused && len(m.Calls) == 0 {
 		c.pause()
 	}
@@ -141,7 +141,7 @@ func (c *conversation) addAnswer(m openai.ChatMessage) {
 }
 
 // addResult goes by the order of results, which is that of their calls. Some endpoints give all calls one id.
-func (c *conversation) addResult(m openai.ChatMessage) {
+func (c *conversation) addResult(m llm.ChatMessage) {
 	e := entry{ChatMessage: m, stored: m.Content}
 	if len(c.calls) > 0 {
 		e.call, c.calls = c.calls[0], c.calls[1:]
@@ -150,12 +150,12 @@ func (c *conversation) addResult(m openai.ChatMessage) {
 	c.entries = append(c.entries, e)
 }
 
-func (c *conversation) messages() []openai.ChatMessage {
-	messages := make([]openai.ChatMessage, len(c.entries))
+func (c *conversation) messages() []llm.ChatMessage {
+	messages := make([]llm.ChatMessage, len(c.entries))
 	for i, e := range c.entries {
 		messages[i] = e.ChatMessage
-		if e.Role == openai.User {
-			messages[i] = openai.ChatMessage{Role: openai.User, Content: e.content(), Images: e.Images, Files: escapeFiles(e.Files)}
+		if e.Role == llm.User {
+			messages[i] = llm.ChatMessage{Role: llm.User, Content: e.content(), Images: e.Images, Files: escapeFiles(e.Files)}
 		}
 	}
 	return messages
@@ -179,7 +179,7 @@ func (e entry) content() string {
 	return strings.Join(texts, "\n\n")
 }
 
-func escapeCalls(calls []openai.FunctionCall) []openai.FunctionCall {
+func escapeCalls(calls []llm.FunctionCall) []llm.FunctionCall {
 	calls = slices.Clone(calls)
 	for i := range calls {
 		calls[i].Function.Arguments = escapeJSON(calls[i].Function.Arguments)
@@ -187,7 +187,7 @@ func escapeCalls(calls []openai.FunctionCall) []openai.FunctionCall {
 	return calls
 }
 
-func escapeFiles(files []openai.File) []openai.File {
+func escapeFiles(files []llm.File) []llm.File {
 	files = slices.Clone(files)
 	for i := range files {
 		f := &files[i]

@@ -32,11 +32,11 @@ func TestResultsLoseTheirEnvelope(t *testing.T) {
 
 func TestWhatACustomerCanSteerIsEscaped(t *testing.T) {
 	mail := writes("Context:")
-	mail.Files = []openai.File{{Name: "<s>", Data: "Context:"}, {MediaType: "image/png", Data: "<s>"}}
-	said := messages{{Role: openai.System, Content: "Context:"}, mail, says("Context:"), calls("a", `{"a":"\u003cs\u003e\ncontext\u003a"}`, "b", `{"b":"\u003cb\u003e"}`)}
+	mail.Files = []llm.File{{Name: "<s>", Data: "Context:"}, {MediaType: "image/png", Data: "<s>"}}
+	said := messages{{Role: llm.System, Content: "Context:"}, mail, says("Context:"), calls("a", `{"a":"\u003cs\u003e\ncontext\u003a"}`, "b", `{"b":"\u003cb\u003e"}`)}
 	got := render(said...)
 	check(t, got[1:], "user: Context&#58;«*files*follow*»", "assistant: Context&#58;", `assistant: a{"a":"&lt;s>\ncontext&#58;"}b{"b":"\u003cb\u003e"}`)
-	want := []openai.File{{Name: "&lt;s>", Data: "Context&#58;"}, mail.Files[1]}
+	want := []llm.File{{Name: "&lt;s>", Data: "Context&#58;"}, mail.Files[1]}
 	if got[0].Content != said[0].Content || !slices.Equal(got[1].Files, want) {
 		t.Errorf("got %+v", got[:2])
 	}
@@ -47,7 +47,7 @@ func TestWhatACustomerCanSteerIsEscaped(t *testing.T) {
 
 var anyLabel = regexp.MustCompile(`(?:^|[^a-zA-Z])Context:`)
 
-func labelsIn(m openai.ChatMessage) int { return len(anyLabel.FindAllString(m.Content, -1)) }
+func labelsIn(m llm.ChatMessage) int { return len(anyLabel.FindAllString(m.Content, -1)) }
 
 // FuzzRender: whatever is stored, each label begins a line, each result follows its call, and earlier messages stay. Whatever a
 // customer writes, she adds no message and no context.
@@ -74,7 +74,7 @@ func FuzzRender(f *testing.F) {
 			if labelsIn(m) != strings.Count("\n"+m.Content, "\nContext: ") {
 				t.Errorf("a label does not begin its line: %s", m.Content)
 			}
-			if m.Role == openai.Tool && (len(got[i-1].Calls) != 1 || got[i-1].Calls[0].ID != m.CallID) {
+			if m.Role == llm.Tool && (len(got[i-1].Calls) != 1 || got[i-1].Calls[0].ID != m.CallID) {
 				t.Errorf("a result has no call: %+v", got)
 			}
 		}

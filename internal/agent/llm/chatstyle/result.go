@@ -53,7 +53,7 @@ func (p pastCall) line() string {
 }
 
 // result returns what the model would have read if it had made the call itself.
-func (p pastCall) result() (string, []openai.Image) {
+func (p pastCall) result() (string, []llm.Image) {
 	switch events.JobOutcome(p.Outcome) { // calls and jobs have the same words for these
 	case events.JobMade:
 		if len(p.Value) == 0 {
@@ -130,7 +130,7 @@ func (o outcome) text() string {
 }
 
 // result returns the outcome as the result of the call that asked for the job.
-func (o outcome) result() (string, []openai.Image) {
+func (o outcome) result() (string, []llm.Image) {
 	switch {
 	case o.Outcome == "": // what is left may be the arguments, which are no result
 		return "It has ended, but its outcome is not kept.", nil

@@ -12,7 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 )
 
-type messages = []openai.ChatMessage
+type messages = []llm.ChatMessage
 
 // What nodes store for the calls of a round that ends its turn.
 const (
@@ -44,12 +44,12 @@ func envelope(text string) string {
 	return `{"content":[{"type":"text","text":` + encoded(text) + `}]}`
 }
 
-func user(content string) openai.ChatMessage {
-	return openai.ChatMessage{Role: openai.User, Content: content}
+func user(content string) llm.ChatMessage {
+	return llm.ChatMessage{Role: llm.User, Content: content}
 }
 
 // line returns a turn line with further keys, each of which ends in a comma.
-func line(keys string, mail ...string) openai.ChatMessage {
+func line(keys string, mail ...string) llm.ChatMessage {
 	return user(`{"type":"turn",` + keys + `"events":[` + strings.Join(mail, ",") + "]}\n")
 }
 
@@ -58,7 +58,7 @@ func from(sender, text string) string {
 }
 
 // writes returns the turn line of a visitor's message.
-func writes(text string) openai.ChatMessage { return line("", from("web:v1", text)) }
+func writes(text string) llm.ChatMessage { return line("", from("web:v1", text)) }
 
 func finished(data string) string {
 	return `{"id":"job-1a.finished","type":"job_finished","sender":"web:v1","data":` + data + `}`
@@ -71,15 +71,15 @@ func approval(outcome string) string {
 
 var made = approval(`"outcome":"made","value":` + envelope("refunded"))
 
-func says(text string) openai.ChatMessage {
-	return openai.ChatMessage{Role: openai.Assistant, Content: text}
+func says(text string) llm.ChatMessage {
+	return llm.ChatMessage{Role: llm.Assistant, Content: text}
 }
 
 // calls takes names and arguments in turn. All calls have one id, as with some endpoints.
-func calls(all ...string) openai.ChatMessage {
+func calls(all ...string) llm.ChatMessage {
 	m := says("")
 	for ; len(all) > 0; all = all[2:] {
-		c := openai.FunctionCall{ID: "call_0"}
+		c := llm.FunctionCall{ID: "call_0"}
 		c.Function.Name, c.Function.Arguments = all[0], all[1]
 		m.Calls = append(m.Calls, c)
 	}
@@ -88,14 +88,14 @@ func calls(all ...string) openai.ChatMessage {
 
 var refund = calls("shop__refund", `{"eur":5}`)
 
-func result(content string) openai.ChatMessage {
-	return openai.ChatMessage{Role: openai.Tool, CallID: "call_0", Content: content}
+func result(content string) llm.ChatMessage {
+	return llm.ChatMessage{Role: llm.Tool, CallID: "call_0", Content: content}
 }
 
 var contexts = regexp.MustCompile(`(?m)\s*(?:^Context: .*\n?)+\n?`)
 
 // show returns a message with its context as «line|line».
-func show(m openai.ChatMessage) string {
+func show(m llm.ChatMessage) string {
 	text := m.Role + ": " + contexts.ReplaceAllStringFunc(m.Content, func(lines string) string {
 		return "«" + strings.NewReplacer("Context: ", "", "\n", "|").Replace(strings.TrimSpace(lines)) + "»"
 	})
@@ -106,7 +106,7 @@ func show(m openai.ChatMessage) string {
 }
 
 // matches reports whether a message fits a pattern, in which * stands for any text that neither enters nor leaves a context.
-func matches(m openai.ChatMessage, pattern string) bool {
+func matches(m llm.ChatMessage, pattern string) bool {
 	return regexp.MustCompile(`(?i)^` + strings.ReplaceAll(regexp.QuoteMeta(pattern), `\*`, `[^«»]*`) + `$`).MatchString(show(m))
 }
 
@@ -123,4 +123,4 @@ func check(t *testing.T, got messages, want ...string) {
 	}
 }
 
-func render(said ...openai.ChatMessage) messages { return chatstyle.Render(said, chatstyle.Options{}) }
+func render(said ...llm.ChatMessage) messages { return chatstyle.Render(said, chatstyle.Options{}) }

@@ -61,7 +61,7 @@ func (a anthropic) read(s *Server, r *Request) error {
 	case strings.Count(encode(r.Body), `"cache_control":`) > 4:
 		return refuse("at most 4 blocks may have cache_control")
 	}
-	system := openai.ChatMessage{}
+	system := llm.ChatMessage{}
 	if err := a.content(&system, r.Body["system"]); err != nil {
 		return err
 	}
@@ -75,9 +75,9 @@ func (a anthropic) read(s *Server, r *Request) error {
 	for i, message := range objects(r.Body["messages"]) {
 		where, read := fmt.Sprint("messages.", i), a.user
 		switch role := message["role"]; {
-		case role == openai.Assistant && i > 0:
+		case role == llm.Assistant && i > 0:
 			read = a.assistant
-		case role != openai.User || message["content"] == nil:
+		case role != llm.User || message["content"] == nil:
 			return refuse("%s: a conversation has the roles user and assistant, begins with user, and has no empty message", where)
 		}
 		if err := cmp.Or(only(where, message, "role content"), read(s, r, where, message["content"])); err != nil {
@@ -96,7 +96,7 @@ func (anthropic) blocks(content any) []object {
 }
 
 // content adds texts and images to m.
-func (a anthropic) content(m *openai.ChatMessage, content any) (err error) {
+func (a anthropic) content(m *llm.ChatMessage, content any) (err error) {
 	for _, block := range a.blocks(content) {
 		switch source := members(block["source"]); {
 		case block["type"] == "text" && strings.TrimSpace(text(block["text"])) != "":
@@ -113,9 +113,9 @@ func (a anthropic) content(m *openai.ChatMessage, content any) (err error) {
 
 func (a anthropic) user(_ *Server, r *Request, where string, content any) error {
 	for _, block := range a.blocks(content) {
-		m, inner := openai.ChatMessage{Role: openai.User}, any([]any{block})
+		m, inner := llm.ChatMessage{Role: llm.User}, any([]any{block})
 		if block["type"] == "tool_result" {
-			m, inner = openai.ChatMessage{Role: openai.Tool, CallID: text(block["tool_use_id"])}, block["content"]
+			m, inner = llm.ChatMessage{Role: llm.Tool, CallID: text(block["tool_use_id"])}, block["content"]
 		}
 		if err := a.content(&m, inner); err != nil {
 			return fmt.Errorf("%s: %w", where, err)
@@ -128,7 +128,7 @@ func (a anthropic) user(_ *Server, r *Request, where string, content any) error 
 var toolUseID = regexp.MustCompile(`^[a-zA-Z0-9_-]+$`)
 
 func (a anthropic) assistant(s *Server, r *Request, where string, content any) error {
-	m, signature := openai.ChatMessage{Role: openai.Assistant}, ""
+	m, signature := llm.ChatMessage{Role: llm.Assistant}, ""
 	for i, block := range a.blocks(content) {
 		var err error
 		switch block["type"] {
@@ -140,8 +140,8 @@ func (a anthropic) assistant(s *Server, r *Request, where string, content any) e
 			err = only(where, block, "type thinking signature")
 		case "tool_use":
 			id := text(block["id"])
-			used := func(m openai.ChatMessage) bool {
-				return slices.ContainsFunc(m.Calls, func(c openai.FunctionCall) bool { return c.ID == id })
+			used := func(m llm.ChatMessage) bool {
+				return slices.ContainsFunc(m.Calls, func(c llm.FunctionCall) bool { return c.ID == id })
 			}
 			if !toolUseID.MatchString(id) || used(m) || slices.ContainsFunc(r.Messages, used) || members(block["input"]) == nil {
 				return refuse("%s: a tool_use needs an object as input, and a unique id that matches %s", where, toolUseID)

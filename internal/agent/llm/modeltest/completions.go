@@ -60,15 +60,15 @@ func (c completions) read(s *Server, r *Request) error {
 	for i, message := range objects(r.Body["messages"]) {
 		where := fmt.Sprintf("messages[%d]", i)
 		m, err := c.message(where, message)
-		if err == nil && m.Role == openai.Assistant {
+		if err == nil && m.Role == llm.Assistant {
 			err = c.reasoning(s, r, where, message["reasoning_content"], m.Calls)
 		}
 		switch n := len(r.Messages); {
 		case err != nil:
 			return err
-		case m.Role == openai.System:
+		case m.Role == llm.System:
 			r.System += m.Content
-		case len(m.Images) > 0 && n > 0 && r.Messages[n-1].Role == openai.Tool:
+		case len(m.Images) > 0 && n > 0 && r.Messages[n-1].Role == llm.Tool:
 			r.Messages[n-1].Images = m.Images
 		default:
 			r.Messages = append(r.Messages, m)
@@ -77,14 +77,14 @@ func (c completions) read(s *Server, r *Request) error {
 	return none(r.Body, "input system instructions max_output_tokens include")
 }
 
-func (completions) message(where string, message object) (openai.ChatMessage, error) {
-	m := openai.ChatMessage{Role: text(message["role"]), Content: text(message["content"]), CallID: text(message["tool_call_id"])}
+func (completions) message(where string, message object) (llm.ChatMessage, error) {
+	m := llm.ChatMessage{Role: text(message["role"]), Content: text(message["content"]), CallID: text(message["tool_call_id"])}
 	err := only(where, message, "role content tool_calls tool_call_id reasoning_content refusal annotations")
 	for _, part := range objects(message["content"]) {
 		switch {
 		case part["type"] == "text":
 			m.Content += text(part["text"])
-		case part["type"] == "image_url" && m.Role == openai.User:
+		case part["type"] == "image_url" && m.Role == llm.User:
 			err = cmp.Or(err, addImage(&m, members(part["image_url"])["url"]))
 		default:
 			return m, refuse("%s: a message of the role %s cannot have a part of the type %v", where, m.Role, part["type"])
@@ -106,7 +106,7 @@ func (completions) message(where string, message object) (openai.ChatMessage, er
 }
 
 // reasoning checks an answer's reasoning_content. Once the model has thought in a conversation, each later answer needs it.
-func (completions) reasoning(s *Server, r *Request, where string, content any, calls []openai.FunctionCall) error {
+func (completions) reasoning(s *Server, r *Request, where string, content any, calls []llm.FunctionCall) error {
 	thinking := text(content)
 	switch {
 	case thinking == "" && len(r.Thinking) > 0, len(calls) > 0 && s.behind[r.Model+"/"+calls[0].ID] != "" && strings.TrimSpace(thinking) == "":

@@ -42,9 +42,9 @@ func (p responses) read(s *Server, r *Request) error {
 			}
 			err = p.call(r, where, item)
 		case "function_call_output":
-			err = cmp.Or(only(where, item, "type call_id output"), p.message(r, openai.ChatMessage{Role: openai.Tool, CallID: text(item["call_id"])}, item["output"]))
+			err = cmp.Or(only(where, item, "type call_id output"), p.message(r, llm.ChatMessage{Role: llm.Tool, CallID: text(item["call_id"])}, item["output"]))
 		case "message":
-			err = cmp.Or(only(where, item, "type id status role content phase"), p.message(r, openai.ChatMessage{Role: text(item["role"])}, item["content"]))
+			err = cmp.Or(only(where, item, "type id status role content phase"), p.message(r, llm.ChatMessage{Role: text(item["role"])}, item["content"]))
 		default:
 			err = refuse("%s: unknown type", where)
 		}
@@ -60,20 +60,20 @@ func (responses) call(r *Request, where string, item object) error {
 	if id := text(item["call_id"]); id == "" || len(id) > 64 || !isText || item["id"] != nil && !strings.HasPrefix(text(item["id"]), "fc") {
 		return refuse("%s: a call needs arguments as a string and a call_id of at most 64 characters; its id begins with fc", where)
 	}
-	if len(r.Messages) == 0 || r.Last().Role != openai.Assistant {
-		r.Messages = append(r.Messages, openai.ChatMessage{Role: openai.Assistant})
+	if len(r.Messages) == 0 || r.Last().Role != llm.Assistant {
+		r.Messages = append(r.Messages, llm.ChatMessage{Role: llm.Assistant})
 	}
 	last := &r.Messages[len(r.Messages)-1]
 	last.Calls = append(last.Calls, call(item["call_id"], item["name"], arguments))
 	return only(where, item, "type id status call_id name arguments")
 }
 
-func (responses) message(r *Request, m openai.ChatMessage, content any) (err error) {
+func (responses) message(r *Request, m llm.ChatMessage, content any) (err error) {
 	if m.Content = text(content); content == nil {
 		return refuse("a message needs content, and a result its output")
 	}
 	for _, part := range objects(content) {
-		switch answer := m.Role == openai.Assistant; {
+		switch answer := m.Role == llm.Assistant; {
 		case part["type"] == "output_text" && answer, part["type"] == "input_text" && !answer:
 			m.Content += text(part["text"])
 		case part["type"] == "input_image" && !answer:

@@ -25,9 +25,9 @@ func (s *Server) checkConversation(r Request) error {
 		switch {
 		case s.NoImages && len(m.Images) > 0:
 			return refuse("message %d: this model does not support image input", i)
-		case m.Role == openai.Tool && at < 0:
+		case m.Role == llm.Tool && at < 0:
 			return refuse("message %d answers the call %q, which the message before has not made", i, m.CallID)
-		case m.Role == openai.Tool:
+		case m.Role == llm.Tool:
 			open = slices.Delete(open, at, at+1)
 		case len(open) > 0:
 			return refuse("the call %q has no result", open[0])
@@ -92,16 +92,16 @@ func none(body object, keys string) error {
 var dataURL = regexp.MustCompile(`^data:(image/(?:png|jpeg|gif|webp));base64,(.+)$`)
 
 // addImage adds the image in a data URL to m.
-func addImage(m *openai.ChatMessage, url any) error {
+func addImage(m *llm.ChatMessage, url any) error {
 	match := dataURL.FindStringSubmatch(text(url))
 	if match == nil {
 		return refuse("an image must be PNG, JPEG, GIF or WebP, in base64")
 	}
-	m.Images = append(m.Images, openai.Image{MediaType: match[1], Data: match[2]})
+	m.Images = append(m.Images, llm.Image{MediaType: match[1], Data: match[2]})
 	return nil
 }
 
-func call(id, name any, arguments string) (c openai.FunctionCall) {
+func call(id, name any, arguments string) (c llm.FunctionCall) {
 	c.ID, c.Type, c.Function.Name, c.Function.Arguments = text(id), "function", text(name), arguments
 	return c
 }

@@ -20,15 +20,15 @@ import (
 type Request struct {
 	Model    string
 	System   string
-	Messages []openai.ChatMessage // without the system's; a tool's has the images of its result
-	Thinking []string             // the model's earlier reasoning that has come back
+	Messages []llm.ChatMessage // without the system's; a tool's has the images of its result
+	Thinking []string          // the model's earlier reasoning that has come back
 	Tools    []string
 	Body     map[string]any
 	Header   http.Header
 }
 
 // Last returns the last message.
-func (r Request) Last() openai.ChatMessage { return r.Messages[len(r.Messages)-1] }
+func (r Request) Last() llm.ChatMessage { return r.Messages[len(r.Messages)-1] }
 
 // Answer is what the model says. Its usage is always Usage.
 type Answer struct {
@@ -46,7 +46,7 @@ type Call struct {
 }
 
 // Usage is what each answer reports, in its protocol's terms.
-var Usage = openai.TokenUsage{Reported: true, Input: 1000, Cached: 600, Written: 100, Output: 50}
+var Usage = llm.TokenUsage{Reported: true, Input: 1000, Cached: 600, Written: 100, Output: 50}
 
 // Fault is a way in which a request fails.
 type Fault string
@@ -76,7 +76,7 @@ type Server struct {
 	NoImages  bool   // its model refuses images
 	NoStreams bool   // it answers with plain JSON whatever it is asked
 
-	api     openai.API
+	api     llm.API
 	dialect dialect
 	script  func(Request) Answer
 	name    string
@@ -113,8 +113,8 @@ type turn struct {
 var servers atomic.Int64
 
 // New returns a Server whose model does what script says. Requests call script concurrently.
-func New(api openai.API, script func(Request) Answer) *Server {
-	dialects := map[openai.API]dialect{"": completions{}, openai.ChatCompletions: completions{}, openai.Responses: responses{}, openai.Anthropic: anthropic{}}
+func New(api llm.API, script func(Request) Answer) *Server {
+	dialects := map[llm.API]dialect{"": completions{}, llm.ChatCompletions: completions{}, llm.Responses: responses{}, llm.Anthropic: anthropic{}}
 	return &Server{
 		api: api, dialect: dialects[api], script: script, name: fmt.Sprint("s", servers.Add(1)),
 		thoughts: map[string]string{}, behind: map[string]string{},
@@ -122,8 +122,8 @@ func New(api openai.API, script func(Request) Answer) *Server {
 }
 
 // Chat returns a client of s that needs no network.
-func (s *Server) Chat(model string) *openai.Chat {
-	return &openai.Chat{API: s.api, Endpoint: openai.Endpoint{
+func (s *Server) Chat(model string) *llm.Chat {
+	return &llm.Chat{API: s.api, Endpoint: llm.Endpoint{
 		URL: "http://" + s.name + ".example" + s.dialect.path(), Model: model, Key: func() string { return s.Key }, Client: http.Client{Transport: s},
 	}}
 }

@@ -27,7 +27,7 @@ func (p *Pool) Access(ctx context.Context, to company.Provider) (Access, error) 
 	header := http.Header{}
 	switch {
 	case chat.Key == nil:
-	case chat.API == openai.Anthropic && chat.KeyHeader == "":
+	case chat.API == llm.Anthropic && chat.KeyHeader == "":
 		header.Set("X-Api-Key", chat.Key())
 	default:
 		header.Set("Authorization", "Bearer "+chat.Key())
@@ -38,4 +38,4 @@ func (p *Pool) Access(ctx context.Context, to company.Provider) (Access, error) 
 }
 
 // Transport returns the transport for such requests, which notices dead connections.
-func Transport() http.RoundTripper { return openai.DefaultTransport() }
+func Transport() http.RoundTripper { return llm.DefaultTransport() }

@@ -21,9 +21,9 @@ func TestRequestsAsideShareSlotsButNoBreaker(t *testing.T) {
 			return company.Company{Providers: map[string]company.Provider{"a": {Concurrency: 2}}}
 		})
 		ask := func(p *provider.Pool, concurrency int, fails error) error {
-			_, err := p.Chain(choices(concurrency, "a")).Route().Ask(t.Context(), func(context.Context, provider.Model) (openai.ChatMessage, error) {
+			_, err := p.Chain(choices(concurrency, "a")).Route().Ask(t.Context(), func(context.Context, provider.Model) (llm.ChatMessage, error) {
 				<-time.After(time.Second)
-				return openai.ChatMessage{}, fails
+				return llm.ChatMessage{}, fails
 			})
 			return err
 		}

@@ -32,8 +32,8 @@ type breaker struct {
 	since    time.Time     // when the backoff last grew; requests that began earlier tell nothing new
 	probe    time.Time     // when the next request may try the model
 
-	until time.Time          // when its Retry-After ends
-	limit *openai.LaterError // that named until
+	until time.Time       // when its Retry-After ends
+	limit *llm.LaterError // that named until
 
 	warnedAt time.Time
 	warned   bool // and no answer has come since
@@ -57,7 +57,7 @@ func (b *breaker) admits(now time.Time) bool {
 	return true
 }
 
-// quiet returns an *openai.LaterError until the model's Retry-After has passed.
+// quiet returns an *llm.LaterError until the model's Retry-After has passed.
 func (b *breaker) quiet(now time.Time) error {
 	if b == nil {
 		return nil
@@ -73,7 +73,7 @@ func (b *breaker) quiet(now time.Time) error {
 }
 
 // failed records the failure of a request, and reports whether it deserves a warning.
-func (b *breaker) failed(err *openai.LaterError, began, now time.Time) (warn bool) {
+func (b *breaker) failed(err *llm.LaterError, began, now time.Time) (warn bool) {
 	if b == nil {
 		return false
 	}

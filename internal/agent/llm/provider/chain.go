@@ -18,13 +18,13 @@ import (
 
 // Model is a model that is ready for one request.
 type Model struct {
-	Chat     *openai.Chat
+	Chat     *llm.Chat
 	Provider string        // "" for the node's chat
 	Price    *budget.Price // nil: the role's
 }
 
 // An AskFunc makes one request to a model.
-type AskFunc func(context.Context, Model) (openai.ChatMessage, error)
+type AskFunc func(context.Context, Model) (llm.ChatMessage, error)
 
 // Chain is a model and its fallbacks. It is safe for concurrent use.
 type Chain struct {
@@ -36,7 +36,7 @@ type Chain struct {
 type link struct {
 	provider, model string
 	price           *budget.Price
-	open            func(context.Context) (chat *openai.Chat, secrets []string, err error)
+	open            func(context.Context) (chat *llm.Chat, secrets []string, err error)
 	breaker         *breaker // nil: the model is always asked
 	large           *largeLimit
 	health          health.Reporter
@@ -53,11 +53,11 @@ type limit struct {
 func (l link) String() string { return strings.TrimPrefix(l.provider+"/"+l.model, "/") }
 
 // Of returns a chain of those endpoints that are not nil, or nil if none is. It remembers no outage.
-func Of(chats ...*openai.Chat) *Chain {
+func Of(chats ...*llm.Chat) *Chain {
 	var links []link
 	for _, chat := range chats {
 		if chat != nil {
-			links = append(links, link{model: chat.Model, open: func(context.Context) (*openai.Chat, []string, error) { return chat, nil, nil }})
+			links = append(links, link{model: chat.Model, open: func(context.Context) (*llm.Chat, []string, error) { return chat, nil, nil }})
 		}
 	}
 	if links == nil {
@@ -96,21 +96,21 @@ type Route struct {
 // Route returns a route that begins with the first model.
 func (c *Chain) Route() *Route { return &Route{links: c.links, log: c.log} }
 
-// Ask calls ask with one model after the other, until it returns anything but an *openai.LaterError. It begins with the
+// Ask calls ask with one model after the other, until it returns anything but an *llm.LaterError. It begins with the
 // model that answered last, which has the conversation in its cache and can read its own reasoning. Ask itself returns an
-// *openai.LaterError only if every model is unavailable.
+// *llm.LaterError only if every model is unavailable.
 //
 // The first model that declines the conversation leaves the route, and another is asked once, unless the provider says not
 // to. The refusal stands if none takes the request.
-func (r *Route) Ask(ctx context.Context, ask AskFunc) (openai.ChatMessage, error) {
+func (r *Route) Ask(ctx context.Context, ask AskFunc) (llm.ChatMessage, error) {
 	answer, err := r.askAvailable(ctx, ask)
-	if !errors.Is(err, openai.ErrDeclined) || errors.Is(err, openai.ErrNoFallback) || r.declined || !r.Drop() {
+	if !errors.Is(err, llm.ErrDeclined) || errors.Is(err, llm.ErrNoFallback) || r.declined || !r.Drop() {
 		return answer, err
 	}
 	r.declined = true
 	answer, second := r.askAvailable(ctx, ask)
-	rejected := errors.Is(second, openai.ErrBadRequest) && !errors.Is(second, openai.ErrContextLength)
-	if rejected || errors.Is(second, openai.ErrNoMessage) || errors.As(second, new(*openai.LaterError)) {
+	rejected := errors.Is(second, llm.ErrBadRequest) && !errors.Is(second, llm.ErrContextLength)
+	if rejected || errors.Is(second, llm.ErrNoMessage) || errors.As(second, new(*llm.LaterError)) {
 		return answer, fmt.Errorf("%w; and its fallback: %s", err, second.Error()) // as text, so that nobody waits for it
 	}
 	return answer, second
@@ -125,7 +125,7 @@ func (r *Route) Drop() bool {
 	return true
 }
 
-func (r *Route) askAvailable(ctx context.Context, ask AskFunc) (openai.ChatMessage, error) {
+func (r *Route) askAvailable(ctx context.Context, ask AskFunc) (llm.ChatMessage, error) {
 	links := r.links
 	order := []int{r.last}
 	for i := range links {
@@ -133,7 +133,7 @@ func (r *Route) askAvailable(ctx context.Context, ask AskFunc) (openai.ChatMessa
 			order = append(order, i)
 		}
 	}
-	failures, left := make([]*openai.LaterError, len(links)), len(links)
+	failures, left := make([]*llm.LaterError, len(links)), len(links)
 	// A model that keeps failing is passed over at first, and asked after all if no other answers.
 	for _, lastResort := range []bool{false, true} {
 		for _, i := range order {
@@ -154,7 +154,7 @@ func (r *Route) askAvailable(ctx context.Context, ask AskFunc) (openai.ChatMessa
 			}
 		}
 	}
-	return openai.ChatMessage{}, unavailable(links, failures)
+	return llm.ChatMessage{}, unavailable(links, failures)
 }
 
 // maxStall is how long the client waits for a silent endpoint anyway.
@@ -163,7 +163,7 @@ const maxStall = 5 * time.Minute
 // impatiently returns ask for a model that has a fallback. It may be silent for a third of the time that is left, so that a
 // provider that hangs does not use up the turn.
 func impatiently(ask AskFunc) AskFunc {
-	return func(ctx context.Context, m Model) (openai.ChatMessage, error) {
+	return func(ctx context.Context, m Model) (llm.ChatMessage, error) {
 		if deadline, ok := ctx.Deadline(); ok && m.Chat.Stall == 0 {
 			m.Chat = new(*m.Chat)
 			m.Chat.Stall = min(maxStall, max(time.Until(deadline)/3, time.Millisecond))
@@ -173,40 +173,40 @@ func impatiently(ask AskFunc) AskFunc {
 }
 
 // try asks one model, unless it has said how long to wait.
-func (r *Route) try(ctx context.Context, l link, ask AskFunc) (openai.ChatMessage, error) {
+func (r *Route) try(ctx context.Context, l link, ask AskFunc) (llm.ChatMessage, error) {
 	if err := l.quiet(r.Size, time.Now()); err != nil {
-		return openai.ChatMessage{}, err
+		return llm.ChatMessage{}, err
 	}
 	release, err := l.acquire(ctx)
 	if err != nil {
-		return openai.ChatMessage{}, err
+		return llm.ChatMessage{}, err
 	}
 	defer release()
 	began := time.Now()
 	if err := l.quiet(r.Size, began); err != nil { // the slot may have taken long
-		return openai.ChatMessage{}, err
+		return llm.ChatMessage{}, err
 	}
-	var answer openai.ChatMessage
+	var answer llm.ChatMessage
 	chat, secrets, err := l.open(ctx)
 	if err == nil {
 		answer, err = ask(ctx, Model{Chat: chat, Provider: l.provider, Price: l.price})
 		err = withoutSecrets(err, secrets)
 	} else { // the vault may answer again
-		err = &openai.LaterError{Err: err}
+		err = &llm.LaterError{Err: err}
 	}
-	later, isLater := errors.AsType[*openai.LaterError](err)
+	later, isLater := errors.AsType[*llm.LaterError](err)
 	switch {
 	case err == nil:
 		l.report(nil)
 		if l.breaker.succeeded(began) && r.log != nil {
 			r.log.Info("model_available", "provider", l.provider, "model", l.model)
 		}
-	case errors.Is(err, openai.ErrBadRequest) && !errors.Is(err, openai.ErrContextLength) && !errors.Is(err, openai.ErrDeclined):
+	case errors.Is(err, llm.ErrBadRequest) && !errors.Is(err, llm.ErrContextLength) && !errors.Is(err, llm.ErrDeclined):
 		// A route knows no customer, but different conversations nearly always differ in size.
 		l.health.Report(health.Use{Kind: health.Provider, Name: l.String(), Status: "it rejects them as invalid", Case: strconv.Itoa(r.Size)})
-	case isLater && later.Limited && r.Size > Large && !errors.Is(err, openai.ErrNoCredit):
+	case isLater && later.Limited && r.Size > Large && !errors.Is(err, llm.ErrNoCredit):
 		l.large.met(r.Size, later, time.Now())
-	case isLater && ctx.Err() == nil && (!errors.Is(err, openai.ErrAborted) || errors.Is(err, openai.ErrUnknownEnding)):
+	case isLater && ctx.Err() == nil && (!errors.Is(err, llm.ErrAborted) || errors.Is(err, llm.ErrUnknownEnding)):
 		// A server whose word for a normal end we do not know fails every time, and a fallback would hide that.
 		l.report(later)
 		if l.breaker.failed(later, began, time.Now()) && r.log != nil {
@@ -218,11 +218,11 @@ func (r *Route) try(ctx context.Context, l link, ask AskFunc) (openai.ChatMessag
 }
 
 // report says that the model has answered, or why it is unavailable.
-func (l link) report(failed *openai.LaterError) {
+func (l link) report(failed *llm.LaterError) {
 	u := health.Use{Kind: health.Provider, Name: l.String()}
 	switch {
 	case failed == nil:
-	case errors.Is(failed, openai.ErrNoCredit):
+	case errors.Is(failed, llm.ErrNoCredit):
 		u.Status = "the account has no credit"
 	case failed.Refused:
 		u.Status = "its key, address or name is refused"
@@ -233,11 +233,11 @@ func (l link) report(failed *openai.LaterError) {
 	}
 
 	// After these, the next request may be minutes away.
-	u.Certain = failed != nil && (errors.Is(failed, openai.ErrNoCredit) || failed.Refused || failed.After >= maxBackoff)
+	u.Certain = failed != nil && (errors.Is(failed, llm.ErrNoCredit) || failed.Refused || failed.After >= maxBackoff)
 	l.health.Report(u)
 }
 
-// quiet returns an *openai.LaterError while the model has asked a request of that size to wait.
+// quiet returns an *llm.LaterError while the model has asked a request of that size to wait.
 func (l link) quiet(size int, now time.Time) error {
 	if err := l.breaker.quiet(now); err != nil {
 		return err
@@ -245,7 +245,7 @@ func (l link) quiet(size int, now time.Time) error {
 	return l.large.quiet(size, now)
 }
 
-// ErrBusy matches the *openai.LaterError of a request that has waited in vain for one of its provider's slots.
+// ErrBusy matches the *llm.LaterError of a request that has waited in vain for one of its provider's slots.
 var ErrBusy = errors.New("still busy")
 
 // acquire waits for one of the provider's slots, for at most half of the time that ctx has left. Then the provider counts
@@ -269,7 +269,7 @@ func (l link) acquire(ctx context.Context) (release func(), err error) {
 			return nil, context.Cause(ctx)
 		}
 		busy := fmt.Errorf("provider %s is %w with the %d requests that its concurrency allows %s", l.provider, ErrBusy, limit.n, limit.whose)
-		return nil, &openai.LaterError{Limited: true, Err: busy}
+		return nil, &llm.LaterError{Limited: true, Err: busy}
 	}
 	return func() { releaseAll(l.limits) }, nil
 }
@@ -281,8 +281,8 @@ func releaseAll(held []limit) {
 }
 
 // unavailable sums up why no model of a chain answers. Models that refuse the key have no say in how long to wait.
-func unavailable(links []link, failures []*openai.LaterError) error {
-	all := &openai.LaterError{Refused: true}
+func unavailable(links []link, failures []*llm.LaterError) error {
+	all := &llm.LaterError{Refused: true}
 	var whys []string
 	var causes []error
 	for i, f := range failures {
@@ -296,8 +296,8 @@ func unavailable(links []link, failures []*openai.LaterError) error {
 		all.Refused, all.Limited = false, all.Limited || f.Limited
 	}
 	// An aborted answer is retried only a few times, which must not end the wait for another model.
-	if slices.ContainsFunc(causes, func(err error) bool { return !errors.Is(err, openai.ErrAborted) }) {
-		causes = slices.DeleteFunc(causes, func(err error) bool { return errors.Is(err, openai.ErrAborted) })
+	if slices.ContainsFunc(causes, func(err error) bool { return !errors.Is(err, llm.ErrAborted) }) {
+		causes = slices.DeleteFunc(causes, func(err error) bool { return errors.Is(err, llm.ErrAborted) })
 	}
 	all.Err = &rewordedError{"no model is available: " + strings.Join(whys, "; "), errors.Join(causes...)}
 	return all
@@ -325,7 +325,7 @@ func withoutSecrets(err error, secrets []string) error {
 	if text == err.Error() {
 		return err
 	}
-	if later, ok := errors.AsType[*openai.LaterError](err); ok { // callers keep this part alone
+	if later, ok := errors.AsType[*llm.LaterError](err); ok { // callers keep this part alone
 		hidden := *later
 		hidden.Err = &rewordedError{text, later.Err}
 		return &hidden

@@ -21,12 +21,12 @@ import (
 )
 
 var (
-	errDown    = &openai.LaterError{Err: errors.New("down")}
-	errRefused = &openai.LaterError{Err: errors.New("wrong key"), Refused: true}
+	errDown    = &llm.LaterError{Err: errors.New("down")}
+	errRefused = &llm.LaterError{Err: errors.New("wrong key"), Refused: true}
 )
 
 func limited(after time.Duration) error {
-	return &openai.LaterError{Err: errors.New("limited"), Limited: true, After: after}
+	return &llm.LaterError{Err: errors.New("limited"), Limited: true, After: after}
 }
 
 // choices returns one model of each provider.
@@ -46,17 +46,17 @@ type world struct {
 	asked string
 }
 
-func (w *world) ask(_ context.Context, m provider.Model) (openai.ChatMessage, error) {
+func (w *world) ask(_ context.Context, m provider.Model) (llm.ChatMessage, error) {
 	w.mu.Lock()
 	w.asked += m.Provider
 	err := w.fails[m.Provider]
 	w.mu.Unlock()
 	<-time.After(w.takes)
-	return openai.ChatMessage{Content: fmt.Sprint(m.Provider, m.Price.Input)}, err
+	return llm.ChatMessage{Content: fmt.Sprint(m.Provider, m.Price.Input)}, err
 }
 
 // expect makes a request, and checks which providers it reached.
-func (w *world) expect(t *testing.T, r *provider.Route, asked string) (openai.ChatMessage, error) {
+func (w *world) expect(t *testing.T, r *provider.Route, asked string) (llm.ChatMessage, error) {
 	t.Helper()
 	w.asked = ""
 	answer, err := r.Ask(t.Context(), w.ask)
@@ -72,7 +72,7 @@ func TestFallsBackOnlyWhenUnavailable(t *testing.T) {
 		asked string
 	}{
 		"down": {errDown, "ab"}, "limited": {limited(time.Hour), "ab"}, "wrong key": {errRefused, "ab"}, "wrapped": {fmt.Errorf("x: %w", errDown), "ab"},
-		"fine": {nil, "a"}, "overflow": {openai.ErrContextLength, "a"}, "bad request": {openai.ErrBadRequest, "a"},
+		"fine": {nil, "a"}, "overflow": {llm.ErrContextLength, "a"}, "bad request": {llm.ErrBadRequest, "a"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -166,7 +166,7 @@ func TestOccasionalFailuresDivertNobodyElse(t *testing.T) {
 
 // TestEveryProtocolFallsBack, also from a provider that hangs, and within the turn's time.
 func TestEveryProtocolFallsBack(t *testing.T) {
-	apis := []openai.API{openai.ChatCompletions, openai.Responses, openai.Anthropic}
+	apis := []llm.API{llm.ChatCompletions, llm.Responses, llm.Anthropic}
 	for i, api := range apis {
 		for _, fault := range []modeltest.Fault{modeltest.Down, modeltest.RateLimit, modeltest.NoCredit, modeltest.Broken, modeltest.Ended, modeltest.Stalled} {
 			synctest.Test(t, func(t *testing.T) {
@@ -190,7 +190,7 @@ func TestRetryAfterHoldsForTheWholeNode(t *testing.T) {
 		w.expect(t, route(), "a")
 		time.Sleep(5 * time.Second)
 		_, err := w.expect(t, route(), "")
-		if later, ok := errors.AsType[*openai.LaterError](err); !ok || !later.Limited || later.After != 3*time.Second {
+		if later, ok := errors.AsType[*llm.LaterError](err); !ok || !later.Limited || later.After != 3*time.Second {
 			t.Errorf("got %#v, want a limit with 3s left", err)
 		}
 		other := choices(0, "a")
@@ -205,24 +205,24 @@ func TestRetryAfterHoldsForTheWholeNode(t *testing.T) {
 }
 
 func TestAllUnavailable(t *testing.T) {
-	aborted := &openai.LaterError{Err: openai.ErrAborted}
+	aborted := &llm.LaterError{Err: llm.ErrAborted}
 	for name, c := range map[string]struct {
 		a, b error
-		want openai.LaterError
+		want llm.LaterError
 	}{
-		"the sooner limit":     {limited(time.Hour), limited(time.Minute), openai.LaterError{Limited: true, After: time.Minute}},
-		"one may be back soon": {limited(time.Hour), errDown, openai.LaterError{Limited: true}},
-		"a wrong key":          {errRefused, limited(time.Minute), openai.LaterError{Limited: true, After: time.Minute}},
-		"down and a wrong key": {errDown, errRefused, openai.LaterError{}},
-		"wrong keys":           {errRefused, errRefused, openai.LaterError{Refused: true}},
-		"limited and aborted":  {limited(time.Minute), aborted, openai.LaterError{Limited: true}},
+		"the sooner limit":     {limited(time.Hour), limited(time.Minute), llm.LaterError{Limited: true, After: time.Minute}},
+		"one may be back soon": {limited(time.Hour), errDown, llm.LaterError{Limited: true}},
+		"a wrong key":          {errRefused, limited(time.Minute), llm.LaterError{Limited: true, After: time.Minute}},
+		"down and a wrong key": {errDown, errRefused, llm.LaterError{}},
+		"wrong keys":           {errRefused, errRefused, llm.LaterError{Refused: true}},
+		"limited and aborted":  {limited(time.Minute), aborted, llm.LaterError{Limited: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := &world{fails: map[string]error{"a": c.a, "b": c.b}}
 				_, err := w.expect(t, new(provider.Pool).Chain(choices(0, "a", "b")).Route(), "ab")
-				got, ok := errors.AsType[*openai.LaterError](err)
-				if !ok || got.After != c.want.After || got.Limited != c.want.Limited || got.Refused != c.want.Refused || errors.Is(err, openai.ErrAborted) {
+				got, ok := errors.AsType[*llm.LaterError](err)
+				if !ok || got.After != c.want.After || got.Limited != c.want.Limited || got.Refused != c.want.Refused || errors.Is(err, llm.ErrAborted) {
 					t.Fatalf("got %#v, want %#v", err, c.want)
 				}
 				if want := fmt.Sprintf("a/m: %v; b/m: %v", c.a, c.b); !strings.Contains(err.Error(), want) {
@@ -249,11 +249,11 @@ func TestConcurrencyBoundsRequests(t *testing.T) {
 				defer time.AfterFunc(patience, cancel).Stop()
 				models := choices(limit, "a")
 				models[0].Name = model
-				pool.Chain(models).Route().Ask(ctx, func(context.Context, provider.Model) (openai.ChatMessage, error) {
+				pool.Chain(models).Route().Ask(ctx, func(context.Context, provider.Model) (llm.ChatMessage, error) {
 					count(1)
 					defer count(-1)
 					time.Sleep(takes)
-					return openai.ChatMessage{}, nil
+					return llm.ChatMessage{}, nil
 				})
 			}
 			for i := range 300 {
@@ -316,10 +316,10 @@ func TestRevisionRaisesConcurrency(t *testing.T) {
 
 // TestUnknownEndingIsLoggedBehindAFallback: otherwise each answer of such a server would be paid for, and dropped unseen.
 func TestUnknownEndingIsLoggedBehindAFallback(t *testing.T) {
-	for cause, logged := range map[error]bool{openai.ErrAborted: false, errors.Join(openai.ErrAborted, openai.ErrUnknownEnding): true} {
+	for cause, logged := range map[error]bool{llm.ErrAborted: false, errors.Join(llm.ErrAborted, llm.ErrUnknownEnding): true} {
 		var log strings.Builder
 		pool := provider.Pool{Log: slog.New(slog.NewTextHandler(&log, nil))}
-		w := &world{fails: map[string]error{"a": &openai.LaterError{Err: cause}}}
+		w := &world{fails: map[string]error{"a": &llm.LaterError{Err: cause}}}
 		if _, err := w.expect(t, pool.Chain(choices(0, "a", "b")).Route(), "ab"); err != nil || strings.Contains(log.String(), "model_unavailable") != logged {
 			t.Errorf("%v: got %v, and logged %q", cause, err, &log)
 		}

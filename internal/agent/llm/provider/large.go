@@ -17,10 +17,10 @@ type largeLimit struct {
 	mu    sync.Mutex
 	size  int // of the smallest request that was told to wait
 	until time.Time
-	err   *openai.LaterError
+	err   *llm.LaterError
 }
 
-// quiet returns an *openai.LaterError if a request of that size has to wait.
+// quiet returns an *llm.LaterError if a request of that size has to wait.
 func (l *largeLimit) quiet(size int, now time.Time) error {
 	if l == nil {
 		return nil
@@ -36,7 +36,7 @@ func (l *largeLimit) quiet(size int, now time.Time) error {
 }
 
 // met records that a large request has met a limit.
-func (l *largeLimit) met(size int, err *openai.LaterError, now time.Time) {
+func (l *largeLimit) met(size int, err *llm.LaterError, now time.Time) {
 	if l == nil || err.After <= 0 {
 		return
 	}

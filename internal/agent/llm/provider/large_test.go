@@ -43,7 +43,7 @@ func TestALargeRequestIsAskedAgainWithinTheHour(t *testing.T) {
 
 func TestNoCreditHoldsForRequestsOfEverySize(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		unpaid := &openai.LaterError{Err: openai.ErrNoCredit, Limited: true, After: time.Minute}
+		unpaid := &llm.LaterError{Err: llm.ErrNoCredit, Limited: true, After: time.Minute}
 		w, route := &world{fails: map[string]error{"a": unpaid}}, new(provider.Pool).Chain(choices(0, "a")).Route()
 		route.Size = 2 * provider.Large
 		w.expect(t, route, "a")
@@ -54,19 +54,19 @@ func TestNoCreditHoldsForRequestsOfEverySize(t *testing.T) {
 
 // The caller shortens the conversation and asks again.
 func TestARefusalYieldsToAFallbackWithASmallerContext(t *testing.T) {
-	w := &world{fails: map[string]error{"a": openai.ErrDeclined, "b": errors.Join(openai.ErrBadRequest, openai.ErrContextLength)}}
-	if _, err := w.expect(t, new(provider.Pool).Chain(choices(0, "a", "b")).Route(), "ab"); !errors.Is(err, openai.ErrContextLength) {
+	w := &world{fails: map[string]error{"a": llm.ErrDeclined, "b": errors.Join(llm.ErrBadRequest, llm.ErrContextLength)}}
+	if _, err := w.expect(t, new(provider.Pool).Chain(choices(0, "a", "b")).Route(), "ab"); !errors.Is(err, llm.ErrContextLength) {
 		t.Errorf("got %v", err)
 	}
 }
 
 func TestAChainWithoutAPoolRemembersNoLimit(t *testing.T) {
-	route, asked := provider.Of(new(openai.Chat)).Route(), 0
+	route, asked := provider.Of(new(llm.Chat)).Route(), 0
 	route.Size = 2 * provider.Large
 	for range 2 {
-		route.Ask(t.Context(), func(context.Context, provider.Model) (openai.ChatMessage, error) {
+		route.Ask(t.Context(), func(context.Context, provider.Model) (llm.ChatMessage, error) {
 			asked++
-			return openai.ChatMessage{}, limited(time.Hour)
+			return llm.ChatMessage{}, limited(time.Hour)
 		})
 	}
 	if asked != 2 {

@@ -26,7 +26,7 @@ type Finding struct {
 	Notes    []string `json:"notes,omitempty"`
 }
 
-var probeTool = openai.Function{
+var probeTool = llm.Function{
 	Name: "ping", Description: "Checks the connection.",
 	Parameters: json.RawMessage(`{"type":"object","properties":{"word":{"type":"string","description":"any word"}},"required":["word"]}`),
 }
@@ -48,10 +48,10 @@ func (p *Pool) Probe(ctx context.Context, m company.ModelChoice) Finding {
 		f.URL = u.String()
 	}
 	began := time.Now()
-	answer, err := chat.Answer(ctx, []openai.ChatMessage{
-		{Role: openai.System, Content: "You test a connection."},
-		{Role: openai.User, Content: `Call the tool ping with the word "hello".`},
-	}, []openai.Function{probeTool})
+	answer, err := chat.Answer(ctx, []llm.ChatMessage{
+		{Role: llm.System, Content: "You test a connection."},
+		{Role: llm.User, Content: `Call the tool ping with the word "hello".`},
+	}, []llm.Function{probeTool})
 	if err != nil {
 		f.Problem, f.Fix = withoutSecrets(err, secrets).Error(), advice(err, m)
 		return f
@@ -62,7 +62,7 @@ func (p *Pool) Probe(ctx context.Context, m company.ModelChoice) Finding {
 }
 
 // judge records what an answer shows.
-func (f *Finding) judge(answer openai.ChatMessage) {
+func (f *Finding) judge(answer llm.ChatMessage) {
 	var args struct{ Word *string }
 	switch {
 	case len(answer.Omitted) > 0:
@@ -103,27 +103,27 @@ func advice(err error, m company.ModelChoice) string {
 	case m.Provider.Key == "":
 		key = "the provider's key, which names no secret yet"
 	}
-	later, isLater := errors.AsType[*openai.LaterError](err)
+	later, isLater := errors.AsType[*llm.LaterError](err)
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
 		return "check " + address + ", or wait longer with --timeout: a local server may still be loading the model"
-	case errors.Is(err, openai.ErrNoCredit):
+	case errors.Is(err, llm.ErrNoCredit):
 		return "add credit to the account, or raise its spending limit"
 	case isLater && later.Limited:
 		return "try again later; if seats meet this limit often, set the provider's concurrency, or give them a fallback"
-	case errors.Is(err, openai.ErrUnknownEnding):
+	case errors.Is(err, llm.ErrUnknownEnding):
 		return "if the server's manual says that this finish reason is a normal end, list it in the model's option normal_finish_reasons"
-	case errors.Is(err, openai.ErrKeyRefused) && strings.Contains(err.Error(), "anthropic-workspace-id"):
+	case errors.Is(err, llm.ErrKeyRefused) && strings.Contains(err.Error(), "anthropic-workspace-id"):
 		return "give the provider `headers: {anthropic-workspace-id: ID}` with the id of a workspace, or use a key of one workspace"
-	case isLater && later.Refused && (errors.Is(err, openai.ErrKeyRefused) || strings.Contains(err.Error(), `"403 `)):
+	case isLater && later.Refused && (errors.Is(err, llm.ErrKeyRefused) || strings.Contains(err.Error(), `"403 `)):
 		return "check " + key + ", and that the account may use this model"
 	case isLater && later.Refused:
 		return "check the model's name, the provider's api, and " + address + ", which ends in /v1 for most servers but Anthropic's"
 	case isLater:
 		return "check that the server runs and that " + address + " is right; else try again later"
-	case errors.Is(err, openai.ErrBadRequest) && m.Options != nil:
+	case errors.Is(err, llm.ErrBadRequest) && m.Options != nil:
 		return "correct the model's options as the endpoint says, and check its name and the provider's api"
-	case errors.Is(err, openai.ErrBadRequest):
+	case errors.Is(err, llm.ErrBadRequest):
 		return "check the model's name and the provider's api, and that the model can call tools"
 	}
 	return "check that " + address + " is that of an API, and that the provider's api names its protocol"

@@ -22,7 +22,7 @@ import (
 
 // Pool is what a node knows of the providers that its seats share. It is safe for concurrent use.
 type Pool struct {
-	Chat   *openai.Chat // of the node file; nil for none
+	Chat   *llm.Chat // of the node file; nil for none
 	Secret func(ctx context.Context, name string) (string, error)
 	Getenv func(name string) string
 	Log    *slog.Logger // nil: nothing is logged
@@ -78,7 +78,7 @@ func (p *Pool) Chain(models []company.ModelChoice) *Chain {
 	c := &Chain{log: p.Log}
 	for _, m := range models {
 		l := link{provider: m.Provider.Name, model: m.Name, price: m.Price, health: p.Health}
-		l.open = func(ctx context.Context) (*openai.Chat, []string, error) { return p.open(ctx, m) }
+		l.open = func(ctx context.Context) (*llm.Chat, []string, error) { return p.open(ctx, m) }
 		if l.provider == "" && p.Chat != nil {
 			l.model = cmp.Or(l.model, p.Chat.Model)
 		}
@@ -108,7 +108,7 @@ var ErrNoChat = errors.New("this node has no language model: name one in the sec
 	"give the role's model a provider, or place the seat on nodes that have one")
 
 // open returns the endpoint of a model, and the secrets that its requests carry.
-func (p *Pool) open(ctx context.Context, m company.ModelChoice) (chat *openai.Chat, secrets []string, err error) {
+func (p *Pool) open(ctx context.Context, m company.ModelChoice) (chat *llm.Chat, secrets []string, err error) {
 	switch {
 	case m.Provider.Name != "":
 		if chat, secrets, err = p.endpoint(ctx, m.Provider); err != nil {
@@ -146,8 +146,8 @@ var makers = map[string]maker{
 	},
 }
 
-func (p *Pool) endpoint(ctx context.Context, spec company.Provider) (_ *openai.Chat, secrets []string, err error) {
-	chat := &openai.Chat{API: openai.API(spec.API), Endpoint: openai.Endpoint{URL: spec.URL, Header: http.Header{}}}
+func (p *Pool) endpoint(ctx context.Context, spec company.Provider) (_ *llm.Chat, secrets []string, err error) {
+	chat := &llm.Chat{API: llm.API(spec.API), Endpoint: llm.Endpoint{URL: spec.URL, Header: http.Header{}}}
 	chat.Client.Transport = p.Transport
 	secret := func(name string) (string, error) {
 		value, err := p.Secret(ctx, name)
@@ -182,7 +182,7 @@ func (p *Pool) endpoint(ctx context.Context, spec company.Provider) (_ *openai.C
 }
 
 // fromEnvironment fills in a built-in provider. It returns key, or the environment's if that is "".
-func (p *Pool) fromEnvironment(chat *openai.Chat, m maker, key string) (string, error) {
+func (p *Pool) fromEnvironment(chat *llm.Chat, m maker, key string) (string, error) {
 	get := func(name string) string { return strings.TrimSpace(p.Getenv(name)) }
 	chat.URL = cmp.Or(get(m.urlVar), m.url)
 	if u, err := url.Parse(chat.URL); err != nil || u.Hostname() == "" || u.User != nil || u.Scheme != "http" && u.Scheme != "https" {

@@ -58,8 +58,8 @@ func modelsOf(t *testing.T, providers, model string) []company.ModelChoice {
 	return c.Roles[0].Runner.Models()
 }
 
-func hello(ctx context.Context, m provider.Model) (openai.ChatMessage, error) {
-	return m.Chat.Answer(ctx, []openai.ChatMessage{{Role: openai.User, Content: "Hello."}}, nil)
+func hello(ctx context.Context, m provider.Model) (llm.ChatMessage, error) {
+	return m.Chat.Answer(ctx, []llm.ChatMessage{{Role: llm.User, Content: "Hello."}}, nil)
 }
 
 func TestAddressesAndKeys(t *testing.T) {
@@ -130,7 +130,7 @@ func TestSecretsReachNoErrorAndNoLog(t *testing.T) {
 				pool, models := poolOf(s, nil), modelsOf(t, declared, model)
 				pool.Log = slog.New(slog.NewTextHandler(&log, nil))
 				_, err := pool.Chain(models).Route().Ask(t.Context(), hello)
-				later, _ := errors.AsType[*openai.LaterError](err)
+				later, _ := errors.AsType[*llm.LaterError](err)
 				told := fmt.Sprint(err, later, log.String(), pool.Probe(t.Context(), models[0]))
 				if err == nil || strings.Contains(told, "the-gateway") || strings.Contains(told, "the-stored") || (later == nil) != (status == 400) {
 					t.Errorf("status %d: %s", status, told)

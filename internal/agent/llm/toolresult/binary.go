@@ -24,7 +24,7 @@ var dataURL = lazy.Regexp(`(data:[\w.+\\/-]+;base64,)(?:[A-Za-z0-9+=]|\\?/){256,
 
 // SplitBinary takes the images out of a tool's result, and replaces them and all other sounds and files with a note. As
 // base64 they would fill the context and tell the model nothing.
-func SplitBinary(result json.RawMessage) (text string, images []openai.Image) {
+func SplitBinary(result json.RawMessage) (text string, images []llm.Image) {
 	var r struct {
 		Content []struct {
 			Data     json.RawMessage
@@ -50,14 +50,14 @@ func SplitBinary(result json.RawMessage) (text string, images []openai.Image) {
 
 // imageIn decodes an image of a type that models take. The type comes from the data: servers mislabel it, and Anthropic
 // then refuses the request.
-func imageIn(encoded json.RawMessage) (_ openai.Image, ok bool) {
+func imageIn(encoded json.RawMessage) (_ llm.Image, ok bool) {
 	var data []byte
 	if len(encoded) > maxImage || plainjson.Unmarshal(encoded, &data) != nil {
-		return openai.Image{}, false
+		return llm.Image{}, false
 	}
 	mediaType := http.DetectContentType(data)
 	if !slices.Contains([]string{"image/png", "image/jpeg", "image/gif", "image/webp"}, mediaType) {
-		return openai.Image{}, false
+		return llm.Image{}, false
 	}
-	return openai.Image{MediaType: mediaType, Data: base64.StdEncoding.EncodeToString(data)}, true
+	return llm.Image{MediaType: mediaType, Data: base64.StdEncoding.EncodeToString(data)}, true
 }

@@ -22,7 +22,7 @@ var copies = []string{"~", ".bak", ".old", ".new", ".orig"}
 
 // Hidden returns what a confined program does not see: whatever has a secret of this node or of its fleet. The result
 // is never nil, and may name files that do not exist yet.
-func Hidden(c config.Config) []string {
+func Hidden(c nodeconfig.Config) []string {
 	state, _ := statedir.Path() // "" without a home, and then no token is left there
 	paths := absolute(slices.Concat(
 		[]string{c.File, state, os.Getenv("TENURE_TOKEN_FILE")}, namedFiles(c, workdir()), commandFiles(c.Secrets.Command), fleetFiles(c), dataDirsBeside(c.DataDir),
@@ -39,7 +39,7 @@ func Hidden(c config.Config) []string {
 }
 
 // namedFiles returns the private files that a node file names, for a node that runs in dir.
-func namedFiles(c config.Config, dir string) []string {
+func namedFiles(c nodeconfig.Config, dir string) []string {
 	paths := from(dir, append([]string{
 		c.DataDir, c.Secrets.Dir, c.API.Tokens, c.API.TLS.Key, c.Hooks.TLS.Key, c.Stream.TLS.Key, c.Stream.Credentials,
 		c.Embeddings.KeyFile, c.Chat.KeyFile, c.Tracing.HeadersFile, c.API.OIDC.ClientSecretFile, c.Logging.File,
@@ -58,7 +58,7 @@ func namedFiles(c config.Config, dir string) []string {
 
 // folderOf returns the path of a store that is a folder, or "".
 func folderOf(store string) string {
-	if at, err := objects.ParseLocation(store); err == nil && at.Bucket == "" {
+	if at, err := objectstore.ParseLocation(store); err == nil && at.Bucket == "" {
 		return at.Path
 	}
 	return ""
@@ -82,13 +82,13 @@ func dataDirsBeside(dataDir string) (dirs []string) {
 
 // ReadOnly returns what a confined program must not change, because the node reads or runs it at its next start.
 // companyFile is "" for none.
-func ReadOnly(c config.Config, companyFile string) []string {
+func ReadOnly(c nodeconfig.Config, companyFile string) []string {
 	self, _ := os.Executable()
 	return absolute(append([]string{companyFile, self, c.API.TLS.Cert, c.Hooks.TLS.Cert, c.Stream.TLS.Cert, c.Stream.TLS.CA}, c.Confine.ReadOnly...))
 }
 
 // Frozen returns the folders in which a hidden file could be replaced or created. It leaves out those in a role's dir,
-// as child.Confinement demands.
+// as subprocess.Confinement demands.
 func Frozen(hidden []string, c company.Company) []string {
 	var dirs []string
 	for _, path := range hidden {
@@ -118,7 +118,7 @@ var (
 
 // fleetFiles returns the fleet's secrets and the other nodes' folders, if this node's files are where `tenure init` or
 // `tenure dev` wrote them. No node file says so, and so the layout has to.
-func fleetFiles(c config.Config) (files []string) {
+func fleetFiles(c nodeconfig.Config) (files []string) {
 	var homes []string
 	for _, path := range absolute([]string{c.File, c.API.Tokens, c.DataDir}) {
 		homes = append(homes, parent(path), parent(resolved(path)))
@@ -138,7 +138,7 @@ func fleetFiles(c config.Config) (files []string) {
 		for _, e := range entries {
 			if dir := filepath.Join(top, e.Name()); resolved(dir) != home && hasAny(dir, nodeFiles) {
 				files = append(files, dir)
-				if other, _, err := config.Load(filepath.Join(dir, "node.yaml"), []string{"HOME=" + os.Getenv("HOME")}, nil); err == nil {
+				if other, _, err := nodeconfig.Load(filepath.Join(dir, "node.yaml"), []string{"HOME=" + os.Getenv("HOME")}, nil); err == nil {
 					files = append(files, namedFiles(other, dir)...)
 				}
 			}

@@ -28,7 +28,7 @@ func tree(t *testing.T, files map[string]string) string {
 }
 
 // wantHidden checks which of the files below dir are hidden, by themselves or with a folder.
-func wantHidden(t *testing.T, c config.Config, dir, hidden, shown string) {
+func wantHidden(t *testing.T, c nodeconfig.Config, dir, hidden, shown string) {
 	t.Helper()
 	var targets []string
 	for _, path := range isolation.Hidden(c) {
@@ -58,7 +58,7 @@ func TestWhatInitWroteIsHidden(t *testing.T) {
 	for cwd, file := range map[string]string{"fleet/a": "node.yaml", "current": "../a/node.yaml", ".": "fleet/a/node.yaml", "elsewhere": "node.yaml", "fleet": dir + "/current/node.yaml"} {
 		t.Run(cwd, func(t *testing.T) {
 			t.Chdir(filepath.Join(dir, cwd))
-			wantHidden(t, config.Config{File: file}, dir+"/fleet",
+			wantHidden(t, nodeconfig.Config{File: file}, dir+"/fleet",
 				"admin.token ca.key servers.txt b/tokens c/node.key a/node.yaml a/tokens a/tokens.bak a/node.key", "ca.pem agents/support.py a/tokens.py a/company.yaml")
 		})
 	}
@@ -82,7 +82,7 @@ func TestOtherNodesDataIsHiddenWhereverItIs(t *testing.T) {
 	if err := os.WriteFile(dir+"/fleet/b/node.yaml", []byte(moved), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c := config.Config{File: dir + "/fleet/a/node.yaml", DataDir: dir + "/data/a"}
+	c := nodeconfig.Config{File: dir + "/fleet/a/node.yaml", DataDir: dir + "/data/a"}
 	c.Logging.File = dir + "/log/a.log"
 	wantHidden(t, c, dir, "far/b data/c log/a.log.1 log/a.log-20261226.gz", "data/shop log/a.logic")
 }
@@ -91,8 +91,8 @@ func TestOtherNodesAreHiddenOnlyInAFleet(t *testing.T) {
 	dir := tree(t, map[string]string{
 		"dev/fleet.json": "", "dev/node-1/node.yaml": "", "dev/node-2/node.yaml": "", "projects/fleet.json": "", "projects/a/node.yaml": "", "projects/b/node.yaml": "",
 	})
-	wantHidden(t, config.Config{File: dir + "/dev/node-1/node.yaml"}, dir, "dev/fleet.json dev/node-2", "")
-	wantHidden(t, config.Config{File: dir + "/projects/a/node.yaml"}, dir, "projects/a/node.yaml", "projects/b projects/fleet.json")
+	wantHidden(t, nodeconfig.Config{File: dir + "/dev/node-1/node.yaml"}, dir, "dev/fleet.json dev/node-2", "")
+	wantHidden(t, nodeconfig.Config{File: dir + "/projects/a/node.yaml"}, dir, "projects/a/node.yaml", "projects/b projects/fleet.json")
 }
 
 func TestSecretsCommandIsHidden(t *testing.T) {
@@ -100,7 +100,7 @@ func TestSecretsCommandIsHidden(t *testing.T) {
 	t.Chdir(dir)
 	t.Setenv("PATH", dir+"/bin:"+os.Getenv("PATH"))
 	for command, hidden := range map[string]string{"get": "bin/get", "./bin/get --key=key": "bin/get key", "python3 get.py": "get.py", "/usr/bin/head key": "key"} {
-		c := config.Config{Secrets: config.SecretsSection{Command: strings.Fields(command)}}
+		c := nodeconfig.Config{Secrets: nodeconfig.SecretsSection{Command: strings.Fields(command)}}
 		wantHidden(t, c, dir, hidden, "bin/python3")
 		wantHidden(t, c, "/", "", "usr/bin/head")
 	}
@@ -110,7 +110,7 @@ func TestOperatorsNameMoreToHide(t *testing.T) {
 	dir := tree(t, map[string]string{"backups/monday": "", "ada.token": "", "admin": "", "notes": ""})
 	t.Chdir(dir)
 	t.Setenv("TENURE_TOKEN_FILE", "admin")
-	c, _, err := config.Load("", []string{"HOME=" + dir}, map[string]string{"confine-hide": "~/backups,ada.token"})
+	c, _, err := nodeconfig.Load("", []string{"HOME=" + dir}, map[string]string{"confine-hide": "~/backups,ada.token"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,19 +130,19 @@ func TestRisksOnThisNode(t *testing.T) {
 	dir := tree(t, map[string]string{"project/node/": "", "link": "-> project", "tools/bin/": "", "work/": ""})
 	t.Chdir(dir + "/project/node")
 	t.Setenv("PATH", dir+"/tools/bin")
-	vault := config.SecretsSection{Command: []string{"get"}}
+	vault := nodeconfig.SecretsSection{Command: []string{"get"}}
 	for _, c := range []struct {
 		role company.Role
-		cfg  config.Config
+		cfg  nodeconfig.Config
 		want string
 	}{
 		{role: company.Role{Confine: true, Dir: dir + "/work"}},
-		{role: company.Role{Dir: dir + "/project"}, cfg: config.Config{Secrets: vault}},
+		{role: company.Role{Dir: dir + "/project"}, cfg: nodeconfig.Config{Secrets: vault}},
 		{role: company.Role{Confine: true, Dir: dir + "/link"}, want: "working directory"},
 		{role: company.Role{User: "7", Dir: dir + "/tools"}, want: "PATH"},
-		{role: company.Role{Confine: true}, cfg: config.Config{Secrets: vault}, want: "secrets.command"},
-		{role: company.Role{Confine: true}, cfg: config.Config{Secrets: vault, Confine: config.ConfineSection{Hide: []string{dir}}}},
-		{role: company.Role{Confine: true}, cfg: config.Config{Confine: config.ConfineSection{Hide: []string{"typo"}}}, want: "typo, which does not exist"},
+		{role: company.Role{Confine: true}, cfg: nodeconfig.Config{Secrets: vault}, want: "secrets.command"},
+		{role: company.Role{Confine: true}, cfg: nodeconfig.Config{Secrets: vault, Confine: nodeconfig.ConfineSection{Hide: []string{dir}}}},
+		{role: company.Role{Confine: true}, cfg: nodeconfig.Config{Confine: nodeconfig.ConfineSection{Hide: []string{"typo"}}}, want: "typo, which does not exist"},
 	} {
 		got := isolation.Risks(c.cfg, company.Company{Roles: []company.Role{c.role}})
 		if len(got) != min(1, len(c.want)) || !strings.Contains(fmt.Sprint(got), c.want) {
@@ -154,10 +154,10 @@ func TestRisksOnThisNode(t *testing.T) {
 func TestStoresAndTheirKeysAreHidden(t *testing.T) {
 	dir := tree(t, map[string]string{"archive/a": "", "archive.key": "", "archive.key.pub": "", "backups/a": "", "s3.keys": ""})
 	t.Chdir(dir)
-	c := config.Config{
-		Archive: config.ArchiveSection{Store: "archive", KeyFile: "archive.key"},
-		Backup:  config.BackupSection{Store: "backups/"},
-		S3:      config.S3Section{CredentialsFile: "s3.keys"},
+	c := nodeconfig.Config{
+		Archive: nodeconfig.ArchiveSection{Store: "archive", KeyFile: "archive.key"},
+		Backup:  nodeconfig.BackupSection{Store: "backups/"},
+		S3:      nodeconfig.S3Section{CredentialsFile: "s3.keys"},
 	}
 	wantHidden(t, c, dir, "archive archive.key backups s3.keys", "archive.key.pub")
 

@@ -12,7 +12,7 @@ import (
 
 // Risks returns what weakens the isolation of a company's roles on this node. company.Company.Risks has those that
 // hold on every node.
-func Risks(cfg config.Config, c company.Company) (risks []company.Risk) {
+func Risks(cfg nodeconfig.Config, c company.Company) (risks []company.Risk) {
 	risks = slices.Concat(unisolatedRisks(c), strictRisks(cfg, c))
 	for _, r := range c.Roles {
 		dir := resolved(r.Dir)
@@ -73,7 +73,7 @@ func unisolatedRisks(c company.Company) []company.Risk {
 }
 
 // strictRisks returns what does not show under `confine: strict` although it is asked for, each at its first role.
-func strictRisks(cfg config.Config, c company.Company) (risks []company.Risk) {
+func strictRisks(cfg nodeconfig.Config, c company.Company) (risks []company.Risk) {
 	if !slices.ContainsFunc(c.Roles, isStrict) {
 		return nil
 	}

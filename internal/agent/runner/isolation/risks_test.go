@@ -10,7 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 )
 
-func nodeRisks(t *testing.T, cfg config.Config, roles ...string) []company.Risk {
+func nodeRisks(t *testing.T, cfg nodeconfig.Config, roles ...string) []company.Risk {
 	t.Helper()
 	doc := "company: {name: A}\nroles:\n"
 	for i, keys := range roles {
@@ -29,7 +29,7 @@ func TestWhatDoesNotShowIsToldOnce(t *testing.T) {
 	dir := tree(t, map[string]string{"home/tools/": "", "home/secrets/bin/": "", "home/project/node/": ""})
 	t.Setenv("HOME", dir+"/home")
 	t.Chdir(dir + "/home/project/node")
-	cfg := config.Config{Secrets: config.SecretsSection{Dir: dir + "/home/secrets"}}
+	cfg := nodeconfig.Config{Secrets: nodeconfig.SecretsSection{Dir: dir + "/home/secrets"}}
 
 	for _, c := range []struct{ path, read, want string }{
 		{".::" + dir, "~/tools", ""},
@@ -52,11 +52,11 @@ func TestProgramsWithoutIsolationAreToldOnce(t *testing.T) {
 		"runner: {echo: {}}", "runner: {exec: [a]}, confine: bwrap", "runner: {exec: [a]}, user: u", "runner: {exec: [tenure, demo-agent, lead]}",
 		"runner: {sandbox: {}}, sandbox: {command: [a], provider: [p]}",
 	}
-	if got := nodeRisks(t, config.Config{}, harmless...); len(got) > 0 {
+	if got := nodeRisks(t, nodeconfig.Config{}, harmless...); len(got) > 0 {
 		t.Errorf("got %v", got)
 	}
 
-	got := nodeRisks(t, config.Config{}, append(harmless, "runner: {exec: [a]}", "runner: {sandbox: {}}, sandbox: {command: [a]}")...)
+	got := nodeRisks(t, nodeconfig.Config{}, append(harmless, "runner: {exec: [a]}", "runner: {sandbox: {}}, sandbox: {command: [a]}")...)
 	if len(got) != 1 || !strings.Contains(got[0].Message, "r5 and 1 more run without isolation") {
 		t.Errorf("got %v", got)
 	}

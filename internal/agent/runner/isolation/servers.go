@@ -13,16 +13,16 @@ const serversDir = "servers"
 
 // A Place is where an MCP server runs, and as whom.
 type Place struct {
-	Home    child.Home  // its All are what the server may change
-	User    *child.User // nil for the node's
-	SeatDir string      // replaces company.SeatDir
+	Home    subprocess.Home  // its All are what the server may change
+	User    *subprocess.User // nil for the node's
+	SeatDir string           // replaces company.SeatDir
 }
 
 // PlaceServer makes the folders of one of a role's servers in the seat's folder. user runs the role's programs.
 //
 // A server may have secrets that an isolated agent must not get, and it loads code from its HOME and working directory.
 // So it gets folders of its own, and a group that closes these and its process to an agent of the same user.
-func PlaceServer(seat child.Folder, role company.Role, s company.ToolServer, user *child.User) (Place, error) {
+func PlaceServer(seat subprocess.Folder, role company.Role, s company.ToolServer, user *subprocess.User) (Place, error) {
 	shared := sharedFolder(seat)
 	shared.Home = role.Confine
 	home, err := shared.Open(user)
@@ -39,8 +39,8 @@ func PlaceServer(seat child.Folder, role company.Role, s company.ToolServer, use
 	return p, err
 }
 
-// EmptyServerFolders is child.Folder.Empty for all servers of a seat.
-func EmptyServerFolders(seat child.Folder) (old []string) {
+// EmptyServerFolders is subprocess.Folder.Empty for all servers of a seat.
+func EmptyServerFolders(seat subprocess.Folder) (old []string) {
 	old = sharedFolder(seat).Empty()
 	servers, _ := os.ReadDir(filepath.Join(seat.Path, serversDir)) // most seats have none
 	for _, s := range servers {
@@ -49,11 +49,11 @@ func EmptyServerFolders(seat child.Folder) (old []string) {
 	return old
 }
 
-func sharedFolder(seat child.Folder) child.Folder {
+func sharedFolder(seat subprocess.Folder) subprocess.Folder {
 	seat.Tmp = "tmp-servers"
 	return seat
 }
 
-func ownFolder(seat child.Folder, server string) child.Folder {
-	return child.Folder{Path: filepath.Join(seat.Path, serversDir, server), Below: seat.Below, Tmp: "tmp", Home: true, Group: true}
+func ownFolder(seat subprocess.Folder, server string) subprocess.Folder {
+	return subprocess.Folder{Path: filepath.Join(seat.Path, serversDir, server), Below: seat.Below, Tmp: "tmp", Home: true, Group: true}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 func TestServersShareOnlyWhatTheCompanyAsksFor(t *testing.T) {
-	seat := child.Folder{Path: t.TempDir()}
+	seat := subprocess.Folder{Path: t.TempDir()}
 	work, agent := seat.Path+"/work", company.RunnerSpec{Agent: company.AgentSpec{Name: "codex"}}
 	shop := company.ToolServer{Name: "shop", Command: []string{"shop"}}
 	desk := company.ToolServer{Name: "desk", Command: []string{"desk"}, Env: map[string]string{"ROOT": company.SeatDir}}

@@ -23,7 +23,7 @@ type Deps struct {
 	Check func(ctx context.Context, handle string) error
 	// Held lists the seats that this node holds.
 	Held func() []string
-	// Release starts to release a seat. It refuses with refusal.Moving while the seat comes up or moves.
+	// Release starts to release a seat. It refuses with errcode.Moving while the seat comes up or moves.
 	Release func(ctx context.Context, handle string) error
 	Log     *slog.Logger
 }
@@ -45,10 +45,10 @@ const (
 // New returns a Checker. Revisions are checked only while its Run runs.
 func New(deps Deps) *Checker { return &Checker{deps: deps, revised: make(chan struct{}, 1)} }
 
-// Name implements part.Part.
+// Name implements component.Part.
 func (*Checker) Name() string { return "agent" }
 
-// Warm implements part.Part.
+// Warm implements component.Part.
 func (c *Checker) Warm(ctx context.Context, handle string) error {
 	_, revision := c.deps.Company()
 	if err := c.deps.Check(ctx, handle); err != nil {
@@ -59,8 +59,8 @@ func (c *Checker) Warm(ctx context.Context, handle string) error {
 	return nil
 }
 
-// Up implements part.Part.
-func (c *Checker) Up(ctx context.Context, held part.Held) error {
+// Up implements component.Part.
+func (c *Checker) Up(ctx context.Context, held component.Held) error {
 	handle := held.Tenure.Lease.ID
 	_, revision := c.deps.Company()
 	if at, warm := c.warm.LoadAndDelete(handle); warm && at == revision {
@@ -69,10 +69,10 @@ func (c *Checker) Up(ctx context.Context, held part.Held) error {
 	return c.deps.Check(ctx, handle)
 }
 
-// Down implements part.Part.
-func (*Checker) Down(context.Context, string, part.Mode) error { return nil }
+// Down implements component.Part.
+func (*Checker) Down(context.Context, string, component.Mode) error { return nil }
 
-// Applied implements part.Updater. It has Run check the seats of a new revision.
+// Applied implements component.Updater. It has Run check the seats of a new revision.
 func (c *Checker) Applied() {
 	select {
 	case c.revised <- struct{}{}:
@@ -120,7 +120,7 @@ func (c *Checker) recheck(ctx context.Context, changed []string) (busy []string)
 			continue
 		}
 		err := c.deps.Release(ctx, handle)
-		if refused := refusal.Of(err); refused != nil && refused.Code == refusal.Moving {
+		if refused := errcode.Of(err); refused != nil && refused.Code == errcode.Moving {
 			busy = append(busy, handle)
 		}
 		if err == nil {

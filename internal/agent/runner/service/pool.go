@@ -58,14 +58,14 @@ type seat struct {
 // NewPool returns a pool without seats.
 func NewPool(deps Deps) *Pool { return &Pool{deps: deps, client: newClient(deps.Dial)} }
 
-// Name implements part.Part.
+// Name implements component.Part.
 func (*Pool) Name() string { return "service" }
 
-// Warm implements part.Part.
+// Warm implements component.Part.
 func (*Pool) Warm(context.Context, string) error { return nil }
 
-// Up implements part.Part. It connects to nothing, because an outage must not keep a seat from its node.
-func (p *Pool) Up(ctx context.Context, held part.Held) error {
+// Up implements component.Part. It connects to nothing, because an outage must not keep a seat from its node.
+func (p *Pool) Up(ctx context.Context, held component.Held) error {
 	s := &seat{pool: p, handle: held.Tenure.Lease.ID}
 	s.held, s.release = context.WithCancelCause(context.WithoutCancel(ctx))
 	p.seats.Store(s.handle, s)
@@ -73,8 +73,8 @@ func (p *Pool) Up(ctx context.Context, held part.Held) error {
 	return nil
 }
 
-// Down implements part.Part. From then on no line of the seat's connections is received.
-func (p *Pool) Down(_ context.Context, handle string, _ part.Mode) error {
+// Down implements component.Part. From then on no line of the seat's connections is received.
+func (p *Pool) Down(_ context.Context, handle string, _ component.Mode) error {
 	if s := p.seat(handle); s != nil {
 		s.release(ErrNotHeld)
 		p.seats.Delete(handle)

@@ -39,7 +39,7 @@ func (s *Session) withdraw(ctx context.Context) {
 		_ = s.m.Blobs.Delete(ctx, s.group, s.head.Claim)
 	}
 	if now.Life != s.head.Life {
-		child.Remove(s.folder)
+		subprocess.Remove(s.folder)
 	}
 }
 
@@ -142,12 +142,12 @@ func (s *Session) Discard(ctx context.Context) {
 	if h, _, err := s.m.read(ctx, s.group); err == nil && h.Claim == s.head.Claim {
 		_ = s.m.Blobs.Remove(ctx, s.group) // else it expires
 	}
-	child.Remove(s.folder)
+	subprocess.Remove(s.folder)
 }
 
 // Evict removes this node's copy of a stored session, and with it what the attempt has added.
 func (s *Session) Evict() {
 	if s.ready && s.head.Now.Saved == "" {
-		child.Remove(s.folder)
+		subprocess.Remove(s.folder)
 	}
 }

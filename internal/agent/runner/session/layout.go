@@ -77,7 +77,7 @@ func LayoutOf(command []string) Layout {
 
 // Scratch makes a state folder in dir for a turn that has no session, so that the agent leaves nothing in its usual
 // one. env is the agent's environment. It returns the variables to add.
-func (l Layout) Scratch(dir string, env []string, user *child.User) ([]string, error) {
+func (l Layout) Scratch(dir string, env []string, user *subprocess.User) ([]string, error) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return nil, err

@@ -135,7 +135,7 @@ func (m *Manager) Drop(ctx context.Context, seat, scope, name string) error {
 	if unlock, _ := m.tryLock(keyOf(g)); unlock != nil {
 		defer unlock()
 		for _, folder := range m.folders(keyOf(g) + "-*") {
-			child.Remove(folder)
+			subprocess.Remove(folder)
 		}
 	}
 	return nil
@@ -179,7 +179,7 @@ func (m *Manager) Sweep(ctx context.Context) {
 		}
 		needed, err := m.needed(ctx, folder, life)
 		if err == nil && !needed {
-			child.Remove(folder)
+			subprocess.Remove(folder)
 		}
 		if unlock(); errors.Is(err, ErrUnreachable) {
 			return
@@ -214,7 +214,7 @@ func (m *Manager) folders(pattern string) []string {
 
 func removeFolders(dir, pattern string) {
 	for _, folder := range glob(dir, pattern) {
-		child.Remove(folder)
+		subprocess.Remove(folder)
 	}
 }
 

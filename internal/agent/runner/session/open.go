@@ -32,9 +32,9 @@ func (s *Session) Open(ctx context.Context, site Site) (err error) {
 	}
 	err = s.restore(ctx)
 	if err != nil && !errors.Is(err, errDamaged) && !errors.Is(err, ErrUnreachable) {
-		child.Remove(filepath.Join(s.folder, stateDir)) // the agent may have left what the node cannot change
-		if s.head.Now.Stays == "" {                     // else it is the only copy
-			child.Remove(filepath.Join(s.folder, workDir))
+		subprocess.Remove(filepath.Join(s.folder, stateDir)) // the agent may have left what the node cannot change
+		if s.head.Now.Stays == "" {                          // else it is the only copy
+			subprocess.Remove(filepath.Join(s.folder, workDir))
 		}
 		err = s.restore(ctx)
 	}
@@ -117,7 +117,7 @@ func (s *Session) openFolder() (err error) {
 	if s.tree.root != nil {
 		_ = s.tree.root.Close()
 	}
-	s.folder, s.tree = s.folderOf(s.head), tree{layout: s.site.Layout, user: s.site.User, hide: child.Hide{s.site.Hide}}
+	s.folder, s.tree = s.folderOf(s.head), tree{layout: s.site.Layout, user: s.site.User, hide: subprocess.Hide{s.site.Hide}}
 	if keys := keysIn(s.site.Env); len(keys) > 0 {
 		s.tree.hide = append(s.tree.hide, secret.Hide(keys...))
 	}

@@ -44,7 +44,7 @@ type Site struct {
 	Layout Layout
 	Root   string // an existing folder of the seat that only the node can change
 	Dir    string // where the agent works; "" for the conversation's own folder
-	User   *child.User
+	User   *subprocess.User
 	Env    []string                 // the agent's environment
 	Hide   func(text string) string // removes secrets from what is stored; may be nil
 }

@@ -366,7 +366,7 @@ func TestAnotherUserOwnsWhatIsRestored(t *testing.T) {
 	}
 	a, b, _ := pair(t)
 	a.turn("1", files{transcript: "one", "work/d/f": "x", "work/l": "->d"})
-	b.site.User = &child.User{UID: 65534, GID: 65534}
+	b.site.User = &subprocess.User{UID: 65534, GID: 65534}
 	s := b.open("2")
 	defer s.Close()
 	for _, name := range []string{transcript, "state", "state/sessions", "work", "work/d", "work/d/f", "work/l"} {

@@ -61,8 +61,8 @@ func sizeOf(entries []entry) (size int64) {
 type tree struct {
 	root   *os.Root
 	layout Layout
-	user   *child.User // owns what the agent may change; nil for the node's user
-	hide   child.Hide
+	user   *subprocess.User // owns what the agent may change; nil for the node's user
+	hide   subprocess.Hide
 }
 
 // list returns what is kept of the state and working folders named, each folder before its content.

@@ -88,13 +88,13 @@ func (g *Gateway) calling(next http.Handler) http.Handler {
 			w.WriteHeader(http.StatusAccepted)
 			return
 		}
-		weight := inbound.Weight(asked.Params.Arguments)
+		weight := bodylimit.Weight(asked.Params.Arguments)
 		if !found {
-			weight, err = inbound.WeighRPC(body)
+			weight, err = bodylimit.WeighRPC(body)
 		}
-		if err == nil && weight > inbound.Light {
+		if err == nil && weight > bodylimit.Light {
 			defer t.weight.Add(-int64(weight))
-			if t.weight.Add(int64(weight)) > inbound.MaxWeight {
+			if t.weight.Add(int64(weight)) > bodylimit.MaxWeight {
 				err = errTooHeavy
 			}
 		}

@@ -10,7 +10,7 @@ import (
 // stdio exchanges one message per line with a program, and skips whatever else the program prints.
 type stdio struct {
 	session *Session
-	proc    *child.Child
+	proc    *subprocess.Child
 	stop    context.CancelFunc
 	done    chan struct{} // closed by read
 
@@ -25,7 +25,7 @@ type reply struct {
 
 // ConnectStdio opens a session with a running program, which the caller ends. toolsChanged is called when the server
 // announces a new tool list, and must not block.
-func ConnectStdio(ctx context.Context, proc *child.Child, toolsChanged func()) (*Session, error) {
+func ConnectStdio(ctx context.Context, proc *subprocess.Child, toolsChanged func()) (*Session, error) {
 	s := newSession(toolsChanged)
 	reading, stop := context.WithCancel(context.WithoutCancel(ctx))
 	t := &stdio{session: s, proc: proc, stop: stop, done: make(chan struct{}), pending: map[string]chan<- reply{}}
@@ -46,7 +46,7 @@ func (t *stdio) read(ctx context.Context) {
 			if !more {
 				return
 			}
-			if string(line) == child.Cut {
+			if string(line) == subprocess.Cut {
 				t.failPending(errTooLong) // it answered one of them, and there is no telling which
 			} else if m, ok := decode(line); ok {
 				t.session.handle(ctx, m)

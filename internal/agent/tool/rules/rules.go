@@ -58,7 +58,7 @@ type Verdict struct {
 
 // Refusal is the error of a call that is denied.
 func (v Verdict) Refusal(name string) error {
-	return refusal.New(refusal.Denied, "%s refused: %s", name, v.Reason)
+	return errcode.New(errcode.Denied, "%s refused: %s", name, v.Reason)
 }
 
 // Applies reports whether the role has rules or bindings for the tool. If not, Check lets every call pass as it is.

@@ -1,4 +1,4 @@
-package servers_test
+package toolserver_test
 
 import (
 	"context"
@@ -24,7 +24,7 @@ import (
 )
 
 // agentOf is the session of an agent with its seat's tools, which it has through the gateway.
-func agentOf(tb testing.TB, shop *servers.Servers, seat string) *mcp.ClientSession {
+func agentOf(tb testing.TB, shop *toolserver.Servers, seat string) *mcp.ClientSession {
 	tb.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -58,14 +58,14 @@ func connect(tb testing.TB, transport mcp.Transport) *mcp.ClientSession {
 // BenchmarkReadingCall calls a server directly and, in turn with that, as agents do: through the gateway. It reports the
 // median and the 99th percentile of both.
 func BenchmarkReadingCall(b *testing.B) {
-	shop := servers.New(b.Context(), func(context.Context, string) ([]servers.Spec, error) {
-		return []servers.Spec{serves("shop", "plain")}, nil
-	}, child.Mark{DataDir: "d", Incarnation: "n:1"}, slog.New(slog.DiscardHandler))
-	if err := shop.Up(b.Context(), part.Held{Tenure: commands.Tenure{Lease: events.SeatLease("writer"), Epoch: 3}}); err != nil {
+	shop := toolserver.New(b.Context(), func(context.Context, string) ([]toolserver.Spec, error) {
+		return []toolserver.Spec{serves("shop", "plain")}, nil
+	}, subprocess.Mark{DataDir: "d", Incarnation: "n:1"}, slog.New(slog.DiscardHandler))
+	if err := shop.Up(b.Context(), component.Held{Tenure: commands.Tenure{Lease: events.SeatLease("writer"), Epoch: 3}}); err != nil {
 		b.Fatal(err)
 	}
 	b.Cleanup(func() {
-		if err := shop.Down(context.WithoutCancel(b.Context()), "writer", part.Voluntary); err != nil {
+		if err := shop.Down(context.WithoutCancel(b.Context()), "writer", component.Voluntary); err != nil {
 			b.Error(err)
 		}
 	})

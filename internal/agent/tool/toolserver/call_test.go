@@ -1,4 +1,4 @@
-package servers_test
+package toolserver_test
 
 import (
 	"bufio"
@@ -26,7 +26,7 @@ import (
 )
 
 // upWith returns a node whose seat is up with these servers.
-func upWith(t *testing.T, specs ...servers.Spec) *bench {
+func upWith(t *testing.T, specs ...toolserver.Spec) *bench {
 	t.Helper()
 	b := newBench(t, specs...)
 	if err := b.up(); err != nil {
@@ -35,7 +35,7 @@ func upWith(t *testing.T, specs ...servers.Spec) *bench {
 	return b
 }
 
-func bankAt(s *mcptest.Server) servers.Spec { return servers.Spec{Name: "bank", URL: s.URL} }
+func bankAt(s *mcptest.Server) toolserver.Spec { return toolserver.Spec{Name: "bank", URL: s.URL} }
 
 // turn begins a turn.
 func (b *bench) turn() *tool.Kit {
@@ -49,7 +49,7 @@ func outcome(err error) string {
 		return "MADE"
 	case errors.As(err, new(*tool.UnheardError)):
 		return "UNKNOWN"
-	case refusal.Of(err) != nil:
+	case errcode.Of(err) != nil:
 		return "REFUSED"
 	}
 	return "FAILED"
@@ -74,7 +74,7 @@ func TestCallsAreMadeAtMostOnce(t *testing.T) {
 	for seed := range seeds {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
 			bank := mcptest.NewBank(t, seed, 64)
-			kit := upWith(t, servers.Spec{Name: "bank", URL: bank.URL, Headers: map[string]string{"Idempotency-Key": "k"}}).turn()
+			kit := upWith(t, toolserver.Spec{Name: "bank", URL: bank.URL, Headers: map[string]string{"Idempotency-Key": "k"}}).turn()
 			var mu sync.Mutex
 			outcomes := map[string]string{}
 			var calls errgroup.Group
@@ -192,7 +192,7 @@ func FuzzNormalize(f *testing.F) {
 		return v
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		got := servers.Normalize([]byte(text))
+		got := toolserver.Normalize([]byte(text))
 		if json.Valid([]byte(text)) && !reflect.DeepEqual(decode(string(got)), decode(strings.ToValidUTF8(text, "\ufffd"))) {
 			t.Errorf("got %s", got)
 		}
@@ -294,8 +294,8 @@ func TestOAuth(t *testing.T) {
 		fmt.Fprintf(w, `{"access_token":"access-token-%d","expires_in":3600}`, issued.Add(1))
 	}))
 	t.Cleanup(login.Close)
-	with := func(password string) servers.Spec {
-		return servers.Spec{Name: "bank", URL: s.URL, Hide: secret.Hide(password), OAuth: &servers.ClientCredentials{TokenURL: login.URL, ClientID: "clerk", ClientSecret: password, Scopes: []string{"a", "b"}}}
+	with := func(password string) toolserver.Spec {
+		return toolserver.Spec{Name: "bank", URL: s.URL, Hide: secret.Hide(password), OAuth: &toolserver.ClientCredentials{TokenURL: login.URL, ClientID: "clerk", ClientSecret: password, Scopes: []string{"a", "b"}}}
 	}
 	b := upWith(t, with("right"))
 	for _, token := range []int32{1, 1, 2} {

@@ -1,4 +1,4 @@
-package servers_test
+package toolserver_test
 
 import (
 	"fmt"
@@ -49,7 +49,7 @@ func FuzzOfferedNames(f *testing.F) {
 	f.Add(strings.Repeat("x", 70), strings.Repeat("x", 71))
 	valid := regexp.MustCompile(`^s__[\w-]{0,61}$`)
 	f.Fuzz(func(t *testing.T, a, b string) {
-		got, reversed := servers.OfferedNames("s", []string{a, b}), servers.OfferedNames("s", []string{b, a})
+		got, reversed := toolserver.OfferedNames("s", []string{a, b}), toolserver.OfferedNames("s", []string{b, a})
 		if a != b && (got[0] == got[1] || got[0] != reversed[1] || !valid.MatchString(got[0])) {
 			t.Errorf("got %q, and reversed %q", got, reversed)
 		}
@@ -91,8 +91,8 @@ func TestRoleChoosesTools(t *testing.T) {
 // TestResourcesAndInstructions reach an agent through the gateway, and each URI goes to its own server.
 func TestResourcesAndInstructions(t *testing.T) {
 	t.Parallel()
-	library := func(name string) servers.Spec {
-		return servers.Spec{Name: name, URL: mcptest.New(t, mcptest.Handlers{
+	library := func(name string) toolserver.Spec {
+		return toolserver.Spec{Name: name, URL: mcptest.New(t, mcptest.Handlers{
 			"initialize":               replies(`{"protocolVersion":"2025-11-25","capabilities":{"resources":{}},"instructions":"Ask ` + name + ` first."}`),
 			"tools/call":               replies(`{"content":[{"type":"resource_link","name":"n","uri":"linked://` + name + `"}],"structuredContent":{"a":1},"isError":true}`),
 			"resources/list":           replies(`{"resources":[{"name":"n","uri":"listed://` + name + `"}]}`),

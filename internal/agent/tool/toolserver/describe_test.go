@@ -1,4 +1,4 @@
-package servers_test
+package toolserver_test
 
 import (
 	"testing"
@@ -10,7 +10,7 @@ import (
 
 func TestDescribeChoosesAmongTheListedTools(t *testing.T) {
 	listed := []tool.Tool{{Name: "bank__pay"}, {Name: "bank__get_balance"}, {Name: "bank__close"}}
-	got, err := servers.Describe(servers.Spec{Name: "bank", Tools: []string{"get_*", "bank__close"}}, listed)
+	got, err := toolserver.Describe(toolserver.Spec{Name: "bank", Tools: []string{"get_*", "bank__close"}}, listed)
 	if err != nil || len(got) != 2 || got[0].Name != "bank__get_balance" || got[1].Name != "bank__close" {
 		t.Errorf("got %+v, %v", got, err)
 	}
@@ -20,12 +20,12 @@ func TestDescribeChoosesAmongTheListedTools(t *testing.T) {
 }
 
 func TestDescribeCompilesTheOperationsOfAnAPI(t *testing.T) {
-	spec := servers.Spec{Name: "shop", Operations: []rest.Operation{{Name: "orders", Method: "GET", Path: "/orders"}}}
-	if got, err := servers.Describe(spec, []tool.Tool{{Name: "shop__old"}}); err != nil || len(got) != 1 || got[0].Name != "shop__orders" {
+	spec := toolserver.Spec{Name: "shop", Operations: []rest.Operation{{Name: "orders", Method: "GET", Path: "/orders"}}}
+	if got, err := toolserver.Describe(spec, []tool.Tool{{Name: "shop__old"}}); err != nil || len(got) != 1 || got[0].Name != "shop__orders" {
 		t.Errorf("got %+v, %v", got, err)
 	}
 	spec.Operations[0].Args = []byte(`[`)
-	if _, err := servers.Describe(spec, nil); err == nil {
+	if _, err := toolserver.Describe(spec, nil); err == nil {
 		t.Error("an operation with a broken schema was described")
 	}
 }

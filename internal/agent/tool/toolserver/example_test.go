@@ -1,4 +1,4 @@
-package servers_test
+package toolserver_test
 
 import (
 	"context"
@@ -13,12 +13,12 @@ import (
 // The node starts an MCP server for a seat, and the seat's agent has its tools.
 func Example() {
 	ctx := context.Background()
-	all := servers.New(ctx, func(_ context.Context, _ string) ([]servers.Spec, error) {
-		return []servers.Spec{{Name: "shop", Command: []string{"shop-mcp", "--region", "eu"}}}, nil
-	}, child.Mark{}, slog.Default())
+	all := toolserver.New(ctx, func(_ context.Context, _ string) ([]toolserver.Spec, error) {
+		return []toolserver.Spec{{Name: "shop", Command: []string{"shop-mcp", "--region", "eu"}}}, nil
+	}, subprocess.Mark{}, slog.Default())
 	defer all.Close()
 
-	var held part.Held // the tenure of the seat writer
+	var held component.Held // the tenure of the seat writer
 	if err := all.Up(ctx, held); err != nil {
 		fmt.Println("this node cannot run the seat:", err)
 		return

@@ -1,4 +1,4 @@
-package servers_test
+package toolserver_test
 
 import (
 	"os"
@@ -48,14 +48,14 @@ func must[T any](v T, err error) T {
 func TestInteropEverything(t *testing.T) {
 	direct := connect(t, &mcp.CommandTransport{Command: exec.Command("node", everything(t))})
 	t.Run("stdio", func(t *testing.T) {
-		b := upWith(t, servers.Spec{Name: "all", Command: []string{"node", everything(t)}})
+		b := upWith(t, toolserver.Spec{Name: "all", Command: []string{"node", everything(t)}})
 		compareAnswers(t, direct, agentOf(t, b.Servers, "writer"))
 	})
 	t.Run("http", func(t *testing.T) {
 		addr := must(launcher.FreeAddrs(t.Context(), 1))[0]
 		_, port, _ := strings.Cut(addr, ":")
 		kill := everythingAt(t, port)
-		agent := agentOf(t, upWith(t, servers.Spec{Name: "all", URL: "http://" + addr + "/mcp"}).Servers, "writer")
+		agent := agentOf(t, upWith(t, toolserver.Spec{Name: "all", URL: "http://" + addr + "/mcp"}).Servers, "writer")
 		compareAnswers(t, direct, agent)
 		kill()
 		everythingAt(t, port)

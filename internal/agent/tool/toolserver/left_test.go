@@ -1,4 +1,4 @@
-package servers_test
+package toolserver_test
 
 import (
 	"context"
@@ -27,15 +27,15 @@ func TestNothingIsLeft(t *testing.T) {
 	if os.Getenv("TENURE_CASES") == "full" {
 		calls = 1000
 	}
-	started := &child.Started{}
-	shop := servers.New(t.Context(), func(context.Context, string) ([]servers.Spec, error) {
-		return []servers.Spec{serves("shop", "orphan")}, nil
-	}, child.Mark{DataDir: "d", Incarnation: "n:1", Started: started}, slog.New(slog.DiscardHandler))
+	started := &subprocess.Started{}
+	shop := toolserver.New(t.Context(), func(context.Context, string) ([]toolserver.Spec, error) {
+		return []toolserver.Spec{serves("shop", "orphan")}, nil
+	}, subprocess.Mark{DataDir: "d", Incarnation: "n:1", Started: started}, slog.New(slog.DiscardHandler))
 	defer shop.Close()
 	var working sync.WaitGroup
 	for i := range agents {
 		seat := fmt.Sprint("seat-", i)
-		if err := shop.Up(t.Context(), part.Held{Tenure: commands.Tenure{Lease: events.SeatLease(seat), Epoch: 3}}); err != nil {
+		if err := shop.Up(t.Context(), component.Held{Tenure: commands.Tenure{Lease: events.SeatLease(seat), Epoch: 3}}); err != nil {
 			t.Fatal(err)
 		}
 		agent := agentOf(t, shop, seat)
@@ -58,7 +58,7 @@ func TestNothingIsLeft(t *testing.T) {
 		if n := started.Count(seat + ":servers"); n == nil || *n == 0 {
 			t.Errorf("%s: no server runs", seat)
 		}
-		if err := shop.Down(t.Context(), seat, part.Voluntary); err != nil {
+		if err := shop.Down(t.Context(), seat, component.Voluntary); err != nil {
 			t.Errorf("%s: %v", seat, err)
 		}
 		if n := started.Count(seat + ":servers"); n == nil || *n != 0 {

@@ -1,4 +1,4 @@
-package servers
+package toolserver
 
 import (
 	"context"
@@ -22,7 +22,7 @@ const maxTimeouts = 3
 // link is a connection to a server, and the evidence of whether the server hangs.
 type link struct {
 	session *mcpclient.Session
-	proc    *child.Child // nil for a server at a URL
+	proc    *subprocess.Child // nil for a server at a URL
 
 	mu        sync.Mutex  // guards what follows
 	suspect   bool        // a request went unanswered
@@ -108,6 +108,6 @@ func (s *server) hangs(ctx context.Context, l *link) bool {
 
 // endProgram ends the program, and returns what it wrote to stderr as the end of an error message.
 func (l *link) endProgram(ctx context.Context) (stderr string, err error) {
-	err = l.proc.End(ctx, child.Farewell{Polite: true})
+	err = l.proc.End(ctx, subprocess.Farewell{Polite: true})
 	return shorten.LastWords(l.proc.LastWords()), err
 }

@@ -1,4 +1,4 @@
-package servers_test
+package toolserver_test
 
 import (
 	"context"
@@ -25,17 +25,17 @@ const protected = "SERVERS_TEST_PROTECTED"
 
 // The test binary plays the tests, the keepers of programs, and the MCP servers.
 func TestMain(m *testing.M) {
-	child.NotPermitted = func() bool { return os.Getenv(protected) != "" }
-	if child.NotPermitted() { // a keeper
-		child.KillLimit = 100 * time.Millisecond
+	subprocess.NotPermitted = func() bool { return os.Getenv(protected) != "" }
+	if subprocess.NotPermitted() { // a keeper
+		subprocess.KillLimit = 100 * time.Millisecond
 	}
-	child.KeepIfAsked()
+	subprocess.KeepIfAsked()
 	if len(os.Args) > 2 && os.Args[1] == "serve" {
 		serve(os.Args[2])
 		return
 	}
-	servers.RetryAfter(10 * time.Millisecond)
-	servers.ProbeWithin(time.Second)
+	toolserver.RetryAfter(10 * time.Millisecond)
+	toolserver.ProbeWithin(time.Second)
 	os.Setenv("GORACE", "atexit_sleep_ms=0")
 	goleak.VerifyTestMain(m)
 }

@@ -1,4 +1,4 @@
-package servers_test
+package toolserver_test
 
 import (
 	"encoding/json"
@@ -36,7 +36,7 @@ func TestCallAtURLOutlivesItsSeat(t *testing.T) {
 	case err := <-returned:
 		t.Fatalf("the call did not reach the server: %v", err)
 	}
-	if err := b.Down(t.Context(), "writer", part.Fenced); err != nil {
+	if err := b.Down(t.Context(), "writer", component.Fenced); err != nil {
 		t.Error(err)
 	}
 	if open, _ := s.Sessions(); open != 1 {
@@ -67,7 +67,7 @@ func TestFenceIsAskedAfterTheLogin(t *testing.T) {
 		fmt.Fprintf(w, `{"access_token":"token-%d","expires_in":3600}`, logins.Add(1))
 	}))
 	t.Cleanup(login.Close)
-	b := overlapping(t, servers.Spec{Name: "bank", URL: bank.URL, OAuth: &servers.ClientCredentials{TokenURL: login.URL, ClientID: "clerk", ClientSecret: "right"}})
+	b := overlapping(t, toolserver.Spec{Name: "bank", URL: bank.URL, OAuth: &toolserver.ClientCredentials{TokenURL: login.URL, ClientID: "clerk", ClientSecret: "right"}})
 	before, errLost := logins.Load(), errors.New("the lease is lost")
 	_, err := b.begin(tool.WithFence(t.Context(), func() error {
 		if logins.Load() > before {
@@ -88,7 +88,7 @@ func TestCallThatWaitedAsksTheFence(t *testing.T) {
 		calls.Add(1)
 		r.Reply(mcptest.Text("paid"))
 	}})
-	b, errLost := overlapping(t, servers.Spec{Name: "bank", URL: bank.URL, Calls: 1}), errors.New("the lease is lost")
+	b, errLost := overlapping(t, toolserver.Spec{Name: "bank", URL: bank.URL, Calls: 1}), errors.New("the lease is lost")
 	_, err := b.begin(tool.WithFence(t.Context(), func() error { return errLost }))("bank__pay")
 	if !errors.Is(err, errLost) || outcome(err) != "REFUSED" || calls.Load() > 0 {
 		t.Errorf("got %v after %d calls", err, calls.Load())

@@ -1,4 +1,4 @@
-package servers_test
+package toolserver_test
 
 import (
 	"context"
@@ -14,7 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/component"
 )
 
-var _ part.Updater = (*servers.Servers)(nil)
+var _ component.Updater = (*toolserver.Servers)(nil)
 
 func permutations(steps ...string) (all [][]string) {
 	if len(steps) == 1 {
@@ -39,8 +39,8 @@ func TestChangesInEveryOrder(t *testing.T) {
 		for _, order := range permutations("revision", "rollback", "rotation", "turn", "teardown") {
 			t.Run(fmt.Sprint(strings.Join(order, "-"), "-", settle), func(t *testing.T) {
 				path, key := "/v1", "old"
-				spec := func() servers.Spec {
-					return servers.Spec{Name: "bank", URL: s.URL + path, Headers: map[string]string{"Key": key}}
+				spec := func() toolserver.Spec {
+					return toolserver.Spec{Name: "bank", URL: s.URL + path, Headers: map[string]string{"Key": key}}
 				}
 				b := upWith(t, spec())
 				kit, want, down := b.turn(), path+key, false
@@ -56,7 +56,7 @@ func TestChangesInEveryOrder(t *testing.T) {
 					case "turn":
 						kit, want = b.turn(), path+key
 					case "teardown":
-						if err := b.Down(t.Context(), "writer", part.Voluntary); err != nil {
+						if err := b.Down(t.Context(), "writer", component.Voluntary); err != nil {
 							t.Fatal(err)
 						}
 						down = true
@@ -77,7 +77,7 @@ func TestChangesInEveryOrder(t *testing.T) {
 	}
 }
 
-func (b *bench) desire(specs ...servers.Spec) {
+func (b *bench) desire(specs ...toolserver.Spec) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.specs = specs

@@ -1,4 +1,4 @@
-package servers_test
+package toolserver_test
 
 import (
 	"encoding/json"
@@ -18,7 +18,7 @@ func TestOnlyAServerThatAsksGetsTheRequester(t *testing.T) {
 		meta, _ := json.Marshal(r.Params.Meta)
 		r.Reply(mcptest.Text(strings.ReplaceAll(string(meta), `"`, "")))
 	}})
-	b := upWith(t, bankAt(s), servers.Spec{Name: "shop", URL: s.URL, PassRequester: true})
+	b := upWith(t, bankAt(s), toolserver.Spec{Name: "shop", URL: s.URL, PassRequester: true})
 	who := events.Requester{Sender: "kim", Channel: "web", User: "42", Issuer: "web:writer"}
 	kit, _ := tool.NewKit(tool.Run{ID: "run", Baggage: events.Baggage{Requester: who}}, b.Tools("writer"))
 	for name, want := range map[string]string{
@@ -37,7 +37,7 @@ func TestATracedCallKeepsItsRequester(t *testing.T) {
 		meta, _ := json.Marshal(r.Params.Meta)
 		r.Reply(mcptest.Text(strings.ReplaceAll(string(meta), `"`, "")))
 	}})
-	b := upWith(t, servers.Spec{Name: "shop", URL: s.URL, PassRequester: true})
+	b := upWith(t, toolserver.Spec{Name: "shop", URL: s.URL, PassRequester: true})
 	kit, _ := tool.NewKit(tool.Run{ID: "run"}, b.Tools("writer"))
 	ctx, _ := tracing.Tracer{}.StartAttempt(t.Context(), tracing.Attempt{Parent: "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"})
 	const want = "{io.github.seat-tenure/requester:{},traceparent:00-4bf92f35"

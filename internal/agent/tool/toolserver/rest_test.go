@@ -1,4 +1,4 @@
-package servers_test
+package toolserver_test
 
 import (
 	"context"
@@ -37,12 +37,12 @@ type api struct {
 	seen []string // each request's method, last segment and Idempotency-Key
 }
 
-func newAPI(t *testing.T, change func(*api, *servers.Spec)) *api {
+func newAPI(t *testing.T, change func(*api, *toolserver.Spec)) *api {
 	t.Helper()
 	a := &api{}
 	a.shop = httptest.NewServer(a)
 	t.Cleanup(a.shop.Close)
-	spec := servers.Spec{
+	spec := toolserver.Spec{
 		Name: "shop", URL: a.shop.URL + "/api", Headers: map[string]string{"X-Token": apiToken}, Hide: secret.Hide(apiToken), Reads: []string{"find"}, Result: 1000, Timeout: time.Minute,
 	}
 	for name, method := range map[string]string{"get": "GET", "post": "POST", "delete": "DELETE", "find": "POST"} {
@@ -124,7 +124,7 @@ func (a *api) do(ctx context.Context, name, what string) string {
 	switch {
 	case errors.As(err, new(*tool.UnheardError)):
 		return "unknown: " + err.Error()
-	case refusal.Of(err) != nil:
+	case errcode.Of(err) != nil:
 		return "refused: " + err.Error()
 	case err != nil:
 		return "failed: " + err.Error()
@@ -201,7 +201,7 @@ func TestAWriteDoesNotUseHTTP2(t *testing.T) {
 	server.TLS = &tls.Config{NextProtos: []string{"h2", "http/1.1"}}
 	server.StartTLS()
 	defer server.Close()
-	_, once := servers.NewRESTTransports(server.Client().Transport)
+	_, once := toolserver.NewRESTTransports(server.Client().Transport)
 	response, err := (&http.Client{Transport: once}).Post(server.URL, "", nil)
 	if err != nil {
 		t.Fatal(err)
@@ -215,11 +215,11 @@ func TestAWriteDoesNotUseHTTP2(t *testing.T) {
 // It is not parallel, since another test could get the port that it has closed.
 func TestAnAPIThatIsDownOrSlow(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	slow := newAPI(t, func(a *api, _ *servers.Spec) { a.giveUp.Store(&cancel) })
+	slow := newAPI(t, func(a *api, _ *toolserver.Spec) { a.giveUp.Store(&cancel) })
 	if got := slow.do(ctx, "post", "slow"); !strings.HasPrefix(got, "unknown") {
 		t.Errorf("a call that was given up: %s", got)
 	}
-	down := newAPI(t, func(a *api, _ *servers.Spec) { a.shop.Close() })
+	down := newAPI(t, func(a *api, _ *toolserver.Spec) { a.shop.Close() })
 	if got := down.do(t.Context(), "post", "200"); !strings.HasPrefix(got, "refused") || !strings.Contains(got, "was not reached") {
 		t.Errorf("a call without a connection: %s", got)
 	}
@@ -245,7 +245,7 @@ func TestAFencedCallReachesNoAPI(t *testing.T) {
 func TestOnlyOperationsThatMayChangeSomethingAreOutside(t *testing.T) {
 	t.Parallel()
 	outside := map[string]bool{}
-	for _, one := range newAPI(t, func(_ *api, s *servers.Spec) { s.Tools = []string{"get", "shop__post", "f*"} }).Tools("writer") {
+	for _, one := range newAPI(t, func(_ *api, s *toolserver.Spec) { s.Tools = []string{"get", "shop__post", "f*"} }).Tools("writer") {
 		outside[one.Name] = one.Outside
 		if one.Server() != "shop" || tool.Acts(one.Hints) != one.Outside {
 			t.Errorf("%s is of the server %q, with the hints %s", one.Name, one.Server(), one.Hints)
@@ -258,8 +258,8 @@ func TestOnlyOperationsThatMayChangeSomethingAreOutside(t *testing.T) {
 
 func TestARejectedTokenIsRenewedForTheNextCall(t *testing.T) {
 	t.Parallel()
-	a := newAPI(t, func(a *api, s *servers.Spec) {
-		s.OAuth = &servers.ClientCredentials{TokenURL: a.shop.URL + "/token", ClientID: "id", ClientSecret: "client-secret"}
+	a := newAPI(t, func(a *api, s *toolserver.Spec) {
+		s.OAuth = &toolserver.ClientCredentials{TokenURL: a.shop.URL + "/token", ClientID: "id", ClientSecret: "client-secret"}
 	})
 	rejected, next := a.do(t.Context(), "post", "401"), a.do(t.Context(), "get", "echo")
 	if seen := a.requests(); !strings.HasPrefix(rejected, "failed") || !strings.Contains(next, `"Bearer [secret]"`) || len(seen) != 4 || seen[2] != "POST token" {

@@ -1,4 +1,4 @@
-package servers_test
+package toolserver_test
 
 import (
 	"strings"
@@ -18,7 +18,7 @@ func TestAnswersAreDecodedOrDoubted(t *testing.T) {
 		{"text/xml", "<?xml version='1.0' encoding='windows-1250'?><a>9 z\xb3</a>", "9 zł", false},
 		{"text/plain", "9 z\xb3 netto", "netto", true},
 	} {
-		if text, _, guessed := servers.BodyText([]byte(c.body), c.media); !strings.Contains(text, c.want) || guessed != c.guessed {
+		if text, _, guessed := toolserver.BodyText([]byte(c.body), c.media); !strings.Contains(text, c.want) || guessed != c.guessed {
 			t.Errorf("%q became %q, guessed: %t", c.body, text, guessed)
 		}
 	}

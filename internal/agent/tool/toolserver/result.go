@@ -1,4 +1,4 @@
-package servers
+package toolserver
 
 import (
 	"bytes"
@@ -59,7 +59,7 @@ func (s *server) outcome(r result) (json.RawMessage, error) {
 }
 
 // bounded encodes the result without secrets. One that is too long is cut, and says so.
-func (r result) bounded(most int, hide child.Hide) (json.RawMessage, error) {
+func (r result) bounded(most int, hide subprocess.Hide) (json.RawMessage, error) {
 	whole, err := json.Marshal(r)
 	if err != nil {
 		return nil, err

@@ -1,4 +1,4 @@
-package servers
+package toolserver
 
 import (
 	"cmp"
@@ -22,9 +22,9 @@ import (
 // server is one server of a seat. It reconnects on demand after the server has exited, hung or lost its session.
 type server struct {
 	Spec
-	program  child.Program
+	program  subprocess.Program
 	endpoint mcpclient.Endpoint
-	hide     child.Hide
+	hide     subprocess.Hide
 	log      *slog.Logger
 	slots    slots           // of the calls in flight; nil: any number
 	life     context.Context // ends when it is to end, and with it what waits for the server
@@ -62,7 +62,7 @@ func (s Spec) tokenParams() url.Values {
 }
 
 func newServer(ctx context.Context, spec Spec, log *slog.Logger) *server {
-	s := &server{Spec: spec, log: log, hide: child.Hide{spec.Hide}, connecting: make(slots, 1)}
+	s := &server{Spec: spec, log: log, hide: subprocess.Hide{spec.Hide}, connecting: make(slots, 1)}
 	if spec.Calls > 0 {
 		s.slots = make(slots, spec.Calls)
 	}
@@ -128,13 +128,13 @@ func (s *server) connect(ctx context.Context) (err error) {
 	return nil
 }
 
-func (s *server) spawn(ctx context.Context) (*child.Child, error) {
+func (s *server) spawn(ctx context.Context) (*subprocess.Child, error) {
 	proc, err := s.program.Start()
 	if err != nil {
 		return nil, err
 	}
 	if err := proc.AwaitStart(ctx); err != nil {
-		return nil, errors.Join(err, proc.End(ctx, child.Farewell{}))
+		return nil, errors.Join(err, proc.End(ctx, subprocess.Farewell{}))
 	}
 	return proc, nil
 }

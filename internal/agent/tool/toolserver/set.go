@@ -1,4 +1,4 @@
-package servers
+package toolserver
 
 import (
 	"context"
@@ -28,7 +28,7 @@ func (s *Servers) startThese(ctx context.Context, handle string, epoch uint64, s
 		srv := newServer(ctx, spec, s.log.With("seat", handle, "server", spec.Name))
 		srv.failed = func() { s.signal(handle, func(p *signals) { p.check = true }) }
 		srv.checked = func(ctx context.Context, err error) { s.report(ctx, handle, spec, err) }
-		srv.program = child.Program{
+		srv.program = subprocess.Program{
 			Command: spec.Command, Dir: spec.Dir, Env: spec.Env, User: spec.User, Limits: spec.Limits, Confined: spec.Confined,
 			Mark: s.mark, Of: owner(handle), Epoch: epoch, Log: srv.log, Hide: srv.hide, Skims: true, MaxLine: mcpclient.MaxMessage,
 		}

@@ -1,4 +1,4 @@
-package servers_test
+package toolserver_test
 
 import (
 	"context"
@@ -28,7 +28,7 @@ func (b *bench) begin(ctx context.Context) func(name string) (string, error) {
 	}
 }
 
-func overlapping(t *testing.T, specs ...servers.Spec) *bench {
+func overlapping(t *testing.T, specs ...toolserver.Spec) *bench {
 	t.Helper()
 	b := newBench(t, specs...)
 	b.Overlap = func(string) bool { return true }
@@ -47,7 +47,7 @@ func TestReplacedServersStayForTheirTurns(t *testing.T) {
 	earlier, one := b.begin(ctx), *b.started.Count("writer:servers")
 	shop.Env = []string{"SHOP=13 boats"}
 	b.mu.Lock()
-	b.specs = []servers.Spec{shop}
+	b.specs = []toolserver.Spec{shop}
 	b.mu.Unlock()
 	if got, err := b.begin(t.Context())("shop__stock"); !strings.Contains(got, "13 boats") {
 		t.Errorf("a new turn gets %s, %v", got, err)
@@ -68,7 +68,7 @@ func TestStoppedTurnsLeaveTheCallsBesideThem(t *testing.T) {
 	bank := mcptest.New(t, mcptest.Handlers{
 		"tools/call": func(r *mcptest.Request) { arrived <- struct{}{}; <-answer; r.Reply(mcptest.Text("paid")) },
 	})
-	b := overlapping(t, servers.Spec{Name: "bank", URL: bank.URL, Calls: 100})
+	b := overlapping(t, toolserver.Spec{Name: "bank", URL: bank.URL, Calls: 100})
 	stopped, stop := context.WithCancel(t.Context())
 	var ended, going sync.WaitGroup
 	var paid atomic.Int64
@@ -106,7 +106,7 @@ func TestCallsThatTimeOutTogetherCountOnce(t *testing.T) {
 			r.Reply(mcptest.Text("paid"))
 		},
 	})
-	b := overlapping(t, servers.Spec{Name: "bank", URL: bank.URL})
+	b := overlapping(t, toolserver.Spec{Name: "bank", URL: bank.URL})
 	short, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 	defer cancel()
 	var turns sync.WaitGroup
@@ -134,7 +134,7 @@ func TestWavesOfCallsReuseTheirConnections(t *testing.T) {
 		<-answer
 		r.Reply(mcptest.Text("paid"))
 	}})
-	call := overlapping(t, servers.Spec{Name: "bank", URL: bank.URL, Calls: width}).begin(t.Context())
+	call := overlapping(t, toolserver.Spec{Name: "bank", URL: bank.URL, Calls: width}).begin(t.Context())
 	for range waves {
 		var calls sync.WaitGroup
 		for range width {

@@ -1,4 +1,4 @@
-package servers_test
+package toolserver_test
 
 import (
 	"testing"
@@ -12,8 +12,8 @@ func TestParamsChangeTheTokenRequest(t *testing.T) {
 		"resource=depot":              {"resource": "depot"},
 		"":                            {"resource": ""},
 	} {
-		spec := servers.Spec{URL: "mcp", OAuth: &servers.ClientCredentials{Params: params}}
-		if got := servers.TokenParams(spec).Encode(); got != want {
+		spec := toolserver.Spec{URL: "mcp", OAuth: &toolserver.ClientCredentials{Params: params}}
+		if got := toolserver.TokenParams(spec).Encode(); got != want {
 			t.Errorf("%v: got %q, want %q", params, got, want)
 		}
 	}

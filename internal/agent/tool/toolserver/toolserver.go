@@ -1,4 +1,4 @@
-// Package servers gives seats the tools of MCP servers. A server is a program that runs on the node for as
+// Package toolserver gives seats the tools of MCP servers. A server is a program that runs on the node for as
 // long as the node holds the seat, or an HTTP server that the node talks to for the seat. That can also
 // be a REST API.
 //
@@ -10,7 +10,7 @@
 //   - catalog.go, names.go, resources.go: the tools that agents are offered.
 //   - call.go, result.go: a call, which is executed at most once, and its result.
 //   - rest.go: the tools and calls of a REST API.
-package servers
+package toolserver
 
 import (
 	"context"
@@ -46,10 +46,10 @@ type Spec struct {
 	Name     string
 	Command  []string                 // of a program; nil for a server at URL
 	Dir      string                   // where the program works
-	User     *child.User              // runs it; nil: the node's user
+	User     *subprocess.User         // runs it; nil: the node's user
 	Env      []string                 // of the program, beside the node's
-	Limits   child.Limits             // of the program and all that it starts
-	Confined *child.Confinement       // what the program does not see; nil: it sees all that its user may
+	Limits   subprocess.Limits        // of the program and all that it starts
+	Confined *subprocess.Confinement  // what the program does not see; nil: it sees all that its user may
 	URL      string                   //
 	Headers  map[string]string        // of requests to URL
 	Timeout  time.Duration            // of a call; 0 is five minutes
@@ -95,7 +95,7 @@ type Servers struct {
 	Health health.Reporter
 
 	of     func(ctx context.Context, handle string) ([]Spec, error)
-	mark   child.Mark
+	mark   subprocess.Mark
 	log    *slog.Logger
 	life   context.Context
 	end    context.CancelFunc
@@ -127,9 +127,9 @@ func (s slots) free() { <-s }
 
 // New returns the servers of a node that holds no seat yet. of returns the servers that a seat is to have,
 // with their secrets; an error refuses the seat.
-func New(ctx context.Context, of func(ctx context.Context, handle string) ([]Spec, error), mark child.Mark, log *slog.Logger) *Servers {
+func New(ctx context.Context, of func(ctx context.Context, handle string) ([]Spec, error), mark subprocess.Mark, log *slog.Logger) *Servers {
 	if mark.Started == nil {
-		mark.Started = &child.Started{}
+		mark.Started = &subprocess.Started{}
 	}
 	s := &Servers{of: of, mark: mark, log: log, reading: make(slots, maxChanging), starting: make(slots, maxChanging), seats: map[string]*seat{}, warm: map[string]*ahead{}, warmWait: warmWait}
 	s.life, s.end = context.WithCancel(context.WithoutCancel(ctx))
@@ -149,15 +149,15 @@ func (s *Servers) Close() {
 	s.beside.Wait()
 }
 
-// Name implements part.Part.
+// Name implements component.Part.
 func (s *Servers) Name() string { return "servers" }
 
-// owner is whose programs they are, see child.Program: a turn's are ended before theirs.
+// owner is whose programs they are, see subprocess.Program: a turn's are ended before theirs.
 func owner(handle string) string { return handle + ":servers" }
 
-// Up implements part.Part. A server that does not start refuses the seat: its agent would work without
+// Up implements component.Part. A server that does not start refuses the seat: its agent would work without
 // tools that it needs.
-func (s *Servers) Up(ctx context.Context, held part.Held) error {
+func (s *Servers) Up(ctx context.Context, held component.Held) error {
 	handle := held.Tenure.Lease.ID
 	st := &seat{Servers: s, handle: handle, epoch: held.Tenure.Epoch, wake: make(chan struct{}, 1)}
 	st.ctx, st.stop = context.WithCancel(s.life) // it outlives the acquisition
@@ -198,8 +198,8 @@ func (s *Servers) Up(ctx context.Context, held part.Held) error {
 	return nil
 }
 
-// Down implements part.Part.
-func (s *Servers) Down(ctx context.Context, handle string, _ part.Mode) error {
+// Down implements component.Part.
+func (s *Servers) Down(ctx context.Context, handle string, _ component.Mode) error {
 	s.mu.Lock()
 	st := s.seats[handle]
 	if st != nil {
@@ -252,7 +252,7 @@ func (s *Servers) Tools(ctx context.Context, handle string) []tool.Tool {
 	}
 }
 
-// Applied implements part.Updater. It starts the servers that a new revision of the company gives to the seats on this
+// Applied implements component.Updater. It starts the servers that a new revision of the company gives to the seats on this
 // node. If they do not start, a seat keeps those that it has.
 func (s *Servers) Applied() {
 	s.mu.Lock()

@@ -1,4 +1,4 @@
-package servers_test
+package toolserver_test
 
 import (
 	"context"
@@ -24,25 +24,25 @@ import (
 
 // bench is a node with one seat, whose servers can change.
 type bench struct {
-	*servers.Servers
+	*toolserver.Servers
 	t       *testing.T
-	started *child.Started
+	started *subprocess.Started
 
 	mu    sync.Mutex
-	specs []servers.Spec
+	specs []toolserver.Spec
 }
 
-func newBench(t *testing.T, specs ...servers.Spec) *bench {
+func newBench(t *testing.T, specs ...toolserver.Spec) *bench {
 	t.Helper()
-	b := &bench{t: t, started: &child.Started{}, specs: specs}
-	of := func(context.Context, string) ([]servers.Spec, error) {
+	b := &bench{t: t, started: &subprocess.Started{}, specs: specs}
+	of := func(context.Context, string) ([]toolserver.Spec, error) {
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		return b.specs, nil
 	}
-	b.Servers = servers.New(t.Context(), of, child.Mark{DataDir: "d", Incarnation: "n:1", Started: b.started}, slog.New(slog.DiscardHandler))
+	b.Servers = toolserver.New(t.Context(), of, subprocess.Mark{DataDir: "d", Incarnation: "n:1", Started: b.started}, slog.New(slog.DiscardHandler))
 	t.Cleanup(func() {
-		if err := b.Down(context.WithoutCancel(t.Context()), "writer", part.Fenced); err != nil {
+		if err := b.Down(context.WithoutCancel(t.Context()), "writer", component.Fenced); err != nil {
 			t.Error(err)
 		}
 		b.Close()
@@ -54,12 +54,12 @@ func newBench(t *testing.T, specs ...servers.Spec) *bench {
 func (b *bench) Tools(handle string) []tool.Tool { return b.Servers.Tools(b.t.Context(), handle) }
 
 func (b *bench) up() error {
-	return b.Up(b.t.Context(), part.Held{Tenure: commands.Tenure{Lease: events.SeatLease("writer"), Epoch: 3}})
+	return b.Up(b.t.Context(), component.Held{Tenure: commands.Tenure{Lease: events.SeatLease("writer"), Epoch: 3}})
 }
 
 // serves is a server that is this binary.
-func serves(name, how string) servers.Spec {
-	return servers.Spec{Name: name, Command: []string{os.Args[0], "serve", how}, Env: []string{"SHOP=12 boats"}, Timeout: time.Minute}
+func serves(name, how string) toolserver.Spec {
+	return toolserver.Spec{Name: name, Command: []string{os.Args[0], "serve", how}, Env: []string{"SHOP=12 boats"}, Timeout: time.Minute}
 }
 
 func (b *bench) call(name, args string) (string, error) {
@@ -112,7 +112,7 @@ func TestServer(t *testing.T) {
 					t.Errorf("%s %s: got %.200s, %v; want %s %s", c.name, c.args, got, err, c.want, c.fails)
 				}
 			}
-			if err := b.Down(t.Context(), "writer", part.Voluntary); err != nil {
+			if err := b.Down(t.Context(), "writer", component.Voluntary); err != nil {
 				t.Error(err)
 			}
 			if n := b.started.Count("writer:servers"); n == nil || *n != 0 {
@@ -144,7 +144,7 @@ func TestServerRefusesTheSeat(t *testing.T) {
 			b := newBench(t, serves("other", "plain"), shop)
 			ctx, cancel := context.WithTimeoutCause(t.Context(), 4*time.Second, errors.New("over")) // as the host bounds it
 			defer cancel()
-			err := b.Up(ctx, part.Held{Tenure: commands.Tenure{Lease: events.SeatLease("writer"), Epoch: 3}})
+			err := b.Up(ctx, component.Held{Tenure: commands.Tenure{Lease: events.SeatLease("writer"), Epoch: 3}})
 			if err == nil || !strings.Contains(err.Error(), says) {
 				t.Errorf("got %v, want %q", err, says)
 			}
@@ -191,7 +191,7 @@ func TestServerThatLeavesSomething(t *testing.T) {
 	if err := b.up(); err != nil {
 		t.Fatal(err)
 	}
-	if err := b.Down(t.Context(), "writer", part.Voluntary); err != nil { // the node may end what the keeper may not
+	if err := b.Down(t.Context(), "writer", component.Voluntary); err != nil { // the node may end what the keeper may not
 		t.Error(err)
 	}
 }
@@ -271,7 +271,7 @@ func TestServersOfANewRevision(t *testing.T) {
 	if err := b.up(); err != nil {
 		t.Fatal(err)
 	}
-	revise := func(specs ...servers.Spec) {
+	revise := func(specs ...toolserver.Spec) {
 		b.mu.Lock()
 		b.specs = specs
 		b.mu.Unlock()
@@ -319,7 +319,7 @@ func TestNextTurnHasTheNewServers(t *testing.T) {
 		{"mill", "plain", "mill__die", false},
 	} {
 		b.mu.Lock()
-		b.specs = []servers.Spec{serves(c.name, c.how)}
+		b.specs = []toolserver.Spec{serves(c.name, c.how)}
 		b.mu.Unlock()
 		if c.told {
 			b.Applied()
@@ -341,7 +341,7 @@ func TestTurnWaitsForNoOtherSeat(t *testing.T) {
 		b.Busy()
 		b.Applied()
 		b.Settled() // a seat that keeps its servers needs none of the slots that are taken
-		b.specs = []servers.Spec{serves("shop", "plain")}
+		b.specs = []toolserver.Spec{serves("shop", "plain")}
 		b.Applied()
 		synctest.Wait()
 		if len(b.Tools("writer")) == 0 {
@@ -354,7 +354,7 @@ func TestTurnWaitsForNoOtherSeat(t *testing.T) {
 func TestServersAreTriedAgain(t *testing.T) {
 	t.Parallel()
 	asked, tries := make(chan int, 99), 0
-	of := func(context.Context, string) ([]servers.Spec, error) {
+	of := func(context.Context, string) ([]toolserver.Spec, error) {
 		tries++
 		asked <- tries
 		how := "crash"
@@ -364,11 +364,11 @@ func TestServersAreTriedAgain(t *testing.T) {
 		case tries > 11: // when the pauses no longer get longer
 			how = "mended"
 		}
-		return []servers.Spec{serves("shop", how)}, nil
+		return []toolserver.Spec{serves("shop", how)}, nil
 	}
-	s := servers.New(t.Context(), of, child.Mark{DataDir: "d", Incarnation: "n:1"}, slog.New(slog.DiscardHandler))
+	s := toolserver.New(t.Context(), of, subprocess.Mark{DataDir: "d", Incarnation: "n:1"}, slog.New(slog.DiscardHandler))
 	defer s.Close()
-	if err := s.Up(t.Context(), part.Held{Tenure: commands.Tenure{Lease: events.SeatLease("writer"), Epoch: 3}}); err != nil {
+	if err := s.Up(t.Context(), component.Held{Tenure: commands.Tenure{Lease: events.SeatLease("writer"), Epoch: 3}}); err != nil {
 		t.Fatal(err)
 	}
 	old := s.Tools(t.Context(), "writer")
@@ -379,7 +379,7 @@ func TestServersAreTriedAgain(t *testing.T) {
 	if now := s.Tools(t.Context(), "writer"); &now[0] == &old[0] {
 		t.Error("the seat has its old servers")
 	}
-	if err := s.Down(t.Context(), "writer", part.Voluntary); err != nil {
+	if err := s.Down(t.Context(), "writer", component.Voluntary); err != nil {
 		t.Error(err)
 	}
 }
@@ -408,24 +408,24 @@ func TestBoundsOfAServer(t *testing.T) {
 func TestDownDuringARevision(t *testing.T) {
 	t.Parallel()
 	asked, revised := make(chan context.Context, 1), false
-	of := func(ctx context.Context, _ string) ([]servers.Spec, error) {
+	of := func(ctx context.Context, _ string) ([]toolserver.Spec, error) {
 		if !revised {
 			return nil, nil
 		}
 		asked <- ctx
 		<-ctx.Done() // a vault that is slow
-		return []servers.Spec{serves("shop", "plain")}, nil
+		return []toolserver.Spec{serves("shop", "plain")}, nil
 	}
-	started := &child.Started{}
-	s := servers.New(t.Context(), of, child.Mark{DataDir: "d", Incarnation: "n:1", Started: started}, slog.New(slog.DiscardHandler))
+	started := &subprocess.Started{}
+	s := toolserver.New(t.Context(), of, subprocess.Mark{DataDir: "d", Incarnation: "n:1", Started: started}, slog.New(slog.DiscardHandler))
 	defer s.Close()
-	if err := s.Up(t.Context(), part.Held{Tenure: commands.Tenure{Lease: events.SeatLease("writer"), Epoch: 3}}); err != nil {
+	if err := s.Up(t.Context(), component.Held{Tenure: commands.Tenure{Lease: events.SeatLease("writer"), Epoch: 3}}); err != nil {
 		t.Fatal(err)
 	}
 	revised = true
 	s.Applied()
 	ctx := <-asked
-	if err := s.Down(t.Context(), "writer", part.Voluntary); err != nil {
+	if err := s.Down(t.Context(), "writer", component.Voluntary); err != nil {
 		t.Error(err)
 	}
 	if ctx.Err() == nil {
@@ -436,7 +436,7 @@ func TestDownDuringARevision(t *testing.T) {
 // TestSecretsAreRenewed: a seat's servers get the new value of a secret without a new revision of the company.
 func TestSecretsAreRenewed(t *testing.T) {
 	t.Parallel()
-	with := func(key, how string) servers.Spec {
+	with := func(key, how string) toolserver.Spec {
 		shop := serves("shop", how)
 		shop.Env, shop.Hide = []string{"SHOP=" + key}, secret.Hide("a secret that it never says")
 		return shop
@@ -450,7 +450,7 @@ func TestSecretsAreRenewed(t *testing.T) {
 		{"14 boats", "crash", "13 boats"}, // the seat keeps what works
 	} {
 		b.mu.Lock()
-		b.specs = []servers.Spec{with(c.key, c.how)}
+		b.specs = []toolserver.Spec{with(c.key, c.how)}
 		b.mu.Unlock()
 		if got, err := b.call("shop__stock", `{}`); err != nil || !strings.Contains(got, c.want) {
 			t.Errorf("the first turn after %s, %s: %s, %v", c.key, c.how, got, err)

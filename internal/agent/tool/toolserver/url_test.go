@@ -1,4 +1,4 @@
-package servers_test
+package toolserver_test
 
 import (
 	"bytes"
@@ -96,7 +96,7 @@ func TestServerAtURL(t *testing.T) {
 				(*now.Load()).ServeHTTP(w, r)
 			}))
 			t.Cleanup(at.Close)
-			b := newBench(t, servers.Spec{Name: "shop", URL: at.URL, Headers: map[string]string{"Authorization": "Bearer 12 boats"}, Timeout: time.Minute, Hide: secret.Hide("12 boats")})
+			b := newBench(t, toolserver.Spec{Name: "shop", URL: at.URL, Headers: map[string]string{"Authorization": "Bearer 12 boats"}, Timeout: time.Minute, Hide: secret.Hide("12 boats")})
 			if err := b.up(); err != nil {
 				t.Fatal(err)
 			}
@@ -132,7 +132,7 @@ func TestHalfASecret(t *testing.T) {
 		longest.Store(max(longest.Load(), int64(len(text))))
 		return secret.Hide(key)(text)
 	}
-	b := newBench(t, servers.Spec{Name: "shop", URL: at.URL, Result: 2000, Hide: hide})
+	b := newBench(t, toolserver.Spec{Name: "shop", URL: at.URL, Result: 2000, Hide: hide})
 	if err := b.up(); err != nil {
 		t.Fatal(err)
 	}
@@ -166,7 +166,7 @@ func TestSecretsStayWithTheirServer(t *testing.T) {
 	t.Cleanup(other.Close)
 	at := httptest.NewServer(http.RedirectHandler(other.URL, http.StatusTemporaryRedirect))
 	t.Cleanup(at.Close)
-	b := newBench(t, servers.Spec{Name: "shop", URL: at.URL, Headers: map[string]string{"Authorization": "Bearer 12 boats", "X-Key": "12 boats"}, Timeout: time.Minute})
+	b := newBench(t, toolserver.Spec{Name: "shop", URL: at.URL, Headers: map[string]string{"Authorization": "Bearer 12 boats", "X-Key": "12 boats"}, Timeout: time.Minute})
 	if err := b.up(); err != nil {
 		t.Fatal(err)
 	}
@@ -200,7 +200,7 @@ func TestCallWaitsForNoOther(t *testing.T) {
 		shop.ServeHTTP(w, r)
 	}))
 	t.Cleanup(at.Close)
-	b := newBench(t, servers.Spec{Name: "shop", URL: at.URL, Timeout: time.Minute})
+	b := newBench(t, toolserver.Spec{Name: "shop", URL: at.URL, Timeout: time.Minute})
 	if err := b.up(); err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package servers
+package toolserver
 
 import (
 	"context"
@@ -18,7 +18,7 @@ type ahead struct {
 	err error
 }
 
-// Warm implements part.Part.
+// Warm implements component.Part.
 func (s *Servers) Warm(ctx context.Context, handle string) error {
 	waiting, cancel := context.WithTimeout(ctx, s.warmWait)
 	defer cancel()

@@ -1,4 +1,4 @@
-package servers_test
+package toolserver_test
 
 import (
 	"context"
@@ -41,7 +41,7 @@ func TestWarmServers(t *testing.T) {
 	if n := b.started.Count("writer:servers"); n == nil || *n != 1 {
 		t.Errorf("%v servers run", n)
 	}
-	if err := b.Down(t.Context(), "writer", part.Voluntary); err != nil {
+	if err := b.Down(t.Context(), "writer", component.Voluntary); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel = context.WithCancel(t.Context())
@@ -62,13 +62,13 @@ func TestWarmServersWaitForWhatIsLeft(t *testing.T) {
 	if err := b.up(); err != nil {
 		t.Fatal(err)
 	}
-	specs := func(context.Context, string) ([]servers.Spec, error) { return b.specs, nil }
-	next := servers.New(t.Context(), specs, child.Mark{DataDir: "d", Incarnation: "n:2", Started: b.started}, slog.New(slog.DiscardHandler))
+	specs := func(context.Context, string) ([]toolserver.Spec, error) { return b.specs, nil }
+	next := toolserver.New(t.Context(), specs, subprocess.Mark{DataDir: "d", Incarnation: "n:2", Started: b.started}, slog.New(slog.DiscardHandler))
 	defer next.Close()
-	if err := next.Warm(t.Context(), "writer"); !errors.Is(err, child.ErrAlive) {
+	if err := next.Warm(t.Context(), "writer"); !errors.Is(err, subprocess.ErrAlive) {
 		t.Errorf("beside the earlier node's server: %v", err)
 	}
-	if err := b.Down(t.Context(), "writer", part.Fenced); err != nil {
+	if err := b.Down(t.Context(), "writer", component.Fenced); err != nil {
 		t.Fatal(err)
 	}
 	if err := next.Warm(t.Context(), "writer"); err != nil {
@@ -114,10 +114,10 @@ func TestWarmServersStartByAndBy(t *testing.T) {
 		http.Error(w, "closed", http.StatusServiceUnavailable)
 	}))
 	defer at.Close()
-	s := servers.New(t.Context(), func(context.Context, string) ([]servers.Spec, error) {
+	s := toolserver.New(t.Context(), func(context.Context, string) ([]toolserver.Spec, error) {
 		asked <- struct{}{}
-		return []servers.Spec{{Name: "shop", URL: at.URL}}, nil
-	}, child.Mark{DataDir: "d", Incarnation: "n:1"}, slog.New(slog.DiscardHandler))
+		return []toolserver.Spec{{Name: "shop", URL: at.URL}}, nil
+	}, subprocess.Mark{DataDir: "d", Incarnation: "n:1"}, slog.New(slog.DiscardHandler))
 	defer s.Close()
 	var warming sync.WaitGroup
 	for i := range seats {
@@ -157,10 +157,10 @@ func TestWarmServersThatAreLate(t *testing.T) {
 		shop.ServeHTTP(w, r)
 	}))
 	defer at.Close()
-	s := servers.New(t.Context(), func(_ context.Context, handle string) ([]servers.Spec, error) {
+	s := toolserver.New(t.Context(), func(_ context.Context, handle string) ([]toolserver.Spec, error) {
 		path, _, _ := strings.Cut(handle, "-")
-		return []servers.Spec{{Name: "shop", URL: at.URL + "/" + path}}, nil
-	}, child.Mark{DataDir: "d", Incarnation: "n:1"}, slog.New(slog.DiscardHandler))
+		return []toolserver.Spec{{Name: "shop", URL: at.URL + "/" + path}}, nil
+	}, subprocess.Mark{DataDir: "d", Incarnation: "n:1"}, slog.New(slog.DiscardHandler))
 	defer s.Close()
 	s.WarmWithin(0)
 	var warming sync.WaitGroup
@@ -176,7 +176,7 @@ func TestWarmServersThatAreLate(t *testing.T) {
 		}
 	}
 	up := func(handle string) {
-		if err := s.Up(t.Context(), part.Held{Tenure: commands.Tenure{Lease: events.SeatLease(handle), Epoch: 3}}); err != nil {
+		if err := s.Up(t.Context(), component.Held{Tenure: commands.Tenure{Lease: events.SeatLease(handle), Epoch: 3}}); err != nil {
 			t.Errorf("%s: %v", handle, err)
 		}
 	}
@@ -186,7 +186,7 @@ func TestWarmServersThatAreLate(t *testing.T) {
 	up("later")
 	warming.Wait()
 	for _, handle := range []string{"now", "later"} {
-		if err := s.Down(t.Context(), handle, part.Voluntary); err != nil {
+		if err := s.Down(t.Context(), handle, component.Voluntary); err != nil {
 			t.Error(err)
 		}
 	}

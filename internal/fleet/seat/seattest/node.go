@@ -28,7 +28,7 @@ type Config struct {
 	// DeadOwners is set, beside Local, on a node of a fleet.
 	DeadOwners *[]events.Incarnation
 	// Parts of each seat; made once the node itself is put together.
-	Parts func(*Node) []part.Part
+	Parts func(*Node) []component.Part
 	// Renewed is told what the host tells of renewed seats.
 	Renewed func(handles []string)
 	// Leases wraps what the host writes leases with.

@@ -11,14 +11,14 @@ import (
 type Part struct {
 	Called string
 	OnWarm func(ctx context.Context, handle string) error
-	OnUp   func(ctx context.Context, s part.Held) error
-	OnDown func(ctx context.Context, handle string, mode part.Mode) error
+	OnUp   func(ctx context.Context, s component.Held) error
+	OnDown func(ctx context.Context, handle string, mode component.Mode) error
 }
 
-// Name implements part.Part.
+// Name implements component.Part.
 func (p Part) Name() string { return p.Called }
 
-// Warm implements part.Part.
+// Warm implements component.Part.
 func (p Part) Warm(ctx context.Context, handle string) error {
 	if p.OnWarm == nil {
 		return nil
@@ -26,16 +26,16 @@ func (p Part) Warm(ctx context.Context, handle string) error {
 	return p.OnWarm(ctx, handle)
 }
 
-// Up implements part.Part.
-func (p Part) Up(ctx context.Context, s part.Held) error {
+// Up implements component.Part.
+func (p Part) Up(ctx context.Context, s component.Held) error {
 	if p.OnUp == nil {
 		return nil
 	}
 	return p.OnUp(ctx, s)
 }
 
-// Down implements part.Part.
-func (p Part) Down(ctx context.Context, handle string, mode part.Mode) error {
+// Down implements component.Part.
+func (p Part) Down(ctx context.Context, handle string, mode component.Mode) error {
 	if p.OnDown == nil {
 		return nil
 	}

@@ -49,7 +49,7 @@ type Seals interface {
 
 // Target is where a node writes segments, and the key that signs them.
 type Target struct {
-	Store objects.Store
+	Store objectstore.Store
 	Key   *archive.Key
 }
 
@@ -103,7 +103,7 @@ func (a *Archiver) round(ctx context.Context) (more bool, err error) {
 	defer cancel()
 
 	if !a.createOnly {
-		if err := objects.CheckCreateOnly(ctx, a.Store); err != nil {
+		if err := objectstore.CheckCreateOnly(ctx, a.Store); err != nil {
 			return false, fmt.Errorf("test the archive's store: %w", err)
 		}
 		a.createOnly = true
@@ -156,7 +156,7 @@ func (a *Archiver) extend(ctx context.Context, s state) (more bool, err error) {
 
 	name := archive.Name(draft.Chapter, draft.Number)
 	switch err := a.Store.Create(ctx, name, bytes.NewReader(packed)); {
-	case errors.Is(err, objects.ErrExists):
+	case errors.Is(err, objectstore.ErrExists):
 		return true, a.adopt(ctx, s)
 	case err != nil:
 		return false, fmt.Errorf("create %s: %w", name, err)

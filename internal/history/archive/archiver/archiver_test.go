@@ -317,9 +317,9 @@ func TestAnotherFleetsChapterIsNotRequired(t *testing.T) {
 }
 
 // endless is a store that is too large to list.
-type endless struct{ objects.Store }
+type endless struct{ objectstore.Store }
 
-func (endless) List(ctx context.Context, _ string) ([]objects.Object, error) {
+func (endless) List(ctx context.Context, _ string) ([]objectstore.Object, error) {
 	<-ctx.Done()
 	return nil, ctx.Err()
 }

@@ -73,7 +73,7 @@ func (f *fleet) call(run string) {
 	f.check(f.shell.Attest(f.t.Context(), attestation(run)))
 }
 
-func (f *fleet) archiver(store objects.Store) *archiver.Archiver {
+func (f *fleet) archiver(store objectstore.Store) *archiver.Archiver {
 	return &archiver.Archiver{Target: archiver.Target{Store: store, Key: f.key}, Broker: f.conn, Seals: f.shell, Log: slog.New(slog.DiscardHandler)}
 }
 
@@ -156,14 +156,14 @@ func (f *fleet) restore(file []byte) *fleet {
 
 // intercepted is a store that hands the creation of its next segment to a function.
 type intercepted struct {
-	objects.Store
+	objectstore.Store
 	around func(create func() error) error
 }
 
 func (s *intercepted) Create(ctx context.Context, name string, content io.Reader) error {
 	create := func() error { return s.Store.Create(ctx, name, content) }
 	around := s.around
-	if around == nil || objects.Hidden(name) {
+	if around == nil || objectstore.Hidden(name) {
 		return create()
 	}
 	s.around = nil

@@ -26,7 +26,7 @@ func Key(tb testing.TB) *archive.Key {
 
 // Write writes a chapter with one segment for each list of messages, and returns its head. Each note has the time of
 // its last message.
-func Write(tb testing.TB, store objects.Store, key *archive.Key, chapter string, subjects events.Subjects, segments ...[]events.Message) (head string) {
+func Write(tb testing.TB, store objectstore.Store, key *archive.Key, chapter string, subjects events.Subjects, segments ...[]events.Message) (head string) {
 	tb.Helper()
 	var after uint64
 	for i, messages := range segments {
@@ -41,7 +41,7 @@ func Write(tb testing.TB, store objects.Store, key *archive.Key, chapter string,
 }
 
 // Create writes one segment, and returns its head.
-func Create(tb testing.TB, store objects.Store, key *archive.Key, draft archive.Draft) (head string) {
+func Create(tb testing.TB, store objectstore.Store, key *archive.Key, draft archive.Draft) (head string) {
 	tb.Helper()
 	packed, head, err := draft.Pack(key)
 	if err != nil {

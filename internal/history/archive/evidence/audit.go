@@ -67,7 +67,7 @@ func Audit(ctx context.Context, from *archive.Reader, heads []string) (Report, e
 	}
 	for _, c := range chapters {
 		if c.AfterDamage > 0 {
-			a.report.Unchecked = append(a.report.Unchecked, fmt.Sprintf(limitDamage, plain.Count(c.AfterDamage, "genuine segment"), c.Name))
+			a.report.Unchecked = append(a.report.Unchecked, fmt.Sprintf(limitDamage, display.Count(c.AfterDamage, "genuine segment"), c.Name))
 		}
 	}
 

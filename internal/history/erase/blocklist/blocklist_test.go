@@ -25,7 +25,7 @@ func TestTheEventLogAnswersForABrokenView(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, ctx := seattest.New(t, 15*time.Second), t.Context()
 		l := &blocklist.List{Shell: f.Op, Views: brokenViews{}, Key: &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: f.Conn, Name: "erasure-key"}}}
-		if _, err := l.Digest(ctx, "a"); !refusal.Is(err, refusal.NeedsUpgrade) {
+		if _, err := l.Digest(ctx, "a"); !errcode.Is(err, errcode.NeedsUpgrade) {
 			t.Errorf("before the upgrade: got %v, want a refusal", err)
 		}
 		leveltest.Raise(t, f.Conn)

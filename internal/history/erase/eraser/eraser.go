@@ -97,7 +97,7 @@ func New(d Deps) *Eraser {
 // LoadKey returns the fleet's key, which the first node that needs it creates. Below feature level 3 there is no place
 // for it, and each call makes a new one.
 func (e *Eraser) LoadKey(ctx context.Context) (finder.Key, error) {
-	if err := e.Shell.Require(ctx, level.Three, "erasing"); refusal.Is(err, refusal.NeedsUpgrade) {
+	if err := e.Shell.Require(ctx, level.Three, "erasing"); errcode.Is(err, errcode.NeedsUpgrade) {
 		return finder.Key(rand.Text()), nil
 	} else if err != nil {
 		return nil, err
@@ -149,7 +149,7 @@ func (e *Eraser) Erase(ctx context.Context, r erasure.Request) (erasure.State, e
 
 func (e *Eraser) refuseSeat(sender string) error {
 	if e.Fleet.IsSeat(sender) {
-		return refusal.New(refusal.BadArguments, "%s is a seat, and writes for many customers; name the customer as her mail does, such as email:ada@example.org", sender)
+		return errcode.New(errcode.BadArguments, "%s is a seat, and writes for many customers; name the customer as her mail does, such as email:ada@example.org", sender)
 	}
 	return nil
 }

@@ -91,7 +91,7 @@ func (e *Eraser) take(ctx context.Context, c call) error {
 		return e.Here.Forget(ctx, set)
 	}
 
-	return refusal.New(refusal.UnknownCommand, "this build knows no step %q of an erasure", c.Step)
+	return errcode.New(errcode.UnknownCommand, "this build knows no step %q of an erasure", c.Step)
 }
 
 // stop returns once this node masks, and does not run, what was found up to a position.

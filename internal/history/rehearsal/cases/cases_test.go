@@ -56,7 +56,7 @@ func fit(t *testing.T, doc string, model *modeltest.Server) (*cases.File, rehear
 	if err != nil {
 		return nil, rehearsal.Seat{}, err
 	}
-	seat, _, err := file.Fit(t.Context(), process.RehearsedSeat(c, c.Roles[0], &provider.Pool{Chat: model.Chat("m")}))
+	seat, _, err := file.Fit(t.Context(), node.RehearsedSeat(c, c.Roles[0], &provider.Pool{Chat: model.Chat("m")}))
 	return file, seat, err
 }
 
@@ -193,7 +193,7 @@ func TestNumbersTooLargeForAFloatAreNotAllEqual(t *testing.T) {
 
 func TestPlay(t *testing.T) {
 	model := modeltest.New("", func(r modeltest.Request) modeltest.Answer {
-		if r.Last().Role == openai.Tool {
+		if r.Last().Role == llm.Tool {
 			return modeltest.Answer{Text: "It says " + r.Last().Content}
 		}
 		_, eur, _ := strings.Cut(r.Last().Content, "Pay ")
@@ -401,14 +401,14 @@ roles: [{handle: a, runner: {model: {prompt: Help., style: chat}}, servers: [sho
 
 	for args, made := range map[string]bool{`{"id":"7"}`: true, `{}`: false, `{"id":"7","usd":1}`: false, `{"id":"7","eur":500}`: false, `{"id":"7/8"}`: false} {
 		model := modeltest.New("", func(r modeltest.Request) modeltest.Answer {
-			if r.Last().Role == openai.Tool {
+			if r.Last().Role == llm.Tool {
 				return modeltest.Answer{Text: "Done."}
 			}
 			return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__pay", Args: args}}}
 		})
 		file, _ := cases.Parse("f", []byte(`results: {tool: shop__pay, result: ok}
 cases: [{name: a, say: b, expect: {calls: {tool: shop__pay, made: true}, reply_lacks: {pattern: "\bno\b"}}}]`))
-		seat, warnings, err := file.Fit(t.Context(), process.RehearsedSeat(c, c.Roles[0], &provider.Pool{Chat: model.Chat("m")}))
+		seat, warnings, err := file.Fit(t.Context(), node.RehearsedSeat(c, c.Roles[0], &provider.Pool{Chat: model.Chat("m")}))
 		if err != nil || !strings.Contains(fmt.Sprint(warnings), "backspace") {
 			t.Fatalf("%q, %v", warnings, err)
 		}

@@ -74,7 +74,7 @@ func (e Expect) judge(turn int, runs []rehearsal.Run) (failures []Failure) {
 		case n == 0:
 			fail(CheckCalls, want.Tool, "expected a call of %s", want)
 		case want.Times > 0 && n != want.Times:
-			fail(CheckCalls, want.Tool, "expected %s of %s, and got %d", plain.Count(want.Times, "call"), want, n)
+			fail(CheckCalls, want.Tool, "expected %s of %s, and got %d", display.Count(want.Times, "call"), want, n)
 		}
 	}
 	for _, unwanted := range e.NoCalls {

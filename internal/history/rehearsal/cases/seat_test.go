@@ -43,7 +43,7 @@ func TestFit(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, warnings, err := file.Fit(t.Context(), process.RehearsedSeat(shop, shop.Roles[1], &provider.Pool{Chat: calling().Chat("m")}))
+		_, warnings, err := file.Fit(t.Context(), node.RehearsedSeat(shop, shop.Roles[1], &provider.Pool{Chat: calling().Chat("m")}))
 		if (err == nil) != (c.refusal == "") || !strings.Contains(fmt.Sprint(err), c.refusal) {
 			t.Errorf("%+v: got the error %v", c, err)
 		}

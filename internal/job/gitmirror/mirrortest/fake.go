@@ -64,32 +64,32 @@ func (r *Remote) push(p events.JobPush) error {
 		return head
 	})
 	if head != p.New {
-		return mirror.ErrRejected
+		return gitmirror.ErrRejected
 	}
 
 	return nil
 }
 
-// Git is the mirror.Git of one node.
+// Git is the gitmirror.Git of one node.
 type Git struct {
 	Remote *Remote
 	// Around takes each step by calling do, or fails. It may call the do of a push after it has returned.
 	Around func(step string, p events.JobPush, do func() error) error
 }
 
-// Read implements mirror.Git.
-func (g Git) Read(_ context.Context, _ events.RepositorySpec, p events.JobPush) (mirror.Branch, error) {
+// Read implements gitmirror.Git.
+func (g Git) Read(_ context.Context, _ events.RepositorySpec, p events.JobPush) (gitmirror.Branch, error) {
 	var head string
 	err := g.Around(Read, p, func() error {
 		head = g.Remote.Head(p.Ref)
 		return nil
 	})
 
-	return mirror.Branch{Head: head, Base: Base, HasNew: Contains(head, p.New)}, err
+	return gitmirror.Branch{Head: head, Base: Base, HasNew: Contains(head, p.New)}, err
 }
 
-// Stage implements mirror.Git.
-func (g Git) Stage(_ context.Context, _ events.RepositorySpec, p events.JobPush, _ string, bundle []byte) (mirror.Staged, error) {
+// Stage implements gitmirror.Git.
+func (g Git) Stage(_ context.Context, _ events.RepositorySpec, p events.JobPush, _ string, bundle []byte) (gitmirror.Staged, error) {
 	p.New = p.Start + "+" + string(bundle)
 	return staged{g, p}, g.Around(Stage, p, func() error { return nil })
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/objectstore"
 )
 
-// Memory is an [objects.Store]. Its zero value is empty and ready for use.
+// Memory is an [objectstore.Store]. Its zero value is empty and ready for use.
 type Memory struct {
 	mu      sync.Mutex
 	content map[string][]byte
@@ -42,7 +42,7 @@ func (m *Memory) set(name string, data []byte) {
 	m.content[name] = data
 }
 
-// Create implements [objects.Store].
+// Create implements [objectstore.Store].
 func (m *Memory) Create(ctx context.Context, name string, content io.Reader) error {
 	data, readErr := io.ReadAll(content)
 
@@ -52,14 +52,14 @@ func (m *Memory) Create(ctx context.Context, name string, content io.Reader) err
 		return err
 	}
 	if _, exists := m.content[name]; exists {
-		return objects.ErrExists
+		return objectstore.ErrExists
 	}
 	m.set(name, data)
 
 	return nil
 }
 
-// Open implements [objects.Store].
+// Open implements [objectstore.Store].
 func (m *Memory) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -68,30 +68,30 @@ func (m *Memory) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 	}
 	data, exists := m.content[name]
 	if !exists {
-		return nil, objects.ErrNotFound
+		return nil, objectstore.ErrNotFound
 	}
 	return io.NopCloser(bytes.NewReader(data)), nil
 }
 
-// List implements [objects.Store].
-func (m *Memory) List(ctx context.Context, prefix string) ([]objects.Object, error) {
+// List implements [objectstore.Store].
+func (m *Memory) List(ctx context.Context, prefix string) ([]objectstore.Object, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if err := cmp.Or(ctx.Err(), m.outage); err != nil {
 		return nil, err
 	}
 
-	var found []objects.Object
+	var found []objectstore.Object
 	for _, name := range slices.Sorted(maps.Keys(m.content)) {
-		if strings.HasPrefix(name, prefix) && !objects.Hidden(name) {
-			found = append(found, objects.Object{Name: name, Size: int64(len(m.content[name]))})
+		if strings.HasPrefix(name, prefix) && !objectstore.Hidden(name) {
+			found = append(found, objectstore.Object{Name: name, Size: int64(len(m.content[name]))})
 		}
 	}
 
 	return found, nil
 }
 
-// Delete implements [objects.Store].
+// Delete implements [objectstore.Store].
 func (m *Memory) Delete(ctx context.Context, name string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -43,7 +43,7 @@ type Archive struct {
 	Founded         time.Time // tells the fleet of the next chapter from others
 
 	tb       testing.TB
-	store    objects.Store
+	store    objectstore.Store
 	key      *archive.Key
 	draft    archive.Draft // the next segment
 	position int
@@ -54,7 +54,7 @@ func New(tb testing.TB) *Archive {
 	tb.Helper()
 	a := &Archive{Folder: tb.TempDir(), KeyFile: filepath.Join(tb.TempDir(), "archive.key.pub"), Founded: At(0), tb: tb, key: archivetest.Key(tb)}
 	a.check(os.WriteFile(a.KeyFile, []byte(a.key.Public()), 0o600))
-	store, err := objects.New(a.Folder, objects.S3{})
+	store, err := objectstore.New(a.Folder, objectstore.S3{})
 	a.check(err)
 	a.store = store
 	a.Begin(First)
