@@ -11,4 +11,6 @@
 //
 // Concurrency. Everything is a value; slices of a state are never changed in
 // place.
+//
+// The packages below this one have the other pure decisions, such as placement, job, budget and lane.
 package aggregates

@@ -21,6 +21,6 @@ func Example() {
 		fmt.Println(err)
 		return
 	}
-	deps := graph.Deps{Tokens: func() *graph.Tokens { return tokens }} // package process fills in the rest
+	deps := graph.Deps{Tokens: func() *graph.Tokens { return tokens }} // package node fills in the rest
 	_ = graph.Serve(context.Background(), listener, graph.New(deps), slog.Default())
 }

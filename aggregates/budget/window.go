@@ -1,8 +1,8 @@
 // Package budget counts what agents spend and decides whether they may spend more. It is pure: a Ledger is a fold of
 // the stream USAGE, and all times are the broker's, passed in. Nothing here is safe for concurrent use.
 //
-// This area owns spending: what is counted, the caps, and how much a stranger may use. Start reading at ledger.go,
-// then budget/meter.
+// Start reading at ledger.go. Package meter records what a node spends and holds its agents to the caps, and package
+// allowance decides how much a stranger may use.
 package budget
 
 import (

@@ -1,11 +1,3 @@
-// Package job decides how a job changes and what its record still owes.
-//
-// The record, its kinds and its states are in events/job.go.
-// Every function takes a record by value and returns the next one, without changing what the two share.
-// Package jobhost stores the result before it acts on it.
-//
-// This area owns the work on which a turn suspends: sandbox commands, questions to people, approvals, and
-// conversations that a person has. Start reading at job.go, then job/jobhost.
 package job
 
 import (

@@ -1,4 +1,4 @@
-// Command tenure runs a node, and inspects and operates a fleet.
+// Command tenure runs a node, and inspects and operates a fleet. It is cmd/node under the name that users type.
 package main
 
 import "github.com/seat-tenure/tenure/cmd/node/cli"

@@ -1,6 +1,4 @@
-// Package apihooks holds the hooks of graph.Deps that are not part of the released API.
-//
-// An exported field of graph.Deps must be kept for good, so a new hook is a field of [Hooks] instead.
+// Package apihooks has [Hooks], a part of graph.Deps through which the modules of a node add to its API.
 package apihooks
 
 import (

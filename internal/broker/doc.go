@@ -2,6 +2,9 @@
 // connections, the streams of a fleet, the log on top of them and the log
 // clock (design §2, §3).
 //
+// The packages below this one build on it or serve it: blob stores bytes, peer makes requests between nodes, follow and
+// prune read and trim streams, and damage, vitals and resize look after the embedded servers.
+//
 // # What is guaranteed
 //
 //   - Append and AppendBatch tell refused, exists, busy, unknown and not sent

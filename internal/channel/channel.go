@@ -1,13 +1,3 @@
-// Package channel delivers a seat's messages to people and programs outside the company.
-//
-// A Router picks the Channel by the scheme of a reply address. One Outbox serves all channels: it records each attempt
-// in a write-once step before it makes it, so a message survives its node, and only one node sends it.
-//
-// Receiving is each channel's own business. It acknowledges a sender only after the mail is stored, and derives the
-// mail's id from the message, so that a repeat runs nothing. Package channeltest checks both directions.
-//
-// This area owns the ways between seats and the outside: Slack, e-mail, web chat, webhooks, schedules and
-// integrations. Start reading at channel.go; channel/slack is the fullest example.
 package channel
 
 import (

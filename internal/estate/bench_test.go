@@ -12,7 +12,7 @@ import (
 )
 
 // BenchmarkClaims has 64 seats on three copies claim from a stream with three replicas. It leaves out the turns
-// and their journal; BenchmarkSeatsClaimTasks in package process includes them.
+// and their journal; BenchmarkSeatsClaimTasks in package node includes them.
 func BenchmarkClaims(b *testing.B) {
 	nodes := fill(b, natstest.R3(b), b.N, 20)
 	b.ResetTimer()

@@ -4,7 +4,7 @@
 // and the router takes its node's calls to a peer. Writes are decided on the leader's newest event and appended with
 // compare-and-set, so no copy needs to be current for a task to get exactly one owner.
 //
-// This area owns the company's shared tasks, pages and files. Start reading at estate/records, then service.go.
+// Start reading at aggregates/records, which has the pure rules, and then at service.go.
 package estate
 
 import (

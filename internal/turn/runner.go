@@ -1,36 +1,3 @@
-// Package turn does the work of a seat. Mail triggers a turn, the turn has a Runner do the
-// work, and the completion ledger records what was done.
-//
-// # Runners
-//
-// A Runner does one attempt at one turn and answers with a Reply. Exec runs a
-// program and speaks JSON lines with it, and Service speaks them over a WebSocket. CLI runs an agent such as Claude Code,
-// which calls the seat's tools through package gateway. Model has a language
-// model call tools. Echo answers with what it was given.
-//
-// Guaranteed by every runner of this package, except that a KeptExec hands its program over to Programs:
-//   - each tool call goes through Calls, which checks the fence before it does
-//     anything (spec F2);
-//   - Run blocks, and when it returns no goroutine of it is left;
-//   - after the Run of an Exec or a CLI has returned, no process that it started is alive, nor any that
-//     those started, even in sessions or groups of their own (spec H7). What
-//     cannot be proven dead is reported as subprocess.ErrAlive, never guessed.
-//
-// Not guaranteed: a runner cannot fence what a program does outside its calls; it can only end
-// the program. If a program changes its user id, this process may not be allowed to signal it.
-// Run then returns subprocess.ErrAlive.
-//
-// A panic inside Calls unwinds through Run after the children were ended; it is
-// not recovered here, the turn does that (spec B1).
-//
-// # Concurrency
-//
-// A Runner may run any number of turns at the same time; how many is for the
-// caller to bound. One Run makes its calls one at a time, in order and from the
-// calling goroutine. A CLI makes several at once, from other goroutines, and so does a Model
-// with those tools of MCP servers that only read.
-//
-// The package needs Linux: parent-death signals, child subreapers, pidfds.
 package turn
 
 import (

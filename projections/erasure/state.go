@@ -1,8 +1,7 @@
 // Package erasure has the state of a customer's erasure, and the masks that hide what it cannot remove (ADR 0099).
 // The views import it, so it imports only package events.
 //
-// This area owns the erasure of a customer from everything that the fleet stores. Start reading at finder/search.go, then
-// erasure/eraser.
+// The packages in internal/history/erase find the customer's data and remove it.
 package erasure
 
 import (

@@ -1,5 +1,5 @@
 // Package chaos breaks fleets of real processes and holds what they did
-// against what was promised. All of it is in its tests: `make robust` runs
+// against what was promised. All of it is in its tests: `make ci-full ONLY=chaos` runs
 // TestRobust, and the rules by which it judges have tests of their own, which
 // show that each rule can fail.
 //

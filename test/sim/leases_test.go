@@ -74,7 +74,7 @@ func (p *process) serverTool() tool.Tool {
 		}
 		p.gate.wait()
 		if err != nil {
-			return nil, &tool.UnheardError{Err: err} // as package servers has it
+			return nil, &tool.UnheardError{Err: err} // as package toolserver has it
 		}
 		return json.RawMessage(`"ordered"`), nil
 	})

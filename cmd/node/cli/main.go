@@ -1,12 +1,12 @@
 // Package cli is the command line: it runs a node, and inspects and operates a fleet.
 //
 // Data goes to stdout and messages to stderr, so that output can be piped; the
-// exit codes are in package exit and never change their meaning. What cannot be seen
+// exit codes are in package exitcode and never change their meaning. What cannot be seen
 // is written as unknown, never left out. All of the program is behind Run,
 // which uses nothing of the process but the streams it is given, the
 // environment and the files that are named.
 //
-// This area owns the commands of the program, and the files that tenure init writes. Start reading at root.go.
+// Start reading at root.go. Each noun has a file NOUN_cmd.go, and package graph says how to add a query and its verb.
 package cli
 
 import (

@@ -1,5 +1,5 @@
 // Package tool defines what an agent can call while it works on a turn. Every kind of runner offers
-// the same list: each package that has tools returns rows of it, and package process joins them.
+// the same list: each package that has tools returns rows of it, and package node joins them.
 package tool
 
 import (

@@ -4,8 +4,7 @@
 // posts them through the outbox. So its successor, or a StandIn, sends the same messages under the same keys. Any node
 // serves the page of a link, and takes the press of a button. See ADR 0092.
 //
-// This area owns messages to the staff: jobs that wait for a decision, and alerts about the fleet. Start reading at
-// plan.go, then notify/alert.
+// Start reading at plan.go. Package alert, below this one, tells the staff of trouble in the fleet.
 package notify
 
 import (

@@ -62,7 +62,7 @@ type Deps struct {
 	// Taken, if not nil, reports whether a person has a conversation.
 	Taken func(ctx context.Context, seat, conversation string) (bool, error)
 	// Escalate, if not nil, gives the conversation of a mail that is not sent to the role's person, unless one has it.
-	// An error of package refusal means that nobody can be asked now; after any other, the visitor tries again.
+	// An error of package errcode means that nobody can be asked now; after any other, the visitor tries again.
 	Escalate func(ctx context.Context, from events.Mail) error
 }
 

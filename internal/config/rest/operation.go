@@ -1,5 +1,5 @@
 // Package rest describes the operations of a REST API as tools, and turns an agent's arguments into requests. It sends
-// nothing: package servers does that.
+// nothing: package toolserver does that.
 //
 // Whatever the arguments are, a request keeps its operation's method and host, and each value stays within the place
 // that the operation gives it (ADR 0120).

@@ -40,7 +40,7 @@ func sectionName(title string) string {
 }
 
 var (
-	// plainLetters covers those that Unicode does not decompose. Package recall has such a list too, which may grow;
+	// plainLetters covers those that Unicode does not decompose. Package textsearch has such a list too, which may grow;
 	// a change of this one would rename pages.
 	plainLetters = strings.NewReplacer("ß", "ss", "æ", "ae", "Æ", "AE", "œ", "oe", "Œ", "OE", "ø", "o", "Ø", "O", "ł", "l", "Ł", "L", "đ", "d", "Đ", "D", "ı", "i")
 	notInPaths   = lazy.Regexp(`[^A-Za-z0-9._]+`)

@@ -1,5 +1,5 @@
-// Package component defines the interface of the things that a seat has on the node that holds it: its
-// tools, its memory, its inbox. The host brings them up and takes them down.
+// Package component defines [Part], the interface of the things that a seat has on the node that holds it: its tools,
+// its memory, its inbox. The host brings them up and takes them down.
 package component
 
 import (

@@ -10,7 +10,7 @@ import (
 
 // Every node runs this, and one of them at a time does the work.
 func Example() {
-	var deps duty.Deps // package process fills them in
+	var deps duty.Deps // package node fills them in
 	runner := duty.NewRunner(duty.Config{NodeID: "node-1", TTL: 15 * time.Second, Protocol: 4}, deps, duty.Duty{
 		Name:  "report",
 		Every: time.Hour,

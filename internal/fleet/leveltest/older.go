@@ -13,7 +13,7 @@ import (
 
 // Older returns a connection over which a node of this build passes for one of the base level: its claims
 // and reports lose their level, and it cannot read FLEET's events of higher levels. The fleet must have a
-// company already. Package compat tests the same against the real release.
+// company already. The tests in test/upgrade check the same against the real release.
 func Older(store broker.Store) broker.Store { return olderStore{store} }
 
 type olderStore struct{ broker.Store }

@@ -11,7 +11,7 @@ import (
 // The host takes this node's share of the seats. Before each turn the node asks it
 // whether the seat is still its own.
 func Example() {
-	var deps seat.Deps // package process fills them in
+	var deps seat.Deps // package node fills them in
 	host := seat.New(seat.Config{
 		NodeID: "node-1", TTL: 15 * time.Second, SweepInterval: 10 * time.Second, RunsSeats: true, Protocol: seat.Protocol,
 	}, deps)

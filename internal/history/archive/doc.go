@@ -9,6 +9,5 @@
 // was removed after a later one began. Without a head that was kept elsewhere, it cannot find that the newest segments
 // were removed, or that the holder of a key rewrote the archive. It does not judge the events; package audit does.
 //
-// This area owns the signed archive: its format, its duty and its readers. Start reading at segment.go, then
-// archiver/archiver.go.
+// Start reading at segment.go, then archiver/archiver.go.
 package archive

@@ -3,8 +3,8 @@
 // A backup is a gzipped export (see package audit) with a few more facts in its header and the estate's files
 // at its end. Restoring it is like a power cut at that instant, except that epochs never repeat. See ADR 0060.
 //
-// This area owns taking, verifying and restoring backups. Start reading at create.go, then restore.go.
-// schedule.go takes them regularly, and sequel.go adds to a restore what the archive knows.
+// Start reading at create.go, then restore.go. schedule.go takes backups regularly, and sequel.go adds to a restore
+// what the archive knows.
 package backup
 
 import (

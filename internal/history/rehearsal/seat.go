@@ -9,8 +9,6 @@
 //   - draft.go: what a draft changes.
 //   - plan.go: which turns are chosen, and what they cost.
 //   - service.go: a node runs the rehearsals of the seats that it holds.
-//
-// This area owns trying a change before it is applied, on past turns and on cases. Start reading at seat.go.
 package rehearsal
 
 import (

@@ -107,8 +107,8 @@ func (k *keeper) serveModel(ctx context.Context, dir string, proxy *egress.Proxy
 	program.Env = append(program.Env, assignments(modelNames(*k.Model, k.Ref.Spec.Env, k.inherited))...)
 }
 
-// inherited returns what the command gets of a model's variable in the node's environment. Package child passes none to a
-// program that is confined or has its own user.
+// inherited returns what the command gets of a model's variable in the node's environment. Package subprocess passes
+// none to a program that is confined or has its own user.
 func (p launchPlan) inherited(name string) string {
 	if p.User != nil || p.Confined != nil {
 		return ""

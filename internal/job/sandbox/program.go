@@ -98,7 +98,7 @@ func call(ctx context.Context, ref Ref, env environment, verb string, req reques
 	return status, nil
 }
 
-// run runs a provider and returns its stdout. It does not use package child, which ends all that a program leaves
+// run runs a provider and returns its stdout. It does not use package subprocess, which ends all that a program leaves
 // running: a provider may host its sandboxes on this machine.
 func run(ctx context.Context, provider []string, verb string, env map[string]string, req request, stderr *tail) ([]byte, error) {
 	stdin, err := json.Marshal(req)

@@ -1,5 +1,5 @@
-// Package errcode defines the error of an act that was refused: a code for programs, and a sentence
-// that says what happened and what to do. A refused act has changed nothing.
+// Package errcode defines the error of an operation that was refused: a code for programs, and a sentence that says
+// what happened and what to do. A refused operation has changed nothing.
 package errcode
 
 import (

@@ -1,7 +1,7 @@
 // Package launcher runs real nodes, and the servers beside them, for tests and benchmarks. It builds the program, finds
 // free ports, starts a process, collects its log, waits until it is ready and stops it.
 //
-// Only Run needs a test; everything else returns errors, so that the programs in bench can use it too. The package
+// Only Run needs a test; everything else returns errors, so that the programs in test/bench can use it too. The package
 // imports nothing of the product: flags, and what "ready" means, are the caller's.
 package launcher
 

@@ -1,4 +1,4 @@
-// Package console is the console: the pages that a node serves to browsers.
+// Package console has the pages that a node serves to browsers.
 //
 // The pages hold no data. They read the public API, for which a browser signs in with
 // `tenure open`. Their sources are in ui/, and `make web` builds them into dist/, which is

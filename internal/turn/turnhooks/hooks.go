@@ -1,6 +1,4 @@
-// Package turnhooks holds the hooks of turn.Worker that are not part of the released API.
-//
-// An exported field of turn.Worker must be kept for good, so a new hook is a field of [Hooks] instead.
+// Package turnhooks has [Hooks], a part of turn.Worker through which the modules of a node add to its turns.
 package turnhooks
 
 import (

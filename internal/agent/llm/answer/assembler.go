@@ -9,6 +9,6 @@ type Assembler interface {
 	Body() (body []byte, complete bool)
 }
 
-// NewAssembler returns an Assembler for a protocol that package openai speaks. That package sets it when it is imported,
+// NewAssembler returns an Assembler for a protocol that package llm speaks. That package sets it when it is imported,
 // because a name that it exported would have to be kept for good.
 var NewAssembler func(api string) Assembler

@@ -1,4 +1,4 @@
-// Package modeltest has a scripted model provider for tests. It speaks each protocol of package openai, and refuses the
+// Package modeltest has a scripted model provider for tests. It speaks each protocol of package llm, and refuses the
 // requests that the makers' services are documented or reported to refuse.
 package modeltest
 

@@ -10,7 +10,7 @@ import (
 
 // Text returns a result without MCP's envelope: its parts, one below the other, and its structured content if no part is
 // a text. Binary data must be out already; see SplitBinary. Text reports false if result has no envelope.
-// Unlike the text of an error in package servers, this is all that a model gets, so it leaves out no part.
+// Unlike the text of an error in package toolserver, this is all that a model gets, so it leaves out no part.
 func Text(result []byte) (_ string, ok bool) {
 	var r struct {
 		Content    []json.RawMessage

@@ -1,5 +1,5 @@
 // Package isolation decides what keeps a role's programs from the node and from each other: which files they cannot see
-// or change, where its MCP servers run, and what an operator must be warned of. Package child enforces it.
+// or change, where its MCP servers run, and what an operator must be warned of. Package subprocess enforces it.
 package isolation
 
 import (

@@ -2,7 +2,7 @@
 // long as the node holds the seat, or an HTTP server that the node talks to for the seat. That can also
 // be a REST API.
 //
-//   - servers.go: the servers come up before all else that a seat has, and are gone before it moves.
+//   - toolserver.go: the servers come up before all else that a seat has, and are gone before it moves.
 //   - warm.go: a handoff starts them before the seat arrives.
 //   - reconcile.go: the loop that replaces a seat's servers after a revision or a rotated secret.
 //   - set.go, server.go, link.go: a seat's servers, one server, and one connection to it.
