@@ -6,15 +6,15 @@ import (
 	"strings"
 )
 
-// checkCopies: small jobs have one function each in internal/support. Copies drift apart in what they do at the edges.
+// checkCopies: small jobs have one function each. Copies drift apart in what they do at the edges.
 func checkCopies(whole tree) []string {
 	return eachFile(whole, func(file goFile) (violations []string) {
 		if file.test {
 			return nil
 		}
 		ast.Inspect(file.ast, func(node ast.Node) bool {
-			if home, use := homeOf(node); home != "" && file.folder() != "internal/support/"+home {
-				violations = append(violations, file.at(node)+": use "+home+"."+use+" of internal/support")
+			if home, use := homeOf(node); home != "" && file.dir() != home {
+				violations = append(violations, file.at(node)+": use "+use+" of "+home)
 			}
 			return true
 		})
@@ -27,18 +27,18 @@ func homeOf(node ast.Node) (home, use string) {
 	switch node := node.(type) {
 	case *ast.RangeStmt:
 		if types.ExprString(node.X) == "maxConflicts" {
-			return "retry", "OnConflict"
+			return "events", "RetryOnConflict"
 		}
 	case *ast.CallExpr:
 		called := types.ExprString(node.Fun)
 		if strings.HasSuffix(called, ".SetEscapeHTML") {
-			return "plainjson", "Marshal, Line or NewEncoder"
+			return "internal/lib/plainjson", "Marshal, Line or NewEncoder"
 		}
 		if called != "strings.ToValidUTF8" {
 			break
 		}
 		if _, cuts := node.Args[0].(*ast.SliceExpr); cuts {
-			return "shorten", "Bytes or LastBytes"
+			return "internal/lib/shorten", "Bytes or LastBytes"
 		}
 	}
 	return "", ""

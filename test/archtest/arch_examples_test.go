@@ -7,21 +7,24 @@ import (
 	"strings"
 )
 
-// withoutExample are packages that only package process puts together: an example would
-// show how it does that, and not what the package is for.
-var withoutExample = []string{"handoff", "memory", "operate", "roster", "transcript"}
+// isLandmark reports whether a newcomer reads a package early: it belongs to the core, or is a folder of the tree.
+func isLandmark(pkg string) bool { return core.has(pkg) || slices.Contains(folders, pkg) }
 
-// checkExamples: a newcomer sees what a package is for, in code that compiles. Packages
-// without tests need none, nor do those that no other module can import.
+// withoutExample are landmarks that only internal/node puts together: an example would
+// show how it does that, and not what the package is for.
+const withoutExample paths = `internal/channel internal/estate internal/memory
+	internal/fleet/borrow internal/fleet/handoff internal/fleet/restart internal/fleet/roster`
+
+// checkExamples: a newcomer sees what a landmark is for, in code that compiles. Packages without tests need none.
 func checkExamples(whole tree) []string {
 	var violations []string
 	for _, pkg := range whole.packages {
-		if strings.HasPrefix(pkg.path, "internal/") || isTestHelper(pkg.path) || slices.Contains(nobodyImports, pkg.folder()) {
+		if !isLandmark(pkg.path) || withoutExample.has(pkg.path) {
 			continue
 		}
-		tested, shown := false, slices.Contains(withoutExample, pkg.path)
+		tested, shown := false, false
 		for _, file := range pkg.files {
-			if !strings.HasSuffix(file.path, "_test.go") || file.ast.Name.Name == "main" {
+			if !file.isTestFile() {
 				continue
 			}
 			tested = true

@@ -1,14 +1,11 @@
 package archtest_test
 
-import (
-	"go/ast"
-	"strings"
-)
+import "go/ast"
 
 // checkPatterns: every command, keeper and sandbox pays for what the program's packages do when it starts.
 func checkPatterns(whole tree) []string {
 	return eachFile(whole, func(file goFile) (violations []string) {
-		outsideProgram := file.test || file.folder() == "bench" || strings.HasPrefix(file.path, "internal/check/")
+		outsideProgram := file.test || within(file.path, "test")
 		if outsideProgram {
 			return nil
 		}
@@ -18,7 +15,7 @@ func checkPatterns(whole tree) []string {
 				function, isFunction := decl.(*ast.FuncDecl)
 				runsAtStart := !isFunction || function.Name.Name == "init"
 				if runsAtStart && encloses(decl, use.Pos()) {
-					violations = append(violations, file.at(use)+": this pattern is compiled at every start of the program; use lazy.Regexp of internal/support")
+					violations = append(violations, file.at(use)+": this pattern is compiled at every start of the program; use lazy.Regexp of internal/lib")
 				}
 			}
 		}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"go/ast"
 	"go/token"
-	"path"
 	"slices"
 	"strings"
 )
@@ -17,7 +16,7 @@ const (
 )
 
 // longFunctions are older than maxStatements. They may not grow.
-var longFunctions = map[string]int{"audit.judgeFleet": 65, "company.readRole": 62, "graph.costs": 87}
+var longFunctions = map[string]int{"internal/history/audit.judgeFleet": 65, "internal/config/company.readRole": 62, "graph.costs": 87}
 
 // eachFile runs a rule over the hand-written Go files of a tree.
 func eachFile(whole tree, rule func(goFile) []string) []string {
@@ -32,164 +31,27 @@ func eachFile(whole tree, rule func(goFile) []string) []string {
 	return violations
 }
 
-// checkFolders: every folder has a row in the table.
-func checkFolders(whole tree) []string {
-	var violations []string
-	for _, pkg := range whole.packages {
-		_, known := folders[pkg.folder()]
-		if pkg.path != "" && !known && !isTestHelper(pkg.path) && !onlyGroups(pkg) {
-			violations = append(violations, fmt.Sprintf(
-				"%s: folder %s is not in the table of arch_test.go; give it a row and say why it may import what it does", pkg.path, pkg.folder()))
-		}
-	}
-	return violations
-}
-
-// checkOurImports: the arrow between our folders. Tests may look further, for
-// there an adapter asserts the interface of its consumer.
-func checkOurImports(whole tree) []string {
-	return eachFile(whole, func(file goFile) []string {
-		var violations []string
-		for importPath, spec := range file.imports() {
-			imported, ours := strings.CutPrefix(importPath, module+"/")
-			if !ours {
-				continue
-			}
-			from, target := rowOf(path.Dir(file.path)), rowOf(imported)
-			switch rule := folders[from]; {
-			case isTestHelper(imported) && !file.test:
-				violations = append(violations, fmt.Sprintf("%s: imports %s: test helpers are for tests", file.at(spec), imported))
-			case file.test || target == from || slices.Contains(anywhere, target):
-			case slices.Contains(nobodyImports, goPackage{path: imported}.folder()) && !sameProgram(goPackage{path: imported}.folder(), file.folder()):
-				violations = append(violations, fmt.Sprintf("%s: imports %s, which nobody may import: it stands at the end of the arrow", file.at(spec), imported))
-			case !slices.Contains(rule.may, target) && !slices.Contains(rule.may, everything):
-				violations = append(violations, fmt.Sprintf("%s: %s may not import %s: %s", file.at(spec), from, target, rule.why))
-			}
-		}
-		return violations
-	})
-}
-
-func sameProgram(a, b string) bool {
-	return a == b || slices.Contains(commandLine, a) && slices.Contains(commandLine, b)
-}
-
 // makers make what a node consists of.
-var makers = map[string][]string{"seat": {"New"}, "turn": {"NewInboxes"}, "duty": {"NewMailboxes", "NewRunner"}}
+var makers = map[paths][]string{
+	"internal/fleet/seat": {"New"},
+	"internal/fleet/duty": {"NewMailboxes", "NewRunner"},
+	turnPackage:           {"NewInboxes"},
+}
 
 // checkAssembly: a node is wired in one place. Of two wirings tests would look at one, and
 // users run the other.
 func checkAssembly(whole tree) []string {
 	return eachFile(whole, func(file goFile) []string {
 		var violations []string
-		for folder, names := range makers {
-			if file.folder() == "process" || file.folder() == folder {
+		for pkg, names := range makers {
+			if file.owner() == nodePackage || pkg.has(file.owner()) {
 				continue
 			}
-			for _, use := range file.uses(module+"/"+folder, names...) {
+			for _, use := range file.uses(module+"/"+string(pkg), names...) {
 				violations = append(violations, fmt.Sprintf(
-					"%s: %s.%s: process/ assembles nodes, and %s/ tests its own parts; a test starts a whole node with internal/node/nodetest",
-					file.at(use), folder, use.Sel.Name, folder))
+					"%s: %s: internal/node assembles nodes, and %s tests its own parts; a test starts a whole node with internal/node/nodetest",
+					file.at(use), use.Sel.Name, pkg))
 			}
-		}
-		return violations
-	})
-}
-
-// rowOf is the row of the table that a package falls under: the nearest above it.
-func rowOf(pkg string) string {
-	for row := pkg; row != "."; row = path.Dir(row) {
-		if _, has := folders[row]; has {
-			return row
-		}
-	}
-	return goPackage{path: pkg}.folder()
-}
-
-// checkThirdParty: each foreign module has its folders.
-func checkThirdParty(whole tree) []string {
-	return eachFile(whole, func(file goFile) []string {
-		var violations []string
-		for path, spec := range file.imports() {
-			host, _, _ := strings.Cut(path, "/")
-			if !strings.Contains(host, ".") || path == module || strings.HasPrefix(path, module+"/") {
-				continue
-			}
-			row := slices.IndexFunc(thirdParty, func(rule thirdPartyRule) bool { return strings.HasPrefix(path, rule.prefix) })
-			if row < 0 {
-				violations = append(violations, fmt.Sprintf(
-					"%s: %s is not in the third-party table of arch_test.go; do without it, or add a row that says why and where", file.at(spec), path))
-				continue
-			}
-			rule := thirdParty[row]
-			allowed := slices.Contains(rule.in, file.folder()) ||
-				file.test && (slices.Contains(rule.tests, everything) || slices.Contains(rule.tests, file.folder()))
-			if !allowed {
-				violations = append(violations, fmt.Sprintf("%s: %s may not import %s: %s", file.at(spec), file.folder(), path, rule.why))
-			}
-		}
-		return violations
-	})
-}
-
-// impure are standard packages that reach outside the arguments. Each stands
-// for all below it ("os" for "os/exec").
-var impure = []string{"context", "os", "net", "log", "math/rand", "crypto/rand", "syscall", "runtime", "testing"}
-
-// checkPureImports: what a pure package computes depends on its arguments only.
-func checkPureImports(whole tree) []string {
-	return eachFile(whole, func(file goFile) []string {
-		if file.test || !slices.Contains(pure, file.folder()) {
-			return nil
-		}
-		var violations []string
-		for path, spec := range file.imports() {
-			for _, banned := range impure {
-				if path == banned || strings.HasPrefix(path, banned+"/") {
-					violations = append(violations, fmt.Sprintf(
-						"%s: %s is pure and may not import %s: every reader must compute the same from the same events; take the value as an argument",
-						file.at(spec), file.folder(), path))
-				}
-			}
-		}
-		return violations
-	})
-}
-
-// inShell says whether a file may ask the clock and start goroutines.
-func inShell(file goFile) bool {
-	return file.test || slices.Contains(shell, file.folder())
-}
-
-// checkGoStatements: goroutines only where somebody waits for them.
-func checkGoStatements(whole tree) []string {
-	return eachFile(whole, func(file goFile) []string {
-		if inShell(file) {
-			return nil
-		}
-		var violations []string
-		ast.Inspect(file.ast, func(node ast.Node) bool {
-			if statement, is := node.(*ast.GoStmt); is {
-				violations = append(violations, fmt.Sprintf(
-					"%s: go statement in %s: goroutines belong to the shell, which owns them and waits for them", file.at(statement), file.folder()))
-			}
-			return true
-		})
-		return violations
-	})
-}
-
-// checkClock: time comes into the core as a value.
-func checkClock(whole tree) []string {
-	return eachFile(whole, func(file goFile) []string {
-		if inShell(file) {
-			return nil
-		}
-		var violations []string
-		for _, use := range file.uses("time", "Now", "Since", "Until", "After", "AfterFunc", "Tick", "NewTimer", "NewTicker") {
-			violations = append(violations, fmt.Sprintf(
-				"%s: time.%s in %s: no clock decides anything outside the shell; take the time or the elapsed duration as an argument",
-				file.at(use), use.Sel.Name, file.folder()))
 		}
 		return violations
 	})
@@ -229,12 +91,17 @@ func bubblesOf(file goFile) []ast.Node {
 
 func encloses(node ast.Node, pos token.Pos) bool { return node.Pos() <= pos && pos < node.End() }
 
+// A program has no caller to cut off. Of toolPrograms, that holds for the main packages only.
+const (
+	commandLine  paths = "cmd/tenure cmd/node cmd/node/cli cmd/node/demo cmd/node/dev"
+	toolPrograms paths = "test/bench/... test/retest"
+)
+
 // checkBackground: every wait can be ended by its caller.
 func checkBackground(whole tree) []string {
 	return eachFile(whole, func(file goFile) []string {
-		// A program has no caller to cut off.
-		tool := file.ast.Name.Name == "main" && slices.Contains([]string{"bench", "test/retest"}, file.folder())
-		program := tool || file.path == "internal/job/sandbox/keeper.go" || slices.Contains(commandLine, file.folder())
+		tool := file.ast.Name.Name == "main" && toolPrograms.has(file.dir())
+		program := tool || file.path == "internal/job/sandbox/keeper.go" || commandLine.has(file.dir())
 		if file.test || program {
 			return nil
 		}
@@ -270,7 +137,7 @@ func checkFuncSize(whole tree) []string {
 				continue
 			}
 
-			limit := cmp.Or(longFunctions[path.Dir(file.path)+"."+function.Name.Name], maxStatements)
+			limit := cmp.Or(longFunctions[file.dir()+"."+function.Name.Name], maxStatements)
 			if count := countStatements(function); count > limit {
 				violations = append(violations, fmt.Sprintf(
 					"%s: %s has %d statements, at most %d: keep the control flow here and move the leaves out", file.at(function), function.Name.Name, count, limit))
@@ -293,35 +160,40 @@ func countStatements(function *ast.FuncDecl) (count int) {
 	return count
 }
 
-// checkPackageDocs: a package says what it guarantees before it is used.
-func checkPackageDocs(whole tree) []string {
-	var violations []string
-	for _, pkg := range whole.packages {
-		sources, documented := 0, false
-		for _, file := range pkg.files {
-			if strings.HasSuffix(file.path, "_test.go") {
-				continue
-			}
-			sources++
-			name := file.ast.Name.Name
-			doc := file.ast.Doc.Text()
-			documented = documented || strings.HasPrefix(doc, "Package "+name+" ") || name == "main" && doc != ""
+// checkPackageDocs: a package says what it is for before it is used.
+func checkPackageDocs(whole tree) (violations []string) {
+	for _, pkg := range slices.Concat(whole.packages, whole.otherModules) {
+		files := slices.DeleteFunc(slices.Clone(pkg.files), goFile.isTestFile)
+		if len(files) == 0 { // a package of tests has its comment in one of them
+			files = pkg.files
 		}
-		if sources > 0 && !documented {
-			violations = append(violations, fmt.Sprintf("%s: no package doc: say what it guarantees, what it does not, and its concurrency rules", pkg.path))
+
+		if !slices.ContainsFunc(files, hasPackageDoc) {
+			violations = append(violations, pkg.path+`: no package comment: say what it is for, beginning with "Package" and its name`)
 		}
 	}
+
 	return violations
+}
+
+func hasPackageDoc(file goFile) bool {
+	name := strings.TrimSuffix(file.ast.Name.Name, "_test")
+	doc := file.ast.Doc.Text()
+	if name == "main" {
+		return doc != ""
+	}
+
+	return strings.HasPrefix(doc, "Package "+name+" ") || strings.HasPrefix(doc, "Package "+name+"_test ")
 }
 
 // drawers are names that say nothing about what is inside.
 var drawers = []string{"util", "utils", "common", "helper", "helpers", "type", "types", "misc", "shared", "base", "lib"}
 
-// checkNames: a package is named for what it gives.
+// checkNames: a package is named for what it gives. internal/lib is no package, and only groups such packages.
 func checkNames(whole tree) []string {
 	var violations []string
 	for _, pkg := range whole.packages {
-		for element := range strings.SplitSeq(pkg.path, "/") {
+		for element := range strings.SplitSeq(strings.TrimPrefix(pkg.path, "internal/lib/"), "/") {
 			if slices.Contains(drawers, element) {
 				violations = append(violations, fmt.Sprintf("%s: a package called %s collects whatever has no home; put each thing beside its only user", pkg.path, element))
 			}
@@ -335,8 +207,8 @@ func checkNames(whole tree) []string {
 func checkTestPackages(whole tree) []string {
 	return eachFile(whole, func(file goFile) []string {
 		name := file.ast.Name.Name
-		inside := strings.HasSuffix(file.path, "_test.go") && !strings.HasSuffix(name, "_test")
-		if !inside || name == "main" || slices.Contains(commandLine, path.Dir(file.path)) || strings.HasSuffix(file.path, "/export_test.go") {
+		inside := file.isTestFile() && !strings.HasSuffix(name, "_test")
+		if !inside || name == "main" || file.dir() == "cmd/node/cli" || strings.HasSuffix(file.path, "/export_test.go") {
 			return nil
 		}
 		return []string{fmt.Sprintf("%s: package %s: test through the exported face (package %s_test), so that the inside stays free to change", file.path, name, name)}

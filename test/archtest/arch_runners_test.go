@@ -8,7 +8,8 @@ import (
 )
 
 // kindFiles know the kinds of runner: they parse them, construct them, or warn of one program's habits.
-var kindFiles = []string{"internal/config/company/seat.go", "internal/config/company/runner.go", "internal/config/company/models.go", "internal/config/company/agent_warnings.go", "internal/node/runners.go"}
+const kindFiles paths = `internal/config/company/seat.go internal/config/company/runner.go internal/config/company/models.go
+	internal/config/company/agent_warnings.go internal/node/runners.go`
 
 var (
 	// kindField matches what tells a runner's kind when it is compared.
@@ -20,12 +21,12 @@ var (
 // checkRunnerKinds: other code asks for a runner's traits or for an optional interface, so that a new kind needs no visit to it.
 func checkRunnerKinds(whole tree) []string {
 	return eachFile(whole, func(file goFile) (violations []string) {
-		if file.test || slices.Contains(kindFiles, file.path) {
+		if file.test || kindFiles.has(file.path) {
 			return nil
 		}
 		isRunner := func(e ast.Expr) bool {
 			m := runnerType.FindStringSubmatch(types.ExprString(e))
-			return m != nil && (m[1] != "" || file.folder() == "turn")
+			return m != nil && (m[1] != "" || file.dir() == turnPackage)
 		}
 		isField := func(e ast.Expr) bool { return e != nil && kindField.MatchString(types.ExprString(e)) }
 		ast.Inspect(file.ast, func(node ast.Node) bool {

@@ -1,17 +1,14 @@
 package archtest_test
 
 import (
-	"encoding/json"
 	"errors"
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"io"
 	"io/fs"
+	"maps"
 	"os"
-	"os/exec"
 	"path"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -19,15 +16,43 @@ import (
 	"testing"
 )
 
+// paths names packages or files, separated by white space. As for the go command, "graph" is one package, and
+// "graph/..." is that package and all below it.
+type paths string
+
+func (p paths) has(name string) bool {
+	for pattern := range strings.FieldsSeq(string(p)) {
+		dir, below := strings.CutSuffix(pattern, "/...")
+		if pattern == name || pattern == everything || (below && within(name, dir)) {
+			return true
+		}
+	}
+
+	return false
+}
+
+const everything = "..."
+
+func within(name, dir string) bool { return name == dir || strings.HasPrefix(name, dir+"/") }
+
+// The packages that several rules are about.
+const (
+	nodePackage = "internal/node"
+	toolPackage = "internal/agent/tool"
+	turnPackage = "internal/turn"
+)
+
 // tree is what the rules look at. Paths are relative to the root of the module
 // and use slashes.
 type tree struct {
-	packages []goPackage
-	texts    []textFile
+	packages     []goPackage
+	otherModules []goPackage // those under another go.mod, which need only a package comment
+	texts        []textFile
+	readmes      []string // the folders that have a README.md
 }
 
 type goPackage struct {
-	path  string // "internal/broker/natstest"; "" is the root
+	path  string // "internal/broker/natstest"
 	files []goFile
 }
 
@@ -48,91 +73,112 @@ type textFile struct {
 // loadedTree saves each test seconds of parsing. The tests only read it, and none runs in parallel.
 var loadedTree *tree
 
-// loadTree reads the packages that go list finds and the source files around
-// them.
+// loadTree reads the source files of all build tags.
 func loadTree(t *testing.T) tree {
 	t.Helper()
 	if loadedTree != nil {
 		return *loadedTree
 	}
 
-	root, err := os.Getwd()
+	root := os.DirFS(".")
+	skip := skippedFolders(t, root)
+	sources := map[string]string{}
+	err := fs.WalkDir(root, ".", func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case errors.Is(err, fs.ErrNotExist):
+			return nil // a running test's or build's own file, gone again
+		case err != nil:
+			return err
+		case entry.IsDir() && name != "." && skip(name):
+			return fs.SkipDir
+		case entry.Name() == "README.md" || (entry.Name() == "go.mod" && name != "go.mod"):
+			sources[name] = ""
+		case !entry.IsDir() && slices.Contains(sourceExt, path.Ext(name)):
+			source, err := fs.ReadFile(root, name)
+			if err != nil {
+				return err
+			}
+			sources[name] = string(source)
+		}
+
+		return nil
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	var whole tree
-	for _, listed := range goList(t) {
-		rel, err := filepath.Rel(root, listed.Dir)
-		if err != nil {
-			t.Fatal(err)
-		}
-		pkg := goPackage{path: strings.TrimPrefix(filepath.ToSlash(rel), ".")}
-		for _, name := range listed.names() {
-			source, err := os.ReadFile(filepath.Join(listed.Dir, name))
-			if err != nil {
-				t.Fatal(err)
-			}
-			file, err := parseFile(strings.TrimPrefix(pkg.path+"/"+name, "/"), string(source))
-			if err != nil {
-				t.Fatal(err)
-			}
-			pkg.files = append(pkg.files, file)
-		}
-		whole.packages = append(whole.packages, pkg)
+
+	loadedTree = new(newTree(t, sources))
+
+	return *loadedTree
+}
+
+// skippedFolders tells the folders that hold no source of ours. Among them are those of the root that git ignores,
+// which builds and the commands of the manual create.
+func skippedFolders(t *testing.T, root fs.FS) func(dir string) bool {
+	t.Helper()
+
+	gitignore, err := fs.ReadFile(root, ".gitignore")
+	if err != nil {
+		t.Fatal(err)
 	}
-	whole.texts = walkTexts(t, root)
-	loadedTree = &whole
+	ignored := strings.Fields(string(gitignore))
+
+	return func(dir string) bool {
+		name := path.Base(dir)
+		return strings.HasPrefix(name, ".") || name == "node_modules" || name == "dist" || slices.Contains(ignored, "/"+dir+"/")
+	}
+}
+
+// newTree builds a tree from the texts of files, by their paths.
+func newTree(t *testing.T, sources map[string]string) (whole tree) {
+	t.Helper()
+
+	var modules paths
+	byFolder := map[string][]goFile{}
+	for _, name := range slices.Sorted(maps.Keys(sources)) {
+		dir := path.Dir(name)
+		switch path.Base(name) {
+		case "README.md":
+			whole.readmes = append(whole.readmes, dir)
+		case "go.mod":
+			modules += paths(" " + dir + "/...")
+		default:
+			whole.texts = append(whole.texts, newTextFile(name, sources[name]))
+		}
+
+		if path.Ext(name) == ".go" && !strings.Contains("/"+name, "/testdata/") {
+			file, err := parseFile(name, sources[name])
+			if err != nil {
+				t.Fatal(err)
+			}
+			byFolder[dir] = append(byFolder[dir], file)
+		}
+	}
+
+	for _, dir := range slices.Sorted(maps.Keys(byFolder)) {
+		if pkg := (goPackage{dir, byFolder[dir]}); modules.has(pkg.path) {
+			whole.otherModules = append(whole.otherModules, pkg)
+		} else {
+			whole.packages = append(whole.packages, pkg)
+		}
+	}
 
 	return whole
 }
 
-func parseFile(path, source string) (goFile, error) {
+func parseFile(name, source string) (goFile, error) {
 	fset := token.NewFileSet()
-	parsed, err := parser.ParseFile(fset, path, source, parser.ParseComments|parser.SkipObjectResolution)
+	parsed, err := parser.ParseFile(fset, name, source, parser.ParseComments|parser.SkipObjectResolution)
 	if err != nil {
 		return goFile{}, err
 	}
-	test := strings.HasSuffix(path, "_test.go") || isTestHelper(filepath.ToSlash(filepath.Dir(path)))
-	return goFile{path: path, test: test, fset: fset, ast: parsed}, nil
+	test := strings.HasSuffix(name, "_test.go") || isTestHelper(path.Dir(name))
+	return goFile{path: name, test: test, fset: fset, ast: parsed}, nil
 }
 
 // isTestHelper tells packages named for what they give a test (natstest). The command retest is none.
 func isTestHelper(path string) bool {
 	return strings.HasSuffix(path, "test") && path != "test" && path != "test/retest"
-}
-
-type listedPackage struct {
-	Dir string
-	// IgnoredGoFiles are those of other build tags; the rules hold for them too.
-	GoFiles, CgoFiles, IgnoredGoFiles, TestGoFiles, XTestGoFiles []string
-}
-
-func (p listedPackage) names() []string {
-	return slices.Concat(p.GoFiles, p.CgoFiles, p.IgnoredGoFiles, p.TestGoFiles, p.XTestGoFiles)
-}
-
-// goList asks the go command, not the folder tree, so that what it judges is
-// what is built. -e: a package that does not compile is the compiler's to report.
-func goList(t *testing.T) []listedPackage {
-	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "go", "list", "-e",
-		"-json=Dir,GoFiles,CgoFiles,IgnoredGoFiles,TestGoFiles,XTestGoFiles", "./...")
-	cmd.Stderr = os.Stderr
-	out, err := cmd.Output()
-	if err != nil {
-		t.Fatalf("go list: %v", err)
-	}
-	var listed []listedPackage
-	decoder := json.NewDecoder(strings.NewReader(string(out)))
-	for {
-		var pkg listedPackage
-		if err := decoder.Decode(&pkg); errors.Is(err, io.EOF) {
-			return listed
-		} else if err != nil {
-			t.Fatalf("go list printed what is not JSON: %v", err)
-		}
-		listed = append(listed, pkg)
-	}
 }
 
 var (
@@ -141,40 +187,6 @@ var (
 	hashComment     = regexp.MustCompile(`^#`)
 	generatedMarker = regexp.MustCompile(`(?m)^(//|/\*|#) .*(Code generated .* DO NOT EDIT|@generated)`)
 )
-
-func walkTexts(t *testing.T, root string) []textFile {
-	t.Helper()
-	var texts []textFile
-	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
-		switch {
-		case errors.Is(err, fs.ErrNotExist):
-			return nil // a running test's or build's own file, gone again
-		case err != nil:
-			return err
-		case entry.IsDir() && path != root && skipDir(root, path, entry.Name()):
-			return filepath.SkipDir
-		case entry.IsDir() || !slices.Contains(sourceExt, filepath.Ext(path)):
-			return nil
-		}
-		source, err := os.ReadFile(path)
-		if err != nil {
-			return err
-		}
-		rel, err := filepath.Rel(root, path)
-		texts = append(texts, newTextFile(filepath.ToSlash(rel), string(source)))
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return texts
-}
-
-func skipDir(root, path, name string) bool {
-	atRoot := filepath.Dir(path) == root
-	return strings.HasPrefix(name, ".") || name == "node_modules" || name == "dist" ||
-		atRoot && (name == "data" || name == "bin")
-}
 
 func newTextFile(path, source string) textFile {
 	head := source
@@ -201,20 +213,19 @@ func linesOfCode(file, source string) (count int) {
 	return count
 }
 
-// folder is the row of the table a package belongs to: its first path element, or
-// under internal/ its area and the folder in it. An area's test helper belongs to the area.
-func (p goPackage) folder() string {
-	elements := strings.Split(p.path, "/")
-	switch {
-	case elements[0] != "internal":
-		return elements[0]
-	case len(elements) < 3 || isTestHelper(path.Join(elements[:3]...)):
-		return path.Join(elements[:min(2, len(elements))]...)
+// dir is the path of the file's package.
+func (f goFile) dir() string { return path.Dir(f.path) }
+
+// owner is dir, except that a test helper such as internal/broker/natstest belongs to the package above it.
+func (f goFile) owner() string {
+	if isTestHelper(f.dir()) {
+		return path.Dir(f.dir())
 	}
-	return path.Join(elements[:3]...)
+
+	return f.dir()
 }
 
-func (f goFile) folder() string { return goPackage{path: path.Dir(f.path)}.folder() }
+func (f goFile) isTestFile() bool { return strings.HasSuffix(f.path, "_test.go") }
 
 func (f goFile) generated() bool { return ast.IsGenerated(f.ast) }
 

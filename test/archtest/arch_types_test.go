@@ -15,15 +15,17 @@ var sharedTypeNames = map[string][]string{
 		"AsOf", "BeforeHistoryError", "Bounds", "Claim", "Company", "Duty", "Fleet", "Hit", "Lease", "Limits", "Load", "Mailbox", "MailboxState",
 		"Mailboxes", "Memories", "Node", "Page", "ResizeStep", "Retirement", "Seat", "Tenure", "TranscriptEntry",
 	},
-	"a word that the package's name completes": {"API", "Code", "Config", "Deps", "Document", "Error", "Request", "Runner", "Source", "View", "Writer"},
+	"a word that the package's name completes": {
+		"API", "Code", "Config", "Deps", "Document", "Error", "HeldError", "Request", "Runner", "Service", "Source", "Timings", "View", "Writer",
+	},
 }
 
-// checkTypeNames: who reads a type's name anywhere knows what it is. An interface is
+// checkTypeNames: who reads the name of a landmark's type anywhere knows what it is. An interface is
 // called like what it is to be given.
 func checkTypeNames(whole tree) []string {
 	where := map[string][]string{}
 	for _, pkg := range whole.packages {
-		if slices.Contains(nobodyImports, pkg.folder()) || strings.HasPrefix(pkg.path, "internal/") {
+		if !isLandmark(pkg.path) {
 			continue
 		}
 		for _, file := range pkg.files {
@@ -53,17 +55,17 @@ func checkTypeNames(whole tree) []string {
 	return violations
 }
 
-// TestTypeNames proves that no name stands for different things in two packages, and that
+// TestTypeNames proves that no name stands for different things in two landmarks, and that
 // the rule can fail.
 func TestTypeNames(t *testing.T) {
 	for _, violation := range checkTypeNames(loadTree(t)) {
 		t.Error(violation)
 	}
 	found := checkTypeNames(synthetic(t, map[string]string{
-		"events/a.go": `package events; type Outcome string; type Port struct{}; type Seat struct{}`,
-		"seat/a.go":   `package seat; type Outcome int; type Port interface{}; type Seat int; type outcome int`,
-		"turn/a.go":   `package turn; import "seat"; type Outcome = seat.Outcome`,
-		"sim/a.go":    `package sim; type Port int`,
+		"events/a.go":              `package events; type Outcome string; type Port struct{}; type Seat struct{}`,
+		"internal/fleet/seat/a.go": `package seat; type Outcome int; type Port interface{}; type Seat int; type outcome int`,
+		"internal/turn/a.go":       `package turn; import "seat"; type Outcome = seat.Outcome`,
+		"test/sim/a.go":            `package sim; type Port int`,
 	}))
 	if len(found) != 1 || !strings.Contains(found[0], "Outcome") {
 		t.Errorf("got %q, want one objection, to Outcome", found)

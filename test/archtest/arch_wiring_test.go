@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"go/ast"
 	"go/types"
-	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,11 +12,13 @@ import (
 // capability matches the name of a capability in an identifier or a string, but not "theState".
 var capability = regexp.MustCompile(`Slack|Estate|Sandbox|\b(slack|estate|sandbox)`)
 
+const coreWiring paths = `internal/node/module.go internal/node/worker.go internal/node/parts.go internal/node/duties.go
+	internal/node/api.go internal/node/wire_preflight.go internal/agent/runner/preflight/...`
+
 // checkCoreWiring: what runs seats and duties knows capabilities only as modules.
 func checkCoreWiring(whole tree) []string {
-	core := []string{"internal/node/module.go", "internal/node/worker.go", "internal/node/parts.go", "internal/node/duties.go", "internal/node/api.go", "internal/node/wire_preflight.go"}
 	return eachFile(whole, func(file goFile) (violations []string) {
-		if file.test || !slices.Contains(core, file.path) && file.folder() != "internal/agent/runner/preflight" {
+		if file.test || !coreWiring.has(file.path) {
 			return nil
 		}
 		ast.Inspect(file.ast, func(node ast.Node) bool {
@@ -37,11 +38,15 @@ func checkCoreWiring(whole tree) []string {
 	})
 }
 
+const (
+	slackPackage       = "internal/channel/slack"
+	slackUsers   paths = "internal/node/wire_slack.go cmd/node/cli/slack_cmd.go"
+)
+
 // checkChannels: the rest of the program reaches Slack through internal/channel.
 func checkChannels(whole tree) []string {
-	may := []string{"internal/node/wire_slack.go", "cmd/node/cli/slack_cmd.go"}
 	return eachFile(whole, func(file goFile) []string {
-		if spec, imports := file.imports()[module+"/internal/channel/slack"]; imports && !file.test && !slices.Contains(may, file.path) {
+		if spec, imports := file.imports()[module+"/"+slackPackage]; imports && !file.test && !slackUsers.has(file.path) {
 			return []string{fmt.Sprintf("%s: only its wiring and its command import internal/channel/slack: use internal/channel", file.at(spec))}
 		}
 		return nil
@@ -52,7 +57,7 @@ func checkChannels(whole tree) []string {
 func checkModules(whole tree) []string {
 	listed := eachFile(whole, listedModules)
 	return eachFile(whole, func(file goFile) []string {
-		if file.test || path.Dir(file.path) != "process" {
+		if file.test || file.dir() != nodePackage {
 			return nil
 		}
 		var makers []string
@@ -62,7 +67,7 @@ func checkModules(whole tree) []string {
 			}
 		}
 		want := 0
-		if strings.HasPrefix(file.path, "process/wire_") {
+		if strings.HasPrefix(file.path, nodePackage+"/wire_") {
 			want = 1
 		}
 		switch {
@@ -105,11 +110,12 @@ var coreFields = []string{
 // module that it returns.
 func checkModuleNeeds(whole tree) []string {
 	return eachFile(whole, func(file goFile) (violations []string) {
-		if file.test || path.Dir(file.path) != "process" {
+		if file.test || file.dir() != nodePackage {
 			return nil
 		}
 		object := func(node ast.Node, why string) { violations = append(violations, file.at(node)+": "+why) }
-		wiring, workers := strings.HasPrefix(file.path, "process/wire"), file.uses(module+"/turn", "Worker")
+		wiring := strings.HasPrefix(file.path, nodePackage+"/wire")
+		workers := file.uses(module+"/"+turnPackage, "Worker")
 		ast.Inspect(file.ast, func(node ast.Node) bool {
 			switch node := node.(type) {
 			case *ast.TypeSpec:
@@ -155,7 +161,7 @@ func isFieldOfNode(e ast.Expr) bool { return nodeField.MatchString(types.ExprStr
 // packages below it.
 func checkReadingUp(whole tree) []string {
 	return eachFile(whole, func(file goFile) (violations []string) {
-		if file.test || path.Dir(file.path) != "process" {
+		if file.test || file.dir() != nodePackage {
 			return nil
 		}
 		found := file.uses(module+"/graph", "Intake", "MarkTexts", "JobBackground")
@@ -175,7 +181,7 @@ func checkReadingUp(whole tree) []string {
 			found = append(found, deps...)
 		}
 		for _, use := range found {
-			violations = append(violations, fmt.Sprintf("%s: %s reads through graph: use the package of internal/work that graph uses", file.at(use), types.ExprString(use)))
+			violations = append(violations, fmt.Sprintf("%s: %s reads through graph: use the package of internal/mail or internal/job that graph uses", file.at(use), types.ExprString(use)))
 		}
 		return violations
 	})
@@ -186,11 +192,13 @@ func isNamed(e ast.Expr, name string) bool {
 	return is && ident.Name == name
 }
 
+const claimers paths = "internal/fleet/seat/... internal/fleet/duty/runner.go internal/fleet/borrow/borrow.go test/bench/..."
+
 // checkBorrowing: leases are claimed by the host, by the runner of duties and by borrow.Seat. Another claim of a seat
 // would have to repeat the protocol gate, the time limit and the release.
 func checkBorrowing(whole tree) []string {
 	return eachFile(whole, func(file goFile) (violations []string) {
-		if file.test || slices.Contains([]string{"seat", "bench"}, file.folder()) || file.path == "internal/fleet/duty/runner.go" || file.path == "internal/fleet/borrow/borrow.go" {
+		if file.test || claimers.has(file.path) {
 			return nil
 		}
 		claims := file.uses(module+"/commands", "Claim")

@@ -6,7 +6,6 @@ import (
 	"go/token"
 	"maps"
 	"os"
-	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -134,7 +133,7 @@ func (page conformance) disagreements(existing []string, texts map[string]bool) 
 func testsOf(whole tree) []string {
 	var tests []string
 	eachFile(whole, func(file goFile) []string {
-		if !strings.HasSuffix(file.path, "_test.go") {
+		if !file.isTestFile() {
 			return nil
 		}
 		for _, decl := range file.ast.Decls {
@@ -145,7 +144,7 @@ func testsOf(whole tree) []string {
 			name := function.Name.Name
 			for _, kind := range []string{"Test", "Fuzz", "Benchmark", "Example"} {
 				if strings.HasPrefix(name, kind) && name != "TestMain" {
-					tests = append(tests, path.Dir(file.path)+": "+name)
+					tests = append(tests, file.dir()+": "+name)
 				}
 			}
 		}
@@ -158,12 +157,12 @@ func testsOf(whole tree) []string {
 func testStrings(whole tree) map[string]bool {
 	all := map[string]bool{}
 	eachFile(whole, func(file goFile) []string {
-		if !strings.HasSuffix(file.path, "_test.go") {
+		if !file.isTestFile() {
 			return nil
 		}
 		ast.Inspect(file.ast, func(n ast.Node) bool {
 			if text, is := n.(*ast.BasicLit); is && text.Kind == token.STRING {
-				all[path.Dir(file.path)+": "+text.Value] = true
+				all[file.dir()+": "+text.Value] = true
 			}
 			return true
 		})

@@ -10,8 +10,7 @@ import (
 	"testing"
 )
 
-// The two rules in this file are newer than those of readable_test.go, and hold for lines that changed after this commit.
-const beforeOrderRules = "1d0bff9fc351c78e6584c88a2cea3f91629be544"
+// Like those of readable_test.go, the two rules in this file hold for new lines only.
 
 // checkBrackets finds `a || b && c`, whose reader must remember which operator binds more tightly.
 func checkBrackets(file goFile, isNew func(line int) bool) (violations []string) {
@@ -165,7 +164,7 @@ func checkOrder(file goFile, isNew func(line int) bool) []string {
 	return append(checkBrackets(file, isNew), checkErrorFirst(file, isNew)...)
 }
 
-func TestNewLinesShowTheirOrder(t *testing.T) { checkLinesSince(t, beforeOrderRules, checkOrder) }
+func TestNewLinesShowTheirOrder(t *testing.T) { checkNewLines(t, checkOrder) }
 
 func TestOrderRulesCanFail(t *testing.T) {
 	checkSamples(t, checkOrder, []sample{

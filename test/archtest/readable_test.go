@@ -201,10 +201,10 @@ func statementsOf(node ast.Node) []ast.Stmt {
 // A lineRule objects to what it finds on the new lines of a file.
 type lineRule func(file goFile, isNew func(line int) bool) []string
 
-func checkLinesSince(t *testing.T, commit string, rule lineRule) {
+func checkNewLines(t *testing.T, rule lineRule) {
 	t.Helper()
 
-	added := linesSince(t, commit)
+	added := linesSince(t, lastOldCommit(t))
 	violations := eachFile(loadTree(t), func(file goFile) []string {
 		return rule(file, func(line int) bool { return added.has(file.path, line) })
 	})
@@ -214,7 +214,7 @@ func checkLinesSince(t *testing.T, commit string, rule lineRule) {
 	}
 }
 
-func TestNewLinesAreReadable(t *testing.T) { checkLinesSince(t, lastOldCommit(t), checkReadable) }
+func TestNewLinesAreReadable(t *testing.T) { checkNewLines(t, checkReadable) }
 
 func TestReadableRulesCanFail(t *testing.T) {
 	paragraph := strings.Repeat("g()\n", maxParagraph)

@@ -3,7 +3,6 @@ package archtest_test
 import (
 	"fmt"
 	"go/ast"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,7 +14,7 @@ import (
 // checkStreamLists: a second list of streams misses the next stream that is added.
 func checkStreamLists(whole tree) []string {
 	return eachFile(whole, func(file goFile) (violations []string) {
-		if strings.HasSuffix(file.path, "_test.go") {
+		if file.isTestFile() {
 			return nil
 		}
 		ast.Inspect(file.ast, func(node ast.Node) bool {
@@ -82,9 +81,9 @@ func makesTool(file goFile, fun ast.Expr) bool {
 	case *ast.IndexExpr:
 		return makesTool(file, fun.X)
 	case *ast.Ident:
-		return fun.Name == "New" && path.Dir(file.path) == "tool"
+		return fun.Name == "New" && file.dir() == toolPackage
 	case *ast.SelectorExpr:
-		return fun.Sel.Name == "New" && fmt.Sprint(fun.X) == file.calledAs(module+"/tool")
+		return fun.Sel.Name == "New" && fmt.Sprint(fun.X) == file.calledAs(module+"/"+toolPackage)
 	}
 	return false
 }
