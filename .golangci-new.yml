@@ -25,6 +25,6 @@ linters:
 
 issues:
   # Lines are new if they were added or changed after this commit. archtest reads it from here.
-  new-from-rev: 552f964ad0a76a753e463ead32d7d708f973e889
+  new-from-rev: f9c81f36103886b3ff2184deeb6ca679b7e85274
   max-issues-per-linter: 0
   max-same-issues: 0

@@ -1,6 +1,6 @@
-# House rules that a linter can see. The rules about packages, which need the
-# whole table of design §8, are in test/archtest; depguard here repeats the two
-# that cost most when broken, so that an editor shows them while typing.
+# House rules that a linter can see. The order of the folders and the table of
+# libraries are in test/archtest; depguard here repeats the two rules that cost
+# most when broken, so that an editor shows them while typing.
 version: "2"
 
 run:
@@ -31,15 +31,16 @@ linters:
       rules:
         nats-only-in-broker:
           list-mode: lax
-          files: ["!**/broker/**", "!**/bench/**", "!$test"]
+          # The packages below internal/broker go through it too, except its test helper.
+          files: ["!**/internal/broker/*.go", "!**/internal/broker/natstest/*.go", "!**/test/bench/**", "!$test"]
           deny:
             - pkg: github.com/nats-io
-              desc: "only internal/broker/ speaks NATS; take a small interface of your own and let internal/broker/ satisfy it"
+              desc: "only internal/broker speaks NATS; take a small interface of your own and let internal/broker satisfy it"
             - pkg: github.com/ThreeDotsLabs/watermill
-              desc: "only internal/broker/ knows watermill; its reordering and lost acks must not leak"
+              desc: "only internal/broker knows watermill; its reordering and lost acks must not leak"
         badger-only-in-badgerstore:
           list-mode: lax
-          files: ["!**/badgerstore/**", "!**/bench/**", "!$test"]
+          files: ["!**/badgerstore/**", "!$test"]
           deny:
             - pkg: github.com/dgraph-io
               desc: "only badgerstore/ knows Badger; readers go through the interfaces of projections/"
@@ -107,7 +108,7 @@ linters:
     # Recognises "Code generated … DO NOT EDIT." to the letter.
     generated: strict
     rules:
-      - path: ^(cmd|cmd/node/cli|internal/node/fleettest)/
+      - path: ^(cmd|internal/node/fleettest)/
         linters: [forbidigo]
         text: fmt\.Print
       # test/archtest judges sleeps in tests: it can tell one inside a synctest
