@@ -1,9 +1,8 @@
 package cli
 
 import (
-	"io/fs"
 	"maps"
-	"os"
+	"os/exec"
 	"path/filepath"
 	"reflect"
 	"regexp"
@@ -14,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/eventstest"
 	"github.com/seat-tenure/tenure/graph"
+	"github.com/seat-tenure/tenure/internal/lib/launcher"
 )
 
 // nameList is a cell of one or more code spans.
@@ -46,21 +46,20 @@ var (
 	logNameSpan = regexp.MustCompile("`([a-z]+(?:_[a-z]+)+)`")
 )
 
-// logNames reads the names of all log lines from the code, and which of them are
+// logNames reads the names of all log lines from the packages that the program links, and which of them are
 // said as errors.
 func logNames(t *testing.T) (names, errors map[string]bool) {
 	t.Helper()
 	names, errors = map[string]bool{}, map[string]bool{}
-	var dirs []string
-	for _, pattern := range []string{"internal/*/*.go", "internal/*/*/*.go"} {
-		files, _ := fs.Glob(os.DirFS("../../.."), pattern) // the patterns are valid
-		for _, file := range files {
-			dirs = append(dirs, filepath.Dir(file))
-		}
+
+	list := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", "{{if and .Module .Module.Main}}{{.Dir}}{{end}}", ".")
+	dirs, err := launcher.Output(list)
+	if err != nil {
+		t.Fatal(err)
 	}
-	dirs = slices.Compact(dirs)
-	for _, dir := range append(dirs, "internal/node/otlp", "seat", "child", "servers", "turn", "badgerstore", "broker", "graph", "process", "handoff", "roster", "operate", "commands", "duty", "memory") {
-		files, err := filepath.Glob(filepath.Join("../../..", dir, "*.go"))
+
+	for dir := range strings.SplitSeq(strings.TrimSpace(dirs), "\n") {
+		files, err := filepath.Glob(filepath.Join(dir, "*.go"))
 		if err != nil || len(files) == 0 {
 			t.Fatalf("%s: no code (%v)", dir, err)
 		}
