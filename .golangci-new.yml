@@ -25,6 +25,6 @@ linters:
 
 issues:
   # Lines are new if they were added or changed after this commit. archtest reads it from here.
-  new-from-rev: f9c81f36103886b3ff2184deeb6ca679b7e85274
+  new-from-rev: bac52d8441e4a1a437ce32df68874e3462c144f3
   max-issues-per-linter: 0
   max-same-issues: 0
