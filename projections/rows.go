@@ -8,7 +8,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
-// SchemaVersion numbers the form of keys and rows. Its value is released, so a change of either now raises
+// SchemaVersion numbers the form of keys and rows. A change of either raises
 // formatVersion in package badgerstore. A store of another version is rebuilt, not migrated.
 const SchemaVersion = 10
 

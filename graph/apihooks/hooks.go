@@ -13,7 +13,7 @@ import (
 )
 
 // Hooks are what the modules of a node add to its API. They are set before the API is served, and only read after
-// that. The API must work without any of them, because a program outside this module leaves them all out.
+// that. The API must work without any of them.
 type Hooks struct {
 	// LastOfFleet reads the newest event on a subject of FLEET, or returns events.ErrNotFound.
 	LastOfFleet func(ctx context.Context, subject string) (events.Message, error)

@@ -7,7 +7,7 @@ type Said struct{ Asked, Answered string }
 
 type earlierKey struct{}
 
-// WithEarlier lets a turn.DocumentsFunc, whose arguments are released, read the earlier turns of the conversation. read
+// WithEarlier lets a turn.DocumentsFunc read the earlier turns of the conversation. read
 // is called only on demand, so a seat without documents pays nothing for it.
 func WithEarlier(ctx context.Context, read func() []Said) context.Context {
 	return context.WithValue(ctx, earlierKey{}, read)

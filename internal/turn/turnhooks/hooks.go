@@ -9,7 +9,7 @@ import (
 )
 
 // Hooks are what the modules of a node add to its turns. They are set before the worker starts, and only read after
-// that. A worker must run without any of them, because a program outside this module leaves them all out.
+// that. A worker must run without any of them.
 type Hooks struct {
 	// Health is told how the calls of servers' tools went, and of mail that the event log has lost.
 	Health health.Reporter
