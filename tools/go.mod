@@ -3,10 +3,7 @@ module github.com/seat-tenure/tenure/tools
 
 go 1.26.8
 
-tool (
-	github.com/99designs/gqlgen
-	golang.org/x/exp/cmd/apidiff
-)
+tool github.com/99designs/gqlgen
 
 require (
 	github.com/99designs/gqlgen v0.17.98 // indirect
@@ -17,7 +14,6 @@ require (
 	github.com/sosodev/duration v1.4.0 // indirect
 	github.com/urfave/cli/v3 v3.14.0 // indirect
 	github.com/vektah/gqlparser/v2 v2.5.64 // indirect
-	golang.org/x/exp v0.0.0-20261009195045-ca0d7ba23607 // indirect
 	golang.org/x/mod v0.42.0 // indirect
 	golang.org/x/sync v0.24.0 // indirect
 	golang.org/x/text v0.43.0 // indirect
