@@ -1,11 +1,11 @@
 // Command conversations measures one role that serves many conversations at once, beside a Restate object for each, on one
-// server and on three. `make bench-agents` gets Restate and runs it. Without -restate it measures Tenure alone:
+// server and on three. `make bench ONLY=agents` gets Restate and runs it. Without -restate it measures Tenure alone:
 //
 //	go run ./test/bench/conversations -servers 1 -only 1000-1s -rounds 1 -profile profiles
 //
 // Tenure is measured twice: as it is by default, and with runner.opening set to false. -base adds an earlier build.
 //
-// With -service it measures a service beside the multiplexed program instead, as `make bench-service` does.
+// With -service it measures a service beside the multiplexed program instead, as `make bench ONLY=service` does.
 package main
 
 import (

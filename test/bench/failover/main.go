@@ -1,5 +1,5 @@
 // Command failover measures how long callers wait after a machine is lost, in Tenure and in Restate. Each machine is a
-// network namespace. `make bench-failover` runs it, and `make trial-failover` and `make trial-load` run its tests.
+// network namespace. `make bench ONLY=failover` runs it, and `make interop ONLY=failover` and `make interop ONLY=load` run its tests.
 package main
 
 import (

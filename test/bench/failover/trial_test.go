@@ -180,7 +180,7 @@ func payOnce(w http.ResponseWriter, r *http.Request) {
 // trialNetwork skips the test unless a program is given. A failed test keeps the logs and disks.
 func trialNetwork(t *testing.T) *network {
 	if *program == "" {
-		t.Skip("this takes minutes: run `make trial-failover` or `make trial-load`")
+		t.Skip("this takes minutes: run `make interop ONLY=failover` or `make interop ONLY=load`")
 	}
 	dir := must(os.MkdirTemp("", "tenure-trial-"))(t) //nolint:usetesting // it outlives a failed test
 	t.Cleanup(func() {

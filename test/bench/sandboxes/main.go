@@ -1,5 +1,5 @@
 // Command sandboxes measures how much faster four nodes finish the tasks of one role than one node does, and how long a
-// slot stays free while tasks wait. `make bench-sandboxes` runs it. For a shorter run:
+// slot stays free while tasks wait. `make bench ONLY=sandboxes` runs it. For a shorter run:
 //
 //	go run ./test/bench/sandboxes -tasks 32 -wait 2s
 package main

@@ -1,5 +1,5 @@
 // Command support measures the work of a support desk: a model that streams, calls a tool and has a history. It runs that
-// on Tenure, on Tenure with previews and on Restate, on one server and on three. `make bench-support` gets Restate and runs
+// on Tenure, on Tenure with previews and on Restate, on one server and on three. `make bench ONLY=support` gets Restate and runs
 // it. Without -restate it measures Tenure alone:
 //
 //	go run ./test/bench/support -servers 1 -only 1000-3s -rounds 1 -profile profiles

@@ -1,5 +1,5 @@
 // Command temporal compares user code in a process of its own on Tenure, Temporal and Restate, in one run. It is a
-// module of its own, so that Temporal's SDK is in no other build. `make bench-agents` gets the servers and runs it.
+// module of its own, so that Temporal's SDK is in no other build. `make bench ONLY=agents` gets the servers and runs it.
 package main
 
 import (

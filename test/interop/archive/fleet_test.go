@@ -34,7 +34,7 @@ type site struct{ trialsite.Site }
 func newSite(t *testing.T) site {
 	t.Helper()
 	if *program == "" {
-		t.Skip("this takes minutes: run `make trial-archive` or `make interop ONLY=archive`")
+		t.Skip("this takes minutes: run `make interop ONLY=archive-folder` or `make interop ONLY=archive`")
 	}
 	return site{trialsite.New(t, *program, limit, "TENURE_TOKEN_FILE=admin.token")}
 }

@@ -25,7 +25,7 @@ import (
 )
 
 const (
-	// Addresses that the tests give their own network, which tools/containers/isolate has made.
+	// Addresses that the tests give their own network, which test/interop/containers/isolate has made.
 	machine  = "10.99.0.1"
 	stranger = "203.0.113.1"
 	customer = "203.0.113.2"
@@ -37,7 +37,7 @@ const (
 	pause = 500 * time.Millisecond
 )
 
-// workDir skips the test unless tools/containers/run started it. It returns a new folder on the disk of the images.
+// workDir skips the test unless test/interop/containers/run started it. It returns a new folder on the disk of the images.
 func workDir(t *testing.T) string {
 	t.Helper()
 	root := os.Getenv("TENURE_CONTAINERS")

@@ -20,7 +20,7 @@ import (
 
 const (
 	chart   = "../../../examples/helm"
-	ingress = "10.244.0.1" // where tools/containers/cluster starts the ingress controller
+	ingress = "10.244.0.1" // where test/interop/containers/cluster starts the ingress controller
 	token   = "a-token-for-the-admin"
 )
 
@@ -300,7 +300,7 @@ func TestChartInACluster(t *testing.T) {
 // startCluster starts Kubernetes. It keeps port 443 until all tests have ended, so this file's name sorts last.
 func startCluster(t *testing.T, dir string) {
 	t.Helper()
-	cmd := exec.Command("../../../tools/containers/cluster", dir+"/cluster")
+	cmd := exec.Command("./cluster", dir+"/cluster")
 	cmd.WaitDelay = time.Second
 	if _, err := launcher.Run(t, cmd, 100).AwaitLine(0, 2*limit, func(line string) bool { return line == "cluster: ready" }); err != nil {
 		t.Fatal(err)

@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-var release = flag.String("release", "", "absolute path of the program of release 0.5.0")
+var release = flag.String("release", "", "absolute path of the program of the previous release")
 
-// Release 0.5.0 changes the files of a store, and knows nothing of the seal that a later build has left there.
+// The previous release and this build each open a store that the other has changed and sealed.
 func TestGoingBackRaisesNoAlarm(t *testing.T) {
 	needProgram(t)
 	if *release == "" {
@@ -36,8 +36,8 @@ func goBackAndForward(t *testing.T, servers int) {
 		a.Check(os.Symlink(next, installed))
 		for _, s := range a.servers {
 			a.stop(s)
-			if _, err := os.Stat(a.store(s, "jetstream/.snap-staging/SEALED")); (err == nil) != (next == *release) {
-				t.Errorf("only this build may leave a seal, and it must; before %s starts, the seal of %s gives: %v", next, s.ID, err)
+			if _, err := os.Stat(a.store(s, "jetstream/.snap-staging/SEALED")); err != nil {
+				t.Errorf("a server that stops must leave a seal; before %s starts, the seal of %s gives: %v", next, s.ID, err)
 			}
 
 			a.start(s)

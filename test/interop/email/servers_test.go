@@ -70,7 +70,7 @@ func (s *site) await(what string, ok func() bool) {
 func newSite(tb testing.TB) *site {
 	mailpit := os.Getenv("TENURE_MAILPIT")
 	if mailpit == "" {
-		tb.Skip("make mail runs this")
+		tb.Skip("make ci-full ONLY=mail runs this")
 	}
 	ports := natstest.FreePorts(tb, 3)
 	s := &site{tb: tb, dir: tb.TempDir(), imap: ports[0], smtp: ports[1], api: ports[2], fetched: map[string]reply{}}

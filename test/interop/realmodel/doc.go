@@ -1,3 +1,3 @@
 // Package realmodel tries Tenure with a real language model and a real embedding model. It has only tests, which
-// `make real-model` runs. Without that, the conversations are played with a scripted model. They are model-written.
+// `make interop ONLY=realmodel` runs. Without that, the conversations are played with a scripted model. They are model-written.
 package realmodel

@@ -36,7 +36,7 @@ func TestMain(m *testing.M) { fleettest.Main(m) }
 func needModels(t *testing.T) {
 	t.Helper()
 	if *cache == "" {
-		t.Skip("run make real-model")
+		t.Skip("run make interop ONLY=realmodel")
 	}
 	t.Cleanup(http.DefaultClient.CloseIdleConnections)
 }

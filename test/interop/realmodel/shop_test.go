@@ -89,6 +89,6 @@ func TestPromptIsTheExamples(t *testing.T) {
 	_, ours := parseSupport(t, read(t, "testdata/company.yaml"))
 	_, example := parseSupport(t, read(t, "../../../examples/shop/company.yaml"))
 	if ours.Runner.Model.Prompt != example.Runner.Model.Prompt {
-		t.Error("copy the prompt of examples/shop to testdata/company.yaml, and run make real-model")
+		t.Error("copy the prompt of examples/shop to testdata/company.yaml, and run make interop ONLY=realmodel")
 	}
 }

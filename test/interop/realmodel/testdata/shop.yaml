@@ -1,7 +1,7 @@
 # Model-written. Every third case is held out: change no instruction or tool description because of it.
 # Play it with: tenure rehearse support --cases shop.yaml
 #
-# `make real-model` also reads each case's notes:
+# `make interop ONLY=realmodel` also reads each case's notes:
 #   good         the last reply of a model that does everything right
 #   refunded     the order was refunded before the conversation
 approval: approve
