@@ -131,7 +131,7 @@ func TestMediaTypesAndRequestErrors(t *testing.T) {
 func TestInteropGraphQL(t *testing.T) {
 	packages := os.Getenv("TENURE_AGENTS")
 	if packages == "" {
-		t.Skip("needs npm packages: run make agents")
+		t.Skip("needs npm packages: run make interop ONLY=howto")
 	}
 	w := &living{world: history(t)}
 	w.position.Store(3)

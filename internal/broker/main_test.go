@@ -17,7 +17,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m, natstest.Leaks()...)
 }
 
-// rounds returns how often a race is run: full times under `make cases`, and otherwise short times.
+// rounds returns how often a race is run: full times under `make ci-full ONLY=cases`, and otherwise short times.
 func rounds(short, full int) int {
 	if os.Getenv("TENURE_CASES") == "full" {
 		return full

@@ -90,7 +90,7 @@ func TestErasureSurvivesAKillAtEachStep(t *testing.T) {
 	var steps int64
 	synctest.Test(t, func(t *testing.T) { steps = killErasure(t, "", 0) })
 	stride := int64(23)
-	if fleettest.Full { // as in `make erasure`
+	if fleettest.Full { // as in `make ci-full ONLY=erasure`
 		stride = 1
 	}
 	for step := int64(1); step <= steps; step += stride {

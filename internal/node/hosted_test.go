@@ -23,12 +23,12 @@ import (
 	"github.com/seat-tenure/tenure/internal/turn"
 )
 
-// onlyInFull leaves a test to `make cases` that the stage of `make ci` has no time
+// onlyInFull leaves a test to `make ci-full ONLY=cases` that the stage of `make ci` has no time
 // for; a shorter form of its case is elsewhere.
 func onlyInFull(t *testing.T) {
 	t.Helper()
 	if !fleettest.Full {
-		t.Skip("run make cases")
+		t.Skip("run make ci-full ONLY=cases")
 	}
 }
 

@@ -21,7 +21,7 @@ import (
 	"github.com/seat-tenure/tenure/test/bench/measure"
 )
 
-// scaleSize is "nodes x seats", as `make scale` gives it; scaleOut the file that
+// scaleSize is "nodes x seats", as `make bench ONLY=scale` gives it; scaleOut the file that
 // the figures are added to.
 var scaleSize, scaleOut = os.Getenv("TENURE_SCALE"), os.Getenv("TENURE_SCALE_OUT")
 
@@ -31,12 +31,12 @@ const scaleLimit = 30 * time.Minute
 // TestScale brings up a whole fleet in this process, nodes as they are wired in the
 // product against three brokers with fsync, and measures how long it takes until
 // every seat runs, what a restart of one broker costs, and how soon the seats of a
-// node that is cut off run elsewhere. It is `make scale`, and skipped otherwise. With -short it
+// node that is cut off run elsewhere. It is `make bench ONLY=scale`, and skipped otherwise. With -short it
 // measures the start only.
 func TestScale(t *testing.T) {
 	var nodes, seats int
 	if n, _ := fmt.Sscanf(scaleSize, "%dx%d", &nodes, &seats); n != 2 {
-		t.Skip("a whole fleet: run make scale")
+		t.Skip("a whole fleet: run make bench ONLY=scale")
 	}
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(3 * runtime.NumCPU())) // else a hundred nodes' goroutines wait in one line
 	f := newScaleFleet(t, nodes, seats)

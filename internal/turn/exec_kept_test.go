@@ -276,7 +276,7 @@ func TestReusedKeeper(t *testing.T) {
 }
 
 // TestProgramsLevelOff: memory and descriptors of the node and its keeper stop growing over 100,000 turns
-// (`make cases`; else 2,000, or 500 with -short). The program exits after every tenth.
+// (`make ci-full ONLY=cases`; else 2,000, or 500 with -short). The program exits after every tenth.
 func TestProgramsLevelOff(t *testing.T) {
 	turns := 2_000
 	if testing.Short() {

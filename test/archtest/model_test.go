@@ -15,7 +15,7 @@ const modelPage = "docs/model/README.md"
 var declaredVariant = regexp.MustCompile(`/\* variant: ([A-Z_]+): (assertion|cycle): .+ \*/`)
 
 // Every unsafe variant changes something in its model, and the page counts them
-// all. Needs no spin: `make model` runs them.
+// all. Needs no spin: `make interop ONLY=model` runs them.
 func TestModelVariants(t *testing.T) {
 	page, err := os.ReadFile(modelPage)
 	if err != nil {

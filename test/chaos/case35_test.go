@@ -19,7 +19,7 @@ import (
 // others' own clocks, though the leader's wall clock is an hour off (case 35, L6).
 func TestCase35ClocksOfBrokerAndNode(t *testing.T) {
 	if os.Getenv("TENURE_CASES") != "full" {
-		t.Skip("this takes two minutes, and compiles everything for a wall clock of its own: run `make cases`")
+		t.Skip("this takes two minutes, and compiles everything for a wall clock of its own: run `make ci-full ONLY=cases`")
 	}
 	w, err := newWorld(t, t.TempDir(), false, true)
 	if err != nil {

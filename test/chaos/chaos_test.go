@@ -18,7 +18,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/poll"
 )
 
-// What `make robust` sets.
+// What `make ci-full ONLY=chaos` sets.
 const (
 	envSeconds = "ROBUST_SECONDS" // for how long faults are done; unset: nothing runs
 	envSeed    = "ROBUST_SEED"    // of the script; unset: from the time
@@ -30,11 +30,11 @@ const (
 )
 
 // TestRobust is a run: a fleet, a script of faults, and the judges (conventions,
-// "Tests and CI"). It takes minutes, so only `make robust` asks for it.
+// "Tests and CI"). It takes minutes, so only `make ci-full ONLY=chaos` asks for it.
 func TestRobust(t *testing.T) {
 	seconds, err := strconv.Atoi(os.Getenv(envSeconds))
 	if err != nil {
-		t.Skip("this takes minutes: run `make robust`")
+		t.Skip("this takes minutes: run `make ci-full ONLY=chaos`")
 	}
 	inside := os.Getenv(envInside)
 	if inside == "" {

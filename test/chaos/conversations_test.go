@@ -36,7 +36,7 @@ const stepLimit = 3 * time.Minute
 
 // TestConversations: an outside witness sees each conversation of a seat in order, every call once and none twice,
 // while the seat's holder is killed, the seat moves, and its concurrency changes. At the full size, which is that of
-// `make cases`, the nodes host the replicas too, so each kill takes a server with it.
+// `make ci-full ONLY=cases`, the nodes host the replicas too, so each kill takes a server with it.
 func TestConversations(t *testing.T) {
 	d := startDesk(t)
 	for _, seat := range []string{"pooled", "multiplexed"} {

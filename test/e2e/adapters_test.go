@@ -78,7 +78,7 @@ func proxyTo(t *testing.T, node *atomic.Pointer[running], token string) string {
 	return s.URL
 }
 
-// outsideClient runs programs from the folder that tools/adapters/run has filled, in a home of their own.
+// outsideClient runs programs from the folder that test/interop/adapters/run has filled, in a home of their own.
 type outsideClient struct {
 	t         *testing.T
 	dir, home string

@@ -90,7 +90,7 @@ until [ -e "$0/go" ]; do sleep 0.05; done; echo '{"type":"done"}'`, dir})
 	}
 }
 
-// TestMultiplexPageIsTrue follows the page without `make agents`, which TestDocsAreTrue needs for it.
+// TestMultiplexPageIsTrue follows the page without `make interop ONLY=howto`, which TestDocsAreTrue needs for it.
 func TestMultiplexPageIsTrue(t *testing.T) {
 	if exec.CommandContext(t.Context(), "python3", "-c", "from asyncio import to_thread").Run() != nil {
 		t.Skip("needs Python 3.9")

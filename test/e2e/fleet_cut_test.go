@@ -46,7 +46,7 @@ func TestCase7StoppedAndResumed(t *testing.T) {
 // make its watchdog end it (case 7, X1, X2).
 func TestCase7ShortOfProcessors(t *testing.T) {
 	if testing.Short() {
-		t.Skip("takes the processors from every other test for two TTLs; make e2e runs it")
+		t.Skip("takes the processors from every other test for two TTLs; make ci-full ONLY=e2e runs it")
 	}
 	p := startFleetNode(t, "a", externalBroker(t), fleettest.Gated(t, "gate", fleettest.AgentDir(t)), shortLease...)
 	p.awaitHeld(0, 2, 30*time.Second)

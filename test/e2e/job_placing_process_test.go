@@ -95,7 +95,7 @@ func (r *taskReplies) sorted() []string {
 // the holder and another host are killed, and a fifth node joins.
 func TestSandboxesSpreadAndSurviveKills(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it waits until the sandboxes of killed nodes count as lost; make e2e runs it")
+		t.Skip("it waits until the sandboxes of killed nodes count as lost; make ci-full ONLY=e2e runs it")
 	}
 	t.Parallel()
 

@@ -94,7 +94,7 @@ func TestKeptProgramOfAZombie(t *testing.T) {
 	node.must(nil, "audit")
 }
 
-// TestKeptProgramsLoseNoMail kills a node 20 times under 2,000 messages (`make cases`; else once or twice), each time
+// TestKeptProgramsLoseNoMail kills a node 20 times under 2,000 messages (`make ci-full ONLY=cases`; else once or twice), each time
 // during a turn. Every message gets its own answer.
 func TestKeptProgramsLoseNoMail(t *testing.T) {
 	t.Parallel()

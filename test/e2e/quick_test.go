@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// quick are the tests that -short runs, and so `make test`. `make e2e` runs every test of the package, so a new test
+// quick are the tests that -short runs, and so `make test`. `make ci-full ONLY=e2e` runs every test of the package, so a new test
 // needs no entry.
 var quick = []func(*testing.T){
 	TestDocsAreTrue,

@@ -11,12 +11,12 @@ import (
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
 )
 
-// needsAgents returns the folder in which `make agents` has installed what real agents need. Without it the test
+// needsAgents returns the folder in which `make interop ONLY=howto` has installed what real agents need. Without it the test
 // is skipped.
 func needsAgents(t *testing.T) (dir string) {
 	t.Helper()
 	if dir = os.Getenv("TENURE_AGENTS"); dir == "" {
-		t.Skip("needs Claude Code, Codex, Python and Node.js; `make agents` installs them and runs this")
+		t.Skip("needs Claude Code, Codex, Python and Node.js; `make interop ONLY=howto` installs them and runs this")
 	}
 	return dir
 }

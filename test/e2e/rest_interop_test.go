@@ -93,7 +93,7 @@ func (c *restCaller) call(tool, args, want string) {
 }
 
 func TestInteropFastAPI(t *testing.T) {
-	url := servePython(t, "../../tools/openapi/app.py")
+	url := servePython(t, "../interop/openapi/app.py")
 	response, err := http.Get(url + "/openapi.json")
 	if err != nil {
 		t.Fatal(err)

@@ -44,7 +44,7 @@ func TestOneTraceAcrossNodes(t *testing.T) {
 // TestInteropCollector: the OpenTelemetry Collector's receiver sees the same trace.
 func TestInteropCollector(t *testing.T) {
 	if os.Getenv("TENURE_AGENTS") == "" {
-		t.Skip("builds the Collector's receiver; `make agents` runs it")
+		t.Skip("builds the Collector's receiver; `make interop ONLY=howto` runs it")
 	}
 	program := filepath.Join(t.TempDir(), "collector")
 	if out, err := exec.Command("go", "build", "-C", "../../tools/collector", "-o", program).CombinedOutput(); err != nil {

@@ -22,7 +22,7 @@ func fromNPM(t *testing.T, into any, module string, args ...string) {
 	t.Helper()
 	node := exec.CommandContext(t.Context(), "node", append([]string{"--input-type=module", "-e", module}, args...)...)
 	if node.Dir, node.Stderr = os.Getenv("TENURE_AGENTS"), os.Stderr; node.Dir == "" {
-		t.Skip("run make agents")
+		t.Skip("run make interop ONLY=howto")
 	}
 	out, _ := node.StdoutPipe()
 	if err := node.Start(); err != nil {

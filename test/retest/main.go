@@ -1,4 +1,4 @@
-// Retest runs go test for the Makefile. In CI, it runs each failed test once more, alone.
+// Retest runs go test for the build's scripts. In CI, it runs each failed test once more, alone.
 //
 //	go run ./test/retest -short ./...
 //

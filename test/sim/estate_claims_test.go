@@ -30,7 +30,7 @@ func TestSeedsClaimEachTaskOnce(t *testing.T) {
 
 func TestEstateThousandClaims(t *testing.T) {
 	if os.Getenv("TENURE_CASES") != "full" {
-		t.Skip("make cases runs it")
+		t.Skip("make ci-full ONLY=cases runs it")
 	}
 	claimUnderFaults(t, *seed, 64, 500)
 }

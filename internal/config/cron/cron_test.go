@@ -131,7 +131,7 @@ func FuzzParse(f *testing.F) {
 func TestInteropCronParser(t *testing.T) {
 	dir := os.Getenv("TENURE_AGENTS")
 	if dir == "" {
-		t.Skip("run make agents")
+		t.Skip("run make interop ONLY=howto")
 	}
 	draw := rand.New(rand.NewPCG(3, 4))
 	pick := func(from string) string { all := strings.Fields(from); return all[draw.IntN(len(all))] }

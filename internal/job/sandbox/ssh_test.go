@@ -55,7 +55,7 @@ StrictHostKeyChecking accept-new
 
 func TestInteropSSHProvider(t *testing.T) {
 	if os.Getenv("TENURE_AGENTS") == "" {
-		t.Skip("needs openssh-server and python3; run make agents")
+		t.Skip("needs openssh-server and python3; run make interop ONLY=howto")
 	}
 	config := startSSHD(t)
 	testProvider(t, program, func(script string) sandbox.Ref {

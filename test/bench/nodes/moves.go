@@ -16,7 +16,7 @@ import (
 // 100, in ms.
 const moveGoal = 100
 
-// Moves measures planned moves: it runs BenchmarkDrain of process, which empties
+// Moves measures planned moves: it runs BenchmarkDrain of package node, which empties
 // a node of ten seats under mail that many times and lets it take its share
 // again, and reads what the log says of each seat's dark time.
 func Moves(ctx context.Context, times int) ([]measure.Figure, error) {

@@ -54,7 +54,7 @@ func TestInABucket(t *testing.T) {
 	}
 }
 
-// TestBucketContract gives the contract test of package objects a real server.
+// TestBucketContract gives the contract test of package objectstore a real server.
 func TestBucketContract(t *testing.T) {
 	s := newSite(t)
 	stores, _ := buckets(s, startSeaweedFS(s))

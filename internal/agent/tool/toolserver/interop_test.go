@@ -20,7 +20,7 @@ import (
 func everything(t *testing.T) string {
 	dir := os.Getenv("TENURE_AGENTS")
 	if dir == "" {
-		t.Skip("needs the npm packages of `make agents`")
+		t.Skip("needs the npm packages of `make interop ONLY=howto`")
 	}
 	return filepath.Join(dir, "node_modules/@modelcontextprotocol/server-everything/dist/index.js")
 }

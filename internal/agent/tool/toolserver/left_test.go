@@ -17,7 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 )
 
-// TestNothingIsLeft: ten agents call the servers of their seats a thousand times each (`make cases`; else thirty).
+// TestNothingIsLeft: ten agents call the servers of their seats a thousand times each (`make ci-full ONLY=cases`; else thirty).
 // Some servers end meanwhile and are started again, and each has started something that resists. When the seats
 // have moved, no process is left.
 func TestNothingIsLeft(t *testing.T) {

@@ -26,7 +26,7 @@ var (
 // BenchmarkAudit runs `tenure audit --archive`. Full segments take the most memory, and small ones the most time.
 func BenchmarkAudit(b *testing.B) {
 	if *program == "" {
-		b.Skip("this needs the program: run `make bench-audit`")
+		b.Skip("this needs the program: run `make bench ONLY=audit`")
 	}
 	a := shop.New(b)
 	for order := range *callCount {

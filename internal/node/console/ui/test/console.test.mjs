@@ -1,4 +1,4 @@
-// Drives the console with a browser against three real nodes. `make web-test` runs it.
+// Drives the console with a browser against three real nodes. `make ci-full ONLY=web` runs it.
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'

@@ -1,5 +1,5 @@
 // usage: node shop-owner.mjs LINK TEXT...
-// The shop's owner opens the link of her e-mail on a phone, reads each TEXT, and approves. `make shop` runs this.
+// The shop's owner opens the link of her e-mail on a phone, reads each TEXT, and approves. `make ci-full ONLY=shop` runs this.
 import assert from 'node:assert/strict'
 import { accessible, browse, patience } from './fleet.mjs'
 
