@@ -12,14 +12,15 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
-// The feature levels. A release adds at most one.
+// The feature levels. A release adds at most one, and only if it has a new feature: raising the level ends a fleet's way
+// back. So the first change that needs a new format opens the next level.
 const (
 	Base  = 1 // builds up to b510d6b4, which report no level
 	Two   = 2 // 630c4d3c
 	Three = 3 // bbfdbda0
 	Four  = 4 // 552f964a
 	Five  = 5 // 1d0bff9f
-	Six   = 6
+	Six   = 6 // 6bd25686
 
 	Max = Six // the highest that this build supports
 )

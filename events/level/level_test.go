@@ -1,6 +1,7 @@
 package level_test
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -8,10 +9,31 @@ import (
 	"github.com/seat-tenure/tenure/events/level"
 )
 
+// released has a digest of the features of each level that a release has.
+var released = map[int]string{
+	level.Base:  "8bfb62d7fcbbcc0a",
+	level.Two:   "d76debac39189df5",
+	level.Three: "4fccd5cce2a4b47c",
+	level.Four:  "b453dd1757d00f29",
+	level.Five:  "06b59da0e45e42e5",
+	level.Six:   "ffcca8f638c39c58",
+}
+
+// whereToDeclare tells a contributor where a new feature belongs.
+func whereToDeclare() string {
+	if _, frozen := released[level.Max]; !frozen {
+		return fmt.Sprintf("Declare new features in events/level/features/%d.", level.Max)
+	}
+
+	return fmt.Sprintf("Level %d is released, and the first change that needs a new format opens level %d: add its constant to "+
+		"events/level/level.go, make that Max, check each use of level.Max, and declare the feature in events/level/features/%[2]d.",
+		level.Max, level.Max+1)
+}
+
 func TestEveryEventDeclaresItsLevel(t *testing.T) {
 	for _, name := range events.Names() {
 		if _, ok := level.Declared(level.Event, name); !ok {
-			t.Errorf("add `event %s` to a file in events/level/features/%d", name, level.Max)
+			t.Errorf("no level has the line `event %s`. %s", name, whereToDeclare())
 		}
 	}
 	for l := level.Base; l <= level.Max; l++ {
@@ -25,21 +47,18 @@ func TestEveryEventDeclaresItsLevel(t *testing.T) {
 
 // A feature that is added to a released level would reach nodes that cannot read it.
 func TestReleasedLevelIsFrozen(t *testing.T) {
-	digests := map[int]string{
-		level.Base:  "8bfb62d7fcbbcc0a",
-		level.Two:   "d76debac39189df5",
-		level.Three: "4fccd5cce2a4b47c",
-		level.Four:  "b453dd1757d00f29",
-		level.Five:  "06b59da0e45e42e5",
-	}
+	for l := level.Base; l <= level.Max; l++ {
+		want, frozen := released[l]
+		if !frozen && l == level.Max {
+			continue // it is still open
+		}
 
-	for released := level.Base; released < level.Max; released++ {
 		var all []string
 		for _, kind := range []level.FeatureKind{level.Event, level.Mail, level.Tool, level.Key} {
-			all = append(all, level.Names(kind, released)...)
+			all = append(all, level.Names(kind, l)...)
 		}
-		if got := events.DigestAll(all...)[:16]; got != digests[released] {
-			t.Errorf("the features of level %d changed (digest %s): declare new ones at level %d", released, got, level.Max)
+		if got := events.DigestAll(all...)[:16]; got != want {
+			t.Errorf("the features of level %d must not change (digest %s). %s", l, got, whereToDeclare())
 		}
 	}
 }
