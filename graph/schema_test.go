@@ -94,7 +94,7 @@ func broken(old, now *ast.Schema) []string {
 // TestSchemaOnlyGrows holds the schema against those that were released: what
 // clients use of them stays. After a release, add a copy of schema.graphql.
 func TestSchemaOnlyGrows(t *testing.T) {
-	for _, release := range []string{"released", "b510d6b4", "630c4d3c", "bbfdbda0", "552f964a", "1d0bff9f"} {
+	for _, release := range []string{"released", "b510d6b4", "630c4d3c", "bbfdbda0", "552f964a", "1d0bff9f", "6bd25686"} {
 		for _, lost := range broken(load(t, "../testdata/schema/"+release+".graphql"), load(t, "../schema.graphql")) {
 			t.Errorf("%s: %s", release, lost)
 		}
