@@ -54,7 +54,7 @@ func (n *node) backUpAndRestore(restoreFlags ...string) {
 }
 
 func TestBackupOfLaterReleases(t *testing.T) {
-	eachUpgrade(t, []build{third, fourth, fifth, sixth}, func(t *testing.T, release build) {
+	eachUpgrade(t, []build{third, fourth, fifth, sixth, seventh}, func(t *testing.T, release build) {
 		n := newSite(t, companies[release]).node("n").start(release).ready()
 		n.storeOffice("saved")
 		n.storeMail()
@@ -66,8 +66,12 @@ func TestBackupOfLaterReleases(t *testing.T) {
 		n.await("memory recall keeper ferry", "leaves at noon")
 
 		n.do("backup create --file upgraded")
-		if _, err := n.try(t.Context(), release, "backup verify --file upgraded"); err == nil || !strings.Contains(err.Error(), "newer build") {
+		_, err := n.try(t.Context(), release, "backup verify --file upgraded")
+		switch {
+		case release.belowCurrent() && (err == nil || !strings.Contains(err.Error(), "newer build")):
 			t.Errorf("the release must refuse a backup of a higher level: %v", err)
+		case !release.belowCurrent() && err != nil:
+			t.Errorf("the release must read a backup of its own level: %v", err)
 		}
 	})
 }

@@ -271,12 +271,18 @@ sender unblock chat:spam`
 // sixthCalls has the command that the sixth release added.
 const sixthCalls = `fleet seen none`
 
+// seventhCalls has the commands that the seventh release added.
+const seventhCalls = `node remove none --dry-run -> UNKNOWN_NODE
+server lead none --dry-run -> UNKNOWN_SERVER
+server resize 3 --dry-run -> TOO_FEW_SERVERS`
+
 var releasedCalls = map[build]string{
-	second: secondCalls,
-	third:  secondCalls + "\n" + thirdCalls,
-	fourth: secondCalls + "\n" + thirdCalls + "\n" + fourthCalls,
-	fifth:  secondCalls + "\n" + thirdCalls + "\n" + fourthCalls + "\n" + fifthCalls,
-	sixth:  secondCalls + "\n" + thirdCalls + "\n" + fourthCalls + "\n" + fifthCalls + "\n" + sixthCalls,
+	second:  secondCalls,
+	third:   secondCalls + "\n" + thirdCalls,
+	fourth:  secondCalls + "\n" + thirdCalls + "\n" + fourthCalls,
+	fifth:   secondCalls + "\n" + thirdCalls + "\n" + fourthCalls + "\n" + fifthCalls,
+	sixth:   secondCalls + "\n" + thirdCalls + "\n" + fourthCalls + "\n" + fifthCalls + "\n" + sixthCalls,
+	seventh: secondCalls + "\n" + thirdCalls + "\n" + fourthCalls + "\n" + fifthCalls + "\n" + sixthCalls + "\n" + seventhCalls,
 }
 
 // uncalled are the released commands that send no GraphQL.

@@ -139,7 +139,7 @@ func (c *customers) wantWorkedOnce(names ...string) {
 
 // The release and this build take turns on one data directory, and then the level rises.
 func TestCustomersOfLaterReleases(t *testing.T) {
-	eachUpgrade(t, []build{fourth, fifth, sixth}, takeTurnsWithCustomers)
+	eachUpgrade(t, []build{fourth, fifth, sixth, seventh}, takeTurnsWithCustomers)
 }
 
 func takeTurnsWithCustomers(t *testing.T, release build) {
@@ -166,7 +166,7 @@ func takeTurnsWithCustomers(t *testing.T, release build) {
 }
 
 func TestCustomersInABackupOfLaterReleases(t *testing.T) {
-	eachUpgrade(t, []build{fourth, fifth, sixth}, restoreCustomers)
+	eachUpgrade(t, []build{fourth, fifth, sixth, seventh}, restoreCustomers)
 }
 
 func restoreCustomers(t *testing.T, release build) {

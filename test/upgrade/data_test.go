@@ -30,7 +30,9 @@ const (
 // companies has a company for each release that uses what the release brought. What the fourth brought needs mail
 // servers, and is in customers_test.go. What the fifth brought is in support_test.go, and what the sixth
 // brought in workshop_test.go.
-var companies = map[build]string{second: secondCompany, third: thirdCompany, fourth: thirdCompany, fifth: thirdCompany, sixth: thirdCompany}
+var companies = map[build]string{
+	second: secondCompany, third: thirdCompany, fourth: thirdCompany, fifth: thirdCompany, sixth: thirdCompany, seventh: thirdCompany,
+}
 
 // storeMail leaves the seat idle paused, with completed, parked and waiting mail.
 func (n *node) storeMail() {

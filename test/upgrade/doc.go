@@ -1,7 +1,7 @@
-// Package upgrade tests this build against the released ones: their Go API, commands and data directories,
-// and fleets that mix them. It builds the releases from the git history, so `make compat` runs it, and
-// `make test` only tests its comparisons.
+// Package upgrade tests this build against the released ones: their commands, data directories and backups,
+// and fleets that mix them. Most tests need builds of the releases from the git history, so `make ci-full ONLY=upgrade`
+// runs them. `make test` only opens the data and the backup in testdata/releases, and tests the comparisons.
 //
-// With -short, only the newest release runs in one fleet with this build, and a test that starts nodes of one release
-// after another takes only the newest. The Go API, the schema, the flags and the keys are still checked for every release.
+// With -short, as in `make ci ONLY=upgrade`, only the newest release runs in one fleet with this build, and a test that starts
+// nodes of one release after another takes only the newest. The schema, the flags and the keys are still checked for every release.
 package upgrade

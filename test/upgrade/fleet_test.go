@@ -3,6 +3,7 @@ package upgrade_test
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -109,6 +110,8 @@ func (c *cluster) sendMail() (finish func()) {
 
 // roll takes one node after another to a build. While the builds differ, it calls mixed with a node of this one.
 func (c *cluster) roll(to build, mixed func(*node)) {
+	levelsDiffer := to.belowCurrent() || c.nodes[0].build.belowCurrent()
+
 	for i, n := range c.nodes {
 		n.stop(syscall.SIGTERM).start(to).ready().awaitWork()
 		if i == len(c.nodes)-1 {
@@ -117,8 +120,10 @@ func (c *cluster) roll(to build, mixed func(*node)) {
 		if to != current {
 			n = c.nodes[i+1]
 		}
-		n.refuses("fleet upgrade", "OLDER_NODE")
-		n.do("fleet", "still to upgrade")
+		if levelsDiffer {
+			n.refuses("fleet upgrade", "OLDER_NODE")
+			n.do("fleet", "still to upgrade")
+		}
 		mixed(n)
 	}
 }
@@ -170,7 +175,15 @@ func TestRollingUpgradeUnderMail(t *testing.T) {
 }
 
 // An old node keeps no seat, whether it sleeps through the upgrade, starts during it, or starts after it.
-func TestOldNodesKeepNoSeat(t *testing.T) { eachUpgrade(t, promised, oldNodesKeepNoSeat) }
+// A node of the current level is not old, so -short takes the newest release below that level.
+func TestOldNodesKeepNoSeat(t *testing.T) {
+	old := slices.DeleteFunc(slices.Clone(promised), func(release build) bool { return !release.belowCurrent() })
+	if testing.Short() {
+		old = old[len(old)-1:]
+	}
+
+	eachOf(t, old, oldNodesKeepNoSeat)
+}
 
 func oldNodesKeepNoSeat(t *testing.T, release build) {
 	s := relaySite(t, "")

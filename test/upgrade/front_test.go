@@ -239,13 +239,13 @@ func (c *cluster) serveCustomers(f *front) (finish func()) {
 }
 
 // Three nodes go to this build one at a time under web chat, e-mail and approvals, back, and forward again. Then the
-// level rises from 3, 4 or 5. With the newest release, sandboxes run throughout.
+// level rises, if the release's is lower. With the newest release, sandboxes run throughout.
 func TestRollingUpgradeUnderCustomers(t *testing.T) {
 	needBuilds(t)
 	t.Parallel()
 
 	// One after the other, because two busy clusters would starve a small machine.
-	for _, release := range []build{fourth, fifth, sixth} {
+	for _, release := range []build{fourth, fifth, sixth, seventh} {
 		t.Run(string(release), func(t *testing.T) { upgradeUnderCustomers(t, release) })
 	}
 }

@@ -55,7 +55,7 @@ func TestConversationOfTheThirdRelease(t *testing.T) {
 
 // The release has stored a conversation and a call that waits. Then the role changes to the style chat.
 func TestAChatGoesOnFromWhatTheReleaseStored(t *testing.T) {
-	eachUpgrade(t, []build{third, fourth, fifth, sixth}, goOnInChatStyle)
+	eachUpgrade(t, []build{third, fourth, fifth, sixth, seventh}, goOnInChatStyle)
 }
 
 func goOnInChatStyle(t *testing.T, release build) {

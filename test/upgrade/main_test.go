@@ -2,8 +2,10 @@ package upgrade_test
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,14 +16,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seat-tenure/tenure/cmd/node/cli"
 	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
 	"github.com/seat-tenure/tenure/internal/lib/launcher"
 	"github.com/seat-tenure/tenure/internal/lib/poll"
+	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
 )
 
-var builds = flag.String("compat.builds", "", "folder in which make compat has put the builds")
+var builds = flag.String("compat.builds", "", "folder in which `make ci-full ONLY=upgrade` has put the builds")
 
 // A build is named after its folder in -compat.builds.
 type build string
@@ -33,9 +37,10 @@ const (
 	fourth  build = "bbfdbda0"
 	fifth   build = "552f964a"
 	sixth   build = "1d0bff9f"
+	seventh build = "6bd25686"
 	current build = "current"
 
-	newestRelease = sixth
+	newestRelease = seventh
 
 	module = "github.com/seat-tenure/tenure"
 	root   = "../.."
@@ -46,11 +51,12 @@ const (
 
 // levels has the highest feature level of each build.
 var levels = map[build]int{
-	first: level.Base, second: level.Base, third: level.Two, fourth: level.Three, fifth: level.Four, sixth: level.Five, current: level.Max,
+	first: level.Base, second: level.Base, third: level.Two, fourth: level.Three, fifth: level.Four, sixth: level.Five,
+	seventh: level.Six, current: level.Max,
 }
 
 // promised lists the releases whose interfaces are promised to stay.
-var promised = []build{second, third, fourth, fifth, sixth}
+var promised = []build{second, third, fourth, fifth, sixth, seventh}
 
 // eachRelease runs a parallel subtest for each promised release.
 func eachRelease(t *testing.T, test func(t *testing.T, release build)) {
@@ -79,22 +85,59 @@ func eachOf(t *testing.T, releases []build, test func(t *testing.T, release buil
 	}
 }
 
-func (b build) dir() string     { return filepath.Join(*builds, string(b)) }
-func (b build) program() string { return filepath.Join(b.dir(), "tenure") }
+func (b build) dir() string { return filepath.Join(*builds, string(b)) }
+
+// program returns the build's program. Without -compat.builds, this test program stands in for the current one.
+func (b build) program() string {
+	if b == current && *builds == "" {
+		return filepath.Join(fleettest.StateDir(), "bin", "tenure") // see needCurrent
+	}
+	return filepath.Join(b.dir(), "tenure")
+}
+
+// belowCurrent reports whether a release lacks the current build's feature level. Only then can the level rise, and
+// only then does that shut the release out.
+func (b build) belowCurrent() bool { return levels[b] < levels[current] }
 
 func TestMain(m *testing.M) {
-	if filepath.Base(os.Args[0]) != "codex" {
+	subprocess.KeepIfAsked()
+
+	switch filepath.Base(os.Args[0]) {
+	case "tenure":
+		cli.Main("")
+	case "codex":
+		if err := playCodex(); err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			os.Exit(1)
+		}
+	default:
 		fleettest.Main(m)
-	} else if err := playCodex(); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
+	}
+}
+
+// needCurrent makes sure that the current build has a program, also without -compat.builds.
+func needCurrent(t *testing.T) {
+	t.Helper()
+	if *builds != "" {
+		return
+	}
+
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.MkdirAll(filepath.Dir(current.program()), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Symlink(self, current.program()); err != nil && !errors.Is(err, fs.ErrExist) {
+		t.Fatal(err)
 	}
 }
 
 func needBuilds(t *testing.T) {
 	t.Helper()
 	if *builds == "" {
-		t.Skip("run make compat")
+		t.Skip("run make ci-full ONLY=upgrade")
 	}
 }
 

@@ -151,7 +151,7 @@ func (s *support) wantTotalUsedUp() {
 
 // The release and this build take turns on one data directory, and then the level rises.
 func TestSupportOfLaterReleases(t *testing.T) {
-	eachUpgrade(t, []build{fifth, sixth}, takeTurnsWithSupport)
+	eachUpgrade(t, []build{fifth, sixth, seventh}, takeTurnsWithSupport)
 }
 
 func takeTurnsWithSupport(t *testing.T, release build) {
@@ -176,7 +176,7 @@ func takeTurnsWithSupport(t *testing.T, release build) {
 }
 
 func TestSupportInABackupOfLaterReleases(t *testing.T) {
-	eachUpgrade(t, []build{fifth, sixth}, restoreSupport)
+	eachUpgrade(t, []build{fifth, sixth, seventh}, restoreSupport)
 }
 
 func restoreSupport(t *testing.T, release build) {
