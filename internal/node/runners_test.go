@@ -70,7 +70,7 @@ func TestEveryKindOfRunnerIsConstructed(t *testing.T) {
 	kinds := map[string]string{
 		"exec: [a]": "turn.Exec", "agent: codex, prompt: p": "turn.CLI", "cli: {command: [a]}, prompt: p": "turn.CLI",
 		"acp: [a], prompt: p": "turn.ACP", `service: {url: "ws://localhost"}`: "turn.Service",
-		"model: {prompt: p}": "turn.Model", "echo: {}": "turn.Echo", "greet: hi": "process_test.greeter",
+		"model: {prompt: p}": "turn.Model", "echo: {}": "turn.Echo", "greet: hi": "node_test.greeter",
 		"sandbox: {}}, sandbox: {command: [a]": "jobhost.Runner",
 	}
 	if len(kinds) != len(runners.Keys()) {
@@ -85,7 +85,7 @@ func TestEveryKindOfRunnerIsConstructed(t *testing.T) {
 			}
 			runner := a.Runner(c.Roles[0])
 			_, usesModel := runner.(interface{ UsesModel() bool })
-			if got := fmt.Sprintf("%T", runner); got != want || want != "process_test.greeter" && usesModel != c.Roles[0].Runner.Traits().Model {
+			if got := fmt.Sprintf("%T", runner); got != want || want != "node_test.greeter" && usesModel != c.Roles[0].Runner.Traits().Model {
 				t.Errorf("%s: got %s, which uses a model: %v; want %s", keys, got, usesModel, want)
 			}
 		}

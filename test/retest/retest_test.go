@@ -128,7 +128,7 @@ var plans = map[string]struct{ output, want string }{
 	"simulator":               {flake + failure("m/sim", "two holders"), "[]"},
 	"recorder":                {failure("m/sim/recorder", "two holders"), "[]"},
 	"audit":                   {failure("m/audit", "two holders"), "[]"},
-	"real processes":          {failure("m/internal/check/robust", "two holders"), "[]"},
+	"real processes":          {failure("m/test/chaos", "two holders"), "[]"},
 	"build":                   {flake + "FAIL\tm/b [build failed]\n", "[]"},
 	"failure after the tests": {flake + "PASS\nFAIL\tm/b\t0.1s\n", "[]"},
 	"no package":              {"go: updates to go.mod needed\n", "[]"},

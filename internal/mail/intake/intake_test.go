@@ -74,6 +74,8 @@ func (w *world) Parked(string, bool, uint64, int) (projections.Page[projections.
 	return projections.Page[projections.Parked]{Items: w.parked}, nil
 }
 
+func (*world) ParkedUnder(string, string, int) ([]projections.Parked, error) { return nil, nil }
+
 func (w *world) Await(ctx context.Context, _, id string) (projections.Completion, error) {
 	if c, found := w.done[id]; found {
 		return c, nil
