@@ -85,7 +85,7 @@ func TestEveryKindOfRunnerIsConstructed(t *testing.T) {
 			}
 			runner := a.Runner(c.Roles[0])
 			_, usesModel := runner.(interface{ UsesModel() bool })
-			if got := fmt.Sprintf("%T", runner); got != want || want != "node_test.greeter" && usesModel != c.Roles[0].Runner.Traits().Model {
+			if got := fmt.Sprintf("%T", runner); got != want || (want != "node_test.greeter" && usesModel != c.Roles[0].Runner.Traits().Model) {
 				t.Errorf("%s: got %s, which uses a model: %v; want %s", keys, got, usesModel, want)
 			}
 		}
