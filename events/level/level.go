@@ -4,6 +4,12 @@
 // while an older node may still run. Every event type, mail type, tool and company key therefore declares the
 // level that introduced it, in features/LEVEL/*.txt; streams do so in package streams. Nothing above the
 // fleet's level is written. The fleet's level is the schema version of its newest company revision, and only rises.
+//
+// # Adding a level
+//
+// A released level is frozen. The first change that needs a new format adds the next constant, makes it Max, and
+// checks each use of Max. Declare each new key there, also one below an existing key. Everything else, fixes included,
+// must work at the previous level, beside nodes of the previous release.
 package level
 
 import (
@@ -12,8 +18,8 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
-// The feature levels. A release adds at most one, and only if it has a new feature: raising the level ends a fleet's way
-// back. So the first change that needs a new format opens the next level.
+// The feature levels. A release adds at most one, and only if it has a new feature, since raising the level ends a fleet's
+// way back.
 const (
 	Base  = 1 // builds up to b510d6b4, which report no level
 	Two   = 2 // 630c4d3c

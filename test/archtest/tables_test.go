@@ -67,7 +67,7 @@ func checkToolLevels(whole tree) []string {
 				name := constantText(constants, file.ast.Name.Name, call.Args[0])
 				if _, ok := level.Declared(level.Tool, name); !ok {
 					violations = append(violations, fmt.Sprintf(
-						"%s: name the tool with a constant, and add `tool %s` to a file in events/level/features/%d", file.at(call), name, level.Max))
+						"%s: name the tool with a constant, and declare `tool %s` in the next release's level: see go doc ./events/level", file.at(call), name))
 				}
 			}
 			return true

@@ -13,12 +13,8 @@ import (
 func TestEveryKeyDeclaresItsLevel(t *testing.T) {
 	keys := allKeys(t, "", "%")
 	for _, key := range keys {
-		_, declared := level.Declared(level.Key, key)
-		covered := slices.ContainsFunc(level.Names(level.Key, level.Max), func(parent string) bool {
-			return strings.HasPrefix(key, parent+".") || strings.HasPrefix(key, parent+"[")
-		})
-		if !declared && !covered {
-			t.Errorf("add `key %s` to a file in events/level/features/%d", key, level.Max)
+		if _, declared := level.Declared(level.Key, key); !declared {
+			t.Errorf("declare `key %s` in the next release's level: see go doc ./events/level", key)
 		}
 	}
 	for _, key := range keys {
@@ -29,13 +25,13 @@ func TestEveryKeyDeclaresItsLevel(t *testing.T) {
 		}
 	}
 
-	var released []string
-	for l := level.Base; l < level.Max; l++ {
-		released = append(released, level.Names(level.Key, l)...)
+	var declared []string
+	for l := level.Base; l <= level.Max; l++ {
+		declared = append(declared, level.Names(level.Key, l)...)
 	}
-	for _, key := range released {
+	for _, key := range declared {
 		if !strings.HasSuffix(key, "*") && !slices.Contains(keys, key) {
-			t.Errorf("the released key %s is gone", key)
+			t.Errorf("the declared key %s is gone", key)
 		}
 	}
 }
