@@ -30074,7 +30074,7 @@ func (ec *executionContext) _ExplainedAttempt_calls(ctx context.Context, field g
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v []explain.ExplainedCall) graphql.Marshaler {
-			return ec.marshalNExplainedCall2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedCallᚄ(ctx, selections, v)
+			return ec.marshalNExplainedCall2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋexplainᚐExplainedCallᚄ(ctx, selections, v)
 		},
 		true,
 		true,
@@ -30290,7 +30290,7 @@ func (ec *executionContext) _ExplainedCall_approval(ctx context.Context, field g
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *explain.Approval) graphql.Marshaler {
-			return ec.marshalOApproval2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐApproval(ctx, selections, v)
+			return ec.marshalOApproval2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋexplainᚐApproval(ctx, selections, v)
 		},
 		true,
 		false,
@@ -30851,7 +30851,7 @@ func (ec *executionContext) _ExplainedTurn_attempts(ctx context.Context, field g
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v []explain.ExplainedAttempt) graphql.Marshaler {
-			return ec.marshalNExplainedAttempt2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedAttemptᚄ(ctx, selections, v)
+			return ec.marshalNExplainedAttempt2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋexplainᚐExplainedAttemptᚄ(ctx, selections, v)
 		},
 		true,
 		true,
@@ -30929,7 +30929,7 @@ func (ec *executionContext) _ExplainedTurn_job(ctx context.Context, field graphq
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *explain.ExplainedJob) graphql.Marshaler {
-			return ec.marshalOExplainedJob2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedJob(ctx, selections, v)
+			return ec.marshalOExplainedJob2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋexplainᚐExplainedJob(ctx, selections, v)
 		},
 		true,
 		false,
@@ -39215,7 +39215,7 @@ func (ec *executionContext) _Mutation_addTask(ctx context.Context, field graphql
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *records.Task) graphql.Marshaler {
-			return ec.marshalOTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐTask(ctx, selections, v)
+			return ec.marshalOTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋaggregatesᚋrecordsᚐTask(ctx, selections, v)
 		},
 		true,
 		false,
@@ -39259,7 +39259,7 @@ func (ec *executionContext) _Mutation_updateTask(ctx context.Context, field grap
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *records.Task) graphql.Marshaler {
-			return ec.marshalOTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐTask(ctx, selections, v)
+			return ec.marshalOTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋaggregatesᚋrecordsᚐTask(ctx, selections, v)
 		},
 		true,
 		false,
@@ -39303,7 +39303,7 @@ func (ec *executionContext) _Mutation_claimTask(ctx context.Context, field graph
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *records.Task) graphql.Marshaler {
-			return ec.marshalOTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐTask(ctx, selections, v)
+			return ec.marshalOTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋaggregatesᚋrecordsᚐTask(ctx, selections, v)
 		},
 		true,
 		false,
@@ -39347,7 +39347,7 @@ func (ec *executionContext) _Mutation_writePage(ctx context.Context, field graph
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *records.Page) graphql.Marshaler {
-			return ec.marshalOPage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐPage(ctx, selections, v)
+			return ec.marshalOPage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋaggregatesᚋrecordsᚐPage(ctx, selections, v)
 		},
 		true,
 		false,
@@ -39391,7 +39391,7 @@ func (ec *executionContext) _Mutation_syncPage(ctx context.Context, field graphq
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *records.Page) graphql.Marshaler {
-			return ec.marshalOPage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐPage(ctx, selections, v)
+			return ec.marshalOPage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋaggregatesᚋrecordsᚐPage(ctx, selections, v)
 		},
 		true,
 		false,
@@ -41563,7 +41563,7 @@ func (ec *executionContext) _PathEdge_node(ctx context.Context, field graphql.Co
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *records.Path) graphql.Marshaler {
-			return ec.marshalNPath2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐPath(ctx, selections, v)
+			return ec.marshalNPath2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋaggregatesᚋrecordsᚐPath(ctx, selections, v)
 		},
 		true,
 		true,
@@ -42877,7 +42877,7 @@ func (ec *executionContext) _Query_mailWait(ctx context.Context, field graphql.C
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *outcome.Wait) graphql.Marshaler {
-			return ec.marshalOMailWait2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋoutcomeᚐWait(ctx, selections, v)
+			return ec.marshalOMailWait2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋoutcomeᚐWait(ctx, selections, v)
 		},
 		true,
 		false,
@@ -43501,7 +43501,7 @@ func (ec *executionContext) _Query_explainTurn(ctx context.Context, field graphq
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *explain.TurnExplanation) graphql.Marshaler {
-			return ec.marshalOTurnExplanation2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐTurnExplanation(ctx, selections, v)
+			return ec.marshalOTurnExplanation2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋexplainᚐTurnExplanation(ctx, selections, v)
 		},
 		true,
 		false,
@@ -45201,7 +45201,7 @@ func (ec *executionContext) _Query_task(ctx context.Context, field graphql.Colle
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *records.Task) graphql.Marshaler {
-			return ec.marshalOTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐTask(ctx, selections, v)
+			return ec.marshalOTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋaggregatesᚋrecordsᚐTask(ctx, selections, v)
 		},
 		true,
 		false,
@@ -45289,7 +45289,7 @@ func (ec *executionContext) _Query_page(ctx context.Context, field graphql.Colle
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *records.Page) graphql.Marshaler {
-			return ec.marshalOPage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐPage(ctx, selections, v)
+			return ec.marshalOPage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋaggregatesᚋrecordsᚐPage(ctx, selections, v)
 		},
 		true,
 		false,
@@ -45333,7 +45333,7 @@ func (ec *executionContext) _Query_file(ctx context.Context, field graphql.Colle
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *records.File) graphql.Marshaler {
-			return ec.marshalOFile2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐFile(ctx, selections, v)
+			return ec.marshalOFile2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋaggregatesᚋrecordsᚐFile(ctx, selections, v)
 		},
 		true,
 		false,
@@ -45421,7 +45421,7 @@ func (ec *executionContext) _Query_search(ctx context.Context, field graphql.Col
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *records.Result) graphql.Marshaler {
-			return ec.marshalOSearchResult2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐResult(ctx, selections, v)
+			return ec.marshalOSearchResult2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋaggregatesᚋrecordsᚐResult(ctx, selections, v)
 		},
 		true,
 		false,
@@ -46114,7 +46114,7 @@ func (ec *executionContext) _RecordedCall_approval(ctx context.Context, field gr
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *explain.Approval) graphql.Marshaler {
-			return ec.marshalOApproval2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐApproval(ctx, selections, v)
+			return ec.marshalOApproval2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋexplainᚐApproval(ctx, selections, v)
 		},
 		true,
 		false,
@@ -48272,7 +48272,7 @@ func (ec *executionContext) _SearchResult_hits(ctx context.Context, field graphq
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v []records.SearchHit) graphql.Marshaler {
-			return ec.marshalNSearchHit2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐSearchHitᚄ(ctx, selections, v)
+			return ec.marshalNSearchHit2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋaggregatesᚋrecordsᚐSearchHitᚄ(ctx, selections, v)
 		},
 		true,
 		true,
@@ -49550,7 +49550,7 @@ func (ec *executionContext) _SendResult_waiting(ctx context.Context, field graph
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *outcome.Wait) graphql.Marshaler {
-			return ec.marshalOMailWait2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋoutcomeᚐWait(ctx, selections, v)
+			return ec.marshalOMailWait2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋoutcomeᚐWait(ctx, selections, v)
 		},
 		true,
 		false,
@@ -51148,7 +51148,7 @@ func (ec *executionContext) _TaskEdge_node(ctx context.Context, field graphql.Co
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v *records.Task) graphql.Marshaler {
-			return ec.marshalNTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐTask(ctx, selections, v)
+			return ec.marshalNTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋaggregatesᚋrecordsᚐTask(ctx, selections, v)
 		},
 		true,
 		true,
@@ -52295,7 +52295,7 @@ func (ec *executionContext) _TurnExplanation_mail(ctx context.Context, field gra
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v explain.ExplainedMail) graphql.Marshaler {
-			return ec.marshalNExplainedMail2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedMail(ctx, selections, v)
+			return ec.marshalNExplainedMail2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋexplainᚐExplainedMail(ctx, selections, v)
 		},
 		true,
 		true,
@@ -52327,7 +52327,7 @@ func (ec *executionContext) _TurnExplanation_turns(ctx context.Context, field gr
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v []explain.ExplainedTurn) graphql.Marshaler {
-			return ec.marshalNExplainedTurn2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedTurnᚄ(ctx, selections, v)
+			return ec.marshalNExplainedTurn2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋexplainᚐExplainedTurnᚄ(ctx, selections, v)
 		},
 		true,
 		true,
@@ -52359,7 +52359,7 @@ func (ec *executionContext) _TurnExplanation_cost(ctx context.Context, field gra
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v explain.ExplainedCost) graphql.Marshaler {
-			return ec.marshalNExplainedCost2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedCost(ctx, selections, v)
+			return ec.marshalNExplainedCost2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋexplainᚐExplainedCost(ctx, selections, v)
 		},
 		true,
 		true,
@@ -52391,7 +52391,7 @@ func (ec *executionContext) _TurnExplanation_answer(ctx context.Context, field g
 		},
 		nil,
 		func(ctx context.Context, selections ast.SelectionSet, v explain.ExplainedAnswer) graphql.Marshaler {
-			return ec.marshalNExplainedAnswer2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedAnswer(ctx, selections, v)
+			return ec.marshalNExplainedAnswer2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋexplainᚐExplainedAnswer(ctx, selections, v)
 		},
 		true,
 		true,
@@ -68317,19 +68317,19 @@ func (ec *executionContext) marshalNEventEdge2ᚖgithubᚗcomᚋseatᚑtenureᚋ
 	return ec._EventEdge(ctx, sel, v)
 }
 
-func (ec *executionContext) marshalNExplainedAnswer2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedAnswer(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedAnswer) graphql.Marshaler {
+func (ec *executionContext) marshalNExplainedAnswer2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋexplainᚐExplainedAnswer(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedAnswer) graphql.Marshaler {
 	return ec._ExplainedAnswer(ctx, sel, &v)
 }
 
-func (ec *executionContext) marshalNExplainedAttempt2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedAttempt(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedAttempt) graphql.Marshaler {
+func (ec *executionContext) marshalNExplainedAttempt2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋexplainᚐExplainedAttempt(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedAttempt) graphql.Marshaler {
 	return ec._ExplainedAttempt(ctx, sel, &v)
 }
 
-func (ec *executionContext) marshalNExplainedAttempt2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedAttemptᚄ(ctx context.Context, sel ast.SelectionSet, v []explain.ExplainedAttempt) graphql.Marshaler {
+func (ec *executionContext) marshalNExplainedAttempt2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋexplainᚐExplainedAttemptᚄ(ctx context.Context, sel ast.SelectionSet, v []explain.ExplainedAttempt) graphql.Marshaler {
 	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
 		fc := graphql.GetFieldContext(ctx)
 		fc.Result = &v[i]
-		return ec.marshalNExplainedAttempt2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedAttempt(ctx, sel, v[i])
+		return ec.marshalNExplainedAttempt2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋexplainᚐExplainedAttempt(ctx, sel, v[i])
 	})
 
 	for _, e := range ret {
@@ -68341,15 +68341,15 @@ func (ec *executionContext) marshalNExplainedAttempt2ᚕgithubᚗcomᚋseatᚑte
 	return ret
 }
 
-func (ec *executionContext) marshalNExplainedCall2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedCall(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedCall) graphql.Marshaler {
+func (ec *executionContext) marshalNExplainedCall2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋexplainᚐExplainedCall(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedCall) graphql.Marshaler {
 	return ec._ExplainedCall(ctx, sel, &v)
 }
 
-func (ec *executionContext) marshalNExplainedCall2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedCallᚄ(ctx context.Context, sel ast.SelectionSet, v []explain.ExplainedCall) graphql.Marshaler {
+func (ec *executionContext) marshalNExplainedCall2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋexplainᚐExplainedCallᚄ(ctx context.Context, sel ast.SelectionSet, v []explain.ExplainedCall) graphql.Marshaler {
 	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
 		fc := graphql.GetFieldContext(ctx)
 		fc.Result = &v[i]
-		return ec.marshalNExplainedCall2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedCall(ctx, sel, v[i])
+		return ec.marshalNExplainedCall2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋexplainᚐExplainedCall(ctx, sel, v[i])
 	})
 
 	for _, e := range ret {
@@ -68361,23 +68361,23 @@ func (ec *executionContext) marshalNExplainedCall2ᚕgithubᚗcomᚋseatᚑtenur
 	return ret
 }
 
-func (ec *executionContext) marshalNExplainedCost2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedCost(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedCost) graphql.Marshaler {
+func (ec *executionContext) marshalNExplainedCost2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋexplainᚐExplainedCost(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedCost) graphql.Marshaler {
 	return ec._ExplainedCost(ctx, sel, &v)
 }
 
-func (ec *executionContext) marshalNExplainedMail2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedMail(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedMail) graphql.Marshaler {
+func (ec *executionContext) marshalNExplainedMail2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋexplainᚐExplainedMail(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedMail) graphql.Marshaler {
 	return ec._ExplainedMail(ctx, sel, &v)
 }
 
-func (ec *executionContext) marshalNExplainedTurn2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedTurn(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedTurn) graphql.Marshaler {
+func (ec *executionContext) marshalNExplainedTurn2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋexplainᚐExplainedTurn(ctx context.Context, sel ast.SelectionSet, v explain.ExplainedTurn) graphql.Marshaler {
 	return ec._ExplainedTurn(ctx, sel, &v)
 }
 
-func (ec *executionContext) marshalNExplainedTurn2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedTurnᚄ(ctx context.Context, sel ast.SelectionSet, v []explain.ExplainedTurn) graphql.Marshaler {
+func (ec *executionContext) marshalNExplainedTurn2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋexplainᚐExplainedTurnᚄ(ctx context.Context, sel ast.SelectionSet, v []explain.ExplainedTurn) graphql.Marshaler {
 	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
 		fc := graphql.GetFieldContext(ctx)
 		fc.Result = &v[i]
-		return ec.marshalNExplainedTurn2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedTurn(ctx, sel, v[i])
+		return ec.marshalNExplainedTurn2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋexplainᚐExplainedTurn(ctx, sel, v[i])
 	})
 
 	for _, e := range ret {
@@ -69046,7 +69046,7 @@ func (ec *executionContext) marshalNParkedMailEdge2ᚖgithubᚗcomᚋseatᚑtenu
 	return ec._ParkedMailEdge(ctx, sel, v)
 }
 
-func (ec *executionContext) marshalNPath2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐPath(ctx context.Context, sel ast.SelectionSet, v *records.Path) graphql.Marshaler {
+func (ec *executionContext) marshalNPath2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋaggregatesᚋrecordsᚐPath(ctx context.Context, sel ast.SelectionSet, v *records.Path) graphql.Marshaler {
 	if v == nil {
 		graphql.AddInvalidNullError(ctx, "Path!")
 		return graphql.Null
@@ -69513,15 +69513,15 @@ func (ec *executionContext) marshalNSandboxHost2ᚖgithubᚗcomᚋseatᚑtenure�
 	return ec._SandboxHost(ctx, sel, v)
 }
 
-func (ec *executionContext) marshalNSearchHit2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐSearchHit(ctx context.Context, sel ast.SelectionSet, v records.SearchHit) graphql.Marshaler {
+func (ec *executionContext) marshalNSearchHit2githubᚗcomᚋseatᚑtenureᚋtenureᚋaggregatesᚋrecordsᚐSearchHit(ctx context.Context, sel ast.SelectionSet, v records.SearchHit) graphql.Marshaler {
 	return ec._SearchHit(ctx, sel, &v)
 }
 
-func (ec *executionContext) marshalNSearchHit2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐSearchHitᚄ(ctx context.Context, sel ast.SelectionSet, v []records.SearchHit) graphql.Marshaler {
+func (ec *executionContext) marshalNSearchHit2ᚕgithubᚗcomᚋseatᚑtenureᚋtenureᚋaggregatesᚋrecordsᚐSearchHitᚄ(ctx context.Context, sel ast.SelectionSet, v []records.SearchHit) graphql.Marshaler {
 	ret := graphql.MarshalSliceConcurrently(ctx, len(v), 64, false, func(ctx context.Context, i int) graphql.Marshaler {
 		fc := graphql.GetFieldContext(ctx)
 		fc.Result = &v[i]
-		return ec.marshalNSearchHit2githubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐSearchHit(ctx, sel, v[i])
+		return ec.marshalNSearchHit2githubᚗcomᚋseatᚑtenureᚋtenureᚋaggregatesᚋrecordsᚐSearchHit(ctx, sel, v[i])
 	})
 
 	for _, e := range ret {
@@ -69836,7 +69836,7 @@ func (ec *executionContext) marshalNString2ᚕstringᚄ(ctx context.Context, sel
 	return ret
 }
 
-func (ec *executionContext) marshalNTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐTask(ctx context.Context, sel ast.SelectionSet, v *records.Task) graphql.Marshaler {
+func (ec *executionContext) marshalNTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋaggregatesᚋrecordsᚐTask(ctx context.Context, sel ast.SelectionSet, v *records.Task) graphql.Marshaler {
 	if v == nil {
 		graphql.AddInvalidNullError(ctx, "Task!")
 		return graphql.Null
@@ -70306,7 +70306,7 @@ func (ec *executionContext) marshalOApplyReview2ᚖgithubᚗcomᚋseatᚑtenure�
 	return ec._ApplyReview(ctx, sel, v)
 }
 
-func (ec *executionContext) marshalOApproval2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐApproval(ctx context.Context, sel ast.SelectionSet, v *explain.Approval) graphql.Marshaler {
+func (ec *executionContext) marshalOApproval2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋexplainᚐApproval(ctx context.Context, sel ast.SelectionSet, v *explain.Approval) graphql.Marshaler {
 	if v == nil {
 		return graphql.Null
 	}
@@ -70580,7 +70580,7 @@ func (ec *executionContext) unmarshalOEventFilter2ᚖgithubᚗcomᚋseatᚑtenur
 	return &res, graphql.ErrorOnPath(ctx, err)
 }
 
-func (ec *executionContext) marshalOExplainedJob2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐExplainedJob(ctx context.Context, sel ast.SelectionSet, v *explain.ExplainedJob) graphql.Marshaler {
+func (ec *executionContext) marshalOExplainedJob2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋexplainᚐExplainedJob(ctx context.Context, sel ast.SelectionSet, v *explain.ExplainedJob) graphql.Marshaler {
 	if v == nil {
 		return graphql.Null
 	}
@@ -70594,7 +70594,7 @@ func (ec *executionContext) marshalOFeatures2ᚖgithubᚗcomᚋseatᚑtenureᚋt
 	return ec._Features(ctx, sel, v)
 }
 
-func (ec *executionContext) marshalOFile2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐFile(ctx context.Context, sel ast.SelectionSet, v *records.File) graphql.Marshaler {
+func (ec *executionContext) marshalOFile2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋaggregatesᚋrecordsᚐFile(ctx context.Context, sel ast.SelectionSet, v *records.File) graphql.Marshaler {
 	if v == nil {
 		return graphql.Null
 	}
@@ -71042,7 +71042,7 @@ func (ec *executionContext) marshalOLogServer2ᚕᚖgithubᚗcomᚋseatᚑtenure
 	return ret
 }
 
-func (ec *executionContext) marshalOMailWait2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋoutcomeᚐWait(ctx context.Context, sel ast.SelectionSet, v *outcome.Wait) graphql.Marshaler {
+func (ec *executionContext) marshalOMailWait2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋoutcomeᚐWait(ctx context.Context, sel ast.SelectionSet, v *outcome.Wait) graphql.Marshaler {
 	if v == nil {
 		return graphql.Null
 	}
@@ -71164,7 +71164,7 @@ func (ec *executionContext) marshalONode2ᚖgithubᚗcomᚋseatᚑtenureᚋtenur
 	return ec._Node(ctx, sel, v)
 }
 
-func (ec *executionContext) marshalOPage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐPage(ctx context.Context, sel ast.SelectionSet, v *records.Page) graphql.Marshaler {
+func (ec *executionContext) marshalOPage2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋaggregatesᚋrecordsᚐPage(ctx context.Context, sel ast.SelectionSet, v *records.Page) graphql.Marshaler {
 	if v == nil {
 		return graphql.Null
 	}
@@ -71376,7 +71376,7 @@ func (ec *executionContext) marshalOSandboxes2ᚖgithubᚗcomᚋseatᚑtenureᚋ
 	return ec._Sandboxes(ctx, sel, v)
 }
 
-func (ec *executionContext) marshalOSearchResult2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐResult(ctx context.Context, sel ast.SelectionSet, v *records.Result) graphql.Marshaler {
+func (ec *executionContext) marshalOSearchResult2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋaggregatesᚋrecordsᚐResult(ctx context.Context, sel ast.SelectionSet, v *records.Result) graphql.Marshaler {
 	if v == nil {
 		return graphql.Null
 	}
@@ -71488,7 +71488,7 @@ func (ec *executionContext) marshalOTaking2ᚖgithubᚗcomᚋseatᚑtenureᚋten
 	return ec._Taking(ctx, sel, v)
 }
 
-func (ec *executionContext) marshalOTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋestateᚋrecordsᚐTask(ctx context.Context, sel ast.SelectionSet, v *records.Task) graphql.Marshaler {
+func (ec *executionContext) marshalOTask2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋaggregatesᚋrecordsᚐTask(ctx context.Context, sel ast.SelectionSet, v *records.Task) graphql.Marshaler {
 	if v == nil {
 		return graphql.Null
 	}
@@ -71569,7 +71569,7 @@ func (ec *executionContext) marshalOTokenFiles2ᚖgithubᚗcomᚋseatᚑtenure�
 	return ec._TokenFiles(ctx, sel, v)
 }
 
-func (ec *executionContext) marshalOTurnExplanation2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋworkᚋexplainᚐTurnExplanation(ctx context.Context, sel ast.SelectionSet, v *explain.TurnExplanation) graphql.Marshaler {
+func (ec *executionContext) marshalOTurnExplanation2ᚖgithubᚗcomᚋseatᚑtenureᚋtenureᚋinternalᚋmailᚋexplainᚐTurnExplanation(ctx context.Context, sel ast.SelectionSet, v *explain.TurnExplanation) graphql.Marshaler {
 	if v == nil {
 		return graphql.Null
 	}
