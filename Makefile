@@ -29,8 +29,9 @@ PARTS         := $(sort $(patsubst test/interop/%/run,%,$(wildcard test/interop/
 INTEROP_EXTRA := archive-folder failover follower govulncheck load model package realmodel
 INTEROP       := $(filter-out $(INTEROP_EXTRA),$(PARTS))
 
-# A figure is a suite of test/bench/main.go. Any other benchmark is a function in test/bench/run.
-FIGURES     := leases renew takeover rebuild move nodes cold version restart serial
+# A figure or a comparison is in test/bench/main.go. Any other benchmark is a function in test/bench/run.
+FIGURES     := leases renew takeover rebuild move nodes cold version
+COMPARISONS := restart serial version
 BENCH_EXTRA := peers temporal agents conversations service support archive stored audit sandboxes failover docs micro scale
 
 # $(call chosen,VALID,DEFAULT) is the names in ONLY, or DEFAULT if there are none. It stops make at an unknown name.
@@ -55,7 +56,7 @@ help: ## this list
 		ci '$(CI)' \
 		ci-full '$(FULL)' '' 'only when named: $(FULL_EXTRA)' \
 		interop '$(INTEROP)' '' 'only when named: $(INTEROP_EXTRA)' \
-		bench '$(FIGURES)' '' 'only when named: $(BENCH_EXTRA)'
+		bench '$(FIGURES)' '' 'only when named: $(BENCH_EXTRA)' '' 'with BASE=commit, one of: $(COMPARISONS)'
 
 # The compiler spends less time collecting garbage. What it writes stays the same.
 build: export GOGC := 400
@@ -104,4 +105,4 @@ interop: ## slow trials against outside programs
 	@for part in $(call chosen,$(PARTS),$(INTEROP)); do echo "== $$part"; test/interop/$$part/run; done
 
 bench: ## Tenure's figures, into docs/bench; SHORT=1 tries whether it runs; BASE=commit compares with its build
-	@test/bench/run $(call chosen,$(FIGURES) $(BENCH_EXTRA))
+	@test/bench/run $(call chosen,$(sort $(FIGURES) $(COMPARISONS) $(BENCH_EXTRA)))

@@ -120,8 +120,10 @@ func compare(ctx context.Context, commit, only string, short bool) error {
 		before, goals := nodes.Tenure(base), map[string]measure.Figure{"mail/tenure-over-base/throughput": {Goal: 0.95}}
 		before.Name = "base"
 		figures, err = nodes.ComparePeers(ctx, nodes.PeerRounds(short), goals, nodes.Tenure(this), before)
-	default:
+	case "":
 		figures, err = nodes.Compare(ctx, this, base, rounds, seats, mails)
+	default:
+		err = fmt.Errorf("there is no comparison %q; name one of restart, serial and version, or none", only)
 	}
 	if err != nil {
 		return err
