@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/seat-tenure/tenure/events/level"
 )
 
 var desks = []string{"d1", "d2", "d3"}
@@ -125,7 +127,7 @@ func jobRoles() (roles string) {
 // upgradeUnderApprovals takes the nodes from a release to this build one at a time under mail and approvals, back, and
 // forward again. Then it raises the level and applies file. Approvals are opened and decided throughout. Besides, some
 // are opened while every node runs one build, and wait until every node runs the other, or until the level has risen.
-// With the newest release, each round first launches a sandbox, whose command runs until the level has risen.
+// From level 5 on, each round first launches a sandbox, whose command runs until the level has risen.
 func (c *cluster) upgradeUnderApprovals(release build, file string, mixed func(*node)) {
 	finishMail, stopApproving := c.sendMail(), c.keepApproving()
 
@@ -140,7 +142,7 @@ func (c *cluster) upgradeUnderApprovals(release build, file string, mixed func(*
 	oldest := openSome("oldest")
 	for round, b := range []build{current, release, current} {
 		waiting := openSome(fmt.Sprint("round", round))
-		if release == newestRelease {
+		if levels[release] >= level.Five {
 			c.launch(builders[round])
 		}
 		c.roll(b, mixed)
@@ -150,7 +152,7 @@ func (c *cluster) upgradeUnderApprovals(release build, file string, mixed func(*
 	c.settle(oldest)
 
 	var built []string
-	if release == newestRelease {
+	if levels[release] >= level.Five {
 		built = c.endSandboxes()
 	}
 

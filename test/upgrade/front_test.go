@@ -239,7 +239,7 @@ func (c *cluster) serveCustomers(f *front) (finish func()) {
 }
 
 // Three nodes go to this build one at a time under web chat, e-mail and approvals, back, and forward again. Then the
-// level rises, if the release's is lower. With the newest release, sandboxes run throughout.
+// level rises, if the release's is lower. From level 5 on, sandboxes run throughout.
 func TestRollingUpgradeUnderCustomers(t *testing.T) {
 	needBuilds(t)
 	t.Parallel()

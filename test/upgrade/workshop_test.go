@@ -33,6 +33,9 @@ roles:
     repository: {url: "FORGE", api: github, token: forge, label: agent, poll: 1s}
 `
 
+// workshopReleases can run workshopCompany.
+var workshopReleases = []build{sixth, seventh}
+
 // workshopFlags give a node two slots, so that a third sandbox is queued.
 var workshopFlags = []string{
 	"--secrets-dir", "secrets", "--seat-sandboxes", "2",
@@ -53,7 +56,7 @@ type workshop struct {
 }
 
 // newWorkshop prepares a node that has not been started yet.
-func newWorkshop(t *testing.T) *workshop {
+func newWorkshop(t *testing.T, release build) *workshop {
 	if err := subprocess.CanIsolateNetwork(); err != nil {
 		t.Skip(err) // a role with a repository must be confined
 	}
@@ -66,7 +69,7 @@ func newWorkshop(t *testing.T) *workshop {
 
 	must(t, s.dir, "mkdir", "-m", "700", "secrets", "evidence")
 	s.write("secrets/forge", forgetest.Token)
-	must(t, s.dir, sixth.program(), "archive", "keygen", "--file", "archive.key")
+	must(t, s.dir, release.program(), "archive", "keygen", "--file", "archive.key")
 
 	return &workshop{node: s.node("n", workshopFlags...), forge: f}
 }
@@ -163,23 +166,22 @@ func (w *workshop) wantWorkedOnce() {
 	w.do("audit")
 }
 
-// The release and this build take turns on one data directory and one archive, and then the level rises.
-func TestWorkshopOfTheSixthRelease(t *testing.T) {
-	needBuilds(t)
-	t.Parallel()
+// The release and this build take turns on one data directory and one archive, and then the level rises if it can.
+func TestWorkshopOfReleases(t *testing.T) { eachUpgrade(t, workshopReleases, takeTurnsInWorkshop) }
 
-	w := newWorkshop(t)
-	w.start(sixth).ready()
+func takeTurnsInWorkshop(t *testing.T, release build) {
+	w := newWorkshop(t, release)
+	w.start(release).ready()
 	w.store("alpha")
 
 	w.stop(syscall.SIGKILL).start(current).ready()
 	w.finish("alpha")
 	w.store("bravo")
 
-	w.stop(syscall.SIGTERM).start(sixth).ready()
+	w.stop(syscall.SIGTERM).start(release).ready()
 	w.finish("bravo")
 	w.store("charlie")
-	w.compare(sixth, []string{"audit" + inArchive, "call ls ops" + inArchive, "seat who ops" + inArchive, "job ls"})
+	w.compare(release, []string{"audit" + inArchive, "call ls ops" + inArchive, "seat who ops" + inArchive, "job ls"})
 
 	w.stop(syscall.SIGTERM).start(current).ready()
 	w.do("fleet upgrade")
@@ -189,12 +191,11 @@ func TestWorkshopOfTheSixthRelease(t *testing.T) {
 	wantOnce(t, "launches", w.lines("launches"), []string{"alpha", "alpha-queued", "bravo", "bravo-queued", "charlie", "charlie-queued"})
 }
 
-func TestWorkshopInABackupOfTheSixthRelease(t *testing.T) {
-	needBuilds(t)
-	t.Parallel()
+func TestWorkshopInBackupsOfReleases(t *testing.T) { eachUpgrade(t, workshopReleases, restoreWorkshop) }
 
-	w := newWorkshop(t)
-	w.start(sixth).ready()
+func restoreWorkshop(t *testing.T, release build) {
+	w := newWorkshop(t, release)
+	w.start(release).ready()
 	w.store("saved")
 
 	w.backUpAndRestore(strings.Fields(inArchive)...)
@@ -211,10 +212,9 @@ func TestWorkshopInABackupOfTheSixthRelease(t *testing.T) {
 	}
 }
 
-func TestScheduledBackupOfTheSixthRelease(t *testing.T) {
-	needBuilds(t)
-	t.Parallel()
+func TestScheduledBackupsOfReleases(t *testing.T) { eachUpgrade(t, workshopReleases, restoreScheduledBackup) }
 
+func restoreScheduledBackup(t *testing.T, release build) {
 	// This pair of keys is no secret: each byte of the private one is 0x42.
 	const (
 		identity  = "AGE-SECRET-KEY-1GFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPQ4EGAEX"
@@ -224,7 +224,7 @@ func TestScheduledBackupOfTheSixthRelease(t *testing.T) {
 	s.write("backup.key", identity)
 	must(t, s.dir, "mkdir", "backups")
 
-	n := s.node("n", "--backup-store", "backups", "--backup-recipients", recipient).start(sixth).ready()
+	n := s.node("n", "--backup-store", "backups", "--backup-recipients", recipient).start(release).ready()
 	var files []string
 	eventually(t, "the release has written a backup", func() bool {
 		files, _ = filepath.Glob(filepath.Join(s.dir, "backups", "*.age")) // the pattern is valid
