@@ -28,7 +28,15 @@ var impureImports = map[string]string{
 // needsClock are the exceptions in their folders.
 const (
 	clockless paths = `internal/config/... internal/history/audit/... internal/history/erase/... internal/history/archive/evidence
-		internal/memory/learning internal/agent/tool/approval internal/agent/tool/rules internal/lib/textsearch`
+		internal/memory/learning internal/agent/tool/approval internal/agent/tool/rules internal/lib/textsearch
+		graph/adapter graph/apihooks internal/agent/llm/answer internal/agent/llm/chatstyle internal/agent/llm/modeltext
+		internal/agent/llm/toolresult internal/broker/damage internal/broker/fleetstate internal/broker/peer internal/broker/prune
+		internal/broker/spool internal/channel/dialogue internal/fleet/borrow internal/fleet/certs internal/fleet/component
+		internal/fleet/restart internal/history/rehearsal/cases internal/job/forgetext internal/job/lostcalls
+		internal/lib/bodylimit internal/lib/charsets internal/lib/coalesce internal/lib/display internal/lib/durable
+		internal/lib/exitcode internal/lib/health internal/lib/hostlist internal/lib/maildomain internal/lib/reload
+		internal/lib/units internal/lib/visible internal/mail/attach internal/mail/flags internal/mail/preview
+		internal/node/metrics internal/turn/turnhooks`
 	needsClock paths = `internal/config/nodeconfig internal/config/rest internal/config/secret/... internal/config/statedir
 		internal/history/erase/eraser`
 )
