@@ -103,7 +103,7 @@ type Deps struct {
 	Now func() time.Time
 	Log *slog.Logger
 
-	// Hooks is set by the node, and takes every new hook. Other programs leave it out: its fields may change.
+	// Hooks is what the node's modules add.
 	Hooks apihooks.Hooks
 }
 

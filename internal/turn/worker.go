@@ -144,7 +144,7 @@ type Worker struct {
 	// is not known.
 	SinceTenure func(handle string, epoch uint64) time.Duration
 
-	// Hooks is set by the node, and takes every new hook. Other programs leave it out: its fields may change.
+	// Hooks is what the node's modules add.
 	Hooks turnhooks.Hooks
 
 	trace func(ctx context.Context, t *Turn, next func(context.Context) (Reply, error)) (Reply, error) // see Trace

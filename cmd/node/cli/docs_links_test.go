@@ -55,7 +55,10 @@ func docsMatching(t *testing.T, patterns ...string) []string {
 // there, and that docs/README.md lists every how-to and reference page.
 func TestDocsLinks(t *testing.T) {
 	listed := map[string]bool{}
-	for _, page := range docsMatching(t, "*.md", "docs/*.md", "docs/*/*.md", "examples/*/*.md", "sdk/*.md", "sdk/*/*.md") {
+	pages := docsMatching(t, "*.md", "docs/*.md", "docs/*/*.md", "examples/*/*.md", "sdk/*.md", "sdk/*/*.md",
+		"internal/*/*.md", "internal/*/*/*.md", "test/*.md")
+
+	for _, page := range pages {
 		for _, link := range docsLink.FindAllStringSubmatch(read(t, page), -1) {
 			target := page
 			if link[1] != "" {
