@@ -212,7 +212,9 @@ func restoreWorkshop(t *testing.T, release build) {
 	}
 }
 
-func TestScheduledBackupsOfReleases(t *testing.T) { eachUpgrade(t, workshopReleases, restoreScheduledBackup) }
+func TestScheduledBackupsOfReleases(t *testing.T) {
+	eachUpgrade(t, workshopReleases, restoreScheduledBackup)
+}
 
 func restoreScheduledBackup(t *testing.T, release build) {
 	// This pair of keys is no secret: each byte of the private one is 0x42.
