@@ -105,7 +105,9 @@ func (a agent) Run(ctx context.Context, req turn.Request, calls turn.Calls) (tur
 
 // punctual reports whether a story expects something of the seat at a set time. Such a seat draws no long turns and no
 // sandboxes: draws depend on ids that differ from run to run, and one of these can delay the story's next step by 30 s.
-func (w *world) punctual(seat string) bool { return w.has(sim.Holds, seat) || w.has(sim.Runs, seat) }
+func (w *world) punctual(seat string) bool {
+	return w.has(sim.Holds, seat) || w.has(sim.Runs, seat) || w.has(sim.Hide, seat)
+}
 
 // deed describes the turn to the judge.
 func (a agent) deed(req turn.Request) sim.Deed {
