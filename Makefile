@@ -21,8 +21,8 @@ DIST    := dist
 # The names that ONLY takes. Those in an EXTRA list run only when they are named.
 # A stage is a function in tools/recipes. None has a deadline: .ci/run limits the whole run.
 CI         := lint sdk test sim upgrade race
-FULL       := $(CI) chaos erasure shop mail web sdkcheck
-FULL_EXTRA := e2e sim-sandboxes mutation fuzz cases disturbed
+FULL       := $(CI) e2e slow chaos erasure shop mail web sdkcheck
+FULL_EXTRA := sim-sandboxes mutation fuzz cases disturbed
 
 # A part is a folder of test/interop that has a script named run.
 PARTS         := $(sort $(patsubst test/interop/%/run,%,$(wildcard test/interop/*/run)))

@@ -105,7 +105,7 @@ func TestMakeSelectsEveryTest(t *testing.T) {
 	for command, c := range map[string]struct{ has, lacks []string }{
 		"test":               {[]string{"./...", "-short"}, []string{"-run", "-skip", "-race"}},
 		"ci ONLY=race":       {[]string{"./internal/node", "./internal/turn", "./internal/job/jobhost", "-race"}, []string{"-run", "-skip"}},
-		"ci-full ONLY=test":  {[]string{"./..."}, []string{"-run", "-skip", "-short"}},
+		"ci-full ONLY=test":  {[]string{"./..."}, []string{"-run", "-skip"}},
 		"ci-full ONLY=e2e":   {[]string{"./test/e2e"}, []string{"-run", "-skip", "-short"}},
 		"ci-full ONLY=cases": {[]string{"./...", "TENURE_CASES=full"}, []string{"-run", "-skip", "-short"}},
 		"ci-full ONLY=race":  {[]string{"./internal/node", "./internal/broker", "./test/sim", "-race"}, []string{"-skip"}},
@@ -131,7 +131,7 @@ func TestMakeSelectsEveryTest(t *testing.T) {
 func TestTiersKeepTheirStages(t *testing.T) {
 	const quick = "lint sdk test sim upgrade race"
 
-	for tier, want := range map[string]string{"ci": quick, "ci-full": quick + " chaos erasure shop mail web sdkcheck"} {
+	for tier, want := range map[string]string{"ci": quick, "ci-full": quick + " e2e slow chaos erasure shop mail web sdkcheck"} {
 		stages := stagesOf(t, tier)
 		for stage := range strings.FieldsSeq(want) {
 			if !slices.Contains(stages, stage) {
