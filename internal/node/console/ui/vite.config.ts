@@ -2,7 +2,6 @@ import { defineConfig } from 'vite'
 
 export default defineConfig({
   base: './', // it works under any prefix
-  esbuild: { jsx: 'automatic', jsxImportSource: 'preact', legalComments: 'none' },
   build: {
     outDir: '../dist',
     emptyOutDir: true,
@@ -10,5 +9,6 @@ export default defineConfig({
     assetsInlineLimit: 0, // the content security policy allows no data: addresses
     modulePreload: false,
     license: { fileName: 'assets/licenses.txt' }, // of the bundled libraries
+    rolldownOptions: { output: { comments: false } },
   },
 })

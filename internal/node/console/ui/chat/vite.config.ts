@@ -14,12 +14,12 @@ const ownTexts: Plugin = {
 
 export default defineConfig({
   plugins: [ownTexts],
-  esbuild: { legalComments: 'none', charset: 'ascii' },
   build: {
     lib: { entry: 'main.ts', name: 'tenureChat', formats: ['iife'], fileName: () => 'widget.js' },
     outDir: '../../../../../internal/channel/webchat/dist',
     emptyOutDir: true,
     target: 'es2022',
     cssTarget: ['chrome111', 'firefox115', 'safari16.4'],
+    rolldownOptions: { output: { strict: true, charset: 'ascii', comments: false } }, // ASCII reads the same whatever charset a proxy or a page names
   },
 })
