@@ -46,6 +46,17 @@ has_node() {
 	command -v node >/dev/null && printf 'v%s\n%s\n' "$1" "$(node --version)" | sort -VC
 }
 
+# need_node fails without npm and the Node.js that the project's tools require.
+need_node() {
+	has_node 26 && command -v npm >/dev/null || fail 'install Node.js 26 or newer, with npm'
+}
+
+# need_python sets python to the program that .python-version names, and fails without it.
+need_python() {
+	python=python$(<"$root/.python-version")
+	need 'install it, with venv' "$python"
+}
+
 # skip_without_agents NAME ends the script if NO_AGENTS gives a reason.
 skip_without_agents() {
 	if [[ -n ${NO_AGENTS-} ]]; then
@@ -108,6 +119,7 @@ no_progress() {
 # It runs no script of theirs except SCRIPT, a path below node_modules that puts a package's program in its place.
 install_npm() {
 	local from=$1 dir=$2 script=${3-}
+	need_node
 	cmp -s "$from/package-lock.json" "$dir/installed" && return
 
 	mkdir -p "$dir"
@@ -121,23 +133,26 @@ install_npm() {
 
 # install_console installs the packages that build, lint and test the console.
 install_console() {
+	need_node
 	if [[ $console/package-lock.json -nt $console/node_modules ]]; then
-		need "install Debian's nodejs and npm" npm
 		(cd "$console" && npm ci --prefer-offline --no-fund --no-audit)
 		touch "$console/node_modules"
 	fi
 }
 
-# install_python REQUIREMENTS DIR makes the virtual environment DIR, unless it has these requirements.
+# install_python REQUIREMENTS DIR makes the virtual environment DIR, unless it has these requirements and this Python.
 install_python() (
+	need_python
+	wanted=$("$python" -c 'import sys; print(sys.base_prefix, sys.version)' && cat "$1")
+
 	mkdir -p "$(dirname "$2")"
 	exec 9>"$2.lock"
 	flock 9 # other checkouts may share DIR
 
-	cmp -s "$1" "$2/installed" && return
-	python3 -m venv --clear "$2"
+	cmp -s - "$2/installed" <<<"$wanted" && return
+	"$python" -m venv --clear "$2"
 	"$2/bin/pip" install -q -r "$1"
-	cp "$1" "$2/installed"
+	echo "$wanted" >"$2/installed"
 )
 
 # install_conda VARIABLE PACKAGE VERSION PROGRAM exports the path of PROGRAM in VARIABLE. It installs PACKAGE into the

@@ -8,7 +8,5 @@ need "install it, or $way_out" npm node python3
 install_npm test/interop/agents "$agents" @anthropic-ai/claude-code/install.cjs ||
 	fail "npm could not install the agents, see above; without a registry, $way_out"
 
-# Node.js before 22.18 needs help to run TypeScript.
-export NODE_OPTIONS="--import file://$agents/node_modules/tsx/dist/loader.mjs"
 export PATH="$agents/node_modules/.bin:$PATH" TENURE_AGENTS=$agents
 unset "${!ANTHROPIC_@}" "${!CLAUDE@}" "${!OPENAI_@}" "${!CODEX_@}" # the agents must not find your keys or settings

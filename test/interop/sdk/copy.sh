@@ -5,7 +5,9 @@ export PYTHONDONTWRITEBYTECODE=1 PIP_DISABLE_PIP_VERSION_CHECK=1 npm_config_upda
 export npm_config_audit=false npm_config_fund=false npm_config_prefer_offline=true npm_config_loglevel=error
 export OTEL_SDK_DISABLED=true # FastAPI must send no traces
 unset PYTHONPATH
-need 'install it and run this again' git npm node python3
+need 'install it and run this again' git
+need_node
+need_python
 
 work=$(mktemp -d)
 trap 'wait; rm -rf "$work"' EXIT
