@@ -103,6 +103,7 @@ func (p *Proxy) serve(ctx context.Context, stop <-chan struct{}, listeners []net
 	for _, l := range listeners[1:] {
 		running.Go(func() { p.forwardPort(ctx, netutil.LimitListener(l, maxConns)) })
 	}
+	own := ownTunnels{make(chan net.Conn), stop}
 	server := &http.Server{
 		ReadHeaderTimeout: headerFor, IdleTimeout: idleFor, MaxHeaderBytes: maxHeader, ErrorLog: silent(),
 		BaseContext: func(net.Listener) context.Context { return ctx },
@@ -112,7 +113,7 @@ func (p *Proxy) serve(ctx context.Context, stop <-chan struct{}, listeners []net
 			defer running.Done()
 			conn := r.Context().Value(connKey{}).(net.Conn)
 			defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-			p.handle(w, r)
+			p.handle(w, r, own)
 		}),
 		ConnState: func(_ net.Conn, state http.ConnState) {
 			switch state {
@@ -125,6 +126,7 @@ func (p *Proxy) serve(ctx context.Context, stop <-chan struct{}, listeners []net
 		},
 	}
 	running.Go(func() { _ = server.Serve(netutil.LimitListener(listeners[0], maxConns)) }) // until it is closed
+	running.Go(func() { _ = server.Serve(own) })
 	<-stop
 	_ = server.Close()
 }
@@ -138,10 +140,12 @@ func silent() *log.Logger { return slog.NewLogLogger(slog.DiscardHandler, slog.L
 // defaultPorts has the schemes that a proxy is asked for.
 var defaultPorts = map[string]uint16{"http": 80, "https": 443}
 
-func (p *Proxy) handle(w http.ResponseWriter, r *http.Request) {
+func (p *Proxy) handle(w http.ResponseWriter, r *http.Request, own ownTunnels) {
 	if p.Own != nil && (r.URL.Host == "" || r.URL.Host == p.Address().String()) {
-		// A tunnel to this server is the connection itself, so an empty answer opens it.
-		if r.Method != http.MethodConnect {
+		// Tunnels do not nest, since each would keep a buffer.
+		if _, inTunnel := r.Context().Value(connKey{}).(readAhead); r.Method == http.MethodConnect && !inTunnel {
+			own.open(w)
+		} else {
 			p.Own.ServeHTTP(w, r)
 		}
 		return

@@ -63,6 +63,7 @@ var names = map[string]string{
 // rig is a proxy whose every connection leads to one server in memory. That server notes what it is asked, and accepts
 // CONNECT, so it also plays the node's own proxy.
 type rig struct {
+	proxy  *egress.Proxy
 	inside []*memoryListener
 	fenced atomic.Bool
 	stop   func()
@@ -156,6 +157,8 @@ func withRig(t *testing.T, nodeProxy string, test func(*testing.T, *rig)) {
 			t.Fatal(err)
 		}
 		p.Surround(r.resolve, r.dial, "192.0.2.7")
+		r.proxy = p
+
 		var program subprocess.Program
 		p.Connect(t.Context(), &program)
 		var listeners []net.Listener
@@ -370,4 +373,53 @@ func TestRefusalsAreBoundedAndHideSecrets(t *testing.T) {
 	if len(got) != 20 || len(got[0]) > 300 || got[2] != "[secret].1 no" || !strings.Contains(got[19], "further refusals") {
 		t.Errorf("got %q", got)
 	}
+}
+
+// dialOwn gives the proxy a server of its own, which notes its requests, and connects to the proxy.
+func (r *rig) dialOwn() net.Conn {
+	r.proxy.Own = http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		r.note("own", req.Method)
+		w.WriteHeader(http.StatusNoContent)
+	})
+
+	return r.inside[0].dial()
+}
+
+// Some clients, such as the fetch of Node.js, open a tunnel even for plain HTTP.
+func TestATunnelLeadsToTheProxyItself(t *testing.T) {
+	withRig(t, "", func(t *testing.T, r *rig) {
+		conn := r.dialOwn()
+		in := bufio.NewReader(conn)
+		connect := "CONNECT " + r.inside[0].at.String()
+
+		var statuses []int
+		for _, line := range []string{connect, "GET /a", "POST /b", connect} {
+			fmt.Fprintf(conn, "%s HTTP/1.1\r\nHost: own\r\n\r\n", line)
+			answer, err := http.ReadResponse(in, nil)
+			if err != nil {
+				t.Fatalf("%s: %v", line, err)
+			}
+			statuses = append(statuses, answer.StatusCode)
+		}
+
+		if got, want := fmt.Sprint(statuses, " ", r.happened()), "[200 204 204 204] own GET; own POST; own CONNECT"; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}
+
+func TestATunnelToTheProxyItselfEndsWithIt(t *testing.T) {
+	withRig(t, "", func(t *testing.T, r *rig) {
+		conn := r.dialOwn()
+		in := bufio.NewReader(conn)
+		fmt.Fprintf(conn, "CONNECT %s HTTP/1.1\r\n\r\n", r.inside[0].at)
+		if _, err := http.ReadResponse(in, nil); err != nil {
+			t.Fatal(err)
+		}
+
+		r.stop()
+		if _, err := in.ReadByte(); !errors.Is(err, io.EOF) {
+			t.Errorf("got %v, want the end of the connection", err)
+		}
+	})
 }

@@ -32,13 +32,54 @@ func (p *Proxy) tunnel(w http.ResponseWriter, r *http.Request, to route) {
 		return
 	}
 	defer remote.Close()
+	if program, err := establish(w); err == nil {
+		relay(r.Context(), program, remote)
+	}
+}
+
+// establish accepts a CONNECT, and takes its connection from the server.
+func establish(w http.ResponseWriter) (net.Conn, error) {
 	program, buffered, err := http.NewResponseController(w).Hijack()
+	if err != nil {
+		return nil, err
+	}
+	_, _ = io.WriteString(program, "HTTP/1.1 200 Connection established\r\n\r\n") // the next read notices a program that is gone
+
+	return readAhead{program, buffered.Reader}, nil
+}
+
+// ownTunnels is a listener for the tunnels that lead to the proxy itself. A server reads no further request after a
+// CONNECT, so it has to accept such a connection anew.
+type ownTunnels struct {
+	conns chan net.Conn
+	stop  <-chan struct{} // closes the listener
+}
+
+// open answers a CONNECT, and gives its connection to Accept.
+func (l ownTunnels) open(w http.ResponseWriter) {
+	program, err := establish(w)
 	if err != nil {
 		return
 	}
-	_, _ = io.WriteString(program, "HTTP/1.1 200 Connection established\r\n\r\n") // relay notices a program that is gone
-	relay(r.Context(), readAhead{program, buffered.Reader}, remote)
+
+	select {
+	case l.conns <- program:
+	case <-l.stop:
+		_ = program.Close()
+	}
 }
+
+func (l ownTunnels) Accept() (net.Conn, error) {
+	select {
+	case conn := <-l.conns:
+		return conn, nil
+	case <-l.stop:
+		return nil, net.ErrClosed
+	}
+}
+
+func (ownTunnels) Close() error   { return nil }
+func (ownTunnels) Addr() net.Addr { return &net.TCPAddr{} }
 
 // throughProxy asks the node's own proxy, at the other end of conn, for a tunnel. After an error conn is closed.
 func throughProxy(ctx context.Context, conn net.Conn, to route) (_ net.Conn, err error) {
