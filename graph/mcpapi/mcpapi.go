@@ -131,7 +131,11 @@ func add[A any](s server, name, does string, hints mcp.ToolAnnotations, call fun
 			return nil, nil, s.node.Explain(ctx, err)
 		}
 		f, canFail := out.(failure)
-		return &mcp.CallToolResult{Content: []mcp.Content{&mcp.TextContent{Text: string(adapter.JSON(out))}}, IsError: canFail && f.failed()}, out, nil
+
+		// The SDK would leave the structured result out of a failure.
+		return &mcp.CallToolResult{
+			Content: []mcp.Content{&mcp.TextContent{Text: string(adapter.JSON(out))}}, StructuredContent: out, IsError: canFail && f.failed(),
+		}, out, nil
 	})
 }
 
