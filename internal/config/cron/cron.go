@@ -17,6 +17,9 @@ var ErrNever = errors.New("it never fires")
 
 // parser combines day of month and weekday so that either may match. Unlike crontab, it does so for a step such as */2
 // too; stored schedules rely on that. Leap days can be eight years apart.
+//
+// The library stays at 0.15. Version 0.19 refuses ranges such as 24-6, and gives others, such as fri-mon/2, other days.
+// A stored company with such a schedule must still be read, and must keep its times.
 var parser = gocron.MustNewParser(gocron.Minute | gocron.Hour | gocron.Dom | gocron.Month | gocron.Dow | gocron.DowOrDom).WithMaxSearchYears(9)
 
 // listItem is crontab's syntax. The library reads "*-5" as "*" and "," as nothing, and answers L and # with the names

@@ -43,6 +43,8 @@ func TestNext(t *testing.T) {
 		{"7 is Sunday", "", "0 0 * * 7", "2027-01-01T00:00 2027-01-03T00:00"},
 		{"whole steps", "", "*/60 */24 1 */12 *", "2027-01-01T00:00 2028-01-01T00:00"},
 		{"full names", "", "0 0 * March Saturday-Sunday", "2027-01-01T00:00 2027-03-06T00:00 2027-03-07T00:00 2027-03-13T00:00"},
+		{"a step across Sunday", "", "0 0 * * fri-mon/2", "2027-01-05T00:00 2027-01-08T00:00 2027-01-10T00:00 2027-01-11T00:00"},
+		{"from hour 24", "", "0 24-1 * * *", "2027-01-01T12:00 2027-01-02T00:00 2027-01-02T01:00 2027-01-03T00:00"},
 		{"leap days", "Europe/Berlin", "0 1 29 2 *", "2095-01-01T00:00 2096-02-29T00:00 2104-02-29T00:00"},
 	} {
 		times, want := must(cron.Parse(c.expr, must(cron.Zone(c.zone)))), strings.Fields(c.times)
