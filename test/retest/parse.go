@@ -14,7 +14,6 @@ type result struct {
 	failed   []string            // top-level tests, each once
 	messages map[string][]string // by top-level test, with those of its subtests
 	finished bool                // the test binary ran all its tests, and printed FAIL
-	crash    string              // the line with which the race detector itself crashed, if any
 	finding  string              // the first line that matches finding, if any
 }
 
@@ -30,10 +29,6 @@ var (
 		`|\bpanic: |\bpanic serving |panicked|fatal error: ` +
 		`|\.go:\d+ \+0x` + // a stack, whose first line may have been cut from the log
 		`|VIOLATION|history is (?i:not) legal|ViolationCount:[1-9]`)
-
-	// Before Go 1.27, all timers of a synctest bubble share one of the race detector's contexts, which breaks when two
-	// threads fire timers at once (Go issue 78156). A segmentation fault in Go code would be a panic.
-	detectorCrash = regexp.MustCompile(`^(ThreadSanitizer: CHECK failed|SIGSEGV: )`)
 )
 
 // parse returns the failed packages in the output of go test, with or without -v.
@@ -77,8 +72,6 @@ func parsePackage(pkg string, lines []string) result {
 			}
 		case line == "FAIL":
 			r.finished = true
-		case detectorCrash.MatchString(line):
-			r.crash = excerpt(line)
 		case message.MatchString(line) && !strings.Contains(line, ": log of "):
 			r.messages[test] = append(r.messages[test], excerpt(line))
 		}

@@ -20,10 +20,10 @@ const (
 // judges matches the packages in which any failure counts as a violation.
 var judges = regexp.MustCompile(`/(sim|audit|test/chaos)(/|$)`)
 
-// A repeat is a second run: of one top-level test, or of a package in which the race detector crashed.
+// A repeat is a second run of one top-level test.
 type repeat struct {
 	pkg     string
-	test    string // empty for the whole package
+	test    string
 	failure []string
 }
 
@@ -38,8 +38,6 @@ func plan(results []result, inCI bool) ([]repeat, error) {
 			return nil, fmt.Errorf("%s reported %q", r.pkg, r.finding)
 		case judges.MatchString(r.pkg):
 			return nil, fmt.Errorf("any failure in %s counts as a violation", r.pkg)
-		case r.crash != "" && len(r.failed) == 0:
-			repeats = append(repeats, repeat{pkg: r.pkg, failure: []string{r.crash}})
 		case !r.finished || len(r.failed) == 0:
 			return nil, fmt.Errorf("%s did not build, ended early, or failed outside its tests", r.pkg)
 		case !inCI:
@@ -70,7 +68,7 @@ func abridge(messages []string) []string {
 }
 
 func (r repeat) String() string {
-	return strings.TrimSpace(r.pkg + " " + r.test)
+	return r.pkg + " " + r.test
 }
 
 // args returns the arguments of go test for r, given those of the first run. Of two equal flags, the last one counts.
@@ -78,14 +76,10 @@ func (r repeat) args(first []string) []string {
 	flags := slices.DeleteFunc(slices.Clone(first), func(arg string) bool { return strings.HasPrefix(arg, "./") })
 	args := append([]string{r.pkg}, flags...)
 
-	if r.test == "" {
-		return append(args, "-cpu=1") // see detectorCrash
-	}
-
 	return append(args, "-v", "-run=^"+r.test+"$")
 }
 
 // passed reports whether r passed in a go test that succeeded. That also succeeds if it skips the test or cannot find it.
 func (r repeat) passed(output string) bool {
-	return r.test == "" || strings.Contains(output, "--- PASS: "+r.test+" ")
+	return strings.Contains(output, "--- PASS: "+r.test+" ")
 }

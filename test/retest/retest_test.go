@@ -115,7 +115,7 @@ var plans = map[string]struct{ output, want string }{
 	"two packages":            {flake + "ok  \tm/c\t1s\n" + failure("m/simple", "late") + "FAIL\n", "[m/a TestA m/simple TestA]"},
 	"unfinished line":         {"partial--- FAIL: TestB (0.00s)\n" + flake, "[m/a TestB m/a TestA]"},
 	"word in a passed one":    {"VIOLATION\nok  \tm/c\t1s\n" + flake, "[m/a TestA]"},
-	"crash of the detector":   {flake + crashed, "[m/a TestA m/b]"},
+	"crash of the detector":   {flake + crashed, "[]"},
 	"crash after a failure":   {"--- FAIL: TestB (0.00s)\n" + crashed, "[]"},
 	"crash after a race":      {"WARNING: DATA RACE\n" + crashed, "[]"},
 	"race":                    {flake + failure("m/b", "race detected during execution of test"), "[]"},
@@ -154,13 +154,6 @@ func TestReportOfTheAuditIsAFinding(t *testing.T) {
 				t.Errorf("%d violations as a %s: got the error %v", violations, form, err)
 			}
 		}
-	}
-}
-
-func TestCrashedPackageGetsOneProcessor(t *testing.T) {
-	got := repeat{pkg: "m/b"}.args([]string{"-race", "./a", "./b"})
-	if want := []string{"m/b", "-race", "-cpu=1"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
