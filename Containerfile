@@ -3,7 +3,7 @@
 #   docker build -f Containerfile -t tenure .
 
 # `make dist` builds with this Go too: tools/toolchain reads its version from the next line.
-FROM docker.io/library/golang:1.26.12-bookworm AS build
+FROM docker.io/library/golang:1.27.5-bookworm AS build
 ENV CGO_ENABLED=0 GOTOOLCHAIN=local
 WORKDIR /src
 COPY go.mod go.sum ./

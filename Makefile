@@ -83,13 +83,13 @@ golden: ## rewrite the golden files, then show what changed: commit only what yo
 	@git --no-pager diff --stat -- '*testdata*'
 
 # What it writes is committed, since go install has no Node.
-web: ## the console and the web chat, from internal/node/console/ui (Debian: nodejs, npm)
+web: ## the console and the web chat, from internal/node/console/ui (Node.js 26)
 	@source tools/common.sh; install_console; cd "$$console"; npm run --silent build
 
 fmt: ## gofmt every Go file
 	@source tools/common.sh; gofmt_all -w
 
-lint: ## gofmt, golangci-lint and oxlint, and that generated files are up to date (git history; Debian: nodejs, npm)
+lint: ## gofmt, golangci-lint and oxlint, and that generated files are up to date (git history; Node.js 26)
 	tools/lint
 
 test: ## every Go package, with long tests in their short forms and a dozen of the end-to-end tests

@@ -2,11 +2,10 @@ package events
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"unicode/utf8"
-
-	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 )
 
 // MaxLevels is how deep data that others write may be nested. Readers give up somewhere: Go's at 10,000 levels,
@@ -20,7 +19,7 @@ const maxRead = 10_000
 // might not be readable, which would stop every view, and a program would be given bytes that are no text.
 func ValidData(data []byte) error {
 	switch {
-	case !plainjson.Valid(data):
+	case !json.Valid(data):
 		return errors.New("not JSON")
 	case !utf8.Valid(data):
 		return errors.New("not UTF-8")

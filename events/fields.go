@@ -81,7 +81,7 @@ func knows(t reflect.Type, name string) bool {
 
 // isObject says whether data is one JSON object, the only payload there is.
 func isObject(data []byte) bool {
-	return bytes.HasPrefix(bytes.TrimLeft(data, " \t\r\n"), []byte("{")) && plainjson.Valid(data)
+	return bytes.HasPrefix(bytes.TrimLeft(data, " \t\r\n"), []byte("{")) && json.Valid(data)
 }
 
 // UnknownOf returns the fields of e that this build does not know, for an

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
@@ -51,7 +52,7 @@ func TestSubscriptionsAreShared(t *testing.T) {
 		defer subscribe(catsToken, "").Close()
 		subscribe(annsToken, "this node has 4 clients with subscriptions already")
 		_ = first.Close()
-		synctest.Wait()
+		synctest.Sleep(time.Second) // the client first tries to read the body to its end
 		subscribe(bobsToken, "bob has 1")
 		subscribe(annsToken, "ann has 1")
 	})

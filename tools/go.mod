@@ -1,7 +1,7 @@
 // Build-time tools, pinned apart from the product's own dependencies.
 module github.com/seat-tenure/tenure/tools
 
-go 1.26.8
+go 1.27.0
 
 tool github.com/99designs/gqlgen
 
@@ -13,9 +13,9 @@ require (
 	github.com/google/uuid v1.6.0 // indirect
 	github.com/sosodev/duration v1.4.0 // indirect
 	github.com/urfave/cli/v3 v3.14.0 // indirect
-	github.com/vektah/gqlparser/v2 v2.5.64 // indirect
-	golang.org/x/mod v0.42.0 // indirect
-	golang.org/x/sync v0.24.0 // indirect
+	github.com/vektah/gqlparser/v2 v2.5.69 // indirect
+	golang.org/x/mod v0.44.0 // indirect
+	golang.org/x/sync v0.25.0 // indirect
 	golang.org/x/text v0.43.0 // indirect
-	golang.org/x/tools v0.52.0 // indirect
+	golang.org/x/tools v0.54.0 // indirect
 )

@@ -2,6 +2,7 @@ package broker
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"strconv"
@@ -10,7 +11,6 @@ import (
 	"github.com/nats-io/nuid"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 )
 
 // jsStream is one stream of a real broker.
@@ -108,7 +108,7 @@ func (s *jsStream) request(ctx context.Context, m *nats.Msg, check *events.Check
 // acknowledged returns the sequence that the answer to a write names.
 func (s *jsStream) acknowledged(answer *nats.Msg, check *events.Check) (uint64, error) {
 	var ack pubAck
-	if err := plainjson.Unmarshal(answer.Data, &ack); err != nil {
+	if err := json.Unmarshal(answer.Data, &ack); err != nil {
 		return 0, fmt.Errorf("%w: the acknowledgement cannot be read: %w", events.ErrUnknown, err)
 	}
 	switch {

@@ -16,7 +16,6 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/level"
-	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
 )
 
@@ -269,7 +268,7 @@ func (j *JetStream) askWith(ctx context.Context, send requester, subject string,
 	if bytes.Contains(msg.Data, []byte(`"error"`)) {
 		err = json.Unmarshal(msg.Data, &failed)
 	}
-	if err := errors.Join(err, plainjson.Unmarshal(msg.Data, answer)); err != nil {
+	if err := errors.Join(err, json.Unmarshal(msg.Data, answer)); err != nil {
 		return fmt.Errorf("%w: its answer cannot be read: %w", events.ErrUnavailable, err)
 	}
 	if failed.Error != nil {

@@ -18,7 +18,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/lib/health"
-	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 	"github.com/seat-tenure/tenure/internal/lib/tracing"
 )
 
@@ -165,7 +164,7 @@ func (c *fencedCalls) doRecorded(ctx context.Context, t tool.Tool, call events.O
 // one. For anything else that is not an object it does so too, and reports false.
 func object(args json.RawMessage) (_ json.RawMessage, is bool) {
 	var o map[string]json.RawMessage
-	if err := plainjson.Unmarshal(args, &o); o == nil || err != nil {
+	if err := json.Unmarshal(args, &o); o == nil || err != nil {
 		return json.RawMessage(`{}`), err == nil
 	}
 	return args, true

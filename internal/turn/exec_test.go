@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
@@ -104,6 +105,17 @@ func TestExecTakesALineOfTheLimit(t *testing.T) {
 	req.Events[0].Data = json.RawMessage(`"` + strings.Repeat("x", fill+1) + `"`)
 	if _, err := e.Run(t.Context(), req, &witness{t: t}); err == nil || !strings.Contains(err.Error(), "1048577 bytes") {
 		t.Errorf("a turn of one byte over the limit was handed over: %v", err)
+	}
+}
+
+// The largest mail fits into a line, also if it has only characters that package json escapes.
+func TestExecTakesTheLargestMailOfSeparators(t *testing.T) {
+	req := request()
+	req.Events[0].Data = json.RawMessage(`"` + strings.Repeat("\u2028\u2029", events.MaxMailData/6-1) + `"`)
+
+	e, _ := runner(t, "line", "100")
+	if _, err := e.Run(t.Context(), req, &witness{t: t}); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -74,7 +74,7 @@ func encodePast(said []llm.ChatMessage) json.RawMessage {
 
 func decodePast(encoded json.RawMessage) ([]llm.ChatMessage, error) {
 	past := make([]plainMessage, 0, 4) // mail, a call, its result and the answer
-	err := plainjson.Unmarshal(encoded, &past)
+	err := json.Unmarshal(encoded, &past)
 	said := make([]llm.ChatMessage, len(past))
 	for i, m := range past {
 		said[i] = llm.ChatMessage(m)

@@ -164,6 +164,9 @@ func encodeLine(req Request, memory json.RawMessage) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the turn of seat %s cannot be written as JSON: %w", req.Seat, err)
 	}
+	if len(line)-1 > MaxLine { // only then, since some programs end a line at these separators
+		line = plainjson.UnescapeSeparators(line)
+	}
 	if n := len(line) - 1; n > MaxLine {
 		return nil, fmt.Errorf("the turn of seat %s is a line of %d bytes and a program reads at most %d: "+
 			"coalesce fewer events into one turn, or send less data in one", req.Seat, n, MaxLine)

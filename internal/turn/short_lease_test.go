@@ -130,7 +130,7 @@ func (s *till) answer(r modeltest.Request) modeltest.Answer {
 	case turn.Events[0].ID != "order":
 		return modeltest.Answer{Text: "Hello."}
 	case len(turn.Before) > 0:
-		return modeltest.Answer{Text: fmt.Sprintf("row %s %s", turn.Before[0].Outcome, turn.Before[0].Value)}
+		return modeltest.Answer{Text: fmt.Sprintf("row %s %s", turn.Before[0].Outcome, string(turn.Before[0].Value))}
 	}
 	return modeltest.Answer{Calls: []modeltest.Call{{Name: "shop__pay"}}}
 }

@@ -18,7 +18,7 @@ const beyondCore paths = "internal/agent/... internal/job/... aggregates/job/...
 
 // coreLibraries are the rows of thirdParty that the core links.
 var coreLibraries = []string{
-	jsonMirror, "github.com/nats-io/", "github.com/ThreeDotsLabs/watermill", "github.com/dgraph-io/",
+	"github.com/nats-io/", "github.com/ThreeDotsLabs/watermill", "github.com/dgraph-io/",
 	"github.com/segmentio/encoding", "github.com/klauspost/compress", "github.com/google/uuid", "github.com/mattn/go-isatty",
 	"golang.org/x/sync", "golang.org/x/sys", "golang.org/x/time", "github.com/minio/highwayhash",
 

@@ -15,9 +15,6 @@ type thirdPartyRule struct {
 
 const testsWhy = "a test library has no place in the product"
 
-// jsonMirror is the package json of Go 1.27, for earlier versions. Pure packages may use it like the standard library.
-const jsonMirror = "github.com/go-json-experiment/json"
-
 // thirdParty lists every module the code may import directly.
 var thirdParty = []thirdPartyRule{
 	{"github.com/nats-io/", "internal/broker test/bench/...", "internal/node test/chaos test/e2e",
@@ -26,7 +23,6 @@ var thirdParty = []thirdPartyRule{
 	{"github.com/minio/highwayhash", "internal/broker/damage", "", "it is the checksum of NATS's files"},
 	{"github.com/dgraph-io/", "badgerstore", "", "rows and checkpoint share one transaction in badgerstore"},
 	{"github.com/segmentio/encoding", "badgerstore", "", "it decodes disposable rows; events and input from outside go through the standard library"},
-	{jsonMirror, "internal/lib/plainjson internal/agent/llm", "", "it stands in for package json only where a fuzz target compares the two"},
 	{"github.com/99designs/gqlgen", "graph graph/model", "", "GraphQL ends at graph"},
 	{"github.com/vektah/gqlparser", "graph graph/client", "cmd/node/cli internal/node test/...", "GraphQL ends at graph"},
 	{"github.com/coder/websocket", "graph internal/channel/slack internal/agent/runner/service", "internal/node",

@@ -50,8 +50,7 @@ func checkPureImports(whole tree) []string {
 
 		for importPath, spec := range file.imports() {
 			imported, ours := strings.CutPrefix(importPath, module+"/")
-			library := isLibrary(importPath) && !within(importPath, jsonMirror)
-			banned := impure.has(importPath) || library || (ours && !pure.has(imported))
+			banned := impure.has(importPath) || isLibrary(importPath) || (ours && !pure.has(imported))
 
 			if banned && impureImports[file.dir()] != imported {
 				violations = append(violations, fmt.Sprintf(

@@ -246,7 +246,7 @@ func (s *shopRun) approveInBrowser(p *running, shown string) {
 		s.t.Fatalf("%v; install Chromium, or name it in CHROMIUM", err)
 	}
 	cmd := exec.CommandContext(s.t.Context(), "node", "testdata/approve.cjs", strings.TrimSpace(p.must(nil, "open")), shown)
-	cmd.Env = append(os.Environ(), "CHROMIUM="+chromium, "NODE_OPTIONS=", "NODE_PATH="+filepath.Join(needsAgents(s.t), "node_modules"))
+	cmd.Env = append(os.Environ(), "CHROMIUM="+chromium, "NODE_PATH="+filepath.Join(needsAgents(s.t), "node_modules"))
 	if out, err := cmd.CombinedOutput(); err != nil {
 		s.t.Fatalf("approve in the console: %v\n%s", err, out)
 	}

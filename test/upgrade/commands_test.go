@@ -61,6 +61,7 @@ func helpsBelow(t *testing.T, b build, command ...string) map[string]string {
 func surface(helps map[string]string) (all []string) {
 	for command, help := range helps {
 		all = append(all, command)
+		help = strings.ReplaceAll(help, "[=true|false]", "") // every switch takes that, but only newer help says so
 		for _, m := range flagLine.FindAllStringSubmatch(help, -1) {
 			flag := command + " " + m[2]
 			all = append(all, fmt.Sprintf("%s needs a value: %v", flag, m[3] != "" && m[4] == ""))

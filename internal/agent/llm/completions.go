@@ -1,9 +1,8 @@
 package llm
 
 import (
+	"encoding/json"
 	"slices"
-
-	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 )
 
 // encodeCompletion writes a request for a chat completion.
@@ -62,7 +61,7 @@ func (m ChatMessage) hasReasoningContent() bool {
 	var read struct {
 		Reasoning *string `json:"reasoning_content"`
 	}
-	return m.Role == Assistant && m.written != nil && plainjson.Unmarshal(m.written, &read) == nil && read.Reasoning != nil
+	return m.Role == Assistant && m.written != nil && json.Unmarshal(m.written, &read) == nil && read.Reasoning != nil
 }
 
 // filled gives an answer stand-ins for the reasoning and the signature that it lacks.
@@ -99,7 +98,7 @@ func decodeCompletion(body []byte) (reply, error) {
 		} `json:"choices"`
 		Error *failure `json:"error"`
 	}
-	if err := plainjson.Unmarshal(body, &answer); err != nil || len(answer.Choices) == 0 {
+	if err := json.Unmarshal(body, &answer); err != nil || len(answer.Choices) == 0 {
 		return reply{failed: answer.Error.ifStated()}, err
 	}
 	choice := answer.Choices[0]

@@ -3,8 +3,6 @@ package llm
 import (
 	"encoding/json"
 	"slices"
-
-	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 )
 
 // A completionStream assembles a chat completion from its chunks. It keeps fields that it does not know, since each
@@ -50,7 +48,7 @@ func (s *completionStream) add(data []byte) (bool, error) {
 		Usage json.RawMessage `json:"usage"`
 		Groq  json.RawMessage `json:"x_groq"`
 	}
-	if err := plainjson.Unmarshal(data, &chunk); err != nil {
+	if err := json.Unmarshal(data, &chunk); err != nil {
 		return false, err
 	}
 	written := false

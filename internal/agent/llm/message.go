@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"maps"
 	"strings"
-
-	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 )
 
 // ChatMessage is one contribution to a conversation. An answer keeps all that its endpoint wrote into it, because
@@ -72,7 +70,7 @@ func newCall(id, name, arguments string) FunctionCall {
 
 // argumentsIn returns a call's arguments, which are JSON within a string, or on some servers the JSON itself.
 func argumentsIn(raw json.RawMessage) (arguments string) {
-	if plainjson.Unmarshal(raw, &arguments) != nil {
+	if json.Unmarshal(raw, &arguments) != nil {
 		return string(raw)
 	}
 	return arguments
@@ -83,14 +81,14 @@ type text string
 
 func (t *text) UnmarshalJSON(content []byte) error {
 	if bytes.HasPrefix(content, []byte(`"`)) {
-		return plainjson.Unmarshal(content, (*string)(t))
+		return json.Unmarshal(content, (*string)(t))
 	}
 	var parts []struct {
 		Type string `json:"type"`
 		Text string `json:"text"`
 	}
-	if plainjson.Unmarshal(content, &parts) != nil {
-		return plainjson.Unmarshal(content, (*string)(t))
+	if json.Unmarshal(content, &parts) != nil {
+		return json.Unmarshal(content, (*string)(t))
 	}
 	var all strings.Builder
 	for _, p := range parts {
@@ -117,7 +115,7 @@ func (m *ChatMessage) UnmarshalJSON(written []byte) error {
 		} `json:"tool_calls"`
 		Extra extra `json:"tenure"`
 	}{plain: (*plain)(m)}
-	err := plainjson.Unmarshal(written, &read)
+	err := json.Unmarshal(written, &read)
 	m.Content, m.written = string(read.Content), append(json.RawMessage(nil), written...)
 	m.origin, m.items, m.Images = read.Extra.Origin, read.Extra.Items, read.Extra.Images
 	m.position = read.Extra.Position

@@ -2,11 +2,10 @@ package llm
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"slices"
 	"strconv"
 	"sync"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // A pieceReader decodes the events that carry nothing but a piece of text. Those are nearly all events of a stream, and

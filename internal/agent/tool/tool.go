@@ -174,11 +174,7 @@ func misread(err error) error {
 	case errors.As(err, &other) && other.Field != "":
 		wanted := map[reflect.Kind]string{reflect.Slice: "a list", reflect.String: "a string", reflect.Int: "a whole number", reflect.Bool: "true or false"}[other.Type.Kind()]
 		got := cmp.Or(map[string]string{"array": "a list", "object": "an object"}[other.Value], "a "+other.Value)
-		field := other.Field
-		if _, promoted, ok := strings.Cut(field, "Args."); ok { // encoding/json names an embedded struct too
-			field = promoted
-		}
-		return fmt.Errorf("%s: this is %s; write %s", field, got, cmp.Or(wanted, other.Type.String()))
+		return fmt.Errorf("%s: this is %s; write %s", other.Field, got, cmp.Or(wanted, other.Type.String()))
 	case errors.As(err, &moment):
 		return fmt.Errorf("args: %q is not a time; write one such as 2026-03-01T09:00:00Z", moment.Value)
 	}

@@ -32,7 +32,7 @@ func TestProviders(t *testing.T) {
 	c := mustParse(t, providersDoc)
 	var got []string
 	for _, m := range c.Roles[0].Runner.Models() {
-		got = append(got, fmt.Sprintf("%v %s %s %v", m.Provider, m.Name, m.Options, m.Price.Output))
+		got = append(got, fmt.Sprintf("%v %s %s %v", m.Provider, m.Name, string(m.Options), m.Price.Output))
 	}
 	want := []string{
 		`{anthropic anthropic   map[] 0} big {"max_tokens":4096,"thinking":{"type":"enabled"}} 15`,

@@ -11,7 +11,6 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
 	"github.com/seat-tenure/tenure/internal/config/company"
-	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 )
 
 // attestations is what the auditor remembers of recent attested calls. Keys are fingerprints.
@@ -42,7 +41,7 @@ type outline struct {
 
 func outlineOf(kept json.RawMessage) (o outline) {
 	var object map[string]json.RawMessage
-	_ = plainjson.Unmarshal(kept, &object) // an object, or nothing
+	_ = json.Unmarshal(kept, &object) // an object, or nothing
 	names := slices.Sorted(maps.Keys(object))
 	for _, name := range names {
 		value := string(object[name])

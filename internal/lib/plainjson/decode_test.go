@@ -3,7 +3,6 @@ package plainjson_test
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"reflect"
 	"strings"
 	"testing"
@@ -31,7 +30,7 @@ type sample struct {
 	ByID   map[uint64]float64
 }
 
-func FuzzUnmarshalIsPackageJSONs(f *testing.F) {
+func FuzzUnmarshalKnownIsAStrictDecoder(f *testing.F) {
 	for _, seed := range []string{
 		`{"text":"a\n\ud800\u00e9","TEXT":"b","Seq":7,"open_jobs":1,"at":"2026-01-02T03:04:05+01:00","took":5,"raw": {"a" : [1 ]},"bytes":"YQ=="}`,
 		`{"any":{"a":[1e3,null]},"next":{"seq":1},"next":{"text":"merged"},"list":[{},null],"byName":{"a":null,"a":1},"byID":{"1":2}}`,
@@ -42,21 +41,11 @@ func FuzzUnmarshalIsPackageJSONs(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		var got, want, known sample
-		err, wantErr := plainjson.Unmarshal(data, &got), json.Unmarshal(data, &want)
-		if wantErr != nil && strings.Contains(wantErr.Error(), "parsing time") && bytes.Contains(data, []byte(`\`)) {
-			return // the one difference that is known
-		}
-		if fmt.Sprintf("%T %[1]v", err) != fmt.Sprintf("%T %[1]v", wantErr) || !reflect.DeepEqual(got, want) {
-			t.Errorf("%q: got %+v, %v; want %+v, %v", data, got, err, want, wantErr)
-		}
-		if plainjson.Valid(data) != json.Valid(data) {
-			t.Errorf("%q: valid is %t", data, plainjson.Valid(data))
-		}
+		var want, known sample
 		strict := json.NewDecoder(bytes.NewReader(data))
 		strict.DisallowUnknownFields()
-		fits := json.Valid(data) && strict.Decode(new(sample)) == nil
-		if plainjson.UnmarshalKnown(data, &known) != fits || fits && !reflect.DeepEqual(known, want) {
+		fits := json.Valid(data) && strict.Decode(&want) == nil
+		if plainjson.UnmarshalKnown(data, &known) != fits || (fits && !reflect.DeepEqual(known, want)) {
 			t.Errorf("%q fits: %t, but got %+v", data, fits, known)
 		}
 	})

@@ -2,9 +2,8 @@ package plainjson
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"iter"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // Parts yields the members of a valid JSON object, repeated ones too, or the items of a list with "" as their names. The values

@@ -23,3 +23,10 @@ func TestNothingIsReturnedOfABadValue(t *testing.T) {
 		t.Errorf("Marshal = %q, %v", got, err)
 	}
 }
+
+func TestUnescapeSeparatorsLeavesOtherEscapes(t *testing.T) {
+	got := plainjson.UnescapeSeparators([]byte(`"\u2028\\u2028\\\u2029\n"`))
+	if want := "\"\u2028" + `\\u2028\\` + "\u2029" + `\n"`; string(got) != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
+	"encoding/json"
 	"math"
 	"slices"
 	"strings"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 	"github.com/seat-tenure/tenure/internal/lib/shorten"
 	"github.com/seat-tenure/tenure/internal/mail/outcome"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
@@ -203,7 +203,7 @@ func textOf(m events.Mail) string {
 	var parts []string
 	words := wordsOf(m.Data)
 	var email struct{ Subject string }
-	if plainjson.Unmarshal(m.Data, &email) == nil && email.Subject != words {
+	if json.Unmarshal(m.Data, &email) == nil && email.Subject != words {
 		parts = append(parts, email.Subject)
 	}
 	if title := titleIn(m); title != "" {

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 )
 
@@ -24,13 +23,13 @@ func Text(reply json.RawMessage) (text string, readable bool) {
 }
 
 func textAt(data json.RawMessage, key string) (text string, readable bool) {
-	var fields map[string]json.RawMessage  // a struct would also match keys in another case
-	_ = plainjson.Unmarshal(data, &fields) // data may have any form
+	var fields map[string]json.RawMessage // a struct would also match keys in another case
+	_ = json.Unmarshal(data, &fields)     // data may have any form
 	// Beside other keys, null is not silence.
 	if value := fields[key]; value != nil && (value[0] == '"' || len(fields) == 1) {
 		data = value
 	}
-	readable = len(data) == 0 || plainjson.Unmarshal(data, &text) == nil
+	readable = len(data) == 0 || json.Unmarshal(data, &text) == nil
 	if strings.TrimSpace(text) == "" {
 		return "", readable
 	}
@@ -63,7 +62,7 @@ func MailOf(a steps.Attempt) (mail []events.Mail, whole bool) {
 			events.Mail
 			SenderName string `json:"sender_name"`
 		}
-		if plainjson.Unmarshal(s.Input, &m) != nil {
+		if json.Unmarshal(s.Input, &m) != nil {
 			whole = false
 			continue
 		}

@@ -73,7 +73,7 @@ func startCluster(ctx context.Context, n *network, modules string) (cluster, err
 		}
 	}
 	if err := nodes.Deploy(ctx, callers, n.machines[0].ip+":9070", n.host.ip+":9080"); err != nil {
-		return cluster{}, fmt.Errorf("it did not start (its SDK needs Node.js 22): %w", err)
+		return cluster{}, fmt.Errorf("it did not start: %w", err)
 	}
 	return cluster{n}, nil
 }

@@ -75,7 +75,7 @@ func Restate(modules string) Peer {
 		}
 		if err != nil {
 			r.Stop()
-			return nil, fmt.Errorf("it did not start (its SDK needs Node.js 22): %w", err)
+			return nil, fmt.Errorf("it did not start: %w", err)
 		}
 		return r, nil
 	}}

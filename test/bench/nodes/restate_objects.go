@@ -95,7 +95,7 @@ func RestateHandler(modules string, source func() (string, error), lastWord stri
 		}
 		if err != nil {
 			s.Stop()
-			return nil, fmt.Errorf("it did not start (its SDK needs Node.js 22): %w", err)
+			return nil, fmt.Errorf("it did not start: %w", err)
 		}
 		return s, nil
 	}}

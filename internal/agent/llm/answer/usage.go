@@ -5,8 +5,6 @@ package answer
 import (
 	"encoding/json"
 	"slices"
-
-	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 )
 
 // Usage is what an endpoint says that a request used. The figures are not validated.
@@ -30,7 +28,7 @@ func ChatUsage(body []byte) *Usage {
 			} `json:"prompt_tokens_details"`
 		} `json:"usage"`
 	}
-	err := plainjson.Unmarshal(body, &response)
+	err := json.Unmarshal(body, &response)
 	u := response.Usage
 	more := extrasIn(body)
 	if err != nil || u.Input == nil {
@@ -64,7 +62,7 @@ func extrasIn(body []byte) usageExtras {
 	var response struct {
 		Usage usageExtras `json:"usage"`
 	}
-	_ = plainjson.Unmarshal(body, &response) // skips a figure of another type, which must not spoil the rest
+	_ = json.Unmarshal(body, &response) // skips a figure of another type, which must not spoil the rest
 	return response.Usage
 }
 
@@ -85,7 +83,7 @@ func usageFields(body []byte) map[string]json.RawMessage {
 	var response struct {
 		Usage map[string]json.RawMessage `json:"usage"`
 	}
-	_ = plainjson.Unmarshal(body, &response)
+	_ = json.Unmarshal(body, &response)
 	return response.Usage
 }
 
@@ -110,7 +108,7 @@ func AnthropicUsage(body []byte) *Usage {
 			Written int64  `json:"cache_creation_input_tokens"`
 		} `json:"usage"`
 	}
-	err := plainjson.Unmarshal(body, &response)
+	err := json.Unmarshal(body, &response)
 	u := response.Usage
 	if err != nil || u.Input == nil || u.Output == nil {
 		return &Usage{}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 	"github.com/seat-tenure/tenure/projections/knowledge"
 )
 
@@ -75,7 +74,7 @@ func documents(value json.RawMessage) []string {
 	type passage struct{ Path, Text string }
 	var passages []passage
 	if len(value) > 0 { // a history has none, and most seats have none
-		_ = plainjson.Unmarshal(value, &passages) // what cannot be read is not shown
+		_ = json.Unmarshal(value, &passages) // what cannot be read is not shown
 	}
 	return list(heading, passages, func(p passage) string { return p.Path + ": " + quote(strings.TrimSpace(p.Text)) })
 }
@@ -90,7 +89,7 @@ func (c *conversation) memory(l line) []string {
 		return nil
 	}
 	var o knowledge.Opening
-	_ = plainjson.Unmarshal(l.Memory, &o) // what cannot be read is not shown
+	_ = json.Unmarshal(l.Memory, &o) // what cannot be read is not shown
 	var facts []string
 	for _, p := range o.People {
 		for _, fact := range p.Known {

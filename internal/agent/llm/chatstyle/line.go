@@ -56,7 +56,7 @@ type pastCall struct {
 
 // readLine reports false for a remark of the node, such as a correction.
 func readLine(content string) (l line, ok bool) {
-	ok = plainjson.Unmarshal([]byte(content), &l) == nil
+	ok = json.Unmarshal([]byte(content), &l) == nil
 	return l, ok
 }
 
@@ -71,7 +71,7 @@ func (l line) mail() []mail {
 // shortened returns the text of a value that was too long, and has become {"shortened": text}.
 func shortened(value json.RawMessage) (text string, ok bool) {
 	var wrapped map[string]string
-	if !bytes.HasPrefix(value, []byte(`{"shortened":`)) || plainjson.Unmarshal(value, &wrapped) != nil || len(wrapped) != 1 {
+	if !bytes.HasPrefix(value, []byte(`{"shortened":`)) || json.Unmarshal(value, &wrapped) != nil || len(wrapped) != 1 {
 		return "", false
 	}
 	return wrapped["shortened"], true
@@ -109,13 +109,13 @@ type fields map[string]json.RawMessage
 
 // fieldsOf returns nil for a value that is not an object.
 func fieldsOf(value json.RawMessage) (f fields) {
-	_ = plainjson.Unmarshal(value, &f)
+	_ = json.Unmarshal(value, &f)
 	return f
 }
 
 // take removes a member that is a string, and returns it.
 func (f fields) take(key string) (text string, ok bool) {
-	if !bytes.HasPrefix(f[key], []byte(`"`)) || plainjson.Unmarshal(f[key], &text) != nil {
+	if !bytes.HasPrefix(f[key], []byte(`"`)) || json.Unmarshal(f[key], &text) != nil {
 		return "", false
 	}
 	delete(f, key)

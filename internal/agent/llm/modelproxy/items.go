@@ -166,7 +166,7 @@ func (s *said) read(value []byte, depth int) {
 
 // failureIn returns what an answer or an event says about its error, or "".
 func failureIn(data []byte) string {
-	if !plainjson.Valid(data) {
+	if !json.Valid(data) {
 		return ""
 	}
 

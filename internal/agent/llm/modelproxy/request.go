@@ -8,7 +8,6 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/internal/config/company"
-	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 )
 
 // The figures of an estimate.
@@ -55,7 +54,7 @@ type request struct {
 
 // readRequest keeps what passes of a body, and makes it ask for its usage. It adds the conversation to h, which may be nil.
 func readRequest(to route, models []string, body []byte, h *history) (request, error) {
-	if !plainjson.Valid(body) {
+	if !json.Valid(body) {
 		return request{}, errors.New("send one JSON object, without compression")
 	}
 	members, err := readObject(bytes.TrimSpace(body))

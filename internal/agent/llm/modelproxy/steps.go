@@ -12,7 +12,6 @@ import (
 	_ "github.com/seat-tenure/tenure/internal/agent/llm" // sets answer.NewAssembler
 	"github.com/seat-tenure/tenure/internal/agent/llm/answer"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
-	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 )
 
 // A Step is an answer, or the result of one of its calls, as the proxy saw it: whole, unnumbered and with any secrets.
@@ -124,7 +123,7 @@ func (t *transcript) end(r reading) {
 	t.recorded = true
 
 	body := t.body
-	complete := r.broken == nil && plainjson.Valid(body)
+	complete := r.broken == nil && json.Valid(body)
 	if t.stream != nil {
 		body, complete = t.stream.Body()
 	}
@@ -133,7 +132,7 @@ func (t *transcript) end(r reading) {
 	step.Error = t.whyFailed(body, complete, r.broken)
 
 	var s said
-	if t.request.suffix == "" && plainjson.Valid(body) { // a compaction repeats old messages
+	if t.request.suffix == "" && json.Valid(body) { // a compaction repeats old messages
 		s.read(body, 0)
 	}
 	if complete { // else it may end with half a secret

@@ -11,7 +11,6 @@ import (
 
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
-	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 )
 
 // Limits of images. They are within what Anthropic and OpenAI accept.
@@ -31,7 +30,7 @@ func SplitBinary(result json.RawMessage) (text string, images []llm.Image) {
 			Resource struct{ Blob json.RawMessage }
 		}
 	}
-	_ = plainjson.Unmarshal(result, &r) // results of other shapes have no such parts
+	_ = json.Unmarshal(result, &r) // results of other shapes have no such parts
 	for _, part := range r.Content {
 		for _, encoded := range []json.RawMessage{part.Data, part.Resource.Blob} {
 			if len(encoded) <= 32 || encoded[0] != '"' || !bytes.Contains(result, encoded) {
@@ -52,7 +51,7 @@ func SplitBinary(result json.RawMessage) (text string, images []llm.Image) {
 // then refuses the request.
 func imageIn(encoded json.RawMessage) (_ llm.Image, ok bool) {
 	var data []byte
-	if len(encoded) > maxImage || plainjson.Unmarshal(encoded, &data) != nil {
+	if len(encoded) > maxImage || json.Unmarshal(encoded, &data) != nil {
 		return llm.Image{}, false
 	}
 	mediaType := http.DetectContentType(data)

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"strings"
-
-	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 )
 
 // Text returns a result without MCP's envelope: its parts, one below the other, and its structured content if no part is
@@ -16,7 +14,7 @@ func Text(result []byte) (_ string, ok bool) {
 		Content    []json.RawMessage
 		Structured json.RawMessage `json:"structuredContent"`
 	}
-	if plainjson.Unmarshal(result, &r) != nil || r.Content == nil {
+	if json.Unmarshal(result, &r) != nil || r.Content == nil {
 		return "", false
 	}
 	var lines []string
@@ -44,7 +42,7 @@ func partText(raw json.RawMessage) (_ string, isText bool) {
 		URI, Name, Description string
 		Resource               struct{ URI, Text, Blob string }
 	}
-	if plainjson.Unmarshal(raw, &p) != nil {
+	if json.Unmarshal(raw, &p) != nil {
 		return string(raw), false
 	}
 	if p.Type == "text" || p.Type == "" && p.Text != "" { // a cut may have taken a type that follows the text

@@ -87,7 +87,7 @@ func (m message) encode() ([]byte, error) {
 }
 
 func decode(data []byte) (m message, ok bool) {
-	err := plainjson.Unmarshal(data, &m)
+	err := json.Unmarshal(data, &m)
 	return m, err == nil && m.Version == "2.0"
 }
 

@@ -67,13 +67,13 @@ func notUpTo50(values []string) bool {
 
 // meanings says, without CEL, which requests each rule is to keep from the API.
 var meanings = map[string]func(values []string) bool{
-	`args.v > 50`:                      notUpTo50,
-	`double(args.v) > 50`:              notUpTo50,
-	`int(args.v) > 50`:                 notUpTo50,
-	`has(args.v) && args.v > 50`:       notUpTo50,
-	`args.v.exists(n, double(n) > 50)`: notUpTo50,
-	`string(args.v) == "12345678"`:     func(v []string) bool { return slices.Contains(v, "12345678") },
-	`args.v.exists(tag, tag == "vip")`: func(v []string) bool { return slices.Contains(v, "vip") },
+	`args.v > 50`:                                                 notUpTo50,
+	`double(args.v) > 50`:                                         notUpTo50,
+	`int(args.v) > 50`:                                            notUpTo50,
+	`has(args.v) && args.v > 50`:                                  notUpTo50,
+	`args.v.exists(n, double(n) > 50)`:                            notUpTo50,
+	`string(args.v) == "12345678"`:                                func(v []string) bool { return slices.Contains(v, "12345678") },
+	`args.v.exists(tag, tag == "vip")`:                            func(v []string) bool { return slices.Contains(v, "vip") },
 	`!has(args.v) || type(args.v) == map || type(args.v) == list`: func(v []string) bool { return len(v) == 0 },
 }
 
