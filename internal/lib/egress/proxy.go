@@ -143,7 +143,7 @@ var defaultPorts = map[string]uint16{"http": 80, "https": 443}
 func (p *Proxy) handle(w http.ResponseWriter, r *http.Request, own ownTunnels) {
 	if p.Own != nil && (r.URL.Host == "" || r.URL.Host == p.Address().String()) {
 		// Tunnels do not nest, since each would keep a buffer.
-		if _, inTunnel := r.Context().Value(connKey{}).(readAhead); r.Method == http.MethodConnect && !inTunnel {
+		if _, inTunnel := r.Context().Value(connKey{}).(ownTunnel); r.Method == http.MethodConnect && !inTunnel {
 			own.open(w)
 		} else {
 			p.Own.ServeHTTP(w, r)

@@ -48,8 +48,12 @@ func establish(w http.ResponseWriter) (net.Conn, error) {
 	return readAhead{program, buffered.Reader}, nil
 }
 
-// ownTunnels is a listener for the tunnels that lead to the proxy itself. A server reads no further request after a
-// CONNECT, so it has to accept such a connection anew.
+// An ownTunnel leads to the proxy itself. It hides CloseWrite, which may close the whole connection: the server calls that
+// after it has refused a large request, and the program would lose the refusal.
+type ownTunnel struct{ net.Conn }
+
+// ownTunnels is a listener for those tunnels. A server reads no further request after a CONNECT, so it has to accept
+// such a connection anew.
 type ownTunnels struct {
 	conns chan net.Conn
 	stop  <-chan struct{} // closes the listener
@@ -63,7 +67,7 @@ func (l ownTunnels) open(w http.ResponseWriter) {
 	}
 
 	select {
-	case l.conns <- program:
+	case l.conns <- ownTunnel{program}:
 	case <-l.stop:
 		_ = program.Close()
 	}
