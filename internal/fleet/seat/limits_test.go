@@ -18,9 +18,6 @@ import (
 func slow(each time.Duration) func(*seattest.Node) []component.Part {
 	return func(*seattest.Node) []component.Part {
 		return []component.Part{seattest.Part{Called: "tools", OnUp: func(ctx context.Context, _ component.Held) error {
-			if each == 0 {
-				return nil // timers that are over at once, of many goroutines in a bubble, crash the race detector
-			}
 			select {
 			case <-time.After(each):
 			case <-ctx.Done():
