@@ -69,7 +69,7 @@ func compareAnswers(t *testing.T, direct, agent *mcp.ClientSession) {
 		t.Helper()
 		text := cmp.Transformer("text", func(s string) string { return clock.ReplaceAllString(s, "") })
 		blob := cmp.Transformer("blob", func(b []byte) string { return string(b) })
-		if diff := cmp.Diff(want, got, text, blob); diff != "" {
+		if diff := cmp.Diff(want, got, text, blob, cmp.AllowUnexported(mcp.Annotations{})); diff != "" {
 			t.Errorf("%s (-direct +gateway):\n%s", what, diff)
 		}
 	}
