@@ -94,7 +94,10 @@ func (c *restCaller) call(tool, args, want string) {
 
 func TestInteropFastAPI(t *testing.T) {
 	url := servePython(t, "../interop/openapi/app.py")
-	response, err := http.Get(url + "/openapi.json")
+	request, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, url+"/openapi.json", nil) // the URL is valid
+	request.Header.Set("Authorization", "Bearer the-token-of-the-shop")
+
+	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		t.Fatal(err)
 	}
