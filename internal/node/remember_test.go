@@ -134,6 +134,11 @@ func TestMemoryOfATurnWhoseNodeIsKilled(t *testing.T) {
 		f, seat := newFleet(t), fleettest.SeatName(0)
 		a := boot(t, f, "a", fleettest.Echoes(1, ""), nil)
 		awaitShares(t, time.Minute, []*hosted{a}, 1)
+
+		// A seat that sleeps could not wake without writing to its memory, and would run no turn.
+		mailTo(t, f, seat, "wake")
+		awaitDone(t, f, seat, "wake")
+
 		b := boot(t, f, "b", nil, nil)
 		a.twin.Conn.Faults.DropWrite(events.StreamMemories, f.Subjects.Memory(seat), 1000)
 		mailTo(t, f, seat, "order")
@@ -141,8 +146,8 @@ func TestMemoryOfATurnWhoseNodeIsKilled(t *testing.T) {
 		a.twin.Kill()
 		awaitDone(t, f, seat, "order")
 		f.Until(func() bool { return b.held() == 1 })
-		if got, err := asksFor(t, b, seat, everyRow); err != nil || len(got.Rows) != 1 {
-			t.Errorf("of one turn it remembers %q, %v", texts(got), err)
+		if got, err := asksFor(t, b, seat, everyRow); err != nil || len(got.Rows) != 2 {
+			t.Errorf("of two turns it remembers %q, %v", texts(got), err)
 		}
 	})
 }
