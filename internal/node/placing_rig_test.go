@@ -15,7 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 	"github.com/seat-tenure/tenure/internal/fleet/roster"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/sandboxtest"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
@@ -150,7 +150,7 @@ func (d *placingDesk) completion(id string) (c events.TurnCompleted) {
 
 func (d *placingDesk) job(task string) job.Record {
 	d.t.Helper()
-	j, err := jobhost.Reader{Store: d.Conn}.Get(d.t.Context(), "dev", d.jobs[task])
+	j, err := jobstore.Reader{Store: d.Conn}.Get(d.t.Context(), "dev", d.jobs[task])
 	if err != nil {
 		d.t.Fatal(err)
 	}

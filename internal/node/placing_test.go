@@ -7,7 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/allowance"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/sandboxtest"
 )
@@ -65,7 +65,7 @@ func TestPlacingRetriesALostLaunch(t *testing.T) {
 		overdue := second.Ref
 		overdue.Spec.Timeout = 1
 		for i, ref := range []sandbox.Ref{second.Ref, first.Ref, overdue} {
-			if recorded, err := (jobhost.Reader{Store: d.Conn}).Recorded(t.Context(), ref); err != nil || recorded != (i == 0) {
+			if recorded, err := (jobstore.Reader{Store: d.Conn}).Recorded(t.Context(), ref); err != nil || recorded != (i == 0) {
 				t.Errorf("launch %d: recorded is %v (%v)", i, recorded, err)
 			}
 		}

@@ -15,7 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job/forge/forgetest"
 	"github.com/seat-tenure/tenure/internal/job/gitmirror/mirrortest"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/node"
 )
@@ -142,7 +142,7 @@ func (d *publishingDesk) comment() {
 func (d *publishingDesk) awaitJob(task string) {
 	before := d.jobs[task]
 	d.Until(func() bool {
-		_, err := jobhost.Reader{Store: d.Conn}.Scan(d.t.Context(), "dev", func(j job.Record) {
+		_, err := jobstore.Reader{Store: d.Conn}.Scan(d.t.Context(), "dev", func(j job.Record) {
 			if j.Conversation == task && job.Open(j) {
 				d.jobs[task] = j.ID()
 			}

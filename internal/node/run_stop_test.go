@@ -9,7 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/job/forge/forgetest"
 	"github.com/seat-tenure/tenure/internal/job/gitmirror/mirrortest"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
 
@@ -101,7 +101,7 @@ func TestEarlierTalkStartsNothingOnceMentionIsOff(t *testing.T) {
 
 func (d *publishingDesk) hasOpenJob() (open bool) {
 	d.t.Helper()
-	_, err := jobhost.Reader{Store: d.Conn}.Scan(d.t.Context(), "dev", func(j job.Record) { open = open || job.Open(j) })
+	_, err := jobstore.Reader{Store: d.Conn}.Scan(d.t.Context(), "dev", func(j job.Record) { open = open || job.Open(j) })
 	if err != nil {
 		d.t.Fatal(err)
 	}
@@ -124,7 +124,7 @@ func TestAnInstructionRightAfterAStopRunsOnce(t *testing.T) {
 		d.expectRunning()
 
 		var jobs int
-		_, err := jobhost.Reader{Store: d.Conn}.Scan(t.Context(), "dev", func(j job.Record) {
+		_, err := jobstore.Reader{Store: d.Conn}.Scan(t.Context(), "dev", func(j job.Record) {
 			jobs++
 			if len(j.Mail) != 1 || j.Sandbox.Launch != 1 || job.CalledOff(j) != (j.ID() == stopped) {
 				t.Errorf("a job is %+v", j)
@@ -174,7 +174,7 @@ func TestAStopEndsTheMailBehindARun(t *testing.T) {
 		d.sayStop()
 		d.expectComments(d.issue, "stopped", "not started")
 		var jobs, launches int
-		_, err := jobhost.Reader{Store: d.Conn}.Scan(t.Context(), "dev", func(j job.Record) {
+		_, err := jobstore.Reader{Store: d.Conn}.Scan(t.Context(), "dev", func(j job.Record) {
 			jobs++
 			launches += j.Sandbox.Launch
 		})

@@ -9,7 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 )
 
 // timingAgent suspends as its mail says. Resumed, it replies with the time in nanoseconds.
@@ -52,7 +52,7 @@ func BenchmarkJobResume(b *testing.B) {
 	for b.Loop() {
 		seat, id := suspend("run")
 		h.Views.AwaitCompletion(b.Context(), seat, job.FinishedID(id))
-		j, err := jobhost.Reader{Store: h.Store}.Get(b.Context(), seat, id)
+		j, err := jobstore.Reader{Store: h.Store}.Get(b.Context(), seat, id)
 		var exited, resumed time.Duration
 		if n, _ := fmt.Sscan(string(j.Result.Bytes)+string(j.Reply.Bytes), &exited, &resumed); n != 2 {
 			b.Fatalf("%+v (%v)", j, err)

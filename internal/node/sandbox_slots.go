@@ -5,7 +5,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/placement"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/lib/subprocess"
 	"github.com/seat-tenure/tenure/projections"
@@ -15,7 +15,7 @@ import (
 const memoryPerSandbox = 2 << 30
 
 // sandboxFleet offers this node's slots to the fleet, and finds those of the others.
-func (n *Node) sandboxFleet(local sandbox.Machine, jobs jobhost.Reader) *sandbox.Fleet {
+func (n *Node) sandboxFleet(local sandbox.Machine, jobs jobstore.Reader) *sandbox.Fleet {
 	slots, set := n.Config.Seat.Sandboxes.Int()
 	if !set {
 		bytes, _ := subprocess.Memory() // if that is unknown, the node has one slot

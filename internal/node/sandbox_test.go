@@ -20,6 +20,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/history/audit"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/sandboxtest"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -132,7 +133,7 @@ func (f *sandboxFleet) launch(seat string) string {
 
 func (f *sandboxFleet) job(id string) job.Record {
 	f.t.Helper()
-	j, err := jobhost.Reader{Store: f.Conn}.Get(f.t.Context(), "", id)
+	j, err := jobstore.Reader{Store: f.Conn}.Get(f.t.Context(), "", id)
 	f.must(err)
 	return j
 }

@@ -9,12 +9,12 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel/webchat"
 	"github.com/seat-tenure/tenure/internal/history/erase/dossier"
 	"github.com/seat-tenure/tenure/internal/history/erase/eraser"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 )
 
 // exportSender returns what implements graph.Deps.ExportSender.
 func (n *Node) exportSender(e *eraser.Eraser, chats *webchat.Store) func(context.Context, io.Writer, string) error {
-	jobs := jobhost.Reader{Store: n.Store}
+	jobs := jobstore.Reader{Store: n.Store}
 	stores := dossier.Stores{
 		Subjects: n.Store.Subjects(), JobValue: jobs.Load, Said: jobs.Said, Files: n.blobs().Each,
 		Messages: func(ctx context.Context, st events.Stream, positions []uint64) ([]events.Message, error) {

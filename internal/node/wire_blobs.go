@@ -9,7 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/broker/blob"
 	"github.com/seat-tenure/tenure/internal/channel/notify"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/mail/attach"
 	"github.com/seat-tenure/tenure/internal/memory"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -56,7 +56,7 @@ func (n *Node) openMail(ctx context.Context, handle string) (map[string]bool, er
 	if err := errors.Join(n.parkedMail(handle, ids), n.waitingMail(ctx, handle, ids), n.parkedMail(handle, ids)); err != nil {
 		return nil, err
 	}
-	files, err := jobhost.Reader{Store: n.Store}.Attachments(ctx, handle)
+	files, err := jobstore.Reader{Store: n.Store}.Attachments(ctx, handle)
 	for _, f := range files {
 		ids[f.Mail] = true
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/lostcalls"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/memory"
@@ -52,7 +53,7 @@ func (n *Node) wireJobs(
 		Room: func(ctx context.Context, j job.Record) (budget.Headroom, error) {
 			return meter.Headroom(ctx, j.Handle, j.Baggage.Party)
 		},
-		Counted: chargeLaunch(jobhost.Reader{Store: n.Store}, meter.LaunchPolled),
+		Counted: chargeLaunch(jobstore.Reader{Store: n.Store}, meter.LaunchPolled),
 		Exited: func(ctx context.Context, t commands.Tenure, j job.Record, usage json.RawMessage) {
 			charge := meter.LaunchUsed
 			if j.Spec.Model != nil {
@@ -112,13 +113,13 @@ func (t seatTurns) InheritedPosts(ctx context.Context, handle string, found func
 
 // jobReader reads the fleet's jobs from the log, whichever node holds their seats. Its index is empty until it is asked.
 type jobReader struct {
-	jobhost.Reader
-	*jobhost.Index
+	jobstore.Reader
+	*jobstore.Index
 }
 
 func (n *Node) newJobReader() jobReader {
-	reader := jobhost.Reader{Store: n.Store}
-	return jobReader{reader, jobhost.NewIndex(reader)}
+	reader := jobstore.Reader{Store: n.Store}
+	return jobReader{reader, jobstore.NewIndex(reader)}
 }
 
 // jobAccess is how the API and operators reach jobs.

@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/history/erase/blocklist"
 	"github.com/seat-tenure/tenure/internal/job/forge"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/lib/health"
 	"github.com/seat-tenure/tenure/internal/memory"
@@ -43,9 +44,7 @@ func (n *Node) wireRepositoryChannel(
 		},
 	}
 	issues := &repository.Issues{Forges: forges, Router: channels, Records: pollers.Records, Company: n.company}
-	issues.Load = func(ctx context.Context, j events.JobRecorded, v events.JobData) ([]byte, error) {
-		return jobhost.Load(ctx, n.Store, j, v)
-	}
+	issues.Load = jobstore.Reader{Store: n.Store}.Load
 
 	return issues, pollers, module{
 		parts: []component.Part{pollers}, channelErrors: pollers.Unread,
@@ -54,7 +53,7 @@ func (n *Node) wireRepositoryChannel(
 }
 
 func (n *Node) storedJob(ctx context.Context, handle, id string) (events.JobRecorded, error) {
-	j, err := jobhost.Reader{Store: n.Store}.Get(ctx, handle, id)
+	j, err := jobstore.Reader{Store: n.Store}.Get(ctx, handle, id)
 	if errcode.Is(err, errcode.UnknownJob) {
 		return events.JobRecorded{}, events.ErrNotFound
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/duty"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/projections"
@@ -30,7 +31,7 @@ const (
 
 // wireSandboxes runs the sandboxes of jobs, and the duty that polls them.
 func (n *Node) wireSandboxes(meter *meter.Meter) (sandbox.Provider, *sandbox.Fleet, *sandbox.Router, module) {
-	reader := jobhost.Reader{Store: n.Store}
+	reader := jobstore.Reader{Store: n.Store}
 	cfg := sandbox.LocalConfig{Secrets: n.secret, Hidden: n.hidden, Frozen: n.frozen, Strict: isolation.Strict, Send: n.shell.Send, InUse: reader.InUse, Log: n.Log}
 	cfg.Counted = chargeLaunch(reader, meter.LaunchCorrected)
 
@@ -65,7 +66,7 @@ func (n *Node) wireSandboxes(meter *meter.Meter) (sandbox.Provider, *sandbox.Fle
 }
 
 // chargeLaunch returns a function that charges a count to the launch's seat and party.
-func chargeLaunch(reader jobhost.Reader, charge func(ctx context.Context, seat, id, party string, count budget.Count) error) sandbox.Charge {
+func chargeLaunch(reader jobstore.Reader, charge func(ctx context.Context, seat, id, party string, count budget.Count) error) sandbox.Charge {
 	return func(ctx context.Context, ref sandbox.Ref, count budget.Count) error {
 		j, err := reader.Get(ctx, ref.Seat, ref.Job)
 		if err != nil && !errcode.Is(err, errcode.UnknownJob) { // the job of an erased customer is charged without her

@@ -7,7 +7,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/runner/session"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/memory"
 )
 
@@ -56,7 +56,7 @@ func (n *Node) openWork(ctx context.Context, handle string) (map[string]bool, er
 		return nil, err
 	}
 	jobs := map[string]job.Record{}
-	_, err = jobhost.Reader{Store: n.Store}.Scan(ctx, handle, func(j job.Record) {
+	_, err = jobstore.Reader{Store: n.Store}.Scan(ctx, handle, func(j job.Record) {
 		if jobs[j.Key] = j; j.State == events.JobEnded {
 			delete(jobs, j.Key)
 		}

@@ -17,7 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/wrapper"
 )
 
@@ -135,7 +135,7 @@ func (f *resumableFleet) connect() {
 }
 
 func (f *resumableFleet) record(task *resumableTask) (newest job.Record) {
-	_, err := jobhost.Reader{Store: f.store}.Scan(f.t.Context(), "dev", func(j job.Record) {
+	_, err := jobstore.Reader{Store: f.store}.Scan(f.t.Context(), "dev", func(j job.Record) {
 		if j.Conversation == fmt.Sprint("team/shop#", task.issue) {
 			newest = j
 		}

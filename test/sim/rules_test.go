@@ -13,7 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/node/nodetest"
 )
 
@@ -174,7 +174,7 @@ func (s *refunders) play(seed uint64) {
 
 func (s *refunders) approveSome() {
 	var waiting []string
-	if _, err := (jobhost.Reader{Store: s.Conn}).Scan(s.t.Context(), "support", func(j events.JobRecorded) { waiting = append(waiting, j.ID()) }); err != nil {
+	if _, err := (jobstore.Reader{Store: s.Conn}).Scan(s.t.Context(), "support", func(j events.JobRecorded) { waiting = append(waiting, j.ID()) }); err != nil {
 		s.t.Fatal(err)
 	}
 	for _, id := range waiting[:3] {

@@ -19,7 +19,7 @@ type Issues struct {
 	Router  *channel.Router
 	Records Records
 	Company func() company.Company
-	Load    func(context.Context, job.Record, events.JobData) ([]byte, error) // see jobhost.Load
+	Load    func(context.Context, job.Record, events.JobData) ([]byte, error) // see jobstore.Reader.Load
 }
 
 // Assign implements jobhost.Issues.

@@ -12,7 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/broker/fleetstate"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/roster"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 )
 
 const withRules = twoSeats + `  - handle: clerk
@@ -45,7 +45,7 @@ func (f *fleet) orderPayment(id string, eur int) {
 func (f *fleet) jobOf(mail string) job.Record {
 	f.t.Helper()
 	c := f.await("clerk", mail)
-	j, err := jobhost.Reader{Store: f.Conn}.Get(f.t.Context(), "clerk", strings.TrimSuffix(c.Next, ".finished"))
+	j, err := jobstore.Reader{Store: f.Conn}.Get(f.t.Context(), "clerk", strings.TrimSuffix(c.Next, ".finished"))
 	if err != nil {
 		f.t.Fatalf("%s has no job: %v; it completed with %+v", mail, err, c)
 	}
@@ -68,8 +68,8 @@ func TestRequestersChangesAndTotalsSurviveARestore(t *testing.T) {
 		f.orderPayment("waiting", 41)
 
 		g := f.restore(f.backup(), nil)
-		j := must(jobhost.Reader{Store: g.Conn}.Get(g.t.Context(), "clerk", changed))
-		args, requested := must(jobhost.Load(g.t.Context(), g.Conn, j, j.Args)), must(jobhost.Load(g.t.Context(), g.Conn, j, j.Requested))
+		j := must(jobstore.Reader{Store: g.Conn}.Get(g.t.Context(), "clerk", changed))
+		args, requested := must(jobstore.Reader{Store: g.Conn}.Load(g.t.Context(), j, j.Args)), must(jobstore.Reader{Store: g.Conn}.Load(g.t.Context(), j, j.Requested))
 		if j.Baggage.Requester != kim || string(args) != payment(0) || string(requested) != payment(120) {
 			f.t.Errorf("the job is for %+v, with %.30s instead of %.30s", j.Baggage.Requester, args, requested)
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/fleet/roster"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
@@ -79,7 +79,7 @@ func TestARepeatOfTheRequestFindsTheChangedCall(t *testing.T) {
 		r.must(nil, r.change(id, payment("50", "")))
 		r.reaches(id, events.JobEnded)
 		again := r.suspend("again", "send "+payment("120", ""))
-		all, err := jobhost.NewIndex(jobhost.Reader{Store: r.Conn}).Summaries(r.t.Context())
+		all, err := jobstore.NewIndex(jobstore.Reader{Store: r.Conn}).Summaries(r.t.Context())
 		r.must(nil, err)
 		i := slices.IndexFunc(all, func(s *job.Summary) bool { return s.ID() == again })
 		if made, _, similar := job.NewApprovals(all).Like(all[i]); len(made) != 1 || made[0].ID() != id || len(similar) > 0 {

@@ -79,7 +79,7 @@ func (s *seat) withdrawCheckpoint(ctx context.Context, j job.Record) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), startGrace)
 	defer cancel()
 
-	now, err := Reader{s.Store}.Get(ctx, j.Handle, j.ID())
+	now, err := s.reader().Get(ctx, j.Handle, j.ID())
 	if errcode.Is(err, errcode.UnknownJob) || now.State == events.JobEnded {
 		_ = s.Blobs.Erase(ctx, checkpointGroup(j))
 	}

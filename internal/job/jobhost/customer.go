@@ -69,7 +69,7 @@ func (s *seat) customerIn(ctx context.Context, j job.Record) (job.Customer, erro
 	if !found {
 		return job.Customer{Sender: j.Sender, Name: j.SenderName, Baggage: j.Baggage, At: j.Created}, nil
 	}
-	m, err := Reader{s.Store}.Said(ctx, j, newest)
+	m, err := s.reader().Said(ctx, j, newest)
 	return job.CustomerOf(m, newest.At), err
 }
 

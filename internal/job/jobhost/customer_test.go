@@ -7,7 +7,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
@@ -18,7 +18,7 @@ func TestUnreadMailGivesATakingItsFirstAddress(t *testing.T) {
 		r.must(r.intervene(job.Intervention{Verb: job.Write, Text: "Here I am.", Customer: parked}))
 		r.wantChat("Here I am.")
 		j := r.jobs()[0]
-		if m, err := (jobhost.Reader{Store: r.Conn}).Said(r.t.Context(), j, job.Messages(j)[0]); err != nil || m.Baggage.Scope != "sender:"+zelda {
+		if m, err := (jobstore.Reader{Store: r.Conn}).Said(r.t.Context(), j, job.Messages(j)[0]); err != nil || m.Baggage.Scope != "sender:"+zelda {
 			r.t.Errorf("the reply is remembered in the scope %q, %v", m.Baggage.Scope, err)
 		}
 	})

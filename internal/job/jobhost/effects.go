@@ -269,7 +269,7 @@ func (d *Deps) result(ctx context.Context, t commands.Tenure, j job.Record, id s
 	case j.End != events.JobCompleted && j.State != events.JobWaiting:
 		c.Outcome, c.Why = events.OutcomeFailed, cmp.Or(c.Why, string(j.End))
 	}
-	c.Reply, err = Load(ctx, d.Store, j, j.Reply)
+	c.Reply, err = d.reader().Load(ctx, j, j.Reply)
 	return c, err
 }
 

@@ -99,8 +99,8 @@ func (h *Host) EraseUnheld(ctx context.Context, shell *commands.Shell, t command
 	if err != nil {
 		return err
 	}
-	reader, jobs, stored := Reader{h.Store}, map[string]job.Record{}, map[string]job.Record{}
-	_, err = reader.Scan(ctx, t.Lease.ID, func(j job.Record) {
+	jobs, stored := map[string]job.Record{}, map[string]job.Record{}
+	_, err = h.reader().Scan(ctx, t.Lease.ID, func(j job.Record) {
 		stored[j.Key] = j
 		if erased(j.Key) {
 			jobs[j.Key] = j
@@ -196,15 +196,11 @@ func (d *Deps) answerOther(ctx context.Context, j job.Record, q events.OpenQuest
 	if j.Closed || erasures == nil || erasures.HasMail(j.Handle, q.ID) {
 		return nil
 	}
-	reader, answer := Reader{d.Store}, q.Answer(j.Handle, 0, nil, "").ID
-	kept, err := reader.facts().Last(ctx, reader.filter(q.From, events.RowKey(answer)))
+	answer := q.Answer(j.Handle, 0, nil, "").ID
+	asker, err := d.reader().Newest(ctx, q.From, events.RowKey(answer))
 	if errors.Is(err, events.ErrNotFound) {
 		return nil
 	}
-	if err != nil {
-		return err
-	}
-	asker, err := reader.decode(kept)
 	if err != nil || erasures.HasChain(asker.Baggage.Chain) {
 		return err
 	}
@@ -248,7 +244,7 @@ func (d *Deps) sendersOf(ctx context.Context, j job.Record) (senders []string, _
 	c, erasures := d.Company(), d.Worker.Erasures
 	for _, v := range job.Contexts(&j) {
 		var kept joiners // the job's own context has its mail under the same key
-		data, err := Load(ctx, d.Store, j, *v)
+		data, err := d.reader().Load(ctx, j, *v)
 		if err != nil && !errors.Is(err, events.ErrNotFound) {
 			return nil, err
 		}

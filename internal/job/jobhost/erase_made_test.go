@@ -10,13 +10,13 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // madeBy lists the jobs that mark a job as having made its call.
 func (r *rig) madeBy(id string) []*job.Summary {
-	all, err := jobhost.NewIndex(jobhost.Reader{Store: r.Conn}).Summaries(r.t.Context())
+	all, err := jobstore.NewIndex(jobstore.Reader{Store: r.Conn}).Summaries(r.t.Context())
 	r.must(nil, err)
 	made, _, _ := job.NewApprovals(all).Like(all[slices.IndexFunc(all, func(s *job.Summary) bool { return s.ID() == id })])
 	return made

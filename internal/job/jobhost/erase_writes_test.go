@@ -16,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
 
@@ -58,7 +59,7 @@ func (r *retrying) eraseAnother() error {
 
 func (r *retrying) hasPart() bool {
 	j, _ := job.Split(r.job)
-	_, err := jobhost.Load(r.t.Context(), r.fleet.Conn, j, j.Context)
+	_, err := jobstore.Reader{Store: r.fleet.Conn}.Load(r.t.Context(), j, j.Context)
 	return err == nil
 }
 

@@ -14,7 +14,6 @@ import (
 var (
 	TellOthers     = (*Deps).tellOthers
 	DropUnfinished = (*Deps).dropUnfinished
-	MessageOf      = (*Deps).messageOf
 )
 
 // StoreNew writes the first version of a job of a seat that is up.

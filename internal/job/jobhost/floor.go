@@ -102,7 +102,7 @@ func (h *Host) UnlessTaken(ctx context.Context, handle, conversation string, beg
 // retired. No taking can be stored meanwhile.
 func (h *Host) unlessTakenInLog(ctx context.Context, handle, conversation string, begin func() error) error {
 	jobs := map[string]*job.Record{}
-	if _, err := (Reader{h.Store}).Scan(ctx, handle, func(j job.Record) { jobs[j.Key] = &j }); err != nil {
+	if _, err := h.reader().Scan(ctx, handle, func(j job.Record) { jobs[j.Key] = &j }); err != nil {
 		return err
 	}
 	if taking(slices.Collect(maps.Values(jobs)), conversation) != nil {

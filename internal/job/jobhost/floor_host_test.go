@@ -19,6 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
 
@@ -221,7 +222,7 @@ func arrival(id string, seq uint64) job.Arrival {
 // keeping returns j with that mail. The text of mail named "gone" has been erased.
 func (h *floorHost) keeping(j job.Record, mail ...job.Arrival) job.Record {
 	for _, a := range mail {
-		m, err := jobhost.MessageOf(&h.Deps, a.Mail, time.Now())
+		m, err := jobstore.MessageOf(h.Store.Subjects(), a.Mail, time.Now())
 		if err != nil {
 			h.t.Fatal(err)
 		}

@@ -26,6 +26,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/broker/blob"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/lostcalls"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -89,6 +90,8 @@ type Deps struct {
 	// Exited, if not nil, is called at least once with the usage that a launch reports.
 	Exited func(ctx context.Context, t commands.Tenure, j job.Record, usage json.RawMessage)
 }
+
+func (d *Deps) reader() jobstore.Reader { return jobstore.Reader{Store: d.Store} }
 
 // Host is the part of a seat that keeps its jobs. It comes up after the memory and before the inbox.
 type Host struct {

@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
 
@@ -49,7 +50,7 @@ func TestIndexReadsOnlyWhatChanged(t *testing.T) {
 			r.Advance(time.Millisecond)
 		}
 		read := 0
-		index := jobhost.NewIndex(jobhost.Reader{Store: countingStore{r.Conn, &read}})
+		index := jobstore.NewIndex(jobstore.Reader{Store: countingStore{r.Conn, &read}})
 		list := func() []*job.Summary {
 			read = 0
 			all, err := index.Summaries(r.t.Context())
@@ -86,14 +87,14 @@ func TestReadersStartOverInARecreatedStream(t *testing.T) {
 		r.must(nil, err)
 
 		other := seattest.New(r.t, r.TTL).Conn
-		stream, reader := other.Stream(events.StreamMemories), jobhost.Reader{Store: other}
+		stream, reader := other.Stream(events.StreamMemories), jobstore.Reader{Store: other}
 		grow := func() {
 			for range 5 {
 				r.must(stream.Append(ctx, events.Write{Subject: r.Subjects.Job("dev", "foreign")}))
 			}
 		}
 		var polls atomic.Int32
-		index := jobhost.NewIndex(reader)
+		index := jobstore.NewIndex(reader)
 		waiter := jobhost.NewWaiter(jobhost.WaiterDeps{Reader: reader, Sandboxes: &r.boxes, Polled: func(sandbox.State) { polls.Add(1) }})
 		go waiter.Run(ctx)
 		read := func() []*job.Summary {

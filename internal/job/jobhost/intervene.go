@@ -16,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
 	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -240,13 +241,13 @@ func (s *seat) addReply(ctx context.Context, j job.Record, in job.Intervention) 
 	}
 
 	data, _ := plainjson.Marshal(map[string]string{"text": in.Text, "by": in.By}) // strings always encode
-	mailEnd, err := s.mailEnd(ctx)
+	mailEnd, err := s.reader().MailEnd(ctx)
 	if err != nil {
 		return j, err
 	}
 	b := to.Baggage.Audience()
 	b.Chain = to.Baggage.Chain // by which an erasure of the customer finds it
-	m, err := s.messageOf(events.Mail{
+	m, err := jobstore.MessageOf(s.Store.Subjects(), events.Mail{
 		Handle: j.Handle, Mailbox: events.Inbox, ID: job.NextReplyID(j), Type: events.PersonReplied, Time: utcNow(),
 		Conversation: j.Conversation, Actor: in.By, Data: data, Baggage: b,
 	}, s.nextTime(j.Conversation))

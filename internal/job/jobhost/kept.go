@@ -7,54 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/lib/plainjson"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
-
-// body is a message of a taking as it is stored. Mail has its requester beside its headers, because the holder has checked
-// the proof, and makes a new one when it sends the mail again.
-type body struct {
-	Header    events.Header    `json:"header"`
-	Data      string           `json:"data"`
-	Requester events.Requester `json:"requester,omitzero"`
-}
-
-// messageOf returns mail as a taking keeps it.
-func (d *Deps) messageOf(m events.Mail, at time.Time) (events.JobMessage, error) {
-	w, err := events.EncodeMail(d.Store.Subjects(), m, "kept")
-	if err != nil {
-		return events.JobMessage{}, err
-	}
-	data, err := plainjson.Marshal(body{w.Header, string(w.Data), m.Baggage.Requester})
-	return events.JobMessage{
-		ID: m.ID, At: at.UTC(), Sender: m.Sender, Chain: m.Baggage.Chain, Body: events.JobData{Bytes: data}, Addressed: m.Baggage.ReplyTo != "",
-	}, err
-}
-
-// Said returns a message of the taking j as mail. A person's reply has the type events.PersonReplied.
-func (r Reader) Said(ctx context.Context, j job.Record, m events.JobMessage) (events.Mail, error) {
-	data, err := r.Load(ctx, j, m.Body)
-	if err != nil {
-		return events.Mail{}, err
-	}
-	return DecodeSaid(r.Store.Subjects(), j.Handle, data)
-}
-
-// DecodeSaid is Reader.Said for a body that has been read.
-func DecodeSaid(subjects events.Subjects, handle string, data []byte) (events.Mail, error) {
-	var b body
-	if err := json.Unmarshal(data, &b); err != nil {
-		return events.Mail{}, err
-	}
-	m, err := events.DecodeMail(subjects, events.Message{Subject: subjects.Mail(handle, events.Inbox), Header: b.Header, Data: []byte(b.Data)})
-	m.Baggage.Requester = b.Requester
-	return m, err
-}
 
 // takingsOf lists the takings of a conversation: first one that a person has, then the newest.
 func takingsOf(jobs []*job.Record, conversation string) (found []*job.Record) {
@@ -86,8 +45,8 @@ func (h *Host) Keep(ctx context.Context, a job.Arrival) (kept bool, _ error) {
 	if err != nil {
 		return false, err
 	}
-	m, err := s.messageOf(a.Mail, cmp.Or(job.KeptBefore(all, a.Mail.ID).At, a.At)) // a copy keeps its time
-	if err != nil {                                                                // so that it is parked
+	m, err := jobstore.MessageOf(s.Store.Subjects(), a.Mail, cmp.Or(job.KeptBefore(all, a.Mail.ID).At, a.At)) // a copy keeps its time
+	if err != nil {                                                                                           // so that it is parked
 		return false, fmt.Errorf("%w: %w", job.ErrFull, err)
 	}
 	m.Seq, m.Place, m.Size, m.Acted = a.Seq, job.FirstPlace(all, m.ID), len(m.Body.Bytes), a.Acted
@@ -107,20 +66,7 @@ func (h *Host) Keep(ctx context.Context, a job.Arrival) (kept bool, _ error) {
 
 // KeptFrom returns the sender and the conversation of the mail with that id, if a taking has kept it.
 func (h *Host) KeptFrom(handle, id string) (sender, conversation string, kept bool) {
-	return keptFrom(h.Records.Jobs(handle), id)
-}
-
-func keptFrom(jobs []*job.Record, id string) (sender, conversation string, kept bool) {
-	for _, j := range jobs {
-		if j.Taking == nil || j.Conversation == "" { // it has expired, or was erased
-			continue
-		}
-		if m := job.KeptBefore([]*job.Record{j}, id); m.ID != "" {
-			return m.Sender, j.Conversation, true
-		}
-	}
-
-	return "", "", false
+	return jobstore.KeptFrom(h.Records.Jobs(handle), id)
 }
 
 // rewind returns the takings of a mail's conversation, once those that would claim it by its position are known to mean this MAIL.
@@ -128,7 +74,7 @@ func (s *seat) rewind(ctx context.Context, all []*job.Record, a job.Arrival) ([]
 	if !slices.ContainsFunc(all, func(j *job.Record) bool { return a.Seq <= job.Reach(*j) }) {
 		return all, nil
 	}
-	end, err := s.mailEnd(ctx)
+	end, err := s.reader().MailEnd(ctx)
 	for _, j := range all {
 		if err == nil && job.Reach(*j) > end { // as it was before end was read: a newer position may lie behind that
 			_, err = s.update(ctx, j.Key, func(j job.Record) (job.Record, bool, error) {
@@ -143,7 +89,7 @@ func (s *seat) rewind(ctx context.Context, all []*job.Record, a job.Arrival) ([]
 // performMessage makes one try at an effect that a message of j owes.
 func (d *Deps) performMessage(ctx context.Context, t commands.Tenure, j job.Record, e job.Effect) error {
 	kept := job.Message(j, e.N)
-	m, err := Reader{d.Store}.Said(ctx, j, kept)
+	m, err := d.reader().Said(ctx, j, kept)
 	if errors.Is(err, events.ErrNotFound) { // an erasure has removed it
 		return turn.Discard(ctx, d.Worker.Ledger, t, []string{kept.ID})
 	}
@@ -177,7 +123,7 @@ var errOvertaken = errors.New("an earlier message has to go first")
 
 // resent records that kept mail is in the inbox again.
 func (s *seat) resent(ctx context.Context, then job.Record, e job.Effect) error {
-	position, err := s.mailEnd(ctx)
+	position, err := s.reader().MailEnd(ctx)
 	if err != nil {
 		return err
 	}

@@ -136,7 +136,7 @@ func (d *dueJob) Launch(ctx context.Context) error {
 // input returns the brief of j with all questions and answers so far.
 func (s *seat) input(ctx context.Context, j job.Record) (in sandbox.Input, err error) {
 	text := func(v events.JobData) string {
-		data, failed := Load(ctx, s.Store, j, v)
+		data, failed := s.reader().Load(ctx, j, v)
 		err = cmp.Or(err, failed)
 		return string(data)
 	}
@@ -255,7 +255,7 @@ func (s *seat) exited(ctx context.Context, j job.Record, status sandbox.Status) 
 	} else if exit.Question != "" {
 		// Nobody polls during a question. If this fails, the next launch gets a new sandbox.
 		_, _ = s.Sandboxes.Poll(ctx, Ref(j, j.Sandbox), j.Spec.Keep.Duration())
-		if exit.MailEnd, err = s.mailEnd(ctx); err != nil {
+		if exit.MailEnd, err = s.reader().MailEnd(ctx); err != nil {
 			return err
 		}
 	}
@@ -282,7 +282,7 @@ func (s *seat) endLaunch(ctx context.Context, launched job.Record, end func(job.
 	return err
 }
 
-func (s *seat) mailEnd(ctx context.Context) (uint64, error) {
-	info, err := s.Store.Stream(events.StreamMail).Info(ctx)
-	return info.Last, err
+// Ref returns the provider's reference to a launch of j.
+func Ref(j job.Record, l events.JobLaunch) sandbox.Ref {
+	return sandbox.Ref{Seat: j.Handle, Job: j.ID(), ID: l.ID, Node: l.Node, Launch: l.Launch, Spec: *j.Spec}
 }

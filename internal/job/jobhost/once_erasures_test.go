@@ -11,7 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
@@ -68,7 +68,7 @@ func (s *story) playErasures() {
 		case len(customers) < 6 && s.rand.IntN(4) == 0:
 			write()
 		case steps > 10:
-			s.index = jobhost.NewIndex(jobhost.Reader{Store: s.Conn}) // an old one lists erased jobs for a while
+			s.index = jobstore.NewIndex(jobstore.Reader{Store: s.Conn}) // an old one lists erased jobs for a while
 			s.supervise()
 		}
 		return len(erased) == 2 && !slices.ContainsFunc(erasures, func(done func() bool) bool { return !done() }) &&
@@ -98,7 +98,7 @@ func (s *story) playErasures() {
 
 // wantMarked fails unless another request for the refund of a conversation would be marked as made.
 func (s *story) wantMarked(conversation string) {
-	all, err := jobhost.NewIndex(jobhost.Reader{Store: s.Conn}).Summaries(s.t.Context())
+	all, err := jobstore.NewIndex(jobstore.Reader{Store: s.Conn}).Summaries(s.t.Context())
 	s.must(nil, err)
 	again := &job.Summary{Call: tool.SameCall("shop__refund", asJSON(map[string]string{"For": conversation}))}
 	if made, _, _ := job.NewApprovals(all).Like(again); len(made) == 0 {

@@ -16,7 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
@@ -36,7 +36,7 @@ func TestNoEffectHappensTwiceUnmarked(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			withRig(t, 15*time.Second, func(r *rig) {
-				s := &story{rig: r, rand: rand.New(rand.NewPCG(uint64(seed), 42)), kind: storyKind(seed % 3), index: jobhost.NewIndex(jobhost.Reader{Store: r.Conn})}
+				s := &story{rig: r, rand: rand.New(rand.NewPCG(uint64(seed), 42)), kind: storyKind(seed % 3), index: jobstore.NewIndex(jobstore.Reader{Store: r.Conn})}
 				if seed%4 == 3 {
 					s.playErasures()
 					return
@@ -60,7 +60,7 @@ type story struct {
 	*rig
 	rand  *rand.Rand
 	kind  storyKind
-	index *jobhost.Index
+	index *jobstore.Index
 	mail  []string
 
 	mu       sync.Mutex

@@ -38,7 +38,7 @@ func (d *Deps) post(ctx context.Context, t commands.Tenure, j job.Record, e job.
 }
 
 func (d *Deps) postReply(ctx context.Context, t commands.Tenure, j job.Record, reply events.JobMessage, offer offerFunc) error {
-	m, err := Reader{d.Store}.Said(ctx, j, reply)
+	m, err := d.reader().Said(ctx, j, reply)
 	if errors.Is(err, events.ErrNotFound) { // an erasure has removed it
 		return errGivenUp
 	}

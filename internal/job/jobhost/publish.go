@@ -86,7 +86,7 @@ func (s *seat) publish(ctx context.Context, j job.Record) error {
 // end records the end of the publishing. declined says why it was cut short, and is "" if it was not.
 func (p *publisher) end(ctx context.Context, url, declined string) error {
 	if declined == "" && job.PushesBeforeAsking(p.j) {
-		mailEnd, err := p.mailEnd(ctx) // nobody has seen the question yet, so no earlier mail answers it
+		mailEnd, err := p.reader().MailEnd(ctx) // nobody has seen the question yet, so no earlier mail answers it
 		if err != nil {
 			return err
 		}
@@ -267,7 +267,7 @@ func (p *publisher) warnedResult(ctx context.Context, staged gitmirror.Staged) (
 		return p.j.Result, err
 	}
 
-	output, err := Load(ctx, p.Store, p.j, p.j.Result)
+	output, err := p.reader().Load(ctx, p.j, p.j.Result)
 
 	return job.Text(paragraphs(warning, string(output))), err
 }

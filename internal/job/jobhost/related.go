@@ -55,7 +55,7 @@ func (a *attempt) describe(ctx context.Context, c company.Company, jobs []*job.R
 	jobs = slices.DeleteFunc(slices.Clone(jobs), func(j *job.Record) bool { return !job.Open(*j) })
 	for _, j := range jobs[max(0, len(jobs)-maxOpenShown):] {
 		text := func(v events.JobData) string {
-			data, err := Load(ctx, a.Store, *j, v)
+			data, err := a.reader().Load(ctx, *j, v)
 			if err != nil {
 				return "(it could not be read)"
 			}
@@ -167,7 +167,7 @@ func (a *attempt) restoreJoiners(ctx context.Context, j job.Record) error {
 			continue
 		}
 		var one joiners
-		data, err := Load(ctx, a.Store, j, m.Context)
+		data, err := a.reader().Load(ctx, j, m.Context)
 		if err == nil {
 			err = json.Unmarshal(data, &one)
 		}

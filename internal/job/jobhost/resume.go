@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
 	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/lostcalls"
 	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
@@ -44,12 +45,6 @@ type attempt struct {
 
 	lostCalls lostcalls.Calls // of the seat; see readLost
 	lostKey   []byte          // of their digests
-}
-
-// saved is a job's context.
-type saved struct {
-	turn.Resume
-	Conversation json.RawMessage `json:"messages,omitempty"`
 }
 
 type caller = func(name string, args json.RawMessage) (tool.Past, error)
@@ -115,8 +110,8 @@ func (a *attempt) restore(ctx context.Context, j job.Record) error {
 	if j.Taking != nil && j.Context.IsZero() { // the customer asked for a person, and no turn did
 		return nil
 	}
-	var s saved
-	data, err := Load(ctx, a.Store, j, j.Context)
+	var s jobstore.Context
+	data, err := a.reader().Load(ctx, j, j.Context)
 	if err == nil {
 		err = json.Unmarshal(data, &s)
 	}
@@ -141,7 +136,7 @@ func (a *attempt) resume(ctx context.Context, call caller) error {
 		return err
 	}
 
-	args, unread := Load(ctx, a.Store, a.due.j, a.due.j.Args)
+	args, unread := a.reader().Load(ctx, a.due.j, a.due.j.Args)
 	unread = cmp.Or(unread, a.restore(ctx, a.due.j), a.restoreJoiners(ctx, a.due.j))
 	var calls, joined bool
 	current, err := a.due.change(ctx, func(j job.Record) job.Record {
@@ -243,7 +238,7 @@ func recorded(before []tool.Past, name string, args json.RawMessage) tool.Past {
 // outcome returns the data of the event with which the agent resumes.
 func (a *attempt) outcome(ctx context.Context, j job.Record) (_ json.RawMessage, err error) {
 	load := func(v events.JobData) json.RawMessage {
-		data, failed := Load(ctx, a.Store, j, v)
+		data, failed := a.reader().Load(ctx, j, v)
 		err = cmp.Or(err, failed)
 		return data
 	}
@@ -264,4 +259,16 @@ func (a *attempt) outcome(ctx context.Context, j job.Record) (_ json.RawMessage,
 		return nil, err
 	}
 	return plainjson.Marshal(data)
+}
+
+// laterFiles returns the files of the mail that answered or joined j, which come with the event that resumes it. It
+// takes them out of a.later, which the agent gets as that event's data.
+func (a *attempt) laterFiles(j job.Record) (files []events.Attachment) {
+	for _, m := range j.Mail {
+		files = append(files, m.Attachments...)
+	}
+	for i := range a.later.Events {
+		files, a.later.Events[i].Attachments = append(files, a.later.Events[i].Attachments...), nil
+	}
+	return files
 }

@@ -108,7 +108,7 @@ func (h *Host) sweepContinuations(ctx context.Context) error {
 func (h *Host) sweepBlanks(ctx context.Context) error {
 	for _, s := range h.all() {
 		var blanks []*job.Record
-		_, err := Reader{h.Store}.Scan(ctx, s.handle(), func(j job.Record) {
+		_, err := h.reader().Scan(ctx, s.handle(), func(j job.Record) {
 			if _, blank := job.BlankedCall(j); blank {
 				blanks = append(blanks, &j)
 			}
@@ -145,7 +145,7 @@ func (d *Deps) dropOrphans(ctx context.Context, seat string, skip func(handle, k
 		if skip(handle, key, digest) || strings.ContainsAny(subject, "*>") {
 			continue
 		}
-		named, err := Reader{d.Store}.namesPart(ctx, handle, key, digest)
+		named, err := d.reader().NamesPart(ctx, handle, key, digest)
 		if err != nil {
 			return err
 		}
@@ -212,4 +212,10 @@ func (h *Host) Forget(ctx context.Context, handle string, mail []string) (copies
 		}
 	}
 	return copies, nil
+}
+
+// erase removes the messages under a subject of the stream of memories, oldest first, and overwrites them on disk.
+func erase(ctx context.Context, store broker.Store, subject string) error {
+	_, err := broker.EraseAll(ctx, store.Stream(events.StreamMemories), subject)
+	return err
 }

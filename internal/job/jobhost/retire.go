@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
@@ -131,11 +130,9 @@ func (r *Retirer) open(ctx context.Context, t commands.Tenure) (*retiring, error
 
 // endAll stores the end of every open job, and returns all records.
 func (x *retiring) endAll(ctx context.Context) (map[string]job.Record, error) {
-	reader, jobs, next := Reader{x.deps.Store}, map[string]job.Record{}, map[string]string{}
+	jobs, next := map[string]job.Record{}, map[string]string{}
 	handle, unreadable := x.tenure.Lease.ID, map[string]error{}
-	_, err := reader.scan(ctx, handle, func(msg events.Message) {
-		key := msg.Subject[strings.LastIndexByte(msg.Subject, '.')+1:]
-		j, err := reader.decode(msg)
+	err := x.deps.reader().ScanAll(ctx, handle, func(key string, j job.Record, err error) {
 		if err != nil {
 			unreadable[key] = err
 			return
@@ -223,7 +220,7 @@ func withoutContents(j job.Record) job.Record {
 
 // eraseReplaced erases all messages under a subject but the newest.
 func eraseReplaced(ctx context.Context, store broker.Store, subject string) error {
-	newest, err := Reader{store}.facts().Last(ctx, subject)
+	newest, err := broker.FactsOf(store, events.StreamMemories).Last(ctx, subject)
 	if err != nil {
 		return err
 	}

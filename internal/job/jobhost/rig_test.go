@@ -25,7 +25,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/roster"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/sandboxtest"
 	"github.com/seat-tenure/tenure/internal/lib/poll"
@@ -328,7 +328,7 @@ func (r *rig) wantResume(id string, parts ...string) {
 
 func (r *rig) job(id string) job.Record {
 	r.t.Helper()
-	j, err := jobhost.Reader{Store: r.Conn}.Get(r.t.Context(), "dev", id)
+	j, err := jobstore.Reader{Store: r.Conn}.Get(r.t.Context(), "dev", id)
 	r.must(nil, err)
 	return j
 }
@@ -340,7 +340,7 @@ func (r *rig) reaches(id string, state events.JobState) job.Record {
 }
 
 func (r *rig) jobs() (all []job.Record) {
-	r.must(jobhost.Reader{Store: r.Conn}.Scan(r.t.Context(), "dev", func(j job.Record) { all = append(all, j) }))
+	r.must(jobstore.Reader{Store: r.Conn}.Scan(r.t.Context(), "dev", func(j job.Record) { all = append(all, j) }))
 	return all
 }
 

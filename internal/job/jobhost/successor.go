@@ -47,7 +47,7 @@ func (d *Deps) successorOf(ctx context.Context, j job.Record) (job.Record, error
 
 	var others []job.Customer
 	for _, m := range slices.Backward(spared) {
-		said, err := Reader{d.Store}.Said(ctx, j, m)
+		said, err := d.reader().Said(ctx, j, m)
 		if err != nil {
 			return job.Record{}, err
 		}
@@ -63,7 +63,7 @@ func (d *Deps) successorOf(ctx context.Context, j job.Record) (job.Record, error
 // withBodies returns those messages of j whose bodies are still stored, in a form that another job can store.
 func (d *Deps) withBodies(ctx context.Context, j job.Record, messages []events.JobMessage) (whole []events.JobMessage, _ error) {
 	for _, m := range messages {
-		data, err := Load(ctx, d.Store, j, m.Body)
+		data, err := d.reader().Load(ctx, j, m.Body)
 		if errors.Is(err, events.ErrNotFound) {
 			continue
 		}
@@ -97,7 +97,7 @@ func (d *Deps) mayRepeat(j job.Record) bool {
 // withValues loads the values that next has copied from j, because a part belongs to one job.
 func (d *Deps) withValues(ctx context.Context, j, next job.Record) (job.Record, error) {
 	for _, v := range job.Values(&next) {
-		data, err := Load(ctx, d.Store, j, *v)
+		data, err := d.reader().Load(ctx, j, *v)
 		if err != nil && !errors.Is(err, events.ErrNotFound) { // a job that has ended erases its context
 			return job.Record{}, err
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/lib/plainjson"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -80,7 +81,7 @@ func (a *attempt) begin(ctx context.Context, j job.Record, e turn.TurnEnd) (_ jo
 		j.Brief = job.Text(a.text)
 		return a.launchOrQueue(j), nil
 	case kind.Asks:
-		request.MailEnd, err = a.mailEnd(ctx)
+		request.MailEnd, err = a.reader().MailEnd(ctx)
 	case kind.Judged:
 		j.Why = a.madeBefore(j.Tool, e)
 		j.Version = a.turn.Version()
@@ -147,7 +148,7 @@ func (a *attempt) record(j job.Record, e turn.TurnEnd) (_ job.Record, err error)
 }
 
 // save returns the context of the work so far.
-func (a *attempt) save(e turn.TurnEnd) (s saved) {
+func (a *attempt) save(e turn.TurnEnd) (s jobstore.Context) {
 	t := a.turn
 	s.Events = t.Events
 	if r := t.Resume; r != nil {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
@@ -82,7 +82,7 @@ func TestTheButtonNeedsEscalateTo(t *testing.T) {
 
 func TestTheIndexKnowsWhatWaitsForAPerson(t *testing.T) {
 	inOneChat(t, func(r *rig) {
-		index := jobhost.NewIndex(jobhost.Reader{Store: r.Conn})
+		index := jobstore.NewIndex(jobstore.Reader{Store: r.Conn})
 		want := func(taken, kept bool) {
 			r.t.Helper()
 			r.Advance(time.Second)

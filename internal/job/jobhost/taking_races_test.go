@@ -11,7 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 )
 
 // inThread sends mail of some sender into zelda's conversation.
@@ -123,7 +123,7 @@ func TestTheFilesOfKeptMailAreNeededUntilItIsInTheInbox(t *testing.T) {
 	withRig(t, 15*time.Second, func(r *rig) {
 		release := r.holdAt(events.TaskAssigned, "my bill")
 		want := func(n int) {
-			if files, err := (jobhost.Reader{Store: r.Conn}).Attachments(t.Context(), "dev"); err != nil || len(files) != n {
+			if files, err := (jobstore.Reader{Store: r.Conn}).Attachments(t.Context(), "dev"); err != nil || len(files) != n {
 				t.Errorf("it needs %+v, want %d files; %v", files, n, err)
 			}
 		}

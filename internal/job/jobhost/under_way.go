@@ -119,7 +119,7 @@ func (s *seat) callsKeptBy(ctx context.Context, j job.Record) (calls []tool.Past
 		}
 
 		var kept joiners // the job's own context has its calls under the same key
-		data, err := Load(ctx, s.Store, j, *v)
+		data, err := s.reader().Load(ctx, j, *v)
 		if err == nil {
 			err = json.Unmarshal(data, &kept)
 		}

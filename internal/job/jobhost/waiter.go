@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker/follow"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
@@ -21,7 +22,7 @@ const maxPolls = 16
 
 // WaiterDeps is what a Waiter works with.
 type WaiterDeps struct {
-	Reader    Reader
+	Reader    jobstore.Reader
 	Sandboxes sandbox.Provider
 	Send      func(context.Context, events.Mail) (uint64, error)
 	Polled    func(sandbox.State) // observes each poll; the state is "" if it failed
@@ -179,7 +180,7 @@ func (w *Waiter) refresh(ctx context.Context) error {
 
 	apply := func(j job.Record) { w.apply(ctx, j) }
 	if w.position.Resume(info.CreatedAt, info.Last) && w.watches != nil {
-		w.position.Seq, err = w.Reader.changes(ctx, "", w.position.Seq, info.Last, w.Reader.decoding(apply))
+		w.position.Seq, err = w.Reader.Changes(ctx, w.position.Seq, info.Last, apply)
 		return err
 	}
 	w.watches = map[string]*watch{}

@@ -20,7 +20,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel/integration"
 	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/internal/history/erase/erased"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/mail/conversation"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 )
@@ -49,8 +49,8 @@ func (r *Replay) fold(ctx context.Context, dir string) error {
 
 // addReaders gives the API the readers that a live node has, over the export.
 func (r *Replay) addReaders(d *graph.Deps) {
-	reader := jobhost.Reader{Store: r.store}
-	d.Jobs, d.Usage, d.Estate = jobs{reader, jobhost.NewIndex(reader)}, r.usage, r.estate
+	reader := jobstore.Reader{Store: r.store}
+	d.Jobs, d.Usage, d.Estate = jobs{reader, jobstore.NewIndex(reader)}, r.usage, r.estate
 	d.Schedules, d.Posts, d.Duties = r.shell, r.shell, r.duties
 	d.Integrations = integrations{&integration.Service{Reconciler: &integration.Reconciler{Shell: r.shell}}}
 	d.Conversations = r.conversations
@@ -71,8 +71,8 @@ func (r *Replay) keepRecords() time.Duration {
 
 // jobs implements graph.Jobs.
 type jobs struct {
-	jobhost.Reader
-	*jobhost.Index
+	jobstore.Reader
+	*jobstore.Index
 }
 
 func (jobs) Tail(context.Context, events.JobRecorded) (string, error) {

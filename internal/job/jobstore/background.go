@@ -1,4 +1,4 @@
-package jobhost
+package jobstore
 
 import (
 	"context"
@@ -7,12 +7,19 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/internal/turn"
 )
+
+// Context is the stored form of a job's context: what the agent resumes from.
+type Context struct {
+	turn.Resume
+	Conversation json.RawMessage `json:"messages,omitempty"`
+}
 
 // Background returns the text of the mail that began the work of j, and what the agent said as it suspended. Either may
 // be "". It fails with events.ErrNotFound once the job has ended.
 func (r Reader) Background(ctx context.Context, j job.Record) (request, reason string, _ error) {
-	var s saved
+	var s Context
 	data, err := r.Load(ctx, j, j.Context)
 	if err != nil || json.Unmarshal(data, &s) != nil {
 		return "", "", err

@@ -1,4 +1,4 @@
-package jobhost
+package jobstore
 
 import (
 	"context"
@@ -72,7 +72,7 @@ func (x *Index) KeptFrom(ctx context.Context, handle, mailID string) (sender, co
 	if err != nil {
 		return "", "", false, err
 	}
-	sender, conversation, kept = keptFrom([]*job.Record{&j}, mailID)
+	sender, conversation, kept = KeptFrom([]*job.Record{&j}, mailID)
 
 	return sender, conversation, kept, nil
 }
@@ -134,7 +134,7 @@ func (x *Index) refresh(ctx context.Context) error {
 		}
 		return err
 	}
-	x.position.Seq, err = r.changes(ctx, "", x.position.Seq, info.Last, r.decoding(x.put))
+	x.position.Seq, err = r.Changes(ctx, x.position.Seq, info.Last, x.put)
 	if err != nil || time.Since(x.listed) < relistEvery {
 		return err
 	}

@@ -1,4 +1,4 @@
-package jobhost
+package jobstore
 
 import (
 	"context"
@@ -48,9 +48,20 @@ func (r Reader) Get(ctx context.Context, handle, id string) (job.Record, error) 
 	return j, err
 }
 
-// Load returns one value of a job.
-func (r Reader) Load(ctx context.Context, j job.Record, v events.JobData) ([]byte, error) {
-	return Load(ctx, r.Store, j, v)
+// Newest returns the newest record under a key, even of a hidden kind, or events.ErrNotFound.
+func (r Reader) Newest(ctx context.Context, handle, key string) (job.Record, error) {
+	msg, err := r.facts().Last(ctx, r.filter(handle, key))
+	if err != nil {
+		return job.Record{}, err
+	}
+
+	return r.decode(msg)
+}
+
+// MailEnd returns the position of the newest mail. A job records it to tell later mail from earlier mail.
+func (r Reader) MailEnd(ctx context.Context) (uint64, error) {
+	info, err := r.Store.Stream(events.StreamMail).Info(ctx)
+	return info.Last, err
 }
 
 // Total returns the newest record of a total of a seat's rules, or the zero one if nothing was counted.
@@ -99,6 +110,21 @@ func (r Reader) Recorded(ctx context.Context, ref sandbox.Ref) (bool, error) {
 // seat, and must not hide the jobs of others.
 func (r Reader) Scan(ctx context.Context, handle string, visit func(job.Record)) (position uint64, err error) {
 	return r.scan(ctx, handle, r.decoding(visit))
+}
+
+// ScanAll is Scan, but also visits the jobs of hidden kinds, and the records that it cannot decode.
+func (r Reader) ScanAll(ctx context.Context, handle string, visit func(key string, j job.Record, unreadable error)) error {
+	_, err := r.scan(ctx, handle, func(msg events.Message) {
+		j, err := r.decode(msg)
+		visit(msg.Subject[strings.LastIndexByte(msg.Subject, '.')+1:], j, err)
+	})
+
+	return err
+}
+
+// Changes visits the records of all seats after from and up to end, in order, and returns how far it got. It skips what Scan skips.
+func (r Reader) Changes(ctx context.Context, from, end uint64, visit func(job.Record)) (position uint64, err error) {
+	return r.changes(ctx, "", from, end, r.decoding(visit))
 }
 
 func (r Reader) scan(ctx context.Context, handle string, visit func(events.Message)) (uint64, error) {

@@ -1,4 +1,4 @@
-package jobhost
+package jobstore
 
 import (
 	"context"
@@ -9,23 +9,11 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
-// laterFiles returns the files of the mail that answered or joined j, which come with the event that resumes it. It
-// takes them out of a.later, which the agent gets as that event's data.
-func (a *attempt) laterFiles(j job.Record) (files []events.Attachment) {
-	for _, m := range j.Mail {
-		files = append(files, m.Attachments...)
-	}
-	for i := range a.later.Events {
-		files, a.later.Events[i].Attachments = append(files, a.later.Events[i].Attachments...), nil
-	}
-	return files
-}
-
 // Attachments returns the files that a seat's open jobs, and its questions to other seats, will resume with.
 func (r Reader) Attachments(ctx context.Context, handle string) (files []events.Attachment, _ error) {
 	jobs := map[string]job.Record{}
-	if _, err := r.scan(ctx, handle, func(m events.Message) { // Scan leaves out the questions to other seats
-		j, _ := r.decode(m) // one that cannot be read resumes nothing
+	// Scan leaves out the questions to other seats. A record that cannot be read resumes nothing.
+	if err := r.ScanAll(ctx, handle, func(_ string, j job.Record, _ error) {
 		jobs[j.Key] = j
 		if j.State == events.JobEnded && len(job.Owed(j)) == 0 {
 			delete(jobs, j.Key)

@@ -1,0 +1,3 @@
+package jobstore
+
+var DecodeSaid = decodeSaid
