@@ -31,8 +31,8 @@ linters:
       rules:
         nats-only-in-broker:
           list-mode: lax
-          # The packages below internal/broker go through it too, except its test helper.
-          files: ["!**/internal/broker/*.go", "!**/internal/broker/natstest/*.go", "!**/test/bench/**", "!$test"]
+          # The packages below internal/broker go through it too, except the server, the bus and the test helper.
+          files: ["!**/internal/broker/*.go", "!**/internal/broker/{server,bus,natstest}/*.go", "!**/test/bench/**", "!$test"]
           deny:
             - pkg: github.com/nats-io
               desc: "only internal/broker speaks NATS; take a small interface of your own and let internal/broker satisfy it"

@@ -43,12 +43,8 @@ func (l *Log) Hints(ctx context.Context, st events.Stream, subjects []string) ma
 	return hints
 }
 
-// wildcardReader is Stream.Newest for filters.
-type wildcardReader interface {
-	newestUnder(ctx context.Context, filters []string) ([]events.Message, error)
-}
-
-func (s *jsStream) newestUnder(ctx context.Context, filters []string) ([]events.Message, error) {
+// NewestUnder implements Stream.
+func (s *jsStream) NewestUnder(ctx context.Context, filters []string) ([]events.Message, error) {
 	msgs, eob, err := s.multiLastOnce(ctx, map[string]any{"multi_last": filters, "max_bytes": pullBytes})
 	if err == nil && eob.pending > 0 {
 		err = ErrTooMuch
@@ -56,7 +52,8 @@ func (s *jsStream) newestUnder(ctx context.Context, filters []string) ([]events.
 	return msgs, err
 }
 
-func (s *memoryStream) newestUnder(ctx context.Context, filters []string) ([]events.Message, error) {
+// NewestUnder implements Stream.
+func (s *memoryStream) NewestUnder(ctx context.Context, filters []string) ([]events.Message, error) {
 	var subjects []string
 	err := s.read(ctx, func(l *memoryLog) error {
 		for _, filter := range filters {
@@ -80,10 +77,6 @@ const minBulk = 4
 // ReadEach is Read for many small memories, with few requests. opened has the position of each seat's takeover: a
 // replica that has that has all rows before it. Seats that are missing from the result need a Read.
 func (m *Memories) ReadEach(ctx context.Context, opened map[string]uint64) map[string][]events.Message {
-	stream, ok := m.stream().(wildcardReader)
-	if !ok {
-		return nil
-	}
 	ctx, cancel := context.WithTimeout(ctx, hintTimeout)
 	defer cancel()
 	subjects, rows := m.store.Subjects(), map[string][]events.Message{}
@@ -93,7 +86,7 @@ func (m *Memories) ReadEach(ctx context.Context, opened map[string]uint64) map[s
 		for i, handle := range handles {
 			filters[i] = subjects.Memory(handle)
 		}
-		msgs, err := stream.newestUnder(ctx, filters)
+		msgs, err := m.stream().NewestUnder(ctx, filters)
 		if half := len(handles) / 2; errors.Is(err, ErrTooMuch) && half >= minBulk {
 			read(handles[:half])
 			read(handles[half:])

@@ -240,3 +240,23 @@ func TestWatermillNatsFacts(t *testing.T) {
 		t.Errorf("publish after Close: %v", err)
 	}
 }
+
+// Strangers cannot hear the answers to nodes, on any connection. Accounts keep them apart,
+// and on a broker without accounts the subjects alone do.
+func TestStrangersHearNoNode(t *testing.T) {
+	b := natstest.R1(t)
+	stranger, plain := dial(t, b.Server(0).ClientURL()), dial(t, b.Server(0).NodeURL())
+	foreign, inboxes := hear(t, stranger, "_INBOX.>"), hear(t, plain, "_INBOX.>")
+	store := b.Store(0)
+	mustAppend(t, store.Stream(events.StreamFleet), write("crewlet.fleet.host.ada", "secret", nil))
+	if _, err := store.Stream(events.StreamFleet).Last(t.Context(), "crewlet.fleet.host.ada"); err != nil {
+		t.Fatal(err)
+	}
+	node := runBus(t, serverOf(b, 0), "n1:00000001", echo)
+	if _, err := node.Ask(t.Context(), "n1", "echo", request("1")); err != nil {
+		t.Fatal(err)
+	}
+	if got := append(heard(t, stranger, foreign), heard(t, plain, inboxes)...); len(got) > 0 {
+		t.Errorf("heard %q", got)
+	}
+}

@@ -69,8 +69,8 @@ func (c Certificates) refusal(pair *tls.Certificate, err error) error {
 		file, invalid.Cert.NotAfter.UTC().Format("2006-01-02 15:04 MST"))
 }
 
-// config returns a copy of what was loaded, or reads the files if that is nil.
-func (c Certificates) config(loaded *tls.Config, log *slog.Logger) (*tls.Config, error) {
+// Config returns a copy of what was loaded, or reads the files if that is nil.
+func (c Certificates) Config(loaded *tls.Config, log *slog.Logger) (*tls.Config, error) {
 	if loaded != nil {
 		return loaded.Clone(), nil
 	}
@@ -108,11 +108,4 @@ func (c Certificates) Load(log *slog.Logger) (*tls.Config, error) {
 	cfg.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return pair.Get(), nil }
 	cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return pair.Get(), nil }
 	return cfg, nil
-}
-
-// mutual is config for servers among each other: each shows its certificate.
-func mutual(cfg *tls.Config) *tls.Config {
-	cfg = cfg.Clone()
-	cfg.ClientAuth = tls.RequireAndVerifyClientCert
-	return cfg
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
+	"github.com/seat-tenure/tenure/internal/broker/server"
 )
 
 // A server or a connection that starts later uses what the node has loaded, whatever has become of the files.
@@ -22,7 +23,7 @@ func TestLoadedCertificatesAreNotReadAnew(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	server, err := broker.StartServer(t.Context(), broker.ServerConfig{
+	server, err := server.Start(t.Context(), server.Config{
 		Name: "n1", StoreDir: filepath.Join(t.TempDir(), "jetstream"), Prefix: natstest.Prefix, Listen: "127.0.0.1:0", Certificates: files, Loaded: loaded,
 	})
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
+	"github.com/seat-tenure/tenure/internal/broker/server"
 )
 
 // shake speaks TLS with whatever certificate it is shown.
@@ -54,7 +54,7 @@ func TestEncryptedCluster(t *testing.T) {
 // A renewed certificate is shown without a restart. The node in the process itself needs none.
 func TestRenewedCertificate(t *testing.T) {
 	dir := t.TempDir()
-	s, err := broker.StartServer(t.Context(), broker.ServerConfig{
+	s, err := server.Start(t.Context(), server.Config{
 		Name: "n1", StoreDir: filepath.Join(t.TempDir(), "jetstream"), Prefix: "crewlet", Listen: "127.0.0.1:0", Certificates: natstest.Certificates(t, dir),
 	})
 	if err != nil {

@@ -28,20 +28,23 @@ const (
 	// writeFor bounds one write to the connection. While it waits for a broker that reads nothing, the
 	// client answers no call, whatever its context says, and a node can neither renew nor give up a lease.
 	writeFor = 5 * time.Second
+	// How many lines a second the connection may log about errors, and how many at once.
+	errorLines       = 0.1
+	errorLinesAtOnce = 10
 )
 
 // nodeInbox is the prefix of the subjects under which nodes receive answers.
 const nodeInbox = "_NODE"
 
-// slowConsumerDo is logged by the client and by the server, whichever notices first.
-const slowConsumerDo = "nothing, if it stops: what was lost is read again; else reduce the load of this machine, or read the log in smaller parts"
+// SlowConsumerDo is logged by the client and by the server, whichever notices first.
+const SlowConsumerDo = "nothing, if it stops: what was lost is read again; else reduce the load of this machine, or read the log in smaller parts"
 
 // ConnectConfig says which broker to speak to.
 type ConnectConfig struct {
-	Name        string   // shown by the broker, the node's id
-	Server      *Server  // an embedded server in this process; else URLs
-	URLs        []string // nats://[user:password@]host:port
-	Credentials string   // path of a credentials file, "" for none
+	Name        string      // shown by the broker, the node's id
+	Server      LocalServer // an embedded server in this process; else URLs
+	URLs        []string    // nats://[user:password@]host:port
+	Credentials string      // path of a credentials file, "" for none
 	// Prefix is the prefix of the fleet's streams. If the leader of their log does not answer, the connection moves
 	// to another server. With "", it stays.
 	Prefix string
@@ -58,7 +61,8 @@ type ConnectConfig struct {
 // nothing arrives late without its sender knowing (design §2).
 type Conn struct {
 	nc     *nats.Conn
-	server *Server       // nil unless it is in this process
+	local  LocalStore // never nil
+	log    *slog.Logger
 	closed chan struct{} // closed by the client when it has given up everything
 
 	wakes     *wakes
@@ -78,7 +82,11 @@ type Conn struct {
 
 // Connect opens a connection, trying until ctx ends.
 func Connect(ctx context.Context, cfg ConnectConfig) (*Conn, error) {
-	c := &Conn{server: cfg.Server, closed: make(chan struct{}), wakes: newWakes(), suspected: make(chan struct{}, 1), watchers: map[chan struct{}]struct{}{}}
+	c := &Conn{local: remoteStore{}, log: cfg.logger(), closed: make(chan struct{}), wakes: newWakes(), suspected: make(chan struct{}, 1), watchers: map[chan struct{}]struct{}{}}
+	if cfg.Server != nil {
+		c.local = cfg.Server
+	}
+
 	urls, opts, err := c.options(cfg)
 	if err != nil {
 		return nil, err
@@ -126,7 +134,7 @@ func where(cfg ConnectConfig) string {
 
 func (c *Conn) options(cfg ConnectConfig) (string, []nats.Option, error) {
 	log := cfg.logger()
-	lines := rate.NewLimiter(connLines, connLinesAtOnce)
+	lines := rate.NewLimiter(errorLines, errorLinesAtOnce)
 	opts := []nats.Option{
 		nats.Name(cfg.Name),
 		nats.Timeout(dialTimeout),
@@ -148,7 +156,7 @@ func (c *Conn) options(cfg ConnectConfig) (string, []nats.Option, error) {
 				subject = sub.Subject
 			}
 			if errors.Is(err, nats.ErrSlowConsumer) {
-				log.Warn("broker_slow_consumer", "subject", subject, "err", err, "do", slowConsumerDo)
+				log.Warn("broker_slow_consumer", "subject", subject, "err", err, "do", SlowConsumerDo)
 				return
 			}
 			if unauthorized(err) {
@@ -180,11 +188,12 @@ func (c *Conn) options(cfg ConnectConfig) (string, []nats.Option, error) {
 		opts = append(opts, nats.UserCredentials(cfg.Credentials))
 	}
 	if cfg.Server != nil {
-		opts = append(opts, nats.InProcessServer(cfg.Server.ns), nats.UserInfo(NodeUser, cfg.Server.secret))
+		server, secret := cfg.Server.InProcess()
+		opts = append(opts, nats.InProcessServer(server), nats.UserInfo(NodeUser, secret))
 		return "", opts, nil
 	}
 	if cfg.Certificates != (Certificates{}) {
-		secure, err := cfg.Certificates.config(cfg.Loaded, log)
+		secure, err := cfg.Certificates.Config(cfg.Loaded, log)
 		if err != nil {
 			return "", nil, err
 		}

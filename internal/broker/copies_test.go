@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
+	"github.com/seat-tenure/tenure/internal/broker/server"
 	"github.com/seat-tenure/tenure/internal/lib/poll"
 )
 
@@ -61,7 +62,7 @@ func TestOneCopyMayBecomeThree(t *testing.T) {
 		return errors.Join(errors.New("want ErrNotFound for what is not there"), err)
 	})
 
-	restore, err := b.Server(0).Redirect("$JS.API.STREAM.INFO.CREWLET_WORK", "nowhere")
+	restore, err := b.Redirect(0, "$JS.API.STREAM.INFO.CREWLET_WORK", "nowhere")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -106,7 +107,7 @@ func TestReplacedServerTakesItsPlace(t *testing.T) {
 	b.Start(0)
 	b.Start(1)
 	await("one is missing that the others have not seen since their start", missing(broker.ServerID("n3")))
-	b.Change(2, func(c *broker.ServerConfig) { c.StoreDir = filepath.Join(t.TempDir(), "n3") })
+	b.Change(2, func(c *server.Config) { c.StoreDir = filepath.Join(t.TempDir(), "n3") })
 	await("it is back", missing())
 	log := broker.NewLog(store)
 	if _, err := log.Append(t.Context(), events.StreamFleet, write(grammar.Tenure(ada), "", grammar.FamilyCheck(ada, 0))); err != nil {

@@ -24,7 +24,7 @@ func TestDirectGetStoppedServer(t *testing.T) {
 	defer nc.Close()
 	const stopped = "stopped.server"
 	swallowed := make(chan struct{}, 1)
-	restore, err := b.Server(0).Redirect("$JS.API.DIRECT.GET.CREWLET_FLEET", stopped)
+	restore, err := b.Redirect(0, "$JS.API.DIRECT.GET.CREWLET_FLEET", stopped)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,7 +51,7 @@ func TestGetEachOfSilentReplicas(t *testing.T) {
 	b := natstest.R1(t)
 	fleet := b.Store(0).Stream(events.StreamFleet)
 	want := mustAppend(t, fleet, write("crewlet.fleet.company", "", nil))
-	restore, err := b.Server(0).Redirect("$JS.API.DIRECT.GET.CREWLET_FLEET", "stopped.server")
+	restore, err := b.Redirect(0, "$JS.API.DIRECT.GET.CREWLET_FLEET", "stopped.server")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,9 +1,9 @@
-// Package broker is everything that speaks NATS: the embedded server,
-// connections, the streams of a fleet, the log on top of them and the log
+// Package broker is the client of the event log: connections to NATS, the
+// streams of a fleet, the log on top of them and the log
 // clock (design §2, §3).
 //
-// The packages below this one build on it or serve it: blob stores bytes, peer makes requests between nodes, follow and
-// prune read and trim streams, and damage, vitals and resize look after the embedded servers.
+// The packages below this one build on it or serve it: server runs NATS inside a node, blob stores bytes, peer makes
+// requests between nodes, follow and prune read and trim streams, and damage, vitals and resize decide for the servers.
 //
 // # What is guaranteed
 //

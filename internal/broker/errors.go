@@ -116,7 +116,7 @@ const (
 var errAccountFull = fmt.Errorf("%w: the log has no room: the NATS account is full; raise its max_file and reload the server, and the nodes go on by themselves (code %d)",
 	events.ErrBusy, codeAccountFull)
 
-var errLogFull = fmt.Errorf("%w: the log has no room: %s (code %d)", events.ErrBusy, storeStoppedDo, codeInsufficient)
+var errLogFull = fmt.Errorf("%w: the log has no room: %s (code %d)", events.ErrBusy, StoreStoppedDo, codeInsufficient)
 
 // apiError is the error part of every JetStream answer.
 type apiError struct {
@@ -202,3 +202,6 @@ func askError(err error) error {
 }
 
 func isUnknown(err error) bool { return errors.Is(err, events.ErrUnknown) }
+
+// StoreStoppedDo is the remedy for a server that has no room. Both the server and its clients give it.
+const StoreStoppedDo = "make room on the disks of the nodes that carry the log, then restart those nodes"

@@ -3,17 +3,13 @@ package broker
 import (
 	"context"
 	"encoding/json"
-	"fmt"
-	"log/slog"
-	"strconv"
+	"errors"
 	"strings"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill"
 	"github.com/ThreeDotsLabs/watermill/message"
-	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
-	"golang.org/x/time/rate"
 
 	"github.com/seat-tenure/tenure/events"
 )
@@ -29,12 +25,6 @@ func Doubt(answer string) (string, error) {
 	return i.doubt(), err
 }
 
-// What strangers may take of a server.
-const (
-	MaxSenders    = maxSenders
-	MaxSenderSubs = maxSenderSubs
-)
-
 // WriteError is what a writer is told of the broker's refusal with that code.
 func WriteError(code int) error { return writeError(&apiError{ErrCode: code}, nil) }
 
@@ -49,38 +39,6 @@ func InTime(late time.Duration) bool {
 		<-time.After(time.Second)
 	}
 	return f.inTime()
-}
-
-// WithRoom returns the configuration of a server whose log may take so many bytes.
-func (c ServerConfig) WithRoom(bytes int64) ServerConfig {
-	c.maxStore = bytes
-	return c
-}
-
-// Redirect has the server deliver to another subject what is published to this one, until restore.
-func (s *Server) Redirect(subject, to string) (restore func(), err error) {
-	account, err := s.ns.LookupAccount(nodesAccount)
-	if err != nil {
-		return nil, err
-	}
-	return func() { account.RemoveMapping(subject) }, account.AddMapping(subject, to)
-}
-
-// CopyOf describes this server's own copy of a stream.
-func (s *Server) CopyOf(name string) string {
-	info, err := s.ns.Jsz(&server.JSzOptions{Accounts: true, Streams: true})
-	if err != nil {
-		return err.Error()
-	}
-	for _, account := range info.AccountDetails {
-		for _, stream := range account.Streams {
-			if stream.Name == name {
-				return fmt.Sprintf("%d messages up to %d", stream.State.Msgs, stream.State.LastSeq)
-			}
-		}
-	}
-
-	return "no copy"
 }
 
 // JournalLine is how a journal notes a purge that is made now.
@@ -131,14 +89,6 @@ func (d deaf) Subscribe(ctx context.Context, topic string) (<-chan *message.Mess
 	return d.Subscriber.Subscribe(ctx, strings.Replace(topic, "._question.", "._unheard.", 1))
 }
 
-// StoppedBy says whether the server refuses writes for good once it has logged that.
-func StoppedBy(line string) bool {
-	s := &Server{log: &serverLog{log: slog.New(slog.DiscardHandler), conns: rate.NewLimiter(connLines, connLinesAtOnce)}}
-	s.log.Errorf("%s", line)
-	s.log.Errorf("something else")
-	return s.StoreStopped()
-}
-
 // WhileSilent calls leave whenever too many questions in a row got no answer.
 var WhileSilent = whileSilent
 
@@ -152,33 +102,6 @@ func Compacted() map[events.Stream]bool {
 	}
 	return all
 }
-
-type Survey = survey
-
-// SurveyOf reads a word for each of the servers a, b, ...: the last sequence of its copy of the stream S, "new" for one
-// that waits to join, "none" for a member without the stream, and "-" for one that is silent.
-func SurveyOf(words string, replicas int) Survey {
-	v := survey{}
-	for i, word := range strings.Fields(words) {
-		r := serverReport{joining: word == "new", streams: map[string]streamCopy{}}
-		if last, err := strconv.ParseUint(word, 10, 64); err == nil {
-			r.streams["S"] = streamCopy{last, replicas, format}
-		}
-		if word != "-" {
-			v[string(rune('a'+i))] = r
-		}
-	}
-	return v
-}
-
-func (v survey) MayJoin(earlier Survey, servers int) error { return v.mayJoin(earlier, servers) }
-func (v survey) MayRestore(fleet string) error             { return v.mayRestore(fleet) }
-func (v survey) Behind(earlier Survey) []string            { return v.behind(earlier) }
-
-// MarkRestoring makes a server's copy of S what an unfinished restore left.
-func (v survey) MarkRestoring(name string) { v[name].streams["S"] = streamCopy{1, 3, formatRestoring} }
-
-func (s *Server) DiskHolds(size, replicas int) error { return s.diskHolds(size, replicas) }
 
 // Frozen reports whether the store's connection would leave its server.
 func Frozen(s Store) bool { return s.(*JetStream).conn.frozen() }
@@ -216,19 +139,6 @@ func WatchBehind(ctx context.Context, st events.Stream, clustered bool, arrived 
 	return f.watch(ctx, nil)
 }
 
-var LedElsewhere = ledElsewhere
-
-func (s *Server) Leaders() map[string]string { return s.leaders() }
-
-// Consumers counts those that this server runs.
-func (s *Server) Consumers() int {
-	info, err := s.ns.Jsz(nil)
-	if err != nil {
-		return -1
-	}
-	return info.Consumers
-}
-
 // HedgeDelay is the delay after answers with these latencies.
 func HedgeDelay(missed int, latencies ...time.Duration) time.Duration {
 	var h hedge
@@ -238,35 +148,19 @@ func HedgeDelay(missed int, latencies ...time.Duration) time.Duration {
 	return h.delay(missed)
 }
 
-func Pacing(least, most time.Duration) func(time.Time) time.Duration {
-	return (&pacing{least: least, most: most}).next
-}
-
 func StayRemote(j *JetStream) { j.stayRemote = true }
 
 func HearsLeader(j *JetStream, ask func() error) bool { return j.conn.hearsLeader(ask) }
 
 const MaxBlockRecords = maxBlockRecords
 
-// StepDown asks a stream's leader to hand over to another server.
-func (j *JetStream) StepDown(ctx context.Context, st events.Stream, successor string) error {
-	return j.stepDown(ctx, j.Subjects().StreamName(st), successor)
-}
-
-func (v survey) MayMend(streams []string, servers int) error { return v.mayMend(nil, streams, servers) }
-
-// StartUnchecked starts a server as a build would that knows nothing of seals.
-func (c ServerConfig) StartUnchecked(ctx context.Context) (*Server, error) {
-	c.Log = slog.New(slog.DiscardHandler)
-	return c.start(ctx, false)
-}
-
-var Advertise = advertise
-
-func (s *Server) Rotation() string { return s.rotation() }
-
-// AdmitsSender checks a client as a server does that has a second secret.
-func (s *Server) AdmitsSender(client server.ClientAuthentication) bool {
-	sender := &server.User{Username: clientUser, Account: server.NewAccount("SENDERS")}
-	return (&clientCheck{ns: s.ns, users: []*server.User{sender}, second: "second"}).Check(client)
+// NewestMarker returns the identity of a stream for a reader at position upTo:
+// its creation and the newest marker at or below. Without a marker there, only
+// the creation is set.
+func NewestMarker(ctx context.Context, store Store, st events.Stream, upTo uint64) (events.StreamIdentity, error) {
+	newest, err := store.Stream(st).Last(ctx, markerFilterOf(store, st))
+	if err != nil && !errors.Is(err, events.ErrNotFound) {
+		return events.StreamIdentity{}, err
+	}
+	return markerUpTo(ctx, store, st, newest, upTo)
 }

@@ -68,7 +68,7 @@ var (
 // was swapped underneath is never read on.
 func (s *jsStream) Follow(ctx context.Context, from uint64, filters []string, fn func([]events.Message, bool) error) error {
 	f := &follower{s: s, next: max(from, 1), filters: filters, fn: fn, creating: fullTimeout}
-	f.searches = pacing{least: localPauseMin, most: localPauseMax}
+	f.searches = Pacing{Least: localPauseMin, Most: localPauseMax}
 	defer func() { f.abandon(f.spare) }()
 
 	for _, filter := range filters {
@@ -133,7 +133,7 @@ type follower struct {
 	// See seekLocal.
 	local    bool   // the present consumer is on the connection's server
 	spare    string // a local consumer for the next round, which may begin before next
-	searches pacing
+	searches Pacing
 
 	// See alive.
 	level    bool      // what the reader was told last

@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
+	"github.com/seat-tenure/tenure/internal/broker/server"
 )
 
 // altered passes on what a server sends, after alter has changed each line in place.
@@ -36,7 +37,7 @@ func (a *altered) Read(p []byte) (n int, err error) {
 }
 
 // altering returns the stream FLEET as a client sees it for whom each connection's lines are altered.
-func altering(t *testing.T, s *broker.Server, alter func() func(line []byte)) broker.Stream {
+func altering(t *testing.T, s *server.Server, alter func() func(line []byte)) broker.Stream {
 	t.Helper()
 	at := strings.TrimPrefix(s.ClientURL(), "nats://")
 	addr := relay(t, at, func(client, up net.Conn) (io.Reader, io.Reader) {

@@ -78,7 +78,7 @@ func TestFollowHearsNothing(t *testing.T) {
 	b := natstest.R1(t)
 	store := b.Store(0)
 	hear(t, dial(t, b.Server(0).NodeURL()), "lost.>")
-	restore, err := b.Server(0).Redirect("$JS.API.CONSUMER.MSG.NEXT.>", "lost.>")
+	restore, err := b.Redirect(0, "$JS.API.CONSUMER.MSG.NEXT.>", "lost.>")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -26,7 +26,7 @@ var errMoved = errors.New("the reader has a local consumer")
 // seekLocal returns the name of a new local consumer, or "" once ctx has ended. The present consumer is read meanwhile, because
 // a cluster without a meta leader makes no other.
 func (f *follower) seekLocal(ctx context.Context) string {
-	for retry.Sleep(ctx, f.searches.next(time.Now())) {
+	for retry.Sleep(ctx, f.searches.Next(time.Now())) {
 		if f.s.js.conn.hedge.busy() || f.s.js.stayRemote {
 			continue
 		}

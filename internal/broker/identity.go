@@ -147,19 +147,8 @@ func markerOf(m events.Message) (id string, ok bool) {
 	return marked.Marker, true
 }
 
-// NewestMarker returns the identity of a stream for a reader at position upTo:
-// its creation and the newest marker at or below. Without a marker there, only
-// the creation is set.
-func NewestMarker(ctx context.Context, store Store, st events.Stream, upTo uint64) (events.StreamIdentity, error) {
-	newest, err := store.Stream(st).Last(ctx, markerFilterOf(store, st))
-	if err != nil && !errors.Is(err, events.ErrNotFound) {
-		return events.StreamIdentity{}, err
-	}
-	return markerUpTo(ctx, store, st, newest, upTo)
-}
-
-// markerUpTo is NewestMarker for a caller that has read the newest message among the markers,
-// the zero value for none.
+// markerUpTo returns the identity of a stream for a reader at position upTo: its creation and the newest marker at or
+// below. Without a marker there, only the creation is set. newest is the newest message among the markers, or the zero value.
 func markerUpTo(ctx context.Context, store Store, st events.Stream, newest events.Message, upTo uint64) (events.StreamIdentity, error) {
 	s, filter := store.Stream(st), markerFilterOf(store, st)
 	info, err := s.Info(ctx)
@@ -208,7 +197,7 @@ func CheckIdentity(ctx context.Context, store Store, st events.Stream, want even
 	if want.MarkerSeq > 0 {
 		m, err := s.Get(ctx, want.MarkerSeq)
 		switch {
-		case errors.Is(err, events.ErrNotFound) && lossAccepted(store):
+		case errors.Is(err, events.ErrNotFound) && store.lossAccepted():
 			have = want // the markers after it must still be known ones
 		case errors.Is(err, events.ErrNotFound) && want.MarkerSeq < info.First:
 			return wrong(MarkerAged)

@@ -10,11 +10,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/nats-io/nats-server/v2/server"
+	natsserver "github.com/nats-io/nats-server/v2/server"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
+	"github.com/seat-tenure/tenure/internal/broker/server"
 )
 
 // names counts the lines of a log by their names.
@@ -73,7 +74,7 @@ func TestConnectionLeavesCutOffServer(t *testing.T) {
 	t.Parallel()
 	b := natstest.R3(t)
 	b.Store(0)
-	b.Change(0, func(c *broker.ServerConfig) { // refuses the others, and does not look for them
+	b.Change(0, func(c *server.Config) { // refuses the others, and does not look for them
 		alone := *c.Cluster
 		alone.Routes = []string{"nats-route://node:other@" + alone.Listen}
 		c.Cluster = &alone
@@ -172,15 +173,15 @@ func TestSilenceEverywhere(t *testing.T) {
 func TestRefusedNodeLogsOnce(t *testing.T) {
 	t.Parallel()
 	b := natstest.R1(t)
-	node, server := newNames(), newNames()
+	node, serverLog := newNames(), newNames()
 	conn, err := broker.Connect(t.Context(), broker.ConnectConfig{Name: "n4", URLs: []string{b.Server(0).NodeURL()}, Log: slog.New(node)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer conn.Close()
 	again := conn.Reconnected()
-	b.Change(0, func(c *broker.ServerConfig) { c.Secret, c.Log = "other", slog.New(server) })
-	server.await(t, "refused by the server", 3)
+	b.Change(0, func(c *server.Config) { c.Secret, c.Log = "other", slog.New(serverLog) })
+	serverLog.await(t, "refused by the server", 3)
 	node.await(t, "broker_refused", 1)
 	if refused, errors := node.count("broker_refused"), node.count("broker_error"); refused != 1 || errors > 0 {
 		t.Errorf("it logs %d refusals and %d errors", refused, errors)
@@ -188,7 +189,7 @@ func TestRefusedNodeLogsOnce(t *testing.T) {
 	if pause := conn.Pause(2); pause != 2*time.Second {
 		t.Errorf("it tries again after %v", pause)
 	}
-	b.Change(0, func(c *broker.ServerConfig) { c.Secret = "s3cret" })
+	b.Change(0, func(c *server.Config) { c.Secret = "s3cret" })
 	<-again
 	if pause := conn.Pause(2); pause >= time.Second {
 		t.Errorf("once it is let in, it still pauses for %v", pause)
@@ -198,15 +199,17 @@ func TestRefusedNodeLogsOnce(t *testing.T) {
 // renewed lets its first client in for a moment, as if its credentials expired then, and takes it back for good.
 type renewed struct{ once sync.Once }
 
-func (a *renewed) Check(c server.ClientAuthentication) bool {
-	a.once.Do(func() { c.RegisterUser(&server.User{Username: "n4", ConnectionDeadline: time.Now().Add(time.Second)}) })
+func (a *renewed) Check(c natsserver.ClientAuthentication) bool {
+	a.once.Do(func() {
+		c.RegisterUser(&natsserver.User{Username: "n4", ConnectionDeadline: time.Now().Add(time.Second)})
+	})
 	return true
 }
 
 // Credentials that expire as planned raise no alarm: the client reads the renewed file, and is back at once.
 func TestExpiredCredentialsAreRenewed(t *testing.T) {
 	t.Parallel()
-	s, err := server.NewServer(&server.Options{Host: "127.0.0.1", Port: server.RANDOM_PORT, NoLog: true, NoSigs: true, CustomClientAuthentication: &renewed{}})
+	s, err := natsserver.NewServer(&natsserver.Options{Host: "127.0.0.1", Port: natsserver.RANDOM_PORT, NoLog: true, NoSigs: true, CustomClientAuthentication: &renewed{}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,11 +19,11 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/retry"
 )
 
-// lose has a server drop the requests under a subject that ends in ">", until the test ends.
-func lose(t *testing.T, s *broker.Server, subject string) {
+// lose has server i drop the requests under a subject that ends in ">", until the test ends.
+func lose(t *testing.T, b *natstest.Brokers, i int, subject string) {
 	t.Helper()
-	hear(t, dial(t, s.NodeURL()), "lost.>")
-	restore, err := s.Redirect(subject, "lost.>")
+	hear(t, dial(t, b.Server(i).NodeURL()), "lost.>")
+	restore, err := b.Redirect(i, subject, "lost.>")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,7 +38,7 @@ func TestFollowLeavesConsumerThatFailsAProbe(t *testing.T) {
 	store := b.Store(0)
 	broker.StayRemote(store) // or the search for a local consumer would delete some too
 	s := store.Stream(events.StreamCursor)
-	lose(t, b.Server(0), "$JS.API.CONSUMER.INFO.>")
+	lose(t, b, 0, "$JS.API.CONSUMER.INFO.>")
 	nc := dial(t, b.Server(0).NodeURL())
 	deletions := hear(t, nc, "$JS.API.CONSUMER.DELETE.>")
 	ctx, cancel := context.WithTimeout(t.Context(), enough)
@@ -96,7 +96,7 @@ func TestReadersMoveToTheirOwnServer(t *testing.T) {
 
 	poll.Until(t, enough, 10*time.Millisecond, "all consumers are on the readers' server", func() bool {
 		mustAppend(t, s, write(grammar.Host("ada"), "", nil))
-		return b.Server(0).Consumers() == len(positions) && b.Server(1).Consumers()+b.Server(2).Consumers() == 0
+		return b.ConsumersOn(0) == len(positions) && b.ConsumersOn(1)+b.ConsumersOn(2) == 0
 	})
 
 	last := mustAppend(t, s, write(grammar.Host("ada"), "", nil))

@@ -109,7 +109,7 @@ func (m *Mailboxes) Advance(ctx context.Context, known events.StreamIdentity, up
 		return known, &IdentityError{Stream: events.StreamMail, Reason: Recreated, Want: known, Have: now}
 	case now.MarkerSeq > known.MarkerSeq:
 		return now, nil
-	case now.MarkerSeq < known.MarkerSeq && lossAccepted(m.store): // the reader's marker is lost, so it rests on the one before
+	case now.MarkerSeq < known.MarkerSeq && m.store.lossAccepted(): // the reader's marker is lost, so it rests on the one before
 		return now, nil
 	}
 	return known, nil

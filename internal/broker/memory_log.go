@@ -82,7 +82,7 @@ func (l *memoryLog) store(ws []events.Write) (uint64, error) {
 func (l *memoryLog) check(ws []events.Write) error {
 	written := map[string]bool{}
 	for _, w := range ws {
-		if size := messageSize(w); size > maxMessage {
+		if size := messageSize(w); size > MaxMessage {
 			return &RefusedError{Code: codeTooLarge, Why: "message size exceeds maximum allowed"}
 		}
 		if c := w.Check; c != nil {

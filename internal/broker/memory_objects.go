@@ -28,6 +28,10 @@ func (o memoryObjects) locked(ctx context.Context, fn func(*memoryHub)) error {
 	return nil
 }
 
+func (memoryObjects) Create(context.Context) error { return nil }
+
+func (memoryObjects) HasRoom(int) bool { return true }
+
 func (o memoryObjects) Put(ctx context.Context, name string, data []byte) error {
 	return o.locked(ctx, func(h *memoryHub) { h.objects[name] = memoryObject{slices.Clone(data), h.wall()} })
 }

@@ -32,3 +32,5 @@ func (m *Memory) Load(_ context.Context, r Restoration, st events.Stream, create
 		return nil
 	})
 }
+
+func (*Memory) lossAccepted() bool { return false }

@@ -17,6 +17,12 @@ import (
 
 // Objects holds the bytes of the estate's files. An object is written once, under a fresh name.
 type Objects interface {
+	// Create creates the bucket, unless it exists. Put does so too, but NATS places no new stream on a server that it has
+	// not heard from, so the first upload would be too late if a server is absent then.
+	Create(ctx context.Context) error
+	// HasRoom reports whether the server in this process can store that many more bytes, and still take mail and
+	// leases. It reports true without such a server: then the write will tell.
+	HasRoom(size int) bool
 	Put(ctx context.Context, name string, data []byte) error
 	// Get fails with events.ErrNotFound if the object or a part of it is gone.
 	Get(ctx context.Context, name string) ([]byte, error)
@@ -52,6 +58,9 @@ func (j *JetStream) bucket() jsObjects {
 	bucket := j.subjects.StreamName("FILES")
 	return jsObjects{bucket, &jsStream{js: j, settings: settings{name: "OBJ_" + bucket, prefix: "$O", token: bucket}}}
 }
+
+// FilesStreamName returns the broker's name for the stream that holds the objects.
+func (j *JetStream) FilesStreamName() string { return j.bucket().stream.name }
 
 func (o jsObjects) chunks(upload string) string { return "$O." + o.bucket + ".C." + upload }
 

@@ -23,20 +23,9 @@ const (
 	chunkSize = 128 << 10 // as in nats.go
 	// uploadStep bounds the wait for the bucket, and for each chunk. It outlasts an election.
 	uploadStep = 10 * time.Second
-	// diskReserve is what an upload leaves free, so that mail and leases are still stored.
-	diskReserve = 1 << 20
 )
 
-// CreateBucket creates the bucket for the estate's files, unless it exists. NATS places no new stream on a server
-// that it has not heard from, so the first upload would be too late if a server is absent then.
-func CreateBucket(ctx context.Context, store Store) error {
-	if o, ok := store.objects().(jsObjects); ok {
-		return o.create(ctx)
-	}
-	return nil
-}
-
-func (o jsObjects) create(ctx context.Context) error {
+func (o jsObjects) Create(ctx context.Context) error {
 	j := o.stream.js
 	js, err := jetstream.New(j.conn.nc)
 	if err != nil {
@@ -83,10 +72,10 @@ func (o jsObjects) createNew(ctx context.Context, js jetstream.JetStream) error 
 // answers that a server with a full disk never sends.
 func (o jsObjects) Put(ctx context.Context, name string, data []byte) error {
 	j := o.stream.js
-	if err := j.conn.server.admit(len(data), j.replicas); err != nil {
+	if err := j.conn.local.CheckRoom(len(data), j.replicas); err != nil {
 		return err
 	}
-	if err := o.create(ctx); err != nil {
+	if err := o.Create(ctx); err != nil {
 		return err
 	}
 	digest := sha256.New()
@@ -105,12 +94,12 @@ func (o jsObjects) Put(ctx context.Context, name string, data []byte) error {
 	switch {
 	case errcode.Is(err, errcode.EstateFull):
 		return err
-	case j.conn.server != nil && j.conn.server.StoreStopped():
-		return noRoom("the broker cannot write to its disk; " + storeStoppedDo)
+	case j.conn.local.StoreStopped():
+		return NoRoom("the broker cannot write to its disk; " + StoreStoppedDo)
 	case errors.Is(err, errAccountFull):
-		return noRoom("the NATS account is full; raise its max_file and reload the server")
+		return NoRoom("the NATS account is full; raise its max_file and reload the server")
 	case errors.Is(err, errLogFull), strings.Contains(err.Error(), unix.ENOSPC.Error()):
-		return noRoom(storeStoppedDo)
+		return NoRoom(StoreStoppedDo)
 	}
 	//nolint:errorlint // no record names the object, so the outcome must not be found as unknown
 	return fmt.Errorf("%w: the file was not stored in bucket %s (%v); try again, and check the servers' disks", events.ErrUnavailable, o.bucket, err)
@@ -127,7 +116,7 @@ func (o jsObjects) write(ctx context.Context, info jetstream.ObjectInfo, data []
 	}
 	left := len(data)
 	for chunk := range slices.Chunk(data, chunkSize) {
-		if err := j.conn.server.diskHolds(left, j.replicas); err != nil { // other uploads take room meanwhile
+		if err := j.conn.local.CheckDisk(left, j.replicas); err != nil { // other uploads take room meanwhile
 			return err
 		}
 		if err := send(&nats.Msg{Subject: o.chunks(info.NUID), Data: chunk}); err != nil {
@@ -142,36 +131,12 @@ func (o jsObjects) write(ctx context.Context, info jetstream.ObjectInfo, data []
 	return send(&nats.Msg{Subject: o.meta(info.Name), Header: nats.Header{jetstream.MsgRollup: {jetstream.MsgRollupSubject}}, Data: description})
 }
 
-func noRoom(why string) error {
+func (o jsObjects) HasRoom(size int) bool {
+	j := o.stream.js
+	return j.conn.local.CheckRoom(size, j.replicas) == nil
+}
+
+// NoRoom returns the refusal of a file for which the event log has no room.
+func NoRoom(why string) error {
 	return errcode.New(errcode.EstateFull, "the event log has no room for the file: %s", why)
-}
-
-// admit refuses a file that would take the server over its storage limit, where it refuses mail too.
-// The server may be nil.
-func (s *Server) admit(size, replicas int) error {
-	if s == nil {
-		return nil
-	}
-	if info, err := s.ns.Jsz(nil); err == nil && !info.Disabled {
-		if free := info.Config.MaxStore - int64(info.Store) - diskReserve; int64(size) > free {
-			return noRoom(fmt.Sprintf("it has %d bytes, and server %s may store %d more; %s", size, s.Name(), max(0, free), storeStoppedDo))
-		}
-	}
-	return s.diskHolds(size, replicas)
-}
-
-// diskHolds refuses bytes that would fill the server's disk, which stops the server until it is restarted.
-// The server may be nil.
-func (s *Server) diskHolds(size, replicas int) error {
-	var disk unix.Statfs_t
-	if s == nil || s.StoreStopped() || unix.Statfs(s.ns.StoreDir(), &disk) != nil {
-		return nil // the write will tell
-	}
-	if replicas > 1 {
-		size *= 2 // Raft's log has a copy for a while
-	}
-	if free := int64(disk.Bavail) * int64(disk.Bsize); int64(size)+diskReserve > free { //nolint:unconvert // the types differ by system
-		return noRoom(fmt.Sprintf("the disk of server %s has only %d bytes free; make room on it", s.Name(), free))
-	}
-	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -12,13 +13,16 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/streams"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
+	"github.com/seat-tenure/tenure/internal/broker/server"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
+	"github.com/seat-tenure/tenure/internal/node/fleettest"
 )
 
 // jetStreamOf returns the client library's own view of a server.
-func jetStreamOf(t *testing.T, s *broker.Server) jetstream.JetStream {
+func jetStreamOf(t *testing.T, s *server.Server) jetstream.JetStream {
 	t.Helper()
 	nc, err := nats.Connect(s.NodeURL())
 	if err != nil {
@@ -56,7 +60,7 @@ func TestUploadsAreNATSObjects(t *testing.T) {
 func TestUploadBeyondTheStorageLimit(t *testing.T) {
 	t.Parallel()
 	b := natstest.R1(t)
-	b.Change(0, func(c *broker.ServerConfig) { *c = c.WithRoom(2 << 20) })
+	b.Change(0, func(c *server.Config) { c.MaxStore = 2 << 20 })
 	// A node with the server in its process refuses beforehand. Another learns it from the server.
 	for says, store := range map[string]*broker.JetStream{"server n1 may store": inProcess(t, b.Server(0)), "make room": b.Store(0)} {
 		objects := broker.ObjectsOf(store)
@@ -78,7 +82,7 @@ func TestUploadToASilentServer(t *testing.T) {
 	b := natstest.R1(t)
 	store, nc := b.Store(0), jetStreamOf(t, b.Server(0)).Conn()
 	_, err := nc.SubscribeSync("unanswered")
-	_, redirectErr := b.Server(0).Redirect("$O.CREWLET_FILES.C.*", "unanswered")
+	_, redirectErr := b.Redirect(0, "$O.CREWLET_FILES.C.*", "unanswered")
 	if err := errors.Join(err, redirectErr, nc.Flush()); err != nil {
 		t.Fatal(err)
 	}
@@ -106,4 +110,21 @@ func TestFirstUploadWhileAServerIsAbsent(t *testing.T) {
 	if ctx.Err() != nil || !errors.Is(err, events.ErrUnavailable) || !strings.Contains(err.Error(), "start the absent server") {
 		t.Errorf("got %v, with the caller's context at %v; want the reason before that ends", err, ctx.Err())
 	}
+}
+
+func TestReplicasOfTheBucket(t *testing.T) {
+	t.Parallel()
+	store := natstest.R3(t).Store(0)
+	await := func(want error) {
+		t.Helper()
+		fleettest.Eventually(t, time.Minute, fmt.Sprint("the error is ", want), func() bool {
+			ids, err := store.CurrentReplicas(t.Context(), streams.Files)
+			return errors.Is(err, want) && (err != nil || len(ids) == 3)
+		})
+	}
+	await(events.ErrNotFound)
+	fleettest.Eventually(t, time.Minute, "a file is stored", func() bool {
+		return broker.ObjectsOf(store).Put(t.Context(), "f", []byte("x")) == nil
+	})
+	await(nil)
 }

@@ -6,23 +6,23 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/timing"
 )
 
-// A pacing spaces the attempts at something that may be undone again. So its pauses grow even after a success, and
+// A Pacing spaces the attempts at something that may be undone again. So its pauses grow even after a success, and
 // start anew only after a long time without an attempt.
-type pacing struct {
-	least, most time.Duration
+type Pacing struct {
+	Least, Most time.Duration
 
 	pause time.Duration
 	last  time.Time
 }
 
-// next returns the pause that goes with an attempt.
-func (p *pacing) next(now time.Time) time.Duration {
-	if now.Sub(p.last) > p.pause+p.most {
+// Next returns the pause that goes with an attempt.
+func (p *Pacing) Next(now time.Time) time.Duration {
+	if now.Sub(p.last) > p.pause+p.Most {
 		p.pause = 0
 	}
 
 	p.last = now
-	p.pause = timing.Double(p.pause, p.least, p.most)
+	p.pause = timing.Double(p.pause, p.Least, p.Most)
 
 	return p.pause
 }

@@ -36,15 +36,15 @@ func (j *JetStream) preflight(ctx context.Context, js jetstream.JetStream, all [
 	if versionBelow(version, 2, 15) {
 		problems = append(problems, tooOld)
 	}
-	if limit := j.conn.nc.MaxPayload(); limit < maxMessage {
+	if limit := j.conn.nc.MaxPayload(); limit < MaxMessage {
 		problems = append(problems, fmt.Errorf("the NATS server's max_payload is %d bytes; raise it to 1MB or more", limit))
 	}
 	limits := account.Limits
 	if tier, ok := account.Tiers[fmt.Sprint("R", replicas)]; ok {
 		limits = tier.Limits
 	}
-	if limits.MaxConsumers > 0 && limits.MaxConsumers < maxConsumers {
-		problems = append(problems, fmt.Errorf("the NATS account's max_consumers is %d; raise it to %d, or remove it", limits.MaxConsumers, maxConsumers))
+	if limits.MaxConsumers > 0 && limits.MaxConsumers < MaxConsumers {
+		problems = append(problems, fmt.Errorf("the NATS account's max_consumers is %d; raise it to %d, or remove it", limits.MaxConsumers, MaxConsumers))
 	}
 	if limits.MaxStreams > 0 && limits.MaxStreams < len(all) {
 		problems = append(problems, fmt.Errorf("the NATS account's max_streams is %d; allow %d for each fleet, or remove it", limits.MaxStreams, len(all)))

@@ -59,18 +59,16 @@ func (p pastPurge) line() string {
 // journalPath returns where the stream has that journal, or "" if it has none. Streams such as MAIL and FLEET need none:
 // nothing acts on what returns there, and their next routine purge removes it.
 func (s *jsStream) journalPath(j journal) string {
-	server := s.js.conn.server
-	single := server != nil && server.systemSecret == ""
 	selfCleaning := s.noDel || s.stream == events.StreamMail || s.stream == events.StreamTurns
-	if j == noJournal || selfCleaning || !single {
+	if j == noJournal || selfCleaning {
 		return ""
 	}
-	root := server.ns.StoreDir()
-	if root == "" { // the server has stopped
+	dir := s.js.conn.local.JournalDir(s.name)
+	if dir == "" {
 		return ""
 	}
 
-	return filepath.Join(root, nodesAccount, "streams", s.name, string(j))
+	return filepath.Join(dir, string(j))
 }
 
 // askPurge sends a purge that its caller has checked, and notes it in a journal. A journal that cannot be written fails
@@ -94,7 +92,7 @@ func (s *jsStream) askPurge(ctx context.Context, j journal, filter string, below
 
 func (s *jsStream) warnOfJournal(err error) {
 	if err != nil {
-		s.js.conn.server.log.log.Warn("purge_journal_failed", "stream", s.name, "err", err,
+		s.js.conn.log.Warn("purge_journal_failed", "stream", s.name, "err", err,
 			"do", "check the disk; after a crash, messages that were removed may be back")
 	}
 }

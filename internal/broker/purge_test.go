@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
+	"github.com/seat-tenure/tenure/internal/broker/server"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 )
 
@@ -65,7 +66,7 @@ func TestPurgeOfAllTurns(t *testing.T) {
 func TestPurgeOfAllTurnsAmongErasures(t *testing.T) {
 	t.Parallel()
 	b := natstest.R1(t)
-	b.Change(0, func(c *broker.ServerConfig) { c.NoSync = true })
+	b.Change(0, func(c *server.Config) { c.NoSync = true })
 	patient := b.Config()
 	patient.Timeout = time.Minute // an erasure rewrites a block of 8 MiB, which takes seconds with the race detector
 	store := b.StoreWith(0, patient)

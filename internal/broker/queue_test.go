@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	natsserver "github.com/nats-io/nats-server/v2/server"
+
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker"
 )
@@ -67,4 +69,12 @@ func TestWritesToSeveralServersDoNotWait(t *testing.T) {
 			t.Errorf("the writes waited for %v", waited)
 		}
 	})
+}
+
+// TestFullQueueIsBusy: strangers can fill the queue of MAIL, and a node's write that finds
+// no place there is tried again. It was taken for a refusal for good.
+func TestFullQueueIsBusy(t *testing.T) {
+	if err := broker.WriteError(int(natsserver.JSStreamTooManyRequests)); !errors.Is(err, events.ErrBusy) {
+		t.Errorf("got %v, want %v", err, events.ErrBusy)
+	}
 }

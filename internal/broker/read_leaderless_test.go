@@ -43,7 +43,7 @@ func TestAPatientReadOutlastsAChangeOfLeader(t *testing.T) {
 	changes := 0
 	for round := range 12 {
 		// The leader refuses to step down for itself.
-		if store.StepDown(ctx, events.StreamCursor, b.Server(round%b.Len()).Name()) == nil {
+		if store.StepDown(ctx, store.Subjects().StreamName(events.StreamCursor), b.Server(round%b.Len()).Name()) == nil {
 			changes++
 		}
 		if _, err := stream.Get(retry.Patient(ctx), 1); !errors.Is(err, events.ErrNotFound) {

@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/events/streams"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
+	"github.com/seat-tenure/tenure/internal/broker/server"
 	"github.com/seat-tenure/tenure/internal/lib/poll"
 )
 
@@ -90,14 +91,14 @@ func (b *streamRig) expect(name string, want uint64) {
 }
 
 // crash starts a server again on the files that a kill would have left.
-func (b *streamRig) crash(server int) {
+func (b *streamRig) crash(i int) {
 	b.t.Helper()
 	left := filepath.Join(b.t.TempDir(), "store")
 	poll.UntilNil(b.t, time.Minute, 10*time.Millisecond, "the store is copied", func() error {
 		b.must(os.RemoveAll(left))
-		return os.CopyFS(left, os.DirFS(b.brokers.ServerConfig(server).StoreDir))
+		return os.CopyFS(left, os.DirFS(b.brokers.ServerConfig(i).StoreDir))
 	})
-	b.brokers.Change(server, func(c *broker.ServerConfig) { c.StoreDir = left })
+	b.brokers.Change(i, func(c *server.Config) { c.StoreDir = left })
 	if b.brokers.Len() == 1 {
 		b.stream = openInProcess(b.t, b.brokers).Stream(b.name)
 	}
@@ -175,8 +176,8 @@ func TestACrashedReplicaEndsUpLikeTheOthers(t *testing.T) {
 		t.Helper()
 		b.put("last", 1, "shows that all before it was applied")
 		poll.UntilNil(t, time.Minute, 50*time.Millisecond, "the copies are equal", func() error {
-			have := b.brokers.Server(follower).CopyOf(b.brokerName())
-			want := b.brokers.Server(b.brokers.Leader(t, b.name)).CopyOf(b.brokerName())
+			have := b.brokers.CopyOf(follower, b.brokerName())
+			want := b.brokers.CopyOf(b.brokers.Leader(t, b.name), b.brokerName())
 			if have != want {
 				return fmt.Errorf("the follower has %s, the leader %s", have, want)
 			}
@@ -188,7 +189,7 @@ func TestACrashedReplicaEndsUpLikeTheOthers(t *testing.T) {
 	b.purgeWholeBlock()
 	b.put("customer", events.RowVersions, "her words")
 	awaitEqual()
-	b.brokers.Change(follower, func(*broker.ServerConfig) {})
+	b.brokers.Change(follower, func(*server.Config) {})
 
 	b.eraseFullSubject(1)
 	b.purgeWholeBlock()

@@ -3,9 +3,8 @@ package broker
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
-
-	"github.com/nats-io/nats-server/v2/server"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/streams"
@@ -25,7 +24,7 @@ func (j *JetStream) CurrentReplicas(ctx context.Context, st events.Stream) ([]st
 		return j.currentReplicas(ctx, j.Subjects().StreamName(st))
 	}
 
-	bucket := j.objects().(jsObjects)
+	bucket := j.bucket()
 	ids, err := j.currentReplicas(ctx, bucket.stream.name)
 	if err != nil && bucket.absent(ctx, err) {
 		return nil, events.ErrNotFound
@@ -48,7 +47,21 @@ type placement struct {
 	Config struct {
 		Replicas int `json:"num_replicas"`
 	}
-	Cluster server.ClusterInfo
+	Cluster struct {
+		Leader   string
+		Replicas []replica // without the leader
+		Desired  *struct{} // nil unless the replicas are changing
+	}
+}
+
+// A replica is one follower of a stream, as its leader sees it.
+type replica struct {
+	Peer    string // its ServerID
+	Current bool
+	Offline bool
+	Pending bool          // it is assigned, but not yet a member of the Raft group
+	Active  time.Duration // since it was last heard
+	Lag     uint64
 }
 
 func (j *JetStream) placement(ctx context.Context, name string) (placement, error) {
@@ -78,3 +91,21 @@ func (p placement) current() []string {
 
 // scaling reports whether NATS is still adding or dropping replicas.
 func (p placement) scaling() bool { return p.Cluster.Desired != nil }
+
+// MayLead reports whether all replicas of the named stream keep up, and that server has one. It is false while a cluster
+// recovers or changes its size.
+func (j *JetStream) MayLead(ctx context.Context, stream, server string) bool {
+	info, err := j.placement(ctx, stream)
+	if err != nil || info.scaling() {
+		return false
+	}
+	current := info.current()
+
+	return len(current) >= info.Config.Replicas && slices.Contains(current, ServerID(server))
+}
+
+// StepDown asks the leader of the named stream to hand over to another server.
+func (j *JetStream) StepDown(ctx context.Context, stream, successor string) error {
+	request := map[string]any{"placement": map[string]string{"preferred": successor}}
+	return j.ask(ctx, "STREAM.LEADER.STEPDOWN."+stream, request, &struct{}{})
+}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
@@ -62,7 +61,7 @@ func (r *Restorer) fleetName() string { return r.j.subjects.StreamName(events.St
 // existing lists the fleet's streams that the broker has, FLEET first. It asks the cluster's leader, which also
 // knows those that have no leader of their own.
 func (r *Restorer) existing(ctx context.Context) (names []string, err error) {
-	ours := append(allSettings(r.j.subjects.Prefix()), r.j.objects().(jsObjects).stream.settings)
+	ours := append(allSettings(r.j.subjects.Prefix()), r.j.bucket().stream.settings)
 	err = r.j.retry(ctx, r.fleetName(), func(ctx context.Context) error {
 		all, list := map[string]bool{}, r.js.StreamNames(ctx)
 		for name := range list.Name() {
@@ -115,7 +114,7 @@ func (r *Restorer) Begin(ctx context.Context) error {
 	}
 	// A FLEET whose upload was interrupted may be listed although no server has it.
 	interrupted := fleet.Name == "" && slices.Equal(names, []string{r.fleetName()})
-	if len(names) > 0 && fleet.Metadata[metaFormat] != formatRestoring && !interrupted {
+	if len(names) > 0 && !Restoring(fleet.Metadata) && !interrupted {
 		return r.notEmpty(names[0])
 	}
 	if err := r.peers.await(ctx, peerPresent); err != nil {
@@ -215,7 +214,7 @@ func (r *Restorer) passLead(ctx context.Context, name string, checked map[string
 	if next < 0 || slices.ContainsFunc(peers, func(p *jetstream.PeerInfo) bool { return !p.Current }) {
 		return info, nil
 	}
-	_ = r.j.stepDown(ctx, name, peers[next].Name) // the next answer shows what it did
+	_ = r.j.StepDown(ctx, name, peers[next].Name) // the next answer shows what it did
 	retry.Sleep(ctx, openRetry)
 	return r.ledInfo(ctx, name)
 }
@@ -252,19 +251,4 @@ func (r *Restorer) Join(ctx context.Context) (Restoration, error) {
 			return Restoration{}, context.Cause(ctx)
 		}
 	}
-}
-
-// WhileWritable returns a context that ends when the server stops storing, as it does on a full disk.
-// The server may be nil.
-func (s *Server) WhileWritable(ctx context.Context) (_ context.Context, stop func()) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	var watching sync.WaitGroup
-	watching.Go(func() {
-		for s != nil && retry.Sleep(ctx, readyPoll) {
-			if s.StoreStopped() {
-				cancel(errors.New("the broker cannot write to the data directory: the disk is full or failing"))
-			}
-		}
-	})
-	return ctx, func() { cancel(nil); watching.Wait() }
 }

@@ -31,7 +31,7 @@ const (
 	// The server caches each block of messages with old timestamps for 10 s, so its memory grows with the speed
 	// of the upload. This many bytes a second keep that cache near 100 MB.
 	restoreRate  = 10 << 20
-	restoreBurst = 2 * maxMessage
+	restoreBurst = 2 * MaxMessage
 
 	// noticeWithin is how long a running node takes to sample FLEET, with room for a busy machine.
 	noticeWithin = 3 * sampleEvery
@@ -51,7 +51,7 @@ func (r *Restorer) Load(ctx context.Context, from Restoration, st events.Stream,
 		metadata[metaTakenAt] = from.TakenAt.UTC().Format(time.RFC3339Nano)
 	}
 	cfg := r.j.streams[st].config(r.j.replicas, metadata)
-	if st == events.StreamFleet && r.j.conn.server == nil { // no node can connect to an embedded server meanwhile
+	if st == events.StreamFleet && !r.j.conn.inProcess() { // no node can connect to an embedded server meanwhile
 		return r.uploadClosed(ctx, cfg, fill)
 	}
 	return r.upload(ctx, cfg, fill)
@@ -197,7 +197,7 @@ func wireHeader(m events.Message) []byte {
 	}
 	b = append(b, "\r\n"...)
 	// A sender may have spelled the header more tightly. Mail of that size is parked, and must not stop a restore.
-	if len(m.Header) == 0 || m.Stream == events.StreamMail && len(b)+len(m.Data) > maxMessage {
+	if len(m.Header) == 0 || m.Stream == events.StreamMail && len(b)+len(m.Data) > MaxMessage {
 		return nil
 	}
 	return b

@@ -114,7 +114,7 @@ func (j *JetStream) checkRestored(ctx context.Context, js jetstream.JetStream, f
 			return nil
 		case err != nil:
 			return err
-		case have.CachedInfo().Config.Metadata[metaFormat] == formatRestoring:
+		case Restoring(have.CachedInfo().Config.Metadata):
 			return ErrRestoring
 		}
 		if replicas := have.CachedInfo().Config.Replicas; resizable(j.replicas, replicas) {
@@ -132,3 +132,6 @@ func formatOf(c jetstream.StreamConfig) string {
 	}
 	return c.Metadata[metaFormat]
 }
+
+// Restoring reports whether a FLEET with this metadata is what an unfinished restore left.
+func Restoring(metadata map[string]string) bool { return metadata[metaFormat] == formatRestoring }

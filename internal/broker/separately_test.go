@@ -93,7 +93,7 @@ func TestSeparateWritesReportWhatFails(t *testing.T) {
 	s := b.Store(0).Stream(events.StreamCursor)
 	ws := separableWrites("crewlet.cursor.ada.inbox", 3)
 	ws[1].Subject = "crewlet.cursor.bob.inbox"
-	restore, err := b.Server(0).Redirect(ws[1].Subject, "nobody.listens")
+	restore, err := b.Redirect(0, ws[1].Subject, "nobody.listens")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -62,6 +62,9 @@ type Stream interface {
 	// too large.
 	Newest(ctx context.Context, subjects ...string) (msgs []events.Message, upTo uint64, err error)
 
+	// NewestUnder is Newest for the subjects under some filters, which may be wildcards.
+	NewestUnder(ctx context.Context, filters []string) ([]events.Message, error)
+
 	// Info describes the stream as its leader sees it.
 	Info(ctx context.Context) (StreamInfo, error)
 
@@ -126,6 +129,9 @@ type Store interface {
 	floors() *floors
 	// restoration is for RestorationOf.
 	restoration() Restoration
+	// lossAccepted reports whether the operator of a single server in this process has given up damaged records. A marker
+	// that is missing there was one of them, and does not show that the stream was swapped.
+	lossAccepted() bool
 
 	// create creates a stream, or verifies the one that exists.
 	create(context.Context, settings) error

@@ -14,13 +14,13 @@ import (
 
 // What every stream of a fleet has in common.
 const (
-	// maxConsumers is positive on purpose: 0 and -1 mean the server's default of
+	// MaxConsumers is positive on purpose: 0 and -1 mean the server's default of
 	// 1,000 a stream, after which it refuses. A node has at most
 	// a handful of readers.
-	maxConsumers = 10_000
-	// maxMessage bounds one message; the company document and a parked mail are
+	MaxConsumers = 10_000
+	// MaxMessage bounds one message; the company document and a parked mail are
 	// the largest. It is the server's default payload limit.
-	maxMessage = 1 << 20
+	MaxMessage = 1 << 20
 	// dedupeWindow is the server's default, stated.
 	dedupeWindow = 2 * time.Minute
 
@@ -106,11 +106,11 @@ func (s settings) config(replicas int, metadata map[string]string) jetstream.Str
 		Subjects:           []string{s.filter()},
 		Retention:          jetstream.LimitsPolicy,
 		Discard:            jetstream.DiscardOld,
-		MaxConsumers:       maxConsumers,
+		MaxConsumers:       MaxConsumers,
 		MaxMsgs:            -1,
 		MaxBytes:           -1,
 		MaxMsgsPerSubject:  s.perSubj,
-		MaxMsgSize:         maxMessage,
+		MaxMsgSize:         MaxMessage,
 		MaxAge:             s.maxAge,
 		Storage:            jetstream.FileStorage,
 		Compression:        jetstream.NoCompression, // a kill can corrupt a compressed block: ADR 0015

@@ -13,7 +13,7 @@ import (
 func (s *Service) createBucket(ctx context.Context) {
 	var warned time.Time
 	for {
-		err := broker.CreateBucket(ctx, s.Store)
+		err := broker.ObjectsOf(s.Store).Create(ctx)
 		if err == nil || ctx.Err() != nil {
 			return
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/server"
 	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 	"github.com/seat-tenure/tenure/internal/fleet/removed"
 	"github.com/seat-tenure/tenure/internal/fleet/roster"
@@ -30,8 +31,8 @@ func logFiles(s nodeconfig.StreamSection) error {
 }
 
 // clusterServer is how the embedded server joins the others.
-func clusterServer(k nodeconfig.ClusterSection) *broker.ClusterConfig {
-	cluster := &broker.ClusterConfig{Name: k.Name, Listen: k.Listen, Join: broker.JoinWhenSafe, NextSecret: k.NextSecret, OldSecret: k.OldSecret}
+func clusterServer(k nodeconfig.ClusterSection) *server.ClusterConfig {
+	cluster := &server.ClusterConfig{Name: k.Name, Listen: k.Listen, Join: server.JoinWhenSafe, NextSecret: k.NextSecret, OldSecret: k.OldSecret}
 	for _, route := range k.Routes {
 		if !strings.Contains(route, "://") {
 			route = "nats-route://" + route

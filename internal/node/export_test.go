@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/toolserver"
 	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/server"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 	"github.com/seat-tenure/tenure/internal/fleet/duty"
@@ -211,7 +212,7 @@ var AnswerFor = answerFor
 var Expiry = expiry
 
 // OpenStreams opens a fleet's streams as a starting node does, over a connection to server.
-func OpenStreams(ctx context.Context, cfg nodeconfig.Config, log *slog.Logger, server *broker.Server, c *broker.Conn) (*broker.JetStream, error) {
+func OpenStreams(ctx context.Context, cfg nodeconfig.Config, log *slog.Logger, server *server.Server, c *broker.Conn) (*broker.JetStream, error) {
 	m := &machine{Given: Given{Config: cfg, Log: log, server: server}}
 	return m.openStreams(ctx, c)
 }

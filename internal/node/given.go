@@ -19,6 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/gateway"
 	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/server"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 	"github.com/seat-tenure/tenure/internal/config/secret"
@@ -103,7 +104,8 @@ type Given struct {
 	LockDigest   string
 	Predecessors []events.Incarnation
 
-	server        *broker.Server // nil on an external broker
+	server        *server.Server    // nil on an external broker
+	jetStream     *broker.JetStream // Store, unless that is in memory
 	certificates  certs.Set
 	tracer        tracing.Tracer
 	spoolDir      string // for backups

@@ -16,6 +16,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/tool/gateway"
 	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/server"
 	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 	"github.com/seat-tenure/tenure/internal/config/secret"
 	"github.com/seat-tenure/tenure/internal/fleet/restart"
@@ -172,15 +173,15 @@ func (m *machine) openLog(ctx context.Context) error {
 				m.Log.Warn("broker_cluster_open", "do", "write a secret into stream.cluster.routes: any user of this machine can join the cluster, and run programs as this user")
 			}
 		}
-		server, err := broker.StartServer(ctx, m.serverConfig())
-		if errors.Is(err, broker.ErrOtherLog) || errors.Is(err, broker.ErrDamaged) || errors.Is(err, broker.ErrNotAdmitted) {
+		started, err := server.Start(ctx, m.serverConfig())
+		if errors.Is(err, server.ErrOtherLog) || errors.Is(err, server.ErrDamaged) || errors.Is(err, server.ErrNotAdmitted) {
 			return &exitcode.Error{Code: exitcode.BadConfig, Err: err}
 		}
 		if err != nil {
 			return err
 		}
-		m.server, m.StoreStopped = server, server.StoreStopped
-		m.closers = append(m.closers, server.Shutdown)
+		m.server, m.StoreStopped = started, started.StoreStopped
+		m.closers = append(m.closers, started.Shutdown)
 	}
 	dialing, cancel := context.WithTimeout(ctx, dialFor)
 	defer cancel()
@@ -195,6 +196,7 @@ func (m *machine) openLog(ctx context.Context) error {
 	m.closers = append(m.closers, func() { _ = store.Close() })
 	m.Watchdog = watchdog.New(store.LeaseTTL(), clock.System, os.Stderr, os.Exit)
 	m.Store, m.Bus = store, m.toBroker(m.Config.Node.ID+"-operators") // stopping the bus drains its connection
+	m.jetStream = store
 	m.prepareEstate(store)
 	// Neither a flood of mail nor a caller that reads the whole log may cost the node its leases.
 	if m.Wakes, err = m.another(dialing, store, "-mail"); err != nil || m.API == nil {
@@ -218,17 +220,22 @@ func (m *machine) another(ctx context.Context, store *broker.JetStream, name str
 // toBroker is a connection to the server in this process, or to an external one.
 func (m *machine) toBroker(name string) broker.ConnectConfig {
 	s := m.Config.Stream
-	return broker.ConnectConfig{
-		Name: name, Server: m.server, URLs: s.URLs, Credentials: s.Credentials, Certificates: broker.Certificates(s.TLS),
+	cfg := broker.ConnectConfig{
+		Name: name, URLs: s.URLs, Credentials: s.Credentials, Certificates: broker.Certificates(s.TLS),
 		Loaded: m.streamTLS, Prefix: s.Prefix, Log: m.Log,
 	}
+	if m.server != nil { // a nil pointer would make an interface that is not nil
+		cfg.Server = m.server
+	}
+
+	return cfg
 }
 
 // dialFor bounds how long a start waits for an external broker.
 const dialFor = 30 * time.Second
 
-func (m *machine) serverConfig() broker.ServerConfig {
-	s := broker.ServerConfig{
+func (m *machine) serverConfig() server.Config {
+	s := server.Config{
 		Name: m.Config.Node.ID, StoreDir: filepath.Join(m.Config.DataDir, "jetstream"),
 		Prefix: m.Config.Stream.Prefix, Listen: m.Config.Stream.Listen, Log: m.Log,
 		Certificates: broker.Certificates(m.Config.Stream.TLS), Loaded: m.streamTLS, RequireSecret: m.Config.Stream.RequireSecret,

@@ -13,6 +13,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/server"
 	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 	"github.com/seat-tenure/tenure/internal/history/backup"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -147,9 +148,9 @@ func (m *machine) connectOffline(ctx context.Context, noSync bool) (_ *broker.Co
 		cfg := m.serverConfig()
 		cfg.Listen, cfg.NoSync = "", noSync
 		if cfg.Cluster != nil { // only a restore opens a cluster offline
-			cfg.Cluster.Join = broker.JoinToRestore
+			cfg.Cluster.Join = server.JoinToRestore
 		}
-		if m.server, err = broker.StartServer(ctx, cfg); err != nil {
+		if m.server, err = server.Start(ctx, cfg); err != nil {
 			return nil, err
 		}
 		m.closers = append(m.closers, m.server.Shutdown)

@@ -13,11 +13,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
+	"github.com/seat-tenure/tenure/internal/broker/server"
 )
 
-// asBroker has this binary be one broker: a broker.ServerConfig as JSON.
+// asBroker has this binary be one broker: a server.Config as JSON.
 const asBroker = "TENURE_TEST_BROKER"
 
 // scaleBrokers are three brokers, each a process of its own. In the nodes' process
@@ -26,7 +26,7 @@ const asBroker = "TENURE_TEST_BROKER"
 // process its share.
 type scaleBrokers struct {
 	tb      testing.TB
-	configs [3]broker.ServerConfig
+	configs [3]server.Config
 	procs   [3]*brokerProcess
 }
 
@@ -52,9 +52,9 @@ func newScaleBrokers(tb testing.TB) *scaleBrokers {
 	}
 	for i := range b.configs {
 		name := fmt.Sprintf("b%d", i+1)
-		b.configs[i] = broker.ServerConfig{
+		b.configs[i] = server.Config{
 			Name: name, StoreDir: filepath.Join(tb.TempDir(), name), Prefix: natstest.Prefix, Listen: listen[i], Secret: "s3cret",
-			Cluster: &broker.ClusterConfig{Name: "acme", Listen: routes[i], Routes: urls},
+			Cluster: &server.ClusterConfig{Name: "acme", Listen: routes[i], Routes: urls},
 		}
 	}
 	tb.Cleanup(func() {
@@ -157,13 +157,13 @@ func brokerCode() (code int, is bool) {
 }
 
 func serveBroker(text string, in io.Reader, out io.Writer) error {
-	var cfg broker.ServerConfig
+	var cfg server.Config
 	if err := json.Unmarshal([]byte(text), &cfg); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	s, err := broker.StartServer(ctx, cfg)
+	s, err := server.Start(ctx, cfg)
 	if err != nil {
 		return err
 	}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/peer"
 	"github.com/seat-tenure/tenure/internal/fleet/removed"
 	"github.com/seat-tenure/tenure/internal/fleet/replicas"
@@ -18,8 +17,8 @@ import (
 // wireLogServers watches and reports on the servers of the event log.
 func (n *Node) wireLogServers() module {
 	servers := &admin.LogServers{} // in memory there are neither servers nor replicas
-	js, ok := n.Store.(*broker.JetStream)
-	if ok {
+	js := n.jetStream
+	if js != nil {
 		servers = &admin.LogServers{
 			Server: n.server, Store: js, Wanted: n.Config.Stream.Replicas, Current: js.CurrentReplicas, Level: n.shell.Level, Nodes: n.nodeIDs,
 		}
@@ -50,7 +49,7 @@ func (n *Node) wireLogServers() module {
 	if n.server != nil && n.Config.Clustered() {
 		m.loops = append(m.loops, func(ctx context.Context) error { return removed.DismissVoters(ctx, n.server, n.Store, n.Log) })
 	}
-	if ok && n.gathersLeaders() {
+	if n.gathersLeaders() {
 		m.loops = append(m.loops, func(ctx context.Context) error { return n.server.GatherLeaders(ctx, js) })
 	}
 	if n.Metrics != nil && servers.Wanted > 1 {

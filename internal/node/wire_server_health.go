@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/server"
 	"github.com/seat-tenure/tenure/internal/fleet/alarm"
 	"github.com/seat-tenure/tenure/internal/lib/exitcode"
 )
@@ -28,7 +28,7 @@ func (n *Node) wireServerHealth(board *alarm.Board) module {
 				return nil
 			}
 
-			return &exitcode.Error{Code: exitcode.Wedged, Err: fmt.Errorf("%w; start the node again, and it will mend the copy or say what to do", broker.ErrDamaged)}
+			return &exitcode.Error{Code: exitcode.Wedged, Err: fmt.Errorf("%w; start the node again, and it will mend the copy or say what to do", server.ErrDamaged)}
 		},
 		api: func(d *graph.Deps) { d.Hooks.InspectServers = n.server.Inspect },
 	}

@@ -10,7 +10,7 @@ import (
 
 // core has the packages of leases, placement, mailboxes, sagas and views, in the order in which to read them.
 const core paths = `events internal/lib/errcode aggregates aggregates/placement sagas projections commands internal/lib/clock
-	internal/broker badgerstore internal/fleet/seat internal/fleet/component internal/fleet/handoff internal/fleet/duty
+	internal/broker internal/broker/server badgerstore internal/fleet/seat internal/fleet/component internal/fleet/handoff internal/fleet/duty
 	internal/fleet/borrow internal/fleet/restart internal/fleet/roster internal/lib/watchdog`
 
 // beyondCore are agents, jobs and channels. The order of the folders alone would let the core import aggregates/job.

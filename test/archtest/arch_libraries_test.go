@@ -17,7 +17,7 @@ const testsWhy = "a test library has no place in the product"
 
 // thirdParty lists every module the code may import directly.
 var thirdParty = []thirdPartyRule{
-	{"github.com/nats-io/", "internal/broker test/bench/...", "internal/node test/chaos test/e2e",
+	{"github.com/nats-io/", "internal/broker internal/broker/server test/bench/...", "internal/node test/chaos test/e2e",
 		"its pitfalls (stale direct gets, unfenced acks, two conflict codes) are handled once, in internal/broker"},
 	{"github.com/ThreeDotsLabs/watermill", "internal/broker", "", "its reordering after a Nack and its lost acks must not leak"},
 	{"github.com/minio/highwayhash", "internal/broker/damage", "", "it is the checksum of NATS's files"},
@@ -81,10 +81,10 @@ var thirdParty = []thirdPartyRule{
 	{"github.com/klauspost/compress", "internal/agent/runner/session internal/broker", "", "compression belongs to what stores or ships"},
 	{"golang.org/x/sync", `test/bench/... cmd/node/cli cmd/node/dev internal/node/... graph internal/history/backup internal/history/erase/eraser
 		internal/channel/... internal/job/... internal/memory internal/turn internal/agent/tool/mcpclient internal/mail/... internal/fleet/...
-		commands internal/config/secret/oauth internal/broker`, everything, "goroutines belong to the shell"},
-	{"golang.org/x/time", "internal/node/otlp internal/history/erase/eraser internal/channel/... internal/job/forge internal/broker", everything,
-		"time belongs to the shell"},
-	{"golang.org/x/sys", `test/bench/... cmd/node/cli graph internal/config/statedir internal/broker
+		commands internal/config/secret/oauth internal/broker internal/broker/server`, everything, "goroutines belong to the shell"},
+	{"golang.org/x/time", "internal/node/otlp internal/history/erase/eraser internal/channel/... internal/job/forge internal/broker internal/broker/server",
+		everything, "time belongs to the shell"},
+	{"golang.org/x/sys", `test/bench/... cmd/node/cli graph internal/config/statedir internal/broker internal/broker/server
 		internal/lib/clock internal/lib/platform internal/lib/subprocess`, everything, "system calls belong to the shell"},
 	{"pgregory.net/rapid", "", everything, testsWhy},
 	{"go.uber.org/goleak", "", everything, testsWhy},

@@ -43,6 +43,18 @@ var violations = map[string]struct {
 			"internal/agent/llm/sub/a.go": "package sub",
 		},
 	},
+	"log client": {
+		broken: map[string]string{
+			"internal/broker/a.go": `package broker; import "~/internal/broker/server"`,
+			"internal/broker/b.go": `package broker; import "~/internal/broker/bus"`,
+			"internal/broker/c.go": `package broker; import "github.com/nats-io/nats-server/v2/server"`,
+		},
+		fine: map[string]string{
+			"internal/broker/a.go":        `package broker; import "github.com/nats-io/nats-server/v2/server/archive"`,
+			"internal/broker/a_test.go":   `package broker_test; import "~/internal/broker/server"`,
+			"internal/broker/server/a.go": `package server; import ("~/internal/broker"; "github.com/nats-io/nats-server/v2/server")`,
+		},
+	},
 	"core": {
 		broken: map[string]string{
 			"projections/a.go":         `package projections; import "~/aggregates/job"`,

@@ -29,6 +29,7 @@ var checks = map[string]func(tree) []string{
 	"order":        checkOrderOfFolders,
 	"folder docs":  checkFolderDocs,
 	"core":         checkCore,
+	"log client":   checkLogClient,
 	"assembly":     checkAssembly,
 	"core wiring":  checkCoreWiring,
 	"modules":      checkModules,

@@ -17,7 +17,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/model"
-	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/server"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
 )
 
@@ -69,7 +69,7 @@ func newMarkedFleet(t *testing.T) *markedFleet {
 		f.posted.Add(string(body))
 	}))
 	t.Cleanup(shop.Close)
-	server, err := broker.StartServer(t.Context(), broker.ServerConfig{
+	server, err := server.Start(t.Context(), server.Config{
 		Name: "b", StoreDir: f.dir + "/broker", Prefix: "crewlet", Listen: "127.0.0.1:0", Secret: "s3cret", Log: slogDiscard(),
 	})
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/server"
 	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
 )
@@ -19,7 +19,7 @@ import (
 // externalBroker runs a broker in this process that nodes reach over TCP.
 func externalBroker(t *testing.T) (url string) {
 	t.Helper()
-	s, err := broker.StartServer(t.Context(), broker.ServerConfig{
+	s, err := server.Start(t.Context(), server.Config{
 		Name: "broker-1", StoreDir: t.TempDir(), Prefix: "crewlet", Listen: "127.0.0.1:0", Secret: "s3cret",
 		Log: slogDiscard(),
 	})

@@ -268,6 +268,13 @@ func (l *lane) SubjectsAt(ctx context.Context, filter string) (map[string]uint64
 	return a.got, a.seq, err
 }
 
+func (l *lane) NewestUnder(ctx context.Context, filters []string) ([]events.Message, error) {
+	return read(ctx, l, func() ([]events.Message, error) {
+		l.w.chooseReplica(ctx)
+		return l.to.NewestUnder(ctx, filters)
+	})
+}
+
 func (l *lane) Newest(ctx context.Context, subjects ...string) ([]events.Message, uint64, error) {
 	a, err := read(ctx, l, func() (a upTo[[]events.Message], err error) {
 		l.w.chooseReplica(ctx)

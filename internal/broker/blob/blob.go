@@ -177,7 +177,7 @@ func (s *Store) put(ctx context.Context, g Group, name string, data []byte, vers
 }
 
 func (s *Store) admit(ctx context.Context, more int) error {
-	if more > chunkSize && !broker.HasRoom(s.Broker, more) {
+	if more > chunkSize && !broker.ObjectsOf(s.Broker).HasRoom(more) {
 		return ErrFull
 	}
 	if s.Limit == nil || more <= 0 {

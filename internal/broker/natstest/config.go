@@ -9,12 +9,12 @@ import (
 
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/server"
 	"github.com/seat-tenure/tenure/internal/lib/poll"
 )
 
 // ServerConfig returns a copy of what server i starts with.
-func (b *Brokers) ServerConfig(i int) broker.ServerConfig {
+func (b *Brokers) ServerConfig(i int) server.Config {
 	cfg := b.configs[i]
 	if cfg.Cluster != nil {
 		cfg.Cluster = new(*cfg.Cluster)

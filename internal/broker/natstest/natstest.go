@@ -25,6 +25,7 @@ import (
 	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/events/streams"
 	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/server"
 	"github.com/seat-tenure/tenure/internal/lib/launcher"
 	"github.com/seat-tenure/tenure/internal/lib/poll"
 )
@@ -52,14 +53,14 @@ const ready = 60 * time.Second
 type Brokers struct {
 	tb       testing.TB
 	replicas int
-	configs  []broker.ServerConfig
-	servers  []*broker.Server // nil where stopped
+	configs  []server.Config
+	servers  []*server.Server // nil where stopped
 }
 
 // R1 starts one server that keeps a single copy.
 func R1(tb testing.TB) *Brokers {
 	tb.Helper()
-	b := &Brokers{tb: tb, replicas: 1, servers: make([]*broker.Server, 1), configs: []broker.ServerConfig{{
+	b := &Brokers{tb: tb, replicas: 1, servers: make([]*server.Server, 1), configs: []server.Config{{
 		Name: "n1", StoreDir: filepath.Join(tb.TempDir(), "n1"), Prefix: Prefix, Listen: FreePorts(tb, 1)[0], Secret: "s3cret",
 	}}}
 	b.startAll()
@@ -80,7 +81,7 @@ func R3Encrypted(tb testing.TB, certificates broker.Certificates) *Brokers {
 
 func r3(tb testing.TB, certificates broker.Certificates) *Brokers {
 	tb.Helper()
-	b := &Brokers{tb: tb, replicas: 3, servers: make([]*broker.Server, 3)}
+	b := &Brokers{tb: tb, replicas: 3, servers: make([]*server.Server, 3)}
 	clients, ports := FreePorts(tb, 3), FreePorts(tb, 3)
 	routes := make([]string, len(ports))
 	for i, addr := range ports {
@@ -89,9 +90,9 @@ func r3(tb testing.TB, certificates broker.Certificates) *Brokers {
 	dir := tb.TempDir()
 	for i, addr := range ports {
 		name := fmt.Sprintf("n%d", i+1)
-		b.configs = append(b.configs, broker.ServerConfig{
+		b.configs = append(b.configs, server.Config{
 			Name: name, StoreDir: filepath.Join(dir, name), Prefix: Prefix, Listen: clients[i], Secret: "s3cret",
-			Cluster: &broker.ClusterConfig{Name: "acme", Listen: addr, Routes: routes}, Certificates: certificates,
+			Cluster: &server.ClusterConfig{Name: "acme", Listen: addr, Routes: routes}, Certificates: certificates,
 		})
 	}
 	b.startAll()
@@ -128,7 +129,7 @@ func (b *Brokers) Start(i int) {
 	b.tb.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), ready)
 	defer cancel()
-	s, err := broker.StartServer(ctx, b.configs[i])
+	s, err := server.Start(ctx, b.configs[i])
 	if err != nil {
 		b.tb.Fatalf("start server %d: %v", i, err)
 	}
@@ -144,7 +145,7 @@ func (b *Brokers) Stop(i int) {
 }
 
 // Change starts server i again with other settings.
-func (b *Brokers) Change(i int, change func(*broker.ServerConfig)) {
+func (b *Brokers) Change(i int, change func(*server.Config)) {
 	b.tb.Helper()
 	b.Stop(i)
 	change(&b.configs[i])
@@ -155,7 +156,7 @@ func (b *Brokers) Change(i int, change func(*broker.ServerConfig)) {
 func (b *Brokers) Len() int { return len(b.servers) }
 
 // Server returns server i.
-func (b *Brokers) Server(i int) *broker.Server { return b.servers[i] }
+func (b *Brokers) Server(i int) *server.Server { return b.servers[i] }
 
 // Route is where server i listens for the others of its cluster.
 func (b *Brokers) Route(i int) string { return b.configs[i].Cluster.Listen }
@@ -368,7 +369,7 @@ func (b *Brokers) Leader(tb testing.TB, st events.Stream) int {
 			}
 			return err
 		})
-		leader = slices.IndexFunc(b.configs, func(c broker.ServerConfig) bool { return c.Name == name })
+		leader = slices.IndexFunc(b.configs, func(c server.Config) bool { return c.Name == name })
 		return leader >= 0
 	})
 	return leader

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/server"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
 )
 
@@ -14,7 +15,7 @@ const dismissEvery = 2 * time.Second
 
 // DismissVoters takes the vote from the offline servers of removed nodes, until ctx ends. A server that returns with its old
 // disk has a vote again before its node can read that it was removed. Every server runs this, and a repeat does no harm.
-func DismissVoters(ctx context.Context, server *broker.Server, store broker.Store, log *slog.Logger) error {
+func DismissVoters(ctx context.Context, server *server.Server, store broker.Store, log *slog.Logger) error {
 	for retry.Sleep(ctx, dismissEvery) {
 		voters, _ := server.Voters() // without them, there is nothing to do until the next round
 		for _, v := range voters {

@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/server"
 	"github.com/seat-tenure/tenure/internal/broker/vitals"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
@@ -27,7 +28,7 @@ const (
 
 // LogServers reports on the servers of the event log.
 type LogServers struct {
-	Server  *broker.Server // nil unless this node hosts one
+	Server  *server.Server // nil unless this node hosts one
 	Store   *broker.JetStream
 	Wanted  int // replicas of each stream by the node file; after a resize, Store tells another number
 	Current func(context.Context, events.Stream) (serverIDs []string, err error)
@@ -48,7 +49,7 @@ func (l *LogServers) embedded() error {
 	return nil
 }
 
-func (l *LogServers) members(ctx context.Context) ([]broker.Member, error) {
+func (l *LogServers) members(ctx context.Context) ([]server.Member, error) {
 	if err := l.embedded(); err != nil {
 		return nil, err
 	}
@@ -102,7 +103,7 @@ func (l *LogServers) List(ctx context.Context) ([]*model.LogServer, error) {
 }
 
 // nameOf returns the id of a member's node, or NATS' hash of it if no node has that.
-func (l *LogServers) nameOf(m broker.Member) string {
+func (l *LogServers) nameOf(m server.Member) string {
 	if m.Name != "" {
 		return m.Name
 	}
@@ -236,7 +237,7 @@ func (o *Operator) removeMember(ctx context.Context, by graph.Act, id string, re
 	if err != nil {
 		return err
 	}
-	member, err := broker.Removable(members, id, replicas)
+	member, err := server.Removable(members, id, replicas)
 	if err != nil {
 		return err
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
+	"github.com/seat-tenure/tenure/internal/broker/server"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/removed"
 	"github.com/seat-tenure/tenure/internal/lib/clock"
@@ -42,7 +43,7 @@ func awaitVoters(t *testing.T, b *natstest.Brokers, extra ...string) {
 	poll.Until(t, enough, 50*time.Millisecond, "the voters", func() bool {
 		voters, _ := b.Server(0).Voters()
 		lacks := func(name string) bool {
-			return !slices.ContainsFunc(voters, func(m broker.Member) bool { return m.Name == name })
+			return !slices.ContainsFunc(voters, func(m server.Member) bool { return m.Name == name })
 		}
 
 		return len(voters) == 3+len(extra) && !slices.ContainsFunc(extra, lacks)
@@ -50,7 +51,7 @@ func awaitVoters(t *testing.T, b *natstest.Brokers, extra ...string) {
 }
 
 // addVoters returns once new servers have a vote, and no replica.
-func addVoters(t *testing.T, b *natstest.Brokers, names ...string) []*broker.Server {
+func addVoters(t *testing.T, b *natstest.Brokers, names ...string) []*server.Server {
 	t.Helper()
 	added := startVoters(t, b, names...)
 	awaitVoters(t, b, names...)
@@ -58,7 +59,7 @@ func addVoters(t *testing.T, b *natstest.Brokers, names ...string) []*broker.Ser
 	return added
 }
 
-func startVoters(t *testing.T, b *natstest.Brokers, names ...string) (added []*broker.Server) {
+func startVoters(t *testing.T, b *natstest.Brokers, names ...string) (added []*server.Server) {
 	t.Helper()
 	for _, name := range names {
 		cfg := b.ServerConfig(0)
@@ -66,7 +67,7 @@ func startVoters(t *testing.T, b *natstest.Brokers, names ...string) (added []*b
 		cfg.StoreDir = t.TempDir()
 		cfg.Listen = ""
 		cfg.Cluster.Listen = natstest.FreePorts(t, 1)[0]
-		s, err := broker.StartServer(t.Context(), cfg)
+		s, err := server.Start(t.Context(), cfg)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -162,7 +163,7 @@ func TestNoGrowthFromADamagedCopy(t *testing.T) {
 func TestListNamesTheServerThatMissedStepOne(t *testing.T) {
 	t.Parallel()
 	b := natstest.R3(t)
-	b.Change(1, func(c *broker.ServerConfig) {
+	b.Change(1, func(c *server.Config) {
 		c.Cluster = new(*c.Cluster)
 		c.Cluster.NextSecret = "next"
 	})

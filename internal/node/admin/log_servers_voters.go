@@ -9,6 +9,7 @@ import (
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/resize"
+	"github.com/seat-tenure/tenure/internal/broker/server"
 	"github.com/seat-tenure/tenure/internal/broker/vitals"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
@@ -25,10 +26,10 @@ func (l *LogServers) Voters() (model.LogReplicas, error) {
 	}
 
 	voters := len(members)
-	online := slices.DeleteFunc(members, func(m broker.Member) bool { return !m.Online })
+	online := slices.DeleteFunc(members, func(m server.Member) bool { return !m.Online })
 	for _, status := range l.Server.Vitals() {
 		if status.Has(vitals.Damaged) { // it keeps its routes, and does not vote
-			online = slices.DeleteFunc(online, func(m broker.Member) bool { return m.Name == status.Server })
+			online = slices.DeleteFunc(online, func(m server.Member) bool { return m.Name == status.Server })
 		}
 	}
 
@@ -58,7 +59,7 @@ const majorityTimeout = 15 * time.Second
 // awaitMajorities returns once most of each stream's replicas are online and current. Voters without a replica can be a
 // majority of the cluster while a stream has none. NATS would then go on from whichever copy a removal leaves, even one that
 // lacks acknowledged writes.
-func (l *LogServers) awaitMajorities(ctx context.Context, members []broker.Member) error {
+func (l *LogServers) awaitMajorities(ctx context.Context, members []server.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, majorityTimeout)
 	defer cancel()
 
@@ -77,7 +78,7 @@ func (l *LogServers) awaitMajorities(ctx context.Context, members []broker.Membe
 	}
 }
 
-func checkMajorities(layout []resize.Stream, members []broker.Member) error {
+func checkMajorities(layout []resize.Stream, members []server.Member) error {
 	for _, s := range layout {
 		online := 0
 		for _, m := range members {

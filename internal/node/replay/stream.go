@@ -159,10 +159,16 @@ func (s *stream) Next(_ context.Context, filter string, from uint64) (events.Mes
 }
 
 func (s *stream) LastPerSubject(ctx context.Context, filter string) ([]events.Message, error) {
+	return s.NewestUnder(ctx, []string{filter})
+}
+
+func (s *stream) NewestUnder(ctx context.Context, filters []string) ([]events.Message, error) {
 	newest := map[string]int{}
-	for _, i := range s.candidates(filter) {
-		if matches(filter, s.subjects[i]) {
-			newest[s.subjects[i]] = i
+	for _, filter := range filters {
+		for _, i := range s.candidates(filter) {
+			if matches(filter, s.subjects[i]) {
+				newest[s.subjects[i]] = i
+			}
 		}
 	}
 	return s.lines(ctx, slices.Sorted(maps.Values(newest)))

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/server"
 	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 	"github.com/seat-tenure/tenure/internal/lib/launcher"
 )
@@ -25,7 +25,7 @@ func (d Desk) measureMove(ctx context.Context, data string, body func() string) 
 	if err := errors.Join(err, os.Rename(filepath.Join(data, "jetstream"), filepath.Join(work, "broker"))); err != nil {
 		return 0, 0, err
 	}
-	server, err := broker.StartServer(ctx, broker.ServerConfig{
+	server, err := server.Start(ctx, server.Config{
 		Name: "node-1", StoreDir: filepath.Join(work, "broker"), Prefix: nodeconfig.Default().Stream.Prefix, Listen: addrs[0], Secret: secret, Log: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
