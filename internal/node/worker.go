@@ -4,11 +4,15 @@ import (
 	"context"
 	"time"
 
+	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
+	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/lib/health"
+	"github.com/seat-tenure/tenure/internal/mail/idowner"
+	"github.com/seat-tenure/tenure/internal/mail/inbox"
 	"github.com/seat-tenure/tenure/internal/mail/live"
 	"github.com/seat-tenure/tenure/internal/memory"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -48,8 +52,15 @@ type workerHooks struct {
 
 // newWorker makes what runs turns, with the hooks of all modules.
 func (n *Node) newWorker(ctx context.Context) *turn.Worker {
+	a := answers{n}
+	unrecorded := &inbox.Unrecorded{Store: n.Store, Views: n.Views}
+	parked := &idowner.Holder{
+		Records: idowner.Records{Subjects: n.Store.Subjects(), Events: a, View: a.View},
+		Dead:    broker.FactsOf(n.Store, events.StreamDead), Views: n.Views, Parks: n.shell.Parks,
+	}
+
 	worker := &turn.Worker{
-		Subjects: n.Store.Subjects(), Cursors: n.cursors, Ledger: n.maskedLedger(), Parked: n.shell.Parked, Unrecorded: (&unrecorded{n: n}).proves,
+		Subjects: n.Store.Subjects(), Cursors: n.cursors, Ledger: n.maskedLedger(), Parked: n.shell.Parked, Unrecorded: unrecorded.Proves,
 		Agents: agents{n}, Tools: n.leveledTools, Send: agents{n}.send, Observe: n.Metrics.Turns(), Log: n.Log,
 		FleetTTL: n.Store.LeaseTTL(), SinceTenure: n.sinceTenure,
 		// Given back for its mail, the seat is claimed anew and refused at the takeover,
@@ -69,7 +80,7 @@ func (n *Node) newWorker(ctx context.Context) *turn.Worker {
 	worker.Hooks.Hider = n.hider
 	worker.Hooks.RecordsVersions = func() bool { return n.shell.Level() >= level.Five }
 	worker.Hooks.CountsMail = func() bool { return n.shell.Level() >= level.Six }
-	worker.Hooks.ParkedOwner = (&parkedIDs{n: n}).owner
+	worker.Hooks.ParkedOwner = parked.ParkedOwner
 	for _, m := range n.modules {
 		m.worker.addTo(worker)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/mailid"
+	"github.com/seat-tenure/tenure/internal/mail/idowner"
 )
 
 // ownedID is the id of a message, and its owner. It is zero for one that cannot be read.
@@ -34,7 +35,7 @@ func (b *mailbox) splitContested(ctx context.Context, found batch, all []trigger
 	for _, t := range all {
 		switch contested, err := b.contested(ctx, found, t); {
 		case err != nil:
-			b.log().Warn(logMailUnread, "mail_seq", t.seq, keyErr, fmt.Errorf("find out whose its id is: %w", err))
+			b.log().Warn(logMailUnread, "mail_seq", t.seq, keyErr, fmt.Errorf("look up the owner of the mail's id: %w", err))
 			return nil, nil, err
 		case contested:
 			foreign = append(foreign, t)
@@ -91,8 +92,8 @@ func (b *mailbox) contested(ctx context.Context, found batch, t trigger) (bool, 
 		return false, nil
 	}
 
-	taken, err := b.usedByOther(ctx, found, t)
-	if err != nil || !taken {
+	e, err := b.places(found, t).Read(ctx)
+	if err != nil || !mailid.Whose(e).Foreign() { // skipCompleted asks the ledger about the rest
 		return false, err
 	}
 
@@ -102,40 +103,64 @@ func (b *mailbox) contested(ctx context.Context, found batch, t trigger) (bool, 
 		return false, err
 	}
 
-	return !done || completedForOther(t.mail, c), nil
+	e.Completed = mailid.Free
+	if done {
+		e.Completed = completionSays(t.mail, c)
+	}
+
+	return mailid.Whose(e).Foreign(), nil
 }
 
 // completedForOther reports whether c is the record of another's mail with the id of m.
 func completedForOther(m events.Mail, c events.TurnCompleted) bool {
-	return mailid.Chosen(m) && c.EventID == m.ID && mailid.Of(m).DiffersFrom(c)
+	return mailid.Whose(mailid.Evidence{Completed: completionSays(m, c)}).Foreign()
 }
 
-// usedByOther is contested, without the ledger. Mail that is kept or parked was there first, so it decides.
-func (b *mailbox) usedByOther(ctx context.Context, found batch, t trigger) (bool, error) {
+// completionSays returns what c, which completes the id of m, says about that id.
+func completionSays(m events.Mail, c events.TurnCompleted) mailid.Verdict {
+	if !mailid.Chosen(m) || c.EventID != m.ID {
+		return mailid.Own
+	}
+
+	return mailid.Of(m).AgainstRecord(c)
+}
+
+// places returns where the holder looks for unfinished mail with a trigger's id.
+func (b *mailbox) places(found batch, t trigger) idowner.Places {
 	w := b.worker
 	own := mailid.Of(t.mail)
-	if w.Jobs != nil {
-		if sender, conversation, kept := w.Jobs.KeptFrom(t.mail.Handle, t.mail.ID); kept {
-			return own.Differs(mailid.Owner{Sender: sender, Conversation: conversation}), nil
-		}
-	}
 
-	replayed := found.message(t.seq).Header.Get(events.HeaderReplayOf) != "" // an operator has chosen among the parked
-	if !replayed && w.Hooks.ParkedOwner != nil {
-		first, parked, err := w.Hooks.ParkedOwner(ctx, t.mail.Handle, b.m.Tenure.Epoch, t.mail.ID, t.seq)
-		if err != nil || parked {
-			return own.Differs(first), err
-		}
-	}
+	return idowner.Places{
+		Kept: func(context.Context) (mailid.Verdict, error) {
+			if w.Jobs == nil {
+				return mailid.Free, nil
+			}
+			sender, conversation, kept := w.Jobs.KeptFrom(t.mail.Handle, t.mail.ID)
 
-	return b.behindOther(ctx, found, t)
+			return own.Against(mailid.Owner{Sender: sender, Conversation: conversation}, kept), nil
+		},
+		Parked: func(ctx context.Context) (mailid.Verdict, error) {
+			replayed := found.message(t.seq).Header.Get(events.HeaderReplayOf) != "" // an operator has chosen among the parked
+			if replayed || w.Hooks.ParkedOwner == nil {
+				return mailid.Free, nil
+			}
+			first, parked, err := w.Hooks.ParkedOwner(ctx, t.mail.Handle, b.m.Tenure.Epoch, t.mail.ID, t.seq)
+
+			return own.Against(first, parked), err
+		},
+		Waiting: func(ctx context.Context) (mailid.Verdict, error) { return b.firstWaiting(ctx, found, t) },
+	}
 }
 
-// behindOther reports whether the first unsettled mail with a trigger's id is another's. Lanes have found that out when
-// they read the mail. Without them, each open message is read once in a tenure.
-func (b *mailbox) behindOther(ctx context.Context, found batch, t trigger) (bool, error) {
+// firstWaiting says whose the first unsettled mail with a trigger's id is, which may be the trigger. Lanes have found that
+// out when they read the mail. Without them, each open message is read once in a tenure.
+func (b *mailbox) firstWaiting(ctx context.Context, found batch, t trigger) (mailid.Verdict, error) {
 	if b.run != nil {
-		return slices.ContainsFunc(b.run.Mail, func(m *lane.Mail) bool { return m.Seq == t.seq && m.Contested }), nil
+		if slices.ContainsFunc(b.run.Mail, func(m *lane.Mail) bool { return m.Seq == t.seq && m.Contested }) {
+			return mailid.Taken, nil
+		}
+
+		return mailid.Own, nil
 	}
 
 	unsettled := slices.Clone(found.seen)
@@ -151,14 +176,14 @@ func (b *mailbox) behindOther(ctx context.Context, found batch, t trigger) (bool
 	for _, seq := range upTo(t.seq-1, unsettled) {
 		earlier, err := b.ownerAt(ctx, seq)
 		if err != nil {
-			return false, err
+			return mailid.Unknown, err
 		}
 		if earlier.id == t.mail.ID {
-			return earlier.owner.Differs(mailid.Of(t.mail)), nil
+			return mailid.Of(t.mail).Against(earlier.owner, true), nil
 		}
 	}
 
-	return false, nil
+	return mailid.Own, nil
 }
 
 func (b *mailbox) ownerAt(ctx context.Context, seq uint64) (ownedID, error) {

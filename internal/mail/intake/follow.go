@@ -99,7 +99,7 @@ func (in *Intake) result(ctx context.Context, w *work) (_ projections.Completion
 	}
 	failed.At, failed.Attempts, failed.Why = p.At, p.Attempts, "the mail that continues the work was parked: "+p.Reason
 	if w.turns == 0 {
-		e, ok := in.parkedRecord(ctx, *p)
+		e, ok := in.records().Parked(ctx, *p) // the view does not keep who parked it
 		if !ok {
 			return projections.Completion{}, false
 		}
@@ -115,15 +115,6 @@ func (in *Intake) isKept(ctx context.Context, handle, id string) bool {
 	}
 	kept, _ := in.Jobs.Keeps(ctx, handle, id) // it is asked again in a second
 	return kept
-}
-
-// parkedRecord reads p from DEAD, because the view does not keep who parked it.
-func (in *Intake) parkedRecord(ctx context.Context, p projections.Parked) (e events.MailParked, ok bool) {
-	if msgs, err := in.Events.GetEach(ctx, events.StreamDead, []uint64{p.Position}); err == nil && len(msgs) == 1 {
-		r, _ := events.Decode(in.Subjects, msgs[0]) // the view has decoded it before
-		e, ok = r.Event.(events.MailParked)
-	}
-	return e, ok
 }
 
 // Read returns the result if this node's views have it.

@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/allowance"
 	"github.com/seat-tenure/tenure/aggregates/identity"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/mailid"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/lib/shorten"
 	"github.com/seat-tenure/tenure/internal/mail/live"
@@ -116,8 +117,9 @@ func (in *Intake) Submit(ctx context.Context, who identity.Principal, mail event
 	if err := in.admit(ctx, who, mail); err != nil {
 		return 0, err
 	}
+	id := in.ask(who, RefOf(who, mail))
 	mail = Own(who, mail)
-	settled, err := in.refuseOthersID(ctx, who, mail, 0)
+	settled, err := id.refuseOthers(ctx, 0)
 	if err != nil {
 		return 0, err
 	}
@@ -136,7 +138,7 @@ func (in *Intake) Submit(ctx context.Context, who identity.Principal, mail event
 	}
 
 	// Only its position says which of two senders on different nodes was first. The holder parks the mail of the second.
-	if err == nil && !settled && in.waitsForOther(ctx, mail, seq) {
+	if err == nil && !settled && id.behindOther(ctx, mailid.Evidence{}, seq) {
 		return 0, ErrIDInUse
 	}
 
@@ -160,7 +162,7 @@ func (in *Intake) Check(ctx context.Context, who identity.Principal, mail events
 	if err := in.admit(ctx, who, mail); err != nil {
 		return err
 	}
-	_, err := in.refuseOthersID(ctx, who, Own(who, mail), endOfInbox)
+	_, err := in.ask(who, RefOf(who, mail)).refuseOthers(ctx, endOfInbox)
 
 	return err
 }

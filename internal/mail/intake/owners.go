@@ -1,17 +1,15 @@
 package intake
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"math"
-	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/identity"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/mailid"
+	"github.com/seat-tenure/tenure/internal/mail/idowner"
 	"github.com/seat-tenure/tenure/projections"
 )
 
@@ -25,107 +23,115 @@ func RefOf(who identity.Principal, mail events.Mail) Ref {
 	return Ref{Handle: mail.Handle, ID: mail.ID, sent: &mailid.Owner{Sender: mail.Sender, Conversation: mail.Conversation}}
 }
 
-// refuseOthersID returns ErrIDInUse if the id of a mail, as Own returns it, is known to be another's. It first reads the
-// inbox up to the position before. What cannot be read refuses nothing: the seat's holder then parks the mail. settled
-// says that no mail in the inbox can have a better claim to the id.
-func (in *Intake) refuseOthersID(ctx context.Context, who identity.Principal, mail events.Mail, before uint64) (settled bool, _ error) {
-	if in.IDs == nil || who.Kind == identity.Visitor { // her id names her, and so does her conversation
+// endOfInbox stands for a position behind all mail.
+const endOfInbox = math.MaxUint64
+
+func (in *Intake) records() idowner.Records {
+	return idowner.Records{Subjects: in.Subjects, Events: in.Events, View: in.View}
+}
+
+// An idQuestion asks whose the id of a mail is, for the caller who sends it.
+type idQuestion struct {
+	in         *Intake
+	who        identity.Principal
+	handle, id string
+	owner      mailid.Owner
+}
+
+// ask needs a ref that RefOf has made.
+func (in *Intake) ask(who identity.Principal, ref Ref) idQuestion {
+	return idQuestion{in, who, ref.Handle, ref.ID, *ref.sent}
+}
+
+// refuseOthers returns ErrIDInUse if another is known to have the id. It first reads the inbox up to the position before.
+// What cannot be read refuses nothing: the seat's holder then parks the mail. settled says that no mail in the inbox can
+// have a better claim.
+func (q idQuestion) refuseOthers(ctx context.Context, before uint64) (settled bool, _ error) {
+	if q.in.IDs == nil || q.who.Kind == identity.Visitor { // her id names her, and so does her conversation
 		return true, nil
 	}
 
-	other, settled, _ := in.settledForOther(ctx, who, RefOf(who, mail))
-	if other || (!settled && in.waitsForOther(ctx, mail, before)) {
+	e, err := idowner.Places{Completed: q.completed, Parked: q.parked}.Read(ctx)
+	if mailid.Whose(e) == mailid.Contested {
+		e.Kept, _ = q.kept(ctx)
+	}
+
+	settled = e.Completed.Claimed() || e.Parked.Claimed() || errors.Is(err, idowner.ErrOwnerUnread)
+	if mailid.Whose(e).Foreign() || (!settled && q.behindOther(ctx, e, before)) {
 		return settled, ErrIDInUse
 	}
 
 	return settled, nil
 }
 
-// endOfInbox stands for a position behind all mail.
-const endOfInbox = math.MaxUint64
-
-// settledForOther reports whether mail with the id of ref is completed or parked, and whether that is another's.
-func (in *Intake) settledForOther(ctx context.Context, who identity.Principal, ref Ref) (other, settled bool, _ error) {
-	c, completed, err := in.completion(ctx, ref.Handle, ref.ID)
-	if err != nil {
-		return false, false, err
-	}
-	if completed {
-		other, err = in.recordedForOther(ctx, who, *ref.sent, c)
-		return other, true, err
-	}
-
-	first, parked, err := in.ParkedOwner(ctx, ref.Handle, ref.ID, endOfInbox)
-	if err != nil || !parked {
-		return false, false, err
-	}
-
-	return first.Differs(*ref.sent), true, nil
-}
-
-// waitsForOther reports whether another's mail with the same id lies before a position, and still has the id.
-func (in *Intake) waitsForOther(ctx context.Context, mail events.Mail, before uint64) bool {
-	seq, found := in.IDs.other(ctx, mail, before)
+// behindOther reports whether another's mail with the id lies before a position, and still has the id. e has no claim yet.
+func (q idQuestion) behindOther(ctx context.Context, e mailid.Evidence, before uint64) bool {
+	mail := events.Mail{Handle: q.handle, ID: q.id, Sender: q.owner.Sender, Conversation: q.owner.Conversation}
+	seq, found := q.in.IDs.other(ctx, mail, before)
 	if !found {
 		return false
 	}
-	if first, kept := in.keptOwner(ctx, mail.Handle, mail.ID); kept {
-		return first.Differs(mailid.Of(mail))
+
+	e.Kept, _ = q.kept(ctx)
+	if e.Kept.Claimed() {
+		return mailid.Whose(e).Foreign()
 	}
 
-	msg, err := in.IDs.next(ctx, mail.Handle, seq)
+	msg, err := q.in.IDs.next(ctx, q.handle, seq)
 	if err == nil && msg.Seq == seq {
-		return true
-	}
-	if in.Ledger != nil { // mail leaves the inbox before the view has its completion
-		if c, done, _ := in.Ledger.Completed(ctx, mail.Handle, mail.ID); done {
-			return mailid.Of(mail).DiffersFrom(c)
+		e.Waiting = mailid.Taken
+	} else if q.in.Ledger != nil { // mail leaves the inbox before the view has its completion
+		if c, done, _ := q.in.Ledger.Completed(ctx, q.handle, q.id); done {
+			e.Completed = q.owner.AgainstRecord(c)
 		}
 	}
-	if err == nil || errors.Is(err, events.ErrNotFound) { // it was dropped or erased, or its record has expired
-		in.IDs.forget(mail, seq)
+
+	answered := err == nil || errors.Is(err, events.ErrNotFound)
+	if answered && !e.Waiting.Claimed() && !e.Completed.Claimed() { // it was dropped or erased, or its record has expired
+		q.in.IDs.forget(mail, seq)
 	}
 
-	return false
+	return mailid.Whose(e).Foreign()
 }
 
-// keptOwner returns the owner of the mail with that id, if it is known to wait for a person. It costs too much to ask
-// for every mail.
-func (in *Intake) keptOwner(ctx context.Context, handle, id string) (o mailid.Owner, kept bool) {
-	if in.Jobs != nil {
-		o.Sender, o.Conversation, kept, _ = in.Jobs.KeptFrom(ctx, handle, id)
+func (q idQuestion) completed(ctx context.Context) (mailid.Verdict, error) {
+	c, found, err := q.in.completion(ctx, q.handle, q.id)
+	if err != nil || !found {
+		return mailid.Free, err
 	}
 
-	return o, kept
+	return q.in.records().Against(ctx, q.owner, q.who.ID, c)
 }
 
-// ParkedOwner returns the owner of the parked mail with that id, if that lay before a position and can still be replayed.
-func (in *Intake) ParkedOwner(ctx context.Context, handle, id string, before uint64) (_ mailid.Owner, parked bool, _ error) {
-	var all []projections.Parked
-	err := in.View(ctx, func(r projections.Reader) (err error) {
-		all, err = r.ParkedUnder(handle, id, maxParkedRead)
-		return err
-	})
+// kept costs too much to ask for every mail. It returns no error, so that the lower places are read all the same.
+func (q idQuestion) kept(ctx context.Context) (mailid.Verdict, error) {
+	if q.in.Jobs == nil {
+		return mailid.Free, nil
+	}
+
+	sender, conversation, kept, err := q.in.Jobs.KeptFrom(ctx, q.handle, q.id)
 	if err != nil {
-		return mailid.Owner{}, false, err
+		return mailid.Unknown, nil //nolint:nilerr // the verdict says so
 	}
 
-	for _, p := range all {
-		if p.Reason == mailid.InUse || p.MailSeq >= before {
-			continue
-		}
-		e, ok := in.parkedRecord(ctx, p)
-		if !ok {
-			return mailid.Owner{}, false, fmt.Errorf("%w: the parked mail at %d cannot be read", events.ErrUnavailable, p.Position)
-		}
+	return q.owner.Against(mailid.Owner{Sender: sender, Conversation: conversation}, kept), nil
+}
 
-		first, err := events.DecodeMail(in.Subjects, events.Message{Subject: in.Subjects.Mail(e.Handle, e.Mailbox), Header: e.Header, Data: e.Data})
-		if err == nil && !e.Clipped {
-			return mailid.Of(first), true, nil
-		}
+func (q idQuestion) parked(ctx context.Context) (mailid.Verdict, error) {
+	first, parked, err := q.in.records().ParkedOwner(ctx, q.handle, q.id, endOfInbox)
+	return q.owner.Against(first, parked), err
+}
+
+// first returns Own if the index proves that no other owner's mail lay before the caller's.
+func (q idQuestion) first(ctx context.Context) (mailid.Verdict, error) {
+	if !q.in.IDs.isFirst(q.handle, q.id, q.owner) {
+		q.in.IDs.read(ctx, q.handle, endOfInbox) // the mail may have come by another node
+	}
+	if !q.in.IDs.isFirst(q.handle, q.id, q.owner) {
+		return mailid.Unknown, nil
 	}
 
-	return mailid.Owner{}, false, nil
+	return mailid.Own, nil
 }
 
 func (in *Intake) completion(ctx context.Context, handle, id string) (c projections.Completion, found bool, err error) {
@@ -137,39 +143,16 @@ func (in *Intake) completion(ctx context.Context, handle, id string) (c projecti
 	return c, found, err
 }
 
-// recordedForOther reports whether c is the record of another owner than o, for whom who sends.
-func (in *Intake) recordedForOther(ctx context.Context, who identity.Principal, o mailid.Owner, c projections.Completion) (bool, error) {
-	d := cmp.Or(c.Detail, &events.TurnDetail{})
-	plainlyOwn := d.Conversation == o.Conversation && strings.Join(d.From, "\n") == cmp.Or(o.Sender, who.ID)
-	if c.Erased || plainlyOwn {
-		return false, nil
-	}
-
-	e, ok := in.record(ctx, c) // the view does not keep the sender of each mail
-	if !ok {
-		return false, fmt.Errorf("%w: the record of the turn cannot be read, so it is not known whose it is", events.ErrUnavailable)
-	}
-
-	return o.DiffersFrom(e), nil
-}
-
 // mayBeOthers reports whether a turn under the id of mail that the caller has sent could be that of another's mail.
 func (in *Intake) mayBeOthers(ctx context.Context, who identity.Principal, ref Ref) bool {
 	if ref.sent == nil || in.IDs == nil {
 		return false
 	}
-	if other, settled, err := in.settledForOther(ctx, who, ref); err != nil || settled {
-		return err != nil || other
-	}
-	if first, kept := in.keptOwner(ctx, ref.Handle, ref.ID); kept {
-		return first.Differs(*ref.sent)
-	}
-	if in.IDs.isFirst(ref.Handle, ref.ID, *ref.sent) {
-		return false
-	}
-	in.IDs.read(ctx, ref.Handle, endOfInbox) // the mail may have come by another node
 
-	return !in.IDs.isFirst(ref.Handle, ref.ID, *ref.sent)
+	q := in.ask(who, ref)
+	e, _ := idowner.Places{Completed: q.completed, Kept: q.kept, Parked: q.parked, Waiting: q.first}.Read(ctx)
+
+	return mailid.Whose(e) != mailid.Own
 }
 
 // checked passes on what a wait has ended with, unless the id is another's. Then even the state of the work is not the
@@ -181,7 +164,7 @@ func (in *Intake) checked(ctx context.Context, who identity.Principal, ref Ref, 
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), checkTimeout) // the wait may have run out
 	defer cancel()
 
-	other, err := in.isOthers(ctx, who, ref, c)
+	other, err := in.ask(who, ref).isOthers(ctx, c)
 	switch {
 	case err == nil && other:
 		return projections.Completion{}, ErrIDInUse
@@ -195,18 +178,24 @@ func (in *Intake) checked(ctx context.Context, who identity.Principal, ref Ref, 
 // checkTimeout bounds the reads of checked.
 const checkTimeout = 2 * time.Second
 
-// isOthers reports whether the id of ref is another's. c is what a wait has found, or zero.
-func (in *Intake) isOthers(ctx context.Context, who identity.Principal, ref Ref, c projections.Completion) (bool, error) {
-	if c.EventID == ref.ID && c.Position > 0 {
-		return in.recordedForOther(ctx, who, *ref.sent, c)
+// isOthers reports whether the id is another's. c is what a wait has found, or zero.
+func (q idQuestion) isOthers(ctx context.Context, c projections.Completion) (bool, error) {
+	places := idowner.Places{Completed: q.completed, Kept: q.kept, Parked: q.parked}
+	if c.EventID == q.id && c.Position > 0 {
+		places.Completed = func(ctx context.Context) (mailid.Verdict, error) {
+			return q.in.records().Against(ctx, q.owner, q.who.ID, c)
+		}
 	}
-	if other, settled, err := in.settledForOther(ctx, who, ref); err != nil || settled {
-		return other, err
-	}
-	if first, kept := in.keptOwner(ctx, ref.Handle, ref.ID); kept {
-		return first.Differs(*ref.sent), nil
-	}
-	mail := events.Mail{Handle: ref.Handle, ID: ref.ID, Sender: ref.sent.Sender, Conversation: ref.sent.Conversation}
 
-	return in.IDs != nil && in.waitsForOther(ctx, mail, endOfInbox), nil
+	e, err := places.Read(ctx)
+	if err != nil {
+		return false, err
+	}
+
+	claimed := e.Completed.Claimed() || e.Kept.Claimed() || e.Parked.Claimed()
+	if claimed || q.in.IDs == nil {
+		return mailid.Whose(e).Foreign(), nil
+	}
+
+	return q.behindOther(ctx, e, endOfInbox), nil
 }

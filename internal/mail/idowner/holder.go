@@ -1,4 +1,4 @@
-package node
+package idowner
 
 import (
 	"context"
@@ -9,13 +9,20 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/mailid"
 	"github.com/seat-tenure/tenure/internal/broker"
-	"github.com/seat-tenure/tenure/internal/mail/intake"
 	"github.com/seat-tenure/tenure/projections"
 )
 
-// parkedIDs tells a seat's holder whose the ids of its parked mail are, even if the node's view lags or is being rebuilt.
-type parkedIDs struct {
-	n    *Node
+// Holder tells a seat's holder whose the ids of its parked mail are, even if the node's view lags or is being rebuilt.
+type Holder struct {
+	Records Records
+	Dead    broker.Facts
+	Views   interface {
+		Copy(events.Stream) projections.Copy
+		AwaitPosition(ctx context.Context, st events.Stream, position uint64) error
+	}
+	// Parks counts the mail that this node has parked.
+	Parks func() uint64
+
 	ends sync.Map // a parkedEnd for each handle
 }
 
@@ -23,9 +30,9 @@ type parkedIDs struct {
 // holds until the epoch changes or this node parks more.
 type parkedEnd struct{ epoch, parks, position uint64 }
 
-// owner implements the worker's hook ParkedOwner. If the view lacks records of the seat, they are read from DEAD. Only
-// mail whose id is among them waits for the view, which alone knows whether an operator has replayed or dropped them.
-func (x *parkedIDs) owner(ctx context.Context, handle string, epoch uint64, id string, before uint64) (mailid.Owner, bool, error) {
+// ParkedOwner is that of Records, for one who holds the seat at epoch. If the view lacks records of the seat, they are read
+// from DEAD. Only mail whose id is among them waits for the view, which alone knows whether they were replayed or dropped.
+func (x *Holder) ParkedOwner(ctx context.Context, handle string, epoch uint64, id string, before uint64) (mailid.Owner, bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, broker.DefaultTimeout)
 	defer cancel()
 
@@ -34,10 +41,8 @@ func (x *parkedIDs) owner(ctx context.Context, handle string, epoch uint64, id s
 		return mailid.Owner{}, false, err
 	}
 
-	a := answers{x.n}
-	in := intake.Intake{Subjects: x.n.Store.Subjects(), Events: a, View: a.View}
-	read := x.n.Views.Copy(events.StreamDead).Position // before the view is asked, so that no record falls between
-	switch owner, parked, err := in.ParkedOwner(ctx, handle, id, before); {
+	read := x.Views.Copy(events.StreamDead).Position // before the view is asked, so that no record falls between
+	switch owner, parked, err := x.Records.ParkedOwner(ctx, handle, id, before); {
 	case errors.Is(err, projections.ErrNotServed):
 		read = 0
 	case err != nil || parked || read >= end:
@@ -48,22 +53,22 @@ func (x *parkedIDs) owner(ctx context.Context, handle string, epoch uint64, id s
 	if err != nil || unread == 0 {
 		return mailid.Owner{}, false, err
 	}
-	if err := x.n.Views.AwaitPosition(ctx, events.StreamDead, unread); err != nil {
+	if err := x.Views.AwaitPosition(ctx, events.StreamDead, unread); err != nil {
 		return mailid.Owner{}, false, fmt.Errorf("this node's view does not show the parked mail with that id yet: %w", err)
 	}
 
-	return in.ParkedOwner(ctx, handle, id, before)
+	return x.Records.ParkedOwner(ctx, handle, id, before)
 }
 
 // end returns the position of a seat's newest record in DEAD. Most mail costs no question to the leader (ADR 0034).
-func (x *parkedIDs) end(ctx context.Context, handle string, epoch uint64) (uint64, error) {
-	parks := x.n.shell.Parks() // before the leader is asked, so that a record written meanwhile voids the answer
+func (x *Holder) end(ctx context.Context, handle string, epoch uint64) (uint64, error) {
+	parks := x.Parks() // before the leader is asked, so that a record written meanwhile voids the answer
 	stored, _ := x.ends.Load(handle)
 	if end, ok := stored.(parkedEnd); ok && end.epoch == epoch && end.parks == parks {
 		return end.position, nil
 	}
 
-	last, err := broker.FactsOf(x.n.Store, events.StreamDead).Last(ctx, x.n.Store.Subjects().Dead(handle, "*"))
+	last, err := x.Dead.Last(ctx, x.Records.Subjects.Dead(handle, "*"))
 	if err != nil && !errors.Is(err, events.ErrNotFound) {
 		return 0, fmt.Errorf("ask for the seat's parked mail: %w", err)
 	}
@@ -74,8 +79,8 @@ func (x *parkedIDs) end(ctx context.Context, handle string, epoch uint64) (uint6
 
 // lastWith returns the position in DEAD, behind read, of the newest mail that lay before a position of MAIL and was
 // parked as the owner of id. It is 0 if there is none.
-func (x *parkedIDs) lastWith(ctx context.Context, handle, id string, before, read uint64) (position uint64, _ error) {
-	for r, err := range broker.FactsOf(x.n.Store, events.StreamDead).After(ctx, x.n.Store.Subjects().Dead(handle, "*"), read) {
+func (x *Holder) lastWith(ctx context.Context, handle, id string, before, read uint64) (position uint64, _ error) {
+	for r, err := range x.Dead.After(ctx, x.Records.Subjects.Dead(handle, "*"), read) {
 		if err != nil {
 			return 0, fmt.Errorf("read the parked mail that this node's view lacks: %w", err)
 		}

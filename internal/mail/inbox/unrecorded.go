@@ -1,4 +1,4 @@
-package node
+package inbox
 
 import (
 	"context"
@@ -6,13 +6,19 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/projections"
 )
 
-// unrecorded proves from this node's copy of the ledger that a seat has not done some work, which spares a
+// Unrecorded proves from this node's copy of the ledger that a seat has not done some work, which spares a
 // question to the ledger's leader before each turn.
-type unrecorded struct {
-	n      *Node
+type Unrecorded struct {
+	Store broker.Store
+	Views interface {
+		Copy(events.Stream) projections.Copy
+		View(func(projections.View) error) error
+	}
+
 	newest atomic.Pointer[ledgerEnd]
 	asking atomic.Bool
 }
@@ -23,15 +29,15 @@ type ledgerEnd struct {
 	position uint64
 }
 
-// proves implements turn.Worker's Unrecorded. The copy must have all that the ledger had at a moment after
+// Proves implements turn.Worker's Unrecorded. The copy must have all that the ledger had at a moment after
 // since, and the work that the seat recorded last.
-func (u *unrecorded) proves(ctx context.Context, handle, eventID, last string, since time.Time) bool {
+func (u *Unrecorded) Proves(ctx context.Context, handle, eventID, last string, since time.Time) bool {
 	end := u.endAfter(ctx, since)
-	if end == nil || u.n.Views.Copy(events.StreamWork).Position < end.position {
+	if end == nil || u.Views.Copy(events.StreamWork).Position < end.position {
 		return false
 	}
 	absent := false
-	err := u.n.Views.View(func(v projections.View) error {
+	err := u.Views.View(func(v projections.View) error {
 		if last != "" {
 			if has, err := v.Completed(handle, last); err != nil || !has {
 				return err
@@ -45,7 +51,7 @@ func (u *unrecorded) proves(ctx context.Context, handle, eventID, last string, s
 }
 
 // endAfter returns the ledger's end at a moment after since, or nil: one caller asks for all.
-func (u *unrecorded) endAfter(ctx context.Context, since time.Time) *ledgerEnd {
+func (u *Unrecorded) endAfter(ctx context.Context, since time.Time) *ledgerEnd {
 	if end := u.newest.Load(); end != nil && end.asked.After(since) {
 		return end
 	}
@@ -54,7 +60,7 @@ func (u *unrecorded) endAfter(ctx context.Context, since time.Time) *ledgerEnd {
 	}
 	defer u.asking.Store(false)
 	asked := time.Now()
-	info, err := u.n.Store.Stream(events.StreamWork).Info(ctx)
+	info, err := u.Store.Stream(events.StreamWork).Info(ctx)
 	if err != nil || !asked.After(since) {
 		return nil
 	}
