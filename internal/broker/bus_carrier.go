@@ -3,7 +3,6 @@ package broker
 import (
 	"context"
 	"errors"
-	"strings"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill"
@@ -11,68 +10,86 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 )
 
-// BusCarrier carries the messages of a bus. A ConnectConfig does so over a new connection, a *Memory
+// drainFor bounds the wait for what a bus has received and sent when it stops.
+const drainFor = 5 * time.Second
+
+// BusCarrier carries the messages of package bus. A ConnectConfig does so over a new connection, a *Memory
 // within this process.
 type BusCarrier interface {
-	dialBus(ctx context.Context) (busConn, error)
+	DialBus(ctx context.Context) (BusConn, error)
 }
 
-// busConn is one bus's connection.
-type busConn interface {
-	// ends returns a publisher and a subscriber.
-	ends(codec *busCodec, logger watermill.LoggerAdapter) (message.Publisher, message.Subscriber, error)
-	// known returns once others can reach the subscriptions.
-	known(ctx context.Context)
-	// bound ends one request's context at the limit, or when the connection breaks.
-	bound(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc)
-	// gone returns a channel that is closed when the connection is closed for good.
-	gone() <-chan struct{}
-	// drain stops receiving, sends what is left, and closes the connection. It may be called
+// BusConn is one bus's connection.
+type BusConn interface {
+	// Ends returns a publisher and a subscriber.
+	Ends(codec BusCodec, logger watermill.LoggerAdapter) (message.Publisher, message.Subscriber, error)
+	// Known returns once others can reach the subscriptions.
+	Known(ctx context.Context)
+	// Bound ends one request's context at the limit, or when the connection breaks.
+	Bound(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc)
+	// Gone returns a channel that is closed when the connection is closed for good.
+	Gone() <-chan struct{}
+	// Drain stops receiving, sends what is left, and closes the connection. It may be called
 	// again.
-	drain()
+	Drain()
 }
 
-func (cfg ConnectConfig) dialBus(ctx context.Context) (busConn, error) { return Connect(ctx, cfg) }
+// BusCodec is how a bus puts its messages on the wire.
+type BusCodec interface {
+	wmnats.MarshalerUnmarshaler
+	// Subscription returns the subject and the queue group with which to listen for a topic.
+	Subscription(queueGroupPrefix, topic string) *wmnats.SubjectDetail
+	// Dropped says that a message which Unmarshal has returned will not reach the subscriber.
+	Dropped()
+}
 
-func (c *Conn) ends(codec *busCodec, logger watermill.LoggerAdapter) (message.Publisher, message.Subscriber, error) {
+// natsBus carries one bus over a connection of its own.
+type natsBus struct{ conn *Conn }
+
+// DialBus implements BusCarrier.
+func (cfg ConnectConfig) DialBus(ctx context.Context) (BusConn, error) {
+	conn, err := Connect(ctx, cfg)
+	if err != nil {
+		return nil, err
+	}
+
+	return natsBus{conn}, nil
+}
+
+func (b natsBus) Ends(codec BusCodec, logger watermill.LoggerAdapter) (message.Publisher, message.Subscriber, error) {
 	plain := wmnats.JetStreamConfig{Disabled: true}
-	out, errOut := wmnats.NewPublisherWithNatsConn(c.nc, wmnats.PublisherPublishConfig{
+	out, errOut := wmnats.NewPublisherWithNatsConn(b.conn.nc, wmnats.PublisherPublishConfig{
 		Marshaler: codec, SubjectCalculator: wmnats.DefaultSubjectCalculator, JetStream: plain,
 	}, logger)
-	in, errIn := wmnats.NewSubscriberWithNatsConn(c.nc, wmnats.SubscriberSubscriptionConfig{
-		Unmarshaler: codec, SubjectCalculator: codec.subjects.queue, JetStream: plain,
+	in, errIn := wmnats.NewSubscriberWithNatsConn(b.conn.nc, wmnats.SubscriberSubscriptionConfig{
+		Unmarshaler: codec, SubjectCalculator: codec.Subscription, JetStream: plain,
 	}, logger)
+
 	return out, in, errors.Join(errOut, errIn)
 }
 
-// queue makes processes with the same node id share its commands. Answers have no queue group: the
-// broker reports a missing listener only for plain subscriptions.
-func (s busSubjects) queue(_, topic string) *wmnats.SubjectDetail {
-	d := &wmnats.SubjectDetail{Primary: topic}
-	if !strings.HasPrefix(topic, s.inbox) {
-		d.QueueGroup = "ops"
-	}
-	return d
-}
-
-// known waits until the broker knows of the subscriptions. If the connection
+// Known waits until the broker knows of the subscriptions. If the connection
 // breaks meanwhile, the client tells the next broker before anything else.
-func (c *Conn) known(ctx context.Context) {
-	ctx, cancel := c.bound(ctx, DefaultTimeout)
+func (b natsBus) Known(ctx context.Context) {
+	ctx, cancel := b.conn.bound(ctx, DefaultTimeout)
 	defer cancel()
-	_ = c.nc.FlushWithContext(ctx)
+	_ = b.conn.nc.FlushWithContext(ctx)
 }
 
-func (c *Conn) gone() <-chan struct{} { return c.closed }
+func (b natsBus) Bound(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
+	return b.conn.bound(ctx, limit)
+}
 
-func (c *Conn) drain() {
-	if err := c.nc.Drain(); err == nil {
-		limit := time.NewTimer(busDrain)
+func (b natsBus) Gone() <-chan struct{} { return b.conn.closed }
+
+func (b natsBus) Drain() {
+	if err := b.conn.nc.Drain(); err == nil {
+		limit := time.NewTimer(drainFor)
 		defer limit.Stop()
 		select {
-		case <-c.closed:
+		case <-b.conn.closed:
 		case <-limit.C:
 		}
 	}
-	c.Close()
+	b.conn.Close()
 }

@@ -2,8 +2,8 @@
 // streams of a fleet, the log on top of them and the log
 // clock (design §2, §3).
 //
-// The packages below this one build on it or serve it: server runs NATS inside a node, blob stores bytes, peer makes
-// requests between nodes, follow and prune read and trim streams, and damage, vitals and resize decide for the servers.
+// The packages below this one build on it or serve it: server runs NATS inside a node, bus and peer make requests between
+// nodes, blob stores bytes, follow and prune read and trim streams, and damage, vitals and resize decide for the servers.
 //
 // # What is guaranteed
 //

@@ -173,9 +173,9 @@ func readError(e *apiError) error {
 	return &RefusedError{Code: e.ErrCode, Why: e.Description}
 }
 
-// sendError classifies an error of the client. Everything that leaves open
+// SendError classifies an error of the client. Everything that leaves open
 // whether the broker got the message is ErrUnknown.
-func sendError(err error) error {
+func SendError(err error) error {
 	switch {
 	case errors.Is(err, nats.ErrNoResponders),
 		errors.Is(err, nats.ErrReconnectBufExceeded), // there is no such buffer: see Connect
@@ -192,10 +192,10 @@ func sendError(err error) error {
 	return fmt.Errorf("%w: %w", events.ErrUnknown, err)
 }
 
-// askError is sendError for a request that changes nothing: it can be
+// askError is SendError for a request that changes nothing: it can be
 // repeated, so there is nothing to be unsure of.
 func askError(err error) error {
-	if err := sendError(err); !errors.Is(err, events.ErrUnknown) {
+	if err := SendError(err); !errors.Is(err, events.ErrUnknown) {
 		return err
 	}
 	return fmt.Errorf("%w: %w", events.ErrUnavailable, err)

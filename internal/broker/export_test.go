@@ -4,11 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"strings"
 	"time"
 
-	"github.com/ThreeDotsLabs/watermill"
-	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/nats-io/nats.go"
 
 	"github.com/seat-tenure/tenure/events"
@@ -67,27 +64,6 @@ func (c *Conn) Pause(times int) time.Duration { return c.pause(times) }
 
 // Reconnected gets a value after each reconnect.
 func (c *Conn) Reconnected() <-chan struct{} { return c.watch() }
-
-// WithoutQuestions carries the bus of an earlier build, which listens for no questions.
-type WithoutQuestions struct{ BusCarrier }
-
-func (c WithoutQuestions) dialBus(ctx context.Context) (busConn, error) {
-	conn, err := c.BusCarrier.dialBus(ctx)
-	return deafConn{conn}, err
-}
-
-type deafConn struct{ busConn }
-
-func (c deafConn) ends(codec *busCodec, logger watermill.LoggerAdapter) (message.Publisher, message.Subscriber, error) {
-	out, in, err := c.busConn.ends(codec, logger)
-	return out, deaf{in}, err
-}
-
-type deaf struct{ message.Subscriber }
-
-func (d deaf) Subscribe(ctx context.Context, topic string) (<-chan *message.Message, error) {
-	return d.Subscriber.Subscribe(ctx, strings.Replace(topic, "._question.", "._unheard.", 1))
-}
 
 // WhileSilent calls leave whenever too many questions in a row got no answer.
 var WhileSilent = whileSilent

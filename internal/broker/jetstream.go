@@ -67,7 +67,7 @@ func (s *jsStream) AppendBatch(ctx context.Context, ws []events.Write) (uint64, 
 			return 0, fmt.Errorf("%w: %w", events.ErrUnavailable, err)
 		}
 		if err := s.js.conn.nc.PublishMsg(m); err != nil {
-			if err = sendError(err); isUnknown(err) {
+			if err = SendError(err); isUnknown(err) {
 				// Whether this member got there does not matter: the commit did not.
 				err = fmt.Errorf("%w: %v", events.ErrUnavailable, err) //nolint:errorlint // it must not be found as unknown
 			}
@@ -100,7 +100,7 @@ func (s *jsStream) request(ctx context.Context, m *nats.Msg, check *events.Check
 	}
 	answer, err := s.js.conn.nc.RequestMsgWithContext(ctx, m)
 	if err != nil {
-		return 0, sendError(err)
+		return 0, SendError(err)
 	}
 	return s.acknowledged(answer, check)
 }

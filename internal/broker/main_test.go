@@ -7,6 +7,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
 )
 
@@ -27,3 +28,26 @@ func rounds(short, full int) int {
 
 // pass lets that much of a bubble's virtual time go by.
 func pass(d time.Duration) { <-time.After(d) }
+
+// enough bounds what a test waits for; nothing that works comes near it.
+const enough = 2 * time.Minute
+
+func await[T any](t *testing.T, what string, ch <-chan T) T {
+	t.Helper()
+	select {
+	case v := <-ch:
+		return v
+	case <-time.After(enough):
+		t.Fatalf("%s: did not happen", what)
+		panic("unreachable")
+	}
+}
+
+func inMemory(t *testing.T) *broker.Memory {
+	t.Helper()
+	conn, err := broker.NewMemory(broker.Config{Prefix: natstest.Prefix, LeaseTTL: time.Minute})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return conn
+}

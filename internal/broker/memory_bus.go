@@ -14,7 +14,7 @@ import (
 // that connection.
 type memoryBus struct {
 	conn  *Memory
-	codec *busCodec
+	codec BusCodec
 }
 
 // memoryListener is one subscription of a bus.
@@ -24,22 +24,23 @@ type memoryListener struct {
 	queue  chan *message.Message
 }
 
-func (m *Memory) dialBus(context.Context) (busConn, error) { return &memoryBus{conn: m}, nil }
+// DialBus implements BusCarrier.
+func (m *Memory) DialBus(context.Context) (BusConn, error) { return &memoryBus{conn: m}, nil }
 
-func (b *memoryBus) ends(codec *busCodec, _ watermill.LoggerAdapter) (message.Publisher, message.Subscriber, error) {
+func (b *memoryBus) Ends(codec BusCodec, _ watermill.LoggerAdapter) (message.Publisher, message.Subscriber, error) {
 	b.codec = codec
 	return b, b, nil
 }
 
-func (b *memoryBus) known(context.Context) {}
+func (b *memoryBus) Known(context.Context) {}
 
-func (b *memoryBus) bound(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
+func (b *memoryBus) Bound(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
 	return b.conn.Faults.bound(ctx, limit)
 }
 
-func (b *memoryBus) gone() <-chan struct{} { return nil } // it reconnects for ever
+func (b *memoryBus) Gone() <-chan struct{} { return nil } // it reconnects for ever
 
-func (b *memoryBus) drain() {
+func (b *memoryBus) Drain() {
 	b.conn.hub.deafen(func(l *memoryListener) bool { return l.bus == b })
 }
 
@@ -112,7 +113,7 @@ func (l *memoryListener) take(m nats.Msg) bool {
 	case l.queue <- msg:
 		return true
 	default:
-		l.bus.codec.gate.leave()
+		l.bus.codec.Dropped()
 		return false
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/seat-tenure/tenure/internal/lib/clock"
 )
 
-// momentsKept is how far back Since can tell; what is older than that has expired.
-const momentsKept = 2 * MaxAsk
+// MomentsKept is how far back Since can tell; what is older than that has expired.
+const MomentsKept = time.Minute
 
 // Moment is a point in time that two machines can compare without comparing their clocks:
 // it is told by the log that both read.
@@ -66,7 +66,7 @@ func (c *LogClock) answered(q question) {
 	} else {
 		c.questions = append(c.questions, q)
 	}
-	for len(c.questions) > 1 && clock.HolderElapsed(c.questions[1].at, q.at) > momentsKept {
+	for len(c.questions) > 1 && clock.HolderElapsed(c.questions[1].at, q.at) > MomentsKept {
 		c.questions = c.questions[1:]
 	}
 }

@@ -35,7 +35,7 @@ func (s *jsStream) appendSeparately(ctx context.Context, ws []events.Write) (las
 		m := s.message(w)
 		m.Reply = inbox + "." + strconv.Itoa(i)
 		if err := s.js.conn.nc.PublishMsg(m); err != nil {
-			return 0, sendError(err)
+			return 0, SendError(err)
 		}
 	}
 	for range ws {
@@ -44,7 +44,7 @@ func (s *jsStream) appendSeparately(ctx context.Context, ws []events.Write) (las
 			err = nats.ErrNoResponders
 		}
 		if err != nil {
-			return 0, sendError(err)
+			return 0, SendError(err)
 		}
 		seq, err := s.acknowledged(answer, nil)
 		if err != nil {

@@ -21,6 +21,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/estate"
@@ -33,11 +34,11 @@ import (
 
 const seats = 64
 
-type noBus struct{ *broker.Bus }
+type noBus struct{ *bus.Bus }
 
-func (noBus) Answer(string, broker.CommandHandler) {}
+func (noBus) Answer(string, bus.Handler) {}
 
-func (noBus) Inquire(context.Context, string, string, any, any) error { return broker.ErrNoListener }
+func (noBus) Inquire(context.Context, string, string, any, any) error { return bus.ErrNoListener }
 
 func check(tb testing.TB, err error) {
 	tb.Helper()

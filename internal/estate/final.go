@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
@@ -110,9 +111,9 @@ func (f *FinalCopy) Overview(ctx context.Context) (records.Overview, error) {
 // noPeers is a Bus on which nobody answers.
 type noPeers struct{}
 
-func (noPeers) Answer(string, broker.CommandHandler) {}
-func (noPeers) Running() <-chan struct{}             { return nil }
+func (noPeers) Answer(string, bus.Handler) {}
+func (noPeers) Running() <-chan struct{}   { return nil }
 
 func (noPeers) Inquire(_ context.Context, node, _ string, _, _ any) error {
-	return fmt.Errorf("%w: %s", broker.ErrNoListener, node)
+	return fmt.Errorf("%w: %s", bus.ErrNoListener, node)
 }

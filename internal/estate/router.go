@@ -15,7 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/records"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/level"
-	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
 )
@@ -161,7 +161,7 @@ func (a *attempts) settledBy(node string, res records.Result, err error) bool {
 		}
 	case errcode.Is(err, codeOutOfService, codeRebuilding, errcode.UnknownCommand):
 		a.reasons[node], a.retry = errcode.Of(err).Message, a.retry || errcode.Is(err, codeRebuilding)
-	case errors.Is(err, broker.ErrNoListener):
+	case errors.Is(err, bus.ErrNoListener):
 		a.reasons[node], a.retry = "not running", true
 	case a.unknown && errcode.Is(err, errcode.EstateFull, errcode.UnknownSeat): // the record is unchanged, so the earlier attempt can still land
 		a.reasons[node] = err.Error()

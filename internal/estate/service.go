@@ -19,6 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/broker/peer"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -42,7 +43,7 @@ type Disk interface {
 	Close() error
 }
 
-// Bus carries calls between nodes; *broker.Bus implements it.
+// Bus carries calls between nodes; *bus.Bus implements it.
 type Bus interface {
 	peer.Bus
 	Running() <-chan struct{}
@@ -110,12 +111,12 @@ func New(deps Deps) *Service {
 }
 
 // Serve registers the handlers for other nodes. Call it before the bus runs.
-func (s *Service) Serve(bus Bus) {
-	s.bus = bus
+func (s *Service) Serve(nodes Bus) {
+	s.bus = nodes
 	self := s.Shell.Self()
-	s.call = peer.Method[routed, records.Result]{Name: broker.EstateQuestion, Bus: bus, Self: self, Handle: s.handleCall}
-	s.status = peer.Method[struct{}, records.CopyStatus]{Name: "estate-status", Bus: bus, Self: self, Handle: s.handleStatus}
-	s.reanchor = peer.Method[reanchoring, reanchored]{Name: "estate-reanchor", Bus: bus, Self: self, Handle: s.handleReanchor}
+	s.call = peer.Method[routed, records.Result]{Name: bus.EstateQuestion, Bus: nodes, Self: self, Handle: s.handleCall}
+	s.status = peer.Method[struct{}, records.CopyStatus]{Name: "estate-status", Bus: nodes, Self: self, Handle: s.handleStatus}
+	s.reanchor = peer.Method[reanchoring, reanchored]{Name: "estate-reanchor", Bus: nodes, Self: self, Handle: s.handleReanchor}
 	s.call.Serve()
 	s.status.Serve()
 	s.reanchor.Serve()

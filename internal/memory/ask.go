@@ -13,7 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/memory/learning"
 	"github.com/seat-tenure/tenure/projections/knowledge"
@@ -34,7 +34,7 @@ const (
 type Asker struct {
 	Here *Memories
 	Self events.Incarnation
-	Bus  *broker.Bus // not running yet when Serve is called
+	Bus  *bus.Bus // not running yet when Serve is called
 	// Seen returns the owner and the epoch of the seat's tenure as far as this node has read the
 	// log; zero values when there is none.
 	Seen func(handle string) (commands.Tenure, error)
@@ -168,7 +168,7 @@ func (s *seat) earlier(ctx context.Context) func(seq uint64) (events.Recorded, e
 	}
 }
 
-// Seats that one question is about, so that the answer stays below broker.MaxReply. A seat has 50
+// Seats that one question is about, so that the answer stays below bus.MaxReply. A seat has 50
 // skills, whose names have 100 characters, and a character takes 6 bytes at most.
 const (
 	maxCounted    = 500

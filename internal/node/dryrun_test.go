@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
@@ -84,17 +85,17 @@ func TestDryRuns(t *testing.T) {
 }
 
 // answersAs answers what a asks that node, until stop is called.
-func answersAs(t *testing.T, f *seattest.Fleet, a *hosted, self events.Incarnation, handle func(*broker.Bus)) (stop func()) {
+func answersAs(t *testing.T, f *seattest.Fleet, a *hosted, self events.Incarnation, handle func(*bus.Bus)) (stop func()) {
 	t.Helper()
-	bus, err := broker.NewBus(broker.BusConfig{Over: f.Conn.Peer(), Prefix: seattest.Prefix, Self: self, Moments: a.LogClock()})
+	operator, err := bus.New(bus.Config{Over: f.Conn.Peer(), Prefix: seattest.Prefix, Self: self, Moments: a.LogClock()})
 	if err != nil {
 		t.Fatal(err)
 	}
-	handle(bus)
+	handle(operator)
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
-	go func() { ended <- bus.Run(ctx) }()
-	<-bus.Running()
+	go func() { ended <- operator.Run(ctx) }()
+	<-operator.Running()
 	return func() { cancel(); <-ended }
 }
 
@@ -121,9 +122,9 @@ func TestDryRunOfAnOlderHolder(t *testing.T) {
 			return err == nil
 		})
 		var acted atomic.Int64
-		defer answersAs(t, f, a, old, func(bus *broker.Bus) {
+		defer answersAs(t, f, a, old, func(operator *bus.Bus) {
 			for _, act := range []string{"seat-move", "seat-release"} {
-				bus.Handle(act, func(context.Context, broker.Request) (json.RawMessage, error) {
+				operator.Handle(act, func(context.Context, bus.Request) (json.RawMessage, error) {
 					acted.Add(1)
 					return json.RawMessage(`{"position":1}`), nil
 				})

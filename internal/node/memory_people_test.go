@@ -14,7 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/client"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
-	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -118,8 +118,8 @@ func TestCallsOfAnOlderHolder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t)
 		a, old := boot(t, f, "a", onNodes("old"), nil), f.Boot("old")
-		defer answersAs(t, f, a, old, func(bus *broker.Bus) {
-			bus.Answer("seat-memory", func(context.Context, broker.Request) (json.RawMessage, error) {
+		defer answersAs(t, f, a, old, func(operator *bus.Bus) {
+			operator.Answer("seat-memory", func(context.Context, bus.Request) (json.RawMessage, error) {
 				return json.RawMessage(`{"holder":"` + string(old) + `","epoch":1,"up_to":3,"total":0}`), nil
 			})
 		})()

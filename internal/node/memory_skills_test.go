@@ -12,7 +12,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph/client"
-	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
@@ -126,8 +126,8 @@ func TestSkillsOfAnOlderHolder(t *testing.T) {
 		f := newFleet(t)
 		a := boot(t, f, "a", onNodes("old"), nil)
 		const old = events.Incarnation("old:0000000b")
-		defer answersAs(t, f, a, old, func(bus *broker.Bus) {
-			bus.Answer("seats-memory", func(context.Context, broker.Request) (json.RawMessage, error) {
+		defer answersAs(t, f, a, old, func(operator *bus.Bus) {
+			operator.Answer("seats-memory", func(context.Context, bus.Request) (json.RawMessage, error) {
 				return json.RawMessage(`{"seats":{"of-old":{"rows":{"skill":1},"up_to":3}}}`), nil
 			})
 		})()

@@ -13,6 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/config/secret"
 	"github.com/seat-tenure/tenure/internal/estate"
 	"github.com/seat-tenure/tenure/internal/fleet/duty"
@@ -40,7 +41,7 @@ type Node struct {
 	gate     backup.Gate
 	shell    *commands.Shell
 	cursors  *commands.Cursors
-	bus      *broker.Bus
+	bus      *bus.Bus
 	feed     *graph.Feed
 	foreign  *foreign
 	roster   *roster.Keeper
@@ -99,7 +100,7 @@ func (n *Node) join(ctx context.Context) (err error) {
 	if err := insist(ctx, func(ctx context.Context) error { return n.roster.Start(ctx, n.Company) }); err != nil {
 		return err
 	}
-	n.bus, err = broker.NewBus(broker.BusConfig{
+	n.bus, err = bus.New(bus.Config{
 		Over: n.Bus, Prefix: n.Config.Stream.Prefix, Self: n.self, Moments: n.logClock, Now: n.Now, Log: n.Log,
 	})
 	return err

@@ -10,6 +10,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
 	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/broker/peer"
 	"github.com/seat-tenure/tenure/internal/fleet/borrow"
 	"github.com/seat-tenure/tenure/internal/job/asktimeout"
@@ -95,7 +96,7 @@ func (n *Node) askedSeat(ctx context.Context, handle string, blocked peer.Method
 }
 
 func (n *Node) expireAsks(ctx context.Context, s asktimeout.Seat, seqs []uint64) error {
-	ctx, cancel := context.WithTimeout(ctx, broker.MaxAsk)
+	ctx, cancel := context.WithTimeout(ctx, bus.MaxAsk)
 	defer cancel()
 	reason := fmt.Sprintf("ask_timeout: %s did not answer within %v", s.Handle, n.Config.Mailbox.AskTimeout)
 	if s.Node == "" {

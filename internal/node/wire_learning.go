@@ -7,7 +7,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/fleet/duty"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/memory"
@@ -20,7 +20,7 @@ const cmdLearn = "memory-learn"
 // wireLearning has the nodes look through their seats' memories and jobs once a day.
 func (n *Node) wireLearning(memories *memory.Memories, jobs *jobhost.Host) module {
 	due := make(chan struct{}, 1)
-	obey := func(context.Context, broker.Request) (json.RawMessage, error) { // whichever node has the duty
+	obey := func(context.Context, bus.Request) (json.RawMessage, error) { // whichever node has the duty
 		select {
 		case due <- struct{}{}:
 		default:
@@ -48,7 +48,7 @@ func (n *Node) wireLearning(memories *memory.Memories, jobs *jobhost.Host) modul
 // learning is the duty that says when memories are looked through.
 func (n *Node) learning() *duty.Learning {
 	return &duty.Learning{Holders: n.holders, Tell: func(ctx context.Context, node events.Incarnation) error {
-		_, err := n.bus.Ask(ctx, node.NodeID(), cmdLearn, broker.Request{ID: uuid.NewString(), For: node, Actor: "duty " + dutyLearning})
+		_, err := n.bus.Ask(ctx, node.NodeID(), cmdLearn, bus.Request{ID: uuid.NewString(), For: node, Actor: "duty " + dutyLearning})
 		return err
 	}}
 }

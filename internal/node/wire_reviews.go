@@ -7,7 +7,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/tool/toolserver"
-	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/broker/peer"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/estate"
@@ -38,7 +38,7 @@ func (n *Node) wireReviews(servers *toolserver.Servers, runnerOf func(company.Ro
 	method := peer.Method[review.Question, review.Answer]{Name: "company-review", Bus: n.bus, Self: n.self, Handle: local.Answer}
 
 	reviewer := review.Reviewer{
-		View: n.view, Document: answers{n}.Document, Lapsed: answers{n}.lapsed, Ask: method.Call, MaxQuestion: broker.MaxBusPayload,
+		View: n.view, Document: answers{n}.Document, Lapsed: answers{n}.lapsed, Ask: method.Call, MaxQuestion: bus.MaxPayload,
 		HasPages: func(ctx context.Context, prefix string) (bool, error) {
 			if !pages.On() { // the file is the first to have an estate
 				return false, nil

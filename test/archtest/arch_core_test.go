@@ -10,8 +10,8 @@ import (
 
 // core has the packages of leases, placement, mailboxes, sagas and views, in the order in which to read them.
 const core paths = `events internal/lib/errcode aggregates aggregates/placement sagas projections commands internal/lib/clock
-	internal/broker internal/broker/server badgerstore internal/fleet/seat internal/fleet/component internal/fleet/handoff internal/fleet/duty
-	internal/fleet/borrow internal/fleet/restart internal/fleet/roster internal/lib/watchdog`
+	internal/broker internal/broker/server internal/broker/bus badgerstore internal/fleet/seat internal/fleet/component
+	internal/fleet/handoff internal/fleet/duty internal/fleet/borrow internal/fleet/restart internal/fleet/roster internal/lib/watchdog`
 
 // beyondCore are agents, jobs and channels. The order of the folders alone would let the core import aggregates/job.
 const beyondCore paths = "internal/agent/... internal/job/... aggregates/job/... internal/channel/..."

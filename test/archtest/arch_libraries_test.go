@@ -17,9 +17,9 @@ const testsWhy = "a test library has no place in the product"
 
 // thirdParty lists every module the code may import directly.
 var thirdParty = []thirdPartyRule{
-	{"github.com/nats-io/", "internal/broker internal/broker/server test/bench/...", "internal/node test/chaos test/e2e",
+	{"github.com/nats-io/", "internal/broker internal/broker/bus internal/broker/server test/bench/...", "internal/node test/chaos test/e2e",
 		"its pitfalls (stale direct gets, unfenced acks, two conflict codes) are handled once, in internal/broker"},
-	{"github.com/ThreeDotsLabs/watermill", "internal/broker", "", "its reordering after a Nack and its lost acks must not leak"},
+	{"github.com/ThreeDotsLabs/watermill", "internal/broker internal/broker/bus", "", "its reordering after a Nack and its lost acks must not leak"},
 	{"github.com/minio/highwayhash", "internal/broker/damage", "", "it is the checksum of NATS's files"},
 	{"github.com/dgraph-io/", "badgerstore", "", "rows and checkpoint share one transaction in badgerstore"},
 	{"github.com/segmentio/encoding", "badgerstore", "", "it decodes disposable rows; events and input from outside go through the standard library"},
@@ -76,7 +76,7 @@ var thirdParty = []thirdPartyRule{
 	{"github.com/minio/minio-go/", "internal/lib/objectstore", "test/interop/archive", "S3 ends at the store of objects"},
 	{"filippo.io/age", "internal/config/nodeconfig internal/history/backup", "cmd/node/setup test/e2e test/interop/archive", "only backups are encrypted"},
 	{"github.com/google/uuid", `cmd/node/cli internal/node/... graph/... internal/channel/... internal/memory internal/estate internal/turn
-		internal/agent/meter internal/agent/tool/toolserver commands internal/config/company internal/broker`, everything,
+		internal/agent/meter internal/agent/tool/toolserver commands internal/config/company internal/broker/bus`, everything,
 		"ids are minted at the edge and travel inside commands; company derives an agent's from its name (G1)"},
 	{"github.com/klauspost/compress", "internal/agent/runner/session internal/broker", "", "compression belongs to what stores or ships"},
 	{"golang.org/x/sync", `test/bench/... cmd/node/cli cmd/node/dev internal/node/... graph internal/history/backup internal/history/erase/eraser

@@ -9,13 +9,13 @@ import (
 	"encoding/json"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
-// Bus carries requests; *broker.Bus implements it.
+// Bus carries requests; *bus.Bus implements it.
 type Bus interface {
-	Answer(name string, fn broker.CommandHandler)
+	Answer(name string, fn bus.Handler)
 	Inquire(ctx context.Context, node, name string, args, answer any) error
 }
 
@@ -31,7 +31,7 @@ type Method[Args, Reply any] struct {
 
 // Serve registers the handler for other nodes. Call it before the bus runs.
 func (m Method[Args, Reply]) Serve() {
-	m.Bus.Answer(m.Name, func(ctx context.Context, req broker.Request) (json.RawMessage, error) {
+	m.Bus.Answer(m.Name, func(ctx context.Context, req bus.Request) (json.RawMessage, error) {
 		var args Args
 		if err := json.Unmarshal(req.Args, &args); err != nil {
 			return nil, errcode.New(errcode.Unreadable, "%v", err)
@@ -42,14 +42,14 @@ func (m Method[Args, Reply]) Serve() {
 		}
 		for {
 			raw, err := json.Marshal(reply)
-			if err != nil || len(raw) <= broker.MaxReply || m.Shrink == nil || !m.Shrink(&reply) {
+			if err != nil || len(raw) <= bus.MaxReply || m.Shrink == nil || !m.Shrink(&reply) {
 				return raw, err
 			}
 		}
 	})
 }
 
-// Call calls the method on a node. Remote errors are those of broker.Bus.Inquire.
+// Call calls the method on a node. Remote errors are those of bus.Bus.Inquire.
 func (m Method[Args, Reply]) Call(ctx context.Context, node string, args Args) (reply Reply, err error) {
 	if node == m.Self.NodeID() {
 		return m.Handle(ctx, args)

@@ -6,19 +6,19 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/broker/peer"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 // loopback delivers every request to its own handlers.
-type loopback map[string]broker.CommandHandler
+type loopback map[string]bus.Handler
 
-func (l loopback) Answer(name string, fn broker.CommandHandler) { l[name] = fn }
+func (l loopback) Answer(name string, fn bus.Handler) { l[name] = fn }
 
 func (l loopback) Inquire(ctx context.Context, _, name string, args, answer any) error {
 	raw, _ := json.Marshal(args)
-	raw, err := l[name](ctx, broker.Request{Args: raw})
+	raw, err := l[name](ctx, bus.Request{Args: raw})
 	if err != nil {
 		return err
 	}
@@ -32,8 +32,8 @@ func TestOnlyRemoteRepliesShrink(t *testing.T) {
 		Shrink: func(s *string) bool { *s = (*s)[:len(*s)/2]; return true },
 	}
 	m.Serve()
-	for node, want := range map[string]int{"a": broker.MaxReply, "b": broker.MaxReply / 2} {
-		if got, err := m.Call(t.Context(), node, broker.MaxReply); err != nil || len(got) != want {
+	for node, want := range map[string]int{"a": bus.MaxReply, "b": bus.MaxReply / 2} {
+		if got, err := m.Call(t.Context(), node, bus.MaxReply); err != nil || len(got) != want {
 			t.Errorf("node %s: got %d bytes, %v; want %d", node, len(got), err, want)
 		}
 	}

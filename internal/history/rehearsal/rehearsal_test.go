@@ -17,7 +17,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/llm/modeltest"
 	"github.com/seat-tenure/tenure/internal/agent/llm/provider"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
-	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/history/rehearsal"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
@@ -222,7 +222,7 @@ func TestTheLargestReportFitsTheBus(t *testing.T) {
 	long := strings.Repeat("<", 1<<20)
 	run := &rehearsal.Run{Reply: long, Calls: slices.Repeat([]rehearsal.Call{{Tool: long, Args: long, Rule: long[:320]}}, 1000)}
 	encoded, _ := json.Marshal(rehearsal.Shortened(rehearsal.Report{Why: long, Message: long, Before: run, After: run}))
-	if len(encoded) > broker.MaxReply {
+	if len(encoded) > bus.MaxReply {
 		t.Errorf("it has %d bytes", len(encoded))
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/sandboxtest"
 )
@@ -70,10 +70,10 @@ func TestALatePollDoesNotAdmitAReplacedLaunch(t *testing.T) {
 
 // holderOf returns the router of a holder, whose only other node is "host".
 func holderOf(machine sandbox.Provider, gone *time.Duration, unknown *error) *sandbox.Router {
-	handlers := map[[2]string]broker.CommandHandler{}
+	handlers := map[[2]string]bus.Handler{}
 	holder := &sandbox.Router{LeaseTTL: 3 * time.Second, Gone: func(context.Context, string) (time.Duration, error) { return *gone, *unknown }}
-	holder.Serve(bus{"holder", handlers}, "holder:00000001")
-	(&sandbox.Router{Local: machine}).Serve(bus{"host", handlers}, "host:00000001")
+	holder.Serve(fakeBus{"holder", handlers}, "holder:00000001")
+	(&sandbox.Router{Local: machine}).Serve(fakeBus{"host", handlers}, "host:00000001")
 
 	return holder
 }

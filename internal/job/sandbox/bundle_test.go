@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
 
@@ -40,9 +40,9 @@ func TestBundleComesFromAnotherNode(t *testing.T) {
 		}}
 
 		holder := &sandbox.Router{LeaseTTL: time.Minute, Gone: func(context.Context, string) (time.Duration, error) { return c.gone, nil }}
-		handlers := map[[2]string]broker.CommandHandler{}
-		holder.Serve(limitedBus{bus{"holder", handlers}}, "holder:00000001")
-		host.Serve(limitedBus{bus{"host", handlers}}, "host:00000001")
+		handlers := map[[2]string]bus.Handler{}
+		holder.Serve(limitedBus{fakeBus{"holder", handlers}}, "holder:00000001")
+		host.Serve(limitedBus{fakeBus{"host", handlers}}, "host:00000001")
 
 		ref := shell("")
 		ref.Node = "host"

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/config/secret"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
@@ -68,10 +68,10 @@ func TestRunContinuesOnAnotherNode(t *testing.T) {
 	})
 	stop(t, r.node, lost)
 
-	handlers := map[[2]string]broker.CommandHandler{}
+	handlers := map[[2]string]bus.Handler{}
 	holder := &sandbox.Router{Gone: func(context.Context, string) (time.Duration, error) { return 0, nil }}
-	holder.Serve(limitedBus{bus{"holder", handlers}}, "holder:00000001")
-	(&sandbox.Router{Local: r.node}).Serve(limitedBus{bus{"host", handlers}}, "host:00000001")
+	holder.Serve(limitedBus{fakeBus{"holder", handlers}}, "holder:00000001")
+	(&sandbox.Router{Local: r.node}).Serve(limitedBus{fakeBus{"host", handlers}}, "host:00000001")
 
 	retry := r.saving(`git status --porcelain; cat`, time.Hour)
 	retry.Node = "host"

@@ -9,21 +9,21 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
 
 // limitedBus connects two nodes, with the size limits of the real bus.
 type limitedBus struct {
-	bus
+	fakeBus
 }
 
 func (b limitedBus) Inquire(ctx context.Context, node, name string, args, answer any) error {
-	if raw, _ := json.Marshal(args); len(raw) > broker.MaxBusPayload {
+	if raw, _ := json.Marshal(args); len(raw) > bus.MaxPayload {
 		return fmt.Errorf("a request of %d bytes", len(raw))
 	}
-	err := b.bus.Inquire(ctx, node, name, args, answer)
-	if raw, _ := json.Marshal(answer); len(raw) > broker.MaxReply {
+	err := b.fakeBus.Inquire(ctx, node, name, args, answer)
+	if raw, _ := json.Marshal(answer); len(raw) > bus.MaxReply {
 		return fmt.Errorf("a reply of %d bytes", len(raw))
 	}
 	return err
@@ -31,9 +31,9 @@ func (b limitedBus) Inquire(ctx context.Context, node, name string, args, answer
 
 func TestLargeInputReachesAnotherNode(t *testing.T) {
 	t.Parallel()
-	handlers, holder := map[[2]string]broker.CommandHandler{}, &sandbox.Router{Gone: func(context.Context, string) (time.Duration, error) { return 0, nil }}
-	holder.Serve(limitedBus{bus{"holder", handlers}}, "holder:00000001")
-	(&sandbox.Router{Local: startNode(t, t.TempDir(), true)}).Serve(limitedBus{bus{"host", handlers}}, "host:00000001")
+	handlers, holder := map[[2]string]bus.Handler{}, &sandbox.Router{Gone: func(context.Context, string) (time.Duration, error) { return 0, nil }}
+	holder.Serve(limitedBus{fakeBus{"holder", handlers}}, "holder:00000001")
+	(&sandbox.Router{Local: startNode(t, t.TempDir(), true)}).Serve(limitedBus{fakeBus{"host", handlers}}, "host:00000001")
 	for name, stdin := range map[string]string{
 		"large only as JSON": strings.Repeat("<", 60<<10),
 		"exactly one chunk":  strings.Repeat("x", 512<<10-len(`{"stdin":""}`)),

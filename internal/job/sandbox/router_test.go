@@ -8,25 +8,25 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
 
-// bus is one node's end of a bus without a broker.
-type bus struct {
+// fakeBus is one node's end of a bus without a broker.
+type fakeBus struct {
 	node     string
-	handlers map[[2]string]broker.CommandHandler // of all nodes, by node and name
+	handlers map[[2]string]bus.Handler // of all nodes, by node and name
 }
 
-func (b bus) Answer(name string, fn broker.CommandHandler) { b.handlers[[2]string{b.node, name}] = fn }
+func (b fakeBus) Answer(name string, fn bus.Handler) { b.handlers[[2]string{b.node, name}] = fn }
 
-func (b bus) Inquire(ctx context.Context, node, name string, args, answer any) error {
+func (b fakeBus) Inquire(ctx context.Context, node, name string, args, answer any) error {
 	handle := b.handlers[[2]string{node, name}]
 	if handle == nil {
 		return events.ErrUnavailable
 	}
 	raw, _ := json.Marshal(args)
-	raw, err := handle(ctx, broker.Request{Args: raw})
+	raw, err := handle(ctx, bus.Request{Args: raw})
 	if err != nil {
 		return errors.New(err.Error())
 	}
@@ -36,10 +36,10 @@ func (b bus) Inquire(ctx context.Context, node, name string, args, answer any) e
 func TestLocalSandboxOfAnotherNode(t *testing.T) {
 	t.Parallel()
 	var gone time.Duration
-	b := map[[2]string]broker.CommandHandler{}
+	b := map[[2]string]bus.Handler{}
 	holder := &sandbox.Router{Gone: func(context.Context, string) (time.Duration, error) { return gone, nil }}
-	holder.Serve(bus{"holder", b}, "holder:00000001")
-	(&sandbox.Router{Local: startNode(t, t.TempDir(), true)}).Serve(bus{"host", b}, "host:00000001")
+	holder.Serve(fakeBus{"holder", b}, "holder:00000001")
+	(&sandbox.Router{Local: startNode(t, t.TempDir(), true)}).Serve(fakeBus{"host", b}, "host:00000001")
 	onHost := func(script string) sandbox.Ref { ref := shell(script); ref.Node = "host"; return ref }
 	testProvider(t, holder, onHost)
 

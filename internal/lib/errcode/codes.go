@@ -50,7 +50,6 @@ const (
 // Codes of commands between nodes.
 const (
 	TooLate          Code = "TOO_LATE"          // the sender has given up, or may have
-	Undated          Code = "UNDATED"           // an older build sent it, which does not say when
 	UnknownCommand   Code = "UNKNOWN_COMMAND"   // the node has no handler of that name
 	OtherIncarnation Code = "OTHER_INCARNATION" // the command names another process
 	IDReused         Code = "ID_REUSED"         // the id was another command's

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/mail/live"
 	"github.com/seat-tenure/tenure/internal/mail/preview"
 )
@@ -25,23 +25,23 @@ type network struct {
 	t *testing.T
 
 	mu       sync.Mutex
-	handlers map[string]broker.CommandHandler // by node and name
+	handlers map[string]bus.Handler // by node and name
 	holder   string
 	frozen   string // a node that never answers
 	random   *rand.Rand
 	messages int
 }
 
-type bus struct {
+type fakeBus struct {
 	*network
 	node string
 }
 
-func (b bus) Answer(name string, fn broker.CommandHandler) { b.handlers[b.node+name] = fn }
+func (b fakeBus) Answer(name string, fn bus.Handler) { b.handlers[b.node+name] = fn }
 
-func (b bus) Inquire(ctx context.Context, node, name string, args, answer any) error {
+func (b fakeBus) Inquire(ctx context.Context, node, name string, args, answer any) error {
 	raw, _ := json.Marshal(args)
-	if len(raw) > broker.MaxBusPayload {
+	if len(raw) > bus.MaxPayload {
 		b.t.Errorf("%s has %d bytes", name, len(raw))
 	}
 	b.mu.Lock()
@@ -56,12 +56,12 @@ func (b bus) Inquire(ctx context.Context, node, name string, args, answer any) e
 	if frozen || fate == 1 {
 		return events.ErrUnavailable
 	}
-	reply, err := b.handlers[node+name](ctx, broker.Request{Args: raw})
+	reply, err := b.handlers[node+name](ctx, bus.Request{Args: raw})
 	switch fate {
 	case 2:
 		return events.ErrUnavailable
 	case 3:
-		b.handlers[node+name](ctx, broker.Request{Args: raw})
+		b.handlers[node+name](ctx, bus.Request{Args: raw})
 	case 4:
 		<-time.After(30 * time.Millisecond)
 	}
@@ -77,11 +77,11 @@ func (n *network) set(change func()) {
 // inNetwork runs a test with the hubs a, b and c, of which a holds the seats.
 func inNetwork(t *testing.T, test func(t *testing.T, n *network, a, b, c *live.Hub)) {
 	synctest.Test(t, func(t *testing.T) {
-		n := &network{t: t, handlers: map[string]broker.CommandHandler{}, holder: "a"}
+		n := &network{t: t, handlers: map[string]bus.Handler{}, holder: "a"}
 		var hubs []*live.Hub
 		for _, node := range []string{"a", "b", "c"} {
 			hub := live.New(live.Config{
-				Self: events.Incarnation(node + ":1"), Bus: bus{n, node}, Secrets: func() []string { return []string{apiKey} },
+				Self: events.Incarnation(node + ":1"), Bus: fakeBus{n, node}, Secrets: func() []string { return []string{apiKey} },
 				Holder: func(string) (node string) { n.set(func() { node = n.holder }); return node },
 				Capped: func(handle string) bool { return handle == "capped" },
 			})

@@ -22,6 +22,7 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/seat"
 	"github.com/seat-tenure/tenure/internal/lib/clock"
@@ -35,7 +36,7 @@ import (
 // Deps are what an Operator works with.
 type Deps struct {
 	Self events.Incarnation
-	Bus  *broker.Bus // not running yet
+	Bus  *bus.Bus // not running yet
 
 	// ChannelErrors says, by seat, why messages from or to outside do not arrive. It may be nil.
 	ChannelErrors func() map[string]string
@@ -130,10 +131,10 @@ type work func(ctx context.Context, by graph.Act, a busArgs) (graph.Done, error)
 func New(d Deps) *Operator {
 	o := &Operator{Deps: d, wishes: make(chan drainWish), ended: make(chan struct{})}
 	for name, do := range o.works() {
-		d.Bus.Handle(name, func(ctx context.Context, req broker.Request) (json.RawMessage, error) {
+		d.Bus.Handle(name, func(ctx context.Context, req bus.Request) (json.RawMessage, error) {
 			return o.serve(ctx, name, do, req)
 		})
-		d.Bus.Handle(dryRun+name, func(ctx context.Context, req broker.Request) (json.RawMessage, error) {
+		d.Bus.Handle(dryRun+name, func(ctx context.Context, req bus.Request) (json.RawMessage, error) {
 			return o.serve(commands.DryRun(ctx), name, do, req)
 		})
 	}
@@ -171,7 +172,7 @@ func (o *Operator) Run(ctx context.Context) error {
 }
 
 // serve answers a command of another node.
-func (o *Operator) serve(ctx context.Context, name string, do work, req broker.Request) (json.RawMessage, error) {
+func (o *Operator) serve(ctx context.Context, name string, do work, req bus.Request) (json.RawMessage, error) {
 	var a busArgs
 	if len(req.Args) > 0 {
 		if err := json.Unmarshal(req.Args, &a); err != nil {
@@ -233,7 +234,7 @@ func (o *Operator) on(ctx context.Context, node string, only events.Incarnation,
 	if commands.DryRuns(ctx) {
 		name = dryRun + name
 	}
-	req := broker.Request{ID: uuid.NewString(), For: only, Actor: by.Actor, Reason: by.Reason, Args: args}
+	req := bus.Request{ID: uuid.NewString(), For: only, Actor: by.Actor, Reason: by.Reason, Args: args}
 	raw, err := o.Bus.Ask(ctx, node, name, req)
 	if errors.Is(err, events.ErrUnknown) && ctx.Err() == nil {
 		raw, err = o.Bus.Ask(ctx, node, name, req) // the same id: it is settled, not done twice

@@ -12,7 +12,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/broker/peer"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/projections"
@@ -46,7 +46,7 @@ type told struct {
 type Collector struct {
 	Here *Transcripts
 	Self events.Incarnation
-	Bus  *broker.Bus // not running yet when Serve is called
+	Bus  *bus.Bus // not running yet when Serve is called
 	View func(func(projections.Reader) error) error
 
 	waiting chan struct{}

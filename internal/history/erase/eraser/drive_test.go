@@ -12,7 +12,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/level"
-	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/broker/fleetstate"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
@@ -162,14 +162,14 @@ func TestAnErasureWaitsForALeaderThatIsBehind(t *testing.T) {
 }
 
 // wire is a bus to one node.
-type wire struct{ handle broker.CommandHandler }
+type wire struct{ handle bus.Handler }
 
-func (w *wire) Answer(_ string, fn broker.CommandHandler) { w.handle = fn }
+func (w *wire) Answer(_ string, fn bus.Handler) { w.handle = fn }
 
 func (w *wire) Inquire(ctx context.Context, _, _ string, args, _ any) error {
 	raw, err := json.Marshal(args)
 	if err == nil {
-		_, err = w.handle(ctx, broker.Request{Args: raw})
+		_, err = w.handle(ctx, bus.Request{Args: raw})
 	}
 	return err
 }

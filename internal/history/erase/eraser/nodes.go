@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/broker/peer"
 	"github.com/seat-tenure/tenure/internal/history/erase/finder"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -104,7 +104,7 @@ func (e *Eraser) stop(ctx context.Context, c call) error {
 }
 
 func (e *Eraser) ask(ctx context.Context, node string, c call) error {
-	ctx, cancel := context.WithTimeout(ctx, broker.MaxAsk)
+	ctx, cancel := context.WithTimeout(ctx, bus.MaxAsk)
 	defer cancel()
 	if _, err := e.method().Call(ctx, node, c); err != nil {
 		return fmt.Errorf("node %s: %w", node, err)

@@ -1,4 +1,4 @@
-package broker
+package bus
 
 import (
 	"crypto/rand"
@@ -14,6 +14,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
@@ -29,8 +30,8 @@ type busCommand struct {
 	From   events.Incarnation `json:"from"`
 	Actor  string             `json:"actor,omitempty"`
 	Reason string             `json:"reason,omitempty"`
-	Budget int64              `json:"budget_ms"`        // how long its asker waits: clocks of two machines are never compared
-	Issued *Moment            `json:"issued,omitempty"` // nil: by an older build
+	Budget int64              `json:"budget_ms"`       // how long its asker waits: clocks of two machines are never compared
+	Issued broker.Moment      `json:"issued,omitzero"` // zero in a question; a command without it is too late
 	Args   json.RawMessage    `json:"args,omitempty"`
 }
 
@@ -95,7 +96,19 @@ type busCodec struct {
 	gate     *gate
 }
 
-var _ wmnats.MarshalerUnmarshaler = (*busCodec)(nil)
+// Subscription makes processes with the same node id share its commands. Answers have no queue group: the
+// broker reports a missing listener only for plain subscriptions.
+func (c *busCodec) Subscription(_, topic string) *wmnats.SubjectDetail {
+	d := &wmnats.SubjectDetail{Primary: topic}
+	if !strings.HasPrefix(topic, c.subjects.inbox) {
+		d.QueueGroup = "ops"
+	}
+
+	return d
+}
+
+// Dropped lets a message out of the gate, since the router will not.
+func (c *busCodec) Dropped() { c.gate.leave() }
 
 // Marshal gives commands a subject to be answered on. With it the broker also
 // tells the caller at once if no node listens.

@@ -1,4 +1,4 @@
-package broker
+package bus
 
 import (
 	"context"
@@ -31,7 +31,7 @@ const EstateQuestion = "estate"
 // Answer names the handler of a question, before Run. A question changes nothing, so it needs
 // neither an id nor somebody who still waits, and its answer is not remembered. Questions have
 // slots of their own: however many come, operators' commands find room.
-func (b *Bus) Answer(name string, fn CommandHandler) { b.handle(b.questions, name, fn) }
+func (b *Bus) Answer(name string, fn Handler) { b.handle(b.questions, name, fn) }
 
 // Inquire asks a node a question and reads the answer into answer. Both travel as JSON. It waits until
 // ctx ends, at most MaxAsk. Errors: refusals, events.ErrBusy, and events.ErrUnavailable when no answer
@@ -63,9 +63,6 @@ func (b *Bus) inquire(ctx context.Context, node, name string, args json.RawMessa
 		return nil, err
 	}
 	reply, err := b.send(ctx, &busCommand{node: node, question: true, Name: name, ID: req.ID, Args: args})
-	if errors.Is(err, ErrNoListener) && b.takesNoQuestions(ctx, node) {
-		err = errcode.New(errcode.UnknownCommand, "node %q runs an older build, which does not answer other nodes' questions; start a newer one there", node)
-	}
 	if errors.Is(err, events.ErrUnknown) {
 		err = fmt.Errorf("%w: %w", events.ErrUnavailable, err)
 	}
@@ -73,13 +70,6 @@ func (b *Bus) inquire(ctx context.Context, node, name string, args json.RawMessa
 		return nil, fmt.Errorf("ask node %s for %s: %w", node, name, err)
 	}
 	return reply, nil
-}
-
-// takesNoQuestions says whether a node that does not listen for questions is there all the same. Earlier builds
-// listen for commands only, and refuse those that they do not know.
-func (b *Bus) takesNoQuestions(ctx context.Context, node string) bool {
-	_, err := b.send(ctx, &busCommand{node: node, Name: "are-you-there", ID: uuid.NewString()})
-	return errcode.Is(err, errcode.UnknownCommand)
 }
 
 // question answers one question of another node.

@@ -1,4 +1,9 @@
-package broker
+// Package bus carries operators' commands and nodes' questions from one node to another, as plain NATS requests that no
+// stream stores. See Bus for what is guaranteed.
+//
+// The connection comes from package broker as a broker.BusCarrier, which is a real one or its twin in memory. Package peer
+// gives questions their types.
+package bus
 
 import (
 	"context"
@@ -11,21 +16,21 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/lib/clock"
 )
 
 // Limits of the bus.
 const (
 	// MaxAsk bounds one command on both sides: how long Ask waits, and how long a
-	// handler may take.
-	MaxAsk = 30 * time.Second
-	// MaxBusPayload bounds a command's arguments and its reply.
-	MaxBusPayload = 256 << 10
+	// handler may take. It is 30 s, well within the ages that the log's clock can tell.
+	MaxAsk = broker.MomentsKept / 2
+	// MaxPayload bounds a command's arguments and its reply.
+	MaxPayload = 256 << 10
 
 	busInFlight  = 32              // commands that one node handles at once; more are refused as busy
 	busWaiting   = 256             // commands that one node waits for the answers of
 	busStopGrace = 3 * time.Second // for commands under way when the node stops
-	busDrain     = 5 * time.Second // for what was received and what was sent when it stops
 	maxCommandID = 128             // characters of a command id
 	maxMessageOf = 4 << 10         // bytes of a refusal's message
 )
@@ -45,20 +50,20 @@ type Request struct {
 	Expiry Expiry          // for the handler; set by the bus
 }
 
-// CommandHandler carries out one kind of command. It may run beside itself and
+// Handler carries out one kind of command. It may run beside itself and
 // must obey ctx. Its errors travel by kind: refusals,
 // events.ErrBusy, ErrUnavailable and ErrUnknown arrive as such, so does the end
 // of ctx (as ErrUnknown); any other is a refusal with the code Failed. A panic is
 // logged and answered with the code Panicked.
-type CommandHandler func(ctx context.Context, req Request) (json.RawMessage, error)
+type Handler func(ctx context.Context, req Request) (json.RawMessage, error)
 
-// BusConfig describes one node's end of the bus.
-type BusConfig struct {
-	Over    BusCarrier
+// Config describes one node's end of the bus.
+type Config struct {
+	Over    broker.BusCarrier
 	Prefix  string // of the fleet
 	Self    events.Incarnation
-	Moments Moments      // of the fleet's log, by which commands expire
-	Now     clock.Source // nil is the system's
+	Moments broker.Moments // of the fleet's log, by which commands expire
+	Now     clock.Source   // nil is the system's
 	Log     *slog.Logger
 }
 
@@ -80,13 +85,13 @@ type BusConfig struct {
 //
 // All methods may be called from any goroutine.
 type Bus struct {
-	cfg      BusConfig
+	cfg      Config
 	subjects busSubjects
 	log      *slog.Logger
 
 	mu        sync.Mutex
-	handlers  map[string]CommandHandler
-	questions map[string]CommandHandler
+	handlers  map[string]Handler
+	questions map[string]Handler
 	started   bool
 
 	answers   *answers
@@ -96,8 +101,8 @@ type Bus struct {
 	ready     chan struct{}           // closed by Run when commands arrive
 }
 
-// NewBus returns a bus that does nothing until Run.
-func NewBus(cfg BusConfig) (*Bus, error) {
+// New returns a bus that does nothing until Run.
+func New(cfg Config) (*Bus, error) {
 	subjects, err := events.NewSubjects(cfg.Prefix)
 	if err := errors.Join(err, cfg.Self.Valid()); err != nil {
 		return nil, fmt.Errorf("the bus between nodes: %w", err)
@@ -114,23 +119,23 @@ func NewBus(cfg BusConfig) (*Bus, error) {
 	}
 	return &Bus{
 		cfg: cfg, subjects: newBusSubjects(subjects), log: log,
-		handlers: map[string]CommandHandler{}, questions: map[string]CommandHandler{},
+		handlers: map[string]Handler{}, questions: map[string]Handler{},
 		answers: newAnswers(), routing: make(chan struct{}, questionsWaiting), inquiring: make(chan struct{}, questionsWaiting), ready: make(chan struct{}),
 	}, nil
 }
 
 // Handle names the handler of a command, before Run. A name follows the rule
 // of handles; a second handler of one name is a programmer's error.
-func (b *Bus) Handle(name string, fn CommandHandler) { b.handle(b.handlers, name, fn) }
+func (b *Bus) Handle(name string, fn Handler) { b.handle(b.handlers, name, fn) }
 
-func (b *Bus) handle(handlers map[string]CommandHandler, name string, fn CommandHandler) {
+func (b *Bus) handle(handlers map[string]Handler, name string, fn Handler) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if err := events.ValidHandle(name); err != nil {
-		panic(fmt.Sprintf("broker: a command's name: %v", err))
+		panic(fmt.Sprintf("bus: a command's name: %v", err))
 	}
 	if handlers[name] != nil || b.started {
-		panic(fmt.Sprintf("broker: command %q has a handler, or the bus runs", name))
+		panic(fmt.Sprintf("bus: command %q has a handler, or the bus runs", name))
 	}
 	handlers[name] = fn
 }
@@ -145,14 +150,14 @@ func (b *Bus) Run(ctx context.Context) error {
 	if !b.start() {
 		return errors.New("the bus between nodes runs only once")
 	}
-	conn, err := b.cfg.Over.dialBus(ctx)
+	conn, err := b.cfg.Over.DialBus(ctx)
 	if err != nil {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
 		return err
 	}
-	defer conn.drain()
+	defer conn.Drain()
 	// The router outlives ctx: it still carries the answers to commands under way.
 	life, end := context.WithCancel(context.WithoutCancel(ctx))
 	defer end()
@@ -169,13 +174,13 @@ func (b *Bus) Run(ctx context.Context) error {
 		return fmt.Errorf("the bus between nodes: %w", err)
 	case <-line.router.Running():
 	}
-	conn.known(ctx)
+	conn.Known(ctx)
 	b.running.Store(line)
 	close(b.ready)
 	select {
 	case <-ctx.Done():
 		err = context.Cause(ctx)
-	case <-conn.gone():
+	case <-conn.Gone():
 		err = fmt.Errorf("the bus between nodes: %w: its connection was closed", events.ErrUnavailable)
 	}
 	b.running.Store(nil)
@@ -196,7 +201,7 @@ func (b *Bus) start() bool {
 
 // handler is safe without the lock's help once the bus runs, but costs nothing
 // with it.
-func (b *Bus) handler(among map[string]CommandHandler, name string) CommandHandler {
+func (b *Bus) handler(among map[string]Handler, name string) Handler {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return among[name]

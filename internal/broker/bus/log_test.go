@@ -1,4 +1,4 @@
-package broker_test
+package bus_test
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
@@ -19,7 +20,7 @@ func TestALateCommandLogsNoArguments(t *testing.T) {
 		const args = `{"conversation":"kim-lee"}`
 		var log strings.Builder
 		conn := inMemory(t)
-		bus, err := broker.NewBus(broker.BusConfig{
+		bus, err := bus.New(bus.Config{
 			Over: conn.Peer(), Prefix: natstest.Prefix, Self: "n1:00000001", Moments: moments{time.Minute, true},
 			Log: slog.New(slog.NewTextHandler(&log, nil)),
 		})

@@ -1,4 +1,4 @@
-package broker
+package bus
 
 import (
 	"context"
@@ -19,6 +19,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
@@ -27,7 +28,7 @@ import (
 // leaks a goroutine when a second answer comes.
 type busLine struct {
 	bus    *Bus
-	conn   busConn
+	conn   broker.BusConn
 	router *message.Router
 	out    message.Publisher
 	send   *cqrs.CommandBus
@@ -51,7 +52,7 @@ func newRouter(logger watermill.LoggerAdapter) (*message.Router, error) {
 }
 
 // newLine sets up a line whose handlers' contexts end with ctx.
-func (b *Bus) newLine(ctx context.Context, conn busConn) (*busLine, error) {
+func (b *Bus) newLine(ctx context.Context, conn broker.BusConn) (*busLine, error) {
 	l := &busLine{
 		bus: b, conn: conn, gate: &gate{}, slots: make(chan struct{}, busInFlight), questions: make(chan struct{}, questionsInFlight),
 		estate: make(chan struct{}, estateInFlight), waiting: map[string]chan requestreply.Reply[busAnswer]{},
@@ -59,7 +60,7 @@ func (b *Bus) newLine(ctx context.Context, conn busConn) (*busLine, error) {
 	logger := watermillLog{log: b.log}
 	var in message.Subscriber
 	var errEnds, errSend, errRoute error
-	l.out, in, errEnds = conn.ends(&busCodec{b.subjects, l.gate}, logger)
+	l.out, in, errEnds = conn.Ends(&busCodec{b.subjects, l.gate}, logger)
 	l.send, errSend = cqrs.NewCommandBusWithConfig(l.out, cqrs.CommandBusConfig{
 		GeneratePublishTopic: func(p cqrs.CommandBusGeneratePublishTopicParams) (string, error) {
 			cmd := p.Command.(*busCommand)
@@ -167,7 +168,7 @@ func (l *busLine) serve(ctx context.Context, cmd *busCommand) busAnswer {
 	case !ok:
 		return refused(errcode.IDReused, "command id %s was another command's; use a new id", cmd.ID)
 	case first:
-		l.bus.answers.finish(e, l.call(ctx, fn, cmd, expiry, MaxBusPayload))
+		l.bus.answers.finish(e, l.call(ctx, fn, cmd, expiry, MaxPayload))
 	}
 	select {
 	case <-e.done:
@@ -177,7 +178,7 @@ func (l *busLine) serve(ctx context.Context, cmd *busCommand) busAnswer {
 	}
 }
 
-func (l *busLine) call(ctx context.Context, fn CommandHandler, cmd *busCommand, expiry Expiry, most int) (answer busAnswer) {
+func (l *busLine) call(ctx context.Context, fn Handler, cmd *busCommand, expiry Expiry, most int) (answer busAnswer) {
 	defer func() {
 		if p := recover(); p != nil {
 			l.bus.log.Error("operator_command_panicked", "command", cmd.Name, "id", cmd.ID, "panic", fmt.Sprint(p), "stack", string(debug.Stack()))
@@ -259,6 +260,6 @@ func (l *busLine) stop(cut func()) {
 		}
 	}
 	grace.Stop()
-	l.conn.drain()
+	l.conn.Drain()
 	l.gate.shut()
 }

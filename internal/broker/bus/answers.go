@@ -1,4 +1,4 @@
-package broker
+package bus
 
 import (
 	"container/list"

@@ -1,4 +1,4 @@
-package broker_test
+package bus_test
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	wmnats "github.com/ThreeDotsLabs/watermill-nats/v2/pkg/nats"
@@ -16,17 +17,18 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
 	"github.com/seat-tenure/tenure/internal/lib/poll"
 )
 
-var echo = map[string]broker.CommandHandler{
-	"echo": func(_ context.Context, req broker.Request) (json.RawMessage, error) { return req.Args, nil },
+var echo = map[string]bus.Handler{
+	"echo": func(_ context.Context, req bus.Request) (json.RawMessage, error) { return req.Args, nil },
 }
 
 // askUntil repeats a command until it is answered: brokers and nodes find each
 // other in their own time.
-func askUntil(t *testing.T, asker ops, node string, req broker.Request) string {
+func askUntil(t *testing.T, asker ops, node string, req bus.Request) string {
 	t.Helper()
 	var reply []byte
 	poll.UntilNil(t, enough, 20*time.Millisecond, "node "+node+" answers", func() (err error) {
@@ -41,9 +43,9 @@ func askUntil(t *testing.T, asker ops, node string, req broker.Request) string {
 func TestBusBrokerRestarts(t *testing.T) {
 	b := natstest.R1(t)
 	entered, proceed := make(chan struct{}, 1), make(chan struct{})
-	runBus(t, serverOf(b, 0), "n2:00000002", map[string]broker.CommandHandler{
+	runBus(t, serverOf(b, 0), "n2:00000002", map[string]bus.Handler{
 		"echo": echo["echo"],
-		"slow": func(ctx context.Context, _ broker.Request) (json.RawMessage, error) {
+		"slow": func(ctx context.Context, _ bus.Request) (json.RawMessage, error) {
 			entered <- struct{}{}
 			<-proceed
 			return json.RawMessage(`"late"`), nil
@@ -60,7 +62,7 @@ func TestBusBrokerRestarts(t *testing.T) {
 	start := time.Now()
 	b.Stop(0)
 	wantErr(t, "under way", await(t, "its end", under), events.ErrUnknown)
-	if took := time.Since(start); took > broker.MaxAsk/2 {
+	if took := time.Since(start); took > bus.MaxAsk/2 {
 		t.Errorf("under way: told after %v", took)
 	}
 	_, err := asker.Ask(t.Context(), "n2", "echo", request("1"))
@@ -104,8 +106,8 @@ func TestBusSharedNodeID(t *testing.T) { overEach(t, busSharedNodeID) }
 
 func busSharedNodeID(t *testing.T, over carriers) {
 	var runs atomic.Int64
-	count := map[string]broker.CommandHandler{
-		"count": func(context.Context, broker.Request) (json.RawMessage, error) { runs.Add(1); return nil, nil },
+	count := map[string]bus.Handler{
+		"count": func(context.Context, bus.Request) (json.RawMessage, error) { runs.Add(1); return nil, nil },
 	}
 	runBus(t, over, "n2:00000002", count)
 	runBus(t, over, "n2:0000000f", count)
@@ -259,4 +261,57 @@ func TestStrangersHearNoNode(t *testing.T) {
 	if got := append(heard(t, stranger, foreign), heard(t, plain, inboxes)...); len(got) > 0 {
 		t.Errorf("heard %q", got)
 	}
+}
+
+// TestBusMemoryFaults proves that a bus in memory has its connection's faults: cut off it
+// neither asks nor answers, what was under way is unknown at once, and delays count.
+func TestBusMemoryFaults(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		conn := inMemory(t)
+		far, near := conn.Peer(), conn.Peer()
+		over := func(c *broker.Memory) carriers { return func(string) broker.BusCarrier { return c } }
+		entered, proceed := make(chan struct{}), make(chan struct{})
+		runBus(t, over(far), "n2:00000002", map[string]bus.Handler{
+			"echo": echo["echo"],
+			"slow": func(context.Context, bus.Request) (json.RawMessage, error) {
+				entered <- struct{}{}
+				<-proceed
+				return json.RawMessage(`"late"`), nil
+			},
+		})
+		asker := runBus(t, over(near), "n1:00000001", nil)
+		ask := func(name string, req bus.Request) (string, time.Duration, error) {
+			start := time.Now()
+			reply, err := asker.Ask(t.Context(), "n2", name, req)
+			return string(reply), time.Since(start), err
+		}
+		for _, c := range []*broker.Memory{near, far} {
+			c.Faults.CutOff(true)
+			if _, took, err := ask("echo", request("1")); !errors.Is(err, events.ErrUnavailable) || errors.Is(err, events.ErrUnknown) || took > 0 {
+				t.Errorf("cut off: %v after %v", err, took)
+			}
+			c.Faults.CutOff(false)
+			if reply, _, err := ask("echo", request("1")); reply != "1" {
+				t.Errorf("healed: %s, %v", reply, err)
+			}
+		}
+		slow, under := request(""), make(chan error)
+		go func() {
+			_, _, err := ask("slow", slow)
+			under <- err
+		}()
+		<-entered
+		near.Faults.CutOff(true)
+		wantErr(t, "under way", <-under, events.ErrUnknown)
+		near.Faults.CutOff(false)
+		close(proceed)
+		if reply, _, err := ask("slow", slow); reply != `"late"` {
+			t.Errorf("asked again: %s, %v", reply, err)
+		}
+		far.Faults.Delay(2 * time.Second)
+		near.Faults.Delay(time.Second)
+		if reply, took, err := ask("echo", request("1")); reply != "1" || took != 3*time.Second {
+			t.Errorf("over slow connections: %s, %v after %v", reply, err, took)
+		}
+	})
 }

@@ -1,4 +1,4 @@
-package broker_test
+package bus_test
 
 import (
 	"context"
@@ -10,14 +10,14 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 // answering is a running bus with the handlers of questions too.
-func answering(t *testing.T, over carriers, self string, commands, questions map[string]broker.CommandHandler) ops {
+func answering(t *testing.T, over carriers, self string, commands, questions map[string]bus.Handler) ops {
 	t.Helper()
-	return runBusWith(t, over, self, moments{known: true}, func(b *broker.Bus) {
+	return runBusWith(t, over, self, moments{known: true}, func(b *bus.Bus) {
 		for name, fn := range commands {
 			b.Handle(name, fn)
 		}
@@ -39,18 +39,18 @@ func TestBusQuestions(t *testing.T) { overEach(t, busQuestions) }
 
 func busQuestions(t *testing.T, over carriers) {
 	asked := 0
-	answering(t, over, "n2:00000002", echo, map[string]broker.CommandHandler{
-		"count": func(context.Context, broker.Request) (json.RawMessage, error) {
+	answering(t, over, "n2:00000002", echo, map[string]bus.Handler{
+		"count": func(context.Context, bus.Request) (json.RawMessage, error) {
 			asked++
 			return json.RawMessage(fmt.Sprint(asked)), nil
 		},
-		"long": func(context.Context, broker.Request) (json.RawMessage, error) {
-			return json.RawMessage(`"` + strings.Repeat("x", broker.MaxReply-2) + `"`), nil
+		"long": func(context.Context, bus.Request) (json.RawMessage, error) {
+			return json.RawMessage(`"` + strings.Repeat("x", bus.MaxReply-2) + `"`), nil
 		},
-		"refuse": func(context.Context, broker.Request) (json.RawMessage, error) {
+		"refuse": func(context.Context, bus.Request) (json.RawMessage, error) {
 			return nil, errcode.New(errcode.NotHeld, "not here")
 		},
-		"stuck": func(ctx context.Context, _ broker.Request) (json.RawMessage, error) {
+		"stuck": func(ctx context.Context, _ bus.Request) (json.RawMessage, error) {
 			<-ctx.Done()
 			return nil, ctx.Err()
 		},
@@ -62,7 +62,7 @@ func busQuestions(t *testing.T, over carriers) {
 			t.Errorf("question %d: %s, %v", want+1, got, err)
 		}
 	}
-	if got, err := inquire(t.Context(), asker, "n2", "long"); err != nil || len(got) != broker.MaxReply {
+	if got, err := inquire(t.Context(), asker, "n2", "long"); err != nil || len(got) != bus.MaxReply {
 		t.Errorf("a long answer: %d bytes, %v", len(got), err)
 	}
 	_, err := inquire(t.Context(), asker, "n2", "refuse")
@@ -71,9 +71,6 @@ func busQuestions(t *testing.T, over carriers) {
 	wantCode(t, "a command is no question", err, errcode.UnknownCommand)
 	_, err = inquire(t.Context(), asker, "n3", "count")
 	wantErr(t, "nobody there", err, events.ErrUnavailable)
-	runBus(t, func(self string) broker.BusCarrier { return broker.WithoutQuestions{BusCarrier: over(self)} }, "n4:00000004", echo)
-	_, err = inquire(t.Context(), asker, "n4", "count")
-	wantCode(t, "an earlier build", err, errcode.UnknownCommand)
 	short, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
 	_, err = inquire(short, asker, "n2", "stuck")
@@ -86,8 +83,8 @@ func TestBusQuestionsHaveTheirOwnSlots(t *testing.T) { overEach(t, busQuestionsO
 
 func busQuestionsOwnSlots(t *testing.T, over carriers) {
 	entered, proceed := make(chan struct{}, 100), make(chan struct{})
-	answering(t, over, "n2:00000002", echo, map[string]broker.CommandHandler{
-		"slow": func(context.Context, broker.Request) (json.RawMessage, error) {
+	answering(t, over, "n2:00000002", echo, map[string]bus.Handler{
+		"slow": func(context.Context, bus.Request) (json.RawMessage, error) {
 			entered <- struct{}{}
 			<-proceed
 			return json.RawMessage(`1`), nil

@@ -1,4 +1,4 @@
-package broker_test
+package bus_test
 
 import (
 	"context"
@@ -14,6 +14,7 @@ import (
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
@@ -36,7 +37,7 @@ var errStopTest = errors.New("the test stops the bus")
 
 // ops is a bus that runs until stop, or the test's end.
 type ops struct {
-	*broker.Bus
+	*bus.Bus
 	stop func() // and waits
 }
 
@@ -69,30 +70,30 @@ func inMemory(t *testing.T) *broker.Memory {
 	return conn
 }
 
-func runBus(t *testing.T, over carriers, self string, handlers map[string]broker.CommandHandler) ops {
+func runBus(t *testing.T, over carriers, self string, handlers map[string]bus.Handler) ops {
 	t.Helper()
 	return runBusAt(t, over, self, moments{known: true}, handlers)
 }
 
-func runBusAt(t *testing.T, over carriers, self string, m moments, handlers map[string]broker.CommandHandler) ops {
+func runBusAt(t *testing.T, over carriers, self string, m moments, handlers map[string]bus.Handler) ops {
 	t.Helper()
-	return runBusWith(t, over, self, m, func(b *broker.Bus) {
+	return runBusWith(t, over, self, m, func(b *bus.Bus) {
 		for name, fn := range handlers {
 			b.Handle(name, fn)
 		}
 	})
 }
 
-func runBusWith(t *testing.T, over carriers, self string, m moments, handle func(*broker.Bus)) ops {
+func runBusWith(t *testing.T, over carriers, self string, m moments, handle func(*bus.Bus)) ops {
 	t.Helper()
-	bus, err := broker.NewBus(broker.BusConfig{Over: over(self), Prefix: natstest.Prefix, Self: events.Incarnation(self), Moments: m})
+	b, err := bus.New(bus.Config{Over: over(self), Prefix: natstest.Prefix, Self: events.Incarnation(self), Moments: m})
 	if err != nil {
 		t.Fatal(err)
 	}
-	handle(bus)
+	handle(b)
 	ctx, cancel := context.WithCancelCause(context.Background())
 	done := make(chan error, 1)
-	go func() { done <- bus.Run(ctx) }()
+	go func() { done <- b.Run(ctx) }()
 	stop := sync.OnceFunc(func() {
 		cancel(errStopTest)
 		select { // not await: stop may run on any goroutine
@@ -105,14 +106,14 @@ func runBusWith(t *testing.T, over carriers, self string, m moments, handle func
 		}
 	})
 	t.Cleanup(stop)
-	await(t, "start of "+self, bus.Running())
-	return ops{bus, stop}
+	await(t, "start of "+self, b.Running())
+	return ops{b, stop}
 }
 
 var commandIDs atomic.Int64
 
-func request(args string) broker.Request {
-	return broker.Request{ID: fmt.Sprintf("op-%d", commandIDs.Add(1)), Args: json.RawMessage(args)}
+func request(args string) bus.Request {
+	return bus.Request{ID: fmt.Sprintf("op-%d", commandIDs.Add(1)), Args: json.RawMessage(args)}
 }
 
 func wantCode(t *testing.T, what string, err error, code errcode.Code) {
@@ -127,12 +128,12 @@ func wantCode(t *testing.T, what string, err error, code errcode.Code) {
 func TestBusAnswers(t *testing.T) { overEach(t, busAnswers) }
 
 func busAnswers(t *testing.T, over carriers) {
-	var seen broker.Request
-	fails := func(err error) broker.CommandHandler {
-		return func(context.Context, broker.Request) (json.RawMessage, error) { return nil, err }
+	var seen bus.Request
+	fails := func(err error) bus.Handler {
+		return func(context.Context, bus.Request) (json.RawMessage, error) { return nil, err }
 	}
-	runBus(t, over, "n2:00000002", map[string]broker.CommandHandler{
-		"echo": func(_ context.Context, req broker.Request) (json.RawMessage, error) {
+	runBus(t, over, "n2:00000002", map[string]bus.Handler{
+		"echo": func(_ context.Context, req bus.Request) (json.RawMessage, error) {
 			seen = req
 			return req.Args, nil
 		},
@@ -142,22 +143,22 @@ func busAnswers(t *testing.T, over carriers) {
 		"unknown": fails(fmt.Errorf("append: %w", events.ErrUnknown)),
 		"fail":    fails(errors.New("disk on fire")),
 		"long":    fails(errors.New(strings.Repeat("…", 1<<20))),
-		"panic":   func(context.Context, broker.Request) (json.RawMessage, error) { panic("poison") },
-		"garble":  func(context.Context, broker.Request) (json.RawMessage, error) { return json.RawMessage("{"), nil },
-		"flood": func(context.Context, broker.Request) (json.RawMessage, error) {
-			return json.RawMessage(`"` + strings.Repeat("x", broker.MaxBusPayload) + `"`), nil
+		"panic":   func(context.Context, bus.Request) (json.RawMessage, error) { panic("poison") },
+		"garble":  func(context.Context, bus.Request) (json.RawMessage, error) { return json.RawMessage("{"), nil },
+		"flood": func(context.Context, bus.Request) (json.RawMessage, error) {
+			return json.RawMessage(`"` + strings.Repeat("x", bus.MaxPayload) + `"`), nil
 		},
 	})
 	asker := runBus(t, over, "n1:00000001", nil)
-	ask := func(name string, req broker.Request) (json.RawMessage, error) {
+	ask := func(name string, req bus.Request) (json.RawMessage, error) {
 		return asker.Ask(t.Context(), "n2", name, req)
 	}
-	req := broker.Request{ID: "a", For: "n2:00000002", Actor: "ada", Reason: "two words", Args: json.RawMessage(`{"seat":"dev"}`)}
+	req := bus.Request{ID: "a", For: "n2:00000002", Actor: "ada", Reason: "two words", Args: json.RawMessage(`{"seat":"dev"}`)}
 	reply, err := ask("echo", req)
 	if err != nil || string(reply) != `{"seat":"dev"}` {
 		t.Fatalf("reply %s, %v", reply, err)
 	}
-	req.From, seen.Expiry = "n1:00000001", broker.Expiry{}
+	req.From, seen.Expiry = "n1:00000001", bus.Expiry{}
 	if fmt.Sprint(seen) != fmt.Sprint(req) {
 		t.Errorf("the handler saw %+v, want %+v", seen, req)
 	}
@@ -182,7 +183,7 @@ func busAnswers(t *testing.T, over carriers) {
 			t.Errorf("%s: the message was cut inside a character", name)
 		}
 	}
-	_, err = ask("echo", broker.Request{ID: "b", For: "n2:0000000f"})
+	_, err = ask("echo", bus.Request{ID: "b", For: "n2:0000000f"})
 	wantCode(t, "for its predecessor", err, errcode.OtherIncarnation)
 }
 
@@ -195,7 +196,7 @@ func busNothingSent(t *testing.T, over carriers) {
 	start := time.Now()
 	_, err := asker.Ask(t.Context(), "n9", "echo", request(""))
 	wantErr(t, "nobody there", err, events.ErrUnavailable)
-	if took := time.Since(start); took > broker.MaxAsk/3 {
+	if took := time.Since(start); took > bus.MaxAsk/3 {
 		t.Errorf("nobody there: told after %v", took)
 	}
 	left, cancel := context.WithCancel(t.Context())
@@ -208,25 +209,25 @@ func busNothingSent(t *testing.T, over carriers) {
 	if err := asker.Run(t.Context()); err == nil {
 		t.Error("it ran twice")
 	}
-	large := request(`"` + strings.Repeat("x", broker.MaxBusPayload) + `"`)
+	large := request(`"` + strings.Repeat("x", bus.MaxPayload) + `"`)
 	for what, ask := range map[string]func() (json.RawMessage, error){
 		"wildcard node": func() (json.RawMessage, error) { return asker.Ask(t.Context(), "*", "echo", request("")) },
 		"no name":       func() (json.RawMessage, error) { return asker.Ask(t.Context(), "n1", "", request("")) },
-		"no id":         func() (json.RawMessage, error) { return asker.Ask(t.Context(), "n1", "echo", broker.Request{}) },
+		"no id":         func() (json.RawMessage, error) { return asker.Ask(t.Context(), "n1", "echo", bus.Request{}) },
 		"no JSON":       func() (json.RawMessage, error) { return asker.Ask(t.Context(), "n1", "echo", request("{")) },
 		"too large":     func() (json.RawMessage, error) { return asker.Ask(t.Context(), "n1", "echo", large) },
 		"long reason": func() (json.RawMessage, error) {
-			return asker.Ask(t.Context(), "n1", "echo", broker.Request{ID: "r", Reason: strings.Repeat("x", 5000)})
+			return asker.Ask(t.Context(), "n1", "echo", bus.Request{ID: "r", Reason: strings.Repeat("x", 5000)})
 		},
 	} {
 		_, err := ask()
 		wantRefused(t, what, err)
 	}
-	for _, cfg := range []broker.BusConfig{
+	for _, cfg := range []bus.Config{
 		{Prefix: "a.b", Self: "n1:00000001", Moments: moments{}}, {Prefix: "crewlet", Self: "n1", Moments: moments{}},
 		{Prefix: "crewlet", Self: "n1:00000001"},
 	} {
-		if _, err := broker.NewBus(cfg); err == nil {
+		if _, err := bus.New(cfg); err == nil {
 			t.Errorf("%+v was accepted", cfg)
 		}
 	}
@@ -240,23 +241,23 @@ func TestBusRepeats(t *testing.T) { overEach(t, busRepeats) }
 func busRepeats(t *testing.T, over carriers) {
 	var runs atomic.Int64
 	entered, proceed := make(chan struct{}, 10), make(chan struct{})
-	counted := func(err error) broker.CommandHandler {
-		return func(context.Context, broker.Request) (json.RawMessage, error) {
+	counted := func(err error) bus.Handler {
+		return func(context.Context, bus.Request) (json.RawMessage, error) {
 			return json.RawMessage(fmt.Sprint(runs.Add(1))), err
 		}
 	}
-	runBus(t, over, "n2:00000002", map[string]broker.CommandHandler{
+	runBus(t, over, "n2:00000002", map[string]bus.Handler{
 		"count":   counted(nil),
 		"refuse":  counted(errcode.New("NO", "no")),
 		"unknown": counted(events.ErrUnknown),
-		"slow": func(context.Context, broker.Request) (json.RawMessage, error) {
+		"slow": func(context.Context, bus.Request) (json.RawMessage, error) {
 			entered <- struct{}{}
 			<-proceed
 			return json.RawMessage(fmt.Sprint(runs.Add(1))), nil
 		},
 	})
 	asker := runBus(t, over, "n1:00000001", nil)
-	ask := func(name string, req broker.Request) (string, error) {
+	ask := func(name string, req bus.Request) (string, error) {
 		reply, err := asker.Ask(t.Context(), "n2", name, req)
 		return string(reply), err
 	}
@@ -266,9 +267,9 @@ func busRepeats(t *testing.T, over carriers) {
 			t.Fatalf("got %s, %v", reply, err)
 		}
 	}
-	_, err := ask("count", broker.Request{ID: first.ID, Args: json.RawMessage("1")})
+	_, err := ask("count", bus.Request{ID: first.ID, Args: json.RawMessage("1")})
 	wantCode(t, "other arguments", err, errcode.IDReused)
-	_, err = ask("refuse", broker.Request{ID: first.ID})
+	_, err = ask("refuse", bus.Request{ID: first.ID})
 	wantCode(t, "another command", err, errcode.IDReused)
 
 	for name, want := range map[string]int64{"refuse": 1, "unknown": 3} {
@@ -317,13 +318,13 @@ func TestBusBounds(t *testing.T) { overEach(t, busBounds) }
 
 func busBounds(t *testing.T, over carriers) {
 	entered, ended, proceed := make(chan struct{}, 100), make(chan error, 1), make(chan struct{})
-	runBus(t, over, "n2:00000002", map[string]broker.CommandHandler{
-		"stuck": func(ctx context.Context, _ broker.Request) (json.RawMessage, error) {
+	runBus(t, over, "n2:00000002", map[string]bus.Handler{
+		"stuck": func(ctx context.Context, _ bus.Request) (json.RawMessage, error) {
 			<-ctx.Done()
 			ended <- ctx.Err()
 			return nil, ctx.Err()
 		},
-		"slow": func(context.Context, broker.Request) (json.RawMessage, error) {
+		"slow": func(context.Context, bus.Request) (json.RawMessage, error) {
 			entered <- struct{}{}
 			<-proceed
 			return nil, nil
@@ -373,13 +374,13 @@ func TestBusStops(t *testing.T) {
 
 func busStops(t *testing.T, over carriers) {
 	entered, proceed := make(chan struct{}, 2), make(chan struct{})
-	node := runBus(t, over, "n2:00000002", map[string]broker.CommandHandler{
-		"slow": func(context.Context, broker.Request) (json.RawMessage, error) {
+	node := runBus(t, over, "n2:00000002", map[string]bus.Handler{
+		"slow": func(context.Context, bus.Request) (json.RawMessage, error) {
 			entered <- struct{}{}
 			<-proceed
 			return json.RawMessage("1"), nil
 		},
-		"stuck": func(ctx context.Context, _ broker.Request) (json.RawMessage, error) {
+		"stuck": func(ctx context.Context, _ bus.Request) (json.RawMessage, error) {
 			entered <- struct{}{}
 			<-ctx.Done()
 			return nil, ctx.Err()
@@ -420,7 +421,7 @@ func askStopped(t *testing.T, asker ops) error {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
-	_, err := asker.Ask(ctx, "n2", "stuck", broker.Request{ID: "probe"})
+	_, err := asker.Ask(ctx, "n2", "stuck", bus.Request{ID: "probe"})
 	return err
 }
 
@@ -432,8 +433,8 @@ func TestBusStopsUnderFire(t *testing.T) { overEach(t, busStopsUnderFire) }
 func busStopsUnderFire(t *testing.T, over carriers) {
 	asker := runBus(t, over, "n1:00000001", nil)
 	for range rounds(10, 200) {
-		node := runBus(t, over, "n2:00000002", map[string]broker.CommandHandler{
-			"echo": func(_ context.Context, req broker.Request) (json.RawMessage, error) { return req.Args, nil },
+		node := runBus(t, over, "n2:00000002", map[string]bus.Handler{
+			"echo": func(_ context.Context, req bus.Request) (json.RawMessage, error) { return req.Args, nil },
 		})
 		var asking sync.WaitGroup
 		var enoughAsked atomic.Bool

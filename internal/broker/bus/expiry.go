@@ -1,4 +1,4 @@
-package broker
+package bus
 
 import (
 	"time"
@@ -37,11 +37,8 @@ func tooLate(format string, args ...any) error {
 // refuses: the operator may have seen the command fail, and have done something else
 // since.
 func (l *busLine) expiry(cmd *busCommand) (Expiry, error) {
-	if cmd.Issued == nil {
-		return Expiry{}, errcode.New(errcode.Undated, "the node that forwarded the command runs an older build, which does not say when it was given; send it to this node, with --addr")
-	}
 	budget := min(time.Duration(cmd.Budget)*time.Millisecond, MaxAsk)
-	age, known := l.bus.cfg.Moments.Since(*cmd.Issued)
+	age, known := l.bus.cfg.Moments.Since(cmd.Issued)
 	switch {
 	case !known:
 		return Expiry{}, tooLate("this node cannot tell yet how old the command is")

@@ -1,4 +1,4 @@
-package broker
+package bus
 
 import (
 	"context"
@@ -11,13 +11,14 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/broker"
 )
 
 // Ask sends a command to a node and returns its reply. It sends once and waits
 // until ctx ends, at most MaxAsk. Instead of a reply there can be:
 //
 //   - a refusal: the node's answer, and final for this id
-//   - a *RefusedError: the command is malformed or too large, nothing was sent
+//   - a *broker.RefusedError: the command is malformed or too large, nothing was sent
 //   - events.ErrUnavailable: no process listens for the node, it stops, it could
 //     not do it now, or nothing was sent. Nothing was done.
 //   - events.ErrBusy: too much is under way there, or here. Nothing was done.
@@ -41,7 +42,7 @@ func (b *Bus) ask(ctx context.Context, node, name string, req Request) (json.Raw
 		return nil, fmt.Errorf("%w: this node has heard nothing of the log yet", events.ErrUnavailable)
 	}
 	return b.send(ctx, &busCommand{
-		node: node, Name: name, ID: req.ID, For: req.For, Actor: req.Actor, Reason: req.Reason, Issued: &issued, Args: req.Args,
+		node: node, Name: name, ID: req.ID, For: req.For, Actor: req.Actor, Reason: req.Reason, Issued: issued, Args: req.Args,
 	})
 }
 
@@ -54,7 +55,7 @@ func (b *Bus) send(ctx context.Context, cmd *busCommand) (json.RawMessage, error
 	case ctx.Err() != nil:
 		return nil, fmt.Errorf("%w: nothing was sent: %w", events.ErrUnavailable, context.Cause(ctx))
 	}
-	ctx, cancel := line.conn.bound(ctx, MaxAsk)
+	ctx, cancel := line.conn.Bound(ctx, MaxAsk)
 	defer cancel()
 	deadline, _ := ctx.Deadline()
 	cmd.From, cmd.Budget = b.cfg.Self, max(1, time.Until(deadline).Milliseconds())
@@ -63,7 +64,7 @@ func (b *Bus) send(ctx context.Context, cmd *busCommand) (json.RawMessage, error
 	case errors.Is(err, events.ErrBusy):
 		return nil, err
 	case err != nil:
-		return nil, sendError(err)
+		return nil, broker.SendError(err)
 	case errors.Is(reply.Error, nats.ErrNoResponders):
 		return nil, ErrNoListener
 	case reply.Error != nil:
@@ -84,8 +85,8 @@ func checkRequest(node, name string, req Request) error {
 		why = fmt.Sprintf("%q is not a command's name", name)
 	case req.ID == "" || len(req.ID) > maxCommandID:
 		why = fmt.Sprintf("the command's id needs 1 to %d characters", maxCommandID)
-	case len(req.Args) > MaxBusPayload:
-		why = fmt.Sprintf("the arguments have %d bytes; at most %d are sent", len(req.Args), MaxBusPayload)
+	case len(req.Args) > MaxPayload:
+		why = fmt.Sprintf("the arguments have %d bytes; at most %d are sent", len(req.Args), MaxPayload)
 	case len(req.Actor)+len(req.Reason) > maxMessageOf:
 		why = fmt.Sprintf("actor and reason have more than %d bytes", maxMessageOf)
 	case len(req.Args) > 0 && !json.Valid(req.Args):
@@ -93,5 +94,5 @@ func checkRequest(node, name string, req Request) error {
 	default:
 		return nil
 	}
-	return &RefusedError{Why: why}
+	return &broker.RefusedError{Why: why}
 }
