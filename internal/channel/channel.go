@@ -2,14 +2,15 @@ package channel
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"time"
 
 	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
-// A Channel sends posts to the addresses of one scheme. It may also be a Finder, Preparer, Splitter, Pacer, Threader or Overhearer.
-// Its methods are called from any goroutine.
+// A Channel sends posts to the addresses of one scheme. Its methods are called from any goroutine.
+// A channel that embeds Defaults needs only the first three.
 type Channel interface {
 	// Traits returns the same value each time.
 	Traits() Traits
@@ -19,7 +20,49 @@ type Channel interface {
 	// Send makes one attempt, and returns the channel's id of the message, if it has one. It must be over when ctx is.
 	// An error leaves the outcome unknown, unless it is marked with Permanent or NotSent.
 	Send(ctx context.Context, p Post) (message string, err error)
+
+	// Prepare may fail before an attempt is recorded, as for a missing secret. That leaves a successor nothing to doubt.
+	Prepare(ctx context.Context, p Post) error
+	// Find returns the id of the message that p became, or "" if there is certainly none. It is called only for LookUp.
+	Find(ctx context.Context, p Post) (message string, err error)
+	// Split cuts a text into posts of their own, which are sent in order. It must return the same parts on every node.
+	Split(text string) []string
+	// Pace returns the least time between a seat's posts to addresses with the same key.
+	Pace(to string) (key string, interval time.Duration)
+
+	// Waking picks the mail that a turn's reply is filed under.
+	Waking(mailIDs []string) string
+	// InThread reports whether the turn of other mail may have answered this mail, under its SecondKey. That happens
+	// where a turn is shown more messages than those that woke it (K2).
+	InThread(mailID string) bool
+	// Overhears reports whether a reply address may be that of a message which was not written to the seat. Its agent
+	// may then choose to send nothing.
+	Overhears(to string) bool
 }
+
+// Defaults has the methods that most channels have no use for.
+type Defaults struct{}
+
+// Prepare does nothing.
+func (Defaults) Prepare(context.Context, Post) error { return nil }
+
+// Find fails with errors.ErrUnsupported.
+func (Defaults) Find(context.Context, Post) (string, error) { return "", errors.ErrUnsupported }
+
+// Split leaves the text whole.
+func (Defaults) Split(text string) []string { return []string{text} }
+
+// Pace sets no limit.
+func (Defaults) Pace(string) (string, time.Duration) { return "", 0 }
+
+// Waking picks the last mail.
+func (Defaults) Waking(mailIDs []string) string { return mailIDs[len(mailIDs)-1] }
+
+// InThread reports false.
+func (Defaults) InThread(string) bool { return false }
+
+// Overhears reports false.
+func (Defaults) Overhears(string) bool { return false }
 
 // Traits are the ways in which channels differ.
 type Traits struct {
@@ -44,46 +87,9 @@ const (
 	// SameID sends again at once, because the receiver drops repeats of Post.Key.
 	SameID
 	// LookUp waits until the attempt is over, and sends again only if Find lacks the message or the thread stays
-	// Unsearchable. It needs a Finder.
+	// Unsearchable. The channel must have a Find of its own.
 	LookUp
 )
-
-// A Finder can tell whether a post has arrived.
-type Finder interface {
-	// Find returns the id of the message that p became, or "" if there is certainly none.
-	Find(ctx context.Context, p Post) (message string, err error)
-}
-
-// A Preparer can fail before an attempt is recorded, as for a missing secret. That leaves a successor nothing to doubt.
-type Preparer interface {
-	Prepare(ctx context.Context, p Post) error
-}
-
-// A Splitter limits the size of a message. The parts are posts of their own, sent in order.
-type Splitter interface {
-	// Split must return the same parts on every node.
-	Split(text string) []string
-}
-
-// A Pacer limits how often a seat may post.
-type Pacer interface {
-	// Pace returns the least time between a seat's posts to addresses with the same key.
-	Pace(to string) (key string, interval time.Duration)
-}
-
-// A Threader shows a turn more messages than those that woke it, so that one reply answers several (K2).
-type Threader interface {
-	// Waking picks the mail that a turn's reply is filed under. For other channels it is the last.
-	Waking(mailIDs []string) string
-	// InThread reports whether the turn of other mail may have answered this mail, under its SecondKey.
-	InThread(mailID string) bool
-}
-
-// An Overhearer also receives messages that were not written to the seat, so its agent may choose to send nothing.
-type Overhearer interface {
-	// Overhears reports whether a reply address may be that of such a message.
-	Overhears(to string) bool
-}
 
 const secondKeyPrefix = "chat:"
 

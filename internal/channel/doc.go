@@ -19,9 +19,9 @@
 //     Acknowledge a message only after its mail is stored. Derive the mail's id from the message, so that a message
 //     that arrives twice starts only one turn. Begin the id, the sender, the conversation and the reply address with
 //     "SCHEME:", as slack/events.go does.
-//  3. Implement [Channel]. Send makes one attempt; the outbox records it first, and retries. Mark an error as
-//     [Permanent] or [NotSent] if you are sure of that. After any other error the post may have arrived, and
-//     Traits.Resend tells the outbox what to do then.
+//  3. Implement [Channel], and embed [Defaults] for the methods that you do not need. Send makes one attempt; the outbox
+//     records it first, and retries. Mark an error as [Permanent] or [NotSent] if you are sure of that. After any other
+//     error the post may have arrived, and Traits.Resend tells the outbox what to do then.
 //  4. Give it a module (see "Adding a module" in package node) whose function takes the [Router] and calls Add. The
 //     smallest example is internal/node/wire_callbacks.go, and wire_email.go there also receives messages. If its
 //     callers wait for their replies, as in the web chat, take mail in through Node.newIntake.

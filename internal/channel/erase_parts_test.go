@@ -6,7 +6,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel"
 )
 
-// A Splitter may make no part of a text.
+// Split may make no part of a text.
 func TestAnErasurePassesOverAPostWithoutParts(t *testing.T) {
 	if err := channel.OutboxWithAnEmptyPost().StopErased(t.Context()); err != nil {
 		t.Error(err)

@@ -18,6 +18,8 @@ var desk = company.Role{Handle: "desk", Kind: company.Agent}
 
 // fake is the least that a channel needs, and its service.
 type fake struct {
+	channel.Defaults
+
 	traits channel.Traits
 	fail   func(channel.Post) error // before the post takes effect
 

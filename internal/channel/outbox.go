@@ -120,17 +120,13 @@ func (o *Outbox) Delayed() map[string]string {
 
 // parts returns the posts that carry p.
 func (o *Outbox) parts(c Channel, p Post) (all []Post) {
-	splitter, ok := c.(Splitter)
-	if !ok {
-		return []Post{p}
-	}
 	o.mu.Lock()
 	t := o.posting[p.Key()]
 	o.mu.Unlock()
 	if t != nil { // a seat asks often, and splitting takes time
 		return t.parts
 	}
-	for i, text := range splitter.Split(p.Text) {
+	for i, text := range c.Split(p.Text) {
 		p.Part, p.Text = i, text
 		all = append(all, p)
 	}
@@ -189,11 +185,8 @@ func (o *Outbox) start(ctx context.Context, c Channel, p Post, parts []Post) (t 
 
 // pace returns the key of the posts that must be an interval apart from p. The interval is 0 if there are none.
 func pace(c Channel, p Post) (_ paceKey, interval time.Duration) {
-	key := paceKey{seat: p.Seat, scheme: c.Traits().Scheme}
-	if pacer, ok := c.(Pacer); ok {
-		key.key, interval = pacer.Pace(p.To)
-	}
-	return key, interval
+	key, interval := c.Pace(p.To)
+	return paceKey{seat: p.Seat, scheme: c.Traits().Scheme, key: key}, interval
 }
 
 // awaitTurn waits until the seat may send p, and takes that turn.

@@ -34,7 +34,7 @@ type Post struct {
 	Seat string
 	Kind string
 	ID   string // of the waking mail, or of the notice
-	Part int    // from 0; set by the outbox for a Splitter
+	Part int    // from 0; set by the outbox, see Channel.Split
 	To   string // the reply address, with its scheme
 	Text string // the agent's words in Markdown, or the words of Notice
 	By   string // the person who wrote Text

@@ -199,7 +199,7 @@ func (p *posting) search(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
 	defer cancel()
 
-	p.message, err = p.channel.(Finder).Find(ctx, p.Post)
+	p.message, err = p.channel.Find(ctx, p.Post)
 	if p.searched(err, time.Now()) {
 		p.outbox.log.Warn("chat_reply_may_double", "seat", p.Seat, "event", p.ID, "err", err)
 	} else if err != nil {
@@ -217,14 +217,12 @@ func (p *posting) post(ctx context.Context) (err error) {
 		return err
 	}
 
-	if preparer, ok := p.channel.(Preparer); ok {
-		err = preparer.Prepare(ctx, p.Post)
-	}
-	if err != nil {
+	if err := p.channel.Prepare(ctx, p.Post); err != nil {
 		p.report(ctx, err)
-	}
-	if err != nil || !p.outbox.awaitTurn(ctx, p.channel, p.Post) {
 		return err
+	}
+	if !p.outbox.awaitTurn(ctx, p.channel, p.Post) {
+		return nil
 	}
 	if err := p.current(ctx); err != nil {
 		return err

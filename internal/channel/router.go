@@ -52,8 +52,8 @@ type Router struct {
 // Add registers a channel. It must be called before the node runs.
 func (r *Router) Add(c Channel) {
 	t := c.Traits()
-	if _, finds := c.(Finder); r.channels[t.Scheme] != nil || t.Resend == LookUp && !finds {
-		panic(fmt.Sprintf("channel: the scheme %q is taken, or its channel lacks Find", t.Scheme))
+	if r.channels[t.Scheme] != nil {
+		panic(fmt.Sprintf("channel: the scheme %q is taken", t.Scheme))
 	}
 	if r.channels == nil {
 		r.channels = map[string]Channel{}
@@ -94,13 +94,13 @@ func (r *Router) Readers(ctx context.Context, seat string, role company.Role, to
 
 // Overhears reports whether the message with this reply address may have been written to somebody else than the seat.
 func (r *Router) Overhears(to string) bool {
-	c, ok := r.of(to).(Overhearer)
-	return ok && c.Overhears(to)
+	c := r.of(to)
+	return c != nil && c.Overhears(to)
 }
 
 // SecondKey implements turn.Worker.SecondKey.
 func (r *Router) SecondKey(mailID string) string {
-	if c, ok := r.of(mailID).(Threader); ok && c.InThread(mailID) {
+	if c := r.of(mailID); c != nil && c.InThread(mailID) {
 		return SecondKey(mailID)
 	}
 	return ""
@@ -113,10 +113,7 @@ func (r *Router) Deliver(ctx context.Context, d turn.Delivery) (again time.Time,
 	if c == nil || len(ids) == 0 || erased() {
 		return time.Time{}, nil
 	}
-	p := Post{Seat: d.Tenure.Lease.ID, erased: erased, Kind: kindOf(d), ID: ids[len(ids)-1], To: d.ReplyTo, For: d.For, Completion: d.Completion}
-	if threader, ok := c.(Threader); ok {
-		p.ID = threader.Waking(ids)
-	}
+	p := Post{Seat: d.Tenure.Lease.ID, erased: erased, Kind: kindOf(d), ID: c.Waking(ids), To: d.ReplyTo, For: d.For, Completion: d.Completion}
 	p.By = d.Person
 	p.clear = d.Clear
 	p.written = d.Written

@@ -36,6 +36,8 @@ const (
 
 // Channel implements channel.Channel.
 type Channel struct {
+	channel.Defaults
+
 	Company   func() company.Company
 	Secret    func(ctx context.Context, name string) (string, error)
 	Transport http.RoundTripper // nil: http.DefaultTransport
@@ -57,7 +59,7 @@ func (*Channel) Audience(_ company.Role, to string) string {
 	return "the application that asked for this work"
 }
 
-// Prepare implements channel.Preparer.
+// Prepare implements channel.Channel.
 func (c *Channel) Prepare(ctx context.Context, p channel.Post) error {
 	_, _, err := c.target(ctx, p)
 	return err

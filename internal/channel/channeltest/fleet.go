@@ -68,9 +68,6 @@ func (f *fleet) restart() {
 	}
 	n.router.Add(n)
 	f.node, f.traits = n, n.Traits()
-	if _, finds := n.Channel.(channel.Finder); f.traits.Resend == channel.LookUp && !finds {
-		f.t.Fatal("a channel that looks posts up needs Find")
-	}
 	f.running.Go(func() { _ = n.router.Outbox.Run(n.ctx) })
 }
 
@@ -261,15 +258,13 @@ func (n *node) RecordReplyStep(ctx context.Context, step events.Event) error {
 	return err
 }
 
-func (n *node) Prepare(ctx context.Context, p channel.Post) error {
-	if preparer, ok := n.Channel.(channel.Preparer); ok {
-		return preparer.Prepare(ctx, p)
-	}
-	return nil
-}
-
 func (n *node) Find(ctx context.Context, p channel.Post) (string, error) {
-	return n.between(func() (string, error) { return n.Channel.(channel.Finder).Find(ctx, p) })
+	message, err := n.between(func() (string, error) { return n.Channel.Find(ctx, p) })
+	if errors.Is(err, errors.ErrUnsupported) {
+		n.fleet.t.Error("a channel that looks posts up needs a Find of its own")
+	}
+
+	return message, err
 }
 
 func (n *node) Send(ctx context.Context, p channel.Post) (string, error) {

@@ -30,7 +30,7 @@ const officeDoc = `{company: {name: Shop, url: "https://shop.example", notices_f
 
 // An office is a fleet with one approval that waits for ada, and her channel.
 type office struct {
-	notify.Editor
+	channel.Defaults
 	t *testing.T
 
 	mu         sync.Mutex // guards what follows; the test holds it, except while time passes
@@ -142,6 +142,8 @@ func (*office) Load(_ context.Context, _ job.Record, v events.JobData) ([]byte, 
 }
 
 func (*office) Traits() channel.Traits { return channel.Traits{Resend: channel.SameID} }
+
+func (*office) Audience(company.Role, string) string { return "" }
 
 func (o *office) Send(_ context.Context, p channel.Post) (string, error) {
 	return "id", o.take("sent", p)

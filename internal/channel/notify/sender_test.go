@@ -17,7 +17,7 @@ import (
 
 // postOffice is the journal of two nodes, and both of their channels.
 type postOffice struct {
-	notify.Editor
+	channel.Defaults
 	steps sync.Map // the newest, by post
 	sent  chan channel.Post
 }
@@ -36,6 +36,10 @@ func (o *postOffice) RecordReplyStep(_ context.Context, step events.Event) error
 }
 
 func (*postOffice) Traits() channel.Traits { return channel.Traits{} }
+
+func (*postOffice) Audience(company.Role, string) string { return "" }
+
+func (*postOffice) Edit(context.Context, string, channel.Post) (bool, error) { return false, nil }
 
 func (o *postOffice) Send(_ context.Context, p channel.Post) (string, error) {
 	<-time.After(time.Second) // in the bubble

@@ -31,19 +31,14 @@ const (
 
 // Channel posts comments, and opens pull requests. The id of a message is its web address.
 type Channel struct {
+	channel.Defaults
+
 	Forges  *forge.Clients
 	Company func() company.Company
 	// Job reads the event log, because a retirement posts the replies of a seat whose memory no node holds. It fails
 	// with events.ErrNotFound for an unknown job.
 	Job func(ctx context.Context, handle, id string) (job.Record, error)
 }
-
-var _ interface {
-	channel.Channel
-	channel.Finder
-	channel.Preparer
-	channel.Pacer
-} = (*Channel)(nil)
 
 // Traits implements channel.Channel.
 func (*Channel) Traits() channel.Traits {
@@ -61,7 +56,7 @@ func (*Channel) Audience(role company.Role, to string) string {
 	return "a comment on the issue or its pull request, where everybody who can see the repository can read it"
 }
 
-// Pace implements channel.Pacer.
+// Pace implements channel.Channel.
 func (ch *Channel) Pace(to string) (string, time.Duration) {
 	at := placeOf(to)
 	for _, role := range ch.Company().Roles {
@@ -82,7 +77,7 @@ func (ch *Channel) settings(p channel.Post) *events.RepositorySpec {
 	return began
 }
 
-// Prepare implements channel.Preparer.
+// Prepare implements channel.Channel.
 func (ch *Channel) Prepare(ctx context.Context, p channel.Post) error {
 	_, err := ch.Forges.Token(ctx, *ch.settings(p))
 	return classify(err)
@@ -228,7 +223,7 @@ func mayStillSend(ctx context.Context, p channel.Post) error {
 	return p.Fence()
 }
 
-// Find implements channel.Finder.
+// Find implements channel.Channel.
 func (ch *Channel) Find(ctx context.Context, p channel.Post) (string, error) {
 	if at, ok := parseJobAddress(p.To); ok {
 		return ch.findProposal(ctx, p, at)

@@ -17,15 +17,6 @@ const (
 	clockMargin  = time.Hour   // by which Slack's clock may be behind a node's
 )
 
-var _ interface {
-	channel.Channel
-	channel.Finder
-	channel.Preparer
-	channel.Splitter
-	channel.Pacer
-	channel.Threader
-} = (*WebAPI)(nil)
-
 // Traits implements channel.Channel.
 func (*WebAPI) Traits() channel.Traits {
 	return channel.Traits{
@@ -49,7 +40,7 @@ func (*WebAPI) Audience(role company.Role, to string) string {
 	return "the Slack thread that this work came from, where every member of the channel can read it"
 }
 
-// Prepare implements channel.Preparer.
+// Prepare implements channel.Channel.
 func (w *WebAPI) Prepare(ctx context.Context, p channel.Post) error {
 	_, err := w.bot(ctx, p.Role.Slack.Token)
 	return err
@@ -65,7 +56,7 @@ func (w *WebAPI) Send(ctx context.Context, p channel.Post) (string, error) {
 	return ts, classify(err)
 }
 
-// Find implements channel.Finder.
+// Find implements channel.Channel.
 func (w *WebAPI) Find(ctx context.Context, p channel.Post) (string, error) {
 	b, err := w.bot(ctx, p.Role.Slack.Token)
 	if err != nil {
@@ -75,16 +66,16 @@ func (w *WebAPI) Find(ctx context.Context, p channel.Post) (string, error) {
 	return ts, classify(err)
 }
 
-// Pace implements channel.Pacer.
+// Pace implements channel.Channel.
 func (*WebAPI) Pace(to string) (string, time.Duration) {
 	at, _ := ParseAddress(to)
 	return at.Channel, postInterval
 }
 
-// Waking implements channel.Threader.
+// Waking implements channel.Channel.
 func (*WebAPI) Waking(mailIDs []string) string { return Waking(mailIDs) }
 
-// InThread implements channel.Threader.
+// InThread implements channel.Channel.
 func (*WebAPI) InThread(mailID string) bool { return ChatKey(mailID) != "" }
 
 // withStatus marks the errors whose cause an alarm can name.

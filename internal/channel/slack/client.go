@@ -34,6 +34,8 @@ const (
 
 // WebAPI calls Slack for the seats of a node. It may be used from any goroutine.
 type WebAPI struct {
+	channel.Defaults
+
 	URL       string // "" for Slack's own
 	Transport http.RoundTripper
 	Secret    func(ctx context.Context, name string) (string, error)

@@ -17,7 +17,11 @@ import (
 
 // Direct is the channel of cards to one member, whose address is slack:USER. No router has it, so no mail can name it
 // as its reply address. The id of a message is its Address.
-type Direct struct{ API *WebAPI }
+type Direct struct {
+	channel.Defaults
+
+	API *WebAPI
+}
 
 // Traits implements channel.Channel.
 func (d Direct) Traits() channel.Traits {
@@ -29,7 +33,7 @@ func (d Direct) Traits() channel.Traits {
 // Audience implements channel.Channel.
 func (Direct) Audience(company.Role, string) string { return directAudience }
 
-// Pace implements channel.Pacer.
+// Pace implements channel.Channel.
 func (Direct) Pace(to string) (string, time.Duration) { return to, postInterval }
 
 // open returns the app's conversation with the member. No error is permanent: an operator has a day to add the scope.
@@ -67,7 +71,7 @@ func (d Direct) Send(ctx context.Context, p channel.Post) (string, error) {
 	return at.String(), nil
 }
 
-// Find implements channel.Finder.
+// Find implements channel.Channel.
 func (d Direct) Find(ctx context.Context, p channel.Post) (string, error) {
 	b, at, err := d.open(ctx, p)
 	if err != nil {

@@ -37,7 +37,7 @@ func render(text string) (markdown, fallback string) {
 	return text, prefix(text, maxFallback)
 }
 
-// Split implements channel.Splitter. It cuts between paragraphs, lines or words if it can, and continues a code block
+// Split implements channel.Channel. It cuts between paragraphs, lines or words if it can, and continues a code block
 // in the next part.
 func (*WebAPI) Split(text string) (parts []string) {
 	for text = quiet(text); len(fitting(text, 0)) < len(text); {

@@ -16,7 +16,11 @@ import (
 const maxPart = 128 << 10
 
 // Channel adds a seat's posts to its visitors' transcripts. It implements channel.Channel.
-type Channel struct{ Store *Store }
+type Channel struct {
+	channel.Defaults
+
+	Store *Store
+}
 
 // Traits implements channel.Channel.
 func (Channel) Traits() channel.Traits {
@@ -71,7 +75,7 @@ func (c Channel) awaitMessage(ctx context.Context, v Visitor, id string) {
 	}
 }
 
-// Split implements channel.Splitter.
+// Split implements channel.Channel.
 func (Channel) Split(text string) (parts []string) {
 	for len(text) > maxPart {
 		part := shorten.Bytes(text, maxPart, "")
