@@ -162,7 +162,7 @@ func (s *Schedule) upload(ctx context.Context, name string) error {
 	})
 	stages.Go(func() error {
 		defer encryptedOut.Close()
-		err := objectstore.CreateUnique(ctx, s.Store, name, encryptedOut)
+		err := s.Store.CreateUnique(ctx, name, encryptedOut)
 		if err != nil {
 			fail(err)
 		}

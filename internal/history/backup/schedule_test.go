@@ -123,7 +123,7 @@ type fullStore struct {
 	room int64
 }
 
-func (s fullStore) Create(_ context.Context, _ string, content io.Reader) error {
+func (s fullStore) CreateUnique(_ context.Context, _ string, content io.Reader) error {
 	io.CopyN(io.Discard, content, s.room)
 	return errors.New("the disk is full")
 }

@@ -58,6 +58,10 @@ func (b *bucket) Create(ctx context.Context, name string, content io.Reader) err
 	return err
 }
 
+func (b *bucket) CreateUnique(ctx context.Context, name string, content io.Reader) error {
+	return b.create(ctx, name, content, minio.PutObjectOptions{})
+}
+
 func statusOf(err error) int {
 	response, _ := errors.AsType[minio.ErrorResponse](err)
 	return response.StatusCode

@@ -71,6 +71,10 @@ func (f folder) Create(ctx context.Context, name string, content io.Reader) erro
 	})
 }
 
+func (f folder) CreateUnique(ctx context.Context, name string, content io.Reader) error {
+	return f.Create(ctx, name, content)
+}
+
 func writeSynced(root *os.Root, name string, content io.Reader) error {
 	file, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640)
 	if err != nil {

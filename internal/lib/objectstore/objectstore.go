@@ -11,8 +11,6 @@ import (
 	"io"
 	"io/fs"
 	"strings"
-
-	"github.com/minio/minio-go/v7"
 )
 
 // AtomicSize is the size up to which at most one of several concurrent creations of a name succeeds.
@@ -49,6 +47,9 @@ type Store interface {
 	// When an answer was lost and the request repeated, the object that exists may be the caller's own.
 	Create(ctx context.Context, name string, content io.Reader) error
 
+	// CreateUnique is Create for a name that no other writer chooses. It also works on servers that cannot hold an archive.
+	CreateUnique(ctx context.Context, name string, content io.Reader) error
+
 	// Open reads an object as it was first created, or returns ErrNotFound. The reader needs ctx until it is closed.
 	Open(ctx context.Context, name string) (io.ReadCloser, error)
 
@@ -71,14 +72,6 @@ func New(location string, s3 S3) (Store, error) {
 		return newFolder(at.Path)
 	}
 	return newBucket(at, s3)
-}
-
-// CreateUnique is Create for a name that no other writer chooses. It also works on servers that cannot hold an archive.
-func CreateUnique(ctx context.Context, store Store, name string, content io.Reader) error {
-	if b, ok := store.(*bucket); ok {
-		return b.create(ctx, name, content, minio.PutObjectOptions{})
-	}
-	return store.Create(ctx, name, content)
 }
 
 // Hidden reports whether a part of name begins with a dot.

@@ -115,7 +115,7 @@ func TestProvidersThatHoldBackupsAndNoArchive(t *testing.T) {
 		backblaze: {format: "s3", noCondition: true, versioning: "Enabled"},
 	} {
 		store := p.at(t, url)
-		expect(t, objectstore.CreateUnique(t.Context(), store, "a", strings.NewReader("xy")), nil)
+		expect(t, store.CreateUnique(t.Context(), "a", strings.NewReader("xy")), nil)
 		expectList(t, store, "", objectstore.Object{Name: "a", Size: 2})
 		expect(t, store.Delete(t.Context(), "a"), nil)
 		if len(p.live)+p.hidden > 0 {
@@ -134,12 +134,12 @@ func TestLargeBackupAtGoogle(t *testing.T) {
 	data := bytes.Repeat([]byte("0123456"), objectstore.AtomicSize/7+100)
 
 	cut := io.MultiReader(bytes.NewReader(data), iotest.ErrReader(io.ErrUnexpectedEOF))
-	expect(t, objectstore.CreateUnique(t.Context(), store, "a", cut), io.ErrUnexpectedEOF)
+	expect(t, store.CreateUnique(t.Context(), "a", cut), io.ErrUnexpectedEOF)
 	if len(p.live)+len(p.parts) > 0 {
 		t.Fatalf("a failed upload left %d objects and %d parts", len(p.live), len(p.parts))
 	}
 
-	expect(t, objectstore.CreateUnique(t.Context(), store, "a", bytes.NewReader(data)), nil)
+	expect(t, store.CreateUnique(t.Context(), "a", bytes.NewReader(data)), nil)
 	if !bytes.Equal(p.live["a"], data) || len(p.parts) != 2 {
 		t.Errorf("got %d bytes in %d parts, want %d in 2", len(p.live["a"]), len(p.parts), len(data))
 	}

@@ -42,6 +42,11 @@ func (m *Memory) set(name string, data []byte) {
 	m.content[name] = data
 }
 
+// CreateUnique implements [objectstore.Store].
+func (m *Memory) CreateUnique(ctx context.Context, name string, content io.Reader) error {
+	return m.Create(ctx, name, content)
+}
+
 // Create implements [objectstore.Store].
 func (m *Memory) Create(ctx context.Context, name string, content io.Reader) error {
 	data, readErr := io.ReadAll(content)
