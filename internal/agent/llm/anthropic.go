@@ -220,7 +220,7 @@ type anthropicStream struct {
 	stopped        bool
 }
 
-func newAnthropicStream(text textSink) assembler {
+func newAnthropicStream(text textSink, _ int) assembler {
 	return &anthropicStream{text: text, message: object{}, usage: object{}, byIndex: map[int]object{}}
 }
 

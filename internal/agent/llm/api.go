@@ -16,7 +16,7 @@ const (
 type protocol struct {
 	path     string // after a base address
 	encode   func(request) object
-	assemble func(textSink) assembler
+	assemble func(text textSink, maxCalls int) assembler
 	decode   func(body []byte) (reply, error)
 	usage    func(body []byte) *TokenUsage
 }

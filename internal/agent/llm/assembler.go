@@ -15,12 +15,7 @@ func init() { answer.NewAssembler = newProxiedStream }
 type proxiedStream struct{ stream assembler }
 
 func newProxiedStream(api string) answer.Assembler {
-	stream := protocols[API(api)].assemble(func(string) {})
-	if chat, is := stream.(*completionStream); is {
-		chat.maxCalls = maxProxiedCalls
-	}
-
-	return proxiedStream{stream}
+	return proxiedStream{protocols[API(api)].assemble(func(string) {}, maxProxiedCalls)}
 }
 
 func (p proxiedStream) Add(data []byte) (last bool) {

@@ -24,7 +24,7 @@ type streamedCall struct {
 	fields object
 }
 
-func newCompletionStream(text textSink) assembler {
+func newCompletionStream(text textSink, maxCalls int) assembler {
 	return &completionStream{text: text, message: object{}, maxCalls: maxCalls}
 }
 

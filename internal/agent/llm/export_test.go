@@ -24,7 +24,7 @@ func Assembled(api API, event string) string {
 		Responses:       {`{"type":"response.created"}`, `{"type":"response.incomplete","response":{}}`},
 	}[api]
 	var seen strings.Builder
-	s := protocols[api].assemble(func(piece string) { seen.WriteString(piece) })
+	s := protocols[api].assemble(func(piece string) { seen.WriteString(piece) }, maxCalls)
 	for _, data := range []string{frame[0], event, frame[1]} {
 		last, err := s.add([]byte(data))
 		whole, _ := json.Marshal(s.whole())
@@ -52,7 +52,7 @@ func IsPiece(api API, event string) (ok bool) {
 func ReadStream(api API, from io.Reader, join bool, text func(string)) ([]byte, error) {
 	silence := startStallTimer(time.Hour, func() {})
 	defer silence.stop()
-	x := exchange{most: maxAnswer, stream: protocols[api].assemble(text)}
+	x := exchange{most: maxAnswer, stream: protocols[api].assemble(text, maxCalls)}
 	return new(Endpoint).readStream(bufio.NewReaderSize(from, streamBuffer), x, silence, func() bool { return join })
 }
 

@@ -194,7 +194,7 @@ type responseStream struct {
 	response object
 }
 
-func newResponseStream(text textSink) assembler { return &responseStream{text: text} }
+func newResponseStream(text textSink, _ int) assembler { return &responseStream{text: text} }
 
 func (s *responseStream) add(data []byte) (bool, error) {
 	var event struct {
