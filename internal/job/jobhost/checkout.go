@@ -41,7 +41,7 @@ func (f forgeFailure) within(d time.Duration) string {
 // failedLast sorts each job for which the forge has failed as if it had been created then. So issues that cannot be read do not
 // block the others, however many they are.
 func (p *placer) failedLast(queue []*job.Record) {
-	maps.DeleteFunc(p.failures, func(key string, _ forgeFailure) bool { return key != "" && !p.get(key).Queued })
+	maps.DeleteFunc(p.failures, func(key string, _ forgeFailure) bool { return key != "" && !p.seat.Get(key).Queued })
 
 	joined := func(j *job.Record) time.Time { return cmp.Or(p.failures[j.Key].at, j.Created) }
 	slices.SortStableFunc(queue, func(a, b *job.Record) int { return joined(a).Compare(joined(b)) })

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"sync"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker/blob"
@@ -43,13 +45,13 @@ func (d *Deps) readCheckpoint(ctx context.Context, j job.Record) (_ job.Checkpoi
 }
 
 // swapCheckpoint replaces that version of the checkpoint of j, while this tenure has the seat and the job has not moved on.
-func (s *seat) swapCheckpoint(ctx context.Context, j job.Record, c job.Checkpoint, version uint64) error {
+func (l *Launcher) swapCheckpoint(ctx context.Context, j job.Record, c job.Checkpoint, version uint64) error {
 	current := func() error {
-		if now := s.get(j.Key); now.State != events.JobRunning || now.Sandbox != j.Sandbox {
+		if now := l.seat.Get(j.Key); now.State != events.JobRunning || now.Sandbox != j.Sandbox {
 			return errors.New("the job has moved on")
 		}
 
-		err := s.Repositories.Fence(s.handle(), s.tenure.Epoch)
+		err := l.Repositories.Fence(l.handle(), l.tenure.Epoch)
 		if errors.As(err, new(interface{ StoppedByPerson() })) { // that ends only the seat's turns, and its launches run on
 			return nil
 		}
@@ -60,14 +62,14 @@ func (s *seat) swapCheckpoint(ctx context.Context, j job.Record, c job.Checkpoin
 		return err
 	}
 
-	blobs := *s.Blobs
+	blobs := *l.Blobs
 	if c.Number == 0 { // a full store must not stop a handover, which adds nothing
 		blobs.Limit = nil
 	}
 
 	err := blobs.Swap(ctx, checkpointGroup(j), checkpointName, c.Encode(), version)
 	if current() != nil {
-		s.withdrawCheckpoint(ctx, j)
+		l.withdrawCheckpoint(ctx, j)
 	}
 
 	return err
@@ -75,13 +77,13 @@ func (s *seat) swapCheckpoint(ctx context.Context, j job.Record, c job.Checkpoin
 
 // withdrawCheckpoint erases a write that may have come after the job's end or erasure, as that of a node that was frozen. If this
 // fails too, the group expires, or the erasure's search for late writes finds it.
-func (s *seat) withdrawCheckpoint(ctx context.Context, j job.Record) {
+func (l *Launcher) withdrawCheckpoint(ctx context.Context, j job.Record) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), startGrace)
 	defer cancel()
 
-	now, err := s.reader().Get(ctx, j.Handle, j.ID())
+	now, err := l.reader().Get(ctx, j.Handle, j.ID())
 	if errcode.Is(err, errcode.UnknownJob) || now.State == events.JobEnded {
-		_ = s.Blobs.Erase(ctx, checkpointGroup(j))
+		_ = l.Blobs.Erase(ctx, checkpointGroup(j))
 	}
 }
 
@@ -97,38 +99,36 @@ func (d *Deps) dropCheckpoint(ctx context.Context, j job.Record) error {
 // recordCheckpoint changes what the job says of its checkpoint, unless it has moved on from the launch of j.
 //
 //nolint:contextcheck,nolintlint // the end of a launch must not leave the write's outcome unknown
-func (s *seat) recordCheckpoint(j job.Record, change func(*events.JobCheckpoint)) error {
-	ctx, cancel := context.WithTimeout(s.life, writeTimeout)
+func (l *Launcher) recordCheckpoint(j job.Record, change func(*events.JobCheckpoint)) error {
+	ctx, cancel := context.WithTimeout(l.life, writeTimeout)
 	defer cancel()
 
-	_, err := s.update(ctx, j.Key, func(now job.Record) (job.Record, bool, error) {
+	return l.seat.Update(ctx, j.Key, func(now job.Record) (job.Record, bool, error) {
 		before := now.Checkpoint
 		change(&now.Checkpoint)
 
 		return now, now.Checkpoint != before && now.State == events.JobRunning && now.Sandbox == j.Sandbox, nil
 	})
-
-	return err
 }
 
 // A copier stores the checkpoints of one launch.
 type copier struct {
-	*seat
+	*Launcher
 	j      job.Record
 	stored job.Checkpoint // the newest that it knows to be stored, without its work
 }
 
 // copyCheckpoints stores the checkpoints of the launch of j, until ctx ends.
-func (s *seat) copyCheckpoints(ctx context.Context, j job.Record) {
-	if s.Blobs == nil || j.Spec.Checkpoint == 0 || j.Push.Ref == "" {
+func (l *Launcher) copyCheckpoints(ctx context.Context, j job.Record) {
+	if l.Blobs == nil || j.Spec.Checkpoint == 0 || j.Push.Ref == "" {
 		return
 	}
 
-	c := &copier{seat: s, j: j}
+	c := &copier{Launcher: l, j: j}
 	for warned := false; ; {
 		err := c.copy(ctx)
 		if err != nil && !warned && ctx.Err() == nil {
-			s.log(j).Warn("checkpoint_not_copied", "launch", j.Sandbox.Launch, "err", err)
+			l.log(j).Warn("checkpoint_not_copied", "launch", j.Sandbox.Launch, "err", err)
 		}
 		warned = err != nil
 
@@ -142,33 +142,34 @@ func (s *seat) copyCheckpoints(ctx context.Context, j job.Record) {
 	}
 }
 
-// publishAndCopy also stores the launch's last checkpoint, since its host may be lost before the push.
-func (s *seat) publishAndCopy(ctx context.Context, j job.Record) error {
+// Publish carries out the effect job.Publish; after an error it is still owed. It also stores the launch's last checkpoint, since its
+// host may be lost before the push.
+func (l *Launcher) Publish(ctx context.Context, j job.Record) error {
 	var copying sync.WaitGroup
 	defer copying.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	if s.Hosts != nil && !j.Push.Pushed {
-		copying.Go(func() { s.copyCheckpoints(ctx, j) })
+	if l.Hosts != nil && !j.Push.Pushed {
+		copying.Go(func() { l.copyCheckpoints(ctx, j) })
 	}
 
-	return s.publish(ctx, j)
+	return l.publish(ctx, j)
 }
 
 // waitsAtCap reports whether a launch that has run out of room is to be retried, and then stores its last checkpoint. A job waits
 // for a cap, but not for an allowance.
-func (s *seat) waitsAtCap(ctx context.Context, j job.Record) bool {
-	if s.Blobs == nil || s.Hosts == nil || !job.RetriesQuickly(j) {
+func (l *Launcher) waitsAtCap(ctx context.Context, j job.Record) bool {
+	if l.Blobs == nil || l.Hosts == nil || !job.RetriesQuickly(j) {
 		return false
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
-	if room, err := s.Room(ctx, j); err == nil && room.Rationed { // after an error, the placer asks again
+	if room, err := l.Room(ctx, j); err == nil && room.Rationed { // after an error, the placer asks again
 		return false
 	}
-	_ = (&copier{seat: s, j: j}).copy(ctx) // the older checkpoint stays, and the job says why
+	_ = (&copier{Launcher: l, j: j}).copy(ctx) // the older checkpoint stays, and the job says why
 
 	return true
 }
@@ -181,8 +182,7 @@ func (c *copier) copy(ctx context.Context) (failed error) {
 	}
 
 	if state.Number > c.stored.Number {
-		// One at a time from each host, which bounds the memory, and lets a silent host delay only its own launches.
-		failed = c.copies.with(ctx, c.j.Sandbox.Node, wholeFloor, func() error { return c.store(ctx) })
+		failed = c.storeInTurn(ctx)
 	}
 	if ctx.Err() != nil {
 		return failed
@@ -210,6 +210,18 @@ func (c *copier) readState(ctx context.Context) (state sandbox.CheckpointState, 
 	found = err == nil && json.Unmarshal(chunk.Data, &state) == nil
 
 	return state, found
+}
+
+// storeInTurn stores one checkpoint at a time from each host. That bounds the memory, and a silent host delays only its own launches.
+func (c *copier) storeInTurn(ctx context.Context) error {
+	v, _ := c.copying.LoadOrStore(c.j.Sandbox.Node, semaphore.NewWeighted(1))
+	host := v.(*semaphore.Weighted)
+	if host.Acquire(ctx, 1) != nil {
+		return context.Cause(ctx)
+	}
+	defer host.Release(1)
+
+	return c.store(ctx)
 }
 
 // store stores the launch's newest checkpoint, unless the keeper replaces it while it is fetched.

@@ -9,18 +9,16 @@ import (
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
 
-// WaitingForNodes counts the queued jobs of this node's seats that a new node could launch, as of the placers' last rounds.
-func (h *Host) WaitingForNodes() (n int) {
-	for _, s := range h.all() {
-		keys := s.demand.Load()
-		if keys == nil {
-			continue
-		}
+// WaitingForNodes counts the queued jobs that a new node could launch, as of the placer's last round.
+func (l *Launcher) WaitingForNodes() (n int) {
+	keys := l.demand.Load()
+	if keys == nil {
+		return 0
+	}
 
-		for _, j := range s.jobs() {
-			if j.Queued && (*keys)[j.Key] {
-				n++
-			}
+	for _, j := range l.seat.Jobs() {
+		if j.Queued && (*keys)[j.Key] {
+			n++
 		}
 	}
 

@@ -12,7 +12,6 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
@@ -27,11 +26,11 @@ const (
 
 // reconcile starts all that follows from the record of a job.
 func (s *seat) reconcile(key string) {
-	s.follow(key)
+	s.launcher.Follow(key)
 	s.startEffects(key)
 
 	j := s.get(key)
-	s.wakePlacer(j)
+	s.launcher.WakePlacer(j)
 	if j.Taking != nil || j.Deferred {
 		s.releaseHeld(j)
 		s.wakeDeferred(j.Conversation)
@@ -142,7 +141,7 @@ func (s *seat) perform(ctx context.Context, j job.Record, e job.Effect) error {
 	}
 
 	if e.Kind == job.Publish { // an ended job does not owe it, so Perform never meets it
-		return s.publishAndCopy(ctx, j)
+		return s.launcher.Publish(ctx, j)
 	}
 
 	if e.Kind == job.Resend {
@@ -190,57 +189,10 @@ func (d *Deps) Perform(ctx context.Context, t commands.Tenure, j job.Record, e j
 	case job.Transcribe, job.Resend:
 		return d.performMessage(ctx, t, j, e)
 	default:
-		if err := d.beforeStop(ctx, t, j, e.Sandbox); err != nil {
+		if err := d.beforeStop(ctx, t, erasures{d}, j, e.Sandbox); err != nil {
 			return err
 		}
 		return d.Sandboxes.Stop(ctx, Ref(j, e.Sandbox))
-	}
-}
-
-// beforeStop reads what a launch's stop would delete, unless that stop would not ask its host either. It fails while the stop must wait.
-func (d *Deps) beforeStop(ctx context.Context, t commands.Tenure, j job.Record, l events.JobLaunch) (err error) {
-	var ended bool
-	if d.Hosts != nil {
-		ref := Ref(j, l)
-		if ended, err = sandbox.StopAfter(ref, d.Hosts.Absence(ctx, ref), d.Store.LeaseTTL()); err != nil {
-			return err
-		}
-	}
-
-	d.chargeCancelled(ctx, t, j, l, ended)
-	if !ended {
-		d.copyLastSteps(ctx, t, j, l)
-	}
-
-	return nil
-}
-
-// chargeCancelled charges a launch that was running when its job ended, because no report on it will be recorded.
-func (d *Deps) chargeCancelled(ctx context.Context, t commands.Tenure, j job.Record, l events.JobLaunch, hostGone bool) {
-	running := l.Launch == j.Sandbox.Launch && j.Outcome == "" && j.ExitCode == nil && job.LastExchange(j).Launch < l.Launch
-	if d.Exited == nil || !running {
-		return
-	}
-
-	j.Sandbox = l // with its id, which names the charge
-	if hostGone {
-		d.usageUnknown(ctx, t, j)
-		return
-	}
-
-	ctx, cancel := context.WithTimeout(ctx, lastPollTimeout)
-	defer cancel()
-	if status, err := d.Sandboxes.Poll(ctx, Ref(j, l).Ending(), lastPollTimeout); err == nil {
-		d.Exited(ctx, t, j, status.Usage)
-	} else {
-		d.usageUnknown(ctx, t, j)
-	}
-}
-
-// usageUnknown counts a launch as unreported if it has a model proxy, whose last figures could not be read.
-func (d *Deps) usageUnknown(ctx context.Context, t commands.Tenure, j job.Record) {
-	if d.Exited != nil && j.Spec.Model != nil {
-		d.Exited(ctx, t, j, nil)
 	}
 }
 

@@ -50,7 +50,10 @@ func (h *Host) Erase(ctx context.Context, handle string, epoch uint64, erased fu
 				return fmt.Errorf("%w: %s still has to %s", events.ErrBusy, s.get(key).ID(), owed[0].Kind)
 			}
 		}
-		if err := s.awaitFollowers(ctx, key); err != nil { // or steps and a checkpoint could be stored after the erasure
+		if err := s.launcher.AwaitFollowers(ctx, key); err != nil { // or steps and a checkpoint could be stored after the erasure
+			if s.life.Err() != nil {
+				err = changingHands(handle)
+			}
 			return fmt.Errorf("%w: a launch of %s is still being followed: %w", events.ErrBusy, s.get(key).ID(), err)
 		}
 		if h.of(handle) != s { // then the job seemed to owe nothing because it is gone from here

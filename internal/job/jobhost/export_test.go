@@ -56,10 +56,12 @@ var ErrFull error = fullError{errors.New("full")}
 func PlaceOnce(ctx context.Context, handle string, d *Deps) {
 	s := &seat{Deps: d, writes: semaphore.NewWeighted(1)}
 	s.tenure.Lease.ID = handle
-	s.startPlacer.Do(func() {})
+	s.launcher = NewLauncher(ctx, d, s.tenure, launcherSeat{erasures{d}, s})
+	s.launcher.startPlacer.Do(func() {})
 
-	(&placer{seat: s}).round(ctx, s.jobs())
-	s.effects.Wait()
+	p := &placer{Launcher: s.launcher}
+	p.round(ctx, s.jobs())
+	p.starts.Wait()
 }
 
 // Reserver returns what asks a seat for room for the job with that key, as a turn does that resumes the job resumed.
@@ -82,5 +84,5 @@ func SwapFirstCheckpoint(ctx context.Context, d *Deps, epoch uint64, j job.Recor
 	s.tenure.Lease.ID = j.Handle
 	s.tenure.Epoch = epoch
 
-	return s.swapCheckpoint(ctx, j, c, 0)
+	return NewLauncher(ctx, d, s.tenure, launcherSeat{erasures{d}, s}).swapCheckpoint(ctx, j, c, 0)
 }

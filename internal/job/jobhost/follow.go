@@ -33,16 +33,16 @@ func newFollowing(launch events.JobLaunch) *following {
 	return &following{launch: launch, stop: sync.OnceFunc(func() { close(over) }), over: over, done: make(chan struct{})}
 }
 
-// follow keeps the followers of a job in line with its record: they run for as long as its launch does.
-func (s *seat) follow(key string) {
-	if spec := s.get(key).Spec; s.Hosts == nil || spec == nil || !spec.Local() {
+// Follow keeps the followers of a job in line with its record: they run for as long as its launch does.
+func (l *Launcher) Follow(key string) {
+	if spec := l.seat.Get(key).Spec; l.Hosts == nil || spec == nil || !spec.Local() {
 		return
 	}
 
 	var j job.Record
 	var before, next *following
-	s.track(key, func(t *tracked) {
-		j = s.get(key) // under the lock, so that an older record never undoes what a newer one began
+	l.track(key, func(t *launchState) {
+		j = l.seat.Get(key) // under the lock, so that an older record never undoes what a newer one began
 		before = t.following
 		if before != nil && (!job.Runs(j) || before.launch != j.Sandbox) {
 			before.stop()
@@ -56,9 +56,9 @@ func (s *seat) follow(key string) {
 		return
 	}
 
-	s.spawn(func(life context.Context) {
+	l.seat.Spawn(func(life context.Context) {
 		defer close(next.done)
-		if s.awaitEnd(life, before) != nil {
+		if l.awaitEnd(life, before) != nil {
 			return
 		}
 
@@ -67,9 +67,9 @@ func (s *seat) follow(key string) {
 		ctx, cancel := context.WithCancel(life)
 		defer cancel()
 
-		followers.Go(func() { s.copySteps(ctx, j) })
-		followers.Go(func() { s.copyCheckpoints(ctx, j) })
-		followers.Go(func() { s.watchHost(ctx, j) })
+		followers.Go(func() { l.copySteps(ctx, j) })
+		followers.Go(func() { l.copyCheckpoints(ctx, j) })
+		followers.Go(func() { l.watchHost(ctx, j) })
 		select {
 		case <-next.over:
 		case <-life.Done():
@@ -77,15 +77,16 @@ func (s *seat) follow(key string) {
 	})
 }
 
-// awaitFollowers returns once nothing follows the launches that a job has had. Call it only when none of them runs.
-func (s *seat) awaitFollowers(ctx context.Context, key string) error {
+// AwaitFollowers returns once nothing follows the launches that a job has had. Call it only when none of them runs.
+// It may fail once the tenure has ended.
+func (l *Launcher) AwaitFollowers(ctx context.Context, key string) error {
 	var f *following
-	s.track(key, func(t *tracked) { f = t.following })
+	l.track(key, func(t *launchState) { f = t.following })
 
-	return s.awaitEnd(ctx, f)
+	return l.awaitEnd(ctx, f)
 }
 
-func (s *seat) awaitEnd(ctx context.Context, f *following) error {
+func (l *Launcher) awaitEnd(ctx context.Context, f *following) error {
 	if f == nil {
 		return nil
 	}
@@ -93,8 +94,8 @@ func (s *seat) awaitEnd(ctx context.Context, f *following) error {
 	select {
 	case <-f.done:
 		return nil
-	case <-s.life.Done(): // spawn may never have started it
-		return changingHands(s.handle())
+	case <-l.life.Done(): // spawn may never have started it
+		return context.Cause(l.life)
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}

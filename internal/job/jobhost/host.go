@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -120,15 +119,10 @@ type seat struct {
 	// that finds its part stored relies on it.
 	writes *semaphore.Weighted
 	floors floors
-	copies floors // of checkpoints, by their host
 	posts  begunPosts
 
-	startPlacer sync.Once
-	placing     chan struct{} // wakes the placer
-	pushing     *semaphore.Weighted
-
-	demand atomic.Pointer[map[string]bool] // see demandOf
-	lost   lostcalls.Reader
+	launcher *Launcher
+	lost     lostcalls.Reader
 
 	mu      sync.Mutex // guards what follows
 	tracked map[string]*tracked
@@ -144,9 +138,6 @@ type tracked struct {
 	started []job.Effect // those that are owed, and under way or done
 
 	promised map[string]bool // digests of the parts of writes that may still land
-
-	setbacks  setbacks
-	following *following
 }
 
 // Name implements component.Part.
@@ -158,10 +149,9 @@ func (h *Host) Warm(context.Context, string) error { return nil }
 // Up implements component.Part. It recovers the seat's jobs (S1). What they owe starts once the seat is established.
 func (h *Host) Up(ctx context.Context, held component.Held) error {
 	s := &seat{Deps: &h.Deps, tenure: held.Tenure, established: held.Established, writes: semaphore.NewWeighted(allWrites)}
-	s.placing = make(chan struct{}, 1)
-	s.pushing = semaphore.NewWeighted(maxPushing)
-
 	s.life, s.end = context.WithCancel(context.WithoutCancel(ctx))
+	s.launcher = NewLauncher(s.life, s.Deps, s.tenure, launcherSeat{erasures{s.Deps}, s})
+
 	h.mu.Lock()
 	h.seats[s.handle()] = s
 	h.mu.Unlock()

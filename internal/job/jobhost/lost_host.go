@@ -13,7 +13,7 @@ import (
 
 // A hostWatch is what a holder knows of the host of one launch. It belongs to one goroutine.
 type hostWatch struct {
-	*seat
+	*Launcher
 	ref      sandbox.Ref
 	answered time.Time      // zero if the host has never answered this watch, so that only its absence counts
 	status   sandbox.Status // the latest answer
@@ -37,13 +37,13 @@ func (w *hostWatch) look(ctx context.Context) time.Duration {
 }
 
 // watchHost ends the running launch of j as lost once its host has been away for too long, unless ctx ends first.
-func (s *seat) watchHost(ctx context.Context, j job.Record) {
+func (l *Launcher) watchHost(ctx context.Context, j job.Record) {
 	if !job.RetriesQuickly(j) {
 		return
 	}
 
-	w := &hostWatch{seat: s, ref: Ref(j, j.Sandbox)}
-	heartbeat := s.Store.LeaseTTL() / 3
+	w := &hostWatch{Launcher: l, ref: Ref(j, j.Sandbox)}
+	heartbeat := l.Store.LeaseTTL() / 3
 	for pause := minBackoff; retry.Sleep(ctx, pause); {
 		left := w.look(ctx)
 		if left == 0 && w.lose(ctx, j) == nil {
@@ -72,10 +72,10 @@ func statesUsage(spec *events.SandboxSpec) bool {
 }
 
 // chargeStated charges a report on an earlier launch of j; see Waiter.reportStated. Only the first charge of a launch counts.
-func (s *seat) chargeStated(ctx context.Context, j job.Record, r sandbox.Report) {
-	if s.Exited != nil && r.Event == sandbox.EventLost && statesUsage(j.Spec) {
+func (l *Launcher) chargeStated(ctx context.Context, j job.Record, r sandbox.Report) {
+	if l.Exited != nil && r.Event == sandbox.EventLost && statesUsage(j.Spec) {
 		j.Sandbox = events.JobLaunch{ID: r.Sandbox, Launch: r.Launch}
-		s.Exited(ctx, s.tenure, j, r.Usage)
+		l.Exited(ctx, l.tenure, j, r.Usage)
 	}
 }
 
@@ -86,8 +86,8 @@ func (p *publisher) awaitHost(ctx context.Context) (lost bool) {
 		return false
 	}
 
-	w := &hostWatch{seat: p.seat, ref: Ref(p.j, p.j.Sandbox)}
-	for p.owedBy(p.get(p.j.Key)) {
+	w := &hostWatch{Launcher: p.Launcher, ref: Ref(p.j, p.j.Sandbox)}
+	for p.owedBy(p.seat.Get(p.j.Key)) {
 		left := w.look(ctx)
 		missedHeartbeat := left < p.Store.LeaseTTL()*3/2
 		if left == 0 || !missedHeartbeat || !retry.Sleep(ctx, min(left, followEvery)) {

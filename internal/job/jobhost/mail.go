@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -95,7 +97,7 @@ func (h *Host) Receive(ctx context.Context, seq uint64, mail events.Mail) (turn.
 	var wake wakeUp
 	switch {
 	case mail.Type == sandbox.ReportType && json.Unmarshal(mail.Data, &report) == nil:
-		return nil, s.reported(ctx, report)
+		return nil, s.launcher.Reported(ctx, report)
 	case mail.Type == events.JobFinished && json.Unmarshal(mail.Data, &wake) == nil:
 		key, _ := events.JobKey(wake.Job)
 		if j := s.get(key); job.Accepts(j, wake.Round, seq) {
@@ -140,5 +142,37 @@ func (d *dueJob) Claim(ctx context.Context) (err error) {
 
 func (d *dueJob) Stick(ctx context.Context, why string) error {
 	_, err := d.change(ctx, func(j job.Record) job.Record { return job.Stick(j, why, utcNow()) })
+	return err
+}
+
+// Launch implements turn.DueJob.
+func (d *dueJob) Launch(ctx context.Context) error {
+	defer d.occupy(d.j.Key)()
+	if _, known := d.Company().Role(d.handle()); !known { // the job waits for the seat's return or retirement
+		return fmt.Errorf("the company has no seat %q any more", d.handle())
+	}
+	next, err := d.launcher.Prepare(ctx, d.j)
+	if errors.Is(err, events.ErrNotFound) { // retrying would block the seat's other control mail
+		return d.Stick(ctx, err.Error())
+	}
+	if err != nil {
+		return err
+	}
+
+	writing, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+	var current bool
+	err = d.floors.with(writing, d.j.Conversation, 1, func() (err error) {
+		current, err = d.change(writing, func(j job.Record) job.Record {
+			if taking(d.jobs(), j.Conversation) != nil {
+				return job.Defer(j, utcNow())
+			}
+			return next.Launch(j)
+		})
+		return err
+	})
+	if current {
+		d.launcher.Start(ctx, d.j.Key, next.Input)
+	}
 	return err
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/allowance"
@@ -29,10 +30,11 @@ const (
 // A placer launches the queued jobs of a seat, oldest first: it reserves a slot, records the launch, and starts it. Only
 // the tenure that has recorded a launch starts it, and only on the recorded node. See ADR 0130.
 type placer struct {
-	*seat
+	*Launcher
 	skipped  map[string]skippedNode
 	blocked  map[string]bool         // the parties that get no further launch in this round
 	failures map[string]forgeFailure // by job key; that of "" is for all
+	starts   sync.WaitGroup          // run waits for them, and so does the release of the seat
 }
 
 type skippedNode struct {
@@ -40,26 +42,28 @@ type skippedNode struct {
 	until time.Time
 }
 
-// wakePlacer tells the placer that j has changed. The first queued job starts it.
-func (s *seat) wakePlacer(j job.Record) {
+// WakePlacer tells the placer that j has changed. The first queued job starts it.
+func (l *Launcher) WakePlacer(j job.Record) {
 	if j.Queued {
-		s.startPlacer.Do(func() {
-			s.spawn((&placer{seat: s, skipped: map[string]skippedNode{}, failures: map[string]forgeFailure{}}).run)
+		l.startPlacer.Do(func() {
+			l.seat.Spawn((&placer{Launcher: l, skipped: map[string]skippedNode{}, failures: map[string]forgeFailure{}}).run)
 		})
 	}
 
 	if j.Spec != nil && !job.Runs(j) { // it wants a slot, or may have freed one
 		select {
-		case s.placing <- struct{}{}:
+		case l.placing <- struct{}{}:
 		default:
 		}
 	}
 }
 
 func (p *placer) run(ctx context.Context) {
+	defer p.starts.Wait()
+
 	for ctx.Err() == nil {
 		var again <-chan time.Time
-		if queue := job.Queued(p.jobs()); len(queue) > 0 {
+		if queue := job.Queued(p.seat.Jobs()); len(queue) > 0 {
 			reasons, halted := p.round(ctx, queue)
 			p.explain(ctx, queue, reasons)
 			again = time.After(placeEvery)
@@ -93,7 +97,7 @@ func (p *placer) round(ctx context.Context, queue []*job.Record) (reasons map[st
 	p.blocked = map[string]bool{}
 	reasons = map[string]string{}
 	for _, j := range queue {
-		if ctx.Err() != nil || p.occupied(j.Key) || p.erasing(j.Baggage.Chain) {
+		if ctx.Err() != nil || p.seat.Occupied(j.Key) || p.seat.Erasing(j.Baggage.Chain) {
 			continue
 		}
 		if halted == nil {
@@ -116,7 +120,7 @@ func (p *placer) explain(ctx context.Context, queue []*job.Record, reasons map[s
 		next, changed := job.Explain(*j, reasons[j.Key])
 		if changed && reasons[j.Key] != "" && left > 0 && ctx.Err() == nil {
 			left--
-			_, _ = p.store(ctx, next, j.Change)
+			_ = p.seat.Replace(ctx, next, j.Change)
 		}
 	}
 }
@@ -161,7 +165,7 @@ func (p *placer) place(ctx context.Context, j job.Record, spec *events.SandboxSp
 		return "", p.fail(ctx, j, job.NotStartedBecause, refused)
 	}
 
-	if taking(p.jobs(), j.Conversation) != nil { // launch checks that again, but would leave a slot unused
+	if p.seat.Taken(j.Conversation) { // launch checks that again, but would leave a slot unused
 		return "", p.dequeue(ctx, j, func(j job.Record) job.Record { return job.Defer(j, utcNow()) })
 	}
 
@@ -246,7 +250,7 @@ func (p *placer) roomOf(ctx context.Context, j job.Record, spec *events.SandboxS
 	}
 
 	// Before the room is read, which then lacks no charge of a launch that has just ended.
-	uncharged := slices.ContainsFunc(p.jobs(), func(other *job.Record) bool {
+	uncharged := slices.ContainsFunc(p.seat.Jobs(), func(other *job.Record) bool {
 		cancelled := other.End != "" && other.Outcome == "" && len(other.Stop) > 0
 		return (job.Runs(*other) || cancelled) && allowance.Parse(other.Baggage.Party).Who() == who
 	})
@@ -315,15 +319,14 @@ func (p *placer) overAllowance(ctx context.Context, queued job.Record) error {
 
 // dequeue changes a job unless it has left the queue.
 func (p *placer) dequeue(ctx context.Context, queued job.Record, change func(job.Record) job.Record) error {
-	_, err := p.update(ctx, queued.Key, func(j job.Record) (job.Record, bool, error) { return change(j), j.Queued, nil })
-	return err
+	return p.seat.Update(ctx, queued.Key, func(j job.Record) (job.Record, bool, error) { return change(j), j.Queued, nil })
 }
 
 // launch records a launch, unless the job has left the queue, and starts it in the background. A slot that stays unused expires.
 func (p *placer) launch(ctx context.Context, queued job.Record, spec *events.SandboxSpec, at events.JobLaunch, in sandbox.Input) error {
-	release := p.occupy(queued.Key)
+	release := p.seat.Occupy(queued.Key)
 	lasting, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	p.effects.Go(func() { // Down still waits for the placer, so it waits for this too
+	p.starts.Go(func() {
 		defer cancel()
 		select {
 		case <-lasting.Done():
@@ -332,9 +335,9 @@ func (p *placer) launch(ctx context.Context, queued job.Record, spec *events.San
 		}
 	})
 
-	err := p.floors.with(ctx, queued.Conversation, 1, func() error {
-		_, err := p.update(lasting, queued.Key, func(j job.Record) (job.Record, bool, error) {
-			if taking(p.jobs(), j.Conversation) != nil {
+	err := p.seat.WithFloor(ctx, queued.Conversation, func() error {
+		return p.seat.Update(lasting, queued.Key, func(j job.Record) (job.Record, bool, error) {
+			if p.seat.Taken(j.Conversation) {
 				return job.Defer(j, utcNow()), j.Queued, nil
 			}
 
@@ -344,16 +347,15 @@ func (p *placer) launch(ctx context.Context, queued job.Record, spec *events.San
 
 			return launched, j.Queued, nil
 		})
-		return err
 	})
 
-	j := p.get(queued.Key)
+	j := p.seat.Get(queued.Key)
 	recorded := job.Runs(j) && j.Sandbox.ID == at.ID
 	if recorded {
 		p.countLaunch(lasting, j) // before the next job asks for room in the budget
 	}
 
-	p.effects.Go(func() {
+	p.starts.Go(func() {
 		defer release()
 		defer cancel()
 		if recorded {

@@ -1,6 +1,7 @@
 package jobhost
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
@@ -38,7 +39,7 @@ var (
 //
 // Only a recorded commit is pushed, and only onto its recorded predecessor. So a former holder's late push overwrites nothing.
 type publisher struct {
-	*seat
+	*Launcher
 	j    job.Record // when the try began, with the Push that it has stored since
 	repo events.RepositorySpec
 
@@ -47,8 +48,8 @@ type publisher struct {
 }
 
 // publish carries out the effect Publish, and records its end. After an error the effect is still owed.
-func (s *seat) publish(ctx context.Context, j job.Record) error {
-	p := &publisher{seat: s, j: j}
+func (l *Launcher) publish(ctx context.Context, j job.Record) error {
+	p := &publisher{Launcher: l, j: j}
 	p.hostLost = p.awaitHost(ctx)
 
 	url, err := p.try(ctx)
@@ -119,13 +120,13 @@ type setbacks struct {
 }
 
 func (p *publisher) forgetSetbacks() {
-	p.track(p.j.Key, func(t *tracked) { t.setbacks = setbacks{} })
+	p.track(p.j.Key, func(t *launchState) { t.setbacks = setbacks{} })
 }
 
 // awaitRetry waits after a try that has failed, and reports whether another is to follow.
 func (p *publisher) awaitRetry(ctx context.Context, failed error) bool {
 	var failing time.Duration
-	p.track(p.j.Key, func(t *tracked) {
+	p.track(p.j.Key, func(t *launchState) {
 		t.setbacks.since = cmp.Or(t.setbacks.since, time.Now())
 		failing = time.Since(t.setbacks.since)
 	})
@@ -268,8 +269,11 @@ func (p *publisher) warnedResult(ctx context.Context, staged gitmirror.Staged) (
 	}
 
 	output, err := p.reader().Load(ctx, p.j, p.j.Result)
+	if len(bytes.TrimSpace(output)) == 0 {
+		return job.Text(warning), err
+	}
 
-	return job.Text(paragraphs(warning, string(output))), err
+	return job.Text(warning + "\n\n" + string(output)), err
 }
 
 // push makes one attempt at the recorded push.
@@ -292,7 +296,7 @@ func (p *publisher) push(ctx context.Context, staged gitmirror.Staged) error {
 	}
 
 	conclude(events.CallFailed)
-	p.track(p.j.Key, func(t *tracked) {
+	p.track(p.j.Key, func(t *launchState) {
 		t.setbacks.rejections++
 		if t.setbacks.rejections >= maxRejections && !needsRedo(err) {
 			err = &job.DeclinedError{Why: err.Error()}
@@ -304,12 +308,12 @@ func (p *publisher) push(ctx context.Context, staged gitmirror.Staged) error {
 
 // attest stores the attestation of a push if the company has an archive. Without a call of conclude, its outcome stays unknown.
 func (p *publisher) attest(ctx context.Context) (conclude func(events.CallOutcome), _ error) {
-	c, revision := p.newest()
+	c, revision := p.InForce()
 	if c.Archive == nil {
 		return func(events.CallOutcome) {}, nil
 	}
 
-	call := p.callRef(rand.Text(), 1)
+	call := events.CallRef{Handle: p.handle(), Epoch: p.tenure.Epoch, Owner: p.tenure.Owner, Run: rand.Text(), Number: 1}
 	conclude = func(outcome events.CallOutcome) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), unsentWriteFor)
 		defer cancel()
@@ -332,11 +336,11 @@ func (p *publisher) attest(ctx context.Context) (conclude func(events.CallOutcom
 func (p *publisher) fence() error {
 	role, _ := p.Company().Role(p.handle())
 	switch {
-	case !p.owedBy(p.get(p.j.Key)) || p.erasing(p.j.Baggage.Chain):
+	case !p.owedBy(p.seat.Get(p.j.Key)) || p.seat.Erasing(p.j.Baggage.Chain):
 		return errNotOwed
 	case role.Sandbox == nil || !reflect.DeepEqual(role.Sandbox.Repository, &p.repo):
 		return errRevised
-	case taking(p.jobs(), p.j.Conversation) != nil:
+	case p.seat.Taken(p.j.Conversation):
 		return errTaken
 	}
 
@@ -351,7 +355,7 @@ func (p *publisher) record(ctx context.Context, change func(*job.Record)) error 
 	defer cancel()
 
 	var push events.JobPush
-	_, err := p.update(ctx, p.j.Key, func(j job.Record) (job.Record, bool, error) {
+	err := p.seat.Update(ctx, p.j.Key, func(j job.Record) (job.Record, bool, error) {
 		if !p.owedBy(j) {
 			return j, false, errNotOwed
 		}

@@ -177,6 +177,7 @@ func (s *seat) drop(ctx context.Context, key string) error {
 		return err
 	}
 	s.Records.JobDropped(s.handle(), key)
+	s.launcher.Forget(key)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.tracked, key)

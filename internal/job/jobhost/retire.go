@@ -172,7 +172,7 @@ func (x *retiring) windUp(ctx context.Context, j job.Record) (err error) {
 	for len(job.Owed(j)) > 0 {
 		e := job.Owed(j)[0]
 		if e.Kind == job.Stop {
-			if err = x.deps.beforeStop(ctx, x.tenure, j, e.Sandbox); err == nil {
+			if err = x.deps.beforeStop(ctx, x.tenure, erasures{&x.deps}, j, e.Sandbox); err == nil {
 				err = x.stop(ctx, Ref(j, e.Sandbox))
 			}
 		} else {

@@ -74,7 +74,7 @@ func (h *Host) CallOff(ctx context.Context, epoch uint64, seen job.Record, why s
 	if s == nil {
 		return changingHands(seen.Handle)
 	}
-	if job.Runs(seen) && s.hasExited(ctx, seen) { // the check before its push refuses it, and keeps its output
+	if job.Runs(seen) && s.launcher.HasExited(ctx, seen) { // the check before its push refuses it, and keeps its output
 		return nil
 	}
 
@@ -84,12 +84,4 @@ func (h *Host) CallOff(ctx context.Context, epoch uint64, seen job.Record, why s
 	})
 
 	return err
-}
-
-// hasExited reports whether the launch of j is known to have ended, which its record may not show yet.
-func (s *seat) hasExited(ctx context.Context, j job.Record) bool {
-	ctx, cancel := context.WithTimeout(ctx, lastPollTimeout)
-	defer cancel()
-
-	return s.reusable(ctx, j, j.Spec)
 }

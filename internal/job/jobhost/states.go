@@ -12,3 +12,12 @@ func (h *Host) States(yield func(events.JobKind, events.JobState) bool) {
 		}
 	}
 }
+
+// WaitingForNodes counts the queued jobs of this node's seats that a new node could launch.
+func (h *Host) WaitingForNodes() (n int) {
+	for _, s := range h.all() {
+		n += s.launcher.WaitingForNodes()
+	}
+
+	return n
+}

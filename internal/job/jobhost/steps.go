@@ -42,12 +42,12 @@ type StepDeps struct {
 var errNoSteps = errors.New("the launch has no steps to copy")
 
 // copySteps copies the steps of the running launch of j to TURNS, until ctx ends.
-func (s *seat) copySteps(ctx context.Context, j job.Record) {
-	if !s.hasSteps(j) {
+func (l *Launcher) copySteps(ctx context.Context, j job.Record) {
+	if !l.hasSteps(j) {
 		return
 	}
 
-	c := &stepCopier{Deps: s.Deps, tenure: s.tenure, launch: j.Sandbox}
+	c := &stepCopier{Deps: l.Deps, tenure: l.tenure, erasures: l.seat, launch: j.Sandbox}
 	tick := time.NewTicker(followEvery)
 	defer tick.Stop()
 
@@ -61,30 +61,30 @@ func (s *seat) copySteps(ctx context.Context, j job.Record) {
 
 		round, cancel := context.WithTimeout(ctx, copyFor)
 		before := c.copied.Number
-		err := c.copy(round, s.get(j.Key), false)
+		err := c.copy(round, l.seat.Get(j.Key), false)
 		if c.copied.Number > before {
-			s.chargeSoFar(round, Ref(j, j.Sandbox), &charged)
+			l.chargeSoFar(round, Ref(j, j.Sandbox), &charged)
 		}
 		cancel()
 
 		if mayRetry(err) && !warned && ctx.Err() == nil {
 			warned = true
-			s.log(j).Warn("turn_record_stalled", "err", err, "do", "look at the broker's disk and its stream TURNS; the job goes on, and its steps are copied later")
+			l.log(j).Warn("turn_record_stalled", "err", err, "do", "look at the broker's disk and its stream TURNS; the job goes on, and its steps are copied later")
 		}
 	}
 }
 
 // chargeSoFar lets a launch's cost keep up with its steps. If it fails, the waiter's next poll charges the same.
-func (s *seat) chargeSoFar(ctx context.Context, ref sandbox.Ref, charged *events.Usage) {
-	status, err := s.Sandboxes.Poll(ctx, ref, 0) // without a TTL, so that it does not admit the model proxy
-	if err == nil && s.Counted != nil {
-		chargeCount(ctx, s.Counted, ref, status.Usage, charged)
+func (l *Launcher) chargeSoFar(ctx context.Context, ref sandbox.Ref, charged *events.Usage) {
+	status, err := l.Sandboxes.Poll(ctx, ref, 0) // without a TTL, so that it does not admit the model proxy
+	if err == nil && l.Counted != nil {
+		chargeCount(ctx, l.Counted, ref, status.Usage, charged)
 	}
 }
 
 // copyLastSteps is called before a command's exit is recorded, and before its sandbox is stopped. It may run beside
 // copySteps. If it fails, readers see that the launch has no record that is whole. It reports whether any step is stored.
-func (d *Deps) copyLastSteps(ctx context.Context, t commands.Tenure, j job.Record, l events.JobLaunch) bool {
+func (d *Deps) copyLastSteps(ctx context.Context, t commands.Tenure, erasures Erasures, j job.Record, l events.JobLaunch) bool {
 	if !d.hasSteps(j) {
 		return false
 	}
@@ -92,7 +92,7 @@ func (d *Deps) copyLastSteps(ctx context.Context, t commands.Tenure, j job.Recor
 	ctx, cancel := context.WithTimeout(ctx, lastStepsFor)
 	defer cancel()
 
-	c := &stepCopier{Deps: d, tenure: t, launch: l}
+	c := &stepCopier{Deps: d, tenure: t, erasures: erasures, launch: l}
 	for mayRetry(c.copy(ctx, j, true)) && retry.Sleep(ctx, minBackoff) {
 		continue
 	}
@@ -110,8 +110,9 @@ func (d *Deps) hasSteps(j job.Record) bool {
 // order from a point that is stored, and gives a line the same number.
 type stepCopier struct {
 	*Deps
-	tenure commands.Tenure
-	launch events.JobLaunch
+	tenure   commands.Tenure
+	erasures Erasures
+	launch   events.JobLaunch
 
 	head   events.LaunchRecorded // without steps; zero until the first round
 	copied events.LaunchCopied   // advances only once a record is stored
@@ -148,7 +149,7 @@ func (c *stepCopier) copy(ctx context.Context, j job.Record, over bool) error {
 // mayRecord is false for a job that an erasure has found, and for one that it has ended, which has no conversation.
 func (c *stepCopier) mayRecord(j job.Record) bool {
 	resume := events.Mail{Handle: j.Handle, ID: job.FinishedID(j.ID()), Baggage: j.Baggage}
-	erased := j.Conversation == "" || c.erased(resume)
+	erased := j.Conversation == "" || c.erasures.Erased(resume)
 
 	return !erased && len(j.Mail) > 0 && c.Steps.Enabled()
 }
@@ -207,7 +208,7 @@ func (c *stepCopier) nameMail(ctx context.Context, j job.Record) error {
 		return nil
 	}
 
-	senders, err := c.sendersOf(ctx, j)
+	senders, err := c.erasures.SendersOf(ctx, j)
 	if err == nil {
 		c.head.EventIDs = ids
 		c.head.Others = slices.DeleteFunc(senders, func(sender string) bool { return sender == j.Sender })

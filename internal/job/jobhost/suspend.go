@@ -79,7 +79,7 @@ func (a *attempt) begin(ctx context.Context, j job.Record, e turn.TurnEnd) (_ jo
 		return j, unknownKind(j)
 	case kind.Launches && e.MayLaunch(): // which saves the control mail that a ready job needs
 		j.Brief = job.Text(a.text)
-		return a.launchOrQueue(j), nil
+		return a.launcher.LaunchOrQueue(j), nil
 	case kind.Asks:
 		request.MailEnd, err = a.reader().MailEnd(ctx)
 	case kind.Judged:
@@ -187,7 +187,7 @@ func newest(all []turn.TriggerEvent) []turn.TriggerEvent {
 
 func (a *attempt) Launch(ctx context.Context) {
 	if !a.joins {
-		a.start(ctx, a.requested.Key, sandbox.Input{Stdin: a.text})
+		a.launcher.Start(ctx, a.requested.Key, sandbox.Input{Stdin: a.text})
 	}
 }
 

@@ -1,0 +1,103 @@
+package jobhost
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/seat-tenure/tenure/aggregates/job"
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/events"
+)
+
+// Erasures says what an erasure of a customer forbids, and how it will find what a launch has stored.
+type Erasures interface {
+	// Erased reports whether an erasure has named the mail or its chain.
+	Erased(events.Mail) bool
+	// SendersOf lists the customers who have written the mail that a job keeps.
+	SendersOf(context.Context, job.Record) ([]string, error)
+}
+
+// Seat is what a Launcher needs of the holder of its seat. All writes are behind the fence of the seat's memory.
+type Seat interface {
+	Erasures
+	// Erasing reports whether an erasure that is under way has named a chain.
+	Erasing(chain string) bool
+
+	Jobs() []*job.Record
+	// Get returns the record of a job, or the zero value.
+	Get(key string) job.Record
+	// Update stores what decide makes of a job, and starts what the job then owes. decide may be called several times.
+	Update(ctx context.Context, key string, decide func(job.Record) (_ job.Record, changed bool, _ error)) error
+	// Replace stores j if the job's Change is still over. It starts nothing.
+	Replace(ctx context.Context, j job.Record, over string) error
+
+	// Taken reports whether a person has a conversation. Nobody takes it while WithFloor calls fn.
+	Taken(conversation string) bool
+	WithFloor(ctx context.Context, conversation string, fn func() error) error
+
+	// Occupy keeps a job's effects from starting until release is called. So a stop never overtakes a start.
+	Occupy(key string) (release func())
+	Occupied(key string) bool
+
+	// Spawn runs fn once the seat is established, or never if the tenure ends first. That end cancels fn and waits for it.
+	Spawn(fn func(context.Context))
+}
+
+// A Launcher starts, follows and publishes the launches of one seat for one tenure. It is safe for concurrent use.
+type Launcher struct {
+	*Deps
+	seat   Seat
+	tenure commands.Tenure
+	life   context.Context // ends with the tenure
+
+	startPlacer sync.Once
+	placing     chan struct{}                   // wakes the placer
+	demand      atomic.Pointer[map[string]bool] // see demandOf
+
+	pushing *semaphore.Weighted
+	copying sync.Map // of *semaphore.Weighted, by host; see storeInTurn
+
+	mu     sync.Mutex
+	states map[string]*launchState // by job key; guarded by mu
+}
+
+// launchState is what a tenure knows of a job's launches beyond its record.
+type launchState struct {
+	setbacks  setbacks
+	following *following
+}
+
+// NewLauncher returns the Launcher of a tenure. life must end when the tenure does.
+func NewLauncher(life context.Context, d *Deps, t commands.Tenure, seat Seat) *Launcher {
+	return &Launcher{
+		Deps: d, seat: seat, tenure: t, life: life,
+		placing: make(chan struct{}, 1), pushing: semaphore.NewWeighted(maxPushing), states: map[string]*launchState{},
+	}
+}
+
+// Forget releases what the Launcher knows of a job whose record was dropped.
+func (l *Launcher) Forget(key string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.states, key)
+}
+
+// track calls fn under the Launcher's lock.
+func (l *Launcher) track(key string, fn func(*launchState)) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.states[key] == nil {
+		l.states[key] = &launchState{}
+	}
+	fn(l.states[key])
+}
+
+func (l *Launcher) handle() string { return l.tenure.Lease.ID }
+
+func (l *Launcher) log(j job.Record) *slog.Logger {
+	return l.Log.With("seat", l.handle(), "epoch", l.tenure.Epoch, "job", j.ID())
+}
