@@ -75,6 +75,8 @@ func DecideApply(s Company, cmd ApplyCompany) ([]events.Event, error) {
 	next.Revision = s.Revision + 1
 	if s.Revision > 0 { // only the first revision and an upgrade choose the level
 		next.Level = s.Level
+	} else {
+		next.Level = max(next.Level, level.Floor)
 	}
 	return []events.Event{next}, nil
 }

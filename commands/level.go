@@ -12,23 +12,17 @@ import (
 	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
-// knownLevel is the highest feature level that a shell has seen. Levels only rise, so it is a lower bound.
+// knownLevel is the highest feature level that a shell has seen, and at least the floor. Levels only rise, so it is a lower bound.
 type knownLevel struct {
-	mu     sync.Mutex
-	level  int
-	raised chan struct{} // closed and replaced when level rises
-}
-
-func (k *knownLevel) get() (int, <-chan struct{}) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return k.level, k.raised
+	mu    sync.Mutex
+	level int
 }
 
 // Level returns the fleet's feature level as the shell last saw it. It does no I/O, so the fleet may be higher.
 func (s *Shell) Level() int {
-	seen, _ := s.known.get()
-	return seen
+	s.known.mu.Lock()
+	defer s.known.mu.Unlock()
+	return s.known.level
 }
 
 // Observe tells the shell of a stored revision, from which it learns the feature level.
@@ -36,25 +30,7 @@ func (s *Shell) Observe(stored events.CompanyApplied) {
 	k := s.known
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if stored.Level > k.level {
-		close(k.raised)
-		k.level, k.raised = stored.Level, make(chan struct{})
-	}
-}
-
-// AwaitLevel waits until the shell has seen that feature level.
-func (s *Shell) AwaitLevel(ctx context.Context, needs int) error {
-	for {
-		seen, raised := s.known.get()
-		if seen >= needs {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-raised:
-		}
-	}
+	k.level = max(k.level, stored.Level)
 }
 
 // Require refuses what with NEEDS_UPGRADE unless the fleet has reached that feature level. It asks the log's

@@ -15,7 +15,9 @@ import (
 func TestShellWritesNothingAboveTheLevel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, f := t.Context(), seattest.New(t, time.Minute)
+		leveltest.Found(t, f.Conn, level.Base)
 		f.Seats("dev")
+		f.Op.ForgetFloor()
 		write := func(name string) events.Write {
 			return events.Write{Subject: f.Subjects.Host("dev"), Header: events.Header{events.HeaderType: {name}}}
 		}
@@ -47,17 +49,11 @@ func TestShellWritesNothingAboveTheLevel(t *testing.T) {
 		}
 		f.Conn.Faults.CutOff(false)
 
-		raised := make(chan error)
-		go func() { raised <- f.Op.AwaitLevel(ctx, level.Two) }()
-		synctest.Wait()
 		leveltest.Raise(t, f.Conn) // through another shell
 		for name, write := range writes {
 			if err := write(); err != nil {
 				t.Errorf("%s at level 2: %v", name, err)
 			}
-		}
-		if err := <-raised; err != nil {
-			t.Error(err)
 		}
 	})
 }

@@ -2,12 +2,10 @@ package commands
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/events/requester"
 )
 
@@ -20,7 +18,7 @@ func (s *Shell) ProveRequesters(key func(context.Context) ([]byte, error)) { s.r
 
 // writeRequester adds r to encoded mail. If the key cannot be read it fails, since the mail would lose its user.
 func (s *Shell) writeRequester(ctx context.Context, w events.Write, r events.Requester) error {
-	if r == (events.Requester{}) || s.Level() < level.Four {
+	if r == (events.Requester{}) {
 		return nil
 	}
 	requester.Write(w.Header, r)
@@ -47,19 +45,10 @@ func keyUnread(err error) error {
 func (s *Shell) Requester(ctx context.Context, msg events.Message, m events.Mail) (r events.Requester, unproved bool, _ error) {
 	claimed, found := requester.Claimed(msg.Header)
 	if !found {
-		if s.Level() >= level.Four {
-			r = requester.Of(m, msg.Header)
-		}
-		return r, false, nil
+		return requester.Of(m, msg.Header), false, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, requesterTimeout)
 	defer cancel()
-	switch err := s.Require(ctx, level.Four, "requesters"); {
-	case errors.As(err, new(*level.Error)): // no node has written the header
-		return r, false, nil
-	case err != nil:
-		return r, false, err
-	}
 	r = requester.Unverified(claimed)
 	if claimed.User == "" || msg.Header.Get(requester.HeaderProof) == "" || s.requesterKey == nil {
 		return r, claimed.User != "", nil

@@ -96,25 +96,6 @@ func TestAnUnreadableKeyStopsOnlyTheMailOfUsers(t *testing.T) {
 	})
 }
 
-func TestMailHasNoRequesterBelowLevelFour(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		f := seattest.New(t, ttl)
-		f.Seats("sales")
-		s := keyed(t, f, "k", nil)
-		msg, err := sendFor(t, f, s, signedIn)
-		if _, named := requester.Claimed(msg.Header); err != nil || named {
-			t.Fatalf("the mail has the header %v, %v", msg.Header, err)
-		}
-		claims := events.Message{Header: events.Header{}}
-		requester.Write(claims.Header, signedIn)
-		for _, msg := range []events.Message{msg, claims} {
-			if got, _, err := s.Requester(t.Context(), msg, events.Mail{Sender: "lee"}); err != nil || got != (events.Requester{}) {
-				t.Errorf("got %+v, %v", got, err)
-			}
-		}
-	})
-}
-
 func TestAClaimWaitsUntilTheLevelIsKnown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, claims := boot(t, seattest.New(t, ttl), "a"), events.Message{Header: events.Header{}}

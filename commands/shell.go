@@ -61,7 +61,7 @@ type Shell struct {
 
 // New returns a shell that writes as self.
 func New(log Log, subjects events.Subjects, self events.Incarnation) *Shell {
-	s := &Shell{subjects: subjects, self: self, known: &knownLevel{level: level.Base, raised: make(chan struct{})}}
+	s := &Shell{subjects: subjects, self: self, known: &knownLevel{level: level.Floor}}
 	s.parks = new(atomic.Uint64)
 	s.floor = log.EpochFloor()
 	s.ttl = log.LeaseTTL()

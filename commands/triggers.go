@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 )
 
 // LastFired reads a schedule's newest record from the leader. seq is 0 if it has none.
@@ -31,11 +30,6 @@ func (s *Shell) LastReplyStep(ctx context.Context, of events.ReplyBody) (events.
 
 // RecordReplyStep appends a step of a post. It fails if another writer took that step.
 func (s *Shell) RecordReplyStep(ctx context.Context, step events.Event) error {
-	if end, ended := step.(events.ReplyPosted); ended && s.Level() < level.Five {
-		end.More = false
-		end.Last = false
-		step = end
-	}
 
 	w, err := s.write(s.meta(), step, nil)
 	if err == nil {

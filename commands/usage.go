@@ -5,15 +5,12 @@ import (
 	"slices"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 )
 
 // RecordUsage appends records to USAGE and returns the position of the last. They are idempotent, so the caller
 // repeats them after any error.
 func (s *Shell) RecordUsage(ctx context.Context, records ...events.Event) (position uint64, err error) {
-	if s.Level() >= level.Four {
-		records = groupCharges(records)
-	}
+	records = groupCharges(records)
 	ws := make([]events.Write, len(records))
 	for i, e := range records {
 		if ws[i], err = s.write(s.meta(), e, nil); err != nil {

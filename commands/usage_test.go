@@ -11,7 +11,6 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
@@ -32,37 +31,29 @@ func charge(seat, attempt string) events.UsageCharged {
 	return events.UsageCharged{Handle: seat, Attempt: attempt, Number: 1}
 }
 
-func TestChargesOfASeatAreGroupedFromLevelFour(t *testing.T) {
+func TestChargesOfASeatAreGrouped(t *testing.T) {
 	chain := events.ChainExtended{Handle: "dev", Chain: "c", Mail: "m", To: "ops", Limit: 1}
-	for at, want := range map[int]string{
-		level.Three: "[dev/1] [ops/2] [] [dev/3] [dev/4]",
-		level.Four:  "[dev/1 dev/3 dev/4] [ops/2] []",
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			f := seattest.New(t, time.Minute)
-			leveltest.RaiseTo(t, f.Conn, at)
-			if err := f.Op.Require(t.Context(), at, "the test"); err != nil {
-				t.Fatal(err)
+	const want = "[dev/1 dev/3 dev/4] [ops/2] []"
+	synctest.Test(t, func(t *testing.T) {
+		f := seattest.New(t, time.Minute)
+		if _, err := f.Op.RecordUsage(t.Context(), charge("dev", "1"), charge("ops", "2"), chain, charge("dev", "3"), charge("dev", "4")); err != nil {
+			t.Fatal(err)
+		}
+		var records []string
+		for _, r := range f.History(events.StreamUsage) {
+			if _, marker := r.Event.(events.StreamMarked); marker {
+				continue
 			}
-			if _, err := f.Op.RecordUsage(t.Context(), charge("dev", "1"), charge("ops", "2"), chain, charge("dev", "3"), charge("dev", "4")); err != nil {
-				t.Fatal(err)
+			var charges []string
+			for _, c := range events.ChargesOf(r.Event) {
+				charges = append(charges, c.Handle+"/"+c.Attempt)
 			}
-			var records []string
-			for _, r := range f.History(events.StreamUsage) {
-				if _, marker := r.Event.(events.StreamMarked); marker {
-					continue
-				}
-				var charges []string
-				for _, c := range events.ChargesOf(r.Event) {
-					charges = append(charges, c.Handle+"/"+c.Attempt)
-				}
-				records = append(records, fmt.Sprint(charges))
-			}
-			if got := strings.Join(records, " "); got != want {
-				t.Errorf("level %d stores %s, want %s", at, got, want)
-			}
-		})
-	}
+			records = append(records, fmt.Sprint(charges))
+		}
+		if got := strings.Join(records, " "); got != want {
+			t.Errorf("stored %s, want %s", got, want)
+		}
+	})
 }
 
 func TestChargesOfASessionKeepTheirOrder(t *testing.T) {
@@ -71,9 +62,6 @@ func TestChargesOfASessionKeepTheirOrder(t *testing.T) {
 		leveltest.Raise(t, f.Conn)
 		log := &batches{Log: broker.NewLog(f.Conn)}
 		shell := commands.New(log, f.Subjects, "a:0000abcd")
-		if err := shell.Require(t.Context(), level.Four, "the test"); err != nil {
-			t.Fatal(err)
-		}
 		for _, session := range []string{"", "s"} {
 			first := events.UsageCharged{Handle: "dev", Attempt: "1", Number: 1, Session: session}
 			if _, err := shell.RecordUsage(t.Context(), charge("dev", "0"), first, charge("ops", "2")); err != nil {

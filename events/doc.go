@@ -20,7 +20,7 @@
 //
 //  1. Add its type, with a method validate, and a row in table.go. Never reuse the name under which an earlier event
 //     was stored.
-//  2. Declare its feature level in level/features, with a line such as "event schedule-fired". A released level is
+//  2. Declare its feature level in level/features.txt, with a line such as "event schedule-fired". A released level is
 //     frozen, so add the next level to package level if the newest one is released.
 //  3. Add examples to examples_*_test.go, then run `TENURE_FIXTURES=add go test ./events`. Never edit a fixture.
 //  4. Append it through package commands, and add a case to projections.Apply. If the views' rows change, raise

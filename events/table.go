@@ -24,7 +24,7 @@ type row struct {
 
 // table has every event that this build writes and reads. A new one takes its type with
 // validate, a row here, an example of it in examples_test.go, a case in projections.Apply
-// and in audit's judge, and a line in events/level/features and in docs/reference/events.md.
+// and in audit's judge, and a line in events/level/features.txt and in docs/reference/events.md.
 // Tests tell what is missing.
 var table = []row{
 	{"seat-claimed", 1, StreamFleet, atTenure, LeaseClaimed{Lease: Lease{Kind: KindSeat}}},

@@ -1,7 +1,6 @@
 package graph_test
 
 import (
-	"context"
 	"errors"
 	"net/http"
 	"net/http/httptest"
@@ -78,7 +77,7 @@ func TestRefusedForms(t *testing.T) {
 	deps, role := w.deps(t), c.Roles[0]
 	deps.Attachments = &attach.Store{
 		Blobs: &blob.Store{Broker: store, Limit: func() int64 { return 1 << 30 }}, Allowance: role.Allowance.Check,
-		Level: func(context.Context) (int, error) { return level.Three, nil }, Mode: func(string) events.ScopeMode { return events.ScopeSeat },
+		Mode: func(string) events.ScopeMode { return events.ScopeSeat },
 	}
 	const head, end = "--b\r\nContent-Disposition: form-data; name=f; filename=a", "\r\n--b--\r\n"
 	long := strings.Repeat("a", 20<<10)

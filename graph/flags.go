@@ -94,7 +94,7 @@ func (m mutationResolver) FlagReply(ctx context.Context, handle, eventID, note s
 		return nil, err
 	}
 	defer end()
-	if err := cmp.Or(checkFlagNote(note), m.mayFlag(ctx, handle, eventID)); err != nil {
+	if err := cmp.Or(checkFlagNote(note), m.mayFlag(handle, eventID)); err != nil {
 		return nil, err
 	}
 	noReply := refused("unknown_reply", fmt.Sprintf(
@@ -134,7 +134,7 @@ func (m mutationResolver) UnflagReply(ctx context.Context, handle, eventID strin
 		return false, err
 	}
 	defer end()
-	if err := m.mayFlag(ctx, handle, eventID); err != nil {
+	if err := m.mayFlag(handle, eventID); err != nil {
 		return false, err
 	}
 	turn, found, err := m.agentReply(ctx, handle, eventID)
@@ -158,14 +158,14 @@ func checkFlagNote(note string) error {
 	return nil
 }
 
-func (r *resolver) mayFlag(ctx context.Context, handle, eventID string) error {
+func (r *resolver) mayFlag(handle, eventID string) error {
 	if err := cmp.Or(token("handle", handle), line("eventId", eventID, events.MaxMailID)); err != nil {
 		return err
 	}
 	if r.deps.Flags == nil {
 		return errNoFlags
 	}
-	return r.deps.Flags.Require(ctx)
+	return nil
 }
 
 // agentReply returns the turn of a seat's mail, if the conversation shows a reply of the agent for it.

@@ -8,26 +8,14 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/events/streams"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/mail/flags"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 )
 
-type flagsAtLevel int
-
-func (l flagsAtLevel) Level() int { return int(l) }
-func (l flagsAtLevel) Require(_ context.Context, needs int, what string) error {
-	return level.Check(what, needs, int(l))
-}
-
-func (d *desk) keepFlags(fleet int) {
-	if err := broker.CreateStreams(d.t.Context(), d.fleet.Conn, fleet); err != nil {
-		d.t.Fatal(err)
-	}
-	d.deps.Flags = &flags.Store{Broker: d.fleet.Conn, Fleet: flagsAtLevel(fleet)}
+func (d *desk) keepFlags() {
+	d.deps.Flags = &flags.Store{Broker: d.fleet.Conn}
 }
 
 func flagReply(mail, note string) string {
@@ -48,7 +36,7 @@ func (r readOnce) Work(ctx context.Context, handle, conversation, workKey string
 
 func TestFlags(t *testing.T) {
 	atDesk(t, "a note and a mark", "operate", func(d *desk) {
-		d.keepFlags(level.Four)
+		d.keepFlags()
 		for _, key := range []string{"c", "liked", "plain"} {
 			d.complete(mailIn(key, "to-"+key), "hello")
 		}
@@ -77,7 +65,7 @@ func TestFlags(t *testing.T) {
 		d.want(ofC(`flags { kind }`), `\[{"kind":"BAD"}\]`)
 	})
 	atDesk(t, "only a reply of the agent", "operate", func(d *desk) {
-		d.keepFlags(level.Four)
+		d.keepFlags()
 		before, _ := d.fleet.Conn.Stream(streams.Chats).Info(d.t.Context())
 		d.wait(mailIn("c", "waits"))
 		d.complete(mailIn("c", "empty"), "")
@@ -98,7 +86,7 @@ func TestFlags(t *testing.T) {
 		d.want(ofC(`flags { kind }`), `"flags":\[\]`)
 	})
 	atDesk(t, "a turn with two mails has one note", "operate", func(d *desk) {
-		d.keepFlags(level.Four)
+		d.keepFlags()
 		for _, id := range []string{"m1", "m2"} {
 			d.complete(mailIn("c", id), "hello", func(c *events.TurnCompleted) { c.EventIDs = []string{"m1", "m2"} })
 		}
@@ -106,21 +94,13 @@ func TestFlags(t *testing.T) {
 		d.want(`mutation { unflagReply(handle: "ada", eventId: "m1") }`, `"unflagReply":true`)
 	})
 	atDesk(t, "a turn of which only the record is kept", "operate", func(d *desk) {
-		d.keepFlags(level.Four)
+		d.keepFlags()
 		d.record(mailIn("c", "old"))
 		d.records.all[0].Steps[1].Output = []byte(`"hello"`)
 		d.want(flagReply("old", "rude"), `"eventId":"old"`)
 	})
-	atDesk(t, "below level 4", "operate", func(d *desk) {
-		d.keepFlags(level.Three)
-		d.complete(mailIn("c", "m"), "hello")
-		d.want(flagReply("m", "rude"), `feature level 4`)
-		d.want(flagReply("unknown", "rude"), `feature level 4`)
-		d.want(`mutation { unflagReply(handle: "ada", eventId: "m") }`, `feature level 4`)
-		d.want(flagged(``), `"edges":\[\]`)
-	})
 	atDesk(t, "a reply that is erased meanwhile", "operate", func(d *desk) {
-		d.keepFlags(level.Four)
+		d.keepFlags()
 		d.record(mailIn("c", "old"))
 		d.records.all[0].Steps[1].Output = []byte(`"hello"`)
 		d.deps.Records = readOnce{d.records}
@@ -130,7 +110,7 @@ func TestFlags(t *testing.T) {
 		}
 	})
 	atDesk(t, "an erasure finds the note by its senders", "operate", func(d *desk) {
-		d.keepFlags(level.Four)
+		d.keepFlags()
 		d.complete(mailIn("c", "m"), "hello", func(c *events.TurnCompleted) { c.Detail.From = []string{"site:lee"} })
 		d.complete(mailIn("c", "next"), "hello", func(c *events.TurnCompleted) { c.Detail.From = []string{"site:kim"} })
 		d.want(flagReply("m", "rude"), `"rude"`)
@@ -140,13 +120,13 @@ func TestFlags(t *testing.T) {
 	})
 	for _, role := range []string{"read", "decide", "operate seats=bob"} {
 		atDesk(t, "not by "+role, role, func(d *desk) {
-			d.keepFlags(level.Four)
+			d.keepFlags()
 			d.want(flagReply("m", "rude"), `FORBIDDEN`)
 			d.want(`mutation { unflagReply(handle: "ada", eventId: "m") }`, `FORBIDDEN`)
 		})
 	}
 	atDesk(t, "not of other seats", "operate seats=bob", func(d *desk) {
-		d.keepFlags(level.Four)
+		d.keepFlags()
 		d.complete(mailIn("c", "m"), "hello")
 		mark := flags.Flag{Reply: flags.Reply{Seat: "ada", Conversation: "c", Mail: "m"}, Kind: flags.Bad, At: start}
 		if err := d.deps.Flags.Set(d.t.Context(), mark, func(context.Context) (bool, error) { return true, nil }); err != nil {
@@ -168,7 +148,7 @@ func TestFlags(t *testing.T) {
 	})
 	atDesk(t, "without records", "operate", func(d *desk) {
 		d.deps.Records = nil
-		d.keepFlags(level.Four)
+		d.keepFlags()
 		d.want(flagReply("unknown", "rude"), `"refusal":"unknown_reply"`)
 	})
 }

@@ -11,10 +11,8 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/lib/bodylimit"
-	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/mail/attach"
 )
 
@@ -157,8 +155,6 @@ func (a *api) readFile(ctx context.Context, part *bodylimit.Part, mail *events.M
 	switch mail.Attachments[len(mail.Attachments)-1].LeftOut {
 	case "":
 		return nil
-	case attach.NotYet:
-		return &formError{http.StatusConflict, refused(string(errcode.NeedsUpgrade), "attachments need feature level 3: "+level.Advice, nil)}
 	case attach.OverAllowance:
 		return &formError{http.StatusTooManyRequests, refused("over_allowance", why.Error()+"; raise the token's files under allowance.api_tokens of the role", nil)}
 	case attach.NoRoom:

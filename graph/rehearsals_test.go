@@ -10,7 +10,6 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/history/rehearsal"
@@ -262,7 +261,7 @@ func TestAPlanOfFlaggedTurns(t *testing.T) {
 		return `"turns":\[{"eventId":"` + strings.Join(ids, `"},{"eventId":"`) + `"}\]`
 	}
 	atModelDesk(t, "the turn that asked for the job", func(d *desk) {
-		d.keepFlags(level.Four)
+		d.keepFlags()
 		j, result := d.flagResult("c", "asks")
 		plan := planOf("flagged: true")
 		d.want(plan, turns(result, "asks"))
@@ -278,7 +277,7 @@ func TestAPlanOfFlaggedTurns(t *testing.T) {
 		d.want(plan, "UNAVAILABLE")
 	})
 	atModelDesk(t, "one visitor does not take every place", func(d *desk) {
-		d.keepFlags(level.Four)
+		d.keepFlags()
 		_, ofKim := d.flagResult("kim", "k")
 		d.flagResult("greedy", "g1")
 		_, newest := d.flagResult("greedy", "g2")
@@ -286,7 +285,7 @@ func TestAPlanOfFlaggedTurns(t *testing.T) {
 		d.want(planOf("flagged: true last: 2"), turns(newest, ofKim))
 	})
 	atModelDesk(t, "few jobs are read", func(d *desk) {
-		d.keepFlags(level.Four)
+		d.keepFlags()
 		_, ofC := d.flagResult("c", "in-c")
 		d.flagResult("d", "in-d")
 		j, newest := d.flagResult("e", "in-e")

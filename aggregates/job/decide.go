@@ -53,8 +53,6 @@ type Decision struct {
 	Deputies []string `json:"-"`
 	// Revision is that revision, if the job's record is to name it.
 	Revision uint64 `json:"-"`
-	// Timed says that the record is to have the decision's time.
-	Timed bool `json:"-"`
 }
 
 // Access returns the role with which d is made.
@@ -165,9 +163,7 @@ func judge(j Record, d Decision, now time.Time) (Record, bool, error) {
 	if d.Revision > 0 {
 		j.Authority = events.JobAuthority{Revision: d.Revision, Access: d.Access().String()}
 	}
-	if d.Timed {
-		j.Decided = now
-	}
+	j.Decided = now
 	if !j.Approved {
 		j.Outcome, j.Why = events.JobDenied, events.Shorten(d.Reason, maxWhy)
 	}

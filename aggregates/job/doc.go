@@ -22,7 +22,7 @@
 //  1. In events/job.go, add the JobKind, list it in validate, and give JobRecorded its fields. Add a JobOutcome if none
 //     fits. Add an example and its fixture, as "Adding an event" in package events describes.
 //  2. Declare the feature level of its tool, such as "tool run_sandbox", and of its mail types, in
-//     events/level/features. The kind itself cannot be declared there, and older nodes cannot read its records. So have
+//     events/level/features.txt. The kind itself cannot be declared there, and older nodes cannot read its records. So have
 //     the tool call Require of commands.Shell with that level before it requests the job.
 //  3. Put its changes of state here, as pure functions: decide.go has what a person may decide, overdue.go what follows
 //     if nobody does, and owed.go the effects that are still to be carried out for a record, such as waking the seat.

@@ -1,10 +1,8 @@
 package level
 
 import (
-	"embed"
+	_ "embed"
 	"fmt"
-	"io/fs"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,7 +11,7 @@ import (
 // FeatureKind is a kind of feature.
 type FeatureKind string
 
-// The kinds of feature, as the files spell them.
+// The kinds of feature, as features.txt spells them.
 const (
 	Event FeatureKind = "event"
 	Mail  FeatureKind = "mail"
@@ -23,8 +21,8 @@ const (
 	Key FeatureKind = "key"
 )
 
-//go:embed features
-var files embed.FS
+//go:embed features.txt
+var features string
 
 var declared = mustLoad()
 
@@ -58,28 +56,23 @@ func Names(kind FeatureKind, level int) []string {
 	return names
 }
 
-// mustLoad panics on a bad file, as regexp.MustCompile does: the files are part of the source.
+// mustLoad panics on a bad line, as regexp.MustCompile does: the file is part of the source.
 func mustLoad() map[FeatureKind]map[string]int {
 	all := map[FeatureKind]map[string]int{Event: {}, Mail: {}, Tool: {}, Key: {}}
-	paths, _ := fs.Glob(files, "features/*/*.txt") // the pattern is valid
-	for _, file := range paths {
-		level, err := strconv.Atoi(path.Base(path.Dir(file)))
-		if err != nil || level < Base || level > Max {
-			panic("level: " + file + " is not in the folder of a level")
-		}
-		text, _ := files.ReadFile(file) // Glob found it
-		for line := range strings.Lines(string(text)) {
-			line, _, _ = strings.Cut(line, "#")
-			words := strings.Fields(line)
-			if len(words) == 0 {
-				continue
-			}
-			names := all[FeatureKind(words[0])]
-			if len(words) != 2 || names == nil || names[words[1]] != 0 {
-				panic(fmt.Sprintf("level: %s: %q is not a kind and a new name", file, line))
-			}
-			names[words[1]] = level
+	level := 0
+	for line := range strings.Lines(features) {
+		kind, name, _ := strings.Cut(strings.TrimSpace(line), " ")
+		names := all[FeatureKind(kind)]
+		switch {
+		case kind == "" || kind == "#":
+		case kind == "level" && name == strconv.Itoa(level+1) && level < Max:
+			level++
+		case names != nil && names[name] == 0 && level > 0:
+			names[name] = level
+		default:
+			panic(fmt.Sprintf("level: %q is neither the next level nor a kind and a new name", line))
 		}
 	}
+
 	return all
 }

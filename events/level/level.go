@@ -2,14 +2,15 @@
 //
 // A node stops reading the event log at an event that it does not know, so newer nodes must not write one
 // while an older node may still run. Every event type, mail type, tool and company key therefore declares the
-// level that introduced it, in features/LEVEL/*.txt; streams do so in package streams. Nothing above the
+// level that introduced it, in features.txt; streams do so in package streams. Nothing above the
 // fleet's level is written. The fleet's level is the schema version of its newest company revision, and only rises.
 //
 // # Adding a level
 //
 // A released level is frozen. The first change that needs a new format adds the next constant, makes it Max, and
-// checks each use of Max. Declare each new key there, also one below an existing key. Everything else, fixes included,
-// must work at the previous level, beside nodes of the previous release.
+// checks each use of Max. Declare each new key in features.txt, also one below an existing key. Everything else,
+// fixes included, must work at the previous level, beside nodes of the previous release. After a release, raise Floor to its
+// level, and delete the checks of that level.
 package level
 
 import (
@@ -29,6 +30,14 @@ const (
 	Six   = 6 // 6bd25686
 
 	Max = Six // the highest that this build supports
+)
+
+// Floor is the level of the previous release, FloorRelease. Only that release may run beside this build. A starting node
+// raises a fleet below the floor, so a running node needs no check of a level up to Floor. Code that reads exports and
+// backups still meets every level.
+const (
+	Floor        = Six
+	FloorRelease = "0.6.0"
 )
 
 // Reported returns the level that a stored field stands for. Builds of the base level leave the field out.

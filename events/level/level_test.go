@@ -22,11 +22,11 @@ var released = map[int]string{
 // whereToDeclare tells a contributor where a new feature belongs.
 func whereToDeclare() string {
 	if _, frozen := released[level.Max]; !frozen {
-		return fmt.Sprintf("Declare new features in events/level/features/%d.", level.Max)
+		return fmt.Sprintf("Declare new features in events/level/features.txt, under level %d.", level.Max)
 	}
 
 	return fmt.Sprintf("Level %d is released, and the first change that needs a new format opens level %d: add its constant to "+
-		"events/level/level.go, make that Max, check each use of level.Max, and declare the feature in events/level/features/%[2]d.",
+		"events/level/level.go, make that Max, check each use of level.Max, and declare the feature in events/level/features.txt, under a line `level %[2]d`.",
 		level.Max, level.Max+1)
 }
 

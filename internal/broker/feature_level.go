@@ -15,10 +15,11 @@ import (
 )
 
 // FleetLevel asks the log's leader for the fleet's feature level. It may be higher than this build supports.
+// A fleet without a company stores no level, and counts as at the floor.
 func FleetLevel(ctx context.Context, store Store) (int, error) {
 	newest, err := FactsOf(store, events.StreamFleet).Last(ctx, store.Subjects().Company())
 	if errors.Is(err, events.ErrNotFound) {
-		return level.Base, nil
+		return level.Floor, nil
 	}
 	if err != nil {
 		return 0, fmt.Errorf("read the feature level: %w", err)

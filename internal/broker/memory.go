@@ -66,7 +66,7 @@ func NewMemory(cfg Config) (*Memory, error) {
 	}
 	for _, s := range allSettings(cfg.Prefix) {
 		hub.streams[s.stream] = newMemoryLog(s, hub.wall)
-		hub.absent[s.stream] = s.level() > level.Base
+		hub.absent[s.stream] = s.level() > level.Floor
 	}
 	return hub.connect(), nil
 }

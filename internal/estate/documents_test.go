@@ -14,7 +14,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/broker/natstest"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/estate"
-	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/projections/knowledge"
 )
 
@@ -91,17 +90,6 @@ func TestDescribedHasToolsOnlyWithAnEstate(t *testing.T) {
 	with, without := estate.Described(company.Company{Estate: &company.EstateSpec{}}), estate.Described(company.Company{})
 	if len(with) == 0 || len(without) > 0 {
 		t.Errorf("%d tools with an estate, and %d without", len(with), len(without))
-	}
-}
-
-func TestASyncNeedsLevelFour(t *testing.T) {
-	t.Parallel()
-	_, err := startWithDocuments(t).Do(t.Context(), records.Request{
-		Method: records.Put, Kind: events.EstatePage, ID: "help/a", Text: new(records.LongText("")), By: "person:ada", Op: records.OpID(),
-		Synced: true, Origin: records.Origin{To: "help/", Document: "a"},
-	})
-	if !errcode.Is(err, errcode.NeedsUpgrade) {
-		t.Errorf("got %v", err)
 	}
 }
 

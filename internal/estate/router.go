@@ -14,7 +14,6 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/records"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
@@ -32,11 +31,6 @@ const (
 func (s *Service) Do(ctx context.Context, q records.Request) (records.Result, error) {
 	if err := cmp.Or(s.requireOn(ctx), q.Validate()); err != nil {
 		return records.Result{}, err
-	}
-	if q.Synced {
-		if err := s.Shell.Require(ctx, level.Four, "tenure page sync"); err != nil {
-			return records.Result{}, err
-		}
 	}
 	if q.Method == records.Claim {
 		return s.claim(ctx, q)

@@ -12,7 +12,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -28,8 +27,7 @@ func (m *Memories) Calling(ctx context.Context, t *turn.Turn, c events.OutsideCa
 	if here {
 		c.Node = s.fence.Tenure.Owner.NodeID()
 	}
-	// Release 0.4.0 waits only for the last call of a thread, so there a call without a Wait must have none.
-	if c.Thread == "" && t.Conversation() != "" && m.Shell.Level() >= level.Five {
+	if c.Thread == "" && t.Conversation() != "" {
 		c.Thread = events.TurnToken(t.Conversation())
 	}
 

@@ -24,7 +24,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/mail/attach"
 	"github.com/seat-tenure/tenure/internal/node"
-	"github.com/seat-tenure/tenure/internal/node/nodetest"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
 
@@ -201,22 +200,6 @@ func TestMailWithFilesOverHTTP(t *testing.T) {
 		began := time.Now()
 		if d.upload("", "wait=4m", `202`, "w", "W"); time.Since(began) < 4*time.Minute {
 			t.Errorf("the time limit of the upload ended the wait after %v", time.Since(began))
-		}
-	})
-}
-
-func TestFilesNeedLevelThree(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		d := &shopDesk{frontDesk: &frontDesk{Fleet: seattest.New(t, 15*time.Second), t: t}}
-		if err := nodetest.Apply(t.Context(), d.Fleet, events.RosterSeat{Handle: "support"}, events.RosterSeat{Handle: "store"}); err != nil {
-			t.Fatal(err)
-		}
-		d.start(nil)
-		d.upload("", "", `409 .*fleet upgrade.*NEEDS_UPGRADE`, "a.txt", "A")
-		d.upload("", "wait=1m", `200 .*re: hi`, "data", `{"text":"hi"}`)
-		if d.outlastRetention(); d.node.logs.Count("duty_tick_failed") > 0 {
-			t.Error("a duty needs a stream of level 3")
 		}
 	})
 }

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/events/streams"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/broker"
@@ -187,7 +186,7 @@ func (s *sagaShop) write(who, seat, thread, text string, change ...func(*events.
 
 // spread has each customer leave her name in every place.
 func (s *sagaShop) spread(customers ...string) {
-	files := attach.Store{Blobs: &blob.Store{Broker: s.Conn}, Level: func(context.Context) (int, error) { return level.Max, nil }, Mode: func(string) events.ScopeMode { return "" }}
+	files := attach.Store{Blobs: &blob.Store{Broker: s.Conn}, Mode: func(string) events.ScopeMode { return "" }}
 	s.mutate("a", `pauseSeat(handle: "night", reason: "closed") { ... on Accepted { position } }`)
 	for _, who := range customers {
 		s.write(who, "support", "meet", "meet", func(m *events.Mail) {

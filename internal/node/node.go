@@ -86,10 +86,10 @@ func (n *Node) join(ctx context.Context) (err error) {
 	if err := insist(ctx, func(ctx context.Context) error { return removed.Check(ctx, n.Store, n.Config.Node.ID) }); err != nil {
 		return err
 	}
+	n.shell = commands.New(n.gate.Log(n.Store), n.Store.Subjects(), n.self)
 	if err := n.markLog(ctx); err != nil {
 		return err
 	}
-	n.shell = commands.New(n.gate.Log(n.Store), n.Store.Subjects(), n.self)
 	n.feed = graph.NewFeed(n.Store.Subjects())
 	n.mail = broker.NewMailboxes(n.Store)
 	n.mail.Wakes = n.Wakes
@@ -116,7 +116,7 @@ func (n *Node) cursorsOf(shell *commands.Shell) *commands.Cursors {
 	return cursors
 }
 
-// markLog starts the log clock, and marks the log's streams as this fleet's.
+// markLog starts the log clock, raises an old fleet to the floor, and marks the log's streams as this fleet's.
 func (n *Node) markLog(ctx context.Context) error {
 	if ttl := n.Store.LeaseTTL(); ttl != n.Config.TTL() { // L7
 		n.Log.Warn("lease_ttl_adopted", "fleet", ttl, "file", n.Config.TTL(),
@@ -127,7 +127,10 @@ func (n *Node) markLog(ctx context.Context) error {
 	if err := insist(ctx, n.logClock.Sample); err != nil {
 		return err
 	}
-	if err := insist(ctx, n.createStreams); err != nil {
+	if err := insist(ctx, func(ctx context.Context) error { return n.fleet().ReachFloor(ctx, n.logClock, n.Log) }); err != nil {
+		return err
+	}
+	if err := insist(ctx, func(ctx context.Context) error { return createStreams(ctx, n.Store) }); err != nil {
 		return err
 	}
 	return insist(ctx, func(ctx context.Context) error { _, err := n.marks().Mark(ctx); return err })

@@ -252,7 +252,7 @@ func TestAlertOfALostNodeEndsWithItsRemoval(t *testing.T) {
 func TestNodeRemovalRefusals(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		f := levelOneFleet(t)
+		f := twoSeatFleet(t)
 		a := boot(t, f, "a", nil, nil)
 		awaitShares(t, time.Minute, []*hosted{a, boot(t, f, "node-b", nil, nil)}, 1, 1)
 		refused := func(id string, code errcode.Code, words string) {
@@ -262,11 +262,6 @@ func TestNodeRemovalRefusals(t *testing.T) {
 			}
 		}
 
-		refused("node-b", errcode.NeedsUpgrade, "removing a node")
-		if err := a.upgradeFleet(t); err != nil {
-			t.Fatal(err)
-		}
-		synctest.Wait()
 		refused("nodeb", errcode.UnknownNode, "node-b")
 		refused("a", errcode.OwnNode, "--addr")
 

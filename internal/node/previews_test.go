@@ -384,7 +384,7 @@ func TestRecordsAreReadWithoutAHolder(t *testing.T) {
 func TestBelowLevelThreeTurnsAreWatchedAndNotRecorded(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		f := levelOneFleet(t)
+		f := twoSeatFleet(t)
 		d := &frontDesk{t: t, node: boot(t, f, "a", nil, func(g *node.Given) { g.Runner = func(company.Role) turn.Runner { return narrator{} } })}
 		f.Until(func() bool { return d.node.held() > 0 })
 		if got := d.node.stream(t, "POST /seats/"+d.node.Host().Held()[0]+"/mail?stream=true", "m", `"Hello"`).story(); got != "[accepted]Hello[completion]" {

@@ -209,23 +209,3 @@ func TestRequesterWaitsForTheKey(t *testing.T) {
 		s.expect("support:42")
 	})
 }
-
-func TestNoRequesterBelowLevelFour(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		doc := strings.NewReplacer(userShopBinds, "", `, issuers: ["web:support"]`, "", `, issuers: ["token:app"]`, "").Replace(userShopDoc)
-		s := newUserShop(t, levelThreeFleet(t), doc)
-		s.pause("support")
-		s.post("42", "hello")
-		if h := s.newest("support").Header; h.Get("requester") != "" {
-			t.Errorf("the mail has %v", h)
-		}
-		s.publish("support", nil, `{}`, "ce-id", "claim", "requester", `{"sender":"kim","user":"42"}`, "requester-proof", "x")
-		s.resume("support")
-		for _, req := range s.expect("support:666 support:666") {
-			if req.Baggage.Requester != (events.Requester{}) {
-				t.Errorf("a turn has %+v", req.Baggage.Requester)
-			}
-		}
-	})
-}

@@ -54,6 +54,11 @@ func BackupStopped(ctx context.Context, cfg nodeconfig.Config, w io.Writer) erro
 	if err != nil {
 		return err
 	}
+	// A fleet of an earlier release that never had a company lacks some of the streams that its backup has.
+	if err := createStreams(ctx, store); err != nil {
+		return err
+	}
+
 	return backup.Source{Store: store, Self: self, Dir: m.spoolDir}.Create(ctx, w, "")
 }
 

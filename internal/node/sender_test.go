@@ -2,7 +2,6 @@ package node_test
 
 import (
 	"archive/zip"
-	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -14,7 +13,6 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/events/streams"
 	"github.com/seat-tenure/tenure/internal/broker/blob"
 	"github.com/seat-tenure/tenure/internal/history/erase/finder"
@@ -160,7 +158,7 @@ func TestExportAndErasureReachATakenConversation(t *testing.T) {
 	for _, scope := range []string{"seat", "sender", "conversation"} {
 		inBubble(t, scope, func(t *testing.T) {
 			s := newSagaShop(t, 1, scope)
-			files := attach.Store{Blobs: &blob.Store{Broker: s.Conn}, Level: func(context.Context) (int, error) { return level.Max, nil }, Mode: func(string) events.ScopeMode { return "" }}
+			files := attach.Store{Blobs: &blob.Store{Broker: s.Conn}, Mode: func(string) events.ScopeMode { return "" }}
 			s.write("zelda", "support", "1", "before", inThread)
 			s.take()
 			s.write("zelda", "support", "2", "answered", inThread)

@@ -7,13 +7,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/channel/email/emailtest"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
-	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/node"
 	"github.com/seat-tenure/tenure/internal/node/fleettest"
@@ -258,22 +257,14 @@ func (mailboxUser) Up(_ context.Context, s component.Held) error {
 	return nil
 }
 
-func TestNoSeatSleepsWhereOthersCannotKnowOfIt(t *testing.T) {
-	for name, c := range map[string]struct {
-		level int
-		parts []component.Part
-	}{
-		"below level 6":     {level: level.Five},
-		"with a given part": {level.Max, []component.Part{mailboxUser{}}},
-	} {
-		inBubble(t, name, func(t *testing.T) {
-			f := newFleet(t)
-			leveltest.RaiseTo(t, f.Conn, c.level)
-			h := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *node.Given) { g.Parts = c.parts })
-			f.Until(func() bool { return h.held() == 1 })
-			if h.Host().Asleep(fleettest.SeatName(0)) {
-				t.Error("the seat sleeps")
-			}
-		})
-	}
+func TestNoSeatSleepsWithAGivenPart(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := newFleet(t)
+		h := boot(t, f, "a", fleettest.Echoes(1, ""), func(g *node.Given) { g.Parts = []component.Part{mailboxUser{}} })
+		f.Until(func() bool { return h.held() == 1 })
+		if h.Host().Asleep(fleettest.SeatName(0)) {
+			t.Error("the seat sleeps")
+		}
+	})
 }

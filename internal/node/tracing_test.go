@@ -8,8 +8,6 @@ import (
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 
-	"github.com/seat-tenure/tenure/events/level"
-	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/lib/tracing"
 	"github.com/seat-tenure/tenure/internal/node"
@@ -62,19 +60,16 @@ func TestAttemptsOnTwoNodesShareTheTraceThatTheRecordNames(t *testing.T) {
 	})
 }
 
-func TestARecordNamesItsTraceFromLevelFive(t *testing.T) {
+func TestARecordNamesItsTrace(t *testing.T) {
 	const id = "0af7651916cd43dd8448eb211c80319c"
-	for at, want := range map[int]string{level.Four: `"traceId":null`, level.Five: id} {
-		synctest.Test(t, func(t *testing.T) {
-			f := seattest.New(t, time.Minute)
-			leveltest.RaiseTo(t, f.Conn, at)
-			node := boot(t, f, "a", nil, func(*node.Given) {})
-			node.apply(t, []byte("company: {name: Acme}\nroles: [{handle: desk, runner: {echo: {}}}]"))
-			f.Until(func() bool { return node.held() == 1 })
+	synctest.Test(t, func(t *testing.T) {
+		f := seattest.New(t, time.Minute)
+		node := boot(t, f, "a", nil, func(*node.Given) {})
+		node.apply(t, []byte("company: {name: Acme}\nroles: [{handle: desk, runner: {echo: {}}}]"))
+		f.Until(func() bool { return node.held() == 1 })
 
-			d := &frontDesk{t: t, node: node}
-			d.api("POST /seats/desk/mail?wait=1m", `{}`, `200`, "Idempotency-Key", "m", "traceparent", "00-"+id+"-b7ad6b7169203331-01")
-			d.graphql(`{turnRecord(handle: "desk", eventId: "m") {traceId}}`, want)
-		})
-	}
+		d := &frontDesk{t: t, node: node}
+		d.api("POST /seats/desk/mail?wait=1m", `{}`, `200`, "Idempotency-Key", "m", "traceparent", "00-"+id+"-b7ad6b7169203331-01")
+		d.graphql(`{turnRecord(handle: "desk", eventId: "m") {traceId}}`, id)
+	})
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/broker/fleetstate"
 	"github.com/seat-tenure/tenure/internal/broker/spool"
@@ -20,8 +19,7 @@ import (
 func (n *Node) newAlarms() *alarm.Board {
 	return &alarm.Board{
 		Node: n.Config.Node.ID, Log: n.Log,
-		Cell:   fleetstate.Cell[alarm.State]{Broker: n.Store, Name: "alarms", Gate: n.gate.Pass},
-		Shared: func() bool { return n.shell.Level() >= level.Three },
+		Cell: fleetstate.Cell[alarm.State]{Broker: n.Store, Name: "alarms", Gate: n.gate.Pass},
 		Removed: func(k alarm.Key) bool {
 			if k.Node != "" && n.wasRemoved(k.Node) {
 				return true

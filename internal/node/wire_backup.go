@@ -32,7 +32,7 @@ func (n *Node) wireBackups() (backups, module) {
 	defaults := nodeconfig.Default().Backup
 	store, unusable := backupStore(n.Config)
 	schedule := &backup.Schedule{
-		Broker: n.Store, Gate: &n.gate, Level: n.shell.Level, Deliver: b.service.Deliver, Log: n.Log,
+		Broker: n.Store, Gate: &n.gate, Deliver: b.service.Deliver, Log: n.Log,
 		Store: store, Recipients: cfg.Recipients, Every: cmp.Or(cfg.Tick, defaults.Tick), Keep: cmp.Or(cfg.Keep, defaults.Keep),
 	}
 	tick := schedule.Tick

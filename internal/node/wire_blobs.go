@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/broker/blob"
 	"github.com/seat-tenure/tenure/internal/channel/notify"
@@ -24,7 +23,7 @@ func (n *Node) blobs() *blob.Store {
 // wireAttachments takes files with mail, gives them to turns, and removes them once they have expired.
 func (n *Node) wireAttachments(memories *memory.Memories, allowances allowances, notices *notify.Service) (*attach.Store, module) {
 	files := &attach.Store{
-		Blobs: n.blobs(), Level: n.fleetLevel(level.Three), Allowance: allowances.check, Screen: notices.Screen,
+		Blobs: n.blobs(), Allowance: allowances.check, Screen: notices.Screen,
 		Mode: func(handle string) events.ScopeMode {
 			mode, _ := agents{n}.scopeMode(handle)
 			return mode

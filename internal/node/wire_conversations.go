@@ -5,7 +5,6 @@ import (
 	"os"
 	"time"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/history/erase/erased"
 	"github.com/seat-tenure/tenure/internal/mail/conversation"
@@ -23,7 +22,7 @@ func (n *Node) wireConversations() (*conversation.Index, module) {
 		Store: n.bulkLog(), Dir: n.conversationFiles, Erasures: &erased.Turns{Store: n.Store, Key: n.erasureKey().Get}, Log: n.Log,
 		Records: func() (time.Duration, bool) {
 			c, known := n.roster.Current()
-			return c.Retention().Turns, known && n.shell.Level() >= level.Three
+			return c.Retention().Turns, known
 		},
 	})
 	return index, module{loops: []task{index.Run}, observe: index.Observe, decoded: index.Decoded, api: func(d *graph.Deps) { d.Conversations = index }}

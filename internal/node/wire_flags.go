@@ -7,6 +7,6 @@ import (
 
 // wireFlags keeps the visitors' marks and the operators' notes on replies.
 func (n *Node) wireFlags() (*flags.Store, module) {
-	store := &flags.Store{Broker: n.Store, Fleet: n.shell, Gate: n.gate.Pass}
+	store := &flags.Store{Broker: n.Store, Gate: n.gate.Pass}
 	return store, module{api: func(d *graph.Deps) { d.Flags = store }}
 }

@@ -14,28 +14,29 @@ import (
 
 // wireLevel follows the fleet's feature level, and finishes a raise of it.
 func (n *Node) wireLevel() module {
-	fencer := upgrade.NewFencer(&upgrade.Fleet{Store: n.Store, Shell: n.shell, Views: n.Views, Unseen: n.logClock.UnseenFor}, n.Log)
-	return module{loops: []task{fencer.Run}, observe: fencer.Observe, api: func(d *graph.Deps) { d.Level = n.fleetLevel(streams.Newest()) }}
+	fencer := upgrade.NewFencer(n.fleet(), n.Views, n.Log)
+	return module{loops: []task{fencer.Run}, observe: fencer.Observe, api: func(d *graph.Deps) { d.Level = n.levelOfStreams }}
 }
 
-// fleetLevel returns a function that tells the fleet's feature level, for callers to whom all levels from enough on are
-// the same. It asks the log only below that level, so that a fleet that has not been raised further pays nothing.
-func (n *Node) fleetLevel(enough int) func(context.Context) (int, error) {
-	return func(ctx context.Context) (int, error) {
-		if seen := n.shell.Level(); seen >= enough {
-			return seen, nil
-		}
-		return broker.FleetLevel(ctx, n.Store)
+func (n *Node) fleet() *upgrade.Fleet {
+	return &upgrade.Fleet{Store: n.Store, Shell: n.shell, Unseen: n.logClock.UnseenFor, DeadLocal: n.local(), DeadOwners: n.deadOwners()}
+}
+
+// levelOfStreams returns a feature level that has the fleet's streams. It asks the log only if a higher level would have more.
+func (n *Node) levelOfStreams(ctx context.Context) (int, error) {
+	if seen := n.shell.Level(); seen >= streams.Newest() {
+		return seen, nil
 	}
+	return broker.FleetLevel(ctx, n.Store)
 }
 
 // createStreams creates the streams of the fleet's level that are missing.
-func (n *Node) createStreams(ctx context.Context) error {
-	fleet, err := broker.FleetLevel(ctx, n.Store)
+func createStreams(ctx context.Context, store broker.Store) error {
+	fleet, err := broker.FleetLevel(ctx, store)
 	if err != nil {
 		return err
 	}
-	return broker.CreateStreams(ctx, n.Store, fleet)
+	return broker.CreateStreams(ctx, store, fleet)
 }
 
 // leveledTools lists the tools that a seat is offered. Built-in ones above the fleet's level refuse their calls.

@@ -7,7 +7,6 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
@@ -28,19 +27,16 @@ func (n *Node) wireRecords(memories *memory.Memories) (*steps.Writer, module) {
 		},
 		Limits: func() (time.Duration, int64, bool) {
 			c, known := n.roster.Current()
-			return c.Retention().Turns, c.Retention().TurnsSize, known && n.shell.Level() >= level.Three
+			return c.Retention().Turns, c.Retention().TurnsSize, known
 		},
 	})
 	writer := steps.NewWriter(n.shell, n.Log)
 	writer.Hider, writer.Wrote = n.hider, trimmer.Wrote
 	records := &turn.Records{Writer: writer, Reader: reader, Revision: func() (uint64, bool) {
 		c, revision := n.roster.InForce()
-		return revision, c.Retention().Turns > 0 && n.shell.Level() >= level.Three
+		return revision, c.Retention().Turns > 0
 	}}
 	memories.EraseRecord = func(ctx context.Context, handle, workKey string) error {
-		if n.shell.Level() < level.Three {
-			return nil
-		}
 		epoch := memories.Epoch(handle)
 		writer.Sync(ctx)
 		unerased := reader.Erase(ctx, handle, workKey)
@@ -58,7 +54,7 @@ func (n *Node) wireRecords(memories *memory.Memories) (*steps.Writer, module) {
 // launchRecords lets holders record the steps of launches.
 func (n *Node) launchRecords(writer *steps.Writer) jobhost.StepDeps {
 	return jobhost.StepDeps{
-		Enabled: func() bool { return n.company().Retention().Turns > 0 && n.shell.Level() >= level.Six },
+		Enabled: func() bool { return n.company().Retention().Turns > 0 },
 		Copied:  n.turnRecords().Copied,
 		Append: func(ctx context.Context, before events.LaunchCopied, e events.LaunchRecorded) error {
 			shell := n.shell

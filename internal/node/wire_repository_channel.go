@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/repository"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
@@ -29,7 +28,6 @@ func (n *Node) wireRepositoryChannel(
 	pollers := &repository.Pollers{
 		Forges: forges, Company: n.company, Send: n.shell.Send, Fence: channels.Fence, Source: string(n.self), Log: n.Log, Health: report,
 		Revisions: scheduledFleet{n},
-		Titled:    func() bool { return n.shell.Level() >= level.Six },
 		EndQuestion: func(ctx context.Context, handle string, epoch uint64, key string) error {
 			return channels.EndQuestion(ctx, handle, epoch, key) // wireJobs sets it later
 		},

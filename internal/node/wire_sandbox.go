@@ -9,7 +9,6 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
 	"github.com/seat-tenure/tenure/internal/agent/runner/isolation"
 	"github.com/seat-tenure/tenure/internal/broker"
@@ -112,7 +111,7 @@ func (n *Node) goneFor(fleet *sandbox.Fleet) func(ctx context.Context, node stri
 		if err != nil {
 			return 0, err
 		}
-		if absent > n.Store.LeaseTTL()/2 && n.shell.Level() >= level.Six {
+		if absent > n.Store.LeaseTTL()/2 {
 			absent = max(absent, fleet.LongestAbsence(ctx, node))
 		}
 

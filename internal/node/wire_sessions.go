@@ -5,7 +5,6 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/runner/session"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/memory"
@@ -20,17 +19,11 @@ func (n *Node) wireSessions(memories *memory.Memories) (*session.Manager, module
 		return role.Runner.SessionSize, c.Retention().Turns > 0
 	}
 	memories.ForgotTurn = append(memories.ForgotTurn, func(ctx context.Context, e events.EpisodeRecorded) {
-		if n.shell.Level() < level.Three {
-			return
-		}
 		for _, g := range session.GroupsOf(e) {
 			_ = sessions.Drop(ctx, g.Seat, g.Scope, g.ID) // else its next turn drops it
 		}
 	})
 	m := module{worker: workerHooks{sessions: &keptSessions{sessions, terms}}, retain: func(ctx context.Context) error {
-		if fleet, err := n.fleetLevel(level.Three)(ctx); err != nil || fleet < level.Three {
-			return err
-		}
 		removed, err := sessions.Expire(ctx, n.company().Retention().Turns, n.openWork)
 		if removed > 0 {
 			n.Log.Info("sessions_expired", "sessions", removed)

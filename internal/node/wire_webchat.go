@@ -8,7 +8,6 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
 	"github.com/seat-tenure/tenure/internal/channel"
@@ -29,9 +28,6 @@ func (n *Node) wireWebChat(
 	store := &webchat.Store{Broker: n.Store, Gate: n.gate.Pass}
 	channels.Add(webchat.Channel{Store: store})
 	m := module{retiring: func(ctx context.Context, handle string) {
-		if n.shell.Level() < level.Three {
-			return
-		}
 		if err := store.EraseSeat(ctx, handle); err != nil {
 			n.Log.Warn("web_chats_kept", "seat", handle, "err", err, "do", "nothing; they expire after 30 days")
 		}

@@ -2,8 +2,8 @@ package sim
 
 import "time"
 
-// rollingUpgrade draws the steps of a fleet that starts on the previous release. Its nodes restart on this
-// build one by one while an operator keeps trying to raise the level, and one of them gets in the way.
+// rollingUpgrade draws the steps of a fleet that starts on a release below the floor. Its nodes restart on this build one by one,
+// and refuse to start until the last old one is gone or frozen. Then one of them raises the level, and an old node gets in the way.
 func (d drawing) rollingUpgrade(nodes []string) (steps []Step) {
 	at := 10 * time.Second
 	for i, node := range nodes {

@@ -1,18 +1,21 @@
 package sim_test
 
 import (
+	"maps"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/test/sim"
 )
 
-// builds is which nodes run the previous release, and what FLEET says of them.
+// builds is which nodes run a release below the floor, and what FLEET says of them.
 type builds struct {
 	old map[string]bool // by node id, for its next start; the driver's
 
@@ -21,7 +24,7 @@ type builds struct {
 	late  map[string]uint64 // by seat: the epoch that an old build claimed after the upgrade
 }
 
-// chooseLevel starts the fleet at the highest level, unless the script has nodes of the previous release.
+// chooseLevel starts the fleet at the highest level, unless the script has nodes of a release below the floor.
 func (w *world) chooseLevel(t *testing.T) {
 	w.builds.old, w.builds.late = map[string]bool{}, map[string]uint64{}
 	for _, s := range w.script.Steps {
@@ -29,9 +32,22 @@ func (w *world) chooseLevel(t *testing.T) {
 			w.builds.old[s.Node] = s.How == "old"
 		}
 	}
-	if !slices.ContainsFunc(w.script.Steps, func(s sim.Step) bool { return s.Do == sim.Build }) {
+	if slices.ContainsFunc(w.script.Steps, func(s sim.Step) bool { return s.Do == sim.Build }) {
+		leveltest.Found(t, w.f.Conn, leveltest.OlderLevel)
+		w.superviseStarts()
+	} else {
 		leveltest.Raise(t, w.f.Conn)
 	}
+}
+
+// superviseStarts starts each node again that has refused to run beside an older one, as Kubernetes would.
+func (w *world) superviseStarts() {
+	for _, id := range slices.Sorted(maps.Keys(w.nodes)) {
+		if p := w.nodes[id]; !p.running() && !p.dead.Load() && errcode.Is(p.Stop(), errcode.OlderNode) {
+			w.boot(id)
+		}
+	}
+	w.after(3*time.Second, w.superviseStarts)
 }
 
 // upgraded reports whether the fleet has the highest level now.
@@ -40,7 +56,7 @@ func (w *world) upgraded() bool {
 	return err == nil && now == level.Max
 }
 
-// upgrade asks a node of this build to raise the level.
+// upgrade asks a node of this build to raise the level, which changes nothing if its start has done so.
 func (w *world) upgrade() {
 	for _, p := range slices.Backward(w.all) {
 		if n := p.Up(); n != nil && p.running() && !p.old {
@@ -53,7 +69,7 @@ func (w *world) upgrade() {
 	}
 }
 
-// retireOldBuilds stops the nodes of the previous release. They come back on this build.
+// retireOldBuilds stops the nodes of the older release. They come back on this build.
 func (w *world) retireOldBuilds() {
 	clear(w.builds.old)
 	for _, p := range w.all {
@@ -65,9 +81,6 @@ func (w *world) retireOldBuilds() {
 
 // checkLevel checks a stored event against the fleet's level.
 func (w *world) checkLevel(r events.Recorded) {
-	if name := events.Name(r.Event); level.Of(level.Event, name) > level.Base && !w.upgraded() {
-		w.fault("%s wrote %s before the upgrade", r.Meta.Source, name)
-	}
 	switch b := &w.builds; e := r.Event.(type) {
 	case events.CompanyApplied:
 		if e.Level < b.level {
@@ -75,6 +88,9 @@ func (w *world) checkLevel(r events.Recorded) {
 		}
 		b.level = e.Level
 	case events.LeaseClaimed:
+		if e.Level >= level.Floor && b.level < level.Floor {
+			w.fault("%s claimed %s before the fleet had reached the floor", e.Owner, e.Lease)
+		}
 		if e.Lease.Kind == events.KindSeat && e.Level < b.level {
 			b.late[e.Lease.ID] = e.Epoch
 		}

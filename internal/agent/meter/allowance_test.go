@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/allowance"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/agent/llm/modeltest"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
@@ -64,7 +63,7 @@ func (r rig) burst(t *testing.T, seat string, w meter.Work) int {
 
 func TestPartiesGetTheirShareOfTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := startWith(t, level.Two, allowing)
+		m := startWith(t, allowing)
 		begun, user := address("a"), address("a")
 		begun.Begun, user.Party.Kind = true, allowance.User
 		for i, c := range []struct {
@@ -101,7 +100,7 @@ func TestPartiesGetTheirShareOfTurns(t *testing.T) {
 
 func TestLargeRequestsCountBeforeTheyAreSent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := startWith(t, level.Two, allowing)
+		m := startWith(t, allowing)
 		m.used(t)
 		expect := func(id string, tokens int) (*meter.Attempt, error) {
 			a, err := m.StartFor(t.Context(), "desk", "", address(id))
@@ -150,7 +149,7 @@ func TestWhichRequestsFitAnAllowance(t *testing.T) {
 		"of no party":              {"desk", meter.Work{}, 110_000, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			m := startWith(t, level.Two, allowing)
+			m := startWith(t, allowing)
 			m.used(t)
 			reported := false
 			m.Report = func(*allowance.Refusal) { reported = true }
@@ -171,7 +170,7 @@ func TestWhichRequestsFitAnAllowance(t *testing.T) {
 
 func TestAnAnsweredRequestCountsOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := startWith(t, level.Two, allowing)
+		m := startWith(t, allowing)
 		m.used(t)
 		a, _ := m.StartFor(t.Context(), "desk", "", address("a"))
 		defer a.End(t.Context())
@@ -204,7 +203,7 @@ func TestAnUnknownAllowanceAdmitsNobody(t *testing.T) {
 
 func TestLaunchesUseTheirPartysAllowance(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := startWith(t, level.Two, allowing)
+		m := startWith(t, allowing)
 		often, large := address("a").Party, address("b").Party
 		for i := range 10 {
 			m.Launched(t.Context(), "desk", fmt.Sprint("job.", i), often.String())
@@ -218,7 +217,7 @@ func TestLaunchesUseTheirPartysAllowance(t *testing.T) {
 
 func TestStrangersGetMoreOfASeatThatNobodyElseUses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := startWith(t, level.Two, "company: {name: Acme}\nroles: [{handle: desk, runner: {model: {prompt: Help.}}, concurrency: 100, budget: {turns: {day: 100}}, allowance: {budget: 50%}}]")
+		m := startWith(t, "company: {name: Acme}\nroles: [{handle: desk, runner: {model: {prompt: Help.}}, concurrency: 100, budget: {turns: {day: 100}}, allowance: {budget: 50%}}]")
 		if got := m.burst(t, "desk", address("a")) + m.burst(t, "desk", address("b")); got != 95 {
 			t.Errorf("%d turns started", got)
 		}
@@ -227,7 +226,7 @@ func TestStrangersGetMoreOfASeatThatNobodyElseUses(t *testing.T) {
 
 func TestAnAttemptThatTheCapRefusesLeavesNothingPending(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := startWith(t, level.Two, allowing)
+		m := startWith(t, allowing)
 		m.burst(t, "desk", meter.Work{})
 		m.burst(t, "desk", meter.Work{})
 		if _, err := m.StartFor(t.Context(), "desk", "", address("a")); err == nil || overAllowance(err) || m.Pending() > 0 {
@@ -243,7 +242,7 @@ func TestUnservedTurnCountsOnlyIfItMayHaveBeenBilled(t *testing.T) {
 	}{"refused": {nil, 0, 0}, "dropped": {&llm.TokenUsage{}, 1, 1}, "answered": {answer, 1, 0}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := startWith(t, level.Two, allowing)
+				r := startWith(t, allowing)
 				r.used(t) // waits until the meter has read the stream
 				a, err := r.StartFor(t.Context(), "desk", "", address("ada"))
 				if err != nil {
@@ -279,7 +278,7 @@ func (hanging) RoundTrip(r *http.Request) (*http.Response, error) {
 func TestSomeRetriesAtAProviderThatHangsCountForAllButTheirParty(t *testing.T) {
 	for attempts, left := range map[int]int{1: 9, 11: 9, 13: 7} {
 		synctest.Test(t, func(t *testing.T) {
-			r := startWith(t, level.Two, allowing)
+			r := startWith(t, allowing)
 			model := turn.Model{Chat: modeltest.New("", nil).Chat("m"), Timeout: 2 * time.Second}
 			model.Chat.Client.Transport = hanging{}
 

@@ -11,7 +11,6 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
@@ -130,9 +129,7 @@ func (a *Attempt) change(f func()) {
 		return
 	}
 	a.record.Number++
-	if capped := a.m.capped(a.record.Handle, anyCap); capped || a.m.enabled() {
-		a.m.outbox.put(a.record, capped)
-	}
+	a.m.outbox.put(a.record, a.m.capped(a.record.Handle, anyCap))
 }
 
 // settle waits until the charges of a capped seat are stored.
@@ -290,9 +287,6 @@ func (a *Attempt) Totals(session string, r budget.Report, worked bool) {
 // Charge counts what a program says that it spent, and returns a *NoRoomError if it may not go on. After any other
 // error nothing was counted. The figures are priced as one request.
 func (a *Attempt) Charge(ctx context.Context, r budget.Report) error {
-	if err := a.m.shell.Require(ctx, level.Two, "charge"); err != nil {
-		return err
-	}
 	a.change(func() { a.tally.AddRequest(r) })
 	a.endStep(false)
 	return throughElection(ctx, a.Check)

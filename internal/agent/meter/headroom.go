@@ -85,7 +85,7 @@ func (m *Meter) LaunchCounted(ctx context.Context, seat, id, party string, usage
 	}
 
 	number, total := count.Ended()
-	if total == (events.Usage{}) && m.enabled() { // an attempt stores only changes, and this launch's cost would stay unknown
+	if total == (events.Usage{}) { // an attempt stores only changes, and this launch's cost would stay unknown
 		m.outbox.put(events.UsageCharged{Handle: seat, Attempt: record, Party: party, Number: number}, false)
 		return
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
 	"github.com/seat-tenure/tenure/internal/config/company"
 )
@@ -23,7 +22,7 @@ roles:
 
 func TestRoomIsTheLeastThatIsLeft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := startWith(t, level.Two, launching)
+		m := startWith(t, launching)
 		party := address("a").Party.String()
 		const counted = `{"input_tokens":30,"output_tokens":10,"micro_usd":1000}`
 		for _, usage := range []string{"", counted, counted, ""} {
@@ -53,7 +52,7 @@ func TestRoomIsTheLeastThatIsLeft(t *testing.T) {
 
 func TestUnknownRoomIsNone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := startWith(t, level.Two, launching)
+		r := startWith(t, launching)
 		c, _ := company.Parse("f", []byte(launching))
 		behind := meter.New(r.store, r.fleet.Op, func() (company.Company, bool) { return c, true }, slog.New(slog.DiscardHandler))
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -71,7 +70,7 @@ func TestUnknownRoomIsNone(t *testing.T) {
 func TestTheNewestCountOfALaunchStands(t *testing.T) {
 	for order, want := range map[string]int64{"w": 10, "wh": 90, "hw": 90, "Wh": 20, "hWw": 20, "whWf": 50, "fWhwf": 50} {
 		synctest.Test(t, func(t *testing.T) {
-			m := startWith(t, level.Two, launching)
+			m := startWith(t, launching)
 			for _, writer := range order {
 				switch writer {
 				case 'w': // the waiter
@@ -94,7 +93,7 @@ func TestTheNewestCountOfALaunchStands(t *testing.T) {
 
 func TestALaunchWithoutARequestCostsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := startWith(t, level.Two, launching)
+		m := startWith(t, launching)
 		ref := budget.JobRef{Seat: "desk", ID: "job-" + events.RowKey("setup fails")}
 		launch := ref.ID + ".1.sb-a"
 		m.Launched(t.Context(), "desk", launch, "")

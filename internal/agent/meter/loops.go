@@ -52,14 +52,12 @@ func (m *Meter) admitMail(ctx context.Context, mail events.Mail) error {
 	return errcode.New(errcode.MailLoop, "mail_loop: one message has caused more than %d others among %s; send no more, and end the turn", limit, seats)
 }
 
-// extend asks for a place in a chain. The order of USAGE decides, so the limit is exact across nodes. Without USAGE
-// the node counts its own mail: a loop still ends, and mail still flows.
+// extend asks for a place in a chain. The order of USAGE decides, so the limit is exact across nodes. If USAGE does not
+// answer, the node counts its own mail: a loop still ends, and mail still flows.
 func (m *Meter) extend(ctx context.Context, e events.ChainExtended) (loop budget.Loop, refused bool) {
-	if m.enabled() {
-		m.outbox.put(e, false)
-		if m.sync(ctx, func(l *budget.Ledger, _ company.Company, _ time.Time) { loop, refused = l.Refused(e) }) == nil {
-			return loop, refused
-		}
+	m.outbox.put(e, false)
+	if m.sync(ctx, func(l *budget.Ledger, _ company.Company, _ time.Time) { loop, refused = l.Refused(e) }) == nil {
+		return loop, refused
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()

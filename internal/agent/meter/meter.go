@@ -3,7 +3,7 @@
 // Before each step under a cap it stores the node's charges and reads USAGE up to the leader's end, so a cap is
 // overshot by at most one step for each attempt under way. A seat that runs several turns at once also holds room for
 // its steps, and narrows near a cap (width.go). Charges of uncapped seats are stored in the background.
-// Below feature level 2 nothing is stored. All methods are safe for concurrent use.
+// All methods are safe for concurrent use.
 package meter
 
 import (
@@ -18,7 +18,6 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
@@ -86,13 +85,8 @@ func New(store broker.Store, shell *commands.Shell, current func() (company.Comp
 	}
 }
 
-func (m *Meter) enabled() bool { return m.shell.Level() >= level.Two }
-
 // Run follows USAGE and stores charges until ctx ends.
 func (m *Meter) Run(ctx context.Context) error {
-	if m.shell.AwaitLevel(ctx, level.Two) != nil {
-		return nil // ctx has ended
-	}
 	var writer sync.WaitGroup
 	defer writer.Wait()
 	writer.Go(func() { m.outbox.run(ctx) })

@@ -16,7 +16,6 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
 	"github.com/seat-tenure/tenure/internal/broker"
@@ -52,19 +51,16 @@ type rig struct {
 	log   *seattest.Records
 }
 
-// start runs a meter on a fleet of that feature level.
-func start(tb testing.TB, at int) rig { return startWith(tb, at, document) }
+// start runs a meter.
+func start(tb testing.TB) rig { return startWith(tb, document) }
 
-func startWith(tb testing.TB, at int, document string) rig {
+func startWith(tb testing.TB, document string) rig {
 	f, log := seattest.New(tb, 15*time.Second), &seattest.Records{}
 	c, err := company.Parse("company.yaml", []byte(document))
-	if f.Seats("desk"); err == nil && at >= level.Two {
-		leveltest.RaiseTo(tb, f.Conn, at)
-		err = f.Op.Require(tb.Context(), at, "the test")
-	}
 	if err != nil {
 		tb.Fatal(err)
 	}
+	f.Seats("desk")
 	store := &countingStore{Store: f.Conn}
 	m := meter.New(store, f.Op, func() (company.Company, bool) { return c, true }, log.Logger())
 	var running sync.WaitGroup
@@ -85,7 +81,7 @@ var answer = &llm.TokenUsage{Reported: true, Input: 9, Output: 1}
 
 func TestAStepTakesTwoRoundTrips(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := start(t, level.Two)
+		m := start(t)
 		m.used(t)
 		requests := func() int { return int(m.store.reads.Load()) + len(m.fleet.History(events.StreamUsage)) }
 		before := requests()
@@ -128,7 +124,7 @@ func TestWhatAttemptsCount(t *testing.T) {
 		}, events.Usage{Input: 50, MicroUSD: 6e6}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			m := start(t, level.Two)
+			m := start(t)
 			for _, run := range c.attempts {
 				m.used(t)
 				a, _ := m.Start(t.Context(), "desk", "")
@@ -145,7 +141,7 @@ func TestWhatAttemptsCount(t *testing.T) {
 
 func TestClaimsInOneRecordAreJudgedInTheirOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := startWith(t, level.Four, strings.Replace(document, "tokens: {day: 1000B, month: 1000B}", "turns: {day: 5}", 1))
+		m := startWith(t, strings.Replace(document, "tokens: {day: 1000B, month: 1000B}", "turns: {day: 5}", 1))
 		m.used(t)
 		m.fleet.Conn.Faults.Slow(events.StreamUsage, ">", 1, 100*time.Millisecond) // the others queue behind the first
 		var admitted atomic.Int64
@@ -168,7 +164,7 @@ func TestClaimsInOneRecordAreJudgedInTheirOrder(t *testing.T) {
 
 func TestLaunchesCountOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := start(t, level.Two)
+		m := start(t)
 		for range 2 {
 			for id, usage := range map[string]string{"job.1": `{"usd":2}`, "job.2": `{"usd":-2}`, "job.3": ""} {
 				m.Launched(t.Context(), "program", id, "")
@@ -181,25 +177,22 @@ func TestLaunchesCountOnce(t *testing.T) {
 	})
 }
 
-// TestOnlyModelsLoopsAreStoppedByDefault holds also before the fleet is upgraded, when there is no USAGE.
 func TestOnlyModelsLoopsAreStoppedByDefault(t *testing.T) {
-	for _, at := range []int{level.Base, level.Two} {
-		synctest.Test(t, func(t *testing.T) {
-			m, sent := start(t, at), map[string]int{}
-			send := m.Guard(func(_ context.Context, mail events.Mail) error { sent[mail.Source]++; return nil })
-			for hop := 1; hop <= 210; hop++ {
-				for _, seat := range []string{"program", "desk", "desk"} { // the last is a rerun
-					err := send(t.Context(), events.Mail{Source: seat, Handle: seat, ID: fmt.Sprint(hop), Baggage: events.Baggage{Chain: seat, Hops: hop}})
-					if err != nil && !errcode.Is(err, errcode.MailLoop) {
-						t.Fatal(err)
-					}
+	synctest.Test(t, func(t *testing.T) {
+		m, sent := start(t), map[string]int{}
+		send := m.Guard(func(_ context.Context, mail events.Mail) error { sent[mail.Source]++; return nil })
+		for hop := 1; hop <= 210; hop++ {
+			for _, seat := range []string{"program", "desk", "desk"} { // the last is a rerun
+				err := send(t.Context(), events.Mail{Source: seat, Handle: seat, ID: fmt.Sprint(hop), Baggage: events.Baggage{Chain: seat, Hops: hop}})
+				if err != nil && !errcode.Is(err, errcode.MailLoop) {
+					t.Fatal(err)
 				}
 			}
-			if sent["desk"] != 2*204 || sent["program"] != 210 || m.log.Count("mail_loop") != 1 || m.log.Count("mail_chain_long", "hops=200") != 1 {
-				t.Errorf("level %d: sent %v and logged\n%s", at, sent, m.log)
-			}
-		})
-	}
+		}
+		if sent["desk"] != 2*204 || sent["program"] != 210 || m.log.Count("mail_loop") != 1 || m.log.Count("mail_chain_long", "hops=200") != 1 {
+			t.Errorf("sent %v and logged\n%s", sent, m.log)
+		}
+	})
 }
 
 // BenchmarkCharges shows that checking a cap and reading usage cost the same however many charges there are, and what

@@ -6,7 +6,6 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/allowance"
 	"github.com/seat-tenure/tenure/aggregates/budget"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
 )
@@ -38,7 +37,7 @@ func TestLongRequestsCostTheSecondPrice(t *testing.T) {
 		"a sum of several": {func(_ *testing.T, a *meter.Attempt) { a.Totals("", report, true) }, 2000},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			m := startWith(t, level.Two, twoPrices)
+			m := startWith(t, twoPrices)
 			m.used(t)
 			a, err := m.Start(t.Context(), "desk", "")
 			if err != nil {
@@ -57,7 +56,7 @@ func TestLongRequestsReserveTheSecondPrice(t *testing.T) {
 	for _, seat := range []string{"desk", "own"} {
 		for tokens, refused := range map[int]bool{1000: false, 1001: true} {
 			synctest.Test(t, func(t *testing.T) {
-				m := startWith(t, level.Two, twoPrices)
+				m := startWith(t, twoPrices)
 				m.used(t)
 				a, err := m.StartFor(t.Context(), seat, "", meter.Work{Party: allowance.Party{Kind: allowance.Address, Seat: seat, ID: "a"}})
 				if err != nil {

@@ -6,14 +6,13 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
 )
 
 func TestReflectionIsCountedApart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := start(t, level.Two)
+		r := start(t)
 		turn, err := r.Start(t.Context(), "desk", "work")
 		if err != nil {
 			t.Fatal(err)

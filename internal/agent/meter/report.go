@@ -5,15 +5,11 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/budget"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 // Statements answers a query with all that USAGE has now.
 func (m *Meter) Statements(ctx context.Context, q budget.Query) (all []budget.Statement, err error) {
-	if err := m.shell.Require(ctx, level.Two, "usage"); err != nil {
-		return nil, err
-	}
 	if err := m.sync(ctx, func(l *budget.Ledger, c company.Company, now time.Time) { all, err = l.Answer(q, c.Budgets(), now) }); err != nil {
 		return nil, err
 	}

@@ -6,13 +6,12 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 )
 
 // The ledger does not know the session at first, and then knows it from before a rollback.
 func TestResumedSessionCountsOnlyWhatIsNew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := start(t, level.Two)
+		m := start(t)
 		for _, total := range []int64{130, 140} {
 			m.used(t)
 			a, _ := m.Start(t.Context(), "desk", "")

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
@@ -20,7 +19,7 @@ import (
 func TestSnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		file := filepath.Join(t.TempDir(), "usage")
-		fleet, other := start(t, level.Two).fleet, start(t, level.Two).fleet
+		fleet, other := start(t).fleet, start(t).fleet
 		charge := func(f *seattest.Fleet, attempt string, input int64) uint64 {
 			f.Advance(time.Second)
 			position, err := f.Op.RecordUsage(t.Context(), events.UsageCharged{Handle: "desk", Attempt: attempt, Number: 1, Total: events.Usage{Input: input}})

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/budget"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/llm"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
 )
@@ -48,7 +47,7 @@ func TestManyRehearsalsAtOnceStopAtFourFifthsOfACap(t *testing.T) {
 func TestARehearsalWaitsForAnElectionButNoLonger(t *testing.T) {
 	for away, wantErr := range map[time.Duration]bool{9 * time.Second: false, time.Minute: true} {
 		synctest.Test(t, func(t *testing.T) {
-			m := start(t, level.Two)
+			m := start(t)
 			m.used(t)
 			m.fleet.Conn.Faults.CutOff(true)
 			defer time.AfterFunc(away, func() { m.fleet.Conn.Faults.CutOff(false) }).Stop()
@@ -192,7 +191,7 @@ func TestRehearsalsWithoutACapDoNotWait(t *testing.T) {
 
 func TestARehearsalStopsIfItsRoomIsUnknown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := start(t, level.Two)
+		m := start(t)
 		m.fleet.Conn.Faults.CutOff(true)
 		defer m.fleet.Conn.Faults.CutOff(false)
 		a := m.Rehearsal("desk", nil)

@@ -9,11 +9,9 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/company"
-	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
 )
@@ -45,10 +43,6 @@ func (s electingStream) Info(ctx context.Context) (broker.StreamInfo, error) {
 func TestAStartWaitsForTheFirstLeaderWithoutAWarning(t *testing.T) {
 	f := seattest.New(t, 15*time.Second)
 	f.Seats("desk")
-	leveltest.RaiseTo(t, f.Conn, level.Two)
-	if err := f.Op.Require(t.Context(), level.Two, "the test"); err != nil {
-		t.Fatal(err)
-	}
 
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()

@@ -10,7 +10,6 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/commands"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/meter"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
@@ -31,9 +30,6 @@ func nodes(t *testing.T, caps, runner string) (meters [2]rig) {
 	for i, node := range []string{"one", "two"} {
 		conn := f.Conn.Peer()
 		shell := commands.New(seattest.NewLog(conn), conn.Subjects(), f.Boot(node))
-		if err := shell.Require(t.Context(), level.Two, "the test"); err != nil {
-			t.Fatal(err)
-		}
 		m := meter.New(conn, shell, func() (company.Company, bool) { return c, true }, slog.New(slog.DiscardHandler))
 		var running sync.WaitGroup
 		running.Go(func() { _ = m.Run(t.Context()) })

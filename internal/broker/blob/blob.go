@@ -53,7 +53,7 @@ const (
 	retryEvery = 250 * time.Millisecond
 )
 
-// Store is a fleet's blobs. It needs feature level 3.
+// Store is a fleet's blobs.
 type Store struct {
 	Broker broker.Store
 	// Limit returns the most bytes that all blobs may take. Concurrent writes can each exceed it once. Nil is no limit.

@@ -1,4 +1,4 @@
-// Package fleetstate keeps small values that all nodes share, each as one message of BLOBS. It needs feature level 3.
+// Package fleetstate keeps small values that all nodes share, each as one message of BLOBS.
 // The values never expire and are not erased, so they must not hold customers' data.
 package fleetstate
 

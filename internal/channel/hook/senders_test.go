@@ -14,9 +14,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"github.com/seat-tenure/tenure/events/level"
-	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
 // deliver posts body with these pairs of headers and no others, and returns the status with the mail's id and event.
@@ -141,15 +138,6 @@ func TestSvixExample(t *testing.T) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	})
-}
-
-func TestNewSendersNeedLevelThree(t *testing.T) {
-	for verify, needs := range map[string]bool{"stripe": true, "shopify": true, "linear": true, "gitlab": true, "standard": false} {
-		doc := []byte("company: {name: Acme}\nhooks: {h: {to: a, verify: " + verify + ", secret: s}}\nroles: [{handle: a, runner: {echo: {}}}]")
-		if err := company.CheckLevel(doc, level.Two); (err != nil) != needs || company.CheckLevel(doc, level.Three) != nil {
-			t.Errorf("%s: got %v", verify, err)
-		}
-	}
 }
 
 // TestMakersLibraries delivers what the libraries of Stripe, Svix, Shopify and Linear sign or accept, and what they refuse.

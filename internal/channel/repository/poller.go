@@ -302,7 +302,7 @@ func (p *poller) visitPull(ctx context.Context, t *thread, w *watch, began time.
 // titleFor returns the title if a letter is to have it. The author's erasure finds only her own mail, so no other has it.
 func (p *poller) titleFor(t *thread, l letter) string {
 	isHers := t.showsText() && l.by == t.User.Login
-	if !isHers || p.Titled == nil || !p.Titled() {
+	if !isHers {
 		return ""
 	}
 

@@ -27,9 +27,7 @@ type Pollers struct {
 	Health  health.Reporter
 	// Unmatched returns the protected paths that match nothing on the base branch. It may be nil.
 	Unmatched func(context.Context, events.RepositorySpec) ([]string, error)
-	// Titled reports whether mail may have its issue's title. EndQuestion and CallOff are those of jobhost.Host, and Post is
-	// that of channel.Router. Each may be nil.
-	Titled      func() bool
+	// EndQuestion and CallOff are those of jobhost.Host, and Post is that of channel.Router. Each may be nil.
 	EndQuestion func(ctx context.Context, handle string, epoch uint64, key string) error
 	CallOff     func(ctx context.Context, epoch uint64, seen job.Record, why string) error
 	Post        func(context.Context, channel.Post) (again time.Time, failed error)

@@ -19,10 +19,6 @@ func (r *rig) expectTitle(text, want string) {
 
 func TestMailHasOnlyATitleThatItMayHave(t *testing.T) {
 	play(t, func(_ *testing.T, r *rig) {
-		r.labelled("ada", "ada")
-		r.expectTitle("Say hello", "") // below feature level 6
-		r.pollers.Titled = func() bool { return true }
-
 		own := r.labelled("ada", "team")
 		r.expectTitle("Say hello", "Greet")
 		r.Comment(own, "team", "not the author")

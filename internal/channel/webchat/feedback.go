@@ -35,8 +35,6 @@ func parseFeedback(body io.Reader) (feedback, bool) {
 	return feedback{asked.ID, *asked.Mark}, idPattern.MatchString(asked.ID) && slices.Contains([]flags.Kind{flags.Good, flags.Bad, ""}, *asked.Mark)
 }
 
-func (s *Server) takesMarks() bool { return s.deps.Flags.Enabled() }
-
 func notMarkable() *refusal {
 	return misused(http.StatusNotFound, "This conversation has no reply with that id that can be marked.")
 }
@@ -50,9 +48,6 @@ func (s *Server) receiveFeedback(r *request) *refusal {
 	f, ok := parseFeedback(r.Body)
 	if !ok {
 		return misused(http.StatusBadRequest, `Send {"id":"…","mark":"good"} with the id of a reply. The mark is "good", "bad", or "" to take it back.`)
-	}
-	if !s.takesMarks() {
-		return misused(http.StatusNotFound, "Replies cannot be marked in this chat yet.")
 	}
 	switch blocked, err := s.blocked(r, who.Visitor); {
 	case err != nil:
@@ -127,9 +122,6 @@ func (s *Server) answered(ctx context.Context, v Visitor, id string) (mail strin
 
 // marks returns the visitor's marks by the mail that each reply answers. It leaves out the operators' notes.
 func (s *Server) marks(ctx context.Context, v Visitor) (map[string]flags.Kind, error) {
-	if !s.takesMarks() {
-		return nil, nil
-	}
 	all, err := s.deps.Flags.OfConversation(ctx, v.Seat, v.String(), "")
 	marks := map[string]flags.Kind{}
 	for _, f := range all {
@@ -149,7 +141,7 @@ type sentEntry struct {
 
 func (c *chat) sent(e Entry) sentEntry {
 	out := sentEntry{Entry: e.in(c.words)}
-	if e.Answers != "" && c.takesMarks() {
+	if e.Answers != "" {
 		out.Markable, out.Mark = true, c.marked[e.Answers]
 	}
 	out.Answers = "" // it may name a job or a colleague's answer

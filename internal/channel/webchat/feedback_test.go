@@ -12,21 +12,12 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/events/streams"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/channel/webchat"
 	"github.com/seat-tenure/tenure/internal/mail/flags"
 )
-
-// Level implements flags.Fleet.
-func (r *rig) Level() int { return r.level }
-
-// Require implements flags.Fleet.
-func (r *rig) Require(_ context.Context, needs int, what string) error {
-	return level.Check(what, needs, r.level)
-}
 
 // answer has the visitor write, and adds a post of that kind for her mail. It returns the id of the post's entry.
 func (b browser) answer(message, kind string) string {
@@ -64,7 +55,6 @@ func (b browser) marks() (shown []string) {
 
 func TestAVisitorMarksOnlyTheAgentsRepliesToHer(t *testing.T) {
 	withRig(t, "", func(r *rig) {
-		r.level = level.Four
 		n := r.boot()
 		kim, lee := n.visit("192.0.2.1"), n.visit("192.0.2.2")
 		first, second := kim.answer("first", channel.KindReply), kim.answer("second", channel.KindReply)
@@ -99,7 +89,6 @@ func TestAVisitorMarksOnlyTheAgentsRepliesToHer(t *testing.T) {
 
 func TestChangesOfMarksAreLimited(t *testing.T) {
 	withRig(t, "", func(r *rig) {
-		r.level = level.Four
 		kim := r.boot().visit("192.0.2.1")
 		id := kim.answer("first", channel.KindReply)
 		for i := range 100 {
@@ -117,7 +106,7 @@ func TestChangesOfMarksAreLimited(t *testing.T) {
 func TestABlockedVisitorsMarkIsDropped(t *testing.T) {
 	withRig(t, "", func(r *rig) {
 		blocked := false
-		r.level, r.blocked = level.Four, func(context.Context, string) (bool, error) { return blocked, nil }
+		r.blocked = func(context.Context, string) (bool, error) { return blocked, nil }
 		kim := r.boot().visit("192.0.2.1")
 		id := kim.answer("first", channel.KindReply)
 		blocked = true
@@ -158,7 +147,6 @@ func TestAMarkThatCannotBeStoredIsRefused(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			withRig(t, "", func(r *rig) {
-				r.level = level.Four
 				kim := r.boot().visit("192.0.2.1")
 				id := kim.answer("first", channel.KindReply)
 				fail(kim.node)
@@ -175,7 +163,7 @@ func TestAMarkThatCannotBeStoredIsRefused(t *testing.T) {
 func TestNoMarkIsTakenWhileBlocksAreUnknown(t *testing.T) {
 	withRig(t, "", func(r *rig) {
 		var failure error
-		r.level, r.blocked = level.Four, func(context.Context, string) (bool, error) { return false, failure }
+		r.blocked = func(context.Context, string) (bool, error) { return false, failure }
 		kim := r.boot().visit("192.0.2.1")
 		id := kim.answer("first", channel.KindReply)
 		failure = events.ErrUnavailable
@@ -186,7 +174,6 @@ func TestNoMarkIsTakenWhileBlocksAreUnknown(t *testing.T) {
 // Otherwise the visitor would see her marks as gone, and taking one back would seem to work.
 func TestUnreadMarksAreNotTakenAsNone(t *testing.T) {
 	withRig(t, "", func(r *rig) {
-		r.level = level.Four
 		n := r.boot()
 		kim := n.visit("192.0.2.1")
 		id := kim.answer("first", channel.KindReply)
@@ -202,7 +189,6 @@ func TestUnreadMarksAreNotTakenAsNone(t *testing.T) {
 
 func TestAMarkDoesNotOutliveAnErasureThatOvertakesIt(t *testing.T) {
 	withRig(t, "", func(r *rig) {
-		r.level = level.Four
 		n := r.boot()
 		kim := n.visit("192.0.2.1")
 		id := kim.answer("first", channel.KindReply)
@@ -213,14 +199,6 @@ func TestAMarkDoesNotOutliveAnErasureThatOvertakesIt(t *testing.T) {
 		if left := must(n.flags.OfSeat(n.ctx, "support", flags.Bad)); len(left) > 0 {
 			r.t.Errorf("%v is left", left)
 		}
-	})
-}
-
-func TestNoMarksBelowLevelFour(t *testing.T) {
-	withRig(t, "", func(r *rig) {
-		kim := r.boot().visit("192.0.2.1")
-		r.expect(kim.mark(kim.answer("first", channel.KindReply), "bad"), "404", "cannot be marked")
-		r.same(kim.marks())
 	})
 }
 

@@ -24,7 +24,6 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/allowance"
 	"github.com/seat-tenure/tenure/aggregates/identity"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/blob"
 	"github.com/seat-tenure/tenure/internal/channel"
@@ -59,7 +58,6 @@ type rig struct {
 	running sync.WaitGroup
 	log     slog.Handler
 	deaf    bool  // nodes that boot get no wake-ups
-	level   int   // of the fleet
 	room    int64 // of the store for files
 
 	spent    map[allowance.Kind]*allowance.Refusal
@@ -83,11 +81,8 @@ func must[T any](v T, err error) T {
 // newRig must be called in a bubble. web has more keys of support's chat.
 func newRig(t *testing.T, web string) *rig {
 	r := &rig{t: t, broker: must(broker.NewMemory(broker.Config{Prefix: "acme", LeaseTTL: 15 * time.Second})), watches: map[string]chan any{}, room: 1 << 30}
-	r.log, r.level = slog.DiscardHandler, level.Three
+	r.log = slog.DiscardHandler
 	r.company = must(company.Parse("company.yaml", fmt.Appendf(nil, rigCompany, web)))
-	if err := broker.CreateStreams(t.Context(), r.broker, level.Three); err != nil {
-		t.Fatal(err)
-	}
 	t.Cleanup(func() { r.running.Wait(); r.broker.Close() })
 	return r
 }
@@ -136,7 +131,7 @@ func (r *rig) boot() *node { return r.bootWith(r.t.Context(), r.store) }
 func (r *rig) bootWith(ctx context.Context, store func(context.Context, events.Mail) (uint64, error)) *node {
 	n := &node{rig: r, conn: r.broker.Peer(), store: store, calls: make(chan net.Conn)}
 	n.ctx, n.stop = context.WithCancel(ctx)
-	n.chats, n.flags = &webchat.Store{Broker: n.conn}, &flags.Store{Broker: n.conn, Fleet: r}
+	n.chats, n.flags = &webchat.Store{Broker: n.conn}, &flags.Store{Broker: n.conn}
 	if r.deaf {
 		n.chats.Broker = deafStore{n.conn}
 	}
@@ -151,7 +146,7 @@ func (r *rig) bootWith(ctx context.Context, store func(context.Context, events.M
 		},
 		Files: &attach.Store{
 			Blobs: &blob.Store{Broker: n.conn, Limit: func() int64 { return r.room }},
-			Level: func(context.Context) (int, error) { return level.Three, nil }, Mode: func(string) events.ScopeMode { return events.ScopeSender },
+			Mode:  func(string) events.ScopeMode { return events.ScopeSender },
 		},
 	})
 	hooks := hook.NewReceiver(hook.Deps{Company: current, Pages: map[string]http.Handler{"chat": server}, Ready: func() bool { return true }, Log: log})

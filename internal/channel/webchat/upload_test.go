@@ -126,7 +126,7 @@ func TestFilesInMemoryAreBounded(t *testing.T) {
 }
 
 func TestTheNameOfARefusedFileIsNotLogged(t *testing.T) {
-	for _, why := range []string{attach.TooLarge, attach.TooMany, attach.OverAllowance, attach.NoRoom, attach.NotYet} {
+	for _, why := range []string{attach.TooLarge, attach.TooMany, attach.OverAllowance, attach.NoRoom} {
 		var mail events.Mail
 		attach.LeaveOut(&mail, "kim-rash.jpg", "image/jpeg", 1, why)
 		if got := webchat.LoggedReason(mail); !strings.Contains(got, why) || strings.Contains(got, "kim") {

@@ -18,7 +18,7 @@
 //  1. Add the field here, and read it in a file named for its topic, as keepalive.go does. Refuse a bad value with an
 //     error that says what to write instead. If the key belongs to a role, list it in readRole in parse.go. If only
 //     agents may have it, list it in notForHumans too.
-//  2. Declare its feature level in events/level/features, with a line such as "key roles[].schedules". A released level
+//  2. Declare its feature level in events/level/features.txt, with a line such as "key roles[].schedules". A released level
 //     is frozen, so add the next level to package level if the newest one is released.
 //  3. Describe it in docs/reference/company-file.md and in package companyschema, and add it to a sample in that
 //     package's tests.

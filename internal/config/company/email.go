@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
 	"github.com/seat-tenure/tenure/internal/lib/maildomain"
@@ -142,7 +141,6 @@ func readInbound(a *EmailAccount, account strictyaml.Place, fields strictyaml.Ma
 	sent, hasSent := fields.Get("sent")
 	_, hasIMAP := fields.Get("imap")
 	if !hasIMAP && !hasSent && len(a.Allow)+len(a.Forms) == 0 {
-		account.NeedsLevel(level.Five)
 		return
 	}
 

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
@@ -78,11 +77,9 @@ func readHook(n strictyaml.Place, c Company) (h Hook) {
 	}
 	const schemes = "write github, gitlab, linear, shopify, stripe, standard or bearer"
 	if at, ok := fields.Require("verify", schemes); ok {
-		h.Verify, ok = at.Word(VerifyGitHub, VerifyGitLab, VerifyLinear, VerifyShopify, VerifyStripe, VerifyStandard, VerifyBearer)
-		switch {
-		case slices.Contains([]string{VerifyStripe, VerifyShopify, VerifyLinear, VerifyGitLab}, h.Verify):
-			at.NeedsLevel(level.Three)
-		case ok && !slices.Contains([]string{VerifyGitHub, VerifyStandard, VerifyBearer}, h.Verify):
+		known := []string{VerifyGitHub, VerifyGitLab, VerifyLinear, VerifyShopify, VerifyStripe, VerifyStandard, VerifyBearer}
+		h.Verify, ok = at.Word(known...)
+		if ok && !slices.Contains(known, h.Verify) {
 			at.Refuse(strictyaml.Quote(h.Verify)+" is not a way to verify deliveries", schemes)
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
@@ -28,14 +27,5 @@ func TestLeaseTTLIsBounded(t *testing.T) {
 	}
 	if problems := c.LongLeases(3 * time.Second); len(problems) != 1 || problems[0].Path != "roles[0].lease_ttl" {
 		t.Errorf("above the fleet's TTL: %v", problems)
-	}
-}
-
-func TestLeaseTTLNeedsLevelFour(t *testing.T) {
-	if company.CheckLevel(leaseDoc("6s"), level.Three) == nil {
-		t.Error("a fleet at level 3 takes the key")
-	}
-	if err := company.CheckLevel(leaseDoc("6s"), level.Four); err != nil {
-		t.Error(err)
 	}
 }

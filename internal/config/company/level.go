@@ -1,7 +1,6 @@
 package company
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 
@@ -9,8 +8,8 @@ import (
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 )
 
-// CheckLevel returns a refusal with the code NEEDS_UPGRADE if a document uses keys, values or spellings above the
-// fleet's feature level. Other problems are left to Parse.
+// CheckLevel returns a refusal with the code NEEDS_UPGRADE if a document uses keys above the fleet's feature level.
+// Other problems are left to Parse.
 func CheckLevel(doc []byte, fleet int) error {
 	check := levelCheck{fleet: fleet}
 	_, err := parse(strictyaml.ParseApplied, "", doc, func(root strictyaml.Place) { check.walk(root, "", level.Base) })
@@ -34,14 +33,6 @@ type levelCheck struct {
 // walk checks n and all below it. pattern is n's path as package level spells it, such as roles[].env.*,
 // and covered is the level of the nearest key on that path.
 func (c *levelCheck) walk(n strictyaml.Place, pattern string, covered int) {
-	if n.Level() > c.fleet {
-		where := cmp.Or(n.Path(), "the document")
-		if older := n.OlderSpelling(); older != "" {
-			c.add(n, n.Level(), "the spelling of "+where, "; "+older+" works now")
-		} else {
-			c.add(n, n.Level(), "what is written in "+where, "")
-		}
-	}
 	_, anyKey := level.Declared(level.Key, pattern+".*")
 	for key, child := range n.Children() {
 		below := strings.TrimPrefix(pattern+"."+key, ".")
@@ -51,7 +42,8 @@ func (c *levelCheck) walk(n strictyaml.Place, pattern string, covered int) {
 		case key == "":
 			c.walk(child, pattern+"[]", covered)
 		case needs > c.fleet:
-			c.add(child, needs, child.Path(), "")
+			c.needs = max(c.needs, needs)
+			c.found = append(c.found, fmt.Sprintf("%s (line %d)", child.Path(), child.Line()))
 		default:
 			c.walk(child, below, needs)
 		}
@@ -64,9 +56,4 @@ func keyLevel(pattern string, covered int) int {
 		return covered
 	}
 	return level.Of(level.Key, pattern)
-}
-
-func (c *levelCheck) add(n strictyaml.Place, needs int, what, advice string) {
-	c.needs = max(c.needs, needs)
-	c.found = append(c.found, fmt.Sprintf("%s (line %d%s)", what, n.Line(), advice))
 }

@@ -71,36 +71,3 @@ roles:
 		t.Errorf("got %v, want a refusal that names the key", err)
 	}
 }
-
-func TestDoingLessNeedsLevelFive(t *testing.T) {
-	const sender = "email_account: {address: a@a.example, smtp: 'smtps://a', password: p"
-	for keys, problem := range map[string]string{
-		"learning: {by: none}":             "",
-		"learning: {by: None}":             "",
-		"learning: {by: nobody}":           "or none to turn reflection off",
-		"learning: false":                  "{by: none} to turn reflection off",
-		"learning: none":                   "{by: none} to turn reflection off",
-		sender + "}":                       "",
-		sender + ", allow: []}":            "",
-		sender + ", allow: ['*']}":         "to send only",
-		sender + ", forms: [f@a.example]}": "to send only",
-		sender + ", sent: Sent}":           "to send only",
-		sender + ", imap: 'imaps://a'}":    "who may wake the seat",
-	} {
-		doc := []byte("company: {name: Acme}\nroles: [{handle: a, runner: {exec: [a]}, " + keys + "}]")
-		_, err := company.Parse("", doc)
-		if problem != "" {
-			if err == nil || !strings.Contains(err.Error(), problem) {
-				t.Errorf("%s: got %v, want %q", keys, err, problem)
-			}
-			continue
-		}
-
-		below := company.CheckLevel(doc, level.Four)
-		if err != nil || !errcode.Is(below, errcode.NeedsUpgrade) || company.CheckLevel(doc, level.Five) != nil {
-			t.Errorf("%s: got %v, and at level 4 %v", keys, err, below)
-		} else if strings.Contains(below.Error(), "spelling") {
-			t.Errorf("%s: a new setting is called a spelling: %v", keys, below)
-		}
-	}
-}

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/config/expr"
 	"github.com/seat-tenure/tenure/internal/config/rest"
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
@@ -100,9 +99,6 @@ func (s *ToolServer) readOperation(n strictyaml.Place, name string, room *int) r
 	if except, has := fields.Get("except_paths"); has {
 		o.ExceptPaths, _ = except.Texts(rest.MaxOperations)
 	}
-	if contentType, has := fields.Get("content_type"); has && o.ContentType == rest.Multipart {
-		contentType.NeedsLevel(level.Five)
-	}
 
 	readPlaces(&o, fields)
 	o.Names = readArgumentNames(fields)
@@ -142,9 +138,6 @@ func readPlaces(o *rest.Operation, fields strictyaml.Map) {
 		names, styles, _ := style.Entries(rest.MaxSchema)
 		for i, name := range names {
 			o.Style[name] = word(styles[i], "a style", rest.Styles)
-			if o.Style[name] == rest.AsJSON {
-				styles[i].NeedsLevel(level.Five)
-			}
 		}
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
@@ -58,14 +57,6 @@ func TestAnApprovalOfNoOperationIsReported(t *testing.T) {
 		})
 		if len(warnings) != want {
 			t.Errorf("%s: got %v", entry, warnings)
-		}
-	}
-}
-
-func TestOperationsAndDocumentsNeedLevelFour(t *testing.T) {
-	for _, doc := range [][]byte{withAPI(withOne, ""), withAPI(apiAt, "documents: [help/]")} {
-		if below, at := company.CheckLevel(doc, level.Three), company.CheckLevel(doc, level.Four); below == nil || at != nil {
-			t.Errorf("%s: got %v at level 3, and %v at level 4", doc, below, at)
 		}
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
 	"github.com/seat-tenure/tenure/internal/lib/units"
@@ -23,8 +22,6 @@ func readProgramOf(role *Role, fields strictyaml.Map) {
 			refuseProgram(fields, "is only for programs and agents", "env", "limits")
 			if _, ok := fields.Get("servers"); !ok {
 				refuseProgram(fields, "is only for programs and agents", "confine")
-			} else if n, ok := fields.Get("confine"); ok {
-				n.NeedsLevel(level.Three)
 			}
 		}
 	}
@@ -105,19 +102,16 @@ func readSize(n strictyaml.Place, least, most float64, what, such string) int64 
 		return 0
 	}
 	// Stored revisions may have any number that strconv reads, such as 1e3MB.
-	decimal, original := text, false
+	decimal := text
 	if parts := originalSize.FindStringSubmatch(text); parts != nil {
 		if number, err := strconv.ParseFloat(strings.TrimSpace(parts[1]), 64); err == nil {
-			decimal, original = strconv.FormatFloat(number, 'f', -1, 64)+parts[2], true
+			decimal = strconv.FormatFloat(number, 'f', -1, 64) + parts[2]
 		}
 	}
 	size, err := units.Size(decimal)
 	if err != nil || float64(size) < least || float64(size) > most {
 		n.Refuse(strictyaml.Quote(text)+" is not "+what, "write one such as "+such)
 		return 0
-	}
-	if !original {
-		n.NeedsLevel(level.Two)
 	}
 	return size
 }

@@ -6,9 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/config/company"
-	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 const providersDoc = `company: {name: Acme, budget: {usd: {day: 5}}}
@@ -133,18 +131,6 @@ func TestProviderWarnings(t *testing.T) {
 		mustParse(t, string(doc))
 		if got := company.Warnings("", doc); len(got) != min(len(c.want), 1) || !strings.Contains(got.Error(), c.want) {
 			t.Errorf("%v: got %v", c, got)
-		}
-	}
-}
-
-func TestProviderKeysNeedLevelThree(t *testing.T) {
-	for _, c := range [][3]string{
-		{"{openai: {concurrency: 1}}"}, {1: "provider: openai, name: m"}, {1: "options: {a: {b: 1}}"}, {1: "price: {input: 1, output: 1}"},
-		{1: "fallback: [{name: m}]"}, {2: "seat_tools: []"}, {2: "learning: {by: chat}"},
-	} {
-		doc := withModel(c[0], c[1], c[2])
-		if two, three := company.CheckLevel(doc, level.Two), company.CheckLevel(doc, level.Three); !errcode.Is(two, errcode.NeedsUpgrade) || three != nil {
-			t.Errorf("%q: at level 2 %v, at level 3 %v", c, two, three)
 		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
@@ -69,15 +68,5 @@ func TestRisksAreWarnedOf(t *testing.T) {
 		if text := got.Error(); c.want != "" && strings.Count(text, c.want) > 1 {
 			t.Errorf("%s: the warning is repeated: %s", c.roles, text)
 		}
-	}
-}
-
-func TestConfiningAModelsServersNeedsLevelThree(t *testing.T) {
-	doc := riskDocument("", "MODEL, servers: [files], confine: bwrap")
-	if company.CheckLevel(doc, level.Two) == nil {
-		t.Error("accepted at level 2, whose nodes refuse it")
-	}
-	if err := company.CheckLevel(doc, level.Three); err != nil {
-		t.Error(err)
 	}
 }

@@ -37,9 +37,3 @@ func TestCacheIsRead(t *testing.T) {
 		}
 	}
 }
-
-func TestCacheNeedsLevelSix(t *testing.T) {
-	if err := company.CheckLevel(coderWith("placement: any", "cache: 1GB"), 5); !strings.Contains(fmt.Sprint(err), "sandbox.cache") {
-		t.Errorf("got %v", err)
-	}
-}

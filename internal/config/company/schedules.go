@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/config/cron"
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 )
@@ -67,9 +66,6 @@ func readTimezone(n strictyaml.Place) string {
 	case err != nil || name == "":
 		n.Refuse(strictyaml.Quote(name)+" is not a known time zone", "write an IANA name, such as Europe/Berlin, America/New_York or UTC")
 	case zone != time.UTC:
-		if zone.String() != name {
-			n.NeedsLevel(level.Three)
-		}
 		name = zone.String()
 		warnOfZone(n, name)
 	}
@@ -167,9 +163,7 @@ func readCron(n strictyaml.Place) string {
 		n.Refuse(strictyaml.Quote(expr)+" never fires", "write a day that the month has")
 	case err != nil:
 		n.Refuse(fmt.Sprintf("%s is not a cron expression: %v", strictyaml.Quote(expr), err), `write minute, hour, day, month and weekday, such as "0 9 * * mon-fri"`)
-	case cron.IsMacro(expr):
-		n.NeedsLevel(level.Three)
-	default:
+	case !cron.IsMacro(expr):
 		warnOfCron(n, expr)
 	}
 	return expr

@@ -8,7 +8,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/config/runners"
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 )
@@ -268,14 +267,12 @@ func (r *Role) readLearning(n strictyaml.Place) {
 	switch what, ok := by.Word("runner", "chat", "none"); {
 	case !ok:
 	case what == "none":
-		by.NeedsLevel(level.Five)
 		r.NoReflection = true
 	case what != "runner" && what != "chat":
 		by.Refuse(strictyaml.Quote(what)+" cannot look back at a seat's turns", "write runner, chat for the model in the node file, or none to turn reflection off")
 	case !r.Runner.Traits().Tools:
 		n.Refuse(r.Runner.toolless()+" learns nothing", "remove learning, or give the seat a program")
 	case what == "chat":
-		by.NeedsLevel(level.Three)
 		r.ReflectsOnChat = true
 	default:
 		r.Reflects = true

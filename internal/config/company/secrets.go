@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
@@ -36,10 +35,7 @@ func cutSecret(text string) (name string, found bool) {
 // readSecretName reads the name of a secret on the nodes, written as NAME or as ${secret:NAME}. The caller checks it.
 func readSecretName(n strictyaml.Place) (string, bool) {
 	text, ok := n.Text()
-	name, wrapped := cutSecret(text)
-	if wrapped {
-		n.NeedsLevelUnless(level.Four, "the name alone") // which is not quoted, since it may be the secret itself
-	}
+	name, _ := cutSecret(text)
 	return name, ok
 }
 

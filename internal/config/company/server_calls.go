@@ -3,7 +3,6 @@ package company
 import (
 	"fmt"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 )
 
@@ -21,12 +20,8 @@ func (s ToolServer) CallsAtOnce(r Role) int {
 
 func readServerCalls(n strictyaml.Place) int {
 	calls, ok := n.Int()
-	switch {
-	case !ok:
-	case calls < 1 || calls > MaxServerCalls:
+	if ok && (calls < 1 || calls > MaxServerCalls) {
 		n.Refuse(fmt.Sprintf("is outside 1 to %d", MaxServerCalls), "write 1 if the server can do one call at a time")
-	case calls > MaxCalls:
-		n.NeedsLevel(level.Three)
 	}
 	return calls
 }

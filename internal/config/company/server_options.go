@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 )
 
@@ -31,7 +30,6 @@ func readServerCommand(command strictyaml.Place, fields strictyaml.Map) []string
 	args, hasArgs := fields.Get("args")
 	var all []string
 	if command.IsText() {
-		command.NeedsLevel(level.Two)
 		program, _ := command.Text()
 		switch words := strings.Fields(program); {
 		case len(words) == 0 || len(program) > MaxArg || strings.ContainsRune(program, 0):

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
@@ -69,17 +68,5 @@ func TestFoldersOfCustomers(t *testing.T) {
 		"runner: {exec: [a], session: conversation, keep_alive: 5m}":                   "cannot be combined with keep_alive",
 	} {
 		expectProblem(t, keys, want)
-	}
-}
-
-func TestServicesAndFoldersNeedLevelFive(t *testing.T) {
-	for runner, needs := range map[string]bool{
-		`service: {url: "wss://a.example"}`: true, "exec: [a], session: conversation": true,
-		"cli: {command: [a]}, prompt: p, session: conversation": true, "acp: [a], prompt: p, session: conversation": false,
-	} {
-		err := company.CheckLevel([]byte("company: {name: Acme}\nroles: [{handle: dev, runner: {"+runner+"}}]"), level.Four)
-		if (err != nil) != needs {
-			t.Errorf("%s: at level 4, got %v", runner, err)
-		}
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/config/runners"
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 )
@@ -35,9 +34,6 @@ func readSession(runner strictyaml.Map, kind string, r RunnerSpec) int64 {
 	if row, _ := runners.WithKey(kind); !row.Program {
 		n.Refuse("is only for exec, cli, agent and acp runners", "remove it")
 		return 0
-	}
-	if r.Traits().FolderOnly {
-		n.NeedsLevel(level.Five)
 	}
 	if r.Exec.KeepAlive > 0 {
 		n.Refuse("cannot be combined with keep_alive, because a running program cannot be moved to another folder", "remove one of them")

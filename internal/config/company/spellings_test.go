@@ -90,21 +90,6 @@ func TestOneWayToSpellValues(t *testing.T) {
 	}
 }
 
-func TestReleasedSpellingsStayAtLevelThree(t *testing.T) {
-	doc := named(`providers: {openai: {key: "${secret:k}", concurrency: "4"}}
-servers: {s: {command: x, type: STDIO}}
-roles:
-- {handle: h, kind: human, access: read, seats: a}
-- {handle: a, runner: {acp: [x], prompt: p, permit: Read, acts_outside: True}, deputies: h, memory: {scope: sender},
-   budget: {turns: {day: 2k}}, web: {origins: "*"}}`)
-	if _, err := company.Parse("", doc); err != nil {
-		t.Fatal(err)
-	}
-	if err := company.CheckLevel(doc, level.Three); err != nil {
-		t.Error(err)
-	}
-}
-
 func TestAmbiguousSpellingsAreRefused(t *testing.T) {
 	for keys, want := range map[string]string{
 		"concurrency: 1.000":                        "write 1000 or 1",

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/config/runners"
 	"github.com/seat-tenure/tenure/internal/config/strictyaml"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
@@ -25,7 +24,6 @@ func (r *Role) readStrict(role strictyaml.Map) {
 		return
 	}
 
-	n.NeedsLevel(level.Six) // an older node would drop Strict from a job's record, and run its command with less hidden
 	switch {
 	case r.Runner.kind != runners.Sandbox:
 		n.Refuse("strict needs a runner that hands each mail to the sandbox", "write runner: {sandbox: {}}, or confine: bwrap")

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/config/company"
 )
 
@@ -51,18 +50,6 @@ func TestKeysOfStrictSandboxes(t *testing.T) {
 		_, err := company.Parse("company.yaml", oneRoleWith(keys))
 		if !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: got %v, want %s", keys, err, want)
-		}
-	}
-}
-
-func TestStrictNeedsLevelSix(t *testing.T) {
-	for value, refused := range map[string]bool{"bwrap": false, "strict": true, "Strict": true} {
-		doc := oneRoleWith("runner: {sandbox: {}}, sandbox: {command: [a]}, confine: " + value)
-		if err := company.CheckLevel(doc, level.Five); (err != nil) != refused {
-			t.Errorf("%s at level 5: %v", value, err)
-		}
-		if err := company.CheckLevel(doc, level.Six); err != nil {
-			t.Errorf("%s at level 6: %v", value, err)
 		}
 	}
 }

@@ -5,9 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/config/company"
-	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
 func withSchedule(timing string) []byte {
@@ -60,23 +58,6 @@ func TestShortLeaseIsWarnedOf(t *testing.T) {
 		`runner: {echo: {}}, lease_ttl: 6s`:               "",
 	} {
 		expectWarning(t, []byte("company: {name: Acme}\nroles: [{handle: a, "+keys+"}]"), want)
-	}
-}
-
-// TestNewSpellingsWaitForTheFleet: nodes of level 2 cannot read them.
-func TestNewSpellingsWaitForTheFleet(t *testing.T) {
-	for timing, isNew := range map[string]bool{
-		`cron: "@daily"`: true, `cron: 0 8 * * *, timezone: europe/berlin`: true,
-		`cron: 0 8 * * *, timezone: Europe/Berlin`: false, `cron: 0 8 * * *, timezone: utc`: false,
-	} {
-		doc := withSchedule(timing)
-		expectWarning(t, doc, "")
-		if err := company.CheckLevel(doc, level.Two); errcode.Is(err, errcode.NeedsUpgrade) != isNew {
-			t.Errorf("%s at level 2: %v", timing, err)
-		}
-		if err := company.CheckLevel(doc, level.Three); err != nil {
-			t.Errorf("%s at level 3: %v", timing, err)
-		}
 	}
 }
 

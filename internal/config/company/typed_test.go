@@ -72,22 +72,6 @@ func TestWarnings(t *testing.T) {
 	}
 }
 
-// Nodes at level 1 could not read a revision with these.
-func TestNewSpellingsNeedLevelTwo(t *testing.T) {
-	for keys, needs := range map[string]bool{
-		"runner: {exec: [sh], timeout: 1d}":                            true,
-		"runner: {exec: [sleep, 5]}":                                   true,
-		"runner: {exec: [sh]}\n  limits: {memory: 2G}":                 true,
-		"runner: {exec: [sh]}\n  env:\n":                               true,
-		"<<: {kind: human}":                                            true,
-		"runner: {exec: [sh], timeout: 24h}\n  limits: {memory: 2 GB}": false,
-	} {
-		if err := company.CheckLevel(withRoles("- handle: a\n  "+keys), 1); (err != nil) != needs {
-			t.Errorf("%q: got %v", keys, err)
-		}
-	}
-}
-
 func TestIntegrationProblems(t *testing.T) {
 	for text, want := range map[string]string{
 		"a: {exec: [x], every: 14s}":              "less than 15s",

@@ -7,8 +7,6 @@ import (
 	"strings"
 
 	"github.com/agnivade/levenshtein"
-
-	"github.com/seat-tenure/tenure/events/level"
 )
 
 // Map is one whose keys its reader knows.
@@ -84,11 +82,7 @@ func (n Place) Entries(limit int) (keys []string, values []Place, ok bool) {
 // readsAsMap reports whether n is a map. A key with nothing below it, as when all
 // its lines are commented out, counts as an empty one.
 func (n Place) readsAsMap() bool {
-	if n.v.missing && !n.v.severed {
-		n.NeedsLevel(level.Two)
-		return true
-	}
-	return n.v.kind == kindMap
+	return n.v.kind == kindMap || (n.v.missing && !n.v.severed)
 }
 
 // unique reports keys that are there twice and returns the first of each.

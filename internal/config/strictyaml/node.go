@@ -3,12 +3,12 @@ package strictyaml
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
 	"github.com/seat-tenure/tenure/internal/lib/shorten"
 	"github.com/seat-tenure/tenure/internal/lib/units"
@@ -98,11 +98,7 @@ var decimal = lazy.Regexp(`^-?\d+(\.\d+)?$`)
 
 // quotedNumber reports whether n is a number in quotes, as templates write them.
 func (n Place) quotedNumber() bool {
-	if n.v.kind != kindText || !decimal.MatchString(n.v.text) {
-		return false
-	}
-	n.NeedsLevel(level.Two)
-	return true
+	return n.v.kind == kindText && decimal.MatchString(n.v.text)
 }
 
 // Number reads a number such as 2 or 1.5.
@@ -130,16 +126,12 @@ func (n Place) Duration() (time.Duration, bool) {
 		n.Refuse(Quote(n.v.text)+" is not a duration", bad.Fix)
 		return 0, false
 	}
-	if _, err := time.ParseDuration(n.v.text); err != nil {
-		n.NeedsLevel(level.Two)
-	}
 	return d, true
 }
 
 // Scalar reads text, a number, true or false, exactly as it is written.
 func (n Place) Scalar() (string, bool) {
 	if k := n.v.kind; k == kindInteger || k == kindBool || k == kindOther {
-		n.NeedsLevel(level.Two)
 		return n.v.text, true
 	}
 	return n.Text()
@@ -225,3 +217,19 @@ func (n Place) child(e entry) Place {
 
 // IsText reports whether the value is text.
 func (n Place) IsText() bool { return n.v.kind == kindText }
+
+// Children yields the values of a map with their keys, or those of a list with "". It reports nothing.
+func (n Place) Children() iter.Seq2[string, Place] {
+	return func(yield func(string, Place) bool) {
+		for i := range n.v.list {
+			if !yield("", n.item(i)) {
+				return
+			}
+		}
+		for _, e := range n.v.entries {
+			if !yield(e.key, n.child(e)) {
+				return
+			}
+		}
+	}
+}

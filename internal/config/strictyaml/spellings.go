@@ -3,17 +3,14 @@ package strictyaml
 import (
 	"errors"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
 	"github.com/seat-tenure/tenure/internal/lib/units"
 )
 
-// This file has the readers of values that people spell in several ways. Each records the feature level of a spelling,
-// because nodes of earlier releases read the same document.
+// This file has the readers of values that people spell in several ways.
 
 // octal matches what some YAML readers take for a number of another base, such as 010.
 var octal = lazy.Regexp(`^[-+]?0[\d_]`)
@@ -33,11 +30,6 @@ func (n Place) Int() (int, bool) {
 		n.Refuse(Quote(n.v.text)+" is not a whole number", bad.Fix)
 		return 0, false
 	}
-	if digits := strconv.Itoa(i); digits != n.v.text {
-		n.NeedsLevelUnless(level.Four, digits)
-	} else if n.v.kind == kindText { // in quotes, as templates write it
-		n.NeedsLevel(level.Two)
-	}
 	return i, true
 }
 
@@ -48,9 +40,6 @@ func (n Place) Bool() (bool, bool) {
 		n.wrongType("true or false", "write true or false")
 		return false, false
 	}
-	if n.v.kind != kindBool {
-		n.NeedsLevelUnless(level.Four, strconv.FormatBool(value))
-	}
 	return value, true
 }
 
@@ -59,10 +48,9 @@ func (n Place) Bool() (bool, bool) {
 func (n Place) Word(known ...string) (string, bool) {
 	text, ok := n.Text()
 	word := strings.ToLower(text)
-	if word == text || !slices.Contains(known, word) {
+	if !slices.Contains(known, word) {
 		return text, ok
 	}
-	n.NeedsLevelUnless(level.Four, word)
 	return word, true
 }
 
@@ -75,6 +63,5 @@ func (n Place) Values(limit int) ([]Place, bool) {
 	if n.v.text == "" || strings.ContainsFunc(n.v.text, func(r rune) bool { return r == ',' || unicode.IsSpace(r) }) {
 		return n.List(limit)
 	}
-	n.NeedsLevelUnless(level.Four, "["+Quote(n.v.text)+"]")
 	return []Place{n}, true
 }

@@ -18,27 +18,25 @@ func TestSpellings(t *testing.T) {
 	for _, c := range []struct {
 		reader, text string
 		want         string // the value, or a part of the problem
-		level        int
-		older        string
 	}{
-		{"int", "45", "45", 0, ""},
-		{"int", `"45"`, "45", 2, ""},
-		{"int", "2,000", "2000", 4, "2000"},
-		{"int", "010", "plain decimal", 0, ""},
-		{"int", "1.000", "write 1000 or 1", 0, ""},
-		{"int", "[1]", "is a list, not a whole number", 0, ""},
-		{"bool", "True", "true", 0, ""},
-		{"bool", "Off", "false", 4, "false"},
-		{"bool", "1", "not true or false", 0, ""},
-		{"word", "seat", "seat", 0, ""},
-		{"word", "Seat", "seat", 4, "seat"},
-		{"word", "Other", "Other", 0, ""},
-		{"values", "[a, b]", "[a b]", 0, ""},
-		{"values", "a", "[a]", 4, `["a"]`},
-		{"values", "5", "not a list", 0, ""},
-		{"values", `""`, "not a list", 0, ""},
-		{"values", "a,b", "not a list", 0, ""},
-		{"values", "a b", "not a list", 0, ""},
+		{"int", "45", "45"},
+		{"int", `"45"`, "45"},
+		{"int", "2,000", "2000"},
+		{"int", "010", "plain decimal"},
+		{"int", "1.000", "write 1000 or 1"},
+		{"int", "[1]", "is a list, not a whole number"},
+		{"bool", "True", "true"},
+		{"bool", "Off", "false"},
+		{"bool", "1", "not true or false"},
+		{"word", "seat", "seat"},
+		{"word", "Seat", "seat"},
+		{"word", "Other", "Other"},
+		{"values", "[a, b]", "[a b]"},
+		{"values", "a", "[a]"},
+		{"values", "5", "not a list"},
+		{"values", `""`, "not a list"},
+		{"values", "a,b", "not a list"},
+		{"values", "a b", "not a list"},
 	} {
 		n, report, _ := strictyaml.Parse("", []byte(c.text), 100)
 		value, ok := readers[c.reader](n)
@@ -46,8 +44,8 @@ func TestSpellings(t *testing.T) {
 		if !ok {
 			right = strings.Contains(fmt.Sprint(report.Err()), c.want)
 		}
-		if !right || n.Level() != c.level || n.OlderSpelling() != c.older {
-			t.Errorf("%+v: got %v, %v at level %d, formerly %q", c, value, report.Err(), n.Level(), n.OlderSpelling())
+		if !right {
+			t.Errorf("%+v: got %v, %v", c, value, report.Err())
 		}
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/token"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/lib/shorten"
 )
 
@@ -38,9 +37,7 @@ type value struct {
 	column  int
 	list    []*value
 	entries []entry
-	size    int    // values below and with this one, aliases expanded
-	level   int    // see Place.NeedsLevel
-	older   string // see Place.NeedsLevelUnless
+	size    int // values below and with this one, aliases expanded
 
 	braces  bool // a map within {}
 	missing bool // null because nothing is written
@@ -121,7 +118,6 @@ func (b *builder) mapping(n ast.Node, pairs []*ast.MappingValueNode, depth int) 
 		}
 		child := b.build(pair.Value, depth+1)
 		if _, merge := pair.Key.(*ast.MergeKeyNode); merge {
-			v.level = level.Two
 			merged = append(merged, b.mergeSources(pair.Key, child)...)
 			v.size += child.size
 			continue

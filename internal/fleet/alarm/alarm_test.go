@@ -14,8 +14,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/seat-tenure/tenure/events/level"
-	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/fleetstate"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/alarm"
@@ -27,16 +25,12 @@ type fleet struct {
 	*seattest.Fleet
 	t          *testing.T
 	unwritable atomic.Bool
-	unshared   atomic.Bool // the boards take the feature level to be below 3
 }
 
 func inFleet(t *testing.T, test func(*fleet)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		f := &fleet{Fleet: seattest.New(t, 45*time.Second), t: t}
-		if err := broker.CreateStreams(t.Context(), f.Conn, level.Three); err != nil {
-			t.Fatal(err)
-		}
 		test(f)
 	})
 }
@@ -54,7 +48,7 @@ func (f *fleet) gate(_ context.Context, write func() error) error {
 func (f *fleet) board(node string) *alarm.Board {
 	b := &alarm.Board{
 		Node: node, Cell: fleetstate.Cell[alarm.State]{Broker: f.Conn, Name: "alarms", Gate: f.gate}, Log: slog.New(slog.DiscardHandler),
-		Shared: func() bool { return !f.unshared.Load() }, Removed: never, Calls: func() []alarm.Call { return nil },
+		Removed: never, Calls: func() []alarm.Call { return nil },
 	}
 	go b.Run(f.t.Context())
 
@@ -127,27 +121,6 @@ func TestNodesAgree(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestBelowLevelThreeANodeShowsOnlyItsOwnAlarms(t *testing.T) {
-	inFleet(t, func(f *fleet) {
-		f.unshared.Store(true)
-		a := f.board("a")
-		for range 3 {
-			a.Report(call("booking", "401"))
-		}
-		f.shows(a, "3 calls to velo failed: 401")
-		f.shows(f.board("b"), "")
-		if all, err := a.List(f.t.Context()); err != nil || len(all) != 1 {
-			f.t.Errorf("a lists %v: %v", all, err)
-		}
-
-		a.Report(call("booking", ""))
-		f.shows(a, "")
-		if _, version, err := a.Cell.Load(f.t.Context()); err != nil || version != 0 {
-			f.t.Errorf("the cell has version %d, want none: %v", version, err)
-		}
-	})
 }
 
 func TestProbes(t *testing.T) {

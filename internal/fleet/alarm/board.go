@@ -28,8 +28,6 @@ const (
 type Board struct {
 	Node string
 	Cell fleetstate.Cell[State]
-	// Shared reports whether the fleet's feature level has cells. Until then, each node knows only its own alarms.
-	Shared func() bool
 	// Removed reports whether the company no longer has a dependency.
 	Removed func(Key) bool
 	// Calls lists the approved calls that went wrong on the seats of this node.
@@ -42,9 +40,6 @@ type Board struct {
 	streaks streaks
 	recent  []Alarm
 	readAt  time.Time // of recent
-
-	unsharedMu sync.Mutex // guards unshared; it is taken before mu
-	unshared   State
 }
 
 // Report implements health.Reporter.
@@ -126,14 +121,6 @@ func (b *Board) save(ctx context.Context, change func(State) State) (State, erro
 
 // update stores a change of the state, unless it changes nothing.
 func (b *Board) update(ctx context.Context, change func(State) State) (after State, _ error) {
-	if !b.Shared() {
-		b.unsharedMu.Lock()
-		defer b.unsharedMu.Unlock()
-		b.unshared = change(b.unshared)
-
-		return b.unshared, nil
-	}
-
 	err := events.RetryOnConflict(maxConflicts, func() error {
 		before, version, err := b.Cell.Load(ctx)
 		if err != nil {

@@ -32,7 +32,7 @@ func (f *fleet) certified(node string, inUse ...certs.Expiry) (_ *alarm.Board, _
 	lines := &expiryLines{Handler: slog.DiscardHandler}
 	b := &alarm.Board{
 		Node: node, Log: slog.New(lines),
-		Shared: func() bool { return true }, Removed: never, Calls: func() []alarm.Call { return nil },
+		Removed: never, Calls: func() []alarm.Call { return nil },
 	}
 	b.Cell.Broker = f.Conn
 	b.Cell.Name = "alarms"

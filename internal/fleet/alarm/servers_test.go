@@ -10,15 +10,17 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seat-tenure/tenure/internal/broker/fleetstate"
 	"github.com/seat-tenure/tenure/internal/broker/vitals"
 	"github.com/seat-tenure/tenure/internal/fleet/alarm"
+	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 )
 
 func TestAlarmsOfServers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		board := &alarm.Board{
 			Node: "a", Log: slog.New(slog.DiscardHandler),
-			Shared:  func() bool { return false },
+			Cell:    fleetstate.Cell[alarm.State]{Broker: seattest.New(t, time.Minute).Conn, Name: "alarms"},
 			Removed: func(alarm.Key) bool { return false },
 			Calls:   func() []alarm.Call { return nil },
 		}

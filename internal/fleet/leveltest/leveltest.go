@@ -1,8 +1,11 @@
-// Package leveltest sets up fleets and nodes of a given feature level for tests.
+// Package leveltest sets up fleets and nodes of this and of earlier releases for tests.
 package leveltest
 
 import (
 	"context"
+	"time"
+
+	"github.com/google/uuid"
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
@@ -10,6 +13,8 @@ import (
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/company"
 )
+
+const operator events.Incarnation = "op:00000000"
 
 // TB is what Raise needs of a test; *testing.T and *rapid.T have it.
 type TB interface {
@@ -22,34 +27,48 @@ type TB interface {
 // named Acme, with no roles.
 func Raise(tb TB, store broker.Store) {
 	tb.Helper()
-	RaiseTo(tb, store, level.Max)
-}
-
-// RaiseTo is Raise for any level.
-func RaiseTo(tb TB, store broker.Store, to int) {
-	tb.Helper()
-	if err := raise(tb.Context(), store, to); err != nil {
+	if err := raise(tb.Context(), store); err != nil {
 		tb.Fatalf("raise the feature level: %v", err)
 	}
 }
 
-func raise(ctx context.Context, store broker.Store, to int) error {
-	if err := broker.CreateStreams(ctx, store, to); err != nil {
+func raise(ctx context.Context, store broker.Store) error {
+	if err := broker.CreateStreams(ctx, store, level.Max); err != nil {
 		return err
 	}
-	shell := commands.New(broker.NewLog(store), store.Subjects(), "op:00000000")
+	shell := commands.New(broker.NewLog(store), store.Subjects(), operator)
 	_, found, err := shell.Company(ctx)
 	if err != nil {
 		return err
 	}
-	if found {
-		_, err = shell.Upgrade(ctx, to)
-		return err
+	if !found {
+		return storeFirst(ctx, store, level.Max)
 	}
+	_, err = shell.Upgrade(ctx, level.Max)
+	return err
+}
+
+// Found stores a first revision at any level, as an earlier release would have. Its company is named Acme, and has no roles.
+func Found(tb TB, store broker.Store, at int) {
+	tb.Helper()
+	if err := storeFirst(tb.Context(), store, at); err != nil {
+		tb.Fatalf("store the first revision: %v", err)
+	}
+}
+
+func storeFirst(ctx context.Context, store broker.Store, at int) error {
 	packed, digest, err := company.Pack([]byte("company: {name: Acme}\nroles: []\n"), company.MaxDocument)
 	if err != nil {
 		return err
 	}
-	_, err = shell.Apply(ctx, events.CompanyApplied{Name: "Acme", Digest: digest, Document: packed, Level: to})
+
+	id := uuid.NewString()
+	meta := events.Meta{ID: id, Command: id, Source: operator, Time: time.Now()}
+	w, err := events.Encode(store.Subjects(), meta, events.CompanyApplied{Revision: 1, Name: "Acme", Digest: digest, Document: packed, Level: at})
+	if err != nil {
+		return err
+	}
+	_, err = store.Stream(events.StreamFleet).Append(ctx, w)
+
 	return err
 }

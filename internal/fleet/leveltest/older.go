@@ -1,19 +1,24 @@
 package leveltest
 
 import (
+	"bytes"
 	"context"
+	"fmt"
 	"maps"
-	"regexp"
 	"slices"
+	"strconv"
 
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/broker"
 )
 
-// Older returns a connection over which a node of this build passes for one of the base level: its claims
-// and reports lose their level, and it cannot read FLEET's events of higher levels. The fleet must have a
-// company already. The tests in test/upgrade check the same against the real release.
+// OlderLevel is the level of the newest release that may not run beside this build.
+const OlderLevel = level.Floor - 1
+
+// Older returns a connection over which a node of this build passes for one of OlderLevel. Its claims and reports are stored with
+// that level, and it reads that level as its own. It cannot read a revision of a higher level. The fleet must have a company
+// already. The tests in test/upgrade check the same against the real releases.
 func Older(store broker.Store) broker.Store { return olderStore{store} }
 
 type olderStore struct{ broker.Store }
@@ -25,19 +30,22 @@ func (s olderStore) Stream(st events.Stream) broker.Stream {
 	return olderStream{s.Store.Stream(st)}
 }
 
+var (
+	ownLevel   = fmt.Appendf(nil, `,"level":%d`, level.Max)
+	olderLevel = fmt.Appendf(nil, `,"level":%d`, OlderLevel)
+)
+
 type olderStream struct{ broker.Stream }
 
-var levelField = regexp.MustCompile(`,"level":\d+`)
-
 func (s olderStream) Append(ctx context.Context, w events.Write) (uint64, error) {
-	w.Data = levelField.ReplaceAll(w.Data, nil)
+	w.Data = bytes.ReplaceAll(w.Data, ownLevel, olderLevel)
 	return s.Stream.Append(ctx, w)
 }
 
 func (s olderStream) AppendBatch(ctx context.Context, ws []events.Write) (uint64, error) {
 	ws = slices.Clone(ws)
 	for i := range ws {
-		ws[i].Data = levelField.ReplaceAll(ws[i].Data, nil)
+		ws[i].Data = bytes.ReplaceAll(ws[i].Data, ownLevel, olderLevel)
 	}
 	return s.Stream.AppendBatch(ctx, ws)
 }
@@ -57,22 +65,38 @@ func (s olderStream) Get(ctx context.Context, seq uint64) (events.Message, error
 	return obscure(m), err
 }
 
+func (s olderStream) LastPerSubject(ctx context.Context, filter string) ([]events.Message, error) {
+	all, err := s.Stream.LastPerSubject(ctx, filter)
+	return obscureAll(all), err
+}
+
 func (s olderStream) Follow(ctx context.Context, from uint64, filters []string, fn func([]events.Message, bool) error) error {
 	return s.Stream.Follow(ctx, from, filters, func(batch []events.Message, caughtUp bool) error {
-		batch = slices.Clone(batch)
-		for i, m := range batch {
-			batch[i] = obscure(m)
-		}
-		return fn(batch, caughtUp)
+		return fn(obscureAll(batch), caughtUp)
 	})
 }
 
-// obscure gives an event above the base level a version that this build does not know either.
+func obscureAll(all []events.Message) []events.Message {
+	all = slices.Clone(all)
+	for i, m := range all {
+		all[i] = obscure(m)
+	}
+	return all
+}
+
+// obscure turns OlderLevel into this build's level, and gives a later revision a version that this build does not know either.
 func obscure(m events.Message) events.Message {
-	if m.Foreign() || m.Header.Get(events.HeaderVersion) == "1" && level.Of(level.Event, m.Header.Get(events.HeaderType)) == level.Base {
+	m.Data = bytes.ReplaceAll(m.Data, olderLevel, ownLevel)
+	if m.Foreign() || m.Header.Get(events.HeaderType) != events.Name(events.CompanyApplied{}) {
 		return m
 	}
+
+	version := "99"
+	if m.Header.Get(events.HeaderVersion) == strconv.Itoa(OlderLevel) {
+		version = strconv.Itoa(level.Max)
+	}
 	m.Header = maps.Clone(m.Header)
-	m.Header.Set(events.HeaderVersion, "99")
+	m.Header.Set(events.HeaderVersion, version)
+
 	return m
 }

@@ -131,7 +131,8 @@ func (r *Keeper) bringOnce(ctx context.Context, doc *Document, next events.Compa
 		return nil
 	}
 	if !found {
-		if next.Level, err = upgrade.First(ctx, r.Store, nil); err != nil {
+		fleet := upgrade.Fleet{Store: r.Store, Shell: r.Shell}
+		if next.Level, err = fleet.First(ctx); err != nil {
 			return err
 		}
 	}

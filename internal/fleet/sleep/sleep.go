@@ -15,7 +15,6 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/projections"
 )
@@ -47,9 +46,6 @@ func (w *Watch) Established(ctx context.Context, t commands.Tenure) error {
 // Idle returns the seats of these tenures that may sleep. It calls rouse when the inbox of one gets mail, until that seat's
 // function is called. Mail in other mailboxes, and mail whose wake-up was lost, is left to the search at each heartbeat.
 func (w *Watch) Idle(ctx context.Context, ts []commands.Tenure, rouse func(handle string)) (unwatch map[string]func()) {
-	if w.Shell.Level() < level.Six {
-		return nil
-	}
 
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()

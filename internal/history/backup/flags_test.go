@@ -5,14 +5,8 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/mail/flags"
 )
-
-type takesFlags struct{}
-
-func (takesFlags) Level() int                                 { return level.Four }
-func (takesFlags) Require(context.Context, int, string) error { return nil }
 
 // The replaced mark leaves a gap in CHATS, and a restored note can be replaced like any other.
 func TestFlagsAreRestored(t *testing.T) {
@@ -21,7 +15,7 @@ func TestFlagsAreRestored(t *testing.T) {
 		reply := flags.Reply{Seat: "ping", Conversation: "c", Mail: "m"}
 		good, bad := flags.Flag{Reply: reply, Kind: flags.Good}, flags.Flag{Reply: reply, Kind: flags.Bad}
 		rude, curt := flags.Flag{Reply: reply, Kind: flags.Noted, Note: "rude"}, flags.Flag{Reply: reply, Kind: flags.Noted, Note: "curt"}
-		store := &flags.Store{Broker: f.Conn, Fleet: takesFlags{}}
+		store := &flags.Store{Broker: f.Conn}
 		set := func(flag flags.Flag) {
 			f.check(store.Set(f.t.Context(), flag, func(context.Context) (bool, error) { return true, nil }))
 		}

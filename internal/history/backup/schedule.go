@@ -14,7 +14,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/fleetstate"
 	"github.com/seat-tenure/tenure/internal/lib/objectstore"
@@ -44,7 +43,6 @@ const (
 type Schedule struct {
 	Broker  broker.Store
 	Gate    *Gate
-	Level   func() int // of the fleet
 	Deliver func(ctx context.Context, w io.Writer, actor string, commit func() error) error
 	Log     *slog.Logger
 
@@ -74,9 +72,6 @@ func (s *Schedule) Interval() time.Duration { return min(max(s.Every/10, time.Se
 
 // Tick takes a backup if one is due, and deletes the surplus. Calls must not overlap.
 func (s *Schedule) Tick(ctx context.Context) error {
-	if err := level.Check("scheduled backups", level.Five, s.Level()); err != nil {
-		return err
-	}
 	own, err := s.update(ctx, func(own *series) {
 		own.ID = cmp.Or(own.ID, strings.ToLower(rand.Text()[:8]))
 		own.Every = s.Every
@@ -206,9 +201,7 @@ func (s *Schedule) update(ctx context.Context, change func(*series)) (series, er
 // Watch keeps Status current until ctx ends.
 func (s *Schedule) Watch(ctx context.Context) error {
 	for {
-		if s.Level() >= level.Five {
-			_, _ = s.update(ctx, func(*series) {}) // after an error, the last known backup goes on ageing
-		}
+		_, _ = s.update(ctx, func(*series) {}) // after an error, the last known backup goes on ageing
 		if !retry.Sleep(ctx, watchEvery) {
 			return nil
 		}

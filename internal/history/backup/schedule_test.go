@@ -1,7 +1,6 @@
 package backup_test
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"io"
@@ -13,10 +12,8 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/config/nodeconfig"
 	"github.com/seat-tenure/tenure/internal/history/backup"
-	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/lib/objectstore"
 	"github.com/seat-tenure/tenure/internal/lib/objectstore/objectstest"
 	"github.com/seat-tenure/tenure/internal/node"
@@ -30,7 +27,7 @@ var (
 // schedule returns a node's schedule, which keeps two hourly backups.
 func (f *fleet) schedule(store objectstore.Store) *backup.Schedule {
 	return &backup.Schedule{
-		Broker: f.Conn, Gate: new(backup.Gate), Level: func() int { return level.Five }, Deliver: source(f.Conn).Deliver,
+		Broker: f.Conn, Gate: new(backup.Gate), Deliver: source(f.Conn).Deliver,
 		Log: slog.New(slog.DiscardHandler), Store: store, Recipients: recipients, Every: time.Hour, Keep: 2,
 	}
 }
@@ -208,18 +205,5 @@ func TestEveryNodeKnowsTheNewestStoredBackup(t *testing.T) {
 		f.tickHourly(s, 1)
 		expect(f, "after a backup", time.Second, time.Hour)
 		expect(f.restore(f.backup(), nil), "after a restore", 0, time.Hour)
-	})
-}
-
-func TestScheduleNeedsLevelFive(t *testing.T) {
-	stoppedFleet(t, func(f *fleet, store *objectstest.Memory) {
-		s := f.schedule(store)
-		s.Level = func() int { return level.Four }
-		if err := s.Tick(f.t.Context()); !errcode.Is(err, errcode.NeedsUpgrade) {
-			f.t.Errorf("got %v", err)
-		}
-		if bytes.Contains(gunzip(f.backup()), []byte("_state.backups")) {
-			f.t.Error("the schedule wrote its record")
-		}
 	})
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
 	"github.com/seat-tenure/tenure/internal/job/lostcalls"
@@ -23,9 +22,6 @@ const (
 
 // Approval returns the decision that the step of the approved call copies.
 func (a *attempt) Approval() events.Approval {
-	if a.Shell.Level() < level.Five {
-		return events.Approval{}
-	}
 	return a.due.j.Approval()
 }
 

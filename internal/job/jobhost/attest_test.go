@@ -10,7 +10,6 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/history/audit"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -78,36 +77,31 @@ func (r *rig) copies() (all []events.Approval) {
 	return all
 }
 
-func TestTheStepCopiesTheDecisionFromLevelFive(t *testing.T) {
-	for _, at := range []int{level.Four, level.Five} {
-		withRigAt(t, 15*time.Second, at, func(r *rig) {
-			r.takeOver()
-			id := r.suspend("m1", callPay)
-			var want events.Approval
-			if at == level.Five {
-				want = events.Approval{Job: id, By: "ada", At: time.Now().UTC(), Revision: r.revision(), Access: "operate"}
-			}
+func TestTheStepCopiesTheDecision(t *testing.T) {
+	withRig(t, 15*time.Second, func(r *rig) {
+		r.takeOver()
+		id := r.suspend("m1", callPay)
+		want := events.Approval{Job: id, By: "ada", At: time.Now().UTC(), Revision: r.revision(), Access: "operate"}
 
-			r.must(r.decide(id, job.Approve))
-			decided := r.reaches(id, events.JobEnded).Decided
-			r.Advance(time.Second)
-			if got := r.copies(); !slices.Equal(got, []events.Approval{want}) || !decided.Equal(want.At) {
-				r.t.Errorf("level %d: decided at %v with the copies %+v, want %+v", at, decided, got, want)
-			}
-			if calls, _ := r.attested(); len(calls) > 0 {
-				r.t.Errorf("without an archive it attested %+v", calls)
-			}
+		r.must(r.decide(id, job.Approve))
+		decided := r.reaches(id, events.JobEnded).Decided
+		r.Advance(time.Second)
+		if got := r.copies(); !slices.Equal(got, []events.Approval{want}) || !decided.Equal(want.At) {
+			r.t.Errorf("decided at %v with the copies %+v, want %+v", decided, got, want)
+		}
+		if calls, _ := r.attested(); len(calls) > 0 {
+			r.t.Errorf("without an archive it attested %+v", calls)
+		}
 
-			for _, rec := range r.History(events.StreamMemories) {
-				if _, is := rec.Event.(events.JobRecorded); is {
-					r.must(nil, r.Conn.Stream(events.StreamMemories).Erase(t.Context(), rec.Seq))
-				}
+		for _, rec := range r.History(events.StreamMemories) {
+			if _, is := rec.Event.(events.JobRecorded); is {
+				r.must(nil, r.Conn.Stream(events.StreamMemories).Erase(t.Context(), rec.Seq))
 			}
-			if unjudged := r.audited().Unjudged; (unjudged == 0) != (at == level.Five) {
-				r.t.Errorf("level %d: without the job, %d calls are not judged", at, unjudged)
-			}
-		})
-	}
+		}
+		if unjudged := r.audited().Unjudged; unjudged != 0 {
+			r.t.Errorf("without the job, %d calls are not judged", unjudged)
+		}
+	})
 }
 
 func (r *rig) revision() uint64 {

@@ -6,22 +6,17 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/fleet/roster"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 )
 
-// TestDecisionRecordsItsAuthority proves that an audit finds the revision and the role, and that nothing new is written
-// beside nodes of level 2.
+// TestDecisionRecordsItsAuthority proves that an audit finds the revision and the role.
 func TestDecisionRecordsItsAuthority(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &rig{Fleet: seattest.New(t, 15*time.Second), t: t}
-		r.must(nil, broker.CreateStreams(t.Context(), r.Conn, level.Max))
 		_, first, err := roster.Pack("company.yaml", []byte(rigCompany))
 		r.must(nil, err)
-		first.Level = level.Two
 		r.must(r.Op.Apply(t.Context(), first))
 		r.takeOver()
 		defer func() { r.node().kill(); <-r.node().Ended() }()
@@ -32,10 +27,8 @@ func TestDecisionRecordsItsAuthority(t *testing.T) {
 				t.Errorf("%s has the authority %+v, want %+v", mail, got, want)
 			}
 		}
-		decide("m1", graph.DecideJob{Verb: "approve"}, events.JobAuthority{})
-		r.must(r.Op.Upgrade(t.Context(), level.Three))
-		r.Advance(r.TTL)
-		decide("m2", graph.DecideJob{Verb: "approve", Named: true}, events.JobAuthority{Revision: 2, Access: "decide"})
-		decide("m3", graph.DecideJob{Verb: "deny", Admin: true}, events.JobAuthority{Revision: 2, Access: "admin"})
+		decide("m1", graph.DecideJob{Verb: "approve"}, events.JobAuthority{Revision: 1, Access: "operate"})
+		decide("m2", graph.DecideJob{Verb: "approve", Named: true}, events.JobAuthority{Revision: 1, Access: "decide"})
+		decide("m3", graph.DecideJob{Verb: "deny", Admin: true}, events.JobAuthority{Revision: 1, Access: "admin"})
 	})
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -15,9 +14,6 @@ import (
 // checkChange refuses the arguments that an approver has given j, unless the rules of the revision c allow them. The rules
 // are checked once more when the call is made, but then a refusal has used up the request.
 func (s *seat) checkChange(ctx context.Context, c company.Company, j job.Record, args string) error {
-	if err := s.Shell.Require(ctx, level.Four, "changing the arguments of a call"); err != nil {
-		return err
-	}
 	role, _ := c.Role(j.Handle)
 	v := rules.Check(c, role, rules.Call{
 		Tool: j.Tool, Args: json.RawMessage(args), Requester: j.Baggage.Requester, Approved: true, Total: s.total, At: utcNow(),

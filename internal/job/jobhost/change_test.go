@@ -4,16 +4,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/broker"
-	"github.com/seat-tenure/tenure/internal/fleet/roster"
-	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
@@ -51,23 +45,6 @@ func TestAChangedCallIsMadeByTheNextHolder(t *testing.T) {
 		r.wantResume(id, `"outcome":"made"`, `"args":`+payment("49.50", memo), `"requested_args":`+payment("120", memo), `"note":`)
 		if _, paid := r.atBank(); len(paid) != 1 || !strings.Contains(string(paid[0].Data), `"eur":49.50`) {
 			r.t.Errorf("the bank got %.200v", paid)
-		}
-	})
-}
-
-func TestAChangeNeedsLevelFour(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := &rig{Fleet: seattest.New(t, 15*time.Second), t: t}
-		r.must(nil, broker.CreateStreams(t.Context(), r.Conn, level.Max))
-		_, first, err := roster.Pack("company.yaml", []byte(rigCompany))
-		r.must(nil, err)
-		first.Level = level.Three
-		r.must(r.Op.Apply(t.Context(), first))
-		r.takeOver()
-		defer func() { r.node().kill(); <-r.node().Ended() }()
-		id := r.suspend("q", "send "+payment("120", ""))
-		if err := r.change(id, payment("50", "")); !errcode.Is(err, errcode.NeedsUpgrade) || r.job(id).State != events.JobWaiting {
-			t.Errorf("got %v, want NEEDS_UPGRADE and a job that waits", err)
 		}
 	})
 }

@@ -13,7 +13,6 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 )
 
 // After the forge has failed for a job, the seat asks it nothing for skipFor, and nothing about that job for skipIssueFor.
@@ -120,11 +119,7 @@ func (p *placer) readCheckout(ctx context.Context, j job.Record, repo events.Rep
 		return checkout{}, err
 	}
 
-	push := events.JobPush{Ref: assigned.Ref}
-	if p.Shell.Level() >= level.Six {
-		push.Base = assigned.Base
-		push.Attachments = assigned.Attachments
-	}
+	push := events.JobPush{Ref: assigned.Ref, Base: assigned.Base, Attachments: assigned.Attachments}
 
 	branch, err := p.Repositories.Git.Read(ctx, repo, push)
 	push.Old = branch.Head

@@ -9,7 +9,6 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/channel"
@@ -208,23 +207,21 @@ func TestARemovedSeatApologizesOnItsReturn(t *testing.T) {
 }
 
 func TestAReplyThatIsStoppedBetweenItsPartsLeavesAnApology(t *testing.T) {
-	for _, at := range []int{level.Four, level.Five} {
-		withRigAt(t, 15*time.Second, at, func(r *rig) {
-			r.apply(chatCompany())
-			r.takeOver()
-			for _, id := range []string{"0", "1"} {
-				second := events.ReplyBody{Handle: "dev", EventID: id, Kind: channel.Post{Part: 1}.Label()}
-				r.node().Conn.Faults.Refuse(events.StreamWork, r.Subjects.ReplySteps(second), 100, &broker.RefusedError{})
-			}
-			r.together(map[string]string{"text": strings.Repeat("a", 129<<10)}, "site:kim", "site:lee")
+	withRig(t, 15*time.Second, func(r *rig) {
+		r.apply(chatCompany())
+		r.takeOver()
+		for _, id := range []string{"0", "1"} {
+			second := events.ReplyBody{Handle: "dev", EventID: id, Kind: channel.Post{Part: 1}.Label()}
+			r.node().Conn.Faults.Refuse(events.StreamWork, r.Subjects.ReplySteps(second), 100, &broker.RefusedError{})
+		}
+		r.together(map[string]string{"text": strings.Repeat("a", 129<<10)}, "site:kim", "site:lee")
 
-			r.until("she is erased", r.erase("site:kim"))
-			r.Advance(r.TTL)
-			if got := r.transcript(zelda); len(got) != 2 || got[1] != (texts.Set{}).Get(texts.FailedPartly) {
-				r.t.Errorf("at level %d the visitor got %.40q", at, got)
-			}
-		})
-	}
+		r.until("she is erased", r.erase("site:kim"))
+		r.Advance(r.TTL)
+		if got := r.transcript(zelda); len(got) != 2 || got[1] != (texts.Set{}).Get(texts.FailedPartly) {
+			r.t.Errorf("the visitor got %.40q", got)
+		}
+	})
 }
 
 func TestAWaitingApologyGetsNoNoticeOfDelay(t *testing.T) {
@@ -302,27 +299,25 @@ func (r *rig) searchedFor(sender string) (done func() bool) {
 }
 
 func TestAReplyThatFollowsTheSearchLeavesAnApology(t *testing.T) {
-	for _, at := range []int{level.Four, level.Five} {
-		for _, taken := range []bool{false, true} {
-			withRigAt(t, 15*time.Second, at, func(r *rig) {
-				r.apply(chatCompany())
-				r.takeOver()
-				r.together(map[string]string{"text": "Hello."}, "site:kim", "site:lee")
-				if taken {
-					r.must(r.intervene(job.Intervention{Verb: job.Take}))
-				}
-				r.failPosts(100)
+	for _, taken := range []bool{false, true} {
+		withRig(t, 15*time.Second, func(r *rig) {
+			r.apply(chatCompany())
+			r.takeOver()
+			r.together(map[string]string{"text": "Hello."}, "site:kim", "site:lee")
+			if taken {
+				r.must(r.intervene(job.Intervention{Verb: job.Take}))
+			}
+			r.failPosts(100)
 
-				done := r.searchedFor("site:kim")
-				r.node().Conn.Faults.Refuse(events.StreamMail, ">", 3, &broker.RefusedError{})
-				r.must(r.intervene(job.Intervention{Verb: job.Write, Text: "Call me.", ID: "1", KeepAgent: !taken}))
+			done := r.searchedFor("site:kim")
+			r.node().Conn.Faults.Refuse(events.StreamMail, ">", 3, &broker.RefusedError{})
+			r.must(r.intervene(job.Intervention{Verb: job.Write, Text: "Call me.", ID: "1", KeepAgent: !taken}))
 
-				r.until("she is erased", done)
-				r.takeOver()
-				r.wantGone("Call me")
-				r.wantChat("Hello.", texts.Set{}.Get(texts.FailedPartly))
-			})
-		}
+			r.until("she is erased", done)
+			r.takeOver()
+			r.wantGone("Call me")
+			r.wantChat("Hello.", texts.Set{}.Get(texts.FailedPartly))
+		})
 	}
 }
 
@@ -343,12 +338,9 @@ func TestAReplyThatIsStoredAfterTheStopIsRefused(t *testing.T) {
 
 // The reply follows a later message of Kim's, so it is erased as hers. Lee has only heard that a person will answer.
 func TestAnUndeliveredReplyDoesNotAnswerASharedEscalation(t *testing.T) {
-	for _, c := range []struct {
-		level    int
-		returned bool
-	}{{level.Five, false}, {level.Five, true}, {level.Four, false}, {level.Four, true}} {
-		withRigAt(t, 15*time.Second, c.level, func(r *rig) {
-			r.t.Logf("%+v", c)
+	for _, returned := range []bool{false, true} {
+		withRig(t, 15*time.Second, func(r *rig) {
+			r.t.Logf("returned: %v", returned)
 			r.apply(chatCompany())
 			r.takeOver()
 			r.together([]string{callEscalate, sayDone}, "site:kim", "site:lee")
@@ -357,7 +349,7 @@ func TestAnUndeliveredReplyDoesNotAnswerASharedEscalation(t *testing.T) {
 
 			r.failPosts(100)
 			r.must(r.intervene(job.Intervention{Verb: job.Write, Text: "Call me.", ID: "1"}))
-			if c.returned {
+			if returned {
 				r.giveBack()
 			}
 			r.Advance(time.Second)
@@ -386,29 +378,26 @@ func TestAPausedSeatApologizesForASharedEscalation(t *testing.T) {
 
 // The reply is in a second taking, which is Kim's alone.
 func TestAReplyAfterASharedEscalationHasLapsed(t *testing.T) {
-	for _, at := range []int{level.Four, level.Five} {
-		for failures, want := range map[int]string{0: "Call me.", 100: texts.Set{}.Get(texts.FailedPartly)} {
-			withRigAt(t, 15*time.Second, at, func(r *rig) {
-				r.t.Logf("level %d", at)
-				r.apply(chatCompany())
-				r.takeOver()
-				r.together([]string{callEscalate, sayDone}, "site:kim", "site:lee")
-				r.post(events.Mail{ID: "again", Sender: "site:kim", Conversation: zelda, Data: asJSON("Well?"), Baggage: events.Baggage{ReplyTo: zelda}})
-				r.Advance(time.Second)
-				r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
-				r.Advance(6 * time.Minute)
+	for failures, want := range map[int]string{0: "Call me.", 100: texts.Set{}.Get(texts.FailedPartly)} {
+		withRig(t, 15*time.Second, func(r *rig) {
+			r.apply(chatCompany())
+			r.takeOver()
+			r.together([]string{callEscalate, sayDone}, "site:kim", "site:lee")
+			r.post(events.Mail{ID: "again", Sender: "site:kim", Conversation: zelda, Data: asJSON("Well?"), Baggage: events.Baggage{ReplyTo: zelda}})
+			r.Advance(time.Second)
+			r.must(r.operate(graph.PauseSeat{Handle: "dev"}))
+			r.Advance(6 * time.Minute)
 
-				if failures > 0 {
-					r.failPosts(failures)
-				}
-				r.must(r.intervene(job.Intervention{Verb: job.Write, Text: "Call me.", ID: "1"}))
-				r.Advance(time.Second)
+			if failures > 0 {
+				r.failPosts(failures)
+			}
+			r.must(r.intervene(job.Intervention{Verb: job.Write, Text: "Call me.", ID: "1"}))
+			r.Advance(time.Second)
 
-				r.until("she is erased", r.erase("site:kim"))
-				r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
-				r.takeOver()
-				r.wantChat(willAnswer, want)
-			})
-		}
+			r.until("she is erased", r.erase("site:kim"))
+			r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
+			r.takeOver()
+			r.wantChat(willAnswer, want)
+		})
 	}
 }

@@ -19,7 +19,6 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/blob"
@@ -258,11 +257,10 @@ func (h *Host) Decide(ctx context.Context, handle string, epoch uint64, d job.De
 			return j, false, errcode.New(errcode.UnknownJob, "seat %q has no job %.80q; `tenure job ls --all` lists the jobs", handle, d.ID)
 		}
 		c := s.Company()
-		if s.InForce != nil && s.Shell.Level() >= level.Three {
+		if s.InForce != nil {
 			c, d.Revision = s.InForce()
 		}
 
-		d.Timed = s.Shell.Level() >= level.Five
 		d.Deputies = approval.Rights(c, j).Deputies
 		if j.To = approval.Decider(c, j); j.Server == "" && j.State == events.JobWaiting { // earlier builds stored none
 			j.Server = approval.ServerOf(c, j)

@@ -13,7 +13,6 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
@@ -31,9 +30,6 @@ func (h *Host) Intervene(ctx context.Context, handle string, epoch uint64, in jo
 	s := h.serving(handle, epoch)
 	if s == nil {
 		return job.Intervened{}, changingHands(handle)
-	}
-	if err := s.Shell.Require(ctx, level.Four, "stepping into a conversation"); err != nil {
-		return job.Intervened{}, err
 	}
 	in.DryRun = in.DryRun || commands.DryRuns(ctx)
 	type result struct {
@@ -117,11 +113,6 @@ func (s *seat) intervene(ctx context.Context, in job.Intervention) (position uin
 		}
 		return j, changed, err
 	})
-	if err == nil && in.Verb == job.Write && s.Shell.Level() < level.Five {
-		if j := s.get(open.Key); job.Taken(j) {
-			_ = s.answerEarlier(ctx, j, j.Taking.Answer) // if that fails, their mail goes to the agent later
-		}
-	}
 	return position, err
 }
 
@@ -255,16 +246,10 @@ func (s *seat) addReply(ctx context.Context, j job.Record, in job.Intervention) 
 		return j, err
 	}
 	m.By, m.Token = in.By, in.Token()
-	mayWait := s.Shell.Level() >= level.Five
-	if mayWait {
-		m.To = job.Recipient(b.ReplyTo)
-	}
+	m.To = job.Recipient(b.ReplyTo)
 
 	if j, err = job.AddReply(j, m, mailEnd); errors.Is(err, job.ErrFull) {
 		err = errcode.New(errcode.WrongState, "nothing was sent, because too many earlier replies are not delivered yet")
-	}
-	if !mayWait {
-		j = job.IfDelivered(j)
 	}
 	return j, err
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
 	"github.com/seat-tenure/tenure/internal/job/lostcalls"
@@ -44,7 +43,7 @@ func (a *attempt) work() lostcalls.Work {
 
 // readLost reads the seat's lost calls, and their key. A turn waits until that succeeds, since it could repeat one of them.
 func (a *attempt) readLost(ctx context.Context) (err error) {
-	if a.DigestKey == nil || a.Shell.Level() < level.Three {
+	if a.DigestKey == nil {
 		return nil
 	}
 

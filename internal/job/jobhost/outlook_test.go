@@ -15,7 +15,6 @@ import (
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
-	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -145,19 +144,16 @@ func TestATurnBindsByTheSchemaThatItsAgentDoesNotSee(t *testing.T) {
 	}
 }
 
-// The node that takes a decision refuses both first, so only a direct call shows that the holder does not rely on it.
+// The node that takes a decision refuses it first, so only a direct call shows that the holder does not rely on it.
 func TestTheHolderItselfRefusesAChange(t *testing.T) {
-	for state, want := range map[events.JobState]errcode.Code{events.JobWaiting: errcode.NeedsUpgrade, events.JobEnded: errcode.WrongState} {
-		synctest.Test(t, func(t *testing.T) {
-			h := newBareHost(t, "")
-			h.Shell = seattest.New(t, 15*time.Second).Op // of a fleet below level 4
-			j := job.Record{Handle: "dev", Key: events.RowKey("j"), Kind: events.JobApproval, State: state, Tool: "send", Args: job.Text(`{"eur":9}`)}
-			j.Closed = state == events.JobEnded // so that no effect is owed
-			h.jobs = []*job.Record{&j}
-			d := job.Decision{ID: j.ID(), Verb: job.Change, Text: `{"eur":5}`, By: "ada", DryRun: true}
-			if _, err := h.Decide(t.Context(), "dev", 0, d); !errcode.Is(err, want) {
-				t.Errorf("a job that is %s: got %v, want %s", state, err, want)
-			}
-		})
-	}
+	synctest.Test(t, func(t *testing.T) {
+		h := newBareHost(t, "")
+		j := job.Record{Handle: "dev", Key: events.RowKey("j"), Kind: events.JobApproval, State: events.JobEnded, Tool: "send", Args: job.Text(`{"eur":9}`)}
+		j.Closed = true // so that no effect is owed
+		h.jobs = []*job.Record{&j}
+		d := job.Decision{ID: j.ID(), Verb: job.Change, Text: `{"eur":5}`, By: "ada", DryRun: true}
+		if _, err := h.Decide(t.Context(), "dev", 0, d); !errcode.Is(err, errcode.WrongState) {
+			t.Errorf("got %v, want WRONG_STATE", err)
+		}
+	})
 }

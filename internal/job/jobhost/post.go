@@ -10,7 +10,6 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
@@ -87,7 +86,7 @@ func (d *Deps) after(j job.Record, e job.Effect, result error) (_ job.Record, ch
 	switch {
 	case result != nil && !errors.Is(result, errGivenUp):
 		return j, false, result
-	case result != nil && (job.Answering(j) || d.Shell.Level() >= level.Five):
+	case result != nil:
 		j, changed = job.GivenUp(j, e)
 	default:
 		j, changed = job.Performed(j, e)

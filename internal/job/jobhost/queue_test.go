@@ -417,21 +417,3 @@ func TestATakingNamesTheCallsOfSuspendedWork(t *testing.T) {
 		r.wantUnderWay(r.take(), "COLLEAGUE The agent has written to bank")
 	})
 }
-
-func TestLevelFourStoresNoKeyOfLevelFive(t *testing.T) {
-	withRigAt(t, 15*time.Second, 4, func(r *rig) {
-		r.apply(chatCompany())
-		r.takeOver()
-		r.chat(zelda, "hello")
-		r.refusePost()
-		r.reply("Lost.")
-		r.reply("Mine.")
-		r.wantChat("hello", "Mine.")
-
-		j := r.jobs()[0]
-		isNew := func(m events.JobMessage) bool { return m.Answers || m.Failed || m.MailEnd > 0 || m.To != "" }
-		if slices.ContainsFunc(job.Messages(j), isNew) || j.Taking.Answer.ID == "" {
-			t.Errorf("it has stored %+v", j.Taking)
-		}
-	})
-}

@@ -48,7 +48,7 @@ func (r *Rehearsal) Open(ctx context.Context, call caller) error {
 		Store: r.Store, Records: rehearsedRecords{r}, Company: func() company.Company { return r.Company },
 		CanRun: func(events.SandboxSpec) error { return nil },
 	}
-	a := &attempt{seat: &seat{Deps: deps}, turn: r.Turn, began: r.Company, schemas: schemasOf(r.Turn.Tools), rehearsed: true}
+	a := &attempt{seat: &seat{Deps: deps}, turn: r.Turn, began: r.Company, schemas: schemasOf(r.Turn.Tools)}
 	a.tenure.Lease = events.SeatLease(r.Role.Handle)
 	if r.Resumes != nil {
 		a.due = &dueJob{j: *r.Resumes}

@@ -41,7 +41,6 @@ type attempt struct {
 	joins     bool     // requested is a job that was open already
 	text      string   // its brief, question or arguments
 	releases  []func() // see occupy
-	rehearsed bool     // see Rehearsal; it has no Shell
 
 	lostCalls lostcalls.Calls // of the seat; see readLost
 	lostKey   []byte          // of their digests

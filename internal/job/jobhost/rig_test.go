@@ -16,7 +16,6 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/broker"
@@ -72,14 +71,9 @@ type rig struct {
 
 func withRig(t *testing.T, ttl time.Duration, test func(*rig)) {
 	t.Helper()
-	withRigAt(t, ttl, level.Max, test)
-}
-
-func withRigAt(t *testing.T, ttl time.Duration, featureLevel int, test func(*rig)) {
-	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		r := &rig{Fleet: seattest.New(t, ttl), t: t}
-		leveltest.RaiseTo(t, r.Conn, featureLevel)
+		leveltest.Raise(t, r.Conn)
 		r.apply(rigCompany)
 		defer func() {
 			for _, n := range r.nodes {

@@ -5,17 +5,11 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 )
 
-// noteRun completes the record j, which replaces old, with what feature level 6 keeps of a run.
+// noteRun completes the record j, which replaces old, with the time that its launches have run.
 func (s *seat) noteRun(old, j job.Record) job.Record {
 	if !job.TraitsOf(j.Kind).Launches {
-		return j
-	}
-	if s.Shell.Level() < level.Six {
-		j.Asked = false
-		j.Discarded = false
 		return j
 	}
 
@@ -32,7 +26,7 @@ func (s *seat) noteRun(old, j job.Record) job.Record {
 func (d *Deps) runOf(handle string, j job.Record) events.TurnRun {
 	role, _ := d.Company().Role(handle)
 	switch {
-	case !role.Runner.Traits().Relays || d.Shell.Level() < level.Six:
+	case !role.Runner.Traits().Relays:
 		return events.TurnRun{}
 	case j.Kind == "":
 		return events.TurnRun{Failed: true}

@@ -30,7 +30,7 @@ const (
 
 // StepDeps is what the holder needs to record the steps of launches. If it is zero, none are recorded.
 type StepDeps struct {
-	// Enabled reports whether the fleet's feature level and the company's retention allow records now.
+	// Enabled reports whether the company's retention allows records now.
 	Enabled func() bool
 	// Copied returns how far the newest record of the same launch has got.
 	Copied func(context.Context, events.LaunchRecorded) (events.LaunchCopied, error)

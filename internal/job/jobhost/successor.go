@@ -9,7 +9,6 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
 
@@ -81,9 +80,6 @@ func (d *Deps) withBodies(ctx context.Context, j job.Record, messages []events.J
 // mayRepeat reports whether a resume of the successor of j could repeat something, since it would not know of the attempts at j. A
 // job that is ready again after an attempt has done only what its recorded calls show, and only the seat's holder has those.
 func (d *Deps) mayRepeat(j job.Record) bool {
-	if j.State == events.JobReady && d.Shell.Level() < level.Five { // after a crash, an older node would resume both jobs
-		return true
-	}
 	if j.Attempts == 0 {
 		return false
 	}

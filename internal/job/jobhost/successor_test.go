@@ -155,22 +155,6 @@ func TestAMovedAnswerKeepsItsPlace(t *testing.T) {
 	})
 }
 
-func TestLevelFourApologizesForAReturnedEscalation(t *testing.T) {
-	withRigAt(t, 15*time.Second, 4, func(r *rig) {
-		r.apply(chatCompany())
-		r.takeOver()
-		r.escalateBesideKim()
-		r.giveBackPaused()
-		r.until("Kim is erased", r.erase("site:kim"))
-		r.must(r.operate(graph.ResumeSeat{Handle: "dev"}))
-
-		r.wantRan("help")
-		if got := r.transcript(zelda); len(got) != 2 {
-			t.Errorf("VIOLATION: the visitor got %q", got)
-		}
-	})
-}
-
 // Kim's mail joins Zelda's approval, so the escalation that follows has it, although it is in Zelda's chain.
 func TestASuccessorTakesNoWorkThatTheErasedHasJoined(t *testing.T) {
 	inOneChat(t, func(r *rig) {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
@@ -112,9 +111,6 @@ func (a *attempt) createInTurn(ctx context.Context, j job.Record) error {
 // keepContext stores a continuation for the answer to the turn's question. The question is already sent, but the
 // seat does not work on the answer before this turn has ended (ADR 0038).
 func (a *attempt) keepContext(ctx context.Context, e turn.TurnEnd) error {
-	if a.Shell.Level() < level.Two {
-		return nil
-	}
 	answer := e.Completion.Next
 	j, err := a.record(job.Record{Key: events.RowKey(answer), Kind: events.JobContinuation, State: events.JobWaiting, Awaits: answer}, e)
 	if err != nil {

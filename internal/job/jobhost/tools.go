@@ -5,12 +5,10 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
-	"fmt"
 	"strings"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/agent/tool"
 	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
 	"github.com/seat-tenure/tenure/internal/agent/tool/rules"
@@ -67,7 +65,7 @@ func (a *attempt) tools(c company.Company, role company.Role, hasJobs bool) []to
 		tools = append(tools, a.escalate(role))
 	}
 	// In a chat the tools never change, since they precede all else in a provider's cache.
-	if (hasJobs || role.Runner.Model.Style == company.StyleChat) && c.Offers(role, nameWithdraw) && (a.rehearsed || a.Shell.Level() >= level.Three) {
+	if (hasJobs || role.Runner.Model.Style == company.StyleChat) && c.Offers(role, nameWithdraw) {
 		tools = append(tools, a.withdrawTool())
 	}
 	return tools
@@ -161,9 +159,6 @@ func (a *attempt) request(ctx context.Context, name, field, text string, j job.R
 	if full := a.reserve(j.Key); full != "" {
 		return nil, fullError{tool.Refuse(name, "%s: finish with what you know", full)}
 	}
-	if err := a.requireJobs(ctx, name); err != nil {
-		return nil, err
-	}
 	a.requested, a.text = &j, text
 	return map[string]string{"id": j.ID(), "next": stopNow}, nil
 }
@@ -172,15 +167,3 @@ func (a *attempt) request(ctx context.Context, name, field, text string, j job.R
 type fullError struct{ error }
 
 func (e fullError) Unwrap() error { return e.error }
-
-// requireJobs refuses a call of the named tool while the fleet's level has no jobs.
-func (a *attempt) requireJobs(ctx context.Context, name string) error {
-	if a.rehearsed {
-		return nil
-	}
-	err := a.Shell.Require(ctx, level.Two, "a job")
-	if errcode.Is(err, errcode.NeedsUpgrade) {
-		return fmt.Errorf("%s refused (%s): %w", name, errcode.NeedsUpgrade, err)
-	}
-	return err
-}

@@ -51,7 +51,7 @@ type Reader struct {
 	calls *Calls     // nil until all are read
 }
 
-// Read needs feature level 3. After an error it goes on where it was, so any number of pages gets read. It does no I/O once it
+// Read returns a seat's lost calls. After an error it goes on where it was, so any number of pages gets read. It does no I/O once it
 // has succeeded, or in a fleet that was never restored.
 func (r *Reader) Read(ctx context.Context, store broker.Store, handle string) (Calls, error) {
 	if broker.RestorationOf(store).EpochFloor == 0 {

@@ -45,7 +45,7 @@ func (f *Fleet) Survey(ctx context.Context, nodes []string) map[string]Slots {
 	return survey(ctx, f.slots, nodes, struct{}{})
 }
 
-// LongestAbsence returns the longest time for which any live node has seen a node be absent. It needs feature level 6.
+// LongestAbsence returns the longest time for which any live node has seen a node be absent.
 func (f *Fleet) LongestAbsence(ctx context.Context, node string) (longest time.Duration) {
 	live, _ := f.Matching(events.SandboxPlacement{}) // asking fewer can only shorten the absence
 	var witnesses []string

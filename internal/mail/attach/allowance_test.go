@@ -5,13 +5,12 @@ import (
 	"testing"
 
 	"github.com/seat-tenure/tenure/aggregates/allowance"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/mail/attach"
 )
 
 func TestPartiesGetTheirShareOfTheStore(t *testing.T) {
 	const size = 300_000
-	s := newStore(t, level.Three)
+	s := newStore(t)
 	s.Blobs.Limit = func() int64 { return 10 * size }
 	s.Allowance = allowance.Policy{Anonymous: 45}.Check
 	expect := func(party, id, want string) {
@@ -48,7 +47,7 @@ func TestFilesToWhichNoAllowanceAppliesAreStored(t *testing.T) {
 		"a store without a limit": {"sender:desk:bob", nil, refuse},
 		"nobody to ask":           {"sender:desk:bob", limit, nil},
 	} {
-		s, mail := newStore(t, level.Three), newMail("m")
+		s, mail := newStore(t), newMail("m")
 		s.Blobs.Limit, s.Allowance, mail.Baggage.Party = c.limit, c.allowance, c.party
 		if why := add(t, s, &mail, "a.txt", "", strings.NewReader("x")).LeftOut; why != "" {
 			t.Errorf("%s: %s", name, why)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/allowance"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/broker/blob"
 	"github.com/seat-tenure/tenure/internal/lib/shorten"
 )
@@ -31,16 +30,14 @@ const (
 	TooMany       = "a message may have 10 files at most"
 	NoRoom        = "the store for files is full"
 	OverAllowance = "its sender has used up their share of the store for files"
-	NotYet        = "this fleet takes no files until `tenure fleet upgrade` has been run"
 
+	noStore  = "there is no store for files here"
 	unlisted = "there are too many to list"
 )
 
 // Store keeps the files of a fleet's mail. A nil Store leaves every file out.
 type Store struct {
 	Blobs *blob.Store
-	// Level returns the fleet's feature level.
-	Level func(context.Context) (int, error)
 	// Mode returns how a seat's memory is divided into scopes.
 	Mode func(handle string) events.ScopeMode
 	// Screen, if not nil, returns what may be stored of a file.
@@ -54,9 +51,7 @@ type Store struct {
 // or storing failed, and leaves the mail unchanged. It may be logged, so it does not name the file. Adding a file
 // again for a repeat of the mail stores nothing.
 func (s *Store) Add(ctx context.Context, mail *events.Mail, name, mediaType string, r io.Reader) error {
-	if why, err := s.closed(ctx, *mail); err != nil {
-		return err
-	} else if why != "" {
+	if why := s.closed(*mail); why != "" {
 		LeaveOut(mail, name, mediaType, -1, why)
 		return nil
 	}
@@ -108,7 +103,7 @@ func (s *Store) put(ctx context.Context, mail events.Mail, a events.Attachment, 
 }
 
 // closed returns why the mail takes no further file, or "".
-func (s *Store) closed(ctx context.Context, mail events.Mail) (string, error) {
+func (s *Store) closed(mail events.Mail) string {
 	stored := 0
 	for _, a := range mail.Attachments {
 		if a.LeftOut == "" {
@@ -117,14 +112,11 @@ func (s *Store) closed(ctx context.Context, mail events.Mail) (string, error) {
 	}
 	switch {
 	case s == nil:
-		return NotYet, nil
+		return noStore
 	case stored >= MaxFiles:
-		return TooMany, nil
+		return TooMany
 	}
-	if fleet, err := s.Level(ctx); err != nil || fleet < level.Three {
-		return NotYet, err
-	}
-	return "", nil
+	return ""
 }
 
 func groupOf(seat string, a events.Attachment) blob.Group {
@@ -142,9 +134,6 @@ func (s *Store) Read(ctx context.Context, seat string, a events.Attachment) ([]b
 
 // Peek is Read, but writes nothing.
 func (s *Store) Peek(ctx context.Context, seat string, a events.Attachment) ([]byte, error) {
-	if fleet, err := s.Level(ctx); err != nil || fleet < level.Three { // a sender on NATS made the list up
-		return nil, cmp.Or(err, events.ErrNotFound)
-	}
 	return s.Blobs.Get(ctx, groupOf(seat, a), a.Digest)
 }
 
@@ -153,13 +142,12 @@ func (s *Store) Remove(ctx context.Context, seat string, ids ...string) error {
 	if s == nil {
 		return nil
 	}
-	fleet, err := s.Level(ctx)
 	for _, id := range ids {
-		if err == nil && fleet >= level.Three {
-			err = s.Blobs.RemoveID(ctx, blob.Attachments, seat, id)
+		if err := s.Blobs.RemoveID(ctx, blob.Attachments, seat, id); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
 // LeaveOut lists a file that is not stored, so that the agent learns of it. size is -1 if it is not known.

@@ -15,25 +15,21 @@ import (
 	"unicode/utf8"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/blob"
 	"github.com/seat-tenure/tenure/internal/mail/attach"
 )
 
-func newStore(t *testing.T, fleet int) *attach.Store {
+func newStore(t *testing.T) *attach.Store {
 	t.Helper()
 	m, err := broker.NewMemory(broker.Config{Prefix: "acme", LeaseTTL: time.Minute, Replicas: 1})
-	if err == nil {
-		t.Cleanup(func() { _ = m.Close() })
-		err = broker.CreateStreams(t.Context(), m, fleet)
-	}
 	if err != nil {
 		t.Fatal(err)
 	}
+	t.Cleanup(func() { _ = m.Close() })
 	return &attach.Store{
-		Blobs: &blob.Store{Broker: m}, Level: func(context.Context) (int, error) { return fleet, nil },
-		Mode: func(string) events.ScopeMode { return events.ScopeSender },
+		Blobs: &blob.Store{Broker: m},
+		Mode:  func(string) events.ScopeMode { return events.ScopeSender },
 	}
 }
 
@@ -69,7 +65,7 @@ type endless struct{ read int }
 func (e *endless) Read(b []byte) (int, error) { e.read += len(b); return len(b), nil }
 
 func TestLimits(t *testing.T) {
-	s, mail, source := newStore(t, level.Max), newMail("m"), &endless{}
+	s, mail, source := newStore(t), newMail("m"), &endless{}
 	if a := add(t, s, &mail, "endless", "", source); a.LeftOut != attach.TooLarge || source.read > attach.MaxBytes+1 {
 		t.Errorf("after %d bytes: %+v", source.read, a)
 	}
@@ -100,22 +96,9 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-func TestNothingIsStoredBelowLevelThree(t *testing.T) {
-	old := newStore(t, level.Two)
-	for _, s := range []*attach.Store{nil, old} {
-		if a := add(t, s, new(newMail("m")), "a.txt", "", strings.NewReader("a")); a.LeftOut != attach.NotYet {
-			t.Errorf("got %+v", a)
-		}
-	}
-	_, expired := old.Expire(t.Context(), 0, nil)
-	if _, err := old.Read(t.Context(), "desk", events.Attachment{}); !errors.Is(err, events.ErrNotFound) || expired != nil || old.Remove(t.Context(), "desk", "m") != nil {
-		t.Errorf("reading: %v, expiring: %v", err, expired)
-	}
-}
-
 // A sender on NATS writes the list itself.
 func TestAListReachesNoFileOfOtherMail(t *testing.T) {
-	s, adas, bobs := newStore(t, level.Max), newMail("ada's"), newMail("bob's")
+	s, adas, bobs := newStore(t), newMail("ada's"), newMail("bob's")
 	file := add(t, s, &adas, "a.txt", "", strings.NewReader("secret"))
 	if data, err := s.Read(t.Context(), "desk", delivered(t, adas).Attachments[0]); string(data) != "secret" || file.Scope != "sender:web:ada" {
 		t.Fatalf("in scope %q, its own mail reads %q, %v", file.Scope, data, err)
@@ -132,7 +115,7 @@ func TestAListReachesNoFileOfOtherMail(t *testing.T) {
 }
 
 func TestNamesAndTypes(t *testing.T) {
-	s := newStore(t, level.Max)
+	s := newStore(t)
 	for _, c := range [][5]string{ // name, type and content; name and type as listed
 		{`C:\Users\Zoë\Rechnung Nr. 7.PDF`, "", "%PDF-1.4", "Rechnung Nr. 7.PDF", "application/pdf"},
 		{"../../photo", "application/octet-stream", "\x89PNG\r\n\x1a\n", "photo", "image/png"},
@@ -175,7 +158,7 @@ func TestOnlyReadDelaysAFilesExpiry(t *testing.T) {
 		expired int
 	}{"Read": {(*attach.Store).Read, 0}, "Peek": {(*attach.Store).Peek, 1}} {
 		synctest.Test(t, func(t *testing.T) {
-			s, mail := newStore(t, level.Max), newMail("m")
+			s, mail := newStore(t), newMail("m")
 			add(t, s, &mail, "a.txt", "", strings.NewReader("a"))
 			<-time.After(2 * time.Hour)
 			if data, err := c.read(s, t.Context(), "desk", delivered(t, mail).Attachments[0]); string(data) != "a" {
@@ -185,5 +168,11 @@ func TestOnlyReadDelaysAFilesExpiry(t *testing.T) {
 				t.Errorf("after %s, %d files expired: %v", name, n, err)
 			}
 		})
+	}
+}
+
+func TestANilStoreLeavesFilesOut(t *testing.T) {
+	if a := add(t, nil, new(newMail("m")), "a.txt", "", strings.NewReader("a")); a.LeftOut == "" {
+		t.Errorf("got %+v", a)
 	}
 }

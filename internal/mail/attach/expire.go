@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/broker/blob"
 )
 
@@ -14,9 +13,6 @@ const minAge = time.Hour
 // Expire removes the files that no turn has read for retention, and returns for how many mails it did. open returns
 // the ids of a seat's mail that may yet get a turn; their files stay.
 func (s *Store) Expire(ctx context.Context, retention time.Duration, open func(ctx context.Context, seat string) (map[string]bool, error)) (int, error) {
-	if fleet, err := s.Level(ctx); err != nil || fleet < level.Three {
-		return 0, err
-	}
 	type answer struct {
 		ids map[string]bool
 		err error

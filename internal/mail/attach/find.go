@@ -1,11 +1,9 @@
 package attach
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/broker/blob"
 )
 
@@ -14,9 +12,6 @@ import (
 func (s *Store) Find(ctx context.Context, seat, mail, digest string) ([]byte, error) {
 	if s == nil {
 		return nil, events.ErrNotFound
-	}
-	if fleet, err := s.Level(ctx); err != nil || fleet < level.Three {
-		return nil, cmp.Or(err, events.ErrNotFound)
 	}
 	group, err := s.Blobs.Find(ctx, blob.Attachments, seat, mail)
 	if err != nil {

@@ -9,14 +9,13 @@ import (
 	"testing"
 	"testing/iotest"
 
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/mail/attach"
 	"github.com/seat-tenure/tenure/internal/mail/links"
 )
 
 // Channels log these errors, and the node log outlives an erasure.
 func TestErrorsNameNoFile(t *testing.T) {
-	s := newStore(t, level.Three)
+	s := newStore(t)
 	if err := s.Blobs.Broker.(io.Closer).Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -29,7 +28,7 @@ func TestErrorsNameNoFile(t *testing.T) {
 }
 
 func TestALinkInANameIsRemovedAndScreened(t *testing.T) {
-	s, mail, name := newStore(t, level.Three), newMail("m"), string(links.New("ada"))+".pdf"
+	s, mail, name := newStore(t), newMail("m"), string(links.New("ada"))+".pdf"
 	var screened []string
 	var failure error
 	s.Screen = func(_ context.Context, data []byte) ([]byte, error) {

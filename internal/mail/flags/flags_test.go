@@ -9,35 +9,24 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/events/streams"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/mail/flags"
 )
-
-type fleetAt int
-
-func (f fleetAt) Level() int { return int(f) }
-func (f fleetAt) Require(_ context.Context, needs int, what string) error {
-	return level.Check(what, needs, int(f))
-}
 
 type rig struct {
 	*flags.Store
 	t *testing.T
 }
 
-func withStore(t *testing.T, fleet int, test func(rig)) {
+func withStore(t *testing.T, test func(rig)) {
 	synctest.Test(t, func(t *testing.T) {
 		log, err := broker.NewMemory(broker.Config{Prefix: "acme", LeaseTTL: 15 * time.Second})
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer log.Close()
-		if err := broker.CreateStreams(t.Context(), log, fleet); err != nil {
-			t.Fatal(err)
-		}
-		test(rig{&flags.Store{Broker: log, Fleet: fleetAt(fleet)}, t})
+		test(rig{&flags.Store{Broker: log}, t})
 	})
 }
 
@@ -83,7 +72,7 @@ func (r rig) expectStored(want uint64) {
 }
 
 func TestAReplyHasOneMarkAndOneNote(t *testing.T) {
-	withStore(t, level.Four, func(r rig) {
+	withStore(t, func(r rig) {
 		ctx := r.t.Context()
 		r.set(flag("c", "m1", flags.Noted), flag("c", "m1", flags.Good), flag("c", "m2", flags.Good), flag("c", "m1", flags.Bad))
 		r.set(flag("", "c", flags.Noted))
@@ -108,7 +97,7 @@ func TestAReplyHasOneMarkAndOneNote(t *testing.T) {
 }
 
 func TestAFlagThatAnErasureHasMissedIsRemoved(t *testing.T) {
-	withStore(t, level.Four, func(r rig) {
+	withStore(t, func(r rig) {
 		err := r.Set(r.t.Context(), flag("c", "m", flags.Noted), func(context.Context) (bool, error) { return false, nil })
 		if !errors.Is(err, flags.ErrNoReply) {
 			r.t.Errorf("got %v, want ErrNoReply", err)
@@ -118,7 +107,7 @@ func TestAFlagThatAnErasureHasMissedIsRemoved(t *testing.T) {
 }
 
 func TestOnlyTheNewestOwnMessageCounts(t *testing.T) {
-	withStore(t, level.Four, func(r rig) {
+	withStore(t, func(r rig) {
 		ctx, chats := r.t.Context(), r.Broker.Stream(streams.Chats)
 		r.set(flag("c", "m", flags.Bad))
 		// Its writer fails before it has erased the older mark.
@@ -142,7 +131,7 @@ func TestOnlyTheNewestOwnMessageCounts(t *testing.T) {
 func (r rig) faults() *broker.Faults { return r.Broker.(*broker.Memory).Faults }
 
 func TestAFlagIsRemovedEvenIfItsCallerHasLeft(t *testing.T) {
-	withStore(t, level.Four, func(r rig) {
+	withStore(t, func(r rig) {
 		ctx, leave := context.WithCancel(r.t.Context())
 		defer leave()
 		err := r.Set(ctx, flag("c", "m", flags.Noted), func(context.Context) (bool, error) {
@@ -157,7 +146,7 @@ func TestAFlagIsRemovedEvenIfItsCallerHasLeft(t *testing.T) {
 }
 
 func TestOfTwoWritersAtOnceOneFlagIsLeft(t *testing.T) {
-	withStore(t, level.Four, func(r rig) {
+	withStore(t, func(r rig) {
 		r.faults().Slow(streams.Chats, ">", 1, time.Second)
 		slow := make(chan error)
 		go func() { slow <- r.Set(r.t.Context(), flag("c", "m", flags.Bad), exists) }()
@@ -172,7 +161,7 @@ func TestOfTwoWritersAtOnceOneFlagIsLeft(t *testing.T) {
 }
 
 func TestAWriteWaitsAtTheGateForALimitedTime(t *testing.T) {
-	withStore(t, level.Four, func(r rig) {
+	withStore(t, func(r rig) {
 		r.Gate = func(ctx context.Context, _ func() error) error {
 			<-ctx.Done()
 			return ctx.Err()
@@ -186,7 +175,7 @@ func TestAWriteWaitsAtTheGateForALimitedTime(t *testing.T) {
 }
 
 func TestTheBrokersFailuresAreReported(t *testing.T) {
-	withStore(t, level.Four, func(r rig) {
+	withStore(t, func(r rig) {
 		ctx := r.t.Context()
 		ofSet := r.Set(ctx, flag("c", "m", flags.Noted), func(context.Context) (bool, error) {
 			r.faults().CutOff(true)
@@ -216,28 +205,12 @@ func (streamWithoutLast) Last(context.Context, string) (events.Message, error) {
 }
 
 func TestAnUnreadFlagIsNotTakenAsNone(t *testing.T) {
-	withStore(t, level.Four, func(r rig) {
+	withStore(t, func(r rig) {
 		r.Broker = withoutLast{r.Broker}
 		if err := r.Set(r.t.Context(), flag("c", "m", flags.Bad), exists); !errors.Is(err, events.ErrUnavailable) {
 			r.t.Errorf("got %v, want ErrUnavailable", err)
 		}
 		r.expectStored(0)
-	})
-}
-
-func TestBelowLevelFourThereAreNoFlags(t *testing.T) {
-	withStore(t, level.Two, func(r rig) {
-		if err := r.Set(r.t.Context(), flag("c", "m", flags.Bad), exists); !errors.As(err, new(*level.Error)) {
-			r.t.Errorf("got %v, want a refusal for the level", err)
-		}
-		_, ofNote := r.RemoveNote(r.t.Context(), "desk", "m")
-		for _, err := range []error{ofNote, r.RemoveMark(r.t.Context(), flag("c", "m", "").Reply)} {
-			if !errors.As(err, new(*level.Error)) {
-				r.t.Errorf("a removal got %v, want a refusal for the level", err)
-			}
-		}
-		r.expect()(r.OfConversation(r.t.Context(), "desk", "c", ""))
-		r.expect()(r.OfSeat(r.t.Context(), "desk", flags.Bad))
 	})
 }
 
@@ -247,7 +220,7 @@ func FuzzStoredMark(f *testing.F) {
 		f.Add([]byte(`{"seat":"desk","conversation":"c","mail":"m","kind":"` + kind + `"}`))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		withStore(t, level.Four, func(r rig) {
+		withStore(t, func(r rig) {
 			ctx, chats, mark := r.t.Context(), r.Broker.Stream(streams.Chats), flag("c", "m", flags.Good)
 			r.set(mark)
 			last, err := chats.Last(ctx, "acme.chats.desk.flag.>")

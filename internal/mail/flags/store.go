@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/events/streams"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/follow"
@@ -27,17 +26,9 @@ const (
 // ErrNoReply says that the reply to be flagged is not there.
 var ErrNoReply = errors.New("there is no such reply")
 
-// Fleet tells the fleet's feature level; *commands.Shell does.
-type Fleet interface {
-	Level() int
-	Require(ctx context.Context, needs int, what string) error
-}
-
-// Store reads and writes the flags of a fleet. Below feature level 4 it has none and takes none, because an erasure
-// by an older node would leave them behind.
+// Store reads and writes the flags of a fleet.
 type Store struct {
 	Broker broker.Store
-	Fleet  Fleet
 	// Gate, unless nil, delays a write while a backup marks its instant.
 	Gate func(ctx context.Context, write func() error) error
 }
@@ -45,21 +36,10 @@ type Store struct {
 func (s *Store) stream() broker.Stream { return s.Broker.Stream(streams.Chats) }
 func (s *Store) subjects() subjects    { return subjects(s.Broker.Subjects().Prefix()) }
 
-// Enabled reports whether replies can be flagged, as far as this node knows.
-func (s *Store) Enabled() bool { return s.Fleet.Level() >= level.Four }
-
-// Require returns a refusal unless replies can be flagged.
-func (s *Store) Require(ctx context.Context) error {
-	return s.Fleet.Require(ctx, level.Four, "flagging a reply")
-}
-
 // Set stores a flag in place of the reply's earlier mark or note. The caller has found the reply. But an erasure may
 // have ended since, and would have missed the flag. So Set then asks whether the reply still exists, and otherwise
 // removes the flag and returns ErrNoReply.
 func (s *Store) Set(ctx context.Context, f Flag, exists func(context.Context) (bool, error)) error {
-	if err := s.Require(ctx); err != nil {
-		return err
-	}
 	// The steps after the write must follow, even if the caller has left.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeTimeout)
 	defer cancel()
@@ -119,9 +99,6 @@ func (s *Store) erase(ctx context.Context, filter string, to uint64) (bool, erro
 
 // RemoveMark takes the visitor's mark off a reply.
 func (s *Store) RemoveMark(ctx context.Context, r Reply) error {
-	if err := s.Require(ctx); err != nil {
-		return err
-	}
 	_, err := s.erase(ctx, s.subjects().slot(r, markSlot), follow.End)
 	return err
 }
@@ -129,9 +106,6 @@ func (s *Store) RemoveMark(ctx context.Context, r Reply) error {
 // RemoveNote takes the note off the reply to a seat's mail, and reports whether it had one. It needs no conversation,
 // so it also works once the turn has expired.
 func (s *Store) RemoveNote(ctx context.Context, seat, mail string) (bool, error) {
-	if err := s.Require(ctx); err != nil {
-		return false, err
-	}
 	return s.erase(ctx, s.subjects().of(seat, "*", token(mail), noteSlot), follow.End)
 }
 
@@ -154,9 +128,6 @@ func (s *Store) OfSeat(ctx context.Context, seat string, kinds ...Kind) ([]Flag,
 // current returns the newest flag of each subject, in the order of the stream. A writer may not have erased the older
 // ones yet.
 func (s *Store) current(messages iter.Seq2[events.Message, error]) ([]Flag, error) {
-	if !s.Enabled() { // the stream may not exist yet
-		return nil, nil
-	}
 	flags, newest := map[uint64]Flag{}, map[string]uint64{}
 	for m, err := range messages {
 		if err != nil {

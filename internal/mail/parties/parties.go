@@ -29,7 +29,7 @@ const (
 // reached has the time of the last refusal, by what was refused.
 type reached map[string]time.Time
 
-// Registry is safe for concurrent use. It needs feature level 3, as all work of parties does. Reports are stored while
+// Registry is safe for concurrent use. Reports are stored while
 // Run runs.
 type Registry struct {
 	key    *fleetstate.Key

@@ -11,7 +11,6 @@ import (
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/roster"
-	"github.com/seat-tenure/tenure/internal/fleet/upgrade"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 )
 
@@ -54,7 +53,7 @@ func (o *Operator) Apply(ctx context.Context, by graph.Act, document string, exp
 		return graph.Applied{Problems: problems}, nil
 	}
 	if !found {
-		if next.Level, err = upgrade.First(ctx, o.Store, o.Lapsed); err != nil {
+		if next.Level, err = o.fleet().First(ctx); err != nil {
 			return graph.Applied{}, err
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"github.com/seat-tenure/tenure/aggregates/job"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -19,9 +18,6 @@ func (o *Operator) intervene(ctx context.Context, by graph.Act, op graph.Interve
 	in := op.Intervention
 	in.By, in.DryRun = by.Actor, by.DryRun
 	if err := o.known(ctx, op.Handle); err != nil {
-		return graph.Done{}, err
-	}
-	if err := o.Shell.Require(ctx, level.Four, "stepping into a conversation"); err != nil { // an older holder would only say that it does not know the command
 		return graph.Done{}, err
 	}
 	done, err := outlastingHandoff(ctx, func() (graph.Done, error) {

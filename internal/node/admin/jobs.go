@@ -9,7 +9,6 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -66,11 +65,6 @@ func (o *Operator) decideJobOnce(ctx context.Context, by graph.Act, op graph.Dec
 	if !changes {
 		info, err := o.Store.Stream(events.StreamMemories).Info(ctx)
 		return graph.Done{Position: info.Last, Would: "change nothing: this decision is already recorded"}, err
-	}
-	if d.Verb == job.Change { // an older holder would only say that it does not know the verb
-		if err := o.Shell.Require(ctx, level.Four, "changing the arguments of a call"); err != nil {
-			return graph.Done{}, err
-		}
 	}
 	done, err := o.recordOnHolder(ctx, by, cmdJob, busArgs{Handle: j.Handle, Job: &d})
 	switch {

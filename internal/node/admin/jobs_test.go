@@ -2,8 +2,6 @@ package admin_test
 
 import (
 	"context"
-	"fmt"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -58,29 +56,6 @@ func holderOfDev(t *testing.T, raised bool) *admin.Operator {
 		Self: self, Store: f.Conn, Shell: shell, Now: clock.FromTime, Log: new(seattest.Records).Logger(),
 		Company: func() (company.Company, bool) { return c, true },
 	}}
-}
-
-func TestOnlyAChangedCallNeedsLevelFour(t *testing.T) {
-	for _, c := range []struct {
-		verb    job.Verb
-		raised  bool
-		want    string
-		decided int
-	}{
-		{job.Change, false, "changing the arguments of a call", 0},
-		{job.Change, true, "call shop__refund once with the changed arguments", 1},
-		{job.Approve, false, "call shop__refund once, then", 1},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			jobs := &waitingApproval{}
-			o := holderOfDev(t, c.raised)
-			o.Jobs = jobs
-			done, err := o.Operate(t.Context(), graph.Act{Actor: "ann"}, graph.DecideJob{ID: "job-1", Verb: string(c.verb), Text: `{"eur":50}`})
-			if got := fmt.Sprint(done.Would, err); !strings.Contains(got, c.want) || jobs.decided != c.decided {
-				t.Errorf("%+v: got %s, after %d decisions", c, got, jobs.decided)
-			}
-		})
-	}
 }
 
 // unknownAtFirst is a job that the log has, and that its holder does not know at the first decision.

@@ -9,7 +9,6 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/graph/model"
 	"github.com/seat-tenure/tenure/internal/broker"
@@ -32,10 +31,6 @@ func (o *Operator) resizeLog(ctx context.Context, by graph.Act, want int) (graph
 		return graph.Done{}, err
 	}
 
-	// An older build cannot start once the streams have another number of replicas than its node file.
-	if err := o.Shell.Require(ctx, level.Six, "resizing the event log"); err != nil {
-		return graph.Done{}, err
-	}
 	cluster, err := l.awaitServers(ctx, want) // before the streams are asked, which may lack the majority to answer
 	if err != nil {
 		return graph.Done{}, err

@@ -78,24 +78,6 @@ func startVoters(t *testing.T, b *natstest.Brokers, names ...string) (added []*s
 	return added
 }
 
-// With an older build in the fleet, a resize would keep that node from starting again.
-func TestResizeNeedsLevelSix(t *testing.T) {
-	t.Parallel()
-	b := natstest.R3(t)
-	store := b.Store(0)
-	o := operatorOf(b, store)
-	dryRun := func() error {
-		_, err := o.Operate(t.Context(), graph.Act{DryRun: true}, graph.ResizeLog{Servers: 3})
-		return err
-	}
-
-	if err := dryRun(); !errcode.Is(err, errcode.NeedsUpgrade) {
-		t.Errorf("at level 1: %v", err)
-	}
-	leveltest.Raise(t, store)
-	poll.UntilNil(t, enough, 50*time.Millisecond, "the dry run passes", dryRun)
-}
-
 // Of two dead voters, only that of a removed node loses its vote by itself.
 func TestServerOfARemovedNodeLosesItsVote(t *testing.T) {
 	t.Parallel()

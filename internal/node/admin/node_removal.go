@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/graph"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/resize"
@@ -15,9 +14,6 @@ import (
 
 // removeNode refuses a node's id from now on. The node ends by itself when it reads the event.
 func (o *Operator) removeNode(ctx context.Context, by graph.Act, id string) (graph.Done, error) {
-	if err := o.Shell.Require(ctx, level.Six, "removing a node"); err != nil {
-		return graph.Done{}, err
-	}
 	if _, err := o.present(id); err != nil && !errcode.Is(err, errcode.DepartedNode) {
 		return graph.Done{}, err
 	}

@@ -9,9 +9,12 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/upgrade"
 )
 
+func (o *Operator) fleet() *upgrade.Fleet {
+	return &upgrade.Fleet{Store: o.Store, Shell: o.Shell, Unseen: o.Unseen}
+}
+
 func (o *Operator) upgradeFleet(ctx context.Context, _ graph.Act, _ busArgs) (graph.Done, error) {
-	fleet := upgrade.Fleet{Store: o.Store, Shell: o.Shell, Views: o.Views, Unseen: o.Unseen}
-	if err := fleet.Prepare(ctx); err != nil {
+	if err := o.fleet().Prepare(ctx); err != nil {
 		return graph.Done{}, err
 	}
 	if err := inTime(ctx); err != nil {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/broker/fleetstate"
 	"github.com/seat-tenure/tenure/internal/history/erase/finder"
 	"github.com/seat-tenure/tenure/projections"
@@ -32,7 +31,7 @@ type List struct {
 // Has reports whether a sender is blocked. It reads this node's view, which costs a fleet without blocks one scan and
 // no request. If the view cannot be read, it asks the log's leader.
 func (l *List) Has(ctx context.Context, sender string) (blocked bool, _ error) {
-	if sender == "" || l.Shell.Level() < level.Four {
+	if sender == "" {
 		return false, nil
 	}
 	var some []projections.SenderBlock
@@ -51,9 +50,6 @@ func (l *List) Has(ctx context.Context, sender string) (blocked bool, _ error) {
 
 // find returns the digest under which a sender is blocked, in any spelling, or else the one for a new block.
 func (l *List) find(ctx context.Context, sender string) (digest string, blocked bool, _ error) {
-	if err := l.Shell.Require(ctx, level.Four, "blocking a sender"); err != nil {
-		return "", false, err
-	}
 	key, err := l.Key.Get(ctx)
 	if err != nil {
 		return "", false, fmt.Errorf("read the key of the blocked senders: %w", err)
@@ -86,7 +82,7 @@ func (l *List) hasDigest(ctx context.Context, digest string) (blocked bool, _ er
 	return blocked, nil
 }
 
-// Digest returns what stands for a sender in the event log. It needs feature level 4.
+// Digest returns what stands for a sender in the event log.
 func (l *List) Digest(ctx context.Context, sender string) (string, error) {
 	digest, _, err := l.find(ctx, sender)
 	return digest, err

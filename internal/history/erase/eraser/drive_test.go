@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/broker/bus"
 	"github.com/seat-tenure/tenure/internal/broker/fleetstate"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
@@ -57,13 +56,8 @@ func (a *alone) Reread(_ context.Context, seat string, _ uint64, set finder.Set)
 // erasing returns a fleet in which the erasure era-1 of a sender is requested.
 func erasing(t *testing.T) (*seattest.Fleet, *alone, *eraser.Eraser) {
 	t.Helper()
-	return erasingAt(t, level.Max)
-}
-
-func erasingAt(t *testing.T, featureLevel int) (*seattest.Fleet, *alone, *eraser.Eraser) {
-	t.Helper()
 	f := seattest.New(t, 15*time.Second)
-	leveltest.RaiseTo(t, f.Conn, featureLevel)
+	leveltest.Raise(t, f.Conn)
 	node := &alone{self: f.Boot("a"), rows: map[string]bool{}}
 	key := &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: f.Conn, Name: "erasure-key"}}
 	e := eraser.New(eraser.Deps{Key: key, Store: f.Conn, Shell: f.Op, Self: node.self, Views: node, Files: node, Fleet: node, Here: node, Log: slog.New(slog.DiscardHandler)})

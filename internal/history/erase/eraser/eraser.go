@@ -25,7 +25,6 @@ import (
 
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/fleetstate"
 	"github.com/seat-tenure/tenure/internal/broker/peer"
@@ -94,14 +93,8 @@ func New(d Deps) *Eraser {
 	return e
 }
 
-// LoadKey returns the fleet's key, which the first node that needs it creates. Below feature level 3 there is no place
-// for it, and each call makes a new one.
+// LoadKey returns the fleet's key, which the first node that needs it creates.
 func (e *Eraser) LoadKey(ctx context.Context) (finder.Key, error) {
-	if err := e.Shell.Require(ctx, level.Three, "erasing"); errcode.Is(err, errcode.NeedsUpgrade) {
-		return finder.Key(rand.Text()), nil
-	} else if err != nil {
-		return nil, err
-	}
 	key, err := e.Key.Get(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("read the key of erasures: %w", err)
@@ -113,9 +106,6 @@ func (e *Eraser) LoadKey(ctx context.Context) (finder.Key, error) {
 // before ctx ends.
 func (e *Eraser) Erase(ctx context.Context, r erasure.Request) (erasure.State, error) {
 	if err := e.refuseSeat(r.Name); err != nil && r.Kind == events.EraseSender {
-		return erasure.State{}, err
-	}
-	if err := e.Shell.Require(ctx, level.Three, "erasing a customer"); err != nil {
 		return erasure.State{}, err
 	}
 	key, err := e.LoadKey(ctx)
@@ -218,7 +208,7 @@ func (e *Eraser) advance(ctx context.Context, event events.Event) error {
 func (e *Eraser) Start(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, startFor)
 	defer cancel()
-	for e.Shell.Level() >= level.Three && e.load(ctx) != nil && retry.Sleep(ctx, lookEvery) {
+	for e.load(ctx) != nil && retry.Sleep(ctx, lookEvery) {
 		continue // Run goes on trying
 	}
 }

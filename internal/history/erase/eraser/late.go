@@ -7,31 +7,18 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/events/streams"
 	"github.com/seat-tenure/tenure/internal/history/erase/finder"
 	"github.com/seat-tenure/tenure/projections/erasure"
 )
 
-// A search for late writes that no node could make in time is made up for, until so long after the completion.
-const (
-	// owedFor is as long as completions show which conversations and ids of mail were used again.
-	owedFor = streams.CompletionDays * 24 * time.Hour
-	// unrecordedOwedFor holds below feature level 5, where a node searches again whenever it starts.
-	unrecordedOwedFor = 2 * time.Hour
-)
-
-// recordsLate reports whether an erasure may have events after its completion. Earlier builds would take one as the sign
-// that they have missed the erasure.
-func (e *Eraser) recordsLate() bool { return e.Shell.Level() >= level.Five }
+// owedFor is how long after the completion a search for late writes is made up for, if no node could make it in time. For so
+// long, completions show which conversations and ids of mail were used again.
+const owedFor = streams.CompletionDays * 24 * time.Hour
 
 // searchAgain makes a search for late writes that is due. It returns when to call it again, or zero if none is owed.
 func (e *Eraser) searchAgain(ctx context.Context) (next time.Time) {
-	limit := owedFor
-	if !e.recordsLate() {
-		limit = unrecordedOwedFor
-	}
-	due, next := e.searchesDue(time.Now(), limit)
+	due, next := e.searchesDue(time.Now())
 	if len(due) == 0 {
 		return next
 	}
@@ -41,8 +28,7 @@ func (e *Eraser) searchAgain(ctx context.Context) (next time.Time) {
 		return time.Now().Add(retryEvery)
 	}
 	for _, s := range due {
-		ours := !e.recordsLate() || searcher(s, alive) == e.Self
-		if ours && !e.backingOff(s.ID) {
+		if searcher(s, alive) == e.Self && !e.backingOff(s.ID) {
 			e.attempt(ctx, s.ID, func() error { return e.removeLate(ctx, s.ID, false) })
 			return time.Now() // one at a time, so that a new erasure need not wait for all
 		}
@@ -127,11 +113,8 @@ func (e *Eraser) findLate(ctx context.Context, id string) (*scan, []finder.Trace
 	return s, traces, e.recordLate(ctx, late)
 }
 
-// recordLate appends to an erasure that is complete, if the fleet's level allows that.
+// recordLate appends to an erasure that is complete.
 func (e *Eraser) recordLate(ctx context.Context, found events.ErasureFound) error {
-	if !e.recordsLate() {
-		return nil
-	}
 	for _, part := range erasure.Split(found) {
 		if err := e.record(ctx, e.state(found.ID), part); err != nil {
 			return err

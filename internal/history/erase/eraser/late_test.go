@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/internal/history/erase/eraser"
 )
 
@@ -34,17 +33,16 @@ func TestErasureSearchesAgainAfterAMinuteAndAnHour(t *testing.T) {
 		searches int // so far
 	}
 	for i, c := range []struct {
-		level, events int
-		moments       []moment
+		events  int
+		moments []moment
 	}{
-		{level.Five, 2, []moment{{59 * time.Second, true, 0}, {time.Minute, false, 1}, {59 * time.Minute, true, 1}, {time.Hour, false, 2}, {2 * time.Hour, true, 2}}},
-		{level.Five, 1, []moment{{72 * time.Hour, true, 1}, {73 * time.Hour, false, 1}}},
-		{level.Five, 0, []moment{{8 * 24 * time.Hour, true, 0}}},
-		{level.Four, 0, []moment{{time.Minute, true, 1}, {2 * time.Minute, false, 1}, {time.Hour, false, 2}, {3 * time.Hour, true, 2}}},
+		{2, []moment{{59 * time.Second, true, 0}, {time.Minute, false, 1}, {59 * time.Minute, true, 1}, {time.Hour, false, 2}, {2 * time.Hour, true, 2}}},
+		{1, []moment{{72 * time.Hour, true, 1}, {73 * time.Hour, false, 1}}},
+		{0, []moment{{8 * 24 * time.Hour, true, 0}}},
 	} {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				f, alone, e := erasingAt(t, c.level)
+				f, alone, e := erasing(t)
 				node := &searching{alone: alone}
 				e.Fleet = node
 				e.Files = node

@@ -230,16 +230,15 @@ func (l *ledger) aftercareOf(id string) finder.Aftercare {
 	return l.aftercare[id]
 }
 
-// searched notes the end of a search for late writes, of which no event tells below feature level 5.
+// searched notes the end of a search for late writes, before the view has read the event that tells of it.
 func (l *ledger) searched(id string, end time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.aftercare[id] = l.aftercare[id].SearchedAt(end)
 }
 
-// searchesDue lists the erasures that owe a search for late writes now, and were completed at most limit ago. next is when
-// another will, or zero.
-func (l *ledger) searchesDue(now time.Time, limit time.Duration) (due []erasure.State, next time.Time) {
+// searchesDue lists the erasures that owe a search for late writes now. next is when another will, or zero.
+func (l *ledger) searchesDue(now time.Time) (due []erasure.State, next time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, id := range slices.Sorted(maps.Keys(l.owing)) {
@@ -248,7 +247,6 @@ func (l *ledger) searchesDue(now time.Time, limit time.Duration) (due []erasure.
 		switch {
 		case !owed || age > owedFor:
 			delete(l.owing, id)
-		case age > limit: // the limit grows with the feature level
 		case !at.After(now):
 			due = append(due, l.states[id])
 		case next.IsZero() || at.Before(next):

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/events/level"
 	"github.com/seat-tenure/tenure/events/streams"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/follow"
@@ -169,9 +168,6 @@ func (e *Eraser) count(ctx context.Context, key finder.Key, r events.ErasureRequ
 // senders that are no customers.
 func (e *Eraser) Find(ctx context.Context, sender string, inCompany func(handle string) bool) (finder.Findings, error) {
 	if err := e.refuseSeat(sender); err != nil {
-		return finder.Findings{}, err
-	}
-	if err := e.Shell.Require(ctx, level.Three, "exporting a customer"); err != nil {
 		return finder.Findings{}, err
 	}
 

@@ -1,0 +1,87 @@
+package upgrade
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/seat-tenure/tenure/commands"
+	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/events/level"
+	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/lib/errcode"
+	"github.com/seat-tenure/tenure/internal/lib/exitcode"
+	"github.com/seat-tenure/tenure/internal/lib/retry"
+)
+
+// watchEvery is how often a starting node reads the leases of older nodes.
+const watchEvery = time.Second
+
+// ReachFloor raises a fleet that is below level.Floor to that level. A node calls it before its first write, so all its other
+// code may take the floor for granted. If an older node is alive, it writes nothing and refuses with OLDER_NODE.
+//
+// A lease does not show whether its holder was killed. So ReachFloor watches the leases of older nodes until one is renewed
+// or all have lapsed, which takes one TTL at most. clock must be the one behind f.Unseen.
+func (f *Fleet) ReachFloor(ctx context.Context, clock *broker.LogClock, log *slog.Logger) error {
+	var began uint64 // the end of the event log when the watch began
+	for {
+		if err := clock.Sample(ctx); err != nil {
+			return err
+		}
+
+		r, _, err := f.Shell.Company(ctx)
+		if err != nil {
+			return err
+		}
+		newest, _ := r.Event.(events.CompanyApplied)
+		if newest.Level >= level.Floor {
+			return nil
+		}
+
+		older, err := f.nodesBelow(ctx, level.Floor)
+		switch {
+		case err != nil:
+			return err
+		case len(older) == 0:
+			return f.raiseToFloor(ctx, newest, log)
+		case began == 0:
+			began = clock.Head()
+			log.Warn("older_nodes_awaited", "nodes", older.String(), "wait", f.Store.LeaseTTL(),
+				"do", "nothing if they have stopped: this node starts once their leases have lapsed; it refuses to start if one still runs")
+		case older.renewedAfter(began):
+			return refuseToStart(older)
+		}
+
+		if !retry.Sleep(ctx, watchEvery) {
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// raiseToFloor repeats the newest revision at the floor. A fleet without a revision stores no level, and counts as at the floor.
+func (f *Fleet) raiseToFloor(ctx context.Context, newest events.CompanyApplied, log *slog.Logger) error {
+	if newest.Revision == 0 {
+		return nil
+	}
+	if err := broker.CreateStreams(ctx, f.Store, level.Floor); err != nil {
+		return err
+	}
+
+	// The actor must not be that of a start's company file, or the next start would take the revision for one that a file brought.
+	ctx = commands.Acting(ctx, f.actor(), "raise the feature level to that of release "+level.FloorRelease)
+	raised, err := f.Shell.Upgrade(ctx, level.Floor)
+	if err == nil && raised.New {
+		log.Info("feature_level_raised", "from", level.Reported(newest.Level), "to", level.Floor, "revision", raised.Revision)
+	}
+
+	return err
+}
+
+func (f *Fleet) actor() string { return "node:" + f.Shell.Self().NodeID() }
+
+func refuseToStart(older olderNodes) error {
+	return &exitcode.Error{Code: exitcode.BadConfig, Err: errcode.New(errcode.OlderNode,
+		"this build cannot run beside releases before %s, and these nodes run one: %s. This node did not start, and the fleet is unchanged. "+
+			"Stop all of them, and then start this build on every node. Or, to keep the fleet running, first upgrade one node at a time to %[1]s",
+		level.FloorRelease, older.String())}
+}
