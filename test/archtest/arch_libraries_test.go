@@ -50,7 +50,7 @@ var thirdParty = []thirdPartyRule{
 	{"golang.org/x/net/http/httpproxy", "internal/lib/egress", "", "the proxy of a program reads the node's own as net/http does"},
 	{"golang.org/x/net/netutil", "internal/lib/egress", "", "it bounds the connections of a program"},
 	{"golang.org/x/net/html", "internal/channel/email/... internal/estate/documents", "", "only e-mail and documents come as HTML"},
-	{"golang.org/x/text", `internal/estate/documents internal/history/rehearsal/cases internal/mail/attach internal/mail/conversation
+	{"golang.org/x/text", `internal/estate/documents internal/history/rehearsal/cases internal/mail/conversation
 		internal/lib/charsets internal/lib/textsearch internal/lib/visible`, "internal/channel/email internal/config/openapi",
 		"a search treats equivalent Unicode spellings as equal"},
 	{"github.com/blevesearch/", "internal/lib/textsearch", "", "word breaking and stems are for searching texts, and nothing else reads them"},

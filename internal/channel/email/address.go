@@ -8,7 +8,6 @@ import (
 
 	"github.com/emersion/go-message/textproto"
 
-	"github.com/seat-tenure/tenure/internal/lib/charsets"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
 )
 
@@ -24,19 +23,13 @@ var (
 )
 
 // senderOf returns the address and name in From. With several, a server's verdict could be about another than ours.
-func senderOf(fields textproto.Header, charset string) (address, name string) {
+func senderOf(fields textproto.Header) (address, name string) {
 	values := fields.Values("From")
 	if len(values) != 1 {
 		return "", ""
 	}
-	address, name = parseSender(charsets.ToUTF8([]byte(values[0]), ""))
-	if again, labelled := parseSender(relabel(values[0], charset)); again == address { // the charset may change only the name
-		name = labelled
-	}
-	return address, name
-}
 
-func parseSender(from string) (address, name string) {
+	from := validUTF8(values[0])
 	if parsed, err := (&mail.AddressParser{WordDecoder: words}).Parse(from); err == nil {
 		address, name = parsed.Address, parsed.Name
 	} else if m := looseSender.FindStringSubmatch(from); m != nil {
@@ -52,7 +45,7 @@ func parseSender(from string) (address, name string) {
 // some out.
 func addressesIn(fields textproto.Header, name string) (found []mail.Address, more bool) {
 	for _, value := range fields.Values(name) {
-		for _, a := range parseAddresses(charsets.ToUTF8([]byte(value), "")) {
+		for _, a := range parseAddresses(validUTF8(value)) {
 			address := usable(a.Address)
 			if address == "" || slices.ContainsFunc(found, func(b mail.Address) bool { return b.Address == address }) {
 				continue

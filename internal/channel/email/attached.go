@@ -85,11 +85,10 @@ func (fw *forwards) scan(data []byte) {
 
 // readableHeader returns the fields that a client shows, as the header of a message in plain text.
 func readableHeader(raw []byte) string {
-	fields, body := splitHeader(raw)
-	charset := bodyCharset(fields, body)
+	fields, _ := splitHeader(raw)
 	var out strings.Builder
 	for _, name := range []string{"From", "Date", "To", "Cc", "Subject"} {
-		if value := oneLine(decodeWords(relabel(fields.Get(name), charset)), maxSubject); value != "" {
+		if value := oneLine(decodeWords(fields.Get(name)), maxSubject); value != "" {
 			out.WriteString(name + ": " + value + "\n")
 		}
 	}

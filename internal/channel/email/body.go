@@ -141,9 +141,9 @@ func (w *walker) text(mediaType string, params parameters, data []byte) string {
 		if charset == "" {
 			charset = charsets.OfHTML(data)
 		}
-		return htmlToText(charsets.Decode(data, charset))
+		return htmlToText(charsets.DecodeLossy(data, charset))
 	}
-	text := strings.ReplaceAll(charsets.Decode(data, charset), "\r\n", "\n")
+	text := strings.ReplaceAll(charsets.DecodeLossy(data, charset), "\r\n", "\n")
 	if strings.EqualFold(params["format"], "flowed") {
 		return unflow(text, strings.EqualFold(params["delsp"], "yes"))
 	}

@@ -25,13 +25,12 @@ func textWithLabel(body, label string) string {
 	return c.Text
 }
 
-// The texts are too short to be guessed.
 func TestOtherNamesOfCharsets(t *testing.T) {
 	for _, c := range [][3]string{
 		{"cp932", "\x90\xbf\x8b\x81", "請求"}, {"Windows-932", "\x90\xbf", "請"}, {"eucJP", "\xc0\xc1", "請"},
 		{"MS936", "\xc6\xb1", "票"}, {"cp950", "\xb2\xbc", "票"}, {"x-windows-949", "\xc7\xa5", "표"},
 		{"win-1251", "\xdf", "Я"}, {"ISO8859_2", "\xa3", "Ł"}, {"cp850", "\x81", "ü"}, {"cp874", "\xa1", "ก"},
-		{"hz-gb-2312", "~{F1~}", "票"}, {"unicode-1-1-utf-7", "Gr+APwA3w-e 1 +- 1", "Grüße 1 + 1"},
+		{"hz-gb-2312", "~{F1~}", "票"},
 		{"utf-16le", "\xe4\xb8\xad\x00", "룤\u00ad"}, {"us-ascii", "\xff\xfeH\x00", "H"}, {"utf-16le", "\xc3\xa9\xc3\xa9\xc3\xa9\xc3\xa9\xc3\xa9", strings.Repeat("\ua9c3", 5)}, {"gbk", "\xc4\xa3", "模"}, // some are valid UTF-8
 	} {
 		if got := textWithLabel(c[1], c[0]); got != c[2] {
@@ -40,52 +39,34 @@ func TestOtherNamesOfCharsets(t *testing.T) {
 	}
 }
 
-func TestAMissingOrWrongLabel(t *testing.T) {
-	for text, charsets := range map[string][]string{
-		"注文した商品がまだ届いていません。":                                         {"iso-2022-jp", "shift_jis", "euc-jp", "utf-8"},
-		"你好，我的订单什么时候发货？":                                            {"gbk", "utf-8"},
-		"您好，我的訂單什麼時候出貨？":                                            {"big5"},
-		"주문한 상품이 아직 도착하지 않았습니다.":                                    {"euc-kr"},
-		"Добрый день! Где мой заказ номер 17?":                      {"windows-1251", "koi8-r", "utf-8"},
-		"Πού είναι η παραγγελία μου;":                               {"windows-1253"},
-		"L’affiche créée a été agréée « déjà » à l’été.":            {"windows-1252", "utf-8"},
-		"Accents: à è í ò":                                          {"windows-1252"},
-		"Где заказ? https://shop.example/orders/17?from=newsletter": {"koi8-r"},
-		"Faltan áéíóú, y también áéíóú en la página":                {"windows-1252"},
-		"Mancano àèìòù":                                     {"windows-1252"},
-		"¡¡¡Hola!!!":                                        {"windows-1252"},
-		"C'est créé… déjà, hôtel, mère":                     {"windows-1252"},
-		"iPhoneのケースがまだ届きません":                                {"shift_jis"},
-		"Hyvää päivää, informação, Größe: ääö für 5 € mehr": {"windows-1252"},
-	} {
-		for _, charset := range charsets {
-			for _, label := range []string{"", "us-ascii", "iso-8859-1", "utf-8", "x-unknown"} {
-				if got := textWithLabel(inCharset(t, text, charset), label); got != text {
-					t.Errorf("%s as %q: %q, want %q", charset, label, got, text)
-				}
-			}
-			if h, _ := parse("Subject: " + inCharset(t, text, charset) + "\n\n"); h.Subject != text {
-				t.Errorf("a subject in %s: %q, want %q", charset, h.Subject, text)
+func TestTextWithoutAUsableLabelIsUTF8(t *testing.T) {
+	for _, label := range []string{"", "us-ascii", "ANSI_X3.4-1968", "utf-8", "x-unknown"} {
+		for body, want := range map[string]string{
+			"Grüße, 注文":                      "Grüße, 注文",
+			"Größe M\nGesch\xe4ftsf\xfchrer": "Größe M\nGesch\ufffdftsf\ufffdhrer",
+		} {
+			if got := textWithLabel(body, label); got != want {
+				t.Errorf("%q as %q: %q, want %q", body, label, got, want)
 			}
 		}
 	}
-	if got := textWithLabel("Then \xa1\xbf\xa1\xbf\xa1\xbf\xa1\xbf\xa1\xbf\xe9 what", ""); got != "Then ¡¿¡¿¡¿¡¿¡¿é what" {
-		t.Errorf("a row of signs is read as %q", got)
-	}
-	if got := textWithLabel("Größe M\nGesch\xe4ftsf\xfchrer", "utf-8"); got != "Größe M\nGeschäftsführer" {
-		t.Errorf("UTF-8 with a footer in Latin-1 is read as %q", got)
-	}
-	const twoLanguages = "Где заказ?\nSent from my old phone"
-	if got := textWithLabel(inCharset(t, twoLanguages, "koi8-r"), ""); got != twoLanguages {
-		t.Errorf("Russian above English is read as %q", got)
-	}
-	const japanese = "注文した商品がまだ届いていません。"
-	for _, c := range [][3]string{
-		{japanese, "shift_jis", "iso-2022-jp"}, {"Grüße", "utf-8", "us-ascii"}, {japanese, "utf-8", "shift_jis"}, {"Grüße", "utf-8", "koi8-r"},
-		{"Grüße", "utf-8", "iso-2022-jp"}, {"Größere Übergrößen", "utf-8", "gbk"}, {"שלום, איפה ההזמנה", "windows-1255", "windows-1255"},
+}
+
+func TestALabelIsHonoured(t *testing.T) {
+	for text, charsets := range map[string][]string{
+		"注文した商品がまだ届いていません。":                              {"iso-2022-jp", "shift_jis", "euc-jp", "utf-16be"},
+		"你好，我的订单什么时候发货？":                                 {"gbk"},
+		"您好，我的訂單什麼時候出貨？":                                 {"big5"},
+		"주문한 상품이 아직 도착하지 않았습니다.":                         {"euc-kr"},
+		"Добрый день! Где мой заказ номер 17?":           {"windows-1251", "koi8-r"},
+		"Πού είναι η παραγγελία μου;":                    {"windows-1253"},
+		"שלום, איפה ההזמנה":                              {"windows-1255"},
+		"L’affiche créée a été agréée « déjà » à l’été.": {"windows-1252", "iso-8859-1"},
 	} {
-		if got := textWithLabel(inCharset(t, c[0], c[1]), c[2]); got != c[0] {
-			t.Errorf("%s as %s: %q, want %q", c[1], c[2], got, c[0])
+		for _, charset := range charsets {
+			if got := textWithLabel(inCharset(t, text, charset), charset); got != text {
+				t.Errorf("%s: %q, want %q", charset, got, text)
+			}
 		}
 	}
 }
@@ -124,42 +105,23 @@ func FuzzCharsets(f *testing.F) {
 	})
 }
 
-func TestRawFieldsHaveTheCharsetOfTheBody(t *testing.T) {
-	const latin2 = "Content-Type: text/plain; charset=ISO-8859-2\n\nx"
-	for _, c := range [][3]string{
-		{"Zażółć", "iso-8859-2", latin2},
-		{"Zażółć", "iso-8859-2", within("mixed", latin2)},
-		{"Zażółć", "utf-8", latin2},
-		{"Grün", "utf-8", "Content-Type: text/plain; charset=gbk\n\n"},
-		{"Grün", "windows-1252", "Content-Type: text/plain; charset=utf-16\n\n"},
-		{"Grüßen", "windows-1252", "Content-Type: text/plain; charset=iso-2022-jp\n\n"},
-	} {
-		raw := inCharset(t, c[0], c[1])
-		message := "From: " + raw + " <ada@a.example>\nSubject: " + raw + "\n" + c[2]
-		if h, _ := parse(message); h.Subject != c[0] || h.Name != c[0] {
-			t.Errorf("%q has the subject %q and the name %q", message, h.Subject, h.Name)
+func TestRawFieldsAreUTF8(t *testing.T) {
+	for raw, want := range map[string]string{"Grün": "Grün", "Gr\xfcn": "Gr\ufffdn", "\xff\xfeab": "\ufffdab"} {
+		message := "From: " + raw + " <ada@a.example>\nSubject: " + raw + "\nContent-Type: text/plain; charset=ISO-8859-2\n\nx"
+		if h, _ := parse(message); h.Subject != want || h.Name != want || h.From != "ada@a.example" {
+			t.Errorf("%q has the subject %q and is from %q, %q", message, h.Subject, h.Name, h.From)
 		}
-		if file := lastFile(t, forward(message)); !strings.Contains(file, "Subject: "+c[0]) {
+		if file := lastFile(t, forward(message)); !strings.Contains(file, "Subject: "+want) {
 			t.Errorf("%q is forwarded as %q", message, file)
 		}
 	}
 }
 
-func TestAGuessNeedsEvidenceInTheBeginning(t *testing.T) {
-	russian := strings.Repeat("Добрый день! Где мой заказ?\n", 80)
-	if got := textWithLabel(inCharset(t, russian, "koi8-r")+strings.Repeat("\xe9 ", 4000), ""); !strings.HasPrefix(got, russian) {
-		t.Errorf("the end of a text makes its beginning %.50q", got)
-	}
-	thai := inCharset(t, "สวัสดีครับ ผมยังไม่ได้รับสินค้าที่สั่งไว้เมื่อสัปดาห์ที่แล้ว", "windows-874")
-	if got := textWithLabel(thai, ""); inCharset(t, got, "windows-1252") != thai {
-		t.Errorf("a language that is not guessed is read as %q", got)
-	}
-}
-
-func TestTheCharsetOfAnAddressIsNotGuessed(t *testing.T) {
-	address := inCharset(t, "иван.петров@a.example", "windows-1251")
-	m := mailOf("From: " + address + "\nCc: " + address + "\nContent-Type: text/plain; charset=windows-1251\n\n")
-	if strings.Count(string(m.Data), "èâàí.ïåòðîâ@a.example") != 2 {
+// The message is not lost, and its sender does not pass for jörg@a.example.
+func TestAnAddressThatIsNotUTF8(t *testing.T) {
+	const message = "From: j\xf6rg@a.example\nCc: j\xf6rg@a.example\nContent-Type: text/plain; charset=windows-1252\n\nHi"
+	if m := mailOf(message); strings.Count(string(m.Data), "j\ufffdrg@a.example") != 2 {
 		t.Errorf("the agent reads %s", m.Data)
 	}
+	checkMail(t, message)
 }

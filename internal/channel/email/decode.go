@@ -94,5 +94,5 @@ func (p parameters) text(name string) string {
 	if data == "" {
 		data = p[name]
 	}
-	return decodeWords(charsets.Decode([]byte(data), charset))
+	return decodeWords(charsets.DecodeLossy([]byte(data), charset))
 }

@@ -58,13 +58,12 @@ var idPattern = lazy.Regexp(`<([!-;=?-~]+)>`)
 // ParseHeading reads the header of a message. raw needs only the header and the first 4 KiB of the body.
 func ParseHeading(raw []byte) Heading {
 	fields, body := splitHeader(raw)
-	charset := bodyCharset(fields, body)
-	h := Heading{Subject: oneLine(decodeWords(relabel(fields.Get("Subject"), charset)), maxSubject)}
+	h := Heading{Subject: oneLine(decodeWords(fields.Get("Subject")), maxSubject)}
 	h.received, h.dated = stampsOf(fields)
 	h.Stamped = cmp.Or(h.received, h.dated)
 	h.recipients = recipientsOf(fields)
 	h.replyTo, _ = addressesIn(fields, "Reply-To")
-	h.From, h.Name = senderOf(fields, charset)
+	h.From, h.Name = senderOf(fields)
 	h.Automatic, h.Verdict = automatic(fields, h.From, h.Subject), verdictOf(fields, h.From)
 	h.report = isReport(fields, h.From)
 
@@ -74,8 +73,7 @@ func ParseHeading(raw []byte) Heading {
 	}
 	h.Key = digest(h.From, id)
 	if strings.Trim(id, "<> ") == "" {
-		subject := oneLine(decodeWords(fields.Get("Subject")), maxSubject) // keys are stored, so the body's charset must not change them
-		h.Key = digest(h.From, fields.Get("Date"), subject, fields.Get("Received"), string(body[:min(len(body), bodySample)]))
+		h.Key = digest(h.From, fields.Get("Date"), h.Subject, fields.Get("Received"), string(body[:min(len(body), bodySample)]))
 	}
 
 	earlier := messageIDs(fields.Get("References") + fields.Get("In-Reply-To"))

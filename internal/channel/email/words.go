@@ -5,9 +5,6 @@ import (
 	"io"
 	"mime"
 	"strings"
-	"unicode/utf8"
-
-	"github.com/emersion/go-message/textproto"
 
 	"github.com/seat-tenure/tenure/internal/lib/charsets"
 	"github.com/seat-tenure/tenure/internal/lib/lazy"
@@ -16,7 +13,7 @@ import (
 // words decodes the names in addresses for package mail. What it leaves encoded, decodeWords can read.
 var words = &mime.WordDecoder{CharsetReader: func(charset string, r io.Reader) (io.Reader, error) {
 	data, err := io.ReadAll(r)
-	return strings.NewReader(charsets.Decode(data, charset)), err
+	return strings.NewReader(charsets.DecodeLossy(data, charset)), err
 }}
 
 var (
@@ -29,7 +26,7 @@ var (
 // decodeWords decodes the text of a field, with its encoded words (RFC 2047). Package mime leaves a word encoded if it
 // has any flaw, and garbles a character that is split between two words. Mail clients show both.
 func decodeWords(field string) string {
-	field = charsets.Decode([]byte(field), "")
+	field = validUTF8(field)
 	var out strings.Builder
 	var pending []byte // of neighboring words in one charset
 	charset, end := "", 0
@@ -39,7 +36,7 @@ func decodeWords(field string) string {
 			between = ""
 		}
 		if between != "" || !strings.EqualFold(label, charset) {
-			out.WriteString(charsets.Decode(pending, charset) + between)
+			out.WriteString(charsets.DecodeLossy(pending, charset) + between)
 			pending = nil
 		}
 		if strings.EqualFold(field[m[4]:m[5]], "b") {
@@ -49,30 +46,12 @@ func decodeWords(field string) string {
 		}
 		charset, end = label, m[1]
 	}
-	return out.String() + charsets.Decode(pending, charset) + field[end:]
+	return out.String() + charsets.DecodeLossy(pending, charset) + field[end:]
 }
 
-var charsetParameter = lazy.Regexp(`(?i)\bcharset\s*=\s*"?([\w-]+)`)
-
-// bodyCharset returns the first character set that a message or its first parts declare, or "".
-func bodyCharset(fields textproto.Header, body []byte) string {
-	if m := charsetParameter.FindStringSubmatch(fields.Get("Content-Type") + "\n" + string(body[:min(len(body), bodySample)])); m != nil {
-		return m[1]
-	}
-	return ""
-}
-
-// relabel returns a field in UTF-8, if it has raw bytes that fit the body's character set. Programs that do not encode
-// their fields write both alike. Any other field is returned as it is.
-func relabel(field, charset string) string {
-	if utf8.ValidString(field) || strings.Contains(strings.ToLower(charset), "utf") {
-		return field
-	}
-	if text := charsets.Decode([]byte(field), charset); !strings.Contains(text, "\ufffd") {
-		return text
-	}
-	return field
-}
+// validUTF8 returns a field with a replacement for each run of bytes that are not UTF-8 (RFC 6532). So no byte order mark
+// or label can make us see another address than the server did.
+func validUTF8(field string) string { return strings.ToValidUTF8(field, charsets.Replacement) }
 
 // decodeQ keeps an equals sign that begins no escape.
 func decodeQ(text string) []byte {

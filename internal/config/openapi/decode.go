@@ -8,7 +8,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"unicode/utf8"
 
 	"go.yaml.in/yaml/v4"
 
@@ -41,10 +40,12 @@ func (d *decoder) decode(data []byte) (any, error) {
 		return nil, errTooLong
 	}
 
-	data = bytes.TrimPrefix(data, []byte("\ufeff"))
-	if !utf8.Valid(data) || bytes.IndexByte(data, 0) >= 0 {
-		data = []byte(charsets.Decode(data, ""))
+	text, err := charsets.Decode(data, "")
+	if err != nil {
+		return nil, err
 	}
+
+	data = []byte(text)
 	d.values += estimateValues(data)
 	if d.values > maxValues {
 		return nil, fmt.Errorf("it has about %d keys and values, and at most %d are read; keep only the paths that you need", d.values, maxValues)

@@ -158,7 +158,7 @@ func TestDocumentsAsEditorsSaveThem(t *testing.T) {
 	utf16, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(text)
 	for _, saved := range []string{
 		"\ufeff" + strings.ReplaceAll(text, "\n", "\r\n"), utf16, text + strings.Repeat("a: 1\n", 50_000),
-		"x: &x {summary: Größe}\n" + document("/o", "get: {<<: *x}"), strings.NewReplacer("ö", "\xf6", "ß", "\xdf").Replace(text),
+		"x: &x {summary: Größe}\n" + document("/o", "get: {<<: *x}"),
 		"\ufeff{\n\t\"openapi\": \"3.1.1\", \"paths\": {\"\\/o\": {\"get\": {\"summary\": \"Größe\"}}}}",
 	} {
 		if got := imported(t, saved, "/o", nil); !strings.Contains(got, "description:Größe") {
@@ -173,9 +173,10 @@ func TestDocumentsAreRefused(t *testing.T) {
 		aliases += fmt.Sprintf("a%d: &a%[1]d [*a%d, *a%[2]d]\n", i+1, i)
 	}
 	for text, want := range map[string]string{
-		"":               "no OpenAPI document",
-		"<html></html>":  "no OpenAPI document",
-		"swagger: '1.2'": "only 2.0 to 3.2",
+		"openapi: Gr\xf6\xdfe": "save it as UTF-8",
+		"":                     "no OpenAPI document",
+		"<html></html>":        "no OpenAPI document",
+		"swagger: '1.2'":       "only 2.0 to 3.2",
 		"a: &a " + strings.Repeat("y", 1<<20) + "\nb: [" + strings.Repeat("*a, ", 70) + "]": "aliasing",
 		"a: [" + strings.Repeat("1,", 4<<20) + "]":                                          "keys and values",
 		"openapi: 4.0.0":     "only 2.0 to 3.2",

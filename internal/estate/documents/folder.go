@@ -15,6 +15,7 @@ import (
 
 	"github.com/seat-tenure/tenure/aggregates/records"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/lib/charsets"
 	"github.com/seat-tenure/tenure/internal/lib/display"
 )
 
@@ -241,17 +242,13 @@ func (d Document) isStyleSheet() bool {
 // reportOnStyleSheet returns "" if the sheet neither hides nor strikes out. It is not applied to the pages that link to it, since
 // their stamps depend only on their own files. One that cannot be read fails no sync, since it makes no pages.
 func (f *Folder) reportOnStyleSheet(name string) string {
-	source := ""
 	data, err := f.readFile(name)
-	if err == nil {
-		source, err = new(reading).decode(data, "") // a doubtful encoding changes no property
-	}
 	if err != nil {
 		return "it may hide text on the pages that use it, and could not be checked: " + err.Error()
 	}
 
 	var r reading
-	r.reportRules(source)
+	r.reportRules(clean(charsets.DecodeLossy(data, ""))) // an invalid byte changes no property
 	if len(r.missed) == 0 {
 		return ""
 	}

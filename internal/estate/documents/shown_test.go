@@ -2,12 +2,10 @@ package documents_test
 
 import (
 	"fmt"
+	"pgregory.net/rapid"
 	"strings"
 	"testing"
 	"unicode/utf8"
-
-	"golang.org/x/text/encoding/charmap"
-	"pgregory.net/rapid"
 
 	"github.com/seat-tenure/tenure/internal/estate/documents"
 )
@@ -283,19 +281,24 @@ func TestEachSyncReportsWhatIsMissedAndKeepsPages(t *testing.T) {
 	d.sync(pruning, "skipped a.html")
 }
 
-func TestEncodingsAreReadOrDoubted(t *testing.T) {
-	for text, encoding := range map[string]*charmap.Charmap{
-		"Kask kosztuje 9 zł.": charmap.Windows1250, "Jen 9 Kč": charmap.Windows1250, "Kask fiyatı düşük.": charmap.Windows1254,
-		"Šalmas įskaičiuotas.": charmap.Windows1257, "הקסדה כלולה במחיר": charmap.Windows1255, "الخوذة مجانية": charmap.Windows1256, "หมวกฟรี": charmap.Windows874,
+func TestAFileThatIsNotValidInItsEncodingIsRefused(t *testing.T) {
+	for name, source := range map[string]string{
+		"western.txt":     "V\xe9lo \xe0 9 \x80",
+		"polish.md":       "Kask kosztuje 9 z\xb3.",
+		"late.txt":        strings.Repeat("a ", 5000) + "caf\xe9",
+		"marked.txt":      "\ufeffRäder \xa7 3",
+		"cut.txt":         "\xff\xfea\x00b",
+		"unmarked.txt":    "a\x00b\x00",
+		"undeclared.html": "<p>V\xe9lo",
+		"declared.html":   "<meta charset=utf-8><p>V\xe9lo",
+		"japanese.html":   "<meta charset=shift_jis><p>\x90 ",
 	} {
-		saved, _ := encoding.NewEncoder().String(text)
-		checkReading(t, "a.txt", saved, "*", "encoding was guessed")
+		if text, _, err := documents.TextOf(name, source); err == nil || !strings.Contains(err.Error(), "save it as UTF-8") {
+			t.Errorf("%s: %.50q, %v", name, text, err)
+		}
 	}
 
-	checkReading(t, "a.txt", "\x84Zu Fu\xdf\x93", "„Zu Fuß“", "")
-	checkReading(t, "a.txt", "V\xe9lo \xe0 9 \x80", "Vélo à 9 €", "")
-	checkReading(t, "a.txt", "\ufeffRäder \xa7 3", "Räder § 3", "")
-	checkReading(t, "a.txt", "Шлем бесплатно \xa7 3", "Шлем бесплатно § 3", "guessed")
+	checkReading(t, "a.txt", "A lost letter shows as \ufffd.", "A lost letter shows as \ufffd.", "")
 }
 
 func FuzzMarkdown(f *testing.F) {

@@ -1,7 +1,6 @@
 package documents
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -20,7 +19,10 @@ const (
 	maxText = 4 << 20
 )
 
-var errTooMuchText = fmt.Errorf("it has more than %d MiB of text; divide it into several documents", maxText>>20)
+var (
+	errTooMuchText = fmt.Errorf("it has more than %d MiB of text; divide it into several documents", maxText>>20)
+	errNotText     = errors.New("it is not text, or not valid in its encoding; save it as UTF-8, or give it the extension of its format")
+)
 
 type format int
 
@@ -134,7 +136,7 @@ func (r *reading) readText(name string, data []byte) error {
 		label = charsets.OfHTML(data)
 	}
 
-	source, err := r.decode(data, label)
+	source, err := decode(data, label)
 	page := withoutPreamble(source)
 
 	switch {
@@ -155,18 +157,11 @@ func (r *reading) readText(name string, data []byte) error {
 	return nil
 }
 
-// decode takes the encodings in which editors save text.
-func (r *reading) decode(data []byte, label string) (string, error) {
-	if bytes.HasPrefix(data, []byte("\xff\xfe")) || bytes.HasPrefix(data, []byte("\xfe\xff")) {
-		label = "utf-16"
-	}
-	text := charsets.Decode(data, label)
-	if strings.Contains(strings.TrimRight(text, "\x00"), "\x00") || strings.HasPrefix(text, "%PDF-") {
-		return "", errors.New("it is not text; give it the extension of its format, or save it as UTF-8")
-	}
-
-	if word := charsets.Doubt(data, label, text); word != "" {
-		r.miss("its encoding was guessed, and may be wrong; save it as UTF-8", word)
+// decode returns the text of a file that declares the encoding label, or none.
+func decode(data []byte, label string) (string, error) {
+	text, err := charsets.Decode(data, label)
+	if err != nil || strings.Contains(strings.TrimRight(text, "\x00"), "\x00") || strings.HasPrefix(text, "%PDF-") {
+		return "", errNotText
 	}
 
 	return clean(text), nil

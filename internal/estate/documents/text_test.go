@@ -34,9 +34,9 @@ func TestNamesBecomePaths(t *testing.T) {
 func TestTextAsEditorsSaveIt(t *testing.T) {
 	const text = "# Größe\n\nA3 kostet 12 €.\n"
 	utf16, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(text)
-	d := newDesk(t, "bom.md", "\ufeff"+strings.ReplaceAll(text, "\n", "\r\n"), "utf16.TXT", utf16, "ansi.txt", "# Gr\xf6\xdfe\r\rA3 kostet 12 \x80.\r",
+	d := newDesk(t, "bom.md", "\ufeff"+strings.ReplaceAll(text, "\n", "\r\n"), "utf16.TXT", utf16, "mac.txt", "# Größe\r\rA3 kostet 12 €.\r",
 		"latin.htm", "<meta charset=iso-8859-15><h1>Gr\xf6\xdfe</h1><p>A3 kostet 12 \xa4.")
-	d.sync(gently, "created ansi.txt, created bom.md, created latin.htm, created utf16.TXT")
+	d.sync(gently, "created bom.md, created latin.htm, created mac.txt, created utf16.TXT")
 	for path, got := range d.texts() {
 		if got != text {
 			t.Errorf("%s has %q", path, got)

@@ -142,13 +142,16 @@ func FuzzCleanName(f *testing.F) {
 }
 
 func TestText(t *testing.T) {
-	for _, data := range []string{"5 € für\r\n", "\xef\xbb\xbf5 € für\r\n", "5 \x80 f\xfcr\r\n", "\xff\xfe5\x00 \x00\xac\x20 \x00f\x00\xfc\x00r\x00\r\x00\n\x00"} {
+	for _, data := range []string{"5 € für\r\n", "\xef\xbb\xbf5 € für\r\n", "\xff\xfe5\x00 \x00\xac\x20 \x00f\x00\xfc\x00r\x00\r\x00\n\x00"} {
 		if got, ok := attach.Text([]byte(data)); !ok || got != "5 € für\r\n" {
 			t.Errorf("%q is read as %q", data, got)
 		}
 	}
 	if got, ok := attach.Text(append(bytes.Repeat([]byte("a"), 600), "PK\x03\x04\x00"...)); ok {
 		t.Errorf("an archive is read as %q", got)
+	}
+	if got, ok := attach.Text([]byte("5 \x80 f\xfcr")); ok {
+		t.Errorf("text that is not UTF-8 is read as %q", got)
 	}
 }
 

@@ -1,14 +1,10 @@
 package attach
 
 import (
-	"bytes"
 	"net/http"
 	"strings"
-	"unicode/utf8"
 
-	"golang.org/x/text/encoding/charmap"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"github.com/seat-tenure/tenure/internal/lib/charsets"
 )
 
 // Sniff returns the media type of an image or a PDF that models take, or "". It goes by the content, because senders
@@ -21,17 +17,13 @@ func Sniff(data []byte) string {
 	return ""
 }
 
-// Text decodes a file that holds text. Without a byte order mark, what is not UTF-8 is read as Windows-1252, in which
-// spreadsheets are often exported.
+// Text decodes a file that holds text in UTF-8, or in the encoding that its byte order mark names.
 func Text(data []byte) (text string, ok bool) {
-	fallback := unicode.UTF8.NewDecoder()
-	if !utf8.Valid(data) {
-		fallback = charmap.Windows1252.NewDecoder()
-	}
-	decoded, _, err := transform.Bytes(unicode.BOMOverride(fallback), data)
+	text, err := charsets.Decode(data, "")
 	binary := func(r rune) bool { return r < ' ' && !strings.ContainsRune("\t\n\v\f\r\x1a\x1b", r) }
-	if err != nil || bytes.ContainsFunc(decoded, binary) {
+	if err != nil || strings.ContainsFunc(text, binary) {
 		return "", false
 	}
-	return string(decoded), true
+
+	return text, true
 }

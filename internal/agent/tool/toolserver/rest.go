@@ -209,7 +209,7 @@ func (s *server) withinAPI(next *http.Request, via []*http.Request) error {
 func (s *server) readAnswer(response *http.Response) (result, error) {
 	most := cmp.Or(s.Result, maxResult)
 	data, err := io.ReadAll(io.LimitReader(response.Body, int64(2*most))) // result.bounded cuts it, and says so
-	body, isText, guessed := bodyText(data, response.Header.Get("Content-Type"))
+	body, isText, damaged := bodyText(data, response.Header.Get("Content-Type"))
 	body = s.hide.Replace(body)
 	var headers []string
 	for _, name := range []string{"Location", "Link", "Retry-After"} {
@@ -217,8 +217,8 @@ func (s *server) readAnswer(response *http.Response) (result, error) {
 			headers = append(headers, name+": "+value)
 		}
 	}
-	if guessed {
-		headers = append(headers, "The answer's encoding had to be guessed, so letters outside ASCII may be wrong.")
+	if damaged {
+		headers = append(headers, "Some characters of the answer were not valid in its encoding, and are shown as "+charsets.Replacement+".")
 	}
 
 	status := response.StatusCode
@@ -237,7 +237,7 @@ func (s *server) readAnswer(response *http.Response) (result, error) {
 }
 
 // bodyText returns a body as text, or says what it is.
-func bodyText(data []byte, contentType string) (_ string, isText, guessed bool) {
+func bodyText(data []byte, contentType string) (_ string, isText, damaged bool) {
 	media, params, _ := mime.ParseMediaType(contentType)
 	declared := strings.HasPrefix(media, "text/") && utf8.Valid(data) // a text that begins with BMW looks like a bitmap
 	isJSON := json.Valid(data)
@@ -250,11 +250,11 @@ func bodyText(data []byte, contentType string) (_ string, isText, guessed bool) 
 		label = charsets.OfHTML(data)
 	}
 
-	text := charsets.Decode(data, label)
-	guessed = charsets.Doubt(data, label, text) != ""
+	text := charsets.DecodeLossy(data, label)
+	damaged = strings.Contains(strings.TrimSuffix(text, charsets.Replacement), charsets.Replacement) // our limit may cut the last character
 	if isJSON {
 		text = string(normalize([]byte(text)))
 	}
 
-	return text, true, guessed
+	return text, true, damaged
 }
