@@ -19,7 +19,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
 	"github.com/seat-tenure/tenure/internal/history/audit"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/coding"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/sandboxtest"
@@ -278,7 +278,7 @@ func TestRetirementEndsJobsInEveryState(t *testing.T) {
 		for _, state := range []events.JobState{events.JobWaiting, events.JobReady, events.JobResuming, events.JobStuck, events.JobEnded} {
 			j, q := running, events.OpenQuestion{ID: string(state), From: "ops"}
 			j.Key, j.Sandbox.ID, j.Questions.Owed = events.RowKey(q.ID), sandbox.NewID(), []events.OpenQuestion{q}
-			f.must(f.provider.Start(t.Context(), jobhost.Ref(j, j.Sandbox), sandbox.Input{}))
+			f.must(f.provider.Start(t.Context(), coding.Ref(j, j.Sandbox), sandbox.Input{}))
 			if state == events.JobEnded {
 				j = job.End(j, events.JobCancelled, "cancelled before it was removed", time.Now())
 			}

@@ -14,6 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
+	"github.com/seat-tenure/tenure/internal/job/coding"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/lostcalls"
@@ -27,26 +28,17 @@ import (
 // too long.
 func (n *Node) wireJobs(
 	memories *memory.Memories, sandboxes sandbox.Provider, slots *sandbox.Fleet, meter *meter.Meter, allowances allowances, channels *channel.Router,
-	repositories jobhost.Repositories, hosts jobhost.Hosts, steps jobhost.StepDeps,
+	repositories coding.Repositories, hosts coding.Hosts, steps coding.StepDeps,
 ) (*jobhost.Host, module) {
-	launch := func(j job.Record) string { return launchName(jobhost.Ref(j, j.Sandbox)) }
-	key := &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: n.Store, Name: lostcalls.KeyName, Gate: n.gate.Pass}}
-	jobs := jobhost.New(jobhost.Deps{
-		Store: n.Store, Shell: n.shell, Records: memories, Sandboxes: sandboxes, CanRun: n.canRunSandbox, Log: n.Log, Repositories: repositories,
-		Company:     n.company,
-		Fleet:       slots,
-		Hosts:       hosts,
-		Steps:       steps,
-		Blobs:       n.blobs(),
-		MayLaunch:   func(ctx context.Context, handle string) error { return n.inboxes.MayLaunch(ctx, handle) },
-		Turns:       seatTurns{memories, n},
-		Reaches:     func(role company.Role, to string) bool { return channels.Audience(role, to) != "" },
-		Allowance:   allowances.check,
-		InForce:     func() (company.Company, uint64) { return n.roster.InForce() },
-		DigestKey:   key.Get,
-		Hider:       n.hider,
-		Changed:     func(handle string) { n.inboxes.JobsChanged(handle) },
-		Undelivered: func(handle string, failed error) { n.inboxes.Undelivered(handle, failed) },
+	launch := func(j job.Record) string { return launchName(coding.Ref(j, j.Sandbox)) }
+	inForce := func() (company.Company, uint64) { return n.roster.InForce() }
+	launches := coding.Deps{
+		Store: n.Store, Shell: n.shell, Sandboxes: sandboxes, Company: n.company, InForce: inForce, Log: n.Log, Repositories: repositories,
+		Fleet:     slots,
+		Hosts:     hosts,
+		Steps:     steps,
+		Blobs:     n.blobs(),
+		MayLaunch: func(ctx context.Context, handle string) error { return n.inboxes.MayLaunch(ctx, handle) },
 		Launched: func(ctx context.Context, t commands.Tenure, j job.Record) {
 			meter.Launched(ctx, t.Lease.ID, launch(j), j.Baggage.Party)
 		},
@@ -61,6 +53,21 @@ func (n *Node) wireJobs(
 			}
 			charge(ctx, t.Lease.ID, launch(j), j.Baggage.Party, usage)
 		},
+	}
+
+	key := &fleetstate.Key{Cell: fleetstate.Cell[[]byte]{Broker: n.Store, Name: lostcalls.KeyName, Gate: n.gate.Pass}}
+	jobs := jobhost.New(jobhost.Deps{
+		Store: n.Store, Shell: n.shell, Records: memories, CanRun: n.canRunSandbox, Log: n.Log,
+		Coding:      launches,
+		Company:     n.company,
+		Turns:       seatTurns{memories, n},
+		Reaches:     func(role company.Role, to string) bool { return channels.Audience(role, to) != "" },
+		Allowance:   allowances.check,
+		InForce:     inForce,
+		DigestKey:   key.Get,
+		Hider:       n.hider,
+		Changed:     func(handle string) { n.inboxes.JobsChanged(handle) },
+		Undelivered: func(handle string, failed error) { n.inboxes.Undelivered(handle, failed) },
 	})
 	n.Metrics.ReadJobs(jobs.States)
 	memories.ForgetJobs, channels.UnlessTaken = jobs.Forget, jobs.UnlessTaken
@@ -132,7 +139,7 @@ type jobAccess struct {
 
 // Tail implements graph.Jobs.
 func (a jobAccess) Tail(ctx context.Context, j job.Record) (string, error) {
-	ref := jobhost.Ref(j, j.Sandbox)
+	ref := coding.Ref(j, j.Sandbox)
 	if ref.Node == "" && sandbox.Check(ctx, ref.Spec, a.n.secret) != nil {
 		ref.Node = j.Owner.NodeID() // a node that only serves the API need not have the provider
 	}

@@ -6,8 +6,8 @@ import (
 
 	"github.com/seat-tenure/tenure/internal/channel/repository"
 	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/job/coding"
 	"github.com/seat-tenure/tenure/internal/job/gitmirror"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
 
@@ -15,8 +15,8 @@ import (
 const mirrorsDir = "_repositories"
 
 // wirePublishing lets the jobs of the seats that this node holds push their work, and open pull requests.
-func (n *Node) wirePublishing(issues jobhost.Issues, pollers *repository.Pollers, sandboxes *sandbox.Router) (jobhost.Repositories, module) {
-	repositories := jobhost.Repositories{
+func (n *Node) wirePublishing(issues coding.Issues, pollers *repository.Pollers, sandboxes *sandbox.Router) (coding.Repositories, module) {
+	repositories := coding.Repositories{
 		Issues: issues, Git: n.Git, Bundle: sandboxes.Bundle,
 		Fence: func(handle string, epoch uint64) error { return n.host.Fence(handle, epoch) },
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/coding"
 	"github.com/seat-tenure/tenure/internal/mail/steps"
 	"github.com/seat-tenure/tenure/internal/memory"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -52,8 +52,8 @@ func (n *Node) wireRecords(memories *memory.Memories) (*steps.Writer, module) {
 }
 
 // launchRecords lets holders record the steps of launches.
-func (n *Node) launchRecords(writer *steps.Writer) jobhost.StepDeps {
-	return jobhost.StepDeps{
+func (n *Node) launchRecords(writer *steps.Writer) coding.StepDeps {
+	return coding.StepDeps{
 		Enabled: func() bool { return n.company().Retention().Turns > 0 },
 		Copied:  n.turnRecords().Copied,
 		Append: func(ctx context.Context, before events.LaunchCopied, e events.LaunchRecorded) error {

@@ -8,8 +8,8 @@ import (
 	"github.com/seat-tenure/tenure/internal/channel/repository"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
 	"github.com/seat-tenure/tenure/internal/history/erase/blocklist"
+	"github.com/seat-tenure/tenure/internal/job/coding"
 	"github.com/seat-tenure/tenure/internal/job/forge"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/lib/health"
@@ -21,7 +21,7 @@ import (
 // Its module must come after the memory's, so that a poller ends before its seat's jobs are unloaded.
 func (n *Node) wireRepositoryChannel(
 	secrets secretReader, channels *channel.Router, memories *memory.Memories, blocks *blocklist.List, report health.Reporter,
-) (jobhost.Issues, *repository.Pollers, module) {
+) (coding.Issues, *repository.Pollers, module) {
 	forges := &forge.Clients{Secret: secrets, Transport: n.ForgeTransport}
 	channels.Add(&repository.Channel{Forges: forges, Company: n.company, Job: n.storedJob})
 

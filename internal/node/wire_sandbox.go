@@ -14,7 +14,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/duty"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/coding"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
@@ -49,7 +49,7 @@ func (n *Node) wireSandboxes(meter *meter.Meter) (sandbox.Provider, *sandbox.Fle
 	if sandboxes == nil {
 		sandboxes = router
 	}
-	waiter := jobhost.NewWaiter(jobhost.WaiterDeps{
+	waiter := coding.NewWaiter(coding.WaiterDeps{
 		Reader: reader, Sandboxes: sandboxes, Send: n.shell.Send, Log: n.Log, Absence: router.Absence,
 		Counted: chargeLaunch(reader, meter.LaunchPolled),
 		Polled:  func(s sandbox.State) { n.Metrics.SandboxPolled(string(s)) },

@@ -13,7 +13,7 @@ import (
 	"github.com/seat-tenure/tenure/internal/job/forge"
 )
 
-// Issues implements jobhost.Issues. Its router must have a Channel.
+// Issues implements coding.Issues. Its router must have a Channel.
 type Issues struct {
 	Forges  *forge.Clients
 	Router  *channel.Router
@@ -22,7 +22,7 @@ type Issues struct {
 	Load    func(context.Context, job.Record, events.JobData) ([]byte, error) // see jobstore.Reader.Load
 }
 
-// Assign implements jobhost.Issues.
+// Assign implements coding.Issues.
 func (is *Issues) Assign(ctx context.Context, repo events.RepositorySpec, j job.Record) (job.Assignment, error) {
 	if _, ok := parseAddress(j.Baggage.ReplyTo); !ok {
 		return is.assignProposal(ctx, repo, j)
@@ -51,7 +51,7 @@ func branchOf(j job.Record, at address) string {
 	return cmp.Or(strings.TrimPrefix(j.Push.Ref, refPrefix), at.branch(j.Handle))
 }
 
-// Wanted implements jobhost.Issues.
+// Wanted implements coding.Issues.
 func (is *Issues) Wanted(ctx context.Context, repo events.RepositorySpec, j job.Record) error {
 	if job.IsProposal(j) {
 		return is.proposalWanted(ctx, repo, j)

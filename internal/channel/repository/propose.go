@@ -51,7 +51,7 @@ func (is *Issues) openingOf(ctx context.Context, repo events.RepositorySpec, j j
 	return c, opening{issue: at.issue, branch: branchOf(j, at), to: at.String(), text: text, id: at.id}, nil
 }
 
-// Propose implements jobhost.Issues.
+// Propose implements coding.Issues.
 //
 // The post's id is that of the branch, because a cancelled job's request may still be in flight. A post that has ended
 // cannot be sent again, so the id also has a generation. One begins only after all before it have ended.

@@ -7,7 +7,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 )
 
-// erasures implements Erasures. The seat need not be up.
+// erasures implements coding.Erasures. The seat need not be up.
 type erasures struct{ d *Deps }
 
 func (e erasures) Erased(m events.Mail) bool { return e.d.erased(m) }
@@ -16,7 +16,7 @@ func (e erasures) SendersOf(ctx context.Context, j job.Record) ([]string, error)
 	return e.d.sendersOf(ctx, j)
 }
 
-// launcherSeat implements Seat. It is all that a seat's launcher sees of the seat.
+// launcherSeat implements coding.Seat. It is all that a seat's launcher sees of the seat.
 type launcherSeat struct {
 	erasures
 	s *seat

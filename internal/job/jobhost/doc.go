@@ -5,5 +5,7 @@
 // from a record what is left to do, so any later holder can finish it. A launch and an approved call are the
 // exceptions: only the tenure that recorded one performs it, which makes them happen at most once.
 //
+// Package coding carries out the launches of sandbox commands, and package jobstore reads jobs without a holder.
+//
 // All exported methods are safe for concurrent use.
 package jobhost

@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/job/coding"
 	"github.com/seat-tenure/tenure/internal/lib/retry"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
@@ -20,8 +21,6 @@ const (
 	maxStops   = 4 // of one seat at a time; each may run a provider
 	minBackoff = 250 * time.Millisecond
 	maxBackoff = 15 * time.Second
-
-	lastPollTimeout = 3 * time.Second // by which a silent provider delays a stop
 )
 
 // reconcile starts all that follows from the record of a job.
@@ -189,10 +188,10 @@ func (d *Deps) Perform(ctx context.Context, t commands.Tenure, j job.Record, e j
 	case job.Transcribe, job.Resend:
 		return d.performMessage(ctx, t, j, e)
 	default:
-		if err := d.beforeStop(ctx, t, erasures{d}, j, e.Sandbox); err != nil {
+		if err := d.Coding.BeforeStop(ctx, t, erasures{d}, j, e.Sandbox); err != nil {
 			return err
 		}
-		return d.Sandboxes.Stop(ctx, Ref(j, e.Sandbox))
+		return d.Coding.Sandboxes.Stop(ctx, coding.Ref(j, e.Sandbox))
 	}
 }
 
@@ -256,5 +255,5 @@ func (d *Deps) close(ctx context.Context, t commands.Tenure, j job.Record) error
 		return err
 	}
 
-	return d.dropCheckpoint(ctx, j)
+	return d.Coding.DropCheckpoint(ctx, j)
 }

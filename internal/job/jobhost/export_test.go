@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"golang.org/x/sync/semaphore"
-
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/turn"
@@ -47,22 +45,7 @@ func (h *Host) SuspendAndResume(ctx context.Context, j job.Record) (suspending, 
 	return a.suspend(ctx, turn.TurnEnd{}), resuming
 }
 
-// DemandOf is demandOf.
-var DemandOf = demandOf
-
 var ErrFull error = fullError{errors.New("full")}
-
-// PlaceOnce runs one round of a seat's placer.
-func PlaceOnce(ctx context.Context, handle string, d *Deps) {
-	s := &seat{Deps: d, writes: semaphore.NewWeighted(1)}
-	s.tenure.Lease.ID = handle
-	s.launcher = NewLauncher(ctx, d, s.tenure, launcherSeat{erasures{d}, s})
-	s.launcher.startPlacer.Do(func() {})
-
-	p := &placer{Launcher: s.launcher}
-	p.round(ctx, s.jobs())
-	p.starts.Wait()
-}
 
 // Reserver returns what asks a seat for room for the job with that key, as a turn does that resumes the job resumed.
 func Reserver(d *Deps) func(key, resumed string, b events.Baggage) (full string, release func()) {
@@ -76,13 +59,4 @@ func Reserver(d *Deps) func(key, resumed string, b events.Baggage) (full string,
 
 		return a.reserve(key), func() { a.Close(false, nil) }
 	}
-}
-
-// SwapFirstCheckpoint stores the first checkpoint of j for a tenure at that epoch.
-func SwapFirstCheckpoint(ctx context.Context, d *Deps, epoch uint64, j job.Record, c job.Checkpoint) error {
-	s := &seat{Deps: d}
-	s.tenure.Lease.ID = j.Handle
-	s.tenure.Epoch = epoch
-
-	return NewLauncher(ctx, d, s.tenure, launcherSeat{erasures{d}, s}).swapCheckpoint(ctx, j, c, 0)
 }

@@ -3,7 +3,6 @@ package jobhost
 import (
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -15,18 +14,16 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/seat-tenure/tenure/aggregates/allowance"
-	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/agent/tool/approval"
 	"github.com/seat-tenure/tenure/internal/broker"
-	"github.com/seat-tenure/tenure/internal/broker/blob"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/component"
+	"github.com/seat-tenure/tenure/internal/job/coding"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/lostcalls"
-	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
@@ -44,25 +41,17 @@ type Records interface {
 
 // Deps are what a Host depends on.
 type Deps struct {
-	Store     broker.Store
-	Shell     *commands.Shell
-	Records   Records
-	Turns     Turns
-	Sandboxes sandbox.Provider
-	Company   func() company.Company
+	Store   broker.Store
+	Shell   *commands.Shell
+	Records Records
+	Turns   Turns
+	Company func() company.Company
 	// Worker runs the seats' turns. Jobs share its tools, its ledger, and how it sends answers and delivers replies.
 	Worker *turn.Worker
 	// CanRun says why the fleet cannot run such a sandbox now, or nil.
 	CanRun func(events.SandboxSpec) error
-	// Fleet finds slots, and MayLaunch says why a seat may launch nothing now, or nil. Only queued jobs need them.
-	Fleet     *sandbox.Fleet
-	MayLaunch func(ctx context.Context, handle string) error
-	// Repositories may be zero if no role has a repository.
-	Repositories Repositories
-	// Hosts is nil if running launches are not followed. Steps and Blobs keep what is read there.
-	Hosts Hosts
-	Steps StepDeps
-	Blobs *blob.Store
+	// Coding is what the launches of sandbox jobs depend on.
+	Coding coding.Deps
 	// Changed tells a seat's loop that it has control mail, or that another job holds it. It must not block.
 	Changed func(handle string)
 	Log     *slog.Logger
@@ -79,14 +68,6 @@ type Deps struct {
 	Reaches func(role company.Role, to string) bool
 	// Undelivered, if not nil, is told of a post that was given up. It must not block.
 	Undelivered func(handle string, failed error)
-	// Launched, if not nil, is called before a launch starts.
-	Launched func(ctx context.Context, t commands.Tenure, j job.Record)
-	// Room returns what the launch of j may use through its model proxy. Only sandboxes with a model provider need it.
-	Room func(ctx context.Context, j job.Record) (budget.Headroom, error)
-	// Counted, if not nil, is that of WaiterDeps.
-	Counted sandbox.Charge
-	// Exited, if not nil, is called at least once with the usage that a launch reports.
-	Exited func(ctx context.Context, t commands.Tenure, j job.Record, usage json.RawMessage)
 }
 
 func (d *Deps) reader() jobstore.Reader { return jobstore.Reader{Store: d.Store} }
@@ -120,7 +101,7 @@ type seat struct {
 	floors floors
 	posts  begunPosts
 
-	launcher *Launcher
+	launcher *coding.Launcher
 	lost     lostcalls.Reader
 
 	mu      sync.Mutex // guards what follows
@@ -149,7 +130,7 @@ func (h *Host) Warm(context.Context, string) error { return nil }
 func (h *Host) Up(ctx context.Context, held component.Held) error {
 	s := &seat{Deps: &h.Deps, tenure: held.Tenure, established: held.Established, writes: semaphore.NewWeighted(allWrites)}
 	s.life, s.end = context.WithCancel(context.WithoutCancel(ctx))
-	s.launcher = NewLauncher(s.life, s.Deps, s.tenure, launcherSeat{erasures{s.Deps}, s})
+	s.launcher = coding.NewLauncher(s.life, &s.Coding, s.tenure, launcherSeat{erasures{s.Deps}, s})
 
 	h.mu.Lock()
 	h.seats[s.handle()] = s

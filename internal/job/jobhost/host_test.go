@@ -17,14 +17,14 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/graph"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/coding"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/lib/errcode"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 func (r *rig) report(j job.Record, e sandbox.Event, s sandbox.Status) {
-	r.post(jobhost.Ref(j, j.Sandbox).Report(e, s).Mail("dev"))
+	r.post(coding.Ref(j, j.Sandbox).Report(e, s).Mail("dev"))
 }
 
 // sandboxAsks returns the record of a sandbox job that waits for an answer.

@@ -12,7 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/coding"
 	"github.com/seat-tenure/tenure/internal/job/jobstore"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
@@ -95,7 +95,7 @@ func TestReadersStartOverInARecreatedStream(t *testing.T) {
 		}
 		var polls atomic.Int32
 		index := jobstore.NewIndex(reader)
-		waiter := jobhost.NewWaiter(jobhost.WaiterDeps{Reader: reader, Sandboxes: &r.boxes, Polled: func(sandbox.State) { polls.Add(1) }})
+		waiter := coding.NewWaiter(coding.WaiterDeps{Reader: reader, Sandboxes: &r.boxes, Polled: func(sandbox.State) { polls.Add(1) }})
 		go waiter.Run(ctx)
 		read := func() []*job.Summary {
 			r.must(nil, waiter.Tick(ctx))

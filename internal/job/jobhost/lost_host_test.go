@@ -12,6 +12,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/config/company"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
+	"github.com/seat-tenure/tenure/internal/job/coding"
 	"github.com/seat-tenure/tenure/internal/job/jobhost"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/sandboxtest"
@@ -41,10 +42,11 @@ func TestAStopAsksAFrozenHostOnlyIfTheRouterWould(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			machine := &sandboxtest.Fake{}
 			charged := false
-			d := jobhost.Deps{Hosts: frozenHost{}, Sandboxes: machine, Worker: &turn.Worker{}, Company: func() (c company.Company) { return c }}
+			d := jobhost.Deps{Worker: &turn.Worker{}, Company: func() (c company.Company) { return c }}
 			d.Store = seattest.New(t, 15*time.Second).Conn
-			d.Exited = func(context.Context, commands.Tenure, job.Record, json.RawMessage) { charged = true }
-			d.Steps = jobhost.StepDeps{
+			d.Coding = coding.Deps{Store: d.Store, Hosts: frozenHost{}, Sandboxes: machine}
+			d.Coding.Exited = func(context.Context, commands.Tenure, job.Record, json.RawMessage) { charged = true }
+			d.Coding.Steps = coding.StepDeps{
 				Enabled: func() bool { return true },
 				Copied:  func(context.Context, events.LaunchRecorded) (c events.LaunchCopied, _ error) { return c, nil },
 				Append:  func(context.Context, events.LaunchCopied, events.LaunchRecorded) error { return nil },

@@ -15,6 +15,7 @@ import (
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker"
 	"github.com/seat-tenure/tenure/internal/broker/prune"
+	"github.com/seat-tenure/tenure/internal/job/coding"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
 
@@ -53,7 +54,7 @@ func (r *Retirer) Run(ctx context.Context) error {
 		case s := <-r.requests:
 			wg.Go(func() {
 				defer close(s.done)
-				if s.err = r.host.Sandboxes.Stop(ctx, s.ref); s.err != nil {
+				if s.err = r.host.Coding.Sandboxes.Stop(ctx, s.ref); s.err != nil {
 					r.stops.Delete(s.ref.ID)
 				}
 			})
@@ -172,8 +173,8 @@ func (x *retiring) windUp(ctx context.Context, j job.Record) (err error) {
 	for len(job.Owed(j)) > 0 {
 		e := job.Owed(j)[0]
 		if e.Kind == job.Stop {
-			if err = x.deps.beforeStop(ctx, x.tenure, erasures{&x.deps}, j, e.Sandbox); err == nil {
-				err = x.stop(ctx, Ref(j, e.Sandbox))
+			if err = x.deps.Coding.BeforeStop(ctx, x.tenure, erasures{&x.deps}, j, e.Sandbox); err == nil {
+				err = x.stop(ctx, coding.Ref(j, e.Sandbox))
 			}
 		} else {
 			err = x.deps.Perform(ctx, x.tenure, j, e)

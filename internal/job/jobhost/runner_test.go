@@ -61,3 +61,16 @@ func FuzzTheRunnerLaunchesOrSaysWhyNot(f *testing.F) {
 		}
 	})
 }
+
+type fullSeat struct{ turn.Calls }
+
+func (fullSeat) Call(context.Context, string, string, json.RawMessage) (json.RawMessage, error) {
+	return nil, jobhost.ErrFull
+}
+
+func TestTheRunnerAnswersATaskTooMany(t *testing.T) {
+	reply, err := jobhost.Runner{Prompt: "Work."}.Run(t.Context(), turn.Request{}, fullSeat{})
+	if err != nil || !strings.Contains(string(reply.JSON), "Too many tasks") {
+		t.Errorf("got %s, %v", reply.JSON, err)
+	}
+}

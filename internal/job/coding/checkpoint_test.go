@@ -1,4 +1,4 @@
-package jobhost_test
+package coding_test
 
 import (
 	"testing"
@@ -10,17 +10,9 @@ import (
 	"github.com/seat-tenure/tenure/internal/broker/blob"
 	"github.com/seat-tenure/tenure/internal/fleet/leveltest"
 	"github.com/seat-tenure/tenure/internal/fleet/seat/seattest"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/coding"
 	"github.com/seat-tenure/tenure/internal/turn"
 )
-
-// onlyRecord is a holder's view of a seat with one job.
-type onlyRecord struct {
-	jobhost.Records
-	j job.Record
-}
-
-func (r onlyRecord) Jobs(string) []*job.Record { return []*job.Record{&r.j} }
 
 // A holder that has just thawed still has its context and its old records. Until the handover, the version of the checkpoint
 // would not stop its write either.
@@ -46,7 +38,7 @@ func TestOnlyTheHolderOfALaunchWritesItsCheckpoint(t *testing.T) {
 
 				conn := seattest.New(t, 15*time.Second).Conn
 				leveltest.Raise(t, conn)
-				d := &jobhost.Deps{Store: conn, Blobs: &blob.Store{Broker: conn}, Records: onlyRecord{j: now}}
+				d := &coding.Deps{Store: conn, Blobs: &blob.Store{Broker: conn}}
 				d.Repositories.Fence = func(_ string, epoch uint64) error {
 					if epoch != held {
 						return turn.ErrFenced
@@ -54,8 +46,9 @@ func TestOnlyTheHolderOfALaunchWritesItsCheckpoint(t *testing.T) {
 					return nil
 				}
 
+				launcher := (&oneJob{j: now}).launcher(t.Context(), d, c.epoch)
 				before, _ := conn.Stream(events.StreamBlobs).Info(t.Context())
-				err := jobhost.SwapFirstCheckpoint(t.Context(), d, c.epoch, j, job.Checkpoint{Launch: 1, Number: 1, Work: []byte("work")})
+				err := launcher.SwapFirstCheckpoint(t.Context(), j, job.Checkpoint{Launch: 1, Number: 1, Work: []byte("work")})
 				after, _ := conn.Stream(events.StreamBlobs).Info(t.Context())
 				if wrote := after.Last > before.Last; wrote != c.writes || (err == nil) != c.writes {
 					t.Errorf("it has written: %t, with the error %v", wrote, err)

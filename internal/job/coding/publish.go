@@ -1,4 +1,4 @@
-package jobhost
+package coding
 
 import (
 	"bytes"
@@ -25,6 +25,8 @@ const (
 	rejectedPause = 5 * time.Second
 	// maxPushing bounds the bundles that a seat has in memory.
 	maxPushing = 4
+	// concludeFor bounds by how much the outcome of an attested push can delay the release of its seat.
+	concludeFor = 4 * time.Second
 )
 
 var (
@@ -315,7 +317,7 @@ func (p *publisher) attest(ctx context.Context) (conclude func(events.CallOutcom
 
 	call := events.CallRef{Handle: p.handle(), Epoch: p.tenure.Epoch, Owner: p.tenure.Owner, Run: rand.Text(), Number: 1}
 	conclude = func(outcome events.CallOutcome) {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), unsentWriteFor)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), concludeFor)
 		defer cancel()
 		if err := p.Shell.Conclude(ctx, events.CallConcluded{CallRef: call, Outcome: outcome}); err != nil {
 			p.log(p.j).Warn("push_not_concluded", "outcome", outcome, "err", err)

@@ -1,4 +1,4 @@
-package jobhost
+package coding
 
 import (
 	"context"
@@ -9,8 +9,8 @@ import (
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
 
-// beforeStop reads what a launch's stop would delete, unless that stop would not ask its host either. It fails while the stop must wait.
-func (d *Deps) beforeStop(ctx context.Context, t commands.Tenure, erasures Erasures, j job.Record, l events.JobLaunch) (err error) {
+// BeforeStop reads what a launch's stop would delete, unless that stop would not ask its host either. It fails while the stop must wait.
+func (d *Deps) BeforeStop(ctx context.Context, t commands.Tenure, erasures Erasures, j job.Record, l events.JobLaunch) (err error) {
 	var ended bool
 	if d.Hosts != nil {
 		ref := Ref(j, l)

@@ -1,4 +1,4 @@
-package jobhost_test
+package coding_test
 
 import (
 	"errors"
@@ -7,7 +7,7 @@ import (
 	"github.com/seat-tenure/tenure/aggregates/allowance"
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/events"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/coding"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
 
@@ -32,7 +32,7 @@ func TestDemandIsWhatANewNodeCouldLaunch(t *testing.T) {
 	} {
 		spec := &events.SandboxSpec{Placement: c.where}
 		queue := []*job.Record{{Key: "k", Queued: true, Spec: spec, Sandbox: c.before}}
-		if got := jobhost.DemandOf(queue, spec, c.nodes, c.halted)["k"]; got != c.want {
+		if got := coding.DemandOf(queue, spec, c.nodes, c.halted)["k"]; got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
 	}
@@ -43,7 +43,7 @@ func TestDemandCountsAStrangerOnce(t *testing.T) {
 	queue := []*job.Record{{Key: "a", Baggage: hers}, {Key: "b", Baggage: hers}, {Key: "c"}, {Key: "d"}}
 	spec := &events.SandboxSpec{Placement: &events.SandboxPlacement{}, Model: &events.ModelProviderSpec{}}
 
-	if got := jobhost.DemandOf(queue, spec, nil, nil); len(got) != 3 || got["b"] {
+	if got := coding.DemandOf(queue, spec, nil, nil); len(got) != 3 || got["b"] {
 		t.Errorf("got %v", got)
 	}
 }

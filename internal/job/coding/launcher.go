@@ -1,17 +1,67 @@
-package jobhost
+package coding
 
 import (
 	"context"
+	"encoding/json"
 	"log/slog"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/seat-tenure/tenure/aggregates/budget"
 	"github.com/seat-tenure/tenure/aggregates/job"
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
+	"github.com/seat-tenure/tenure/internal/broker"
+	"github.com/seat-tenure/tenure/internal/broker/blob"
+	"github.com/seat-tenure/tenure/internal/config/company"
+	"github.com/seat-tenure/tenure/internal/job/jobstore"
+	"github.com/seat-tenure/tenure/internal/job/sandbox"
 )
+
+const (
+	minBackoff = 250 * time.Millisecond
+	// writeTimeout bounds a write to the event log.
+	writeTimeout = 30 * time.Second
+	// lastPollTimeout is by how much a silent provider can delay a stop.
+	lastPollTimeout = 3 * time.Second
+)
+
+// Deps are what launches depend on.
+type Deps struct {
+	Store     broker.Store
+	Shell     *commands.Shell
+	Sandboxes sandbox.Provider
+	Company   func() company.Company
+	// InForce returns Company with its revision, which the attestation of a push records.
+	InForce func() (company.Company, uint64)
+	Log     *slog.Logger
+
+	// Fleet finds slots, and MayLaunch says why a seat may launch nothing now, or nil. Only queued jobs need them.
+	Fleet     *sandbox.Fleet
+	MayLaunch func(ctx context.Context, handle string) error
+	// Repositories may be zero if no role has a repository.
+	Repositories Repositories
+	// Hosts is nil if running launches are not followed. Steps and Blobs keep what is read there.
+	Hosts Hosts
+	Steps StepDeps
+	Blobs *blob.Store
+
+	// Launched, if not nil, is called before a launch starts.
+	Launched func(ctx context.Context, t commands.Tenure, j job.Record)
+	// Room returns what the launch of j may use through its model proxy. Only sandboxes with a model provider need it.
+	Room func(ctx context.Context, j job.Record) (budget.Headroom, error)
+	// Counted, if not nil, is that of WaiterDeps.
+	Counted sandbox.Charge
+	// Exited, if not nil, is called at least once with the usage that a launch reports.
+	Exited func(ctx context.Context, t commands.Tenure, j job.Record, usage json.RawMessage)
+}
+
+func (d *Deps) reader() jobstore.Reader { return jobstore.Reader{Store: d.Store} }
+
+func utcNow() time.Time { return time.Now().UTC() }
 
 // Erasures says what an erasure of a customer forbids, and how it will find what a launch has stored.
 type Erasures interface {

@@ -1,4 +1,4 @@
-package jobhost_test
+package coding_test
 
 import (
 	"bytes"
@@ -11,11 +11,9 @@ import (
 	"github.com/seat-tenure/tenure/commands"
 	"github.com/seat-tenure/tenure/events"
 	"github.com/seat-tenure/tenure/internal/broker"
-	"github.com/seat-tenure/tenure/internal/config/company"
-	"github.com/seat-tenure/tenure/internal/job/jobhost"
+	"github.com/seat-tenure/tenure/internal/job/coding"
 	"github.com/seat-tenure/tenure/internal/job/sandbox"
 	"github.com/seat-tenure/tenure/internal/job/sandbox/sandboxtest"
-	"github.com/seat-tenure/tenure/internal/turn"
 )
 
 // stepsHost has a file of steps that fits one chunk.
@@ -45,9 +43,9 @@ func FuzzStepsOfAHost(f *testing.F) {
 		host := &stepsHost{file: file[:min(len(file), 1<<16)]}
 		var stored []events.TurnStep
 		var copied events.LaunchCopied
-		d := jobhost.Deps{Hosts: host, Sandboxes: &sandboxtest.Fake{}, Worker: &turn.Worker{}, Company: func() (c company.Company) { return c }}
+		d := coding.Deps{Hosts: host, Sandboxes: &sandboxtest.Fake{}}
 		d.Store = store
-		d.Steps = jobhost.StepDeps{
+		d.Steps = coding.StepDeps{
 			Enabled: func() bool { return true },
 			Copied:  func(context.Context, events.LaunchRecorded) (events.LaunchCopied, error) { return copied, nil },
 			Append: func(_ context.Context, _ events.LaunchCopied, e events.LaunchRecorded) error {
@@ -59,7 +57,7 @@ func FuzzStepsOfAHost(f *testing.F) {
 
 		j := job.Record{Conversation: "c", Mail: []events.JobMail{{EventIDs: []string{"m"}}}, Spec: &events.SandboxSpec{Model: &events.ModelProviderSpec{}}}
 		for range 2 {
-			if err := d.Perform(t.Context(), commands.Tenure{}, j, job.Effect{Kind: job.Stop}); err != nil {
+			if err := d.BeforeStop(t.Context(), commands.Tenure{}, &oneJob{}, j, j.Sandbox); err != nil {
 				t.Fatal(err)
 			}
 		}

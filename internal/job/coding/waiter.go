@@ -1,4 +1,4 @@
-package jobhost
+package coding
 
 import (
 	"context"

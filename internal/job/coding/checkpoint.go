@@ -1,4 +1,4 @@
-package jobhost
+package coding
 
 import (
 	"cmp"
@@ -87,8 +87,8 @@ func (l *Launcher) withdrawCheckpoint(ctx context.Context, j job.Record) {
 	}
 }
 
-// dropCheckpoint erases the checkpoint of a job that has ended. Its group stays, so that a late write expires with it.
-func (d *Deps) dropCheckpoint(ctx context.Context, j job.Record) error {
+// DropCheckpoint erases the checkpoint of a job that has ended. Its group stays, so that a late write expires with it.
+func (d *Deps) DropCheckpoint(ctx context.Context, j job.Record) error {
 	if d.Blobs == nil || !job.MayHaveCheckpoint(j) {
 		return nil
 	}
